@@ -40,18 +40,25 @@ export async function installServers(
   options: InstallOptions,
 ): Promise<readonly FoundServer[]> {
   const programs = recipes.flatMap((recipe) => recipe.programs);
-  const missing = await findMissing(programs, options);
-  if (missing.length > 0) {
-    refuseWithoutApt(missing, options);
-    await withInstallLock(
-      join(cacheFolder(options.env), 'install.lock'),
-      options.report,
-      async () => {
-        // Check again, because another process may have just installed them.
-        await unpackAll(await findMissing(programs, options), options);
-      },
-    );
+  const working = await findAllWorking(programs, options);
+  const missing = programs.filter((program) => !working.has(program));
+  if (missing.length === 0) {
+    for (const [program, { version, file }] of working) requireMinVersion(program, version, file);
+    return programs.flatMap((program) => working.get(program) ?? []);
   }
+  refuseWithoutApt(missing, options);
+  await withInstallLock(
+    join(cacheFolder(options.env), 'install.lock'),
+    options.report,
+    async () => {
+      // Check again, because another process may have just installed them.
+      const installed = await findAllWorking(missing, options);
+      await unpackAll(
+        missing.filter((program) => !installed.has(program)),
+        options,
+      );
+    },
+  );
   return findUsable(programs, options.env);
 }
 
@@ -120,15 +127,16 @@ export function isForeign(env: Environment, program: ServerProgram): boolean {
   return from !== undefined && from !== 'installed';
 }
 
-async function findMissing(
+async function findAllWorking(
   programs: readonly ServerProgram[],
   { env }: InstallOptions,
-): Promise<readonly ServerProgram[]> {
-  const missing: ServerProgram[] = [];
+): Promise<ReadonlyMap<ServerProgram, FoundServer>> {
+  const working = new Map<ServerProgram, FoundServer>();
   for (const program of programs) {
-    if ((await findWorking(env, program)) === undefined) missing.push(program);
+    const found = await findWorking(env, program);
+    if (found !== undefined) working.set(program, found);
   }
-  return missing;
+  return working;
 }
 
 /** Removes a broken unpacked program. Throws if the user's own program is broken. */

@@ -197,21 +197,34 @@ export async function shortestPauseMs(
     (await play({ ...order, elapsedMs })).violated.length > 0;
   if (await violates(0)) return undefined;
   if (isReal) return order.elapsedMs;
-  const multiples = (unitMs: number, count: number): readonly number[] =>
-    upTo(count).map((n) => n * unitMs);
+  // The survey has often run this order with the usual pauses, so they narrow the search at no cost.
+  const coarseMs = usualPausesMs.filter((ms) => ms < order.elapsedMs);
+  const upperMs = (await firstThat(violates, coarseMs)) ?? order.elapsedMs;
+  const lowerMs = coarseMs.findLast((ms) => ms < upperMs) ?? 0;
   const roundMs = [
     ...multiples(1000, 59),
     ...multiples(minuteMs, 59),
     ...multiples(hourMs, 23),
     ...multiples(dayMs, 400),
-  ].filter((ms) => ms < order.elapsedMs);
-  let [low, high] = [0, roundMs.length];
+  ].filter((ms) => ms >= lowerMs && ms < upperMs);
+  // A column may store whole seconds.
+  return (await firstThat((ms) => violates(ms < minuteMs ? ms : ms + 2000), roundMs)) ?? upperMs;
+}
+
+function multiples(unitMs: number, count: number): readonly number[] {
+  return upTo(count).map((n) => n * unitMs);
+}
+
+/** Assumes that every longer pause violates too. */
+async function firstThat(
+  violates: (pauseMs: number) => Promise<boolean>,
+  pausesMs: readonly number[],
+): Promise<number | undefined> {
+  let [low, high] = [0, pausesMs.length];
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
-    const pauseMs = roundMs[middle] ?? 0;
-    // A column may store whole seconds.
-    if (await violates(pauseMs < minuteMs ? pauseMs : pauseMs + 2000)) high = middle;
+    if (await violates(pausesMs[middle] ?? 0)) high = middle;
     else low = middle + 1;
   }
-  return roundMs[low] ?? order.elapsedMs;
+  return pausesMs[low];
 }

@@ -29,10 +29,24 @@ const invalidAuthorization = '28000';
 
 const blockersQuery = 'SELECT unnest(pg_blocking_pids(pid)) AS pid FROM unnest($1::int[]) AS pid';
 
+interface PostgresDatabase extends DirectConnection {
+  readonly sql: SqlAccess;
+  readonly readFunctions: () => Promise<FunctionCatalog>;
+}
+
+/** With the catalog of functions, which only a proxy needs. */
 export async function openPostgresService(
   address: string,
   origin: ServerOrigin = 'user',
-): Promise<DirectConnection & FunctionCatalog & { readonly sql: SqlAccess }> {
+): Promise<PostgresDatabase & FunctionCatalog> {
+  const database = await openPostgresDatabase(address, origin);
+  return { ...database, ...(await database.readFunctions()) };
+}
+
+export async function openPostgresDatabase(
+  address: string,
+  origin: ServerOrigin,
+): Promise<PostgresDatabase> {
   const url = new URL(address);
   const endpoint = endpointOf(url, 5432);
   const { pool, tls } = await connect(url, endpoint);
@@ -58,7 +72,7 @@ export async function openPostgresService(
     },
     data,
     describe: () => use(describeServer),
-    ...(await readFunctions(use)),
+    readFunctions: () => readFunctions(use),
     watchWrites: postgresWatch(use),
     close: () => pool.end(),
     sql: {

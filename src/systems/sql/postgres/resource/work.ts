@@ -2,7 +2,7 @@
 import type { WorkRejection } from '../../../../domain/run/sql-work.ts';
 import { statementTimeoutMs, type WorkSystem } from '../../../../services/work-database.ts';
 import { cannotConnect } from '../../client/failures.ts';
-import { clientConfig, openPostgresService } from '../app/app-service.ts';
+import { clientConfig, openPostgresDatabase } from '../app/app-service.ts';
 import { syntax } from '../app/run-script.ts';
 import { urlForScripts } from '../app/script-database.ts';
 import { DatabaseError } from '../client/connection.ts';
@@ -21,7 +21,7 @@ export const workSystem: WorkSystem = {
   labClock: { epochQuery: 'SELECT extract(epoch FROM now()) AS seconds' },
   urlForScripts,
   async open(url, origin) {
-    const service = await openPostgresService(url, origin);
+    const service = await openPostgresDatabase(url, origin);
     const { sql, data, tls, endpoint } = service;
     // Otherwise each deadlock takes a second. Only a superuser may set this.
     const settings = origin === 'temporary' ? { options: '-c deadlock_timeout=1' } : {};
