@@ -4,7 +4,12 @@ import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts
 import { RowLocked } from '../../services/inconclusive.ts';
 import { profileFor } from '../instance/profile.ts';
 import { signatureOf, type Exchange, takesTask } from '../traffic/trace.ts';
-import { effectOf, isDataWrite, durableWrites } from '../traffic/transactions.ts';
+import {
+  effectOf,
+  isDataWrite,
+  durableWrites,
+  isTransactionControl,
+} from '../traffic/transactions.ts';
 import { isApparentLock } from '../traffic/apparent-locks.ts';
 import type { Action } from '../record/action.ts';
 import type { TrialExecutor } from './trial-executor.ts';
@@ -98,6 +103,8 @@ export function disturbanceOf(trial: TrialExecutor): string | undefined {
     if (hasLapsed(trial, name)) return `the lease of ${name} expired while it was working`;
     if (abandonedAcquire(trial, name))
       return `${name} stopped waiting for its acquire, which fencepost had delayed (raise the timeout of its client)`;
+    if (failedOnStandby(trial, name))
+      return `${name} failed before its first statement, after fencepost had kept it waiting (raise the timeout of its client)`;
     if (hold === undefined || instance.name !== name) continue;
     if (hasTimedOut(trial, name, hold)) return `${name} stopped waiting for its delayed request`;
     const timeout = timeoutCausedBy(trial, name, hold);
@@ -106,6 +113,14 @@ export function disturbanceOf(trial: TrialExecutor): string | undefined {
       return `a lock that fencepost does not follow may have expired while ${name} was delayed`;
   }
   return undefined;
+}
+
+/** The timeout of a transaction may run while its BEGIN stands by. That instance has seen nothing of its rival. */
+function failedOnStandby(trial: TrialExecutor, name: InstanceName): boolean {
+  const work = trial.exchangesOf(name).filter(({ ordinal }) => ordinal > 0);
+  const [first] = work;
+  if (first === undefined || !work.every(isTransactionControl)) return false;
+  return (first.sentMs ?? 0) - first.arrivedMs > longDelayMs && failedAt(trial, first);
 }
 
 /** A client may notice that its time is up only once it has the reply. A rival may time out behind a held transaction. */

@@ -142,3 +142,27 @@ it.each([
     expect(trial.takeovers.limitMs()).toBe(limitMs);
   },
 );
+
+it.each([
+  [2000, [], true],
+  [500, [], false],
+  [2000, ['SELECT stock'], false],
+])(
+  'if B stands by for %i ms, sends %j and fails, that is a disturbance: %s',
+  async (forMs, later, expected) => {
+    const B: ProgramScript = async (program) => {
+      await program.send('BEGIN', {
+        sql: { verbs: [], calls: [], tables: [], control: 'begin' } as never,
+      });
+      for (const text of later) await program.send(text);
+      program.exit();
+      program.exitCode = 1;
+    };
+    const trial = new VirtualTrial({ A: work, B });
+    await trial.apply({ type: 'start', instance: 'B', standby: true });
+    await trial.advanceTo(forMs);
+    await trial.apply({ type: 'deliver', instance: 'B' });
+    await trial.advanceTo(forMs + 30);
+    expect(disturbanceOf(trial.executor) !== undefined).toBe(expected);
+  },
+);
