@@ -10,6 +10,7 @@ import { type CompiledWork, operationOf } from './compile.ts';
 import type { WorkDatabase } from '../../services/work-database.ts';
 import { Job } from './job.ts';
 import type { WorkHolder } from './values.ts';
+import { afterPrelude, runPrelude } from './prelude-job.ts';
 
 export interface WorkResult {
   /** `ran`: the holder has reached the stop without committing a write. */
@@ -26,8 +27,6 @@ interface Request {
   commitsBefore?: number;
 }
 
-/** It held the lock before the first holder, whose token and attempt are at least 1. */
-const preludeHolder: WorkHolder = { worker: 'P', owner: 'P', attempt: 0, fence: '0' };
 const firstPollMs = 3;
 const lastPollMs = 50;
 /** A database has resolved any deadlock that it can see by then. */
@@ -98,7 +97,7 @@ export class Interleaver {
       const job =
         this.#jobs.get(holder.owner) ??
         new Job(
-          holder,
+          this.#takeover.prelude === undefined ? holder : afterPrelude(holder, this.#work),
           holder.operation ?? operationOf(this.#work, stop),
           this.#database,
           this.#log,
@@ -133,20 +132,13 @@ export class Interleaver {
 
   async #admit(owner: string, job: Job): Promise<void> {
     const [first, second] = this.#jobs.values();
-    if (first === undefined) await this.#runPrelude();
+    const { prelude } = this.#takeover;
+    if (first === undefined && prelude !== undefined)
+      this.#log.push(...(await runPrelude(operationOf(this.#work, prelude), this.#database)));
     if (this.#takeover.endsSession === true && second === undefined)
       await first?.loseAdvisoryLock();
     this.#jobs.set(owner, job);
     this.#database.setClockAhead?.(this.clockAheadMs);
-  }
-
-  /** It only prepares the data, so its statements are not reported. */
-  async #runPrelude(): Promise<void> {
-    const { prelude } = this.#takeover;
-    if (prelude === undefined) return;
-    const job = new Job(preludeHolder, operationOf(this.#work, prelude), this.#database, []);
-    while (job.ended === undefined && !job.hasReached(allWork))
-      await job.step(await job.connect(), 0, 0);
   }
 
   async #advance(): Promise<void> {
