@@ -27,7 +27,7 @@ export function baselineRun(
 ): Executor {
   const { startupMs = 0 } = model.profile ?? {};
   const cost = startupMs > slowStartMs ? ` (each start takes ${formatDuration(startupMs)})` : '';
-  testbed.onProgress(`baseline: ${name}${cost}`);
+  testbed.onProgress(`observing the program before the trials (run "${name}")${cost}`);
   return new Executor(testbed, model, `baselines/${name}`, pool);
 }
 

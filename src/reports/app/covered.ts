@@ -40,8 +40,8 @@ function schedulesText({ trials, faults, equivalent }: AppReport): string {
   const inOne = overlaps.filter(({ variant }) => variant === 'same-process').length;
   const twice = overlaps.filter(({ pair }) => pair !== undefined).length;
   const counts: readonly (readonly [number, string])[] = [
-    [overlaps.length - inOne - twice, 'that interrupt A'],
-    [twice, 'that interrupt A and then B'],
+    [overlaps.length - inOne - twice, 'in which B runs while A is delayed'],
+    [twice, 'in which both are delayed in turn'],
     [inOne, 'in one process'],
     ...faults
       .filter((fault) => fault !== 'overlap')

@@ -126,7 +126,7 @@ export function exhibitAdvice({ main, findings, others }: Exhibit): readonly str
   const [places, columns] = [further(placeOf), further(wrongColumns)];
   return [
     ...new Set([main, ...findings].flatMap(adviceLines)),
-    ...(places === '' ? [] : [`Other violations with this cause: ${places}.`]),
+    ...(places === '' ? [] : [`The same cause also violates ${places}.`]),
     ...(columns === '' ? [] : [`In other schedules, it also leaves wrong data in ${columns}.`]),
   ];
 }

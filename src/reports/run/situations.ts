@@ -85,7 +85,7 @@ export function passNotes(cells: readonly CellReport[]): readonly string[] {
     .filter(({ result }) => result === noRow)
     .map(({ statement }) => statement)
     .concat(cells.flatMap(({ orders }) => orders?.guards ?? []));
-  const assumption = `This assumes that your program rolls back and stops if statement ${[...new Set(guards)].sort().join(' or ')} finds no row (or, with /* required */, returns false). If it continues, mark that statement /* optional */ instead.`;
+  const assumption = `A worker rolled back and stopped when statement ${[...new Set(guards)].sort().join(' or ')} found no row or returned false. Check that your program does the same. If it continues, mark that statement /* optional */.`;
   return [control?.note ?? [], guards.length > 0 ? assumption : [], errorNotes(cells)].flat();
 }
 

@@ -121,7 +121,7 @@ function outcomeText(report: RunReport): string {
     case 'passed':
       return report.cells.every(({ main }) => main?.protection !== undefined)
         ? 'the lock was refused, so it could not be lost'
-        : 'every invariant as expected · every fault proven';
+        : 'every invariant as expected · every fault took effect';
     case 'empty':
       return 'no scenario was assigned to this shard';
     case 'failed':
