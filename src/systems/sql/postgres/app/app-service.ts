@@ -49,7 +49,7 @@ export async function openPostgresDatabase(
 ): Promise<PostgresDatabase> {
   const url = new URL(address);
   const endpoint = endpointOf(url, 5432);
-  const { pool, tls } = await connect(url, endpoint);
+  const { pool, tls } = await connect(url, endpoint, origin);
   const use = <T>(work: PostgresWork<T>): Promise<T> => withTargetErrors(pool, endpoint, work);
   const useDatabase: UseDatabase = async (database, work) => {
     if (database === undefined) return use(work);
@@ -85,7 +85,7 @@ export async function openPostgresDatabase(
       },
       query: (text) =>
         use(async (client) => {
-          await client.query('BEGIN READ ONLY');
+          await client.sendAhead('BEGIN READ ONLY');
           const { rows, fields } = await client.queryOne(text);
           if (fields.length === 0) throw new Error('the statement is not a query');
           await client.query('ROLLBACK');
@@ -113,7 +113,9 @@ function scriptSessions(
   signal: AbortSignal,
 ): UseDatabase {
   return (database, work) => {
-    const pool = openPool(database === undefined ? url : withDatabase(url, database), tls, 0);
+    const pool = openPool(database === undefined ? url : withDatabase(url, database), tls, {
+      query_timeout: 0,
+    });
     return withTargetErrors(pool, endpointOf(url, 5432), (client) =>
       untilAborted(work(client), signal),
     ).finally(() => pool.end());
@@ -124,9 +126,11 @@ function scriptSessions(
 async function connect(
   url: URL,
   endpoint: Endpoint,
+  origin: ServerOrigin,
 ): Promise<{ pool: PostgresPool; tls: ConnectionOptions | undefined }> {
   const attempt = async (tls?: ConnectionOptions): ReturnType<typeof connect> => {
-    const pool = openPool(url, tls);
+    // A pooler in front of the user's server may not support pipelining.
+    const pool = openPool(url, tls, { pipeline: origin === 'temporary' });
     await withTargetErrors(pool, endpoint, (client) => client.query('SELECT 1'));
     return { pool, tls };
   };
@@ -144,13 +148,16 @@ async function connect(
   }
 }
 
-/** @param queryTimeoutMs 0 for no limit */
 function openPool(
   url: URL,
   tls: ConnectionOptions | undefined,
-  queryTimeoutMs = 3 * serviceTimeoutMs,
+  overrides: ClientConfig = {},
 ): PostgresPool {
-  return new PostgresPool({ ...clientConfig(url, tls, queryTimeoutMs), max: 1 });
+  return new PostgresPool({
+    ...clientConfig(url, tls, 3 * serviceTimeoutMs),
+    ...overrides,
+    max: 1,
+  });
 }
 
 export function clientConfig(

@@ -26,6 +26,8 @@ const maxOrderedRows = 5000;
 const maxListedPages = 2000;
 /** A request locks all its tables and their indexes, and the server has room for a few thousand locks. */
 const tablesPerRequest = 100;
+/** Refilling this many costs no more than finding those that have changed. */
+const maxUncomparedPages = 3;
 const pagesPerCopy = 2048;
 const pageBytes = "current_setting('block_size')::int";
 /** The header of a row, and its pointer. */
@@ -124,12 +126,16 @@ function parseRow(text: string, columns: readonly string[]): DataRow {
 
 export type CopiedTable = readonly [table: PostgresTable, copy: PostgresCopy];
 
+function writtenTables(log: WriteLog, tables: readonly CopiedTable[]): readonly CopiedTable[] {
+  return tables.filter(([table, copy]) => writtenPages(log, table, copy)?.size !== 0);
+}
+
 /** Those that differ from their copies. */
 export async function changedTables(
   { client, log }: Session,
   tables: readonly CopiedTable[],
 ): Promise<readonly CopiedTable[]> {
-  const written = tables.filter(([table, copy]) => writtenPages(log, table, copy)?.size !== 0);
+  const written = writtenTables(log, tables);
   if (written.length === 0) return [];
   const tests = written.map(([table, copy]) =>
     keepsOrder(copy)
@@ -145,7 +151,7 @@ export async function restoreTables(
   tables: readonly CopiedTable[],
 ): Promise<void> {
   for (let first = 0; first < tables.length; first += tablesPerRequest) {
-    const changed = await changedTables(session, tables.slice(first, first + tablesPerRequest));
+    const changed = await tablesToRestore(session, tables.slice(first, first + tablesPerRequest));
     await refill(
       session,
       changed.filter(([, copy]) => keepsOrder(copy)),
@@ -155,6 +161,16 @@ export async function restoreTables(
   }
 }
 
+async function tablesToRestore(
+  session: Session,
+  tables: readonly CopiedTable[],
+): Promise<readonly CopiedTable[]> {
+  const written = writtenTables(session.log, tables);
+  const isTiny =
+    written.length <= maxUncomparedPages && written.every((one) => hasOnePage(session.log, one));
+  return isTiny ? written : changedTables(session, written);
+}
+
 function keepsOrder({ rowCount }: PostgresCopy): boolean {
   return rowCount <= maxOrderedRows;
 }
@@ -162,10 +178,10 @@ function keepsOrder({ rowCount }: PostgresCopy): boolean {
 async function refill({ client, log }: Session, tables: readonly CopiedTable[]): Promise<void> {
   if (tables.length === 0) return;
   const sources = tables.map(([{ source }]) => source);
-  await client.query(sources.map((source) => `DELETE FROM ONLY ${source}`).join(';'));
+  await client.sendAhead(sources.map((source) => `DELETE FROM ONLY ${source}`).join(';'));
   // Truncation makes every session reopen the table. Without it, rows keep their order only within a page.
   const options = tables.every((one) => hasOnePage(log, one)) ? '(TRUNCATE false)' : '';
-  await client.query(`VACUUM ${options} ${sources.join(', ')}`);
+  await client.sendAhead(`VACUUM ${options} ${sources.join(', ')}`);
   const inserts = tables
     .filter(([, copy]) => copy.rowCount > 0)
     .map(([table, copy]) => insertion(table, savedRows(copy)));

@@ -52,9 +52,9 @@ type Work<T> = (client: PostgresConnection, name: DatabaseName) => Promise<T>;
 /** After an error, the pool closes the connection. */
 function whileCopying<T>(work: Work<T>): Work<T> {
   return async (client, name) => {
-    await client.query(copying);
+    await client.sendAhead(copying);
     const result = await work(client, name);
-    await client.query('RESET ROLE; RESET ALL');
+    await client.sendAhead('RESET ROLE; RESET ALL');
     return result;
   };
 }

@@ -61,7 +61,7 @@ export class WriteLog {
   async catchUp(client: PostgresConnection): Promise<void> {
     const parser = this.#parser;
     if (parser === undefined) return;
-    await client.query(flush);
+    await client.sendAhead(flush);
     const [{ lsn, inserted } = {}] = await rowsOf(client, end);
     let isFollowed = Number(inserted) >= parser.lsn;
     while (isFollowed && parser.lsn < Number(lsn)) {

@@ -24,6 +24,23 @@ export class PostgresConnection extends pg.Client {
     return this.query<SqlRow>(statement);
   }
 
+  /**
+   * In pipeline mode, this does not wait for the reply. An error closes the connection and fails the
+   * next query, which the server may have run by then.
+   */
+  async sendAhead(text: string): Promise<void> {
+    const reply = this.query(text);
+    if (!this.pipeline) await reply;
+    reply.catch((error: unknown) => {
+      this.connection.stream.destroy(error instanceof Error ? error : undefined);
+    });
+  }
+
+  /** In pipeline mode, `end` would wait for the statement that is running. */
+  abort(): void {
+    this.connection.stream.destroy();
+  }
+
   /** Runs `COPY … FROM stdin`. */
   copyIn(text: string, data: string): Promise<void> {
     return new Promise((resolve, reject) => {

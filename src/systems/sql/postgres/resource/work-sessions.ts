@@ -44,7 +44,7 @@ export class WorkSessions {
     };
     return {
       id: pid,
-      begin: () => counted(client.query('BEGIN')),
+      begin: () => counted(client.sendAhead('BEGIN')),
       run: (parts, clockAheadMs = 0) => counted(this.#run(client, parts, clockAheadMs)),
       runDeferred: hasDeferredTriggers
         ? () => counted(client.query('SET CONSTRAINTS ALL IMMEDIATE'))
@@ -77,7 +77,7 @@ export class WorkSessions {
   async #keep(connection: WorkerConnection): Promise<void> {
     const { client } = connection;
     try {
-      if (client.getTransactionStatus() !== 'I') await client.query('ROLLBACK');
+      if (client.getTransactionStatus() !== 'I') await client.sendAhead('ROLLBACK');
       await client.query('DISCARD ALL');
       this.#idle.push(connection);
     } catch {
@@ -87,7 +87,7 @@ export class WorkSessions {
 
   /** A busy backend does not notice that its client has gone. A pooler may have lent it to another program. */
   async #terminate({ client, pid }: WorkerConnection): Promise<void> {
-    await client.end();
+    client.abort();
     const statement = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
       WHERE pid = ${pid} AND application_name = '${applicationName}'`;
     await this.#sql.query(statement).catch(() => undefined);

@@ -13,6 +13,9 @@ import { WorkSessions } from './work-sessions.ts';
 const tableLocks = `SELECT pid FROM pg_locks JOIN pg_class c ON c.oid = relation
   WHERE locktype = 'relation' AND mode = 'AccessExclusiveLock' AND relpersistence <> 't'`;
 
+/** By default, each deadlock takes a second. Only a superuser may change that. */
+const temporarySettings = { options: '-c deadlock_timeout=1', pipeline: true };
+
 export const workSystem: WorkSystem = {
   opaque: syntax.opaque,
   binaryScripts: false,
@@ -23,8 +26,7 @@ export const workSystem: WorkSystem = {
   async open(url, origin) {
     const service = await openPostgresDatabase(url, origin);
     const { sql, data, tls, endpoint } = service;
-    // Otherwise each deadlock takes a second. Only a superuser may set this.
-    const settings = origin === 'temporary' ? { options: '-c deadlock_timeout=1' } : {};
+    const settings = origin === 'temporary' ? temporarySettings : {};
     const config = { ...clientConfig(new URL(url), tls, statementTimeoutMs), ...settings };
     const deadlocks = new DeadlockDetector(sql);
     const sessions = new WorkSessions(config, sql, deadlocks);
