@@ -18,7 +18,8 @@ export async function unprivilegedAccount(): Promise<SystemUser | undefined> {
   if (process.getuid?.() !== 0) return undefined;
   const id = async (flag: string): Promise<number> =>
     Number(await runProgram('/usr/bin/id', [flag, 'nobody']));
-  return { uid: await id('-u'), gid: await id('-g') };
+  const [uid, gid] = await Promise.all([id('-u'), id('-g')]);
+  return { uid, gid };
 }
 
 /**

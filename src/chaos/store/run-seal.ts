@@ -87,7 +87,9 @@ function lost(
 
 /** Hashes all fields except the seal, in schema order. */
 function digestOf(report: RunReport): string {
-  return sha256(JSON.stringify(runReportShape.parse({ ...report, seal: undefined })));
+  return sha256(
+    JSON.stringify(runReportShape.parse({ ...report, seal: undefined }, { jitless: true })),
+  );
 }
 
 export function sha256(bytes: Uint8Array | string): string {

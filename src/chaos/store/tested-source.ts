@@ -57,7 +57,7 @@ export function testedFiles(appFile: string, names: readonly string[]): TestedSo
       ]),
     ],
     files: Object.fromEntries(files),
-    commit: headOf(folder),
+    commit: prefix === undefined ? undefined : headOf(folder),
   };
 }
 

@@ -50,7 +50,8 @@ export function checkShape<T>(
   path: Path,
   problems: FileProblem[],
 ): T | undefined {
-  const parsed = shape.safeParse(value);
+  // A schema checks few values of a user's file, so compiling it would cost more than it saves.
+  const parsed = shape.safeParse(value, { jitless: true });
   if (parsed.success) return parsed.data;
   return checkExactShape(shape, respell(shape, value, parsed.error.issues), path, problems);
 }

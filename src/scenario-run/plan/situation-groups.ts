@@ -6,7 +6,7 @@ import { usesValue } from '../work/compile.ts';
 import type { Works } from '../work/databases.ts';
 import { growingTokens, isExhaustive, holderPairs, timeless } from '../work/orders.ts';
 import { defaultMaxPauseMs } from '../work/takeover-time.ts';
-import { allLineups, ordersOf } from '../work/third-holder.ts';
+import { allLineups, unsortedOrdersOf } from '../work/third-holder.ts';
 import type { Cell } from './cells.ts';
 import { situationsOf, type Situation } from './situation-steps.ts';
 import { faultsOf, serversNeeded } from './require-faults.ts';
@@ -130,7 +130,7 @@ function replayOf(
   if (work === undefined) return undefined;
   const pairs = holderPairs(work, growingTokens);
   const time = { ...timeless, pausesMs: [defaultMaxPauseMs] };
-  const orders = ordersOf(
+  const orders = unsortedOrdersOf(
     { work, time, lineups: allLineups(work) },
     growingTokens,
     situation.relation,

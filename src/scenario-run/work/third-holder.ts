@@ -69,6 +69,14 @@ export async function findLineups(
 
 /** All orders of two and of three holders, from the simplest. */
 export function ordersOf(
+  space: OrderSpace,
+  tokens: Tokens,
+  relation: HolderRelation,
+): readonly StatementOrder[] {
+  return simplestFirst(unsortedOrdersOf(space, tokens, relation));
+}
+
+export function unsortedOrdersOf(
   { work, time, lineups }: OrderSpace,
   tokens: Tokens,
   relation: HolderRelation,
@@ -80,10 +88,8 @@ export function ordersOf(
     ),
   ];
   const hasLease = relation === 'crash' && time.isDecisive;
-  return simplestFirst(
-    orders.map((order) =>
-      hasLease && order.elapsedMs === 0 ? { ...order, isBeforeExpiry: true } : order,
-    ),
+  return orders.map((order) =>
+    hasLease && order.elapsedMs === 0 ? { ...order, isBeforeExpiry: true } : order,
   );
 }
 

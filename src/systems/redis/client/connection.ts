@@ -2,8 +2,9 @@
  * The connection to one Redis server. No command is ever resent: ioredis retries, resending and its
  * offline queue are disabled. This module performs the handshake so that it can report a refusal.
  */
+import { createRequire } from 'node:module';
 import { isIP } from 'node:net';
-import { Redis } from 'ioredis';
+import type { Redis } from 'ioredis';
 import { Interrupted, PermissionError } from '../../../domain/errors.ts';
 import { untilAborted, neverAborted } from '../../../domain/waiting.ts';
 import { tlsOptions } from '../../../platform/tls-options.ts';
@@ -28,6 +29,8 @@ import type {
 
 export type * from './session.ts';
 
+const require = createRequire(import.meta.url);
+
 interface Connected {
   readonly client: Redis;
   /** The first socket error, if any. */
@@ -50,6 +53,8 @@ export type Locate = (signal: AbortSignal) => Promise<Endpoint>;
 export class RedisConnection implements Sender {
   readonly display: string;
   readonly database: number;
+  /** Every `run` imports this module with the faults of Redis, even if it never connects. */
+  readonly #ioredis = require('ioredis') as { readonly Redis: typeof Redis };
   readonly #locate: Locate;
   readonly #target: Target;
   readonly #origin: Target;
@@ -279,7 +284,7 @@ export class RedisConnection implements Sender {
 
   #client(connectTimeoutMs: number): Connected {
     const { host, port } = this.#endpoint;
-    const client = new Redis({
+    const client = new this.#ioredis.Redis({
       host,
       port,
       ...(this.#tls === undefined ? {} : { tls: { ...this.#tls, servername: this.#serverName() } }),
