@@ -51,6 +51,8 @@ const workWord = wholeWord('job task cron scheduler migration import deploy work
 const describingNamespace = wholeWord('stat metric feature flag setting');
 /** Libraries keep their fencing counter in the namespace of their locks. */
 const fenceCounter = /fenc(?:e|ing)[-_:]?(?:token|counter)s?$/i;
+/** `mutex:report:fencing` belongs to the lock `report`, but `mutex:fencing` is a lock. */
+const counterOfLock = /:.+:fencing(?:[-_:]?(?:token|counter))?$/i;
 /** `lock_timeout` and `yarn.lock` describe a lock or a file. */
 const attribute = wholeWord(`reason timeout ttl duration count counter attempt version enabled
   disabled state status mode policy threshold retries retry wait total screen icon battery code pin
@@ -60,7 +62,7 @@ const otherSubject = wholeWord(`yarn cargo gemfile composer poetry pipfile pnpm 
 
 export function hasLockWord(name: Text, supported = false): boolean {
   if (!stem.test(name)) return false;
-  if (lockSegment.test(name)) return true;
+  if (lockSegment.test(name)) return supported || !counterOfLock.test(name);
   if (!supported && fenceCounter.test(name)) return false;
   const words = wordsOf(name);
   return words.some((word, at) => {

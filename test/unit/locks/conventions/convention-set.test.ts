@@ -51,4 +51,6 @@ test('a fencing counter key is not a lock name', () => {
   const { isLockName } = new ConventionSet([], redisConventions);
   expect(isLockName(stringToText('@simple-redis-mutex:lock-invoice'))).toBe(true);
   expect(isLockName(stringToText('@simple-redis-mutex:fencing-tokens'))).toBe(false);
+  expect(isLockName(stringToText('mutex:report:fencing'))).toBe(false);
+  expect(isLockName(stringToText('mutex:fencing'))).toBe(true);
 });
