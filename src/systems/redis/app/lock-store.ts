@@ -12,6 +12,7 @@ import { maxTokenBytes } from '../wire.ts';
 import { items, type RedisValue } from '../client/replies.ts';
 import type { RedisCommand, RedisSender, TargetConnection } from '../client/outcomes.ts';
 import { scanKeys } from '../lock-reader.ts';
+import { ScoredDeadlines } from './scored-deadlines.ts';
 
 /** Sets `kind` and `members` for KEYS[1] in database ARGV[1]. Reads one page of a collection. */
 const readMembers = `
@@ -29,7 +30,12 @@ elseif kind ~= 'none' then members = { kind } end`;
 /** PEXPIRETIME requires Redis 7. */
 const readScript = `${readMembers}
 local deadline = redis.pcall('PEXPIRETIME', key)
-return { kind, redis.call('PTTL', key), type(deadline) == 'number' and deadline or -1, members }`;
+local scored = kind == 'zset' and redis.call('ZRANGE', key, 0, 63, 'WITHSCORES') or {}
+return { kind, redis.call('PTTL', key), type(deadline) == 'number' and deadline or -1, members, scored }`;
+
+/** Sets the score of member ARGV[3] to ARGV[2], if it is still there. */
+const rescoreScript = `${readMembers}
+return kind == 'zset' and redis.call('ZADD', key, 'XX', ARGV[2], ARGV[3]) or 0`;
 
 /** Sets the TTL of the key to ARGV[2] if it has no members other than ARGV[3..]. */
 const expireScript = `${readMembers}
@@ -47,6 +53,7 @@ export class RedisLockStore implements LockStore {
   readonly #database: number;
   /** Values that were seen to contain a time in the future, with that time. */
   readonly #clientDeadlinesMs = new Map<string, number>();
+  readonly #scores = new ScoredDeadlines();
 
   constructor(connection: TargetConnection, target: Target) {
     this.#connection = connection;
@@ -97,7 +104,7 @@ export class RedisLockStore implements LockStore {
   }
 
   async read(record: string): Promise<readonly LockEntry[]> {
-    const [kind, ttl, deadline, members] = items(await this.#run(readScript, record, []));
+    const [kind, ttl, deadline, members, scored] = items(await this.#run(readScript, record, []));
     const ttlMs = Number(ttl);
     const expiresAtMs = Number(deadline) > 0 ? Number(deadline) : undefined;
     return items(members).flatMap((member, index): readonly LockEntry[] => {
@@ -107,6 +114,11 @@ export class RedisLockStore implements LockStore {
         waiting: kind === 'list' && index > 0,
         ...(kind === 'string' && { value: id }),
       };
+      const score = Number(items(scored)[2 * index + 1]);
+      const endMs = this.#scores.deadlineMs(record, id, score, ttlMs) ?? Infinity;
+      const ownMs = Math.round(endMs - Date.now());
+      if (ownMs < 0) return [];
+      if (ownMs < ttlMs) return [{ ...entry, expiry: 'server', ttlMs: ownMs, expiresAtMs: endMs }];
       if (ttlMs >= 0) return [{ ...entry, expiry: 'server', ttlMs, expiresAtMs }];
       const deadlineMs = this.#clientDeadlineMs(entry.id);
       if (deadlineMs === undefined) return [{ ...entry, expiry: 'never' }];
@@ -119,8 +131,13 @@ export class RedisLockStore implements LockStore {
     return this.#setTtl(record, entries, 1);
   }
 
-  prolong(record: string, entries: readonly LockEntry[], leaseMs: number): Promise<void> {
-    return this.#setTtl(record, entries, leaseMs);
+  async prolong(record: string, entries: readonly LockEntry[], leaseMs: number): Promise<void> {
+    for (const { id } of entries) {
+      const score = this.#scores.scoreAt(record, id, Date.now() + leaseMs);
+      if (score !== undefined)
+        await this.#run(rescoreScript, record, [Buffer.from(String(score)), textToBytes(id)]);
+    }
+    await this.#setTtl(record, entries, leaseMs);
   }
 
   async #setTtl(record: string, entries: readonly LockEntry[], ttlMs: number): Promise<void> {
