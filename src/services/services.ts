@@ -38,6 +38,8 @@ export interface DirectConnection {
   erase(): Promise<void>;
   /** Absent for an HTTP or SMTP dependency. */
   readonly data?: ServerData;
+  /** Absent if its records cannot be read as leases. */
+  readonly store?: LockStore;
   /** Asks the server. Absent for an HTTP or SMTP dependency. */
   readonly describe?: () => Promise<ServerDescription>;
   readonly watchWrites?: WatchWrites;

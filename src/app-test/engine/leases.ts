@@ -18,12 +18,14 @@ import { jitterMs, minClientTimeoutMs, rowPrecisionMs, longDelayMs } from '../te
 import { isData } from './lock-model.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 import type { HeldMessage } from '../instance/held-message.ts';
+import { hasExpiringRecord } from './expiring-records.ts';
 
 /** Ends the leases of an instance, or waits until they expire. */
 export async function expire(
   trial: TrialExecutor,
-  { instance, situation, only, beforeB }: Action<'expire'>,
+  action: Action<'expire'>,
 ): Promise<TrialState['unexpired']> {
+  const { instance, situation, only, beforeB } = action;
   const { tracker } = trial;
   await tracker.refresh();
   if (beforeB !== true && tracker.checkExpiry(instance, situation)) return 'no-expiry';
@@ -36,9 +38,20 @@ export async function expire(
   if (tracker.abandon(instance)) return undefined;
   markExercised(trial);
   // Nothing ends a database session, or a lease of unknown length, in a known time.
-  const shortens = leftMs === Infinity || (!trial.settings.naturalExpiry && only !== 'wait');
+  const shortens = leftMs === Infinity || (await mayShorten(trial, action, leftMs));
   const isSession = entries.every(({ expiry }) => expiry === 'connection');
   return endLeases(trial, instance, { shortens, isSession, waits: only !== 'shorten' });
+}
+
+async function mayShorten(
+  trial: TrialExecutor,
+  { instance, only }: Action<'expire'>,
+  leftMs: number,
+): Promise<boolean> {
+  const { naturalExpiry, isLeaseTooLong = false } = trial.settings;
+  if (naturalExpiry || only === 'wait') return false;
+  if (isLeaseTooLong || only === 'shorten') return true;
+  return !(await hasExpiringRecord(trial, instance, leftMs));
 }
 
 async function endLeases(

@@ -48,8 +48,8 @@ export interface TrialSettings {
   readonly takeovers: TakeoverTimes;
   /** It has new processes, and even a known path gets the full wait. */
   readonly isFresh?: boolean;
-  /** Checks the invariants once more, between the delivery of A's request and A's next step. */
-  readonly checksBeforeResume?: boolean;
+  /** No trial can wait for it. The invariants are then also checked between the delivery of A's request and A's next step. */
+  readonly isLeaseTooLong?: boolean;
 }
 
 export class TrialExecutor extends Executor {

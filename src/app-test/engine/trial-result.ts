@@ -18,7 +18,7 @@ export async function checkDuring(trial: TrialExecutor): Promise<void> {
 
 /** A B that is held has done only part of its work. */
 export async function checkBeforeResume(trial: TrialExecutor): Promise<void> {
-  if (trial.settings.checksBeforeResume !== true || trial.expiry !== 'shortened') return;
+  if (trial.settings.isLeaseTooLong !== true || trial.expiry !== 'shortened') return;
   if (trial.isFinished('B'))
     trial.violations.beforeResume = await checkInvariants(trial.testbed, 'after');
 }

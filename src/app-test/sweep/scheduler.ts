@@ -326,7 +326,7 @@ export class Scheduler {
       naturalExpiry,
       maxLeaseMs: isReported ? undefined : this.#testbed.file.lock.maxLease,
       takeovers: this.#takeovers,
-      checksBeforeResume: whyNotRepeat(this.#baseline.profile.leaseMs, leftMs) !== undefined,
+      isLeaseTooLong: whyNotRepeat(this.#baseline.profile.leaseMs, leftMs) !== undefined,
     };
     const result = await runTrial(pool, this.#baseline, plan, options);
     const report = this.#options.timelines.limit(result.report);

@@ -95,7 +95,7 @@ export class VirtualTrial {
       ...setup.baseline,
     } as unknown as UsualBehavior;
     const { naturalExpiry = false } = setup;
-    const options = { naturalExpiry, takeovers: this.takeovers, checksBeforeResume: false };
+    const options = { naturalExpiry, takeovers: this.takeovers, isLeaseTooLong: false };
     this.executor = new TrialExecutor(testbed, baseline, {
       ...options,
       fault: 'overlap',
