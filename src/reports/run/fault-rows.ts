@@ -60,7 +60,7 @@ export function orderNotes(cells: readonly CellReport[]): readonly string[] {
   const pauseMs = Math.max(0, ...orders.map((one) => one.maxPauseMs ?? one.elapsedMs ?? 0));
   return [
     orders.some(({ isExhaustive }) => !isExhaustive)
-      ? 'There are more than 1,000 interleavings, so each order interrupts a worker at most once. Every statement and commit was tried as that place.'
+      ? 'There are more than 1,000 interleavings, so an order interrupts each worker at most once, before any one of its statements or commits.'
       : [],
     pauseMs === 0
       ? []

@@ -14,6 +14,7 @@ import { aroundFault, type GroupOrders, type PlayedOrder } from './group-plan.ts
 import { coded, withProblems } from './problems.ts';
 import { cellReasons, invariantReports, judgeCell } from './verdicts.ts';
 import { invariantId } from '../../domain/run/scenario.ts';
+import { usesValue } from '../work/compile.ts';
 
 export interface GroupReplay {
   readonly played: ReadonlyMap<StatementOrder, PlayedOrder>;
@@ -153,10 +154,12 @@ function statementsOf(
   const shown = violation ?? played.find(({ result }) => result.doubt !== undefined) ?? played[0];
   if (shown === undefined) return { statements: [] };
   const { holders, elapsedMs } = shown.order;
-  const statements = shown.result.statements.map((one) => ({
-    ...one,
-    fence: holders.find(({ worker }) => worker === one.worker)?.fence ?? null,
-  }));
+  const statements = usesValue(prepared.work, 'fence')
+    ? shown.result.statements
+    : shown.result.statements.map((one) => ({
+        ...one,
+        fence: holders.find(({ worker }) => worker === one.worker)?.fence ?? null,
+      }));
   const [transient] = violation?.result.transient ?? [];
   if (transient !== undefined) return { statements, advice: transientAdvice(transient) };
   const advice =

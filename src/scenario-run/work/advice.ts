@@ -10,6 +10,10 @@ export interface ViolationFacts {
   readonly isTimed: boolean;
 }
 
+/** The statements do not show whether the first write is a part of the work, or only a claim. */
+const takeoverRemedy =
+  ' If the first is only a claim or a heartbeat, check instead that a claim starts a full lease, and that the finishing statement requires the current owner.';
+
 type Ran = StatementReport & CompiledStatement;
 
 export function adviceFor(
@@ -58,7 +62,7 @@ function halfDone(
   { operations }: CompiledWork,
   log: readonly Ran[],
   worker: string | undefined,
-  how: string,
+  how: 'crashed' | 'was rejected',
 ): string | undefined {
   const last = log.findLast((one) => one.worker === worker && tookEffect(one));
   if (last === undefined) return undefined;
@@ -76,8 +80,8 @@ function halfDone(
   const remedy =
     last.isExternal || missing.isExternal
       ? 'Record the intent first, and let the next holder finish the work with the same idempotency key.'
-      : 'Put both in one transaction, or let the next holder finish the work.';
-  return `${last.worker} committed statement ${last.label}, and ${how} before it committed ${missing.label}. No lock prevents that. ${remedy}`;
+      : 'If they belong together, put both in one transaction, or let the next holder finish the work.';
+  return `${last.worker} committed statement ${last.label}, and ${how} before it committed ${missing.label}. No lock prevents that. ${remedy}${how === 'crashed' ? '' : takeoverRemedy}`;
 }
 
 function repeatedToken(log: readonly Ran[]): string | undefined {
