@@ -11,6 +11,8 @@ export interface DataTable {
   readonly removed?: readonly DataRow[];
   /** A key: its name in the notation of a `LockStore`. */
   readonly record?: string;
+  /** A key: it has no TTL, or had none when it was prepared. */
+  readonly persists?: boolean | undefined;
   /** The columns that hold keys, each with the column in which its keys originate. */
   readonly keys?: Readonly<Record<string, KeyOrigin>>;
 }
@@ -39,7 +41,16 @@ export interface Counters {
   advance(steps: ReadonlyMap<string, number>): Promise<void>;
 }
 
+/** The keys that a server has removed because their TTL ran out. */
+export interface ExpiryLog {
+  /** Forgets the earlier ones. */
+  restart(): Promise<void>;
+  /** Call it after the data is read: a server may notice an expiry only then. */
+  read(): Promise<readonly string[]>;
+}
+
 export interface ServerData {
+  readonly expiries?: ExpiryLog;
   readonly counters?: Counters;
   /**
    * Restoring it closes no connection and drops no table, so prepared statements stay valid.

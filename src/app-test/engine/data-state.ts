@@ -8,15 +8,18 @@ import { serialRules } from '../file/schema.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import type { CellEncoder } from '../record/cells.ts';
-import { tableId, type EncodedRow, type TableChange } from '../record/result.ts';
+import { tableId, type EncodedRow, type RunResult, type TableChange } from '../record/result.ts';
 import { encodeRow, keyColumn } from '../record/rows.ts';
 import type { DataChanges, DataRow, DataTable, ServerData } from '../../services/server-data.ts';
 import type { LockStore } from '../../services/services.ts';
 import { without } from '../../domain/multiset.ts';
-import { ignoreMatcher } from '../verdict/tables.ts';
+import { ignoreMatcher, type TableName } from '../verdict/tables.ts';
 
 /** Keys and paths that differ only in their IDs are rows of one table. */
-export interface StateTable extends Pick<TableChange, 'channel' | 'name' | 'keys' | 'isLock'> {
+export interface StateTable extends Pick<
+  TableChange,
+  'channel' | 'name' | 'keys' | 'isLock' | 'persists'
+> {
   /** The rows that `prepare` did not leave. */
   readonly rows: readonly DataRow[];
   /** The rows of `prepare` that are gone. */
@@ -26,7 +29,7 @@ export interface StateTable extends Pick<TableChange, 'channel' | 'name' | 'keys
 }
 
 /** By `tableId`. */
-export interface DataState extends ReadonlyMap<string, StateTable> {
+export interface DataState extends ReadonlyMap<string, StateTable>, Pick<RunResult, 'expired'> {
   /** What `prepare` left, by channel. A server with much data is missing. */
   readonly prepared?: ReadonlyMap<string, readonly DataTable[]>;
   /** The channels whose tables include the rows of `prepare`. */
@@ -62,7 +65,27 @@ export async function readDataState(
       tables.push({ ...table, channel, isLock: channel === leaseChannel && belongsToLock(table) });
   }
   requireBounded(tables);
-  return Object.assign(merged(tables), { prepared });
+  const expired = await readExpired(testbed, exchanges, isLock);
+  return Object.assign(merged(tables), { prepared, expired });
+}
+
+async function readExpired(
+  { services, temporary, store }: Testbed,
+  exchanges: readonly Exchange[],
+  isLock: (record: string) => boolean,
+): Promise<RunResult['expired']> {
+  const expired: TableName[] = [];
+  for (const [channel, service] of services) {
+    const keys = temporary.includes(service) ? await service.data?.expiries?.read() : undefined;
+    if (keys === undefined || keys.length === 0) continue;
+    const locks = exchanges
+      .flatMap((one) => (one.channel === channel ? (one.request.records ?? []) : []))
+      .filter(isLock)
+      .map((record) => store.nameOf(record));
+    const names = keys.filter((key) => !locks.includes(key)).map((key) => maskName(key));
+    for (const name of new Set(names)) expired.push({ channel, name });
+  }
+  return expired.length > 0 ? expired : undefined;
 }
 
 /** Without `prepare`, only some runs begin at a snapshot, so all are compared with empty servers. */
@@ -152,12 +175,21 @@ function contentOf({ body, digest, headers }: HttpRequestFacts): DataRow {
 
 function merged(tables: readonly ReadTable[]): DataState {
   const state = new Map<string, StateTable & Record<'rows' | 'removed', DataRow[]>>();
-  for (const { channel, record, rows, removed = [], keys, isLock, name: exact } of tables) {
+  for (const {
+    channel,
+    record,
+    rows,
+    removed = [],
+    keys,
+    isLock,
+    persists,
+    name: exact,
+  } of tables) {
     const areKeys = record !== undefined;
     const name = areKeys ? maskName(exact) : exact;
     const id = tableId(channel, name);
     const table = state.get(id) ?? { channel, name, keys, isLock, areKeys, rows: [], removed: [] };
-    state.set(id, table);
+    state.set(id, persists === true ? { ...table, persists } : table);
     for (const row of rows) table.rows.push(areKeys ? keyRow(exact, row) : row);
     for (const row of removed) table.removed.push(areKeys ? keyRow(exact, row) : row);
   }
@@ -229,6 +261,7 @@ export function changesOf(
     if (added.length + removed.length === 0) return [];
     const { channel, name, keys, isLock } = table;
     const net = { added: without(added, removed), removed: without(removed, added) };
-    return { channel, name, keys, isLock, ...net };
+    const persists = table.persists ?? initial.get(id)?.persists;
+    return { channel, name, keys, isLock, persists, ...net };
   });
 }

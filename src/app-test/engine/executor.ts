@@ -14,7 +14,7 @@ import { Wakeups } from './wakeups.ts';
 import { untilTrue, untilEvent } from '../../platform/until-true.ts';
 import { runPath, type Testbed } from '../testbed/testbed.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
-import { resetServers } from './reset.ts';
+import { resetServers, restartExpiryLogs } from './reset.ts';
 import { readDataState, type DataState } from './data-state.ts';
 import { Completion, type ProgramKnowledge } from './completion.ts';
 import type { Breakpoint, Suspension, Trap } from '../record/action.ts';
@@ -116,6 +116,7 @@ export class Executor {
   /** @param names the processes that the run will use, in the order in which they begin @throws {Inconclusive} */
   async setUp(names: readonly InstanceName[] = ['A', 'B']): Promise<void> {
     await (this.#pool?.reset(names) ?? resetServers(this.testbed));
+    await restartExpiryLogs(this.testbed);
     await this.testbed.store.tables?.discover();
     const [name, other] = names;
     if (name === undefined || !this.callers.needLogin) return;

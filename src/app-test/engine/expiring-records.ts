@@ -5,9 +5,9 @@
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { LockStore } from '../../services/services.ts';
 import type { TrialExecutor } from './trial-executor.ts';
+import { maskName } from '../../proxy/mask.ts';
 import { ignoreExpected } from '../../domain/errors.ts';
 
-const maxReadRecords = 64;
 /** A record with the TTL of the lease is written, and so expires, a little later. */
 const leaseFactor = 1.1;
 
@@ -27,7 +27,8 @@ export async function hasExpiringRecord(
     const written = writes
       .flatMap((one) => (one.channel === channel ? (one.request.records ?? []) : []))
       .filter((record) => !locks.includes(record));
-    for (const record of [...new Set(written)].slice(0, maxReadRecords))
+    // One key stands for those of a batch, which differ only in their IDs.
+    for (const record of new Map(written.map((one) => [maskName(one), one])).values())
       if (await expiresWithin(store, record, leftMs * leaseFactor)) return true;
   }
   return false;

@@ -31,6 +31,11 @@ export async function resetServers(testbed: Testbed): Promise<void> {
   await runWithServers(testbed, 'setup');
 }
 
+export async function restartExpiryLogs({ temporary, signal }: Testbed): Promise<void> {
+  const restarts = temporary.map(async ({ data }) => data?.expiries?.restart());
+  await untilAborted(Promise.all(restarts), signal);
+}
+
 /** Restarts or resets the server of each `process` dependency. @throws {Inconclusive} */
 export async function renewProcessServers(testbed: Testbed): Promise<void> {
   for (const server of processServers(testbed)) await server.renew();

@@ -70,6 +70,7 @@ export class SerialRuns {
     const runs = this.#runs.map(({ state, ...run }) => ({
       ...run,
       changes: state && changesOf(state, initial, this.encoder),
+      expired: state?.expired,
     }));
     const baseline = { ...this.#settings, compared: this.#compared(), runs };
     const file = runPath(this.#testbed, `baselines/serial-${(this.#saved += 1)}.json`);

@@ -57,7 +57,8 @@ async function recordData(trial: TrialExecutor, told: RunResult): Promise<void> 
   const mayRerun = violations.after.some(({ kind }) => kind !== 'at-most-once');
   if (!isCompared(trial) && !mayRerun) return;
   const state = await trial.readData(isCompared(trial));
-  const result = { ...told, changes: state && basis.changesOf(state, trial.encoder) };
+  const changes = state && basis.changesOf(state, trial.encoder);
+  const result = { ...told, changes, expired: state?.expired };
   trial.result = result;
   trial.gaveUp = [...(mayRerun ? actors.keys() : [])].filter(
     (name) => mayRunAgain(basis.reference, { result, oneProcess: sharesProcess }, name) !== 'no',

@@ -16,6 +16,8 @@ export interface TableChange {
   readonly name: string;
   /** It belongs to the recognized lock. */
   readonly isLock?: boolean | undefined;
+  /** It has or had a Redis key without a TTL. */
+  readonly persists?: boolean | undefined;
   /** The columns that hold keys, each with the column in which its keys originate. */
   readonly keys?: Readonly<Record<string, KeyOrigin>> | undefined;
   readonly added: readonly EncodedRow[];
@@ -84,6 +86,8 @@ export interface RunResult {
   readonly operations: Readonly<Partial<Record<InstanceName, OperationRecord>>>;
   /** Absent if the data was not read. */
   readonly changes?: readonly TableChange[] | undefined;
+  /** The Redis keys, other than locks, whose expiry the server reported during the run. */
+  readonly expired?: readonly Pick<TableChange, 'channel' | 'name'>[] | undefined;
 }
 
 /** The instances that ran, one after the other. */

@@ -18,6 +18,7 @@ import { responseFields, serialViolation, undecidedProblem } from './serial-find
 import { judgeSerial, SerialCheck } from './serial.ts';
 import type { ViolationCause } from '../../domain/run/violation.ts';
 import { breachesOf, isLackOfProgress, worksWithoutLock } from './contract.ts';
+import { expiredKeys, keyNames } from './expired-keys.ts';
 import { listOf } from '../../domain/amount.ts';
 import { asItHappened, staleWorkers } from './actual-fault.ts';
 import { isUnder } from '../../domain/run/app-faults.ts';
@@ -182,7 +183,7 @@ function judgeRule(
   if (result?.changes === undefined || !reference.seesWork(rule.ignore)) return {};
   const trial = { result, oneProcess, hasFault: hasFault(facts), stale: staleWorkers(facts) };
   const compare = (): InvariantResult =>
-    compareWithSerial(new SerialCheck(rule, trial, reference), facts, reveal);
+    compareDespiteExpiry(new SerialCheck(rule, trial, reference), facts, reveal);
   if (isUnder(rule, endedWritingSession(facts) ? 'crash' : fault)) return compare();
   if (facts.needsSerialData !== true) return {};
   const compared = compare();
@@ -195,6 +196,28 @@ function uncheckedDifference({ name, under }: SerialRule, fault: string): AppPro
     message: `${fault} left other data than any serial run, and no invariant says whether that is acceptable`,
     hint: `Add an invariant that must be satisfied after this fault, or set in ${name}: under: [${[...under, fault].join(', ')}]`,
   };
+}
+
+/** An expired key may differ. What the program wrote elsewhere because of its expiry may not. */
+function compareDespiteExpiry(
+  check: SerialCheck,
+  facts: TrialFacts,
+  reveal: Reveal,
+): InvariantResult {
+  const { rule, trial, reference } = check;
+  const whole = compareWithSerial(check, facts, reveal);
+  const expired = (whole.violation ?? whole.problem) ? expiredKeys(trial.result, reference) : [];
+  if (expired.length === 0) return whole;
+  const names = keyNames(expired);
+  const warning = `${rule.name} did not compare ${names}, whose TTL had run out`;
+  const rest = new SerialCheck(rule, { ...trial, expired }, reference);
+  const compared = compareWithSerial(rest, facts, reveal);
+  if (compared.violation !== undefined)
+    return {
+      ...compared,
+      warning: `the TTL of ${names} ran out in a run that ${rule.name} compared. If the program relies on that data after a pause, give it a longer TTL`,
+    };
+  return rest.seesWork ? { ...compared, warning: compared.warning ?? warning } : { warning };
 }
 
 function compareWithSerial(check: SerialCheck, facts: TrialFacts, reveal: Reveal): InvariantResult {

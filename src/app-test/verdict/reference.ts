@@ -102,14 +102,17 @@ export class Reference {
 
   /** Whether a serial run changes anything that is not ignored. */
   seesWork(ignore: readonly string[]): boolean {
-    return getOrInsert(this.#seesWork, JSON.stringify(ignore), () => {
-      const [initial] = this.runsOf('');
-      if (initial === undefined) return false;
-      const covers = notIgnored(ignore);
-      return (['A', 'B', 'AB', 'BA'] as const).some(
-        (order) => this.runsOf(order).length > 0 && !this.hasData(initial, [order], covers),
-      );
-    });
+    return getOrInsert(this.#seesWork, JSON.stringify(ignore), () =>
+      this.changesAny(notIgnored(ignore)),
+    );
+  }
+
+  changesAny(covers: Covers): boolean {
+    const [initial] = this.runsOf('');
+    if (initial === undefined) return false;
+    return (['A', 'B', 'AB', 'BA'] as const).some(
+      (order) => this.runsOf(order).length > 0 && !this.hasData(initial, [order], covers),
+    );
   }
 
   #alike(order: SerialOrder, oneProcess = false): readonly SerialRun[] {

@@ -13,12 +13,14 @@ import { type JudgedTrial, Participation } from './participation.ts';
 import type { Reference } from './reference.ts';
 import {
   callersOf,
+  idOf,
   isResponse,
   notIgnored,
   responseName,
   tablesOf,
   withCommonAfter,
   type Covers,
+  type TableName,
 } from './tables.ts';
 import { WriteKinds, writtenBy } from './writes.ts';
 
@@ -27,6 +29,8 @@ export interface SerialTrial extends JudgedTrial {
   readonly hasFault: boolean;
   /** These worked after their lease. Many clients then throw at the release, which undoes nothing. */
   readonly stale?: readonly InstanceName[];
+  /** The keys that are not compared, because their TTL ran out. */
+  readonly expired?: readonly TableName[];
 }
 
 /** The comparison of a trial with one serial run. */
@@ -118,10 +122,15 @@ export class SerialCheck {
     this.rule = rule;
     this.trial = trial;
     this.reference = reference;
-    this.#covers = notIgnored(rule.ignore);
+    const [isInRule, expired] = [notIgnored(rule.ignore), new Set(trial.expired?.map(idOf))];
+    this.#covers = (table, column) => isInRule(table, column) && !expired.has(idOf(table));
     // A write to what the rule ignores is no work.
     const kinds = new WriteKinds(reference, trial.result, this.#covers, 'nothing');
     this.participation = new Participation(reference, trial, this.#covers, kinds);
+  }
+
+  get seesWork(): boolean {
+    return this.reference.changesAny(this.#covers);
   }
 
   equalsRunOfBoth(): boolean {

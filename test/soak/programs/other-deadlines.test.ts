@@ -32,3 +32,36 @@ it.each(['counter-expires', 'marker-expires'])(
     expect(findings).toMatchObject([{ invariant: 'same-as-serial', fault: 'pause' }]);
   },
 );
+
+function expiringKeys(variant: string) {
+  const spec = scoredLock();
+  const command = [process.execPath, fixture('expiring-keys.js'), variant];
+  return { ...spec, app: { ...spec.app, command } };
+}
+
+const afterLease = ['--fault', 'pause', '--fault', 'slow-holder', '--max-pairs', '0'];
+
+it.each(['plain', 'counts'])('does not take an expired key for damage: %s', async (variant) => {
+  const { trials } = await expectExit(0, expiringKeys(variant), ...afterLease);
+  expect(trials.filter(({ warnings }) => warnings).map(({ fault }) => fault)).toEqual(
+    expect.arrayContaining(['pause', 'slow-holder']),
+  );
+});
+
+it('does not take the expiry of a prepared key for damage', async () => {
+  const prepare = [{ command: 'redis-cli -u "$DATA_URL" SET session 1 PX 3000' }];
+  const { trials } = await expectExit(0, { ...expiringKeys('plain'), prepare }, ...afterLease);
+  expect(trials.flatMap(({ warnings = [] }) => warnings).join()).toContain('session');
+});
+
+it.each(['lost-update', 'loses-ttl'])('finds damage beside an expired key: %s', async (variant) => {
+  const { findings } = await expectExit(1, expiringKeys(variant), ...afterLease, '--fail-fast');
+  expect(findings).toMatchObject([{ invariant: 'same-as-serial' }]);
+});
+
+it('does not count a trial as compared if all its data has expired', async () => {
+  const { trials } = await expectExit(0, expiringKeys('only-key'), ...afterLease);
+  const isCompared = trials.map(({ exercised }) => exercised?.includes('same-as-serial'));
+  expect(new Set(isCompared)).toEqual(new Set([true, false]));
+  expect(isCompared).toEqual(trials.map(({ warnings }) => warnings === undefined));
+});

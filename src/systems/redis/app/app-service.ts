@@ -17,6 +17,7 @@ import { serverConnection, type ClientOptions, type RedisSender } from '../clien
 import { fieldsOf, items } from '../client/replies.ts';
 import { connectToTarget, sentinelConnection } from '../client/routing.ts';
 import { openLoginRelay, type AnyLogin } from './any-login.ts';
+import { RedisExpiryLog } from './expiry-log.ts';
 import { RedisLockStore } from './lock-store.ts';
 import { majorityStore } from './majority-store.ts';
 import { redisData, redisWatch } from './server-data.ts';
@@ -110,7 +111,7 @@ async function openRouted(options: ClientOptions): Promise<Servers> {
   const store = new RedisLockStore(connection, target);
   const sentinels = target.kind === 'redis-sentinel' ? await announcedSentinels(options) : [];
   const discovered = [...(await connection.announced()), ...sentinels];
-  const data = redisData([connection]);
+  const data = { ...redisData([connection]), expiries: new RedisExpiryLog([connection]) };
   return {
     topology: { seeds: target.endpoints, discovered },
     store,
@@ -123,6 +124,7 @@ async function openRouted(options: ClientOptions): Promise<Servers> {
     watchWrites: redisWatch([connection]),
     close() {
       data.forget();
+      data.expiries.close();
       connection.close();
       return Promise.resolve();
     },
@@ -152,9 +154,10 @@ async function openIndependent(options: ClientOptions): Promise<Servers> {
   const [seed, ...otherSeeds] = target.endpoints;
   const first = serverConnection(options, seed);
   const rest = otherSeeds.map((endpoint) => serverConnection(options, endpoint));
-  const data = redisData([first, ...rest]);
+  const data = { ...redisData([first, ...rest]), expiries: new RedisExpiryLog([first, ...rest]) };
   const close = (): Promise<void> => {
     data.forget();
+    data.expiries.close();
     for (const connection of [first, ...rest]) connection.close();
     return Promise.resolve();
   };

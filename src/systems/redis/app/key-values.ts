@@ -22,6 +22,11 @@ export const keysPerRequest = 1000;
 /** A cluster has only database 0, and its node refuses the keys of others. */
 const prelude = `
 local function databases() return string.gmatch(redis.call('INFO', 'keyspace'), 'db(%d+):') end
+-- KEYS only hides an overdue key. SCAN makes the server report its expiry.
+local function allKeys()
+  redis.call('SCAN', 0, 'COUNT', redis.call('DBSIZE') + ${keysPerRequest})
+  return redis.call('KEYS', '*')
+end
 local found = {}
 local function add(key, database)
   local kind = redis.pcall('TYPE', key).ok
@@ -43,7 +48,7 @@ for database in databases() do
   for _, key in ipairs(${keys}) do ${action} end
 end
 return cjson.encode(found)`;
-const readAllScript = forEachKey(`redis.call('KEYS', '*')`, 'add(key, database)');
+const readAllScript = forEachKey('allKeys()', 'add(key, database)');
 const readScript = forEachKey('ARGV', 'add(key, database)');
 const deleteScript = forEachKey('ARGV', `redis.pcall('DEL', key)`);
 const scanScript = `${prelude}

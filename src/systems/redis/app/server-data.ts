@@ -74,8 +74,8 @@ function uncomparedParts([, , ttlMs, kind]: KeyValue): readonly string[] {
 }
 
 function tableOf(key: KeyValue): DataTable {
-  const [name, database] = key;
-  return { name, record: `${database}:${name}`, rows: rowsOf(key) };
+  const [name, database, ttlMs] = key;
+  return { name, record: `${database}:${name}`, rows: rowsOf(key), persists: ttlMs === 0 };
 }
 
 function tablesOf({ name, before, now }: KeyChange): readonly DataTable[] {
@@ -85,7 +85,8 @@ function tablesOf({ name, before, now }: KeyChange): readonly DataTable[] {
       (tables) => tables.find((table) => table.record === record)?.rows,
     );
     const [rows, removed] = [without(last, first), without(first, last)];
-    return rows.length + removed.length === 0 ? [] : { name, record, rows, removed };
+    const persists = [...old, ...current].some((table) => table.persists);
+    return rows.length + removed.length === 0 ? [] : { name, record, rows, removed, persists };
   });
 }
 

@@ -38,7 +38,7 @@ interface Connected {
 }
 
 export type SessionSource = Pick<RedisConnection, 'display' | 'endpoint' | 'session' | 'close'> &
-  Partial<Pick<RedisConnection, 'trackKeys'>>;
+  Partial<Pick<RedisConnection, 'trackKeys' | 'trackExpiries'>>;
 
 export interface KeyTracking {
   /** Waits until every earlier change was reported. @throws {TargetError} if the socket was lost */
@@ -192,22 +192,44 @@ export class RedisConnection implements Sender {
    * @param prefixes of the keys to report, none of which may begin with another. Default: all keys.
    * @throws {PermissionError | TargetError} for example before Redis 6
    */
-  async trackKeys(
+  trackKeys(
     onChange: (keys: readonly Buffer[] | null) => void,
     prefixes: readonly Buffer[] = [],
+  ): Promise<KeyTracking> {
+    return this.#listen(async (client, send) => {
+      client.on('messageBuffer', (_channel, keys: unknown) => {
+        onChange(Array.isArray(keys) ? keys : null);
+      });
+      const id = String(await send(['CLIENT', 'ID']));
+      const scope = prefixes.flatMap((prefix) => ['PREFIX', prefix]);
+      await send(['CLIENT', 'TRACKING', 'ON', 'REDIRECT', id, 'BCAST', ...scope]);
+      await send(['subscribe', '__redis__:invalidate']);
+    });
+  }
+
+  /**
+   * Reports each key that expires, if the server's `notify-keyspace-events` includes `Ex`.
+   * @throws {PermissionError | TargetError}
+   */
+  trackExpiries(onExpiry: (key: Buffer) => void): Promise<KeyTracking> {
+    return this.#listen(async (client, send) => {
+      client.on('pmessageBuffer', (_pattern, _channel, key: Buffer) => {
+        onExpiry(key);
+      });
+      await send(['psubscribe', '__keyevent@*__:expired']);
+    });
+  }
+
+  /** A subscription needs a socket of its own. */
+  async #listen(
+    subscribe: (client: Redis, send: (command: Command) => Promise<unknown>) => Promise<void>,
   ): Promise<KeyTracking> {
     const how = { signal: neverAborted() };
     const { client, cause } = await this.#connect(how.signal);
     const session = this.#bind(client, cause);
     const close = client.disconnect.bind(client, false);
-    client.on('messageBuffer', (_channel, keys: unknown) => {
-      onChange(Array.isArray(keys) ? keys : null);
-    });
     try {
-      const id = String(await session.send(['CLIENT', 'ID'], how));
-      const scope = prefixes.flatMap((prefix) => ['PREFIX', prefix]);
-      await session.send(['CLIENT', 'TRACKING', 'ON', 'REDIRECT', id, 'BCAST', ...scope], how);
-      await session.send(['subscribe', '__redis__:invalidate'], how);
+      await subscribe(client, (command) => session.send(command, how));
     } catch (error) {
       close();
       throw error;

@@ -169,6 +169,10 @@ export class ServerConnection implements TargetConnection {
     return this.#source.trackKeys?.(onChange);
   }
 
+  async trackExpiries(onExpiry: (key: Buffer) => void): Promise<KeyTracking | undefined> {
+    return this.#source.trackExpiries?.(onExpiry);
+  }
+
   primaries(): Promise<readonly ServerConnection[]> {
     return Promise.resolve([this]);
   }
