@@ -107,7 +107,7 @@ export function conflictLegend({ steps = [], summary, kind }: Finding): string |
   if (steps.some(({ conflict }) => conflict)) return '! marks the steps that conflict.';
   return summary === undefined || kind === 'lock'
     ? undefined
-    : 'No step is marked: no cycle of conflicts between A and B explains this. The cause may be a fault, or state that fencepost does not see.';
+    : 'The order of these requests does not explain the violation. The cause may be the fault itself, or data outside the servers, such as a file.';
 }
 
 export function exhibitAdvice({ main, findings, others }: Exhibit): readonly string[] {

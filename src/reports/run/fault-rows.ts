@@ -64,7 +64,7 @@ export function orderNotes(cells: readonly CellReport[]): readonly string[] {
       : [],
     pauseMs === 0
       ? []
-      : `The orders also ran with a pause of up to ${formatDuration(pauseMs)} before the next worker began. An order that several faults allow runs only once.`,
+      : `The orders also ran with a pause of up to ${formatDuration(pauseMs)} before the next worker began. If two faults lead to the same order, it runs once and counts for both.`,
     orders.some(({ sessionsEnded = 0 }) => sessionsEnded > 0)
       ? 'A worker lost its advisory lock by the end of its session, and stopped at its next statement on that connection.'
       : [],

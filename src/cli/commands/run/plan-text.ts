@@ -15,7 +15,7 @@ export function estimateLines(estimate: RunEstimate | undefined): readonly strin
   const orders = Math.max(0, ...estimate.faults.map((fault) => fault.orders));
   return [
     kills === 0
-      ? `Up to about ${amount(orders, 'order')} of the statements to check for each fault. A long search reports the time that is left.`
+      ? `An estimated ${amount(orders, 'order')} of the statements to check for each fault. A long search reports the time that is left.`
       : `About ${duration} and ${amount(kills, 'kill')} of a lock server. A fault is injected once more to confirm a violation${most}.`,
     ...endToEnd.map(
       (name) =>

@@ -15,7 +15,7 @@ const anyString = stringLock({
 });
 
 const mayCount =
-  'the value may count holders: all of them are then forgotten, and other keys that list them or their jobs stay as they are';
+  'the value is a number, so it may be a count of holders. The release would then free all their places, but not remove them or their jobs from other keys';
 
 export const plainRedis: RedisConvention = notifyingSpring({
   ...anyString,

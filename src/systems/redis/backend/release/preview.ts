@@ -272,7 +272,10 @@ export function recordUndoAbility({ grant, release, stored: { record } }: Record
     return { can: false, reason: 'the release changes several keys of the library' };
   return isWholeRecord(grant, record)
     ? { can: true }
-    : { can: false, reason: 'the holder is only a part of its key' };
+    : {
+        can: false,
+        reason: 'the release removes one entry of a key, and an undo restores only whole keys',
+      };
 }
 
 function isWholeRecord(

@@ -85,7 +85,7 @@ describe('options', () => {
   });
 
   test.each([
-    ['SET jobs:lock 3', [], ['may count holders']],
+    ['SET jobs:lock 3', [], ['count of holders']],
     ['SET jobs:lock 3 EX 600', [], []],
     ['SET jobs:lock worker-3', [], []],
     ['SADD jobs:lock a b', ['--convention=member', '--holder=a'], ['no waiter is notified']],
@@ -95,7 +95,7 @@ describe('options', () => {
     const args = ['jobs:lock', ...selection, '--observe=1ms', '--target', lab.target];
     const { stdout } = await fencepost(['release', ...args, '-o', 'json']);
     const { preview } = JSON.parse(stdout) as { preview: { warnings: string[] } };
-    expect(preview.warnings.join().match(/may count holders|no waiter is notified/g) ?? []).toEqual(
+    expect(preview.warnings.join().match(/count of holders|no waiter is notified/g) ?? []).toEqual(
       expected,
     );
   });
