@@ -282,6 +282,7 @@ export class BaselineRuns {
     | 'checksMemory'
     | 'operations'
     | 'timeoutMs'
+    | 'waitTimeoutMs'
     | 'needsQuorum'
   > {
     const { mode, trigger, after, replicas, timeout } = this.#testbed.file.app;
@@ -294,6 +295,7 @@ export class BaselineRuns {
       checksMemory: replicas === 1 || after !== undefined,
       operations: this.#testbed.file.pair,
       timeoutMs: timeout,
+      waitTimeoutMs: this.#testbed.file.lock.waitTimeout,
     };
   }
 

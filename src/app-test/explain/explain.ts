@@ -153,6 +153,7 @@ const causesAfterFault: readonly (CauseCode | undefined)[] = [
   'release-skipped',
   'wait-ended-without-grant',
   'failed-after-wait',
+  'wrong-wait-timeout',
   'waits-for-itself',
   'missed-wakeup',
   'unused-lock',

@@ -74,6 +74,10 @@ export const fixes: Readonly<Record<CauseCode, Fix>> = {
     'faulty-waiter',
     'The client must count the lease from the attempt that succeeded, not from the first. Also check for a timeout that includes the wait',
   ],
+  'wrong-wait-timeout': [
+    'faulty-waiter',
+    'Check the unit of the timeout that the program passes, and that one deadline covers all attempts. If the program should wait that long, correct lock.waitTimeout',
+  ],
   'waits-for-itself': [
     'faulty-waiter',
     'Before you retry an acquire, remove the entry of the failed attempt, or start a new session',

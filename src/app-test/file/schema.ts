@@ -227,6 +227,9 @@ const baseShape = z.strictObject({
           'A lock name or glob. By default, fencepost detects the lock in a run without faults.',
         ),
       maxLease: durationShape.optional().describe('A longer lease violates lock-expires.'),
+      waitTimeout: waitShape
+        .optional()
+        .describe('How long the program waits for a busy lock. The fault waiter checks that.'),
       convention: z
         .record(text, z.unknown())
         .optional()

@@ -47,6 +47,8 @@ export interface ProgramFacts {
   /** The longest wait for an instance to do that after a fault. */
   readonly recoveryMs: number;
   readonly timeoutMs: number;
+  /** `lock.waitTimeout`. */
+  readonly waitTimeoutMs?: number | undefined;
 }
 
 export type Place = Omit<TrialSpec, 'fault'>;

@@ -8,7 +8,15 @@ import type { TrialState } from './state.ts';
 import { beginB, conclude, wait } from './steps.ts';
 import type { Place, ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
 import { runBothTo, takeTurns } from './turns.ts';
-import { awaitProgress, lastWrite, missedRelease, noProgress, whyNotOutwait } from './handover.ts';
+import {
+  awaitProgress,
+  lastWrite,
+  missedRelease,
+  noProgress,
+  vacate,
+  whyNotOutwait,
+} from './handover.ts';
+import { judgeEndedWait, judgeOverdueWait, longestWaitMs, whyNotTimeWait } from './wait-timeout.ts';
 
 export const waiter: Strategy = {
   plan: places,
@@ -35,28 +43,67 @@ function places(program: ProgramFacts): readonly Place[] {
 function aroundRelease(
   point: PausePoint,
   release: PausePoint,
-  { profile: { inSession = false, leaseMs }, canEnqueue = false }: ProgramFacts,
+  { profile: { inSession = false, leaseMs }, canEnqueue = false, waitTimeoutMs }: ProgramFacts,
 ): readonly Place[] {
+  // At its release, the clock of A no longer matters. But a held release would stop the pings of a session.
+  const last = inSession ? point : release;
   return [
     // In a queue, the pairs of `overlap` have this schedule.
     ...(canEnqueue || leaseMs === undefined ? [] : [{ point, variant: 'early-release' } as const]),
-    // At its release, the clock of A no longer matters. But a held release would stop the pings of a session.
-    ...(leaseMs === undefined
-      ? []
-      : [{ point: inSession ? point : release, variant: 'long-wait' } as const]),
+    ...(leaseMs === undefined ? [] : [{ point: last, variant: 'long-wait' } as const]),
+    ...(waitTimeoutMs === undefined ? [] : [{ point: last, variant: 'wait-timeout' } as const]),
   ];
 }
 
 function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
-  const tooLong = plan.variant === 'long-wait' ? whyNotOutwait(plan, program) : undefined;
-  if (tooLong !== undefined) return notReached(tooLong);
+  const obstacle = whyNotRun(plan, program);
+  if (obstacle !== undefined) return notReached(obstacle);
   const held = yield* runBothTo({ point: plan.point, at: 'request' }, program);
   if (!held.A.held) return pointNotReached(plan, program, held);
-  return yield* (plan.variant === 'early-release' ? releaseEarly : disturbWaiter)(
-    held,
-    program,
-    plan,
-  );
+  if (plan.variant === 'early-release') return yield* releaseEarly(held, program);
+  if (plan.variant === 'wait-timeout') return yield* outlastWaiter(held, program, plan);
+  return yield* disturbWaiter(held, program, plan);
+}
+
+function whyNotRun(plan: TrialSpec, program: ProgramFacts): string | undefined {
+  if (plan.variant === 'long-wait') return whyNotOutwait(plan, program);
+  return plan.variant === 'wait-timeout' ? whyNotTimeWait(program) : undefined;
+}
+
+/** A keeps the lock until B has given up, or should have. B must then leave no entry that blocks others. */
+function* outlastWaiter(
+  held: TrialState,
+  program: ProgramFacts,
+  plan: TrialSpec,
+): Script<StrategyResult> {
+  yield* beginB(held);
+  yield wait('B', 'turn');
+  const state = yield* keepWaiting(longestWaitMs(program), program);
+  const lostHold = holdEnded(state, plan, program);
+  if (lostHold !== undefined) return lostHold;
+  const text = state.timedOut ? 'had outlasted lock.waitTimeout' : 'stopped waiting';
+  yield { type: 'note', instance: 'B', kind: 'fault', text };
+  if (!state.timedOut) yield wait('B', 'turn');
+  yield* release(false, program);
+  const hang = (yield* awaitProgress('B', program)) ?? (yield* vacate('B', plan, program));
+  if (hang !== undefined) return hang;
+  const end = yield* conclude(program);
+  return state.timedOut ? judgeOverdueWait(end.B, program) : judgeEndedWait(state.B, program);
+}
+
+/** @returns the outcome, if A did not remain the holder while B waited */
+function holdEnded(
+  state: TrialState,
+  plan: TrialSpec,
+  program: ProgramFacts,
+): StrategyResult | undefined {
+  if (state.A.lastHeld?.timedOut === true && plan.point.lockEffect !== 'release')
+    return { ...notReached('A stopped waiting for its delayed request'), disturbed: true };
+  if (state.A.locks.length > 0) return undefined;
+  return {
+    ...notReached('the lease of A ended while B was waiting'),
+    disturbed: isOverdue(state, program),
+  };
 }
 
 /** The lock becomes free after the attempt of B, but before B can ask for a notification. */
@@ -102,13 +149,8 @@ function* disturbWaiter(
   if (!timedOut || B.finished || !B.requests.some(({ contests }) => contests))
     return yield* withoutFault(`instance B did not wait for the lock (${B.summary})`, program);
   const state = yield* disturb(plan, program);
-  if (state.A.lastHeld?.timedOut === true && plan.point.lockEffect !== 'release')
-    return { ...notReached('A stopped waiting for its delayed request'), disturbed: true };
-  if (state.A.locks.length === 0)
-    return {
-      ...notReached('the lease of A ended while B was waiting'),
-      disturbed: isOverdue(state, program),
-    };
+  const lostHold = holdEnded(state, plan, program);
+  if (lostHold !== undefined) return lostHold;
   return yield* (program.profile.keepsLock ? leadOn : handOver)(state, plan, program);
 }
 

@@ -31,6 +31,18 @@ export function coverageGaps(
     ...untested(trials),
     ...queuedRequests(trials),
     ...(isPartial ? [] : unreachedWrites(baseline, trials, skipped)),
+    ...(isPartial ? [] : untimedWait(baseline, trials)),
+  ];
+}
+
+function untimedWait(
+  { waitTimeoutMs }: Baseline,
+  trials: readonly TrialReport[],
+): readonly string[] {
+  if (waitTimeoutMs === undefined || trials.some(({ variant }) => variant === 'wait-timeout'))
+    return [];
+  return [
+    'lock.waitTimeout was not checked. That requires the fault waiter, and a recognized lock that the program releases.',
   ];
 }
 

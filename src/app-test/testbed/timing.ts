@@ -93,6 +93,8 @@ export const maxNaturalLeaseMs = 10_000;
 export const cutOffSilenceMs = 200;
 /** `waiter`, `lock-request`: B reacts to its fault. A then releases the lock. */
 export const waiterReactionMs = 300;
+/** A wait may differ from `lock.waitTimeout` by this share, and last `idleMs` more, as with a back-off. */
+export const waitTimeoutTolerance = 0.5;
 /** A waiter leaves a free lock unused for this share of a lease. It has then missed the release. */
 export const stalledLeases = 0.8;
 /** `slow-holder`: a step takes this many leases. A client that still has its lock then renews it. */

@@ -47,9 +47,9 @@ export function breachesOf(facts: TrialFacts, reference: Reference): readonly Re
   ];
 }
 
-/** Only a strategy can observe this breach. */
-export function isLackOfProgress({ kind, invariant }: RecordedViolation): boolean {
-  return kind === 'lock' && invariant === 'progress';
+/** Only a strategy can observe this breach. A timeout in the user's file must hold even without damage. */
+export function isLackOfProgress({ kind, invariant, cause }: RecordedViolation): boolean {
+  return kind === 'lock' && invariant === 'progress' && cause?.code !== 'wrong-wait-timeout';
 }
 
 function breach(

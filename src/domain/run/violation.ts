@@ -62,6 +62,7 @@ export type CauseCode =
   | 'renewal-retakes-lock'
   | 'renewal-deletes-lock'
   | 'failed-after-wait'
+  | 'wrong-wait-timeout'
   | 'waits-for-itself'
   | 'missed-wakeup'
   | 'unused-lock'

@@ -56,7 +56,7 @@ it('does not take the expiry of a prepared key for damage', async () => {
 
 it.each(['lost-update', 'loses-ttl'])('finds damage beside an expired key: %s', async (variant) => {
   const { findings } = await expectExit(1, expiringKeys(variant), ...afterLease, '--fail-fast');
-  expect(findings).toMatchObject([{ invariant: 'same-as-serial' }]);
+  expect(new Set(findings.map(({ invariant }) => invariant))).toEqual(new Set(['same-as-serial']));
 });
 
 it('does not count a trial as compared if all its data has expired', async () => {

@@ -141,3 +141,17 @@ it('has the delay in the ID of a trial that waits for the timer of a queue', asy
     { trial, invariant: 'no-foreign-release', heldMs: expect.any(Number) as number },
   ]);
 });
+
+it.each([
+  ['redis', 'times-out', 0],
+  ['etcd', 'times-out', 0],
+  ['redis', 'atomic', 1],
+  ['etcd', 'atomic', 1],
+  ['redis', 'atomic try-once', 1],
+])('checks lock.waitTimeout on %s: %s exits %i', async (system, variants, code) => {
+  const spec = { ...waiter(system, variants), lock: { system, waitTimeout: '3s' } };
+  const { trials, findings } = await expectExit(code, spec, ...noPairs);
+  const timed = trials.filter(({ variant }) => variant === 'wait-timeout');
+  expect(timed).toMatchObject([{ outcome: code === 0 ? 'passed' : 'violated' }]);
+  expect(findings.filter(({ cause }) => cause?.code === 'wrong-wait-timeout')).toHaveLength(code);
+});
