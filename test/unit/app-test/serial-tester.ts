@@ -111,6 +111,7 @@ export function tester(
     );
   return {
     judge,
+    resultOf,
     reference,
     outcome: (...args: Parameters<typeof judge>) => judge(...args).outcome,
   };
