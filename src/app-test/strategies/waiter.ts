@@ -270,8 +270,15 @@ function* release(isUnheard: boolean, { points }: ProgramFacts): Script<void> {
 }
 
 /** The verdict drops it if B also fails after A without a fault. */
-function failureAfterWait({ B }: TrialState, { lockNames }: ProgramFacts): Violation | undefined {
-  if (!B.failed || !B.requests.some(({ lockEffect }) => lockEffect === 'acquire')) return undefined;
+function failureAfterWait(
+  { A, B }: TrialState,
+  { lockNames }: ProgramFacts,
+): Violation | undefined {
+  const acquire = B.requests.findLast(({ lockEffect }) => lockEffect === 'acquire');
+  if (!B.failed || acquire === undefined) return undefined;
+  // A queue grants the lock without telling B, whose own timeout may be due at that moment.
+  const freedMs = A.requests.findLast(({ lockEffect }) => lockEffect === 'release')?.sentMs ?? 0;
+  if (acquire.atMs < freedMs && !B.requests.some(({ guarded }) => guarded)) return undefined;
   const lock = lockNames.join(', ');
   const text = `B waited for longer than a lease, and then failed although the server had granted it ${lock}.`;
   return noProgress(`B acquired ${lock}, but failed (${B.summary})`, {

@@ -1,0 +1,50 @@
+import { expect, test } from 'vitest';
+import { play, point, program, request } from './fake-executor.ts';
+
+const attempt = request('SET', { role: 'lock', contests: true });
+const work = request('UPDATE', { guarded: true, atMs: 17_500 });
+const plan = { fault: 'waiter', point: point('UPDATE'), variant: 'wait-timeout' } as const;
+const patient = program({ waitTimeoutMs: 10_000 });
+const stillWaiting = (checks: number) => Array.from({ length: checks }, () => ({ timedOut: true }));
+
+function resultOf(...args: Parameters<typeof play>) {
+  const { violation, outcome } = play(...args);
+  return violation?.cause?.code ?? outcome;
+}
+
+test.each([
+  ['gives up in time', { endedMs: 10_000 }, 'passed'],
+  ['gives up at once', { endedMs: 10 }, 'wrong-wait-timeout'],
+  [
+    'finds its work done',
+    { endedMs: 10, requests: [attempt, request('SELECT', { atMs: 5 })] },
+    'not-reached',
+  ],
+  ['never asks for the lock', { endedMs: 10_000, requests: [] }, 'not-reached'],
+])('judges a waiter that %s', (_, B, result) => {
+  const reactions = { 'wait B stops-waiting': { B: { requests: [attempt], ...B } } };
+  expect(resultOf(plan, patient, reactions)).toBe(result);
+});
+
+test.each([
+  ['works after the release', [attempt, work], 'wrong-wait-timeout'],
+  ['may only be slow to exit', [attempt], 'not-reached'],
+])('judges an overdue waiter that %s', (_, requests, result) => {
+  const reactions = { 'wait B stops-waiting': stillWaiting(17), 'wait A end': { B: { requests } } };
+  expect(resultOf(plan, patient, reactions)).toBe(result);
+});
+
+test.each([
+  ['in the reply to its acquire', 5100, 'failed-after-wait'],
+  ['silently, in a queue', 100, 'passed'],
+])('judges the failure of a waiter that was granted the lock %s', (_, atMs, result) => {
+  const reactions = {
+    'wait B turn': { B: { requests: [attempt] } },
+    'wait B stops-waiting': stillWaiting(4),
+    'wait A end': {
+      A: { requests: [request('DEL', { lockEffect: 'release', atMs: 5000 })] },
+      B: { failed: true, requests: [request('SET', { lockEffect: 'acquire', atMs })] },
+    },
+  };
+  expect(resultOf({ ...plan, variant: 'long-wait' }, program(), reactions)).toBe(result);
+});
