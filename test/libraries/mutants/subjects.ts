@@ -10,11 +10,13 @@ export interface Subject {
   readonly name: string;
   readonly system: 'redis' | 'etcd' | 'zookeeper';
   /** The rules of `test` were written with `seen`. Each other set had a blind run: see docs/figures.md. */
-  readonly half: 'seen' | 'unseen' | 'second';
+  readonly half: 'seen' | 'unseen' | 'second' | 'third';
   /** Its Go module and version. */
   readonly module?: string;
   /** Its version on PyPI. Without this or `module`, it is Debian's Python package. */
   readonly version?: string;
+  /** How long the job waits for a busy lock. */
+  readonly waitTimeout?: string;
   /** The functions and scripts that the job uses, by file. */
   readonly parts: Readonly<Record<string, string>>;
 }
@@ -72,16 +74,44 @@ export const subjects: readonly Subject[] = [
   {
     ...{ name: 'aetcd', system: 'etcd', half: 'second' },
     version: '1.0.0',
+    waitTimeout: '10s',
     parts: { 'aetcd/locks.py': '__init__ _try_acquire _wait_for_delete_event acquire release' },
   },
   {
     ...{ name: 'aiozk', system: 'zookeeper', half: 'second' },
     version: '0.32.0',
+    waitTimeout: '10s',
     parts: {
       'aiozk/recipes/lock.py': '__aenter__ __aexit__ acquire release',
       'aiozk/recipes/base_lock.py': 'wait_in_line get_out_of_line',
       'aiozk/recipes/sequential.py':
         'sequence_number create_unique_znode delete_unique_znode analyze_siblings get_siblings wait_on_sibling',
+    },
+  },
+  {
+    ...{ name: 'coredis', system: 'redis', half: 'third' },
+    version: '4.24.0',
+    waitTimeout: '5s',
+    parts: {
+      'coredis/recipes/locks/lua_lock.py':
+        '__init__ __aenter__ __aexit__ acquire release __acquire __release',
+      'coredis/recipes/locks/release.lua': '',
+    },
+  },
+  {
+    ...{ name: 'etcd3aio', system: 'etcd', half: 'third' },
+    version: '0.3.0',
+    parts: { 'etcd3aio/concurrency.py': '__init__ _acquire _release __aenter__ __aexit__' },
+  },
+  {
+    ...{ name: 'zoonado', system: 'zookeeper', half: 'third' },
+    version: '0.9.2',
+    waitTimeout: '5s',
+    parts: {
+      'zoonado/recipes/lock.py': 'acquire',
+      'zoonado/recipes/base_lock.py': 'wait_in_line make_contextmanager',
+      'zoonado/recipes/sequential.py':
+        'sequence_number create_unique_znode delete_unique_znode analyze_siblings wait_on_sibling',
     },
   },
 ];
@@ -105,10 +135,15 @@ export async function install(subject: Subject): Promise<readonly Edit[]> {
 async function download(subject: Subject, library: string) {
   const { name, module } = subject;
   const cwd = folderOf(subject);
-  const pip = (requirement: string) =>
-    run('python3', ['-m', 'pip', 'install', '--target', library, requirement]);
+  const pip = (...requirements: string[]) =>
+    run('python3', ['-m', 'pip', 'install', '--target', library, ...requirements]);
   if (subject.version !== undefined) {
-    await pip(`${name}==${subject.version}`);
+    // zoonado was written before Tornado 5 and Python 3.7.
+    await pip(`${name}==${subject.version}`, ...(name === 'zoonado' ? ['tornado==4.5.3'] : []));
+    if (name === 'zoonado') {
+      const file = join(library, 'zoonado/iterables.py');
+      writeFileSync(file, readFileSync(file, 'utf8').replace('raise StopIteration', 'return'));
+    }
     return;
   }
   if (module === undefined) {

@@ -83,6 +83,46 @@ async def with_aiozk():
         await client.close()
 
 
+async def with_coredis():
+    from coredis import Redis
+    from coredis.recipes.locks import LuaLock
+
+    host, port = HOSTS.split(":")
+    async with LuaLock(Redis(host, int(port)), NAME, timeout=3, blocking_timeout=5):
+        await asyncio.to_thread(deposit)
+
+
+async def with_etcd3aio():
+    # Debian's package `etcd` would hide the library's module of that name.
+    sys.path.remove("/usr/lib/python3/dist-packages")
+    from etcd3aio import Etcd3Client
+
+    async with Etcd3Client([HOSTS]) as client, client.lock(NAME, ttl=3):
+        await asyncio.to_thread(deposit)
+
+
+def with_zoonado():
+    from concurrent.futures import ThreadPoolExecutor
+    from tornado import gen, ioloop
+    from zoonado import Zoonado
+
+    @gen.coroutine
+    def run():
+        # With 4 s, a test releases the lock just as the waiter times out, and reports that waiter.
+        client = Zoonado(HOSTS, session_timeout=3)
+        yield client.start()
+        try:
+            with (yield client.recipes.Lock("/" + NAME).acquire(timeout=5)) as is_held:
+                yield ThreadPoolExecutor().submit(deposit, is_held)
+            # The library releases the lock in the background.
+            yield gen.sleep(0.05)
+        finally:
+            yield client.close()
+
+    # The unchanged library can hang if it loses its connection during a request.
+    ioloop.IOLoop.current().run_sync(run, timeout=12)
+
+
 coroutine = globals()["with_" + sys.argv[1]]()
 if coroutine:
     asyncio.run(coroutine)
