@@ -70,14 +70,14 @@ async function workingAlone(subject: Subject, edits: readonly Edit[]) {
   }
 }
 
-/** What detection wrote in 0.6.0, with the one risk that no lock client can remove. */
-function applicationFile({ name, system }: Subject, { command }: Mutant) {
+/** What detection wrote in 0.6.0, with the job's timeout and the one risk that no lock client can remove. */
+function applicationFile({ name, system, waitTimeout }: Subject, { command }: Mutant) {
   const env = { LOCK_HOSTS: '${lock.hosts}', DATA_HOSTS: '${data.hosts}', LOCK_NAME: 'lock' };
   return {
     version: 1,
     name,
     app: { command, env, timeout: '15s' },
-    lock: { system },
+    lock: { system, waitTimeout },
     dependencies: { data: { type: 'redis' } },
     invariants: [
       { serial: { name: 'same-as-serial', bodies: true, under: ['overlap', 'pause', 'cut'] } },

@@ -108,8 +108,7 @@ def with_zoonado():
 
     @gen.coroutine
     def run():
-        # With 4 s, a test releases the lock just as the waiter times out, and reports that waiter.
-        client = Zoonado(HOSTS, session_timeout=3)
+        client = Zoonado(HOSTS, session_timeout=4)
         yield client.start()
         try:
             with (yield client.recipes.Lock("/" + NAME).acquire(timeout=5)) as is_held:
