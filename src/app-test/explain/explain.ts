@@ -3,6 +3,8 @@ import { accessesIn } from './accesses.ts';
 import type { ScheduleStep } from '../../domain/run/app-report.ts';
 import type { Violation, CauseCode } from '../../domain/run/violation.ts';
 import type { RecordedViolation, TrialRecord } from '../record/trial.ts';
+import { keysExpiredIn, keyNames } from '../verdict/expired-keys.ts';
+import { listOf } from '../../domain/amount.ts';
 import type { Reference } from '../verdict/reference.ts';
 import { diagnoseCache, diagnoseCycle, diagnoseRace, type TrialConflicts } from './anomalies.ts';
 import { diagnoseMissingEntry } from './caches.ts';
@@ -40,7 +42,7 @@ export function explain(record: TrialRecord, reference?: Reference): Explanation
     const diagnosis = one.kind === 'lock' ? ofLock : ofData;
     const duplicatesMs = one.requestsMs?.slice(0, maxDuplicates) ?? [];
     for (const atMs of [...(diagnosis?.stepsMs ?? []), ...duplicatesMs]) conflictsMs.add(atMs);
-    return reported(one, diagnosis, record);
+    return withExpiries(reported(one, diagnosis, record), record, reference);
   });
   return { violations, steps: stepsOf(record, conflictsMs) };
 }
@@ -88,6 +90,23 @@ function reported(
     ...(ignore && { ignore }),
   };
   return { ...violation, summary: summaryOf(violation, record) };
+}
+
+/** No request shows an expiry, so the conflicts between the requests may not be the whole cause. */
+function withExpiries(
+  violation: Violation,
+  { result }: TrialRecord,
+  reference?: Reference,
+): Violation {
+  const names = keyNames(result && reference ? keysExpiredIn(result, reference) : []);
+  if (names.length === 0 || violation.kind === 'lock' || violation.summary === undefined)
+    return violation;
+  const advice =
+    'If such a key marks the work as done, or counts fencing tokens, it needs a longer TTL.';
+  return {
+    ...violation,
+    summary: `${violation.summary} Meanwhile, ${listOf(names)} expired. ${advice}`,
+  };
 }
 
 /** If the program has a lock, the cause says why that did not prevent the anomaly. */
@@ -173,10 +192,13 @@ function lockStepsMs(
     events.filter((event) => event.kind === kind).map((event) => event.atMs);
   if (cause?.code === 'lock-order') return [...heldMs, ...eventsMs('blocked'), atMs];
   if (causesAfterFault.includes(cause?.code)) return [...heldMs, ...eventsMs('fault')];
-  const index = requests.findIndex((request) => request.atMs === atMs);
+  const index = requests.findIndex(
+    (one) => atMs !== undefined && [one.atMs, one.repliedMs].includes(atMs),
+  );
   const check = requests
     .slice(0, Math.max(0, index))
     .findLast(({ instance }) => instance === requests[index]?.instance);
   // A read of the lock just before the request is the check that came too early.
-  return [...heldMs, atMs, check?.role === 'lock' && !check.writes ? check.atMs : undefined];
+  const checkMs = check?.role === 'lock' && !check.writes ? check.atMs : undefined;
+  return [...heldMs, atMs, requests[index]?.atMs, checkMs];
 }

@@ -65,7 +65,7 @@ export function notInterleaved(
   if (turn.B.blockedBy?.kind === 'lease')
     return notReached(
       variant === 'gives-up'
-        ? 'B was still waiting when the lease of A was about to end, so its code for a busy lock, if it has any, did not run'
+        ? 'B was still waiting when the lease of A was about to end, so its code for a busy lock, if it has any, did not run in this trial'
         : 'B was still running when the lease of A was about to end (try a longer lease)',
     );
   return undelivered(end, ['A', 'B']);

@@ -81,7 +81,9 @@ function* outlastWaiter(
   const state = yield* keepWaiting(longestWaitMs(program), program);
   const lostHold = holdEnded(state, plan, program);
   if (lostHold !== undefined) return lostHold;
-  const text = state.timedOut ? 'had outlasted lock.waitTimeout' : 'stopped waiting';
+  const text = state.timedOut
+    ? "still waited, while fencepost kept A's lease alive"
+    : 'stopped waiting';
   yield { type: 'note', instance: 'B', kind: 'fault', text };
   if (!state.timedOut) yield wait('B', 'turn');
   yield* release(false, program);

@@ -13,7 +13,7 @@ const prefixChars = 60;
 const minNameChars = 8;
 /** The fields of reports and records that may quote a key or a path. */
 const quotingFields =
-  /^(?:request|text|table|names?|objects|conflicts|detail|message|note|fact|notCovered|interleaving|speedHints|background|ignore|busyLock)$/;
+  /^(?:request|text|table|names?|objects|conflicts|detail|message|note|fact|notCovered|interleaving|speedHints|background|ignore|busyLock|warnings|summary)$/;
 
 export class Secrets {
   /** Those that do not look random, so that they stay readable in a key such as `session:TOKEN`. */

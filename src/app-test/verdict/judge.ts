@@ -18,7 +18,7 @@ import { responseFields, serialViolation, undecidedProblem } from './serial-find
 import { judgeSerial, SerialCheck } from './serial.ts';
 import type { ViolationCause } from '../../domain/run/violation.ts';
 import { breachesOf, isLackOfProgress, worksWithoutLock } from './contract.ts';
-import { expiredKeys, keyNames } from './expired-keys.ts';
+import { incomparableKeys, keyNames } from './expired-keys.ts';
 import { listOf } from '../../domain/amount.ts';
 import { asItHappened, staleWorkers } from './actual-fault.ts';
 import { isUnder } from '../../domain/run/app-faults.ts';
@@ -41,7 +41,7 @@ interface InvariantResult {
   readonly checked?: string;
   readonly violation?: RecordedViolation | undefined;
   readonly problem?: AppProblem;
-  readonly warning?: string;
+  readonly warning?: string | readonly string[];
   readonly breach?: ViolationCause | undefined;
 }
 
@@ -206,18 +206,16 @@ function compareDespiteExpiry(
 ): InvariantResult {
   const { rule, trial, reference } = check;
   const whole = compareWithSerial(check, facts, reveal);
-  const expired = (whole.violation ?? whole.problem) ? expiredKeys(trial.result, reference) : [];
+  const expired =
+    (whole.violation ?? whole.problem) ? incomparableKeys(trial.result, reference) : [];
   if (expired.length === 0) return whole;
-  const names = keyNames(expired);
-  const warning = `${rule.name} did not compare ${names}, whose TTL had run out`;
   const rest = new SerialCheck(rule, { ...trial, expired }, reference);
   const compared = compareWithSerial(rest, facts, reveal);
-  if (compared.violation !== undefined)
-    return {
-      ...compared,
-      warning: `the TTL of ${names} ran out in a run that ${rule.name} compared. If the program relies on that data after a pause, give it a longer TTL`,
-    };
-  return rest.seesWork ? { ...compared, warning: compared.warning ?? warning } : { warning };
+  if (compared.violation !== undefined) return compared;
+  const warning = `${rule.name} left out ${listOf(keyNames(expired))}, which had expired. If that is expected, as for a cache, no action is needed`;
+  return rest.seesWork
+    ? { ...compared, warning: [compared.warning ?? [], warning].flat() }
+    : { warning };
 }
 
 function compareWithSerial(check: SerialCheck, facts: TrialFacts, reveal: Reveal): InvariantResult {

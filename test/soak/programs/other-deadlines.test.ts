@@ -30,6 +30,7 @@ it.each(['counter-expires', 'marker-expires'])(
       '--fail-fast',
     );
     expect(findings).toMatchObject([{ invariant: 'same-as-serial', fault: 'pause' }]);
+    expect(findings[0]?.summary).toMatch(/(?:tokens|granted) expired/);
   },
 );
 

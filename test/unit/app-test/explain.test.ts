@@ -146,3 +146,24 @@ test('an anomaly does not list a server as a table', () => {
   const { anomaly } = explain({ ...record, requests }).violations[0] ?? {};
   expect(anomaly?.objects).toEqual(record.requests[0]?.objects);
 });
+
+test('marks a plain DEL of the lock of another, although it counts from when it was sent', () => {
+  const removal = request('DEL lock', { instance: 'B', role: 'lock', atMs: 2, repliedMs: 3 });
+  const cause = { code: 'unchecked-release', text: '' } as const;
+  const violation = {
+    invariant: 'no-foreign-release',
+    kind: 'lock',
+    detail: '',
+    atMs: 3,
+    cause,
+  } as const;
+  const { steps } = explain({
+    ...recordOf('A acquire'),
+    requests: [removal],
+    violations: [violation],
+  });
+  expect(steps.filter(({ conflict }) => conflict).map(({ instance }) => instance)).toEqual([
+    'A',
+    'B',
+  ]);
+});
