@@ -99,7 +99,7 @@ export const fixes: Readonly<Record<CauseCode, Fix>> = {
   ],
   'unused-lock': [
     'lock-left-behind',
-    'After a failed acquire or release, stop the renewals, and remove the entry or end its session',
+    'Release the lock when the work is done. After a failed acquire or release, stop the renewals, and remove the entry or end its session',
   ],
   'never-released': [
     'lock-left-behind',

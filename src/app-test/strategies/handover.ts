@@ -73,15 +73,31 @@ export function* awaitProgress(
  * Whether B waited for a free lock: until it gave up, or for about a lease. Call it only if no fault
  * has lost a notification, or has left B with a lock that it does not know of.
  */
-export function missedRelease({ A, B }: TrialState, program: ProgramFacts): Violation | undefined {
+export function missedRelease(end: TrialState, program: ProgramFacts): Violation | undefined {
+  const { A, B } = end;
   const freedMs = A.requests.findLast(({ lockEffect }) => lockEffect === 'release')?.atMs;
-  if (freedMs === undefined || !A.requests.some(({ guarded }) => guarded)) return undefined;
+  if (freedMs === undefined) return unreleasedLock(end, program);
+  if (!A.requests.some(({ guarded }) => guarded)) return undefined;
   const stall = stallOf(B, freedMs, program);
   if (stall === undefined || !hasWaitedSince(B, freedMs)) return undefined;
   const lock = program.lockNames.join(', ');
   return noProgress(`B ${stall} after A had released ${lock} (${B.summary})`, {
     code: 'missed-wakeup',
     text: `B went on waiting for ${lock} after A had released it.`,
+  });
+}
+
+/** A job that means to run once per lease makes the next one give up. This one makes it wait. */
+function unreleasedLock(
+  { A, B }: TrialState,
+  { profile, lockNames }: ProgramFacts,
+): Violation | undefined {
+  const isTaken = B.requests.some(({ lockEffect }) => lockEffect === 'acquire');
+  if (profile.outwaitsLock !== true || A.failed || !isTaken) return undefined;
+  const lock = lockNames.join(', ');
+  return noProgress(`A had exited, but B got ${lock} only when its lease ended`, {
+    code: 'unused-lock',
+    text: `The job never releases ${lock}, so the next one waits for the whole lease.`,
   });
 }
 

@@ -15,10 +15,9 @@ import { ranMeanwhile, startBoth } from './turns.ts';
 export const lockRequest: Strategy = {
   plan(program) {
     const point = lastWrite(program);
-    const { releases, outlivesLease } = program.profile;
-    return point && showsItsEnd(program) && releases.length > 0 && !outlivesLease
-      ? [{ point }]
-      : [];
+    const { releases, outlivesLease, outwaitsLock = false } = program.profile;
+    const passesOn = releases.length > 0 || outwaitsLock;
+    return point && showsItsEnd(program) && passesOn && !outlivesLease ? [{ point }] : [];
   },
   followUps: targetTrials,
   run,

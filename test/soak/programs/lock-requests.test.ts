@@ -80,6 +80,20 @@ it.each([
   },
 );
 
+it.each([
+  ['never-releases', 1],
+  ['never-releases atomic', 0],
+])(
+  'reports the wait for the lock of a job that has exited: %s exits %i',
+  async (variant, exitCode) => {
+    const { answers } = await expectExit(exitCode, renewingClient(variant), ...noPairs);
+    expect(answers?.client).toMatchObject({
+      verdict: 'violated',
+      causes: [{ code: 'unused-lock' }],
+    });
+  },
+);
+
 it('names the missing release of a service as the cause', async () => {
   const spec = { ...renewingClient('never-releases atomic', true), tolerate: [] };
   const { findings } = await expectExit(1, spec, '--fault', 'pause', ...noPairs);
