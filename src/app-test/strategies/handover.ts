@@ -114,15 +114,24 @@ function stallOf(
   return isLate ? `began its work ${formatDuration(waitedMs)}` : undefined;
 }
 
-/** Silence may be a back-off or a slow exit. A waiter has subscribed, blocks in the server, or asks again and again. */
-function hasWaitedSince({ requests, controls = [] }: InstanceState, freedMs: number): boolean {
+/** Silence may be a back-off or a slow exit. A waiter has subscribed, blocks in the server, keeps its place in the queue, or asks again and again. */
+function hasWaitedSince(
+  { requests, failed, controls = [] }: InstanceState,
+  freedMs: number,
+): boolean {
   const attempts = requests.filter(({ contests, arrivedMs }) => contests && arrivedMs > freedMs);
   const isBlocked = requests.some(
     ({ channel, sentMs = Infinity, repliedMs = Infinity }) =>
       channel === lockChannel && sentMs < freedMs && repliedMs > freedMs + idleMs,
   );
+  const leftQueueLate =
+    requests.some(({ queued }) => queued) &&
+    requests.some(
+      ({ lockEffect, arrivedMs }) => lockEffect === 'release' && arrivedMs > freedMs + idleMs,
+    );
   return (
     isBlocked ||
+    (failed && leftQueueLate) ||
     controls.some(({ control }) => control === 'subscription') ||
     [...groupBy(attempts, ({ signature }) => signature).values()].some(({ length }) => length > 3)
   );

@@ -48,3 +48,18 @@ test.each([
   };
   expect(resultOf({ ...plan, variant: 'long-wait' }, program(), reactions)).toBe(result);
 });
+
+test.each([
+  ['long after the release', 5000, 'missed-wakeup'],
+  ['at the release, and is slow to exit', 1100, 'passed'],
+])('judges a waiter that fails, and leaves the queue %s', (_, atMs, result) => {
+  const release = request('DEL', { lockEffect: 'release', atMs: 1000 });
+  const requests = [{ ...attempt, queued: true }, request('DEL', { lockEffect: 'release', atMs })];
+  const end = {
+    A: { requests: [{ ...work, atMs: 900 }, release] },
+    B: { requests, failed: true, endedMs: 5100 },
+  };
+  expect(
+    resultOf({ fault: 'lock-request', point: plan.point }, program(), { 'wait A end': end }),
+  ).toBe(result);
+});
