@@ -12,7 +12,10 @@ describe.each(['redis-sentinel', 'redis-cluster', 'redlock'])('%s', (system) => 
       '--max-pairs',
       '4',
     );
-    expect(findings.map(({ invariant }) => invariant)).toEqual(['one-mail', 'no-foreign-release']);
+    expect(findings.map(({ invariant }) => invariant).sort()).toEqual([
+      'no-foreign-release',
+      'one-mail',
+    ]);
   });
 
   it('passes the fixed program', async () => {
