@@ -4,7 +4,7 @@ import type { ExpiryLog } from '../../../services/server-data.ts';
 import type { KeyTracking } from '../client/connection.ts';
 import { tolerated } from '../client/errors.ts';
 import type { ServerConnection, TargetConnection } from '../client/outcomes.ts';
-import { items } from '../client/replies.ts';
+import { settingOf } from '../client/setting.ts';
 
 const setting = 'notify-keyspace-events';
 
@@ -60,9 +60,8 @@ export class RedisExpiryLog implements ExpiryLog {
 
 /** Keeps the events that the program has asked for. */
 async function enableEvents(server: ServerConnection): Promise<void> {
-  const reply = await server.send('CONFIG', 'GET', setting);
-  if (reply.outcome !== 'ok') return;
-  const flags = String(items(reply.value)[1]);
+  const flags = await settingOf(server, setting);
+  if (flags === undefined) return;
   if (!flags.includes('E') || !/[xA]/.test(flags))
     await server.send('CONFIG', 'SET', setting, `${flags}Ex`);
 }

@@ -7,14 +7,8 @@ import type {
 } from '../../../chaos/protocol/cluster-access.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
-import {
-  connectionTo,
-  factsAt,
-  factsOf,
-  ownersOfSlot,
-  replyText,
-  settingOf,
-} from './redis-servers.ts';
+import { connectionTo, factsAt, factsOf, ownersOfSlot, replyText } from './redis-servers.ts';
+import { settingOf } from '../client/setting.ts';
 import { addressIn, sentinelFields } from './sentinels.ts';
 import { known, unknown } from '../../../domain/known.ts';
 import { readElections, type Elections, type Server } from './elections.ts';

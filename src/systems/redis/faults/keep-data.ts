@@ -5,7 +5,7 @@ import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faul
 import { type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import { keepData } from './kept-data.ts';
 import { infoOf, reachOneRedis, withoutDecidingRedis } from './one-redis.ts';
-import { settingOf } from './redis-servers.ts';
+import { settingOf } from '../client/setting.ts';
 
 export const keepDataFault: SystemFault = {
   ...declaredFault('keep-data'),

@@ -12,7 +12,6 @@ import {
   type RedisCommand,
   type ClientOptions,
 } from '../client/outcomes.ts';
-import { items } from '../client/replies.ts';
 import { wholeServers, pollIntervalMs } from '../../../chaos/server-faults/effects.ts';
 import type { ServerDriver } from '../../../chaos/drivers/server-driver.ts';
 
@@ -207,16 +206,6 @@ export async function replyText(
 ): Promise<string> {
   const reply = await connection.send(...command);
   return reply.outcome === 'ok' ? String(reply.value) : '';
-}
-
-/** The value of a server setting, or undefined if it is not reported. */
-export async function settingOf(
-  connection: ServerConnection,
-  name: string,
-): Promise<string | undefined> {
-  const reply = await connection.send('CONFIG', 'GET', name);
-  const [, value] = reply.outcome === 'ok' ? items(reply.value) : [];
-  return typeof value === 'string' ? value : undefined;
 }
 
 /** The address by which the other servers know a server. */

@@ -13,7 +13,7 @@ import { cutTail, isDataKept, putBack } from './kept-data.ts';
 import { keyExists, infoOf, openOneRedis, withoutDecidingRedis } from './one-redis.ts';
 import { untilTrue } from '../../../platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
-import { settingOf } from './redis-servers.ts';
+import { settingOf } from '../client/setting.ts';
 import { observeAgain } from '../../../chaos/server-faults/effects.ts';
 
 /**
