@@ -8,7 +8,13 @@ import {
   lockChannel,
 } from '../../domain/run/app-report.ts';
 import type { Violation, ViolationCause } from '../../domain/run/violation.ts';
-import { idleMs, maxOutwaitedLeaseMs, sessionGraceMs, stalledLeases } from '../testbed/timing.ts';
+import {
+  idleMs,
+  maxOutwaitedLeaseMs,
+  sessionGraceMs,
+  stalledLeases,
+  waiterReactionMs,
+} from '../testbed/timing.ts';
 import { neverExpires, notReached } from './outcomes.ts';
 import type { TrialState, InstanceState } from './state.ts';
 import { wait } from './steps.ts';
@@ -114,11 +120,25 @@ function stallOf(
   return isLate ? `began its work ${formatDuration(waitedMs)}` : undefined;
 }
 
+/** A program that is slow to give up is silent too. */
+export function hasWaited({ requests }: InstanceState): boolean {
+  const attempts = requests.filter(({ contests }) => contests);
+  return (
+    attempts.length > new Set(attempts.map(({ signature }) => signature)).size ||
+    attempts.some(
+      ({ reply, atMs, sentMs = atMs }) => reply === undefined || atMs - sentMs > waiterReactionMs,
+    ) ||
+    requests.some(({ queued, lockEffect }) => queued === true || lockEffect === 'acquire')
+  );
+}
+
+export function hasSubscribed({ controls = [] }: InstanceState): boolean {
+  return controls.some(({ control }) => control === 'subscription');
+}
+
 /** Silence may be a back-off or a slow exit. A waiter has subscribed, blocks in the server, keeps its place in the queue, or asks again and again. */
-function hasWaitedSince(
-  { requests, failed, controls = [] }: InstanceState,
-  freedMs: number,
-): boolean {
+function hasWaitedSince(waiter: InstanceState, freedMs: number): boolean {
+  const { requests, failed } = waiter;
   const attempts = requests.filter(({ contests, arrivedMs }) => contests && arrivedMs > freedMs);
   const isBlocked = requests.some(
     ({ channel, sentMs = Infinity, repliedMs = Infinity }) =>
@@ -132,7 +152,7 @@ function hasWaitedSince(
   return (
     isBlocked ||
     (failed && leftQueueLate) ||
-    controls.some(({ control }) => control === 'subscription') ||
+    hasSubscribed(waiter) ||
     [...groupBy(attempts, ({ signature }) => signature).values()].some(({ length }) => length > 3)
   );
 }

@@ -1,7 +1,7 @@
 /** Compares how long B waited for a busy lock with `lock.waitTimeout`. */
 import { formatDuration } from '../../domain/duration.ts';
 import { idleMs, waitTimeoutTolerance } from '../testbed/timing.ts';
-import { noProgress, showsItsEnd } from './handover.ts';
+import { hasSubscribed, hasWaited, noProgress, showsItsEnd } from './handover.ts';
 import { notReached, passed } from './outcomes.ts';
 import type { InstanceState } from './state.ts';
 import type { ProgramFacts, StrategyResult } from './strategy.ts';
@@ -27,7 +27,8 @@ export function judgeEndedWait(waiter: InstanceState, program: ProgramFacts): St
   // Its timer may have run since an earlier request, which fencepost kept on standby.
   const waitedMs = endedMs - (requests.find(({ role }) => role === 'lock') ?? attempt).arrivedMs;
   const fact = `B gave up after ${formatDuration(waitedMs)}`;
-  if (waitedMs >= (program.waitTimeoutMs ?? 0) * (1 - waitTimeoutTolerance)) return timed(fact);
+  if (waitedMs >= (program.waitTimeoutMs ?? 0) * (1 - waitTimeoutTolerance))
+    return ifWaited(waiter, timed(fact));
   const usedData = requests.some(({ role, atMs }) => role === 'data' && atMs > attempt.atMs);
   return usedData && !failed
     ? notReached('instance B ended early, and may have found that it no longer needed the lock')
@@ -46,6 +47,12 @@ export function judgeOverdueWait(
   return waitedMs >= longestWaitMs(program)
     ? mistimed(`B was still waiting after ${formatDuration(waitedMs)}`, program)
     : notReached('instance B neither ended in time, nor took the lock after its release');
+}
+
+function ifWaited(waiter: InstanceState, result: StrategyResult): StrategyResult {
+  return hasWaited(waiter) || hasSubscribed(waiter)
+    ? result
+    : notReached('instance B asked for the lock only once, and may merely have been slow to exit');
 }
 
 function timed(fact: string): StrategyResult {

@@ -10,6 +10,7 @@ import type { Place, ProgramFacts, Script, Strategy, StrategyResult } from './st
 import { runBothTo, takeTurns } from './turns.ts';
 import {
   awaitProgress,
+  hasWaited,
   lastWrite,
   missedRelease,
   noProgress,
@@ -229,10 +230,14 @@ function* handOver(
   const hang = yield* awaitProgress('B', program);
   if (hang !== undefined) return hang;
   const end = yield* conclude(program);
-  if (!hasWaited(end))
+  if (!hasWaited(end.B))
     return notReached(`instance B asked for the lock only once (${end.B.summary})`);
   if (!isLong) return end.evidence.length > 0 ? { ...passed, exercised: ['progress'] } : unaffected;
   if (!stillWaits) return notReached('instance B stopped waiting before a lease had passed');
+  if (failedInQueue(end))
+    return notReached(
+      `instance B failed before its work, and may have timed out (${end.B.summary})`,
+    );
   const evidence = [
     { source: 'proxies', fact: `B ${fact}`, proves: 'the wait was long', holds: true },
   ];
@@ -242,18 +247,6 @@ function* handOver(
     exercised: ['progress'],
     violation: failureAfterWait(end, program),
   };
-}
-
-/** A program that is slow to give up is silent too. */
-function hasWaited({ B: { requests } }: TrialState): boolean {
-  const attempts = requests.filter(({ contests }) => contests);
-  return (
-    attempts.length > new Set(attempts.map(({ signature }) => signature)).size ||
-    attempts.some(
-      ({ reply, atMs, sentMs = atMs }) => reply === undefined || atMs - sentMs > waiterReactionMs,
-    ) ||
-    requests.some(({ queued, lockEffect }) => queued === true || lockEffect === 'acquire')
-  );
 }
 
 /** @param isUnheard B is disconnected at that moment, so that it misses any notification */
@@ -271,16 +264,17 @@ function* release(isUnheard: boolean, { points }: ProgramFacts): Script<void> {
   yield wait('A', 'unlocked');
 }
 
-/** The verdict drops it if B also fails after A without a fault. */
-function failureAfterWait(
-  { A, B }: TrialState,
-  { lockNames }: ProgramFacts,
-): Violation | undefined {
-  const acquire = B.requests.findLast(({ lockEffect }) => lockEffect === 'acquire');
-  if (!B.failed || acquire === undefined) return undefined;
-  // A queue grants the lock without telling B, whose own timeout may be due at that moment.
+/** A queue grants the lock without telling B, whose own timeout may be due at that moment. */
+function failedInQueue({ A, B }: TrialState): boolean {
+  const queuedMs =
+    B.requests.findLast(({ lockEffect }) => lockEffect === 'acquire')?.atMs ?? Infinity;
   const freedMs = A.requests.findLast(({ lockEffect }) => lockEffect === 'release')?.sentMs ?? 0;
-  if (acquire.atMs < freedMs && !B.requests.some(({ guarded }) => guarded)) return undefined;
+  return B.failed && queuedMs < freedMs && !B.requests.some(({ guarded }) => guarded);
+}
+
+/** The verdict drops it if B also fails after A without a fault. */
+function failureAfterWait({ B }: TrialState, { lockNames }: ProgramFacts): Violation | undefined {
+  if (!B.failed || !B.requests.some(({ lockEffect }) => lockEffect === 'acquire')) return undefined;
   const lock = lockNames.join(', ');
   const text = `B waited for longer than a lease, and then failed although the server had granted it ${lock}.`;
   return noProgress(`B acquired ${lock}, but failed (${B.summary})`, {

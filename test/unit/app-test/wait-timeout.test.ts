@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
 import { play, point, program, request } from './fake-executor.ts';
 
-const attempt = request('SET', { role: 'lock', contests: true });
+const attempt = request('SET', {
+  role: 'lock',
+  contests: true,
+  reply: { status: 'accepted', text: 'nil' },
+});
 const work = request('UPDATE', { guarded: true, atMs: 17_500 });
 const plan = { fault: 'waiter', point: point('UPDATE'), variant: 'wait-timeout' } as const;
 const patient = program({ waitTimeoutMs: 10_000 });
@@ -13,7 +17,16 @@ function resultOf(...args: Parameters<typeof play>) {
 }
 
 test.each([
-  ['gives up in time', { endedMs: 10_000 }, 'passed'],
+  ['polls, and gives up in time', { endedMs: 10_000, requests: [attempt, attempt] }, 'passed'],
+  [
+    'subscribes, and gives up in time',
+    {
+      endedMs: 10_000,
+      controls: [{ point: point('SUBSCRIBE'), arrivedMs: 1, control: 'subscription' as const }],
+    },
+    'passed',
+  ],
+  ['asks once, and is slow to exit', { endedMs: 10_000 }, 'not-reached'],
   ['gives up at once', { endedMs: 10 }, 'wrong-wait-timeout'],
   [
     'finds its work done',
@@ -36,7 +49,7 @@ test.each([
 
 test.each([
   ['in the reply to its acquire', 5100, 'failed-after-wait'],
-  ['silently, in a queue', 100, 'passed'],
+  ['silently, in a queue', 100, 'not-reached'],
 ])('judges the failure of a waiter that was granted the lock %s', (_, atMs, result) => {
   const reactions = {
     'wait B turn': { B: { requests: [attempt] } },
