@@ -19,6 +19,9 @@ import { housekeepingMatcher } from '../traffic/housekeeping.ts';
 import { workOf } from '../traffic/transactions.ts';
 import { readChannels } from './channel-facts.ts';
 import { admitsSecond } from './left-lock.ts';
+import { awaitExpiry, type ExpiryWait } from '../engine/expiring-records.ts';
+import { getOrInsert } from '../../domain/get-or-insert.ts';
+import { idOf } from '../verdict/tables.ts';
 
 /** A counter of a temporary server, from which the program may draw IDs. */
 type Counter = Readonly<Record<'channel' | 'name' | 'position', string>>;
@@ -59,6 +62,8 @@ export class FurtherRuns {
   readonly #counters = new Map<string, Counter>();
   /** What the first run in each order did, by its first instance. */
   readonly #paths = new Map<InstanceName, string>();
+  /** By the keys that they wait for. */
+  readonly #spacedRuns = new Map<string, Promise<void>>();
 
   /** Call it before a serial run in two processes. */
   prepareBoth(pool: KeptProcesses): Promise<void> {
@@ -99,6 +104,19 @@ export class FurtherRuns {
     return model.serialRuns.basis.reference.variation.size > known;
   }
 
+  /** Adds a run in each order, in which the second operation waits until these keys have expired. */
+  addSpaced(pool: KeptProcesses, model: SerialModel, gap: ExpiryWait): Promise<void> {
+    return getOrInsert(this.#spacedRuns, JSON.stringify(gap.keys.map(idOf).sort()), async () => {
+      try {
+        for (const first of this.#paths.keys())
+          model.serialRuns.add(...(await this.#sequence(pool, model, first, 'spaced', gap)));
+      } catch (error) {
+        // A run that did not finish excuses no trial.
+        if (!(error instanceof Inconclusive)) throw error;
+      }
+    });
+  }
+
   /** If the program does something else with other IDs, no counter is advanced from then on. */
   async #again(pool: KeptProcesses, model: SerialModel, first: InstanceName): Promise<void> {
     const runs = await this.#sequence(pool, model, first, 'again').catch((error: unknown) => {
@@ -116,18 +134,21 @@ export class FurtherRuns {
     pool: KeptProcesses,
     model: SerialModel,
     first: InstanceName,
-    kind: 'again' | 'alone' | 'one-process',
+    kind: 'again' | 'alone' | 'one-process' | 'spaced',
+    gap?: ExpiryWait,
   ): Promise<readonly ObservedRun[]> {
     const second = otherInstance(first);
-    await (kind === 'again' ? this.prepareBoth(pool) : pool.prepare());
+    const usesBoth = kind === 'again' || kind === 'spaced';
+    await (usesBoth ? this.prepareBoth(pool) : pool.prepare());
     const executor = baselineRun(pool.testbed, model, `${kind}${first === 'B' ? '-b' : ''}`, pool);
-    return executor.run(kind === 'again' ? [first, second] : [first], async () => {
+    return executor.run(usesBoth ? [first, second] : [first], async () => {
       const runs: ObservedRun[] = [];
       await advanceCounters(pool.testbed, [...this.#counters.values()]);
       if (kind === 'again' && !pool.hasStarted) runs.push(await recordRun(executor, model, ''));
       await executor.start(first);
       await executor.finish();
       if (kind === 'again') runs.push(await recordRun(executor, model, first));
+      const afterExpiryOf = gap && (await awaitExpiry(executor, gap));
       if (kind !== 'alone' && admitsSecond(executor, model.profile, first)) {
         if (kind === 'one-process') executor.triggerAgain(second);
         else await executor.start(second);
@@ -136,7 +157,7 @@ export class FurtherRuns {
       await executor.sendAfter();
       const order = kind === 'alone' ? first : orderFrom(first);
       runs.push(await recordRun(executor, model, order, () => executor.stop(true)));
-      return runs.map((run) => ({ ...run, advanced: this.#counters.size > 0 }));
+      return runs.map((run) => ({ ...run, afterExpiryOf, advanced: this.#counters.size > 0 }));
     });
   }
 }

@@ -7,6 +7,16 @@ import type { LockStore } from '../../services/services.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import { maskName } from '../../proxy/mask.ts';
 import { ignoreExpected } from '../../domain/errors.ts';
+import { includesAll } from '../verdict/expired-keys.ts';
+import type { TableName } from '../verdict/tables.ts';
+import type { Executor } from './executor.ts';
+
+export interface ExpiryWait {
+  readonly keys: readonly TableName[];
+  readonly timeoutMs: number;
+}
+
+const expiryPollMs = 250;
 
 /** A record with the TTL of the lease is written, and so expires, a little later. */
 const leaseFactor = 1.1;
@@ -44,4 +54,15 @@ async function expiresWithin(store: LockStore, record: string, timeMs: number): 
       (entry.ttlMs ?? Infinity) <= timeMs &&
       store.kindOf?.(record, entry) !== 'auxiliary',
   );
+}
+
+/** @returns all keys that have expired by the end of the wait @throws {Inconclusive} */
+export async function awaitExpiry(
+  executor: Executor,
+  { keys, timeoutMs }: ExpiryWait,
+): Promise<readonly TableName[]> {
+  const read = async (): Promise<readonly TableName[]> =>
+    (await executor.readData(true))?.expired ?? [];
+  await executor.waitFor(async () => includesAll(await read(), keys), timeoutMs, expiryPollMs);
+  return read();
 }

@@ -67,12 +67,14 @@ export class SerialRuns {
     const initial = commonRows(
       this.#runs.flatMap(({ order, state }) => (order === '' && state ? [state] : [])),
     );
-    const runs = this.#runs.map(({ state, ...run }) => ({
+    const all = this.#runs.map(({ state, ...run }) => ({
       ...run,
       changes: state && changesOf(state, initial, this.encoder),
       expired: state?.expired,
     }));
-    const baseline = { ...this.#settings, compared: this.#compared(), runs };
+    const runs = all.filter(({ afterExpiryOf }) => afterExpiryOf === undefined);
+    const spacedRuns = all.filter(({ afterExpiryOf }) => afterExpiryOf !== undefined);
+    const baseline = { ...this.#settings, compared: this.#compared(), runs, spacedRuns };
     const file = runPath(this.#testbed, `baselines/serial-${(this.#saved += 1)}.json`);
     const saved = { schemaVersion: 1, ...this.#testbed.secrets.hideInNames(baseline) };
     writeRunFile(this.#testbed.folder, file, `${toJsonText(saved)}\n`);

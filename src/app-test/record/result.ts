@@ -99,6 +99,8 @@ export interface SerialRun extends RunResult {
   readonly oneProcess?: boolean | undefined;
   /** The counters had been advanced, so that each generated ID is a number that occurs nowhere else. */
   readonly advanced?: boolean | undefined;
+  /** The second operation began only when these keys had expired. */
+  readonly afterExpiryOf?: RunResult['expired'];
 }
 
 export interface SerialRule {
@@ -125,6 +127,8 @@ export interface BaselineRecord {
   /** The channels whose data is read. A database has the names of its tables. */
   readonly compared: Readonly<Record<string, readonly string[] | 'all'>>;
   readonly runs: readonly SerialRun[];
+  /** Those with `afterExpiryOf`. They may differ from `runs`, so they do not show which values are generated. */
+  readonly spacedRuns?: readonly SerialRun[] | undefined;
 }
 
 export function tableId(channel: string, name: string): string {

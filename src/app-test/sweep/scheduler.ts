@@ -36,6 +36,7 @@ import { announceServerTrials, expectedCosts } from './server-trials.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { restartNote } from './speed-hints.ts';
 import { runTrial } from './trial.ts';
+import { allowingForExpiry } from './expiry-check.ts';
 import type { RequestObserver } from '../instance/instance.ts';
 import { mayWait } from './implied-waiter.ts';
 import { findPlan } from './find-plan.ts';
@@ -328,7 +329,9 @@ export class Scheduler {
       takeovers: this.#takeovers,
       isLeaseTooLong: whyNotRepeat(this.#baseline.profile.leaseMs, leftMs) !== undefined,
     };
-    const result = await runTrial(pool, this.#baseline, plan, options);
+    const result = await allowingForExpiry(pool, this.#baseline, () =>
+      runTrial(pool, this.#baseline, plan, options),
+    );
     const report = this.#options.timelines.limit(result.report);
     const isShared = shares && (this.#jobs > 1 || report.instances.some(({ reused }) => reused));
     return { ...result, report: isShared ? { ...report, shared: true } : report };

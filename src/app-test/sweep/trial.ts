@@ -118,18 +118,22 @@ function execute(
       baseline.channels && isOrderly(report, outcome, trial)
         ? interleavingOf(trial, baseline.channels)
         : undefined;
-    const mirrored = mirroredPoint(baseline);
-    const isMirrored = mirrored !== undefined && interleaving?.coverageAt(mirrored.id)() === true;
     return {
       report: withDetails(report, testbed, trial.exchanges),
-      outcome: isMirrored ? { ...outcome, pairs: [] } : outcome,
+      outcome: isMirrored(baseline, interleaving) ? { ...outcome, pairs: [] } : outcome,
       lostRenewal: refusedRenewals(record.requests, baseline.profile.renewals).length > 0,
       keptState: hasKeptState(trial, baseline),
       skippedWait: trial.completion.hasSkippedWait,
       foundLateWork: trial.completion.hasFoundLateWork,
       interleaving,
+      facts,
     };
   });
+}
+
+function isMirrored(baseline: Baseline, interleaving: FinishedTrial['interleaving']): boolean {
+  const mirrored = mirroredPoint(baseline);
+  return mirrored !== undefined && interleaving?.coverageAt(mirrored.id)() === true;
 }
 
 function demandsOn(

@@ -1,6 +1,6 @@
 /** A trial can take longer than a serial run, so a key with a TTL may outlast only one of them. */
 import { stringToText } from '../../domain/text.ts';
-import type { RunResult } from '../record/result.ts';
+import type { RunResult, SerialRun } from '../record/result.ts';
 import type { Reference } from './reference.ts';
 import { idOf, type TableName } from './tables.ts';
 
@@ -12,11 +12,26 @@ export function keysExpiredIn(result: RunResult, reference: Reference): readonly
 export function incomparableKeys(result: RunResult, reference: Reference): readonly TableName[] {
   const ofSerialRuns = (['A', 'B', 'AB', 'BA'] as const).flatMap((order) => {
     const [first = [], ...others] = reference.runsOf(order).map(({ expired = [] }) => expired);
-    return first.filter((key) => others.every((keys) => keys.map(idOf).includes(idOf(key))));
+    return first.filter((key) => others.every((keys) => includesAll(keys, [key])));
   });
   return [...(result.expired ?? []), ...ofSerialRuns].filter((key) =>
     isLeftWithTtl(key, result, reference),
   );
+}
+
+/** The serial runs that waited for the expiry of keys which also expired in this run. */
+export function spacedRunsFor(
+  { expired = [] }: RunResult,
+  { baseline }: Reference,
+): readonly SerialRun[] {
+  return (baseline.spacedRuns ?? []).filter(
+    ({ afterExpiryOf = [] }) => afterExpiryOf.length > 0 && includesAll(expired, afterExpiryOf),
+  );
+}
+
+export function includesAll(keys: readonly TableName[], wanted: readonly TableName[]): boolean {
+  const ids = new Set(keys.map(idOf));
+  return wanted.every((key) => ids.has(idOf(key)));
 }
 
 /** If any run leaves a key without a TTL, its expiry is a difference like any other. */

@@ -18,7 +18,7 @@ import { responseFields, serialViolation, undecidedProblem } from './serial-find
 import { judgeSerial, SerialCheck } from './serial.ts';
 import type { ViolationCause } from '../../domain/run/violation.ts';
 import { breachesOf, isLackOfProgress, worksWithoutLock } from './contract.ts';
-import { incomparableKeys, keyNames } from './expired-keys.ts';
+import { incomparableKeys, keyNames, spacedRunsFor } from './expired-keys.ts';
 import { listOf } from '../../domain/amount.ts';
 import { asItHappened, staleWorkers } from './actual-fault.ts';
 import { isUnder } from '../../domain/run/app-faults.ts';
@@ -198,7 +198,7 @@ function uncheckedDifference({ name, under }: SerialRule, fault: string): AppPro
   };
 }
 
-/** An expired key may differ. What the program wrote elsewhere because of its expiry may not. */
+/** An expired key may differ. All other data must equal a serial run. */
 function compareDespiteExpiry(
   check: SerialCheck,
   facts: TrialFacts,
@@ -211,11 +211,28 @@ function compareDespiteExpiry(
   if (expired.length === 0) return whole;
   const rest = new SerialCheck(rule, { ...trial, expired }, reference);
   const compared = compareWithSerial(rest, facts, reveal);
-  if (compared.violation !== undefined) return compared;
+  if (compared.violation !== undefined) return compareWithSpaced(rest, facts, reveal) ?? compared;
   const warning = `${rule.name} left out ${listOf(keyNames(expired))}, which had expired. If that is expected, as for a cache, no action is needed`;
   return rest.seesWork
     ? { ...compared, warning: [compared.warning ?? [], warning].flat() }
     : { warning };
+}
+
+/** After a cooldown, a program rightly does its work again. @returns undefined unless such a run explains the trial */
+function compareWithSpaced(
+  { rule, trial, reference }: SerialCheck,
+  facts: TrialFacts,
+  reveal: Reveal,
+): InvariantResult | undefined {
+  const spacedRuns = spacedRunsFor(trial.result, reference);
+  if (spacedRuns.length === 0) return undefined;
+  const check = new SerialCheck(rule, { ...trial, spacedRuns }, reference);
+  const compared = compareWithSerial(check, facts, reveal);
+  if (compared.violation !== undefined) return undefined;
+  if (compared.problem !== undefined) return compared;
+  const keys = listOf(keyNames(spacedRuns.flatMap(({ afterExpiryOf = [] }) => afterExpiryOf)));
+  const warning = `the result changed after ${keys} had expired. ${rule.name} allows that, because it also happens without a fault. If the work must happen only once, raise the TTL and add an invariant for it`;
+  return { ...compared, warning: [compared.warning ?? [], warning].flat() };
 }
 
 function compareWithSerial(check: SerialCheck, facts: TrialFacts, reveal: Reveal): InvariantResult {

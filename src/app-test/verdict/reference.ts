@@ -115,12 +115,13 @@ export class Reference {
     );
   }
 
+  hasOrder(run: SerialRun, order: SerialOrder): boolean {
+    return this.baseline.symmetric ? run.order.length === order.length : run.order === order;
+  }
+
   #alike(order: SerialOrder, oneProcess = false): readonly SerialRun[] {
-    const { runs, symmetric } = this.baseline;
-    return runs.filter(
-      (run) =>
-        (run.oneProcess ?? false) === oneProcess &&
-        (symmetric ? run.order.length === order.length : run.order === order),
+    return this.baseline.runs.filter(
+      (run) => (run.oneProcess ?? false) === oneProcess && this.hasOrder(run, order),
     );
   }
 

@@ -31,6 +31,8 @@ export interface SerialTrial extends JudgedTrial {
   readonly stale?: readonly InstanceName[];
   /** The keys that are not compared, because their TTL ran out. */
   readonly expired?: readonly TableName[];
+  /** Further serial runs that it may equal. */
+  readonly spacedRuns?: readonly SerialRun[];
 }
 
 /** The comparison of a trial with one serial run. */
@@ -154,7 +156,9 @@ export class SerialCheck {
     bodies: boolean,
     unproven?: InstanceName,
   ): readonly OrderComparison[] {
-    return this.reference.runsOf(order, this.trial.oneProcess).map((run) => ({
+    const { oneProcess, spacedRuns = [] } = this.trial;
+    const spaced = spacedRuns.filter((run) => this.reference.hasOrder(run, order));
+    return [...this.reference.runsOf(order, oneProcess), ...spaced].map((run) => ({
       order,
       ...this.#compareData(order, run, bodies),
       codes: this.#codeDifferences(order, run),

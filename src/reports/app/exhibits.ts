@@ -192,5 +192,7 @@ function expiryNote({ expiry, confirmed, unrepeated }: Finding): readonly string
     ];
   if (expiry === 'session')
     return ['Ended session: fencepost ended the session that held the lock.'];
-  return expiry === 'natural' ? ['Confirmed: the lease had run its full time.'] : [];
+  return expiry === 'natural'
+    ? ['Confirmed: in this trial, the lease expired by itself. fencepost did not shorten it.']
+    : [];
 }

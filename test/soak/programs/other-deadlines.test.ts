@@ -19,20 +19,37 @@ it('shortens the lease if no other key expires with it', async () => {
   expect(new Set(trials.map(({ expiry }) => expiry))).toEqual(new Set(['shortened']));
 });
 
-it.each(['counter-expires', 'marker-expires'])(
-  'waits for the lease if another key expires with it: %s',
-  async (variant) => {
-    const { findings } = await expectExit(
-      1,
-      scoredLock(variant),
-      '--fault',
-      'pause',
-      '--fail-fast',
-    );
-    expect(findings).toMatchObject([{ invariant: 'same-as-serial', fault: 'pause' }]);
-    expect(findings[0]?.summary).toMatch(/(?:tokens|granted) expired/);
-  },
-);
+const firstPause = ['--fault', 'pause', '--fail-fast'];
+
+it('waits for the lease if the fencing counter expires with it', async () => {
+  const { findings } = await expectExit(1, scoredLock('counter-expires'), ...firstPause);
+  expect(findings).toMatchObject([{ invariant: 'same-as-serial', fault: 'pause' }]);
+  expect(findings[0]?.summary).toMatch(/tokens expired/);
+});
+
+it('warns of work that a serial run also repeats once its marker has expired', async () => {
+  const { trials } = await expectExit(
+    0,
+    scoredLock('marker-expires'),
+    ...firstPause,
+    '--max-pairs',
+    '0',
+  );
+  expect(trials.flatMap(({ warnings = [] }) => warnings).join()).toContain(
+    'after granted had expired',
+  );
+});
+
+it('finds that repeated work if an invariant forbids it', async () => {
+  const run = 'test "$(redis-cli -u "$DATA_URL" GET balance)" != 20';
+  const invariants = [{ command: { name: 'one-bonus', run } }];
+  const { findings } = await expectExit(
+    1,
+    { ...scoredLock('marker-expires'), invariants },
+    ...firstPause,
+  );
+  expect(findings).toMatchObject([{ invariant: 'one-bonus', fault: 'pause' }]);
+});
 
 function expiringKeys(variant: string) {
   const spec = scoredLock();
@@ -42,12 +59,15 @@ function expiringKeys(variant: string) {
 
 const afterLease = ['--fault', 'pause', '--fault', 'slow-holder', '--max-pairs', '0'];
 
-it.each(['plain', 'counts'])('does not take an expired key for damage: %s', async (variant) => {
-  const { trials } = await expectExit(0, expiringKeys(variant), ...afterLease);
-  expect(trials.filter(({ warnings }) => warnings).map(({ fault }) => fault)).toEqual(
-    expect.arrayContaining(['pause', 'slow-holder']),
-  );
-});
+it.each(['plain', 'counts', 'cooldown'])(
+  'does not take an expired key for damage: %s',
+  async (variant) => {
+    const { trials } = await expectExit(0, expiringKeys(variant), ...afterLease);
+    expect(trials.filter(({ warnings }) => warnings).map(({ fault }) => fault)).toEqual(
+      expect.arrayContaining(['pause', 'slow-holder']),
+    );
+  },
+);
 
 it('does not take the expiry of a prepared key for damage', async () => {
   const prepare = [{ command: 'redis-cli -u "$DATA_URL" SET session 1 PX 3000' }];
@@ -55,10 +75,15 @@ it('does not take the expiry of a prepared key for damage', async () => {
   expect(trials.flatMap(({ warnings = [] }) => warnings).join()).toContain('session');
 });
 
-it.each(['lost-update', 'loses-ttl'])('finds damage beside an expired key: %s', async (variant) => {
-  const { findings } = await expectExit(1, expiringKeys(variant), ...afterLease, '--fail-fast');
-  expect(new Set(findings.map(({ invariant }) => invariant))).toEqual(new Set(['same-as-serial']));
-});
+it.each(['lost-update', 'loses-ttl', 'racy-cooldown'])(
+  'finds damage beside an expired key: %s',
+  async (variant) => {
+    const { findings } = await expectExit(1, expiringKeys(variant), ...afterLease, '--fail-fast');
+    expect(new Set(findings.map(({ invariant }) => invariant))).toEqual(
+      new Set(['same-as-serial']),
+    );
+  },
+);
 
 it('does not count a trial as compared if all its data has expired', async () => {
   const { trials } = await expectExit(0, expiringKeys('only-key'), ...afterLease);

@@ -1,11 +1,14 @@
 import { expect, test } from 'vitest';
+import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
+import { Reference } from '../../../src/app-test/verdict/reference.ts';
+import { trialFacts } from './fake-executor.ts';
 import { tester, trialMs, type Program } from './serial-tester.ts';
 
 const deposits: Program = (count) => ({
   tables: { balance: [{ value: 10 * count }], attempts: count > 0 ? [{ value: count }] : [] },
 });
 const usual = { exit: 0, writes: ['balance', 'attempts'] };
-const { judge, resultOf } = tester(deposits, usual);
+const { judge, resultOf, reference } = tester(deposits, usual);
 
 test.each([
   ['the server reported its expiry', 20, 'attempts', false, 'passed'],
@@ -21,4 +24,22 @@ test.each([
     expired: [{ channel: 'db', name }],
   };
   expect(judge(tables, usual, usual, { result }).outcome).toBe(outcome);
+});
+
+test.each([
+  ['left the same data', ['attempts'], 25, 'passed'],
+  ['left other data', ['attempts'], 30, 'violated'],
+  ['also outlasted another key', ['attempts', 'marker'], 25, 'violated'],
+  ['saw no key expire', [], 25, 'violated'],
+])('compares with a serial run that waited for an expiry, and %s', (_, names, value, outcome) => {
+  const withBalance = (balance: number) =>
+    resultOf({ balance: [{ value: balance }], attempts: [{ value: 1 }] }, [usual, usual], trialMs);
+  const afterExpiryOf = names.map((name) => ({ channel: 'db', name }));
+  const spacedRuns = [{ ...withBalance(value), order: 'AB', afterExpiryOf } as const];
+  const result = { ...withBalance(25), expired: [{ channel: 'db', name: 'attempts' }] };
+  const verdict = judgeTrial(
+    trialFacts({ result }),
+    new Reference({ ...reference.baseline, spacedRuns }),
+  );
+  expect(verdict.outcome).toBe(outcome);
 });
