@@ -17,19 +17,18 @@ export function foreignWrite(write: ForeignWrite): RecordedViolation {
   const { owner, lock, effect, hasEntry } = write;
   const { actor, request, repliedMs } = write.request;
   const verb = effect === 'renew' ? 'extended' : hasEntry ? 'overwrote' : 'deleted';
-  const act = `${shortRequest(request.text)} ${verb} ${lock} without checking`;
+  const act = `${shortRequest(request.text)} ${verb} ${lock}`;
   // Overwriting a lock with the same value looks like a renewal.
   const { unconditional = false, onlyReplaces = false } = request;
   const acquires = (hasEntry || unconditional) && !onlyReplaces;
   const code = effect === 'renew' || onlyReplaces ? 'unchecked-renewal' : 'unchecked-release';
-  const notAtomic = `The acquire is not atomic: ${act}, in the same step, that it was free.`;
+  const notAtomic = `The acquire is not atomic: ${act} without checking, in the same step, that it was free.`;
+  const notOwned = `${act}, which ${actor} did not own. Either it does not check the owner in the same step, or A and B use the same owner token.`;
   return {
     invariant: effect === 'renew' ? 'no-foreign-renewal' : 'no-foreign-release',
     kind: 'lock',
     detail: `${actor} ${verb} ${lock} with ${shortRequest(request.text)} while ${owner} held it`,
     atMs: repliedMs,
-    cause: acquires
-      ? { code: 'acquire-not-atomic', text: notAtomic }
-      : { code, text: `${act}, in the same step, that ${actor} owned it.` },
+    cause: acquires ? { code: 'acquire-not-atomic', text: notAtomic } : { code, text: notOwned },
   };
 }

@@ -231,7 +231,7 @@ function compareWithSpaced(
   if (compared.violation !== undefined) return undefined;
   if (compared.problem !== undefined) return compared;
   const keys = listOf(keyNames(spacedRuns.flatMap(({ afterExpiryOf = [] }) => afterExpiryOf)));
-  const warning = `the result changed after ${keys} had expired. ${rule.name} allows that, because it also happens without a fault. If the work must happen only once, raise the TTL and add an invariant for it`;
+  const warning = `${rule.name} matched only a serial run whose second operation began after ${keys} had expired. It does not check the time between the writes. If the work must happen only once, or once per period, add an invariant that says so`;
   return { ...compared, warning: [compared.warning ?? [], warning].flat() };
 }
 
