@@ -75,12 +75,12 @@ export class Tap {
   async #admit({ bytes, request, fail, subscribes }: ClientFrame): Promise<Buffer | undefined> {
     if (subscribes === true) this.#lose(await this.#gate.subscribing?.());
     if (request === undefined) return bytes;
-    if (this.#codec.serial && this.#inFlight.size > 0) {
-      await new Promise<void>((resolve) => (this.#onIdle = resolve));
-    }
+    const isPipelined = this.#codec.serial && this.#inFlight.size > 0;
+    if (isPipelined) await new Promise<void>((resolve) => (this.#onIdle = resolve));
     const complete = await this.#gate.admit(
       request,
       this.#codec.serial ? this.#output.client : undefined,
+      isPipelined,
     );
     if (complete === undefined) {
       this.#drop(request);

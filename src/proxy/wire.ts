@@ -184,8 +184,13 @@ export interface RequestGate {
   /**
    * Resolves when the request may be forwarded, or with `undefined` if it must be dropped.
    * @param connection set if the client's later requests on it must wait for this one
+   * @param isPipelined the client sent it before an earlier request there was answered
    */
-  admit(request: WireRequest, connection?: Socket): Promise<CompleteRequest | undefined>;
+  admit(
+    request: WireRequest,
+    connection?: Socket,
+    isPipelined?: boolean,
+  ): Promise<CompleteRequest | undefined>;
   /**
    * Called after `admit`. If true, the request is not executed, and its reply is an error. Only etcd
    * can fail a control request. The other proxies execute it, and its reply is not `injected`.

@@ -44,7 +44,7 @@ export async function pause(
     );
     await checkBeforeResume(trial);
     await program.resume();
-    if (renewal !== undefined) renewal.overtaken = await worksWithoutReply(trial, name);
+    if (renewal !== undefined) renewal.overtaken = await worksWithoutReply(trial, name, renewal);
     withheld.resolve(undefined);
     if (timersFirst === true) {
       await trial.waitForEvent(() => !gate.partition.delaysIncoming, reactionMs);
@@ -63,12 +63,17 @@ function heldRenewal({ baseline }: TrialExecutor, { hold }: InstanceGate): Excha
 }
 
 /** Work that does not wait for the reply to a renewal cannot be blamed for ignoring it. */
-async function worksWithoutReply(trial: TrialExecutor, name: InstanceName): Promise<boolean> {
+async function worksWithoutReply(
+  trial: TrialExecutor,
+  name: InstanceName,
+  renewal: Exchange,
+): Promise<boolean> {
   const { program, gate } = trial.instance(name);
   const resumedMs = performance.now();
+  // This includes a request from before the pause, which has waited behind the renewal.
   const hasSent = (): boolean =>
     gate.trace.exchanges.some(
-      ({ arrivedMs, signature }) => arrivedMs > resumedMs && trial.guarded.has(signature),
+      ({ arrivedMs, signature }) => arrivedMs > renewal.arrivedMs && trial.guarded.has(signature),
     );
   const hasReacted = await trial.waitFor(
     () => hasSent() || program.isAsleep(resumedMs),

@@ -177,6 +177,7 @@ function recorded(trial: TrialExecutor, exchange: Exchange): RecordedRequest {
     renewing: exchange.renewing,
     queued: exchange.queued,
     overtaken: exchange.overtaken,
+    pipelined: exchange.pipelined,
     guarded: trial.guarded.has(signature),
     connection: request.backendId,
     readsLatest: request.readsLatest,

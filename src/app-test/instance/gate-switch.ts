@@ -19,9 +19,8 @@ export class GateSwitch {
   forChannel(channel: string): Required<RequestGate> {
     const current = (): RequestGate => this.#gate.forChannel(channel);
     return {
-      admit: (request, connection) => {
-        const admit = (): Promise<CompleteRequest | undefined> =>
-          current().admit(request, connection);
+      admit: (request, ...rest) => {
+        const admit = (): Promise<CompleteRequest | undefined> => current().admit(request, ...rest);
         if (this.#next === undefined) return admit();
         // A session must not expire between two trials.
         return request.keepalive === true

@@ -93,12 +93,12 @@ export class InstanceGate extends EventEmitter<GateEvents> {
 
   forChannel(channel: string): RequestGate {
     return {
-      admit: (request, connection) => {
+      admit: (request, connection, isPipelined) => {
         this.#noteActivity();
         if (request.effect === 'control') return this.#admitControl(channel, request);
         // A blocking read may outlast the aside, and receive a task of the work.
         return this.aside === undefined || request.blocking === true
-          ? this.#admit(channel, request, connection)
+          ? this.#admit(channel, request, connection, isPipelined)
           : Promise.resolve(this.aside.record(this.#name, channel, request));
       },
       queueBehind: (request) => this.parkedRequests.queueBehind(request),
@@ -264,12 +264,13 @@ export class InstanceGate extends EventEmitter<GateEvents> {
     channel: string,
     request: WireRequest,
     connection?: Socket,
+    isPipelined?: boolean,
   ): Promise<CompleteRequest | undefined> {
     if (this.trace.exchanges.length >= maxRequests) {
       this.#exceed(`${maxRequests} requests`);
       return undefined;
     }
-    const exchange = this.#record(channel, request);
+    const exchange = this.#record(channel, request, isPipelined);
     const arriving = this.#announce('arrived', exchange);
     if (this.parked === exchange) return this.#keepParked(exchange, connection);
     if (arriving !== undefined) await arriving;
@@ -283,10 +284,11 @@ export class InstanceGate extends EventEmitter<GateEvents> {
     return this.#open ? this.#forward(exchange, connection) : undefined;
   }
 
-  #record(channel: string, request: WireRequest): Exchange {
+  #record(channel: string, request: WireRequest, isPipelined = false): Exchange {
     const holdsLock = this.#tracker.heldBy(this.#name).length > 0;
     const exchange = this.trace.add(this.#name, channel, request, holdsLock);
     exchange.actor = this.actor;
+    if (isPipelined) exchange.pipelined = true;
     if (channel === this.#rules.channel && !this.#rules.tables) exchange.isAtLockServer = true;
     if (this.#tracker.queuesOf(this.#name).length > 0) exchange.queued = true;
     if (isHeartbeat(exchange, this.trace)) this.#heartbeats.add(exchange.signature);

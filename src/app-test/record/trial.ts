@@ -64,10 +64,11 @@ export interface RecordedRequest {
   /** It seems to read under READ COMMITTED, and so not from that time. */
   readonly readsLatest?: boolean | undefined;
   readonly lockEffect?: LockEffect | undefined;
-  /** These three are described in `Exchange`. */
+  /** These four are described in `Exchange`. */
   readonly renewing?: true | undefined;
   readonly queued?: boolean | undefined;
   readonly overtaken?: boolean | undefined;
+  readonly pipelined?: true | undefined;
   /** Without a fault, the program sends it only while it holds the lock. */
   readonly guarded?: boolean | undefined;
   /** The server's ID of its connection to a database. */

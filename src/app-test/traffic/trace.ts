@@ -41,6 +41,8 @@ export interface Exchange {
   queued?: boolean;
   /** After a pause, its instance sent another request before it had this reply. */
   overtaken?: boolean;
+  /** It waited in the proxy behind another request, so it was sent before `arrivedMs`. */
+  pipelined?: true;
   /** The record of a lock that it addressed while the other actor held it. */
   busyRecord?: string | undefined;
   /** Its server has the keys of the lock, even if the file calls it a dependency. */

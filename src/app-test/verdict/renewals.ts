@@ -71,14 +71,22 @@ export function ignoredRenewal(
   const usual = new Set(
     requests.flatMap((one) => (one.instance === instance ? [] : one.signature)),
   );
-  const write = work
-    .filter(({ arrivedMs }) => arrivedMs > renewal.arrivedMs)
-    .slice(Number(isStepUnderWay(renewal, work, facts)))
+  const later = work.filter(({ arrivedMs }) => arrivedMs > renewal.arrivedMs);
+  const write = (isStepUnderWay(renewal, work, facts) ? afterFirstStep(later) : later)
     .filter(({ arrivedMs, signature }) => arrivedMs > renewal.atMs && usual.has(signature))
     .find(
       ({ committedMs, atMs }) => committedMs !== undefined && !isGrantedAt(facts, renewal, atMs),
     );
   return write === undefined ? [] : [renewal, write];
+}
+
+/** Requests are one step if the program sends each before it has the reply to the one before. */
+function afterFirstStep(work: readonly RecordedRequest[]): readonly RecordedRequest[] {
+  const next = work.findIndex(
+    ({ pipelined, arrivedMs }, index) =>
+      pipelined !== true && arrivedMs >= (work[index - 1]?.atMs ?? Infinity),
+  );
+  return next === -1 ? [] : work.slice(next);
 }
 
 /** A timer renews beside the work, so the step that is under way cannot know the answer yet. */
