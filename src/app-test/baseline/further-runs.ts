@@ -104,16 +104,14 @@ export class FurtherRuns {
     return model.serialRuns.basis.reference.variation.size > known;
   }
 
-  /** Adds a run in each order, in which the second operation waits until these keys have expired. */
+  /**
+   * Adds a run in each order, in which the second operation waits until these keys have expired.
+   * @throws {Inconclusive}
+   */
   addSpaced(pool: KeptProcesses, model: SerialModel, gap: ExpiryWait): Promise<void> {
     return getOrInsert(this.#spacedRuns, JSON.stringify(gap.keys.map(idOf).sort()), async () => {
-      try {
-        for (const first of this.#paths.keys())
-          model.serialRuns.add(...(await this.#sequence(pool, model, first, 'spaced', gap)));
-      } catch (error) {
-        // A run that did not finish excuses no trial.
-        if (!(error instanceof Inconclusive)) throw error;
-      }
+      for (const first of this.#paths.keys())
+        model.serialRuns.add(...(await this.#sequence(pool, model, first, 'spaced', gap)));
     });
   }
 

@@ -1,5 +1,4 @@
 /** What a fault implements. A strategy is pure: it yields actions, and receives the state after each. */
-import type { TrialFacts } from '../record/trial.ts';
 import type { OperationPair } from '../../domain/run/operation-pairs.ts';
 import type { Interleaving } from '../traffic/interleaving.ts';
 import type { ScheduleEnding } from '../record/trial.ts';
@@ -74,8 +73,6 @@ export interface StrategyResult extends ScheduleEnding {
 }
 
 export interface FinishedTrial {
-  /** To judge it again. They are large, so the scheduler does not keep them. */
-  readonly facts?: TrialFacts;
   /** The server refused a renewal. */
   readonly lostRenewal?: boolean;
   readonly report: TrialReport;

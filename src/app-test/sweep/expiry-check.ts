@@ -1,28 +1,51 @@
 /** A key that expired during a trial may be the only cause of a difference from the serial runs. */
+import type { AppProblem, TrialReport } from '../../domain/run/app-report.ts';
+import { listOf } from '../../domain/amount.ts';
+import { Inconclusive } from '../../services/inconclusive.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
-import { keysExpiredIn } from '../verdict/expired-keys.ts';
-import { judgeTrial } from '../verdict/judge.ts';
-import { afterRepeat, withoutSerial } from './repeats.ts';
+import { keyNames, keysExpiredIn } from '../verdict/expired-keys.ts';
+import type { ExecutedTrial } from './trial.ts';
 
-/** Runs a trial. If a serial run with the same expiries explains its result, it is repeated against that run. */
+/** Makes a serial run with the same expiries, and judges the trial against that too. */
 export async function allowingForExpiry(
   pool: KeptProcesses,
   baseline: Baseline,
-  attempt: () => Promise<FinishedTrial>,
+  { result, judgeAgain, ...trial }: ExecutedTrial,
 ): Promise<FinishedTrial> {
   const { serialRuns, furtherRuns } = baseline;
-  const { facts, ...trial } = await attempt();
-  const violated = serialViolations(trial.report);
-  if (violated === 0 || facts?.result === undefined) return trial;
-  const keys = keysExpiredIn(facts.result, serialRuns.basis.reference);
+  if (result === undefined || !mayDifferFromSerial(trial.report)) return trial;
+  const keys = keysExpiredIn(result, serialRuns.basis.reference);
   if (keys.length === 0) return trial;
-  await furtherRuns.addSpaced(pool, baseline, { keys, timeoutMs: trial.report.tookMs });
-  if (serialViolations(judgeTrial(facts, serialRuns.basis.reference)) >= violated) return trial;
-  return afterRepeat(withoutSerial(trial), await allowingForExpiry(pool, baseline, attempt));
+  try {
+    await furtherRuns.addSpaced(pool, baseline, { keys, timeoutMs: trial.report.tookMs });
+  } catch (error) {
+    if (!(error instanceof Inconclusive)) throw error;
+    const message = `the data differs from the serial runs, perhaps only because ${listOf(keyNames(keys))} had expired. A serial run with that expiry failed: ${error.problem.message}`;
+    return undecided(trial, { ...error.problem, code: 'invariant-unchecked', message });
+  }
+  return { ...trial, report: judgeAgain(serialRuns.basis) };
 }
 
-function serialViolations(verdict: { readonly violations: readonly { kind: string }[] }): number {
-  return verdict.violations.filter(({ kind }) => kind === 'serial').length;
+function mayDifferFromSerial({ violations, problem }: TrialReport): boolean {
+  return (
+    violations.some(({ kind }) => kind === 'serial') || problem?.code === 'invariant-unchecked'
+  );
+}
+
+/** A difference that the user has accepted needs no decision. */
+function undecided(trial: FinishedTrial, problem: AppProblem): FinishedTrial {
+  const { report } = trial;
+  const violations = report.violations.filter(
+    ({ kind, tolerated }) => kind !== 'serial' || tolerated !== undefined,
+  );
+  if (violations.length === report.violations.length) return trial;
+  const outcome = violations.length > 0 ? 'violated' : 'inconclusive';
+  const exercised = violations.map(({ invariant }) => invariant);
+  return {
+    ...trial,
+    report: { ...report, outcome, violations, exercised, problem },
+    interleaving: undefined,
+  };
 }

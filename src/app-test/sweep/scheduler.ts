@@ -329,9 +329,8 @@ export class Scheduler {
       takeovers: this.#takeovers,
       isLeaseTooLong: whyNotRepeat(this.#baseline.profile.leaseMs, leftMs) !== undefined,
     };
-    const result = await allowingForExpiry(pool, this.#baseline, () =>
-      runTrial(pool, this.#baseline, plan, options),
-    );
+    const executed = await runTrial(pool, this.#baseline, plan, options);
+    const result = await allowingForExpiry(pool, this.#baseline, executed);
     const report = this.#options.timelines.limit(result.report);
     const isShared = shares && (this.#jobs > 1 || report.instances.some(({ reused }) => reused));
     return { ...result, report: isShared ? { ...report, shared: true } : report };

@@ -4,19 +4,17 @@ import type { Exchange } from '../traffic/trace.ts';
 import { isLedAgain } from '../verdict/interruptions.ts';
 import { mirroredPoint } from '../strategies/overlap.ts';
 import { interleavingOf } from '../engine/interleaving-of.ts';
-import { judgeTrial, type TrialVerdict } from '../verdict/judge.ts';
+import { judgeAgainst, type JudgedTrial } from './judged-trial.ts';
+import type { Basis } from '../engine/serial-runs.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import { trialId, type TrialReport, type TrialSpec } from '../../domain/run/app-report.ts';
-import type { Violation } from '../../domain/run/violation.ts';
 import { toJsonText } from '../../platform/terminal/json.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { runPath, type Testbed } from '../testbed/testbed.ts';
 import type { TrialFacts, TrialRecord } from '../record/trial.ts';
 import { TrialExecutor, type TrialSettings } from '../engine/trial-executor.ts';
-import { recordTrial, withRows } from '../engine/recorder.ts';
+import { recordTrial } from '../engine/recorder.ts';
 import { apply } from '../engine/apply.ts';
-import { wasAlreadySent } from '../explain/already-sent.ts';
-import { explain } from '../explain/explain.ts';
 import { trialTimeline } from '../explain/timeline.ts';
 import { invariantsOf, hasOnlySerial, serialRules } from '../file/schema.ts';
 import type { RequestObserver } from '../instance/instance.ts';
@@ -36,7 +34,6 @@ import { strategyOf } from '../strategies/registry.ts';
 import { showsNotApplicable } from '../../domain/result/trial.ts';
 import { lockIntervals } from './lock-timing.ts';
 import { rulesUnder } from '../record/result.ts';
-import { namesOfFault } from '../../domain/run/app-faults.ts';
 
 export interface TrialOptions extends TrialSettings, Pick<TrialFacts, 'isStrict'> {
   /** `lock.maxLease`, unless an earlier trial has already violated it. */
@@ -44,6 +41,12 @@ export interface TrialOptions extends TrialSettings, Pick<TrialFacts, 'isStrict'
   readonly observer?: RequestObserver;
   /** It repeats a trial to read stacks, and must not replace the files of that trial. */
   readonly isReplay?: boolean;
+}
+
+/** It refers to all the traffic of the trial, so the scheduler keeps only the `FinishedTrial`. */
+export interface ExecutedTrial extends FinishedTrial, Pick<TrialFacts, 'result'> {
+  /** Compares the trial with later serial runs, and replaces its saved record. */
+  readonly judgeAgain: (basis: Basis) => TrialReport;
 }
 
 function folderOf(plan: TrialSpec, { naturalExpiry, isReplay = false }: TrialOptions): string {
@@ -58,7 +61,7 @@ export async function runTrial(
   baseline: Baseline,
   plan: TrialSpec,
   options: TrialOptions,
-): Promise<FinishedTrial> {
+): Promise<ExecutedTrial> {
   if (isServerFault(plan.fault)) {
     await pool.clear();
     return withWholeCluster(pool.testbed, plan.fault, (ready) =>
@@ -76,7 +79,7 @@ function execute(
   baseline: Baseline,
   { fault, point, timing, variant, pair, target, delayMs }: TrialSpec,
   options: TrialOptions,
-): Promise<FinishedTrial> {
+): Promise<ExecutedTrial> {
   const { operations } = baseline;
   const plan = { fault, point, timing, variant, pair, target, delayMs, operations };
   const startedMs = performance.now();
@@ -91,42 +94,39 @@ function execute(
       isStrict: options.isStrict,
       ...demandsOn(fault, baseline, testbed.file),
     };
-    const verdict = judgeTrial(facts, trial.basis.reference, (cell) => trial.reveal(cell));
-    const { violations } = verdict;
-    const requests = violations.length > 0 ? withRows(trial, facts.requests) : facts.requests;
-    const record = { ...facts, requests, violations };
+    const judged = judgeAgainst(trial.basis, facts, trial);
     const originMs = trial.instances[0]?.startedMs ?? startedMs;
-    const report: TrialReport = {
-      id: trialId(plan),
-      ...plan,
-      ...resultOf(record, verdict, trial),
+    const observed = {
       ...faultEffects(trial, plan),
-      ...lockIntervals(record),
+      ...lockIntervals(judged.record),
       dropped: (outcome.dropped ?? outcome.disturbed) ? true : undefined,
       renewal: outcome.renewal,
-      breaches: verdict.breaches,
-      exercised: verdict.exercised,
-      warnings: verdict.warnings.length > 0 ? verdict.warnings : undefined,
       record: runPath(testbed, `${folder}/record.json`),
-      evidence: record.evidence.map(({ source, fact, holds }) => ({ source, fact, holds })),
-      ...trialTimeline(record, originMs),
+      evidence: facts.evidence.map(({ source, fact, holds }) => ({ source, fact, holds })),
+      ...trialTimeline(judged.record, originMs),
       instances: await trial.stop(),
       tookMs: Math.round(performance.now() - startedMs),
+    } satisfies Partial<TrialReport>;
+    const saveReport = ({ record, result }: JudgedTrial): TrialReport => {
+      const whole = { id: trialId(plan), ...plan, ...result, ...observed };
+      saveRecord(testbed, whole, record, originMs);
+      return withDetails(whole, testbed, trial.exchanges);
     };
-    saveRecord(testbed, report, record, originMs);
+    const report = saveReport(judged);
     const interleaving =
       baseline.channels && isOrderly(report, outcome, trial)
         ? interleavingOf(trial, baseline.channels)
         : undefined;
     return {
-      report: withDetails(report, testbed, trial.exchanges),
+      report,
       outcome: isMirrored(baseline, interleaving) ? { ...outcome, pairs: [] } : outcome,
-      lostRenewal: refusedRenewals(record.requests, baseline.profile.renewals).length > 0,
+      lostRenewal: refusedRenewals(facts.requests, baseline.profile.renewals).length > 0,
       keptState: hasKeptState(trial, baseline),
       skippedWait: trial.completion.hasSkippedWait,
       foundLateWork: trial.completion.hasFoundLateWork,
       interleaving,
-      facts,
+      result: facts.result,
+      judgeAgain: (basis) => saveReport(judgeAgainst(basis, facts, trial)),
     };
   });
 }
@@ -236,35 +236,6 @@ function completed(record: Omit<TrialFacts, 'ending'>, result: StrategyResult): 
     evidence: [...record.evidence, ...evidence],
     observed: [record.observed, result.violation ?? []].flat(),
     checked: [...exercised, ...record.checked],
-  };
-}
-
-function resultOf(
-  record: TrialRecord,
-  { outcome, note, problem, need, fault }: TrialVerdict,
-  { testbed: { file }, basis }: TrialExecutor,
-): Pick<TrialReport, 'outcome' | 'note' | 'problem' | 'violations' | 'need' | 'steps'> {
-  if (record.violations.length === 0) return { outcome, note, problem, violations: [] };
-  const names = [fault, record.fault].flatMap(namesOfFault);
-  const { violations, steps } = explain(record, basis.reference);
-  const reasonFor = ({ invariant }: Violation): string | undefined =>
-    file.tolerate.find((risk) => risk.invariant === invariant && names.includes(risk.fault))
-      ?.reason;
-  const isAlreadySent = ({ invariant }: Violation): boolean =>
-    record.violations.some((one) => one.invariant === invariant && wasAlreadySent(record, one));
-  const reported = violations.map((one): Violation => ({
-    ...one,
-    ...(isAlreadySent(one) && { alreadySent: true }),
-    tolerated: reasonFor(one),
-  }));
-  // A risk that is accepted must not hide that the trial was incomplete.
-  const isAccepted = reported.every(({ tolerated }) => tolerated !== undefined);
-  return {
-    outcome: 'violated',
-    ...(isAccepted && { note: note ?? problem?.message, problem }),
-    violations: reported,
-    need: need ?? testTraitsOf(fault).need,
-    steps,
   };
 }
 

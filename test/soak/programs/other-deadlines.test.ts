@@ -1,4 +1,6 @@
 /** Deadlines other than the TTL of the lock's key. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { expectExit, fixture, renewingClient, pointId } from '../../e2e/app/harness.ts';
 
@@ -53,7 +55,7 @@ it('finds that repeated work if an invariant forbids it', async () => {
 
 function expiringKeys(variant: string) {
   const spec = scoredLock();
-  const command = [process.execPath, fixture('expiring-keys.js'), variant];
+  const command = [process.execPath, fixture('expiring-keys.js'), ...variant.split(' ')];
   return { ...spec, app: { ...spec.app, command } };
 }
 
@@ -68,6 +70,22 @@ it.each(['plain', 'counts', 'cooldown'])(
     );
   },
 );
+
+const beforeAddition = ['--only', `pause:${pointId('INCRBY balance', 'data')}`];
+
+it('saves a trial with the serial runs that explain it', async () => {
+  const { out, trials } = await expectExit(0, expiringKeys('cooldown'), ...beforeAddition);
+  const read = (name = '') =>
+    JSON.parse(readFileSync(join(out, 'latest', name), 'utf8')) as { baseline?: string };
+  const record = read(trials[0]?.record);
+  expect(record).toMatchObject({ outcome: 'passed', violations: [] });
+  expect(read(record.baseline)).toMatchObject({ spacedRuns: [{ order: 'AB' }] });
+});
+
+it('is inconclusive if the serial run with the same expiry does not finish', async () => {
+  const report = await expectExit(3, expiringKeys('cooldown hangs-next-time'), ...beforeAddition);
+  expect(report).toMatchObject({ codes: ['invariant-unchecked'], findings: [] });
+});
 
 it('does not take the expiry of a prepared key for damage', async () => {
   const prepare = [{ command: 'redis-cli -u "$DATA_URL" SET session 1 PX 3000' }];
