@@ -3,6 +3,7 @@ import type { PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { InstanceState, TrialState } from './state.ts';
+import { hasSubscribed, hasWaited } from './handover.ts';
 import { priority } from './points.ts';
 import { notReached, pairNotReached, pointNotReached } from './outcomes.ts';
 import { anyPointsOf, pairsOf } from './pairs.ts';
@@ -94,7 +95,7 @@ function* inTwoProcesses(plan: TrialSpec, program: ProgramFacts): Script<Strateg
     ...outcome,
     pairs,
     busy: timedOut || (variant && outcome.disturbed) ? 'waited' : busyOutcome(turn.B),
-    waits: waitsForLock(turn),
+    waits: waitsForLock(turn, end),
   };
 }
 
@@ -103,12 +104,23 @@ function hasOutlastedLease({ delayMs }: TrialSpec, held: TrialState, turn: Trial
   return delayMs !== undefined && held.A.locks.length > turn.A.locks.length;
 }
 
-function waitsForLock({ A, B }: TrialState): boolean | undefined {
+function waitsForLock({ A, B }: TrialState, end: TrialState): boolean | undefined {
   if (A.locks.length === 0) return undefined;
-  if (B.finished) return false;
+  if (B.finished || wasOnlyExiting(B, end.B)) return false;
   return B.blockedBy === undefined
     ? undefined
     : B.requests.some(({ busyLock }) => busyLock !== undefined);
+}
+
+/** Silence after one attempt looks like a wait, until the program exits without another request. */
+function wasOnlyExiting(silent: InstanceState, ended: InstanceState): boolean {
+  const requests = ended.requests.filter(({ rerun }) => rerun !== true);
+  return (
+    ended.exited &&
+    requests.length === silent.requests.length &&
+    !hasWaited(silent) &&
+    !hasSubscribed(ended)
+  );
 }
 
 /** With equal instances, the pairs of the first point are the single trials with A and B swapped. */

@@ -99,7 +99,7 @@ it('only warns about a faulty client if the program is correct without its lock'
 });
 
 it('leaves the fault out for a program that never waits, and does not pass it by name', async () => {
-  const spec = waiter('redis', 'atomic try-once');
+  const spec = waiter('redis', 'atomic try-once exits-slowly');
   const report = await expectExit(0, spec, ...noPairs);
   expect(report).toMatchObject({
     faults: ['overlap', 'pause', 'lock-request', 'slow-holder'],
