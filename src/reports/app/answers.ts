@@ -39,7 +39,7 @@ export function answerLines(report: AppReport): readonly TonedText[] {
       client.verdict === 'violated' ? bad(broken.join(' ')) : withoutBreach(client, report),
     Renewal: renewalLine(report),
     'Writes after a lost lease':
-      lostLease.verdict === 'violated' ? bad(unsafe) : heldLine('safe', lostLease, report),
+      lostLease.verdict === 'violated' ? bad(unsafe) : withoutStaleWrite(lostLease, report),
   };
   return Object.entries(lines).flatMap(([subject, line]) =>
     line === undefined ? [] : { ...line, text: `${subject}: ${line.text}` },
@@ -61,6 +61,14 @@ function heldLine(
   return problems.length > 0
     ? { text: `${text}, but the test is incomplete.`, tone: 'warn' }
     : { text: `${text}.`, tone: 'good' };
+}
+
+/** A warning names data that was not compared, or an assumption on which a trial passed. */
+function withoutStaleWrite(lostLease: LockAnswer, report: AppReport): TonedText {
+  const hasWarning = report.trials.some(({ takeover, warnings }) => takeover && warnings);
+  if (lostLease.verdict !== 'held' || !hasWarning) return heldLine('safe', lostLease, report);
+  const text = `no violation in ${amount(lostLease.trials, 'trial')}, but read the warnings.`;
+  return { text, tone: 'warn' };
 }
 
 /** It claims the contract only if every trial that could have shown a breach was judged. */

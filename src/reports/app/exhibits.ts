@@ -192,7 +192,5 @@ function expiryNote({ expiry, confirmed, unrepeated }: Finding): readonly string
     ];
   if (expiry === 'session')
     return ['Ended session: fencepost ended the session that held the lock.'];
-  return expiry === 'natural'
-    ? ['Confirmed: in this trial, the lease expired by itself. fencepost did not shorten it.']
-    : [];
+  return expiry === 'natural' ? ['Confirmed: this does not depend on ending the lease early.'] : [];
 }
