@@ -62,7 +62,7 @@ export interface Limits {
 
 /** Names the source of the lease length, or explains how to set it. */
 export function leaseSource({ leaseFrom }: Limits): string {
-  return leaseFrom ?? 'assumed; set yours with --lease';
+  return leaseFrom ?? 'assumed; set "lease" in a profile, or use audit --lease';
 }
 
 /** The profile's value of a threshold, or its default. */

@@ -59,7 +59,7 @@ export function auditRisk(
     .flat()
     .at(0);
   if (other === undefined) return [];
-  const text = `it is of ${caseServersText(other)}, and not of your deployment`;
+  const text = `it checked ${caseServersText(other)}, not your deployment`;
   return [{ source: 'the audit', state: 'risk', text }];
 }
 

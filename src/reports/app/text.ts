@@ -97,7 +97,7 @@ export function summary(report: AppReport): string {
 
 function expirySummary(hasShortened: boolean, hasNatural: boolean): readonly string[] {
   if (hasShortened) return [hasNatural ? 'some leases were shortened' : 'leases were shortened'];
-  return hasNatural ? ['leases expired naturally'] : [];
+  return hasNatural ? ['full-length leases'] : [];
 }
 
 interface PointRow {

@@ -229,10 +229,11 @@ export function sourceText(result: SourceResult): string {
 export function countsText({ points, acceptedRisks }: ChecklistReport): string {
   const count = (state: PointResult['state']): number =>
     points.filter((point) => point.state === state).length;
+  const mark = points.some((point) => wordOf(point) === 'yes*') ? ' (*)' : '';
   const accepted =
     acceptedRisks.length === 0
       ? ''
-      : ` · ${amount(acceptedRisks.length, 'risk')} already accepted (*)`;
+      : ` · ${amount(acceptedRisks.length, 'risk')} already accepted${mark}`;
   return `${count('answered')} answered · ${count('failed')} failed · ${count('unanswered')} open${accepted}`;
 }
 
