@@ -38,7 +38,7 @@ export function noteHold(trial: TrialExecutor, name: InstanceName): void {
 }
 
 const trapTexts: Readonly<Record<Trap['effect'], string>> = {
-  delay: 'was delayed until the release before',
+  delay: 'was delayed before',
   error: 'received an error for',
   'lost-reply': 'did not receive the reply to',
 };

@@ -53,6 +53,10 @@ const checks: Readonly<Record<Condition, Check>> = {
     trial.wakeups.poll();
     return gate.trap?.sprungMs !== undefined || program.closed;
   },
+  'trap-answered': (trial, name) => {
+    trial.wakeups.poll();
+    return trial.instance(name).gate.trap?.isAnswered === true;
+  },
   finished: async (trial, name) => {
     await refresh(trial);
     return trial.isFinished(name);

@@ -9,6 +9,7 @@ export class RequestTrap {
   /** When the proxy was seen to inject the fault. */
   sprungMs: number | undefined;
   isDelaying = false;
+  isAnswered = false;
   #isReleased = false;
   #caught: WireRequest | undefined;
   readonly #released = deferred<undefined>();
@@ -34,6 +35,7 @@ export class RequestTrap {
   /** Call it before a reply is delivered. A request that must be sent again is caught again. */
   complete(request: WireRequest, reply: WireReply | undefined): ReplyLoss | undefined {
     if (request !== this.#caught || reply?.status === 'resend') return undefined;
+    this.isAnswered = true;
     if (reply?.injected === true) this.sprungMs = performance.now();
     if (this.plan.effect !== 'lost-reply') return undefined;
     return {

@@ -3,6 +3,7 @@ import { shortRequest } from '../../domain/run/short-request.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import type { Exchange } from '../traffic/trace.ts';
+import type { InstanceGrant } from './grant.ts';
 
 export interface ForeignWrite {
   readonly request: Exchange;
@@ -11,6 +12,8 @@ export interface ForeignWrite {
   readonly effect: 'release' | 'renew';
   /** The sender has its own entry in the lock afterwards. */
   readonly hasEntry: boolean;
+  /** Those of the sender, on this lock. */
+  readonly grants?: readonly InstanceGrant[];
 }
 
 export function foreignWrite(write: ForeignWrite): RecordedViolation {
@@ -20,8 +23,9 @@ export function foreignWrite(write: ForeignWrite): RecordedViolation {
   const act = `${shortRequest(request.text)} ${verb} ${lock}`;
   // Overwriting a lock with the same value looks like a renewal.
   const { unconditional = false, onlyReplaces = false } = request;
-  const acquires = (hasEntry || unconditional) && !onlyReplaces;
-  const code = effect === 'renew' || onlyReplaces ? 'unchecked-renewal' : 'unchecked-release';
+  const renews = onlyReplaces || (hasEntry && continuesLostGrant(write));
+  const acquires = (hasEntry || unconditional) && !renews;
+  const code = effect === 'renew' || renews ? 'unchecked-renewal' : 'unchecked-release';
   const notAtomic = `The acquire is not atomic: ${act} without checking, in the same step, that it was free.`;
   const notOwned = `${act}, which ${actor} did not own. Either it does not check the owner in the same step, or A and B use the same owner token.`;
   return {
@@ -31,4 +35,14 @@ export function foreignWrite(write: ForeignWrite): RecordedViolation {
     atMs: repliedMs,
     cause: acquires ? { code: 'acquire-not-atomic', text: notAtomic } : { code, text: notOwned },
   };
+}
+
+/** The sender took the lock with another kind of request, and has not released it. */
+function continuesLostGrant({ grants = [], request: write }: ForeignWrite): boolean {
+  const isAlike = ({ signature, request }: Exchange): boolean =>
+    signature === write.signature && request.unconditional === write.request.unconditional;
+  return grants.some(
+    ({ acquiredBy = write, releasedBy, toMs = Infinity }) =>
+      !isAlike(acquiredBy) && !releasedBy && toMs < (write.sentMs ?? 0),
+  );
 }

@@ -42,6 +42,7 @@ export interface Trap {
  * - `unlocked`: it holds no lock, or has exited
  * - `led`: some instance has begun a leader's work since the fault, or all have exited
  * - `trapped`: its trap has sprung, or it has exited
+ * - `trap-answered`: the server has answered the request of its trap, or closed that connection
  * - `finished`
  * - `end`: all instances have finished, or can never finish
  */
@@ -60,6 +61,7 @@ export type Condition =
   | 'unlocked'
   | 'led'
   | 'trapped'
+  | 'trap-answered'
   | 'finished'
   | 'end';
 

@@ -1,11 +1,12 @@
 /**
  * `slow-holder`: one step of A's work takes longer than its lease, while its renewals get through.
- * Then B asks for the lock. In further trials, each of those renewals fails or loses its reply.
+ * Then B asks for the lock. In further trials, each of those renewals is late, fails or loses its reply.
  */
 import { lockChannel, type PausePoint, type TrialSpec } from '../../domain/run/app-report.ts';
 import type { Renewal } from '../../domain/run/violation.ts';
-import { reactionMs, slowHolderLeases, waiterReactionMs } from '../testbed/timing.ts';
+import { idleMs, reactionMs, slowHolderLeases, waiterReactionMs } from '../testbed/timing.ts';
 import { guardedPoints, lastWrite, showsItsEnd, vacate, whyNotOutwait } from './handover.ts';
+import { lateRenewal, lateRenewalsOf } from './late-renewal.ts';
 import { notReached, passed, pointNotReached } from './outcomes.ts';
 import type { InstanceState, LockRequest, TrialState } from './state.ts';
 import { beginB, conclude, start, wait } from './steps.ts';
@@ -34,13 +35,21 @@ function slowStep(program: ProgramFacts): PausePoint | undefined {
 function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const tooLong = whyNotOutwait(plan, program);
   if (tooLong !== undefined) return notReached(tooLong);
+  return yield* plan.variant === 'holder-delay' && plan.target !== undefined
+    ? lateRenewal(plan, plan.target, program)
+    : outlastLease(plan, program);
+}
+
+function* outlastLease(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   yield { ...start('A', trapOf(plan)), breakpoint: { point: plan.point, at: 'reply' } };
   const held = yield wait('A', 'point');
   if (!held.A.held) return pointNotReached(plan, program, held);
 
   const slow = yield* workSlowly(plan, program);
-  if (hasGivenUp(slow)) return afterTimeout(slow);
   const hasReleased = slow.A.requests.some(({ lockEffect }) => lockEffect === 'release');
+  // A program that has timed out releases its lock before it ends. A renewal that deletes the lock leaves it waiting.
+  const settled = hasReleased ? yield wait('A', 'finished', idleMs) : slow;
+  if (hasGivenUp(settled)) return afterTimeout(settled);
   if (slow.A.locks.length === 0 && !hasReleased)
     yield { type: 'expire', instance: 'A', situation: 'was slow', only: 'wait' };
   yield* beginB(slow);
@@ -53,6 +62,7 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const end = yield* conclude(program);
   if (plan.target !== undefined) return targetNotReached(plan, end) ?? passed;
   const targets = [
+    ...lateRenewalsOf(sentMeanwhile(slow)),
     ...targetsOf('A', sentMeanwhile(slow)),
     ...targetsOf('A', warningRenewal(slow, end, program)).filter(
       ({ variant }) => variant === 'holder-error',
@@ -76,24 +86,41 @@ function warningRenewal(
 }
 
 /** After a failed renewal, only the reaction of the client is new. */
-function* workSlowly({ target }: TrialSpec, { profile: { leaseMs = 0 } }: ProgramFacts): Script {
-  const slowMs = slowHolderLeases * leaseMs + reactionMs;
-  if (target === undefined) return yield wait('A', 'unlocked', slowMs);
-  yield wait('A', 'trapped', slowMs);
-  return yield wait('A', 'unlocked', waiterReactionMs);
+function* workSlowly({ target }: TrialSpec, program: ProgramFacts): Script {
+  const slowMs = slowHolderLeases * (program.profile.leaseMs ?? 0) + reactionMs;
+  if (target !== undefined) {
+    yield wait('A', 'trapped', slowMs);
+    return yield wait('A', 'unlocked', waiterReactionMs);
+  }
+  const slow = yield wait('A', 'unlocked', slowMs);
+  const restMs = slow.timedOut ? pastOnlyRenewalMs(slow, program) - slowMs : 0;
+  return restMs > 0 ? yield wait('A', 'unlocked', restMs) : slow;
+}
+
+/** How long the step must take to show that a client which has renewed once does so again. */
+function pastOnlyRenewalMs(slow: TrialState, { profile, kind, timeoutMs }: ProgramFacts): number {
+  const [first, second] = renewalsMeanwhile(slow);
+  if (first === undefined || second !== undefined) return 0;
+  const renewedMs = first.arrivedMs - (slow.A.lastHeld?.fromMs ?? 0);
+  const neededMs = renewedMs + (profile.leaseMs ?? 0) + reactionMs;
+  return kind === 'triggered' ? Math.min(neededMs, timeoutMs / 2) : neededMs;
+}
+
+function renewalsMeanwhile(slow: TrialState): readonly LockRequest[] {
+  return sentMeanwhile(slow).filter(
+    ({ control, point }) => control === 'keepalive' || point.lockEffect === 'renew',
+  );
 }
 
 /** The renewals until then still show what the client does. */
 function afterTimeout(slow: TrialState): StrategyResult {
   const untilMs = movedOnMs(slow.A) ?? Infinity;
-  const renewals = sentMeanwhile(slow)
-    .filter(({ control, point }) => control === 'keepalive' || point.lockEffect === 'renew')
-    .filter(({ arrivedMs }) => arrivedMs < untilMs);
+  const renewals = renewalsMeanwhile(slow).filter(({ arrivedMs }) => arrivedMs < untilMs);
   return {
     ...notReached('A stopped waiting for the slow step (raise the timeout of that client)'),
     disturbed: true,
     renewal: renewals.length > 0 ? 'renews' : undefined,
-    targets: targetsOf('A', renewals),
+    targets: [...lateRenewalsOf(renewals), ...targetsOf('A', renewals)],
   };
 }
 

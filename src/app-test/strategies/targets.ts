@@ -7,7 +7,7 @@ import { notReached } from './outcomes.ts';
 import type { InstanceState, LockRequest, TrialState } from './state.ts';
 import type { FinishedTrial, StrategyResult } from './strategy.ts';
 
-/** `overlap` and `pause` delay the requests of the holder. */
+/** `overlap`, `pause` and `lateRenewal` delay the requests of the holder. */
 const traps = new Map<TrialVariant | undefined, Omit<Trap, 'point'>>([
   ['holder-error', { instance: 'A', effect: 'error' }],
   ['holder-lost-reply', { instance: 'A', effect: 'lost-reply' }],

@@ -90,7 +90,11 @@ function unreachedWrites(
   );
   const done = new Set([...trials.map(({ id }) => plannedId(id)), ...skipped]);
   if (planned.some((spec) => !done.has(trialId(spec)))) return [];
-  const tried = new Set([...planned, ...trials].map(({ point }) => signatureOf(point)));
+  const targets = trials.flatMap(({ target, outcome }) =>
+    target && ['passed', 'violated'].includes(outcome) ? target : [],
+  );
+  const points = [...planned, ...trials].map(({ point }) => point);
+  const tried = new Set([...points, ...targets].map(signatureOf));
   const writes = baseline.work
     .filter((one) => one.request.effect === 'write' && !isTransactionControl(one))
     .filter(({ signature }) => !tried.has(signature) && !baseline.idle.has(signature))

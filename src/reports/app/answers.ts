@@ -13,7 +13,7 @@ const renewalTexts: Readonly<Record<Renewal, TonedText>> = {
     tone: 'warn',
   },
   ineffective: {
-    text: 'FAILED. During slow work, the client sent lock requests but lost its lock.',
+    text: 'FAILED. During slow work, the client sent lock requests but lost its lock. They are in the record of the first slow-holder trial.',
     tone: 'warn',
   },
   blocked: {

@@ -20,7 +20,7 @@ it.each([false, true])('passes a sound client (service: %s)', async (isService) 
     ...['holder-error acquire', 'holder-lost-reply acquire'],
     ...['holder-error release', 'holder-lost-reply release'],
     ...['waiter-delay', 'waiter-error', 'waiter-lost-reply'],
-    ...['holder-error renew', 'holder-lost-reply renew'],
+    ...['holder-delay renew', 'holder-error renew', 'holder-lost-reply renew'],
   ]);
   expect(answers).toMatchObject({ client: { verdict: 'held' }, renewal: 'renews' });
 });

@@ -1,0 +1,42 @@
+/** Renewals that only `slow-holder` sees, because the usual work ends before the first one. */
+import { expect, it } from 'vitest';
+import { expectExit, pointId, renewingClient } from '../../e2e/app/harness.ts';
+
+const slowHolder = ['--fault', 'slow-holder', '--fail-fast'];
+const firstTrial = ['--only', `slow-holder:${pointId('GET balance', 'data')}`];
+
+it.each([
+  ['renews-with-set', false],
+  ['renews-with-xx', false],
+  ['renews-unchecked', false],
+  ['renews-unchecked', true],
+])('finds a late renewal of the lock of B: %s (service: %s)', async (variant, isService) => {
+  const { findings } = await expectExit(1, renewingClient(variant, isService), ...slowHolder);
+  expect(findings).toMatchObject([{ confirmed: true, cause: { code: 'unchecked-renewal' } }]);
+  expect(findings[0]?.trial).toContain(':holder-delay+');
+});
+
+it.each([false, true])(
+  'passes a renewal that checks the owner (service: %s)',
+  async (isService) => {
+    const spec = { ...renewingClient('', isService), tolerate: [] };
+    const { trials } = await expectExit(0, spec, ...slowHolder);
+    expect(trials.map(({ outcome }) => outcome)).toEqual(Array(4).fill('passed'));
+    expect(trials.find(({ variant }) => variant === 'holder-delay')?.exercised).toContain(
+      'no-foreign-renewal',
+    );
+  },
+);
+
+it.each([
+  ['renews-rarely', 'renews'],
+  ['renews-rarely renews-once', 'ineffective'],
+])('waits for the second renewal: %s', async (variant, renewal) => {
+  const { answers } = await expectExit(0, renewingClient(variant), ...firstTrial);
+  expect(answers?.renewal).toBe(renewal);
+});
+
+it('does not take the release after a timeout for a failed renewal', async () => {
+  const { trials } = await expectExit(3, renewingClient('times-out'), ...firstTrial);
+  expect(trials).toMatchObject([{ outcome: 'not-reached', renewal: 'renews' }]);
+});
