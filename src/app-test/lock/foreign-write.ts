@@ -21,10 +21,9 @@ export function foreignWrite(write: ForeignWrite): RecordedViolation {
   const { actor, request, repliedMs } = write.request;
   const verb = effect === 'renew' ? 'extended' : hasEntry ? 'overwrote' : 'deleted';
   const act = `${shortRequest(request.text)} ${verb} ${lock}`;
+  const renews = request.onlyReplaces === true || (hasEntry && continuesLostGrant(write));
   // Overwriting a lock with the same value looks like a renewal.
-  const { unconditional = false, onlyReplaces = false } = request;
-  const renews = onlyReplaces || (hasEntry && continuesLostGrant(write));
-  const acquires = (hasEntry || unconditional) && !renews;
+  const acquires = (hasEntry || request.unconditional === true) && !renews;
   const code = effect === 'renew' || renews ? 'unchecked-renewal' : 'unchecked-release';
   const notAtomic = `The acquire is not atomic: ${act} without checking, in the same step, that it was free.`;
   const notOwned = `${act}, which ${actor} did not own. Either it does not check the owner in the same step, or A and B use the same owner token.`;
