@@ -1,5 +1,6 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
+import { ProxyFaults } from '../../../src/proxy/proxy-faults.ts';
 import { linesFraming, type Framing } from '../../../src/proxy/framing.ts';
 import type { WorkerProxy } from '../../../src/proxy/proxy.ts';
 import { startTcpProxy } from '../../../src/proxy/tcp-proxy.ts';
@@ -184,8 +185,10 @@ describe('a worker proxy', () => {
     const worker = dial(proxy);
     proxy.delay('to-worker', 120);
     const start = performance.now();
+    const delays = vi.spyOn(ProxyFaults.prototype, 'delayMs');
     worker.send('one');
-    await until('the server has it', () => server.got.length === 1);
+    await until('the proxy delays the reply', () => delays.mock.calls.flat().includes('to-worker'));
+    delays.mockRestore();
     proxy.delay('to-worker', 0);
     worker.send('two');
     await until('both replies are there', () => worker.got.length === 2);
