@@ -17,12 +17,16 @@ type TrialResult = Pick<
   'outcome' | 'note' | 'problem' | 'violations' | 'need' | 'steps'
 >;
 
-export interface JudgedTrial {
+export interface TrialJudgement {
   readonly record: TrialRecord;
   readonly result: TrialResult & Pick<TrialReport, 'breaches' | 'exercised' | 'warnings'>;
 }
 
-export function judgeAgainst(basis: Basis, facts: TrialFacts, trial: TrialExecutor): JudgedTrial {
+export function judgeAgainst(
+  basis: Basis,
+  facts: TrialFacts,
+  trial: TrialExecutor,
+): TrialJudgement {
   const verdict = judgeTrial(facts, basis.reference, (cell) => trial.reveal(cell));
   const { violations, breaches, exercised, warnings } = verdict;
   const requests = violations.length > 0 ? withRows(trial, facts.requests) : facts.requests;

@@ -4,7 +4,7 @@ import type { Exchange } from '../traffic/trace.ts';
 import { isLedAgain } from '../verdict/interruptions.ts';
 import { mirroredPoint } from '../strategies/overlap.ts';
 import { interleavingOf } from '../engine/interleaving-of.ts';
-import { judgeAgainst, type JudgedTrial } from './judged-trial.ts';
+import { judgeAgainst, type TrialJudgement } from './judged-trial.ts';
 import type { Basis } from '../engine/serial-runs.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import { trialId, type TrialReport, type TrialSpec } from '../../domain/run/app-report.ts';
@@ -107,7 +107,7 @@ function execute(
       instances: await trial.stop(),
       tookMs: Math.round(performance.now() - startedMs),
     } satisfies Partial<TrialReport>;
-    const saveReport = ({ record, result }: JudgedTrial): TrialReport => {
+    const saveReport = ({ record, result }: TrialJudgement): TrialReport => {
       const whole = { id: trialId(plan), ...plan, ...result, ...observed };
       saveRecord(testbed, whole, record, originMs);
       return withDetails(whole, testbed, trial.exchanges);
