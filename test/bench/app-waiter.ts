@@ -8,6 +8,8 @@ import { fencepost, measure } from './child.ts';
 
 /** Must match waiter.js. */
 const leaseMs = 2000;
+/** The test with `waiter` names no fault, because a named one that does not apply gives exit 3. */
+const otherDefaultFaults = 'overlap,pause,lock-request,slow-holder';
 const programs = [
   { name: 'a job that waits', file: 'waiter.yaml', goal: { addedMs: 3 * leaseMs } },
   { name: 'a job that never waits', file: 'waiter-try-once.yaml', goal: { ratio: 1 } },
@@ -26,14 +28,9 @@ export const appWaiter: Bench = {
           (...args: string[]) =>
           (build: Build) =>
             measure(fencepost(build, ['test', path, '--lab', '--out', out, ...args]));
-        const peer = { name: '--fault overlap,pause', measure: test('--fault', 'overlap,pause') };
+        const peer = { name: 'no waiter', measure: test('--fault', otherDefaultFaults) };
         rows.push(
-          ...(await compare(
-            'app-waiter',
-            peer,
-            [{ name, goal, measure: test('--fault', 'overlap,pause,waiter') }],
-            options,
-          )),
+          ...(await compare('app-waiter', peer, [{ name, goal, measure: test() }], options)),
         );
       }
       return rows;
