@@ -92,6 +92,13 @@ function socketRows(namespaceOf: number | 'self' = 'self'): SocketRows {
   );
 }
 
+/** These never appear in the table of connections. The standard streams of a child process are among them. */
+function unixSocketLinks(): readonly string[] {
+  return read('self/net/unix')
+    .split('\n')
+    .map((line) => `socket:[${line.split(/\s+/)[6] ?? ''}]`);
+}
+
 function socketsAt(links: readonly string[], rows: SocketRows): readonly TcpSocket[] {
   return [...new Set(links)].flatMap((link) => {
     const [, local, remote = '', state, queues = ''] = rows.get(link) ?? [];
@@ -110,8 +117,10 @@ function sample(links: readonly string[], lookups: Map<string, number>): readonl
   const fresh = links.filter((link) => (lookups.get(link) ?? 0) < lookupsPerSocket);
   if (fresh.length === 0) return [];
   const rows = socketRows();
+  const unix = fresh.every((link) => rows.has(link)) ? [] : unixSocketLinks();
   for (const link of fresh) {
-    const isSettled = Object.values(states).includes(rows.get(link)?.[3] ?? '');
+    const isSettled =
+      unix.includes(link) || Object.values(states).includes(rows.get(link)?.[3] ?? '');
     lookups.set(link, isSettled ? lookupsPerSocket : (lookups.get(link) ?? 0) + 1);
   }
   return socketsAt(links, rows);

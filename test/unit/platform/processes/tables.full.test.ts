@@ -82,6 +82,19 @@ describe.each([
   });
 });
 
+test('/proc is sampled only once for a process whose sockets stay the same', async () => {
+  const listener = await listenOnLoopback(createServer());
+  onTestFinished(() => listener.close());
+  const { child } = await family(
+    `bash -c 'exec sleep 600 </dev/tcp/127.0.0.1/${listener.endpoint.port}'`,
+  );
+  await expect.poll(() => procTable.names()?.get(child), patience).toBe('sleep');
+  const sample = procTable.socketSampler();
+  expect(sample([child])).toMatchObject([{ remote: listener.endpoint }]);
+  // Its standard streams are sockets too, but not those of TCP.
+  expect(sample([child])).toEqual([]);
+});
+
 test('without ps and lsof, every answer is unknown', () => {
   const table = new CommandTable({ PATH: '/nonexistent' });
   const pids = [process.pid];
