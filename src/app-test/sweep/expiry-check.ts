@@ -1,5 +1,5 @@
 /** A key that expired during a trial may be the only cause of a difference from the serial runs. */
-import type { AppProblem, TrialReport } from '../../domain/run/app-report.ts';
+import type { TrialReport } from '../../domain/run/app-report.ts';
 import { listOf } from '../../domain/amount.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import type { Baseline } from '../baseline/baseline.ts';
@@ -23,7 +23,9 @@ export async function allowingForExpiry(
   } catch (error) {
     if (!(error instanceof Inconclusive)) throw error;
     const message = `the data differs from the serial runs, perhaps only because ${listOf(keyNames(keys))} had expired. A serial run with that expiry failed: ${error.problem.message}`;
-    return undecided(trial, { ...error.problem, code: 'invariant-unchecked', message });
+    const doubt = { ...error.problem, code: 'invariant-unchecked', message } as const;
+    const report = judgeAgain(serialRuns.basis, doubt);
+    return { ...trial, report, interleaving: report.problem ? undefined : trial.interleaving };
   }
   return { ...trial, report: judgeAgain(serialRuns.basis) };
 }
@@ -32,20 +34,4 @@ function mayDifferFromSerial({ violations, problem }: TrialReport): boolean {
   return (
     violations.some(({ kind }) => kind === 'serial') || problem?.code === 'invariant-unchecked'
   );
-}
-
-/** A difference that the user has accepted needs no decision. */
-function undecided(trial: FinishedTrial, problem: AppProblem): FinishedTrial {
-  const { report } = trial;
-  const violations = report.violations.filter(
-    ({ kind, tolerated }) => kind !== 'serial' || tolerated !== undefined,
-  );
-  if (violations.length === report.violations.length) return trial;
-  const outcome = violations.length > 0 ? 'violated' : 'inconclusive';
-  const exercised = violations.map(({ invariant }) => invariant);
-  return {
-    ...trial,
-    report: { ...report, outcome, violations, exercised, problem },
-    interleaving: undefined,
-  };
 }

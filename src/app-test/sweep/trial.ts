@@ -4,10 +4,15 @@ import type { Exchange } from '../traffic/trace.ts';
 import { isLedAgain } from '../verdict/interruptions.ts';
 import { mirroredPoint } from '../strategies/overlap.ts';
 import { interleavingOf } from '../engine/interleaving-of.ts';
-import { judgeAgainst, type TrialJudgement } from './judged-trial.ts';
+import { judgeAgainst, withSerialInDoubt, type TrialJudgement } from './judged-trial.ts';
 import type { Basis } from '../engine/serial-runs.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
-import { trialId, type TrialReport, type TrialSpec } from '../../domain/run/app-report.ts';
+import {
+  trialId,
+  type AppProblem,
+  type TrialReport,
+  type TrialSpec,
+} from '../../domain/run/app-report.ts';
 import { toJsonText } from '../../platform/terminal/json.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { runPath, type Testbed } from '../testbed/testbed.ts';
@@ -45,8 +50,11 @@ export interface TrialOptions extends TrialSettings, Pick<TrialFacts, 'isStrict'
 
 /** It refers to all the traffic of the trial, so the scheduler keeps only the `FinishedTrial`. */
 export interface ExecutedTrial extends FinishedTrial, Pick<TrialFacts, 'result'> {
-  /** Compares the trial with later serial runs, and replaces its saved record. */
-  readonly judgeAgain: (basis: Basis) => TrialReport;
+  /**
+   * Compares the trial with later serial runs, and replaces its saved record.
+   * @param doubt why a difference from those runs decides nothing
+   */
+  readonly judgeAgain: (basis: Basis, doubt?: AppProblem) => TrialReport;
 }
 
 function folderOf(plan: TrialSpec, { naturalExpiry, isReplay = false }: TrialOptions): string {
@@ -126,7 +134,10 @@ function execute(
       foundLateWork: trial.completion.hasFoundLateWork,
       interleaving,
       result: facts.result,
-      judgeAgain: (basis) => saveReport(judgeAgainst(basis, facts, trial)),
+      judgeAgain(basis, doubt) {
+        const again = judgeAgainst(basis, facts, trial);
+        return saveReport(doubt === undefined ? again : withSerialInDoubt(again, doubt));
+      },
     };
   });
 }

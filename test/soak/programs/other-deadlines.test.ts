@@ -72,19 +72,21 @@ it.each(['plain', 'counts', 'cooldown'])(
 );
 
 const beforeAddition = ['--only', `pause:${pointId('INCRBY balance', 'data')}`];
+const saved = (out: string, name = '') =>
+  JSON.parse(readFileSync(join(out, 'latest', name), 'utf8')) as { baseline?: string };
 
 it('saves a trial with the serial runs that explain it', async () => {
   const { out, trials } = await expectExit(0, expiringKeys('cooldown'), ...beforeAddition);
-  const read = (name = '') =>
-    JSON.parse(readFileSync(join(out, 'latest', name), 'utf8')) as { baseline?: string };
-  const record = read(trials[0]?.record);
+  const record = saved(out, trials[0]?.record);
   expect(record).toMatchObject({ outcome: 'passed', violations: [] });
-  expect(read(record.baseline)).toMatchObject({ spacedRuns: [{ order: 'AB' }] });
+  expect(saved(out, record.baseline)).toMatchObject({ spacedRuns: [{ order: 'AB' }] });
 });
 
 it('is inconclusive if the serial run with the same expiry does not finish', async () => {
   const report = await expectExit(3, expiringKeys('cooldown hangs-next-time'), ...beforeAddition);
   expect(report).toMatchObject({ codes: ['invariant-unchecked'], findings: [] });
+  const record = saved(report.out, report.trials[0]?.record);
+  expect(record).toMatchObject({ outcome: 'inconclusive', violations: [] });
 });
 
 it('does not take the expiry of a prepared key for damage', async () => {
