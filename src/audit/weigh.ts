@@ -91,7 +91,7 @@ function undecided(
   const { found, wanted, evidence } = judgement;
   return {
     state: 'unknown',
-    reason: `${found}; expected ${wanted}; the severity depends on the purpose ${whose} (such as efficiency or correctness), which is not configured`,
+    reason: `${found}; expected ${wanted}. Whether that matters depends on the purpose ${whose}, which is not configured: correctness if a second holder would damage data, or efficiency if it would only repeat work`,
     remedy: declaration(like, suggestedFence),
     evidence,
   };

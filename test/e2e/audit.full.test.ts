@@ -134,9 +134,7 @@ describe('fencepost audit', () => {
 
   test("derives severity from the profile's purpose, and is unknown without a profile", async () => {
     const without = await audit(redis.target, '--check', 'R11', '-o', 'json');
-    expect(without.stdout).toContain(
-      'the purpose of any lock (such as efficiency or correctness), which is not configured',
-    );
+    expect(without.stdout).toContain('the purpose of any lock, which is not configured');
     expect(without.code).toBe(3);
     const file = join(await mkdtemp(join(tmpdir(), 'fencepost-profile-')), 'profile.yaml');
     // The suggested profile must be valid as printed and sufficient for the check.

@@ -57,7 +57,7 @@ export function selectPoints(
         .join(', ');
       skipped.set(
         signature,
-        `${channelText(point)} ${shortRequest(request)} is sent up to ${max} times. Only these occurrences are tested: ${tested}.`,
+        `${channelText(point)} ${shortRequest(request)} occurs as many as ${max} times in one run. A fault is injected only at ${tested}.`,
       );
     } else if (!points.has(point.id)) {
       points.set(point.id, point);

@@ -65,7 +65,7 @@ export function notInterleaved(
   if (turn.B.blockedBy?.kind === 'lease')
     return notReached(
       variant === 'gives-up'
-        ? 'B was still waiting when the lease of A was about to end, so its code for a busy lock, if it has any, did not run in this trial'
+        ? 'instance B never gave up waiting for the lock within the lease of A, so this trial did not test what it does after giving up'
         : 'B was still running when the lease of A was about to end (try a longer lease)',
     );
   return undelivered(end, ['A', 'B']);

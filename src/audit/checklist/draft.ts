@@ -50,7 +50,7 @@ function pointLines(point: Point, number: number, draft: ChecklistDraft): readon
   return [
     `  # ${number}. ${question}`,
     ...(person === undefined ? [] : [`  #    Manual sign-off required: ${person}.`]),
-    ...(signIf === undefined ? [] : [`  #    Sign it if ${signIf}.`]),
+    ...(signIf === undefined ? [] : [`  #    Write a signed answer if ${signIf}.`]),
     ...(ruleOf(id).requires === undefined
       ? []
       : ['  #    Requires `fencepost test`, a scenario with your own code, or a signed answer.']),

@@ -43,7 +43,7 @@ export const points: readonly Point[] = [
   {
     id: 'owner',
     question: 'Do release and renewal atomically check a unique owner token?',
-    signIf: 'you test only statements, which do not use your lock client',
+    signIf: 'no test runs your lock client, as when you test only SQL statements',
   },
   {
     id: 'isolation',

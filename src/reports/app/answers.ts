@@ -82,7 +82,7 @@ function withoutBreach(client: LockAnswer, report: AppReport): TonedText {
   }
   if (report.answers?.renewal === 'ineffective')
     return {
-      text: 'undecided. If this client is meant to renew its lease, it is broken.',
+      text: 'undecided, which does not fail this test. If this client is meant to renew its lease, it is broken.',
       tone: 'warn',
     };
   const isCutShort =

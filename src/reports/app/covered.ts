@@ -15,7 +15,7 @@ export function coveredLines(report: AppReport): readonly string[] {
 }
 
 function operationsText({ operations: names }: TestScope, { operations = [] }: AppReport): string {
-  const text = names.join('; ') || 'what the program does once it has started';
+  const text = names.join('; ') || 'one run of the program, without a trigger';
   const apart = operations.filter(({ outcome }) => outcome === 'no-conflict').length;
   return apart === 0
     ? text

@@ -78,7 +78,6 @@ export function summary(report: AppReport): string {
   const tested = trials.filter(
     (trial) => trial.outcome === 'passed' || trial.outcome === 'violated',
   );
-  const pairs = tested.filter(({ pair }) => pair !== undefined).length;
   const skipped = report.equivalent?.count ?? 0;
   const expiries = new Set(trials.map(({ expiry }) => expiry));
   return [
@@ -87,7 +86,9 @@ export function summary(report: AppReport): string {
     ...(warned > 0 ? [amount(warned, 'warning')] : []),
     ...shardSummary(report),
     ...operationsSummary(report),
-    `${amount(tested.length - pairs, 'point')} and ${amount(pairs, 'pair')} tested`,
+    tested.length === trials.length
+      ? amount(trials.length, 'trial')
+      : `${tested.length} of ${amount(trials.length, 'trial')} judged`,
     ...(skipped > 0 ? [`${amount(skipped, 'equivalent schedule')} skipped`] : []),
     ...expirySummary(expiries.has('shortened'), expiries.has('natural')),
     ...(outcome === 'passed' ? omissionSummary(resultOfTest(report)) : []),

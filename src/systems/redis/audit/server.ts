@@ -54,7 +54,7 @@ export const supportedVersion: RedisCheck = {
         found: ended(version, limits) ? `${version} is end-of-life` : version,
         wanted: limits.overrides?.has(oldest)
           ? `${versionWord(limit(limits, oldest))} or later`
-          : '6.2, or 7.2 and later',
+          : '7.2 or later (6.2 is also supported)',
       }),
     ),
 };
