@@ -2,6 +2,7 @@
  * Polls after a release to check whether the lock is free, taken over, or back with its old owner.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { amount } from '../../domain/amount.ts';
 import { seemsDead } from '../../domain/lock/liveness.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { formatDuration } from '../../domain/duration.ts';
@@ -19,7 +20,12 @@ export type Verification = {
   /** Why the waiting work cannot resume, although the released holder is gone. */
   readonly stillBlocked?: string;
 } & (
-  | { readonly outcome: 'free'; readonly forMs: number }
+  | {
+      readonly outcome: 'free';
+      readonly forMs: number;
+      /** How many other owners held it in the meantime. */
+      readonly takeovers?: number;
+    }
   | {
       readonly outcome: 'taken-over';
       readonly owner: OwnerToken;
@@ -53,23 +59,34 @@ export async function verifyRelease(
 ): Promise<Verification> {
   const endsAt = performance.now() + forMs;
   let last = 'the lock was not read again after the release';
+  const successors = new Set<OwnerToken>();
   for (;;) {
     const seen = await pollOnce(backend, before, holdOwner, signal);
     if (signal.aborted) return { outcome: 'unknown', note: `interrupted; last seen: ${last}` };
     if (seen !== undefined && isFinal(seen)) return seen;
+    if (seen?.outcome === 'taken-over') successors.add(seen.owner);
     last = seen?.note ?? 'free';
     const leftMs = endsAt - performance.now();
     onPoll(last, Math.min(forMs, forMs - leftMs), forMs);
-    if (leftMs <= 0)
-      return seen !== undefined && seen.outcome !== 'free'
-        ? seen
-        : { ...seen, outcome: 'free', forMs, note: freeNote(before, forMs) };
+    if (leftMs <= 0) return afterLastPoll(seen, before, forMs, successors.size);
     await pause(Math.min(everyMs, leftMs), signal);
   }
 }
 
 function isFinal({ outcome, stillBlocked }: Verification): boolean {
   return outcome === 'came-back' || (outcome === 'taken-over' && stillBlocked !== undefined);
+}
+
+function afterLastPoll(
+  seen: Verification | undefined,
+  before: LockDetail,
+  forMs: number,
+  takeovers: number,
+): Verification {
+  if (seen !== undefined && seen.outcome !== 'free') return seen;
+  if (takeovers === 0) return { ...seen, outcome: 'free', forMs, note: freeNote(before, forMs) };
+  const note = `${formatDuration(forMs)}: taken by ${amount(takeovers, 'other owner')}, and now free; the old owner did not come back`;
+  return { ...seen, outcome: 'free', forMs, takeovers, note };
 }
 
 function freeNote({ recognition }: LockDetail, forMs: number): string {

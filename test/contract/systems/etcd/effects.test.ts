@@ -1,8 +1,9 @@
 /** Keys that block a lock without holding it, and values that are more than one holder's token. */
 import type { Etcd3 } from 'etcd3';
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { causeOf, diagnose, needsAttention } from '../../../../src/domain/lock/diagnosis.ts';
 import { parseText } from '../../../../src/domain/text.ts';
+import { verifyRelease } from '../../../../src/inspect/release/verify.ts';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { dialoguePlan, objections } from '../../inspect/release/dialogue-plan.ts';
@@ -66,6 +67,19 @@ test('a newer key, or one beside the prefix, does not block the handover', async
   expect((await listed()).map(needsAttention)).toEqual([false]);
   const { outcome, verification } = await execute(backend, await plan());
   expect([outcome, verification?.stillBlocked]).toEqual(['taken-over-by', undefined]);
+});
+
+test('the verification counts a waiter that has already finished', async () => {
+  await contend();
+  const { detail } = await plan();
+  await raw.delete().all();
+  await contend();
+  const takenOver = await backend.inspect(detail.ref, forever);
+  await raw.delete().all();
+  const inspect = vi.spyOn(backend, 'inspect').mockResolvedValueOnce(takenOver);
+  const verification = await verifyRelease(backend, detail, undefined, 1000, forever);
+  inspect.mockRestore();
+  expect(verification).toMatchObject({ outcome: 'free', takeovers: 1 });
 });
 
 const semaphore = 'fleet/rebootlock/semaphore';
