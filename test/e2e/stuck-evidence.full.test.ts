@@ -116,6 +116,33 @@ describe('Redis', () => {
     );
   });
 
+  test('a renewal during the wait of --max-hold refuses the next release', async () => {
+    const [name, client, { run }] = ['slow:lock', new Redis(lab.target), operatorOf(lab.target)];
+    onTestFinished(async () => {
+      await client.del(name);
+      await client.quit();
+    });
+    await client.set(name, randomUUID(), 'EX', 570);
+    const listing = run('ls', name, '--stuck', '--max-hold=3s');
+    await until('the wait has begun', async () =>
+      /tracking_clients:[1-9]/.test(await client.info('clients')),
+    );
+    await client.expire(name, 600);
+    await listing;
+    const { stdout } = await run(
+      'release',
+      name,
+      '--observe=100ms',
+      '--holder-stopped=a mistake',
+      '-o',
+      'json',
+    );
+    expect(JSON.parse(stdout)).toMatchObject({
+      liveness: { verdict: 'likely-alive' },
+      refusedBy: ['same-grant', 'no-renewal'],
+    });
+  });
+
   test('show suspects first the client that was active at the renewal', async () => {
     const [holder, other] = [
       new Redis(lab.target, { connectionName: 'renewer' }),

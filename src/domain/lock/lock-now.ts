@@ -1,6 +1,6 @@
 /** Adjusts a lock's leases for the time elapsed since it was read. Pure. */
 import { mapKnown, valueOf } from '../known.ts';
-import type { Lease, RenewalSample } from './lease.ts';
+import type { Lease, RenewalSample, SeenRenewal } from './lease.ts';
 import type { LockDetail, LockSnapshot, ServerCopy, TimeBounds } from './lock.ts';
 import { atLeast, later, narrowed } from './times.ts';
 import type { GrantInRecording } from './recorded.ts';
@@ -87,7 +87,7 @@ function agesNow(
   nowMs: number,
 ): Pick<LockSnapshot, 'bounds' | 'seenRenewal' | 'recorded'> {
   const silentMs = sample?.outcome === 'not-renewed' ? Math.min(goneMs, sample.windowMs) : 0;
-  const { bounds, seenRenewal, recorded } = lock;
+  const { bounds, recorded } = lock;
   const grant = recorded?.grant;
   return {
     bounds: {
@@ -96,9 +96,29 @@ function agesNow(
         sinceSeenRenewal(sample, goneMs, nowMs) ??
         longerSilence(bounds?.sinceRenewal, silentMs, goneMs),
     },
-    seenRenewal: seenRenewal && { ...seenRenewal, agoMs: seenRenewal.agoMs + goneMs },
+    seenRenewal: latestRenewal(lock, sample, goneMs, nowMs),
     recorded: grant ? { ...recorded, grant: grantNow(grant, sample, goneMs, silentMs) } : recorded,
   };
+}
+
+/** The lock keeps it, so that neither a later silent observation nor the next command forgets it. */
+function latestRenewal(
+  lock: LockSnapshot,
+  sample: RenewalSample | undefined,
+  goneMs: number,
+  nowMs: number,
+): SeenRenewal | undefined {
+  const { seenRenewal } = lock;
+  if (sample?.outcome !== 'renewed')
+    return seenRenewal && { ...seenRenewal, agoMs: seenRenewal.agoMs + goneMs };
+  const agoMs = nowMs - (sample.lastRenewal?.beforeMs ?? nowMs);
+  return { agoMs, intervalMs: intervalMsOf(lock, sample) };
+}
+
+/** The client of a session pings after a third of its timeout. */
+function intervalMsOf({ lease }: LockSnapshot, sample: RenewalSample): number | undefined {
+  const timeoutMs = lease.kind === 'session' ? valueOf(lease.timeoutMs) : undefined;
+  return timeoutMs === undefined ? sample.lastRenewal?.intervalMs : timeoutMs / 3;
 }
 
 /** Without a token, what looks like a renewal can also be a new grant to the same owner. */

@@ -165,7 +165,7 @@ export interface LockSnapshot {
   readonly bounds?: Omit<LockTimes, 'longestWait'> | undefined;
   /** A lower bound in `bounds` that has no upper one is only an estimate. */
   readonly mayOverstate?: boolean | undefined;
-  /** A renewal of this grant that an earlier command saw. */
+  /** The latest renewal of this grant that this command or an earlier one saw. */
   readonly seenRenewal?: SeenRenewal | undefined;
   /** Keys or nodes that belong to this lock and are not locks themselves. */
   readonly helpers: readonly Text[];

@@ -3,7 +3,7 @@ import { toAbility } from '../../locks/ability.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { LockChanged, UsageError, expectedError } from '../../domain/errors.ts';
 import { blockingKeyNote } from '../../domain/lock/effect.ts';
-import { judgeLiveness, type Liveness } from '../../domain/lock/liveness.ts';
+import { judgeLiveness, standingRenewal, type Liveness } from '../../domain/lock/liveness.ts';
 import type { RenewalSample, ObservationWindow } from '../../domain/lock/lease.ts';
 import type { LockDetail, LockRef, LockSnapshot, ServerView } from '../../domain/lock/lock.ts';
 import { lockNow, ttlMsOf } from '../../domain/lock/lock-now.ts';
@@ -109,8 +109,9 @@ export async function planRelease(
     ? await observe(backend, grant, signal, onProgress)
     : undefined;
   const plan = evaluatePlan(backend, grant, sample, memory);
-  if (sample?.outcome === 'renewed') {
-    request.sightings?.note(plan.detail, sample);
+  // The renewal may be known only from a deadline that has moved since the previous command.
+  if (sample?.outcome === 'renewed' || standingRenewal(plan.detail, sample) !== undefined) {
+    request.sightings?.noteWatch(plan.detail, sample);
     await request.sightings?.save();
   }
   return plan;

@@ -31,18 +31,11 @@ const minWindowMs = 3000;
 const maxComparedAgeMs = 120_000;
 
 /** @param lock as it was at `atMs`, after the observation */
-export function sightingOf(
-  lock: LockSnapshot,
-  sample: RenewalSample | undefined,
-  atMs: number,
-): Sighting {
+export function sightingOf(lock: LockSnapshot, atMs: number): Sighting {
   const { held, sinceRenewal } = lock.bounds ?? {};
   const ttlMs = ttlMsOf(lock);
   const silentMs = sinceRenewal?.minMs ?? 0;
-  const renewal: SeenRenewal | undefined =
-    sample?.outcome === 'renewed'
-      ? { agoMs: silentMs, intervalMs: intervalMsOf(lock, sample) }
-      : lock.seenRenewal;
+  const renewal = lock.seenRenewal;
   return {
     atMs,
     deadlineMs: ttlMs === undefined ? undefined : atMs + ttlMs,
@@ -51,12 +44,6 @@ export function sightingOf(
     renewedAtMs: renewal && atMs - renewal.agoMs,
     intervalMs: renewal?.intervalMs,
   };
-}
-
-/** The client of a session pings after a third of its timeout. */
-function intervalMsOf({ lease }: LockSnapshot, sample: RenewalSample): number | undefined {
-  const timeoutMs = lease.kind === 'session' ? valueOf(lease.timeoutMs) : undefined;
-  return timeoutMs === undefined ? sample.lastRenewal?.intervalMs : timeoutMs / 3;
 }
 
 /** Lets a release continue a silent observation, instead of repeating it. */
@@ -134,12 +121,20 @@ function lastRenewal(
   const movedMs = extensionMs(sighting, lock, nowMs) ?? 0;
   if (movedMs <= toleranceMs || nowMs - atMs > maxComparedAgeMs)
     return renewedAtMs === undefined ? undefined : { agoMs: nowMs - renewedAtMs, intervalMs };
-  // The new renewal is as much later than the previous one as the deadline has moved.
-  const agoMs = nowMs - (renewedAtMs ?? sighting.silentSinceMs) - movedMs;
+  const agoMs = nowMs - (newRenewalAtMs(sighting, movedMs) ?? nowMs);
   return {
     agoMs: Math.max(agoMs, lock.bounds?.sinceRenewal?.minMs ?? 0),
     intervalMs: intervalMs ?? movedMs,
   };
+}
+
+/**
+ * With equal leases, a renewal is as much later than the previous one as the deadline has moved.
+ * @returns undefined if that is impossible, because the sighting would have shown it
+ */
+function newRenewalAtMs(sighting: Sighting, movedMs: number): number | undefined {
+  const atMs = (sighting.renewedAtMs ?? sighting.silentSinceMs) + movedMs;
+  return atMs < sighting.atMs - toleranceMs ? undefined : atMs;
 }
 
 /** An unmoved deadline extends the earlier observation up to now. */
@@ -161,6 +156,6 @@ export function continuedSample(
     observations: [],
     renewals: known(0),
     outcome: 'not-renewed',
-    note: `no renewal in the ${formatDuration(windowMs)} since \`show\` began to watch`,
+    note: `no renewal in the ${formatDuration(windowMs)} since an earlier command began to watch`,
   };
 }

@@ -48,7 +48,7 @@ export class Sightings {
     const knownSinceMs = this.#find(lock)?.heldSinceMs ?? Infinity;
     const isNew = Math.abs(Date.now() - minMs - knownSinceMs) > toleranceMs;
     // Without a deadline, the next command needs the time of this read.
-    if (isNew || lock.lease.kind === 'never') this.note(lock, undefined);
+    if (isNew || lock.lease.kind === 'never') this.note(lock);
     return lock;
   }
 
@@ -58,13 +58,13 @@ export class Sightings {
   }
 
   /** @param lock a result of `recall`, brought up to date after the observation */
-  note(lock: LockSnapshot, sample: RenewalSample | undefined): void {
-    this.#set(lock, sightingOf(lock, sample, Date.now()));
+  note(lock: LockSnapshot): void {
+    this.#set(lock, sightingOf(lock, Date.now()));
   }
 
   /** Like `note`, for an observation that `release` need not repeat. */
   noteWatch(lock: LockDetail, sample: RenewalSample | undefined): void {
-    const sighting = sightingOf(lock, sample, Date.now());
+    const sighting = sightingOf(lock, Date.now());
     this.#set(lock, sample === undefined ? sighting : withWatch(sighting, lock, sample));
   }
 

@@ -5,7 +5,7 @@ import { mayBeData, type LockRef } from '../../domain/lock/lock.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { alternativeWords } from '../release/edit-flags.ts';
 import { suggest, type SuggestedRelease, type Suggestion } from '../release/suggestion.ts';
-import { type Subject, withNewTimes } from './observe.ts';
+import { recordReread, type Subject } from './observe.ts';
 
 export interface Cure extends Partial<SuggestedRelease> {
   readonly action: StuckCause['action'];
@@ -22,13 +22,15 @@ export async function withDetail(
 ): Promise<Subject> {
   const { lock } = subject;
   if (subject.detail !== undefined) return subject;
+  const sentAtMs = performance.now();
   const detail = await backend.inspect(lock.ref, signal).catch(expectedError);
   if (detail instanceof Error) return subject;
   const isSameGrant =
     lock.identity === undefined || lock.identity.expect === detail?.identity?.expect;
   if (detail === undefined || !isSameGrant) return { ...subject, hasMoved: true };
-  const current = withNewTimes(lock, subject.readAtMs, detail);
-  return { ...subject, detail, lock: current, readAtMs: performance.now() };
+  const detailed = { ...subject, detail };
+  recordReread(detailed, detail, sentAtMs);
+  return detailed;
 }
 
 /** Falls back to `show` if the usual fix would be refused, or if the record may not be a lock. */
@@ -61,7 +63,7 @@ function releaseCure({ lock, sample }: Subject, { release, dataLoss, working }: 
     return { ...show, advice: `A release of ${release.ref.name} would be refused: ${objection}` };
   const choices = [alternativeWords(release.alternatives), ...(release.candidates ?? [])];
   const doubt = mayBeData(lock) && {
-    advice: `It may be application data. If it is a lock whose holder has stopped, release it${choices.join('; ')}.`,
+    advice: `Such a record may be application data. If it is a lock whose holder has stopped, release it${choices.join('; ')}.`,
   };
   return release.ref.convention === undefined
     ? { action: 'release', ...release, ...doubt }

@@ -12,7 +12,7 @@ import { sleep } from '../../domain/waiting.ts';
 import { everyLock, type Backend, type TrackingStatus } from '../../locks/backend.ts';
 import { valueOf } from '../../domain/known.ts';
 import { holderDocument } from '../../locks/conventions/holder-document.ts';
-import { grantOf, type Subject } from './observe.ts';
+import { grantOf, recordReread, type Subject } from './observe.ts';
 import { serverToken } from '../../domain/lock/lock-now.ts';
 import { timesOf, rangeWord } from '../../domain/lock/times.ts';
 
@@ -57,7 +57,7 @@ export async function observeHolds(
     for (const [subject, lock] of after) {
       if (serverToken(lock) === undefined && !unwritten.has(lock.ref.name)) continue;
       if (mayBeRetaken(before.get(subject), lock)) continue;
-      const text = `one grant was observed for over ${formatDuration(maxHoldMs)} (--max-hold)`;
+      const text = `seen to be held without a break for over ${formatDuration(maxHoldMs)} (--max-hold)`;
       subject.lock = withExcess(subject.lock, text);
     }
   } finally {
@@ -79,11 +79,14 @@ async function unchanged(
   const limit = pLimit(inspectionsInFlight);
   const read = async (subject: Subject): Promise<void> => {
     const { lock } = subject;
+    const sentAtMs = performance.now();
     const now = await backend.inspect(lock.ref, signal).catch(expectedError);
     if (now instanceof Error) subject.undecided = 'failed';
     else if (now === undefined || now.state === 'free') subject.isGone = true;
-    else if (grantOf(now) === grantOf(lock)) details.set(subject, now);
-    else {
+    else if (grantOf(now) === grantOf(lock)) {
+      details.set(subject, now);
+      recordReread(subject, now, sentAtMs);
+    } else {
       subject.hasMoved = true;
       subject.lock = { ...lock, notes: lock.notes.filter(({ code }) => code !== 'stalled-queue') };
     }

@@ -112,23 +112,22 @@ export class Observer {
   /** @returns whether the listed grant is still there */
   async #inspect(subject: Subject, backend: Backend): Promise<boolean> {
     const { lock } = subject;
-    const detail = await this.#limit(() => backend.inspect(lock.ref, this.#signal));
+    const { sentAtMs, detail } = await this.#limit(async () => ({
+      sentAtMs: performance.now(),
+      detail: await backend.inspect(lock.ref, this.#signal),
+    }));
     if (detail === undefined || grantOf(detail) !== grantOf(lock)) {
       recordProgress(subject, detail === undefined || detail.state === 'free');
       return false;
     }
     // A reference that names its convention must not raise the confidence of the recognition.
     subject.detail = { ...detail, recognition: lock.recognition };
-    const current = withNotes(
+    subject.lock = withNotes(
       (detail.chain?.length ?? 0) > 1 ? withNewChain(lock, detail) : lock,
       detail.notes,
     );
-    subject.lock = diagnoseHolder(
-      withNewTimes(current, subject.readAtMs, detail),
-      detail.evidence,
-      undefined,
-    );
-    subject.readAtMs = performance.now();
+    recordReread(subject, detail, sentAtMs);
+    subject.lock = diagnoseHolder(subject.lock, detail.evidence, undefined);
     return true;
   }
 
@@ -142,7 +141,6 @@ export class Observer {
       const lock = lockNow(subject.lock, sample, subject.readAtMs, nowMs);
       subject.lock = diagnoseHolder(lock, detail.evidence, sample);
       subject.readAtMs = nowMs;
-      subject.sample = sample;
       recordSample(subject, sample);
       if (sample.outcome === 'not-renewed') recordStall(subject);
       return;
@@ -160,20 +158,23 @@ export function grantOf({ holders, fence, identity }: LockSnapshot): string {
   return [fence.kind === 'token' ? fence.token : '', ...owners].join('\n');
 }
 
-/** The listing may have reset the idle time, so its bounds are kept while they hold. */
-export function withNewTimes(
-  lock: LockSnapshot,
-  readAtMs: number,
-  detail: LockDetail,
-): LockSnapshot {
+/**
+ * Updates the times of a subject from a later read of its grant, which may show a renewal.
+ * The listing may have reset the idle time, so its bounds are kept while they hold.
+ */
+export function recordReread(subject: Subject, detail: LockDetail, sentAtMs: number): void {
+  const { lock, readAtMs } = subject;
   const nowMs = performance.now();
-  const sample = compareReads(lock, readAtMs, detail, nowMs);
-  const now = lockNow(lock, sample, readAtMs, nowMs);
+  const sample = compareReads(lock, readAtMs, detail, sentAtMs);
+  // A slow request must not make the deadline look earlier, or the next read would show a renewal.
+  const now = lockNow(lock, sample, readAtMs, sample === undefined ? nowMs : sentAtMs);
   const sinceRenewal = narrowed(detail.bounds?.sinceRenewal, sample && now.bounds?.sinceRenewal);
-  return {
+  subject.lock = {
     ...now,
     bounds: { held: narrowed(detail.bounds?.held, now.bounds?.held), sinceRenewal },
   };
+  subject.readAtMs = nowMs;
+  if (sample?.outcome === 'renewed') recordSample(subject, sample);
 }
 
 /** These notes describe the waits of one moment. */
@@ -204,8 +205,10 @@ function recordStall(subject: Subject): void {
   subject.lock = withNotes(subject.lock, [note]);
 }
 
-function recordSample(subject: Subject, { outcome }: RenewalSample): void {
+function recordSample(subject: Subject, sample: RenewalSample): void {
   const { lock } = subject;
+  const { outcome } = sample;
+  subject.sample = sample;
   if (outcome === 'gone' || outcome === 'changed-hands')
     recordProgress(subject, outcome === 'gone');
   else if (outcome === 'renewed')

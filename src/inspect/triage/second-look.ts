@@ -43,5 +43,6 @@ function compare(subject: Subject, now: LockSnapshot, sentAtMs: number): void {
   if (sample === undefined) return;
   subject.sample = sample;
   subject.lock = lockNow(subject.lock, sample, subject.readAtMs, sentAtMs);
-  subject.readAtMs = sentAtMs;
+  // The server may have read the TTL only just before it replied.
+  subject.readAtMs = performance.now();
 }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { known, unknown, partial } from '../../../src/domain/known.ts';
 import { judgeLiveness } from '../../../src/domain/lock/liveness.ts';
+import { lockNow } from '../../../src/domain/lock/lock-now.ts';
 import type { LockSnapshot } from '../../../src/domain/lock/lock.ts';
 import { sightingOf, withSighting } from '../../../src/inspect/sightings/sighting.ts';
 import { guardInput, sample } from './release/guard-input.ts';
@@ -24,7 +25,7 @@ test.each([
   ['no TTL and no access since', lock(undefined, 50_000), lock(undefined, 19_000), 70_000],
   ['no TTL and an access since', lock(undefined, 50_000), lock(undefined, 4000), 4000],
 ])('the hold after %s', (_, before, now, minMs) => {
-  const sighting = sightingOf(before, undefined, 0);
+  const sighting = sightingOf(before, 0);
   expect(withSighting(now, sighting, 20_000).bounds?.held?.minMs).toBe(minMs);
 });
 
@@ -34,8 +35,28 @@ test.each([
   [50_000, 580_000, 'likely-alive'],
 ])('%i ms after a renewal every 30 s, a TTL of %i ms is %s', (nowMs, ttlMs, verdict) => {
   const lastRenewal = { afterMs: 0, beforeMs: 0, intervalMs: 30_000 };
-  const sighting = sightingOf(lock(600_000), sample({ outcome: 'renewed', lastRenewal }), 0);
+  const sighting = sightingOf(
+    lockNow(lock(600_000), sample({ outcome: 'renewed', lastRenewal }), 0, 0),
+    0,
+  );
   expect(judgeLiveness(withSighting(lock(ttlMs), sighting, nowMs)).verdict).toBe(verdict);
+});
+
+test.each([
+  [
+    'renewals that nobody saw',
+    { ...lock(77_000, 6000), seenRenewal: { agoMs: 72_000, intervalMs: 30_000 } },
+  ],
+  ['a much longer first lease', lock(77_000, 500_000)],
+])('a moved deadline shows a recent renewal, also after %s', (_, before) => {
+  const now = withSighting(lock(89_000), sightingOf(before, 0), 18_000);
+  expect(judgeLiveness(now).verdict).toBe('likely-alive');
+});
+
+test('a silent observation does not erase the renewal before it', () => {
+  const renewed = lockNow(lock(90_000), sample({ outcome: 'renewed' }), 0, 0);
+  const silent = lockNow(renewed, sample({ outcome: 'not-renewed' }), 0, 3000);
+  expect(sightingOf(silent, 3000).renewedAtMs).toBe(0);
 });
 
 test.each([

@@ -166,9 +166,9 @@ export class StuckListing {
   }
 
   #remember(ordered: readonly Subject[]): void {
-    for (const { lock, sample, readAtMs, hasMoved } of ordered.slice(0, maxSightings)) {
+    for (const { lock, readAtMs, hasMoved } of ordered.slice(0, maxSightings)) {
       if (hasMoved !== true)
-        this.#sightings?.note(lockNow(lock, undefined, readAtMs, performance.now()), sample);
+        this.#sightings?.note(lockNow(lock, undefined, readAtMs, performance.now()));
     }
   }
 
@@ -180,7 +180,9 @@ export class StuckListing {
       (lock.heldForMs.kind === 'known' ||
         this.#sources.some((one) => one.backend?.hasTables !== true));
     return (maxHold ?? from) === undefined && undecided.some(canDecide)
-      ? ['if you know how long a healthy holder keeps these locks, add it, as in --max-hold 30s']
+      ? [
+          'if no healthy holder needs over 30s, ls --stuck --max-hold 30s watches that long and marks longer holds',
+        ]
       : [];
   }
 

@@ -99,7 +99,7 @@ function addReleaseOptions(command: Command): void {
     )
     .option(
       '--holder-stopped <reason>',
-      'state that the holder has stopped, and how you know; a renewal still refuses the release',
+      'state that the holder has stopped, and how you know; the release is refused anyway if the holder is seen to renew',
     )
     .option('--holder <owner>', 'the holder to release, if there are several')
     .option(

@@ -84,13 +84,13 @@ async function carryOut(
 /** Plans the release of the same grant again. Undefined if the grant has ended by itself. */
 async function watchLonger(
   backend: Backend,
-  { request, detail, sample, evaluatedAtMs }: ReleasePlan,
+  { request, detail, evaluatedAtMs }: ReleasePlan,
   atMostMs: number,
   log: AuditLog,
   io: Io,
 ): Promise<ReleasePlan | undefined> {
   // The next plan can then see a renewal that came while the operator was reading this one.
-  request.sightings?.note(lockNow(detail, undefined, evaluatedAtMs, performance.now()), sample);
+  request.sightings?.note(lockNow(detail, undefined, evaluatedAtMs, performance.now()));
   const longer = { ...request, expect: detail.identity?.expect, observe: { atMostMs } };
   try {
     return await makePlan(backend, longer, log, io);
