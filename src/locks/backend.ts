@@ -12,6 +12,7 @@ import type { ColumnMeanings } from '../domain/lock/column-meanings.ts';
 import type { Target, TargetKind } from '../domain/target.ts';
 import type { ReleaseEffect } from '../domain/lock/effect.ts';
 import type { FenceRecord } from '../domain/lock/fence.ts';
+import type { Waiters } from '../domain/lock/holder.ts';
 import type { Known } from '../domain/known.ts';
 import type { Cleaning } from '../domain/lock/leftovers.ts';
 import type { RenewalSample, ObservationWindow } from '../domain/lock/lease.ts';
@@ -227,6 +228,15 @@ export interface Backend {
     signal: AbortSignal,
     onProgress?: (elapsedMs: number, totalMs: number) => void,
   ): Promise<RenewalSample>;
+  /**
+   * For a server that stores no queue: looks for the clients that want these locks, and watches for
+   * `forMs` for those that poll. Returns the waiters of each lock, in order.
+   */
+  findWaiters?(
+    locks: readonly LockSnapshot[],
+    forMs: number,
+    signal: AbortSignal,
+  ): Promise<readonly Waiters[]>;
   /** Describes what `release` would do, without any I/O. */
   preview(seen: LockSnapshot, how: PreviewOptions): ReleasePreview;
   /** Checks, without changing anything, that the server would accept a possible `release`. */

@@ -19,7 +19,7 @@ import { checkHistories } from './check-histories.ts';
 import { etcdListing } from './etcd-listing.ts';
 import { proxies } from './proxies.ts';
 import { redisCache, redisDistant } from './redis-cache.ts';
-import { redisListing } from './redis-listing.ts';
+import { redisListing, redisStuck } from './redis-listing.ts';
 import { recordedListing } from './recorded-listing.ts';
 import { redisWatch } from './redis-watch.ts';
 import { toJson, toTable } from './report.ts';
@@ -37,6 +37,7 @@ import { gate } from './gate.ts';
 const benches: readonly Bench[] = [
   startUp,
   redisListing,
+  redisStuck,
   redisCache,
   redisDistant,
   redisWatch,

@@ -32,6 +32,25 @@ export const redisListing: Bench = {
     }),
 };
 
+export const redisStuck: Bench = {
+  name: 'redis-stuck',
+  about: 'ls --stuck over 10,000 locks, beside the same over one in a hundred of them',
+  run: ({ sizes, ...options }) =>
+    withLab('redis', async ({ target }, port) => {
+      await fill(port, Math.ceil(sizes.redisKeys / 100), locks);
+      const list = (...args: readonly string[]): Contestant['measure'] => {
+        return (build) =>
+          measure(fencepost(build, ['ls', '--stuck', '--target', target, ...args], 2));
+      };
+      return compare(
+        'redis-stuck',
+        { name: 'a hundredth', measure: list('lock:order:*00') },
+        [{ name: 'ls --stuck', goal: { peakMib: 150 }, measure: list() }],
+        options,
+      );
+    }),
+};
+
 /** Strings with a TTL as small libraries write them, and Redisson's hashes. */
 function locks(n: number): string {
   const string = command('SET', `lock:order:${n}`, `${hex(n)}${hex(n + 1)}`, 'PX', '86400000');

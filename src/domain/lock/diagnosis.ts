@@ -2,7 +2,7 @@
 import { formatDuration } from '../duration.ts';
 import { valueOf } from '../known.ts';
 import type { Lease, RenewalSample } from './lease.ts';
-import { renewalIsOverdue, seemsDead } from './liveness.ts';
+import { recordedLapse, renewalIsOverdue, seemsDead } from './liveness.ts';
 import { isOtherRecord, type LockNote, type LockSnapshot, type OwnerEvidence } from './lock.ts';
 import { timesOf, rangeWord } from './times.ts';
 import type { EarlierHolds } from './recorded.ts';
@@ -129,7 +129,7 @@ export function diagnose<L extends LockSnapshot>(lock: L): L {
     lease,
     deadline,
     holdNote(lock),
-    seemsDead(lock) ? deadHolder : undefined,
+    seemsDead(lock) ? deadHolder : lapseNote(lock),
   ]);
 }
 
@@ -151,6 +151,13 @@ export function diagnoseHolder<L extends LockSnapshot>(
 }
 
 const deadHolder = warning('dead-holder', 'the holder has probably stopped');
+
+function lapseNote(lock: LockSnapshot): LockNote | undefined {
+  const lapse = recordedLapse(lock);
+  return lapse === undefined
+    ? undefined
+    : warning('not-renewed', `${lapse}: the holder has stopped, or is slow`);
+}
 
 /** Fewer holds do not show what is usual. */
 const minEarlierHolds = 3;

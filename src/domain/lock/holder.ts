@@ -63,8 +63,36 @@ export interface ChainLink {
   readonly waitedMs?: number | undefined;
 }
 
+/** What an observation showed of waiters that the server does not count. */
+export interface Demand {
+  /**
+   * - `requests`: a client accessed the record without renewing it
+   * - `extensions`: the lease is extended so often that a waiter may be doing it
+   * - `blocked-clients`: clients wait in a command that fits this lock
+   */
+  readonly seen: 'nothing' | 'requests' | 'extensions' | 'blocked-clients';
+  readonly count?: number | undefined;
+  /** The sign fits another record, or the holder, equally well. */
+  readonly isAmbiguous?: boolean | undefined;
+}
+
 /** An ordered list, a count, or unknown if the convention does not store waiters. */
 export type Waiters =
   | { readonly kind: 'exact'; readonly list: readonly Waiter[] }
   | { readonly kind: 'count'; readonly count: number; readonly source: string }
-  | { readonly kind: 'unknown'; readonly reason: string; readonly remedy?: string };
+  | {
+      readonly kind: 'unknown';
+      readonly reason: string;
+      readonly remedy?: string;
+      readonly demand?: Demand;
+    };
+
+/** Undefined if the waiters were counted, or if nobody has looked for them. */
+export function demandOf(waiters: Waiters | undefined): Demand | undefined {
+  return waiters?.kind === 'unknown' ? waiters.demand : undefined;
+}
+
+export function isPolled(waiters: Waiters): boolean {
+  const seen = demandOf(waiters)?.seen;
+  return seen === 'requests' || seen === 'extensions';
+}

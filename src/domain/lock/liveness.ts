@@ -1,5 +1,6 @@
 /** The one judgment of a grant's holder. Whatever says "alive" or "dead" takes it from here. Pure. */
 import type { OwnerEvidence, LockSnapshot } from './lock.ts';
+import { demandOf } from './holder.ts';
 import type { RenewalSample, SeenRenewal } from './lease.ts';
 import { formatDuration } from '../duration.ts';
 import { TargetError, type FencepostError } from '../errors.ts';
@@ -14,7 +15,9 @@ export interface Liveness {
 }
 
 /** What has been read about a grant. A listing has no `evidence`. */
-export interface HolderFacts extends Pick<LockSnapshot, 'recorded' | 'seenRenewal'> {
+export interface HolderFacts extends Partial<
+  Pick<LockSnapshot, 'recorded' | 'seenRenewal' | 'mayRenewIrregularly' | 'waiters'>
+> {
   readonly evidence?: readonly OwnerEvidence[];
 }
 
@@ -37,10 +40,16 @@ export function judgeLiveness(facts: HolderFacts, sample?: RenewalSample): Liven
 
 function decide(facts: HolderFacts, sample: RenewalSample | undefined): LivenessVerdict {
   const outcome = sample?.outcome;
+  if (waiterMayRenew(facts)) return 'undecided';
   if (outcome === 'renewed') return 'alive';
   if (outcome === 'gone' || outcome === 'changed-hands' || outcome === 'discarded')
     return 'undecided';
   return weigh(facts, sample);
+}
+
+/** The server does not say who has extended a lease. */
+export function waiterMayRenew({ waiters }: HolderFacts): boolean {
+  return demandOf(waiters)?.seen === 'extensions';
 }
 
 function weigh(facts: HolderFacts, sample: RenewalSample | undefined): LivenessVerdict {
@@ -71,6 +80,7 @@ export function hasSignOfLife(facts: HolderFacts, sample?: RenewalSample): boole
 /** What the observation and the earlier renewals show, as sentences. */
 export function renewalReasons(facts: HolderFacts, sample?: RenewalSample): readonly string[] {
   const observed = sample === undefined ? [] : [sample.note];
+  if (waiterMayRenew(facts)) return [...observed, 'a waiter may be extending the lease'];
   if (sample?.outcome === 'renewed') return observed;
   const standing = standingRenewal(facts, sample);
   if (standing !== undefined) {
@@ -111,7 +121,7 @@ function lastRenewal({ seenRenewal, recorded }: HolderFacts): SeenRenewal | unde
 }
 
 export function hasStoppedRenewing(facts: HolderFacts, sample: RenewalSample | undefined): boolean {
-  if (recordedLapse(facts) !== undefined) return true;
+  if (recordedLapse(facts) !== undefined && facts.mayRenewIrregularly !== true) return true;
   return renewalIsOverdue(sample) && sample?.mayBeFixedLease !== true;
 }
 
@@ -119,7 +129,7 @@ export function hasStoppedRenewing(facts: HolderFacts, sample: RenewalSample | u
 const minScheduledRenewals = 3;
 
 /** The holder renewed at regular intervals, and has missed two renewals. */
-function recordedLapse({ recorded }: HolderFacts): string | undefined {
+export function recordedLapse({ recorded }: HolderFacts): string | undefined {
   const { count = 0, intervals, silentMs = 0 } = recorded?.grant?.renewals ?? {};
   if (intervals === undefined || count < minScheduledRenewals) return undefined;
   const { usualMs, longestMs } = intervals;

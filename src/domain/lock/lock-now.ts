@@ -116,9 +116,15 @@ function latestRenewal(
 }
 
 /** The client of a session pings after a third of its timeout. */
-function intervalMsOf({ lease }: LockSnapshot, sample: RenewalSample): number | undefined {
+function intervalMsOf(
+  { lease, seenRenewal }: LockSnapshot,
+  sample: RenewalSample,
+): number | undefined {
   const timeoutMs = lease.kind === 'session' ? valueOf(lease.timeoutMs) : undefined;
-  return timeoutMs === undefined ? sample.lastRenewal?.intervalMs : timeoutMs / 3;
+  if (timeoutMs !== undefined) return timeoutMs / 3;
+  // Between two distant reads, the deadline may have moved by several intervals.
+  const measuredMs = sample.renewals.kind === 'partial' ? seenRenewal?.intervalMs : undefined;
+  return measuredMs ?? sample.lastRenewal?.intervalMs;
 }
 
 /** Without a token, what looks like a renewal can also be a new grant to the same owner. */
@@ -128,7 +134,10 @@ function heldNow(
   goneMs: number,
 ): TimeBounds | undefined {
   const mayBeNew = sample?.lastRenewal !== undefined && serverToken(lock) === undefined;
-  return mayBeNew ? undefined : later(lock.bounds?.held, goneMs);
+  if (mayBeNew) return undefined;
+  const isWatched = sample?.outcome === 'not-renewed' && lock.lease.kind === 'ttl';
+  const watchedMs = isWatched ? Math.min(goneMs, sample.windowMs) : 0;
+  return later(lock.bounds?.held, goneMs) ?? (watchedMs < 1000 ? undefined : atLeast(watchedMs));
 }
 
 function sinceSeenRenewal(

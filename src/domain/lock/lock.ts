@@ -163,8 +163,12 @@ export interface LockSnapshot {
   readonly recorded?: LockInRecording | undefined;
   /** What the server's metadata and our own observations show. Read it with `timesOf`. */
   readonly bounds?: Omit<LockTimes, 'longestWait'> | undefined;
-  /** A lower bound in `bounds` that has no upper one is only an estimate. */
+  /** A lower bound of the hold that has no upper one is shown as an estimate. */
   readonly mayOverstate?: boolean | undefined;
+  /** Unless it was recorded, the time held is an idle time or the difference between two clocks. */
+  readonly hasEstimatedAge?: boolean | undefined;
+  /** The library has no timer that renews, so a holder may extend its lease between steps of its work. */
+  readonly mayRenewIrregularly?: boolean | undefined;
   /** The latest renewal of this grant that this command or an earlier one saw. */
   readonly seenRenewal?: SeenRenewal | undefined;
   /** Keys or nodes that belong to this lock and are not locks themselves. */

@@ -1,5 +1,6 @@
 /** How long a lock has been held, unrenewed and waited for. Most sources give only a bound. Pure. */
 import type { Known } from '../known.ts';
+import { isPolled } from './holder.ts';
 import type { LockSnapshot, LockTimes, TimeBounds } from './lock.ts';
 import { formatDuration } from '../duration.ts';
 
@@ -58,9 +59,7 @@ export function timesOf(lock: LockSnapshot): LockTimes {
   const held = rangeOf(lock.heldForMs);
   return {
     held: preferred(held, bounds.held, lock) ?? narrowed(held, bounds.held),
-    sinceRenewal:
-      preferred(recordedRenewal, bounds.sinceRenewal, lock) ??
-      narrowed(bounds.sinceRenewal, recordedRenewal),
+    sinceRenewal: narrowed(bounds.sinceRenewal, recordedRenewal),
     longestWait: narrowed(longestWaitOf(lock), atLeast(recorded?.grant?.longestWaitMs)),
   };
 }
@@ -69,8 +68,10 @@ export function timesOf(lock: LockSnapshot): LockTimes {
 function preferred(
   better: TimeBounds | undefined,
   bound: TimeBounds | undefined,
-  { mayOverstate }: LockSnapshot,
+  { mayOverstate, waiters }: LockSnapshot,
 ): TimeBounds | undefined {
+  // A waiter has reset the idle time, so the hold may be any amount longer.
+  if (isPolled(waiters)) return undefined;
   if (mayOverstate !== true || bound === undefined || bound.maxMs !== undefined) return undefined;
   return better ?? { likelyMs: bound.minMs };
 }

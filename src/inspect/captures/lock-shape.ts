@@ -111,10 +111,16 @@ const waiter: z.ZodType<Waiter> = z
   // JSON omits undefined properties.
   .transform(({ owner, ...rest }) => ({ owner, ...rest }));
 
+const demand = z.object({
+  seen: z.enum(['nothing', 'requests', 'extensions', 'blocked-clients']),
+  count: count.optional(),
+  isAmbiguous: z.boolean().optional(),
+});
+
 const waiters: z.ZodType<Waiters> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('exact'), list: z.array(waiter) }),
   z.object({ kind: z.literal('count'), count, source: text }),
-  unknownShape,
+  unknownShape.extend({ demand: demand.exactOptional() }),
 ]);
 
 const range = z.object({ minMs: z.number().optional(), maxMs: z.number().optional() });
@@ -183,6 +189,8 @@ export const lockShape: z.ZodType<LockSnapshot> = z
     heldForMs: knownShape(z.number()),
     bounds: z.object({ held: range.optional(), sinceRenewal: range.optional() }).optional(),
     mayOverstate: z.boolean().optional(),
+    hasEstimatedAge: z.boolean().optional(),
+    mayRenewIrregularly: z.boolean().optional(),
     helpers: z.array(text),
     notes: z.array(z.object({ code: text, severity: z.enum(['info', 'warn']), text })),
     identity: identity.optional(),

@@ -84,17 +84,18 @@ function afterLastPoll(
   takeovers: number,
 ): Verification {
   if (seen !== undefined && seen.outcome !== 'free') return seen;
-  if (takeovers === 0) return { ...seen, outcome: 'free', forMs, note: freeNote(before, forMs) };
-  const note = `${formatDuration(forMs)}: taken by ${amount(takeovers, 'other owner')}, and now free; the old owner did not come back`;
-  return { ...seen, outcome: 'free', forMs, takeovers, note };
+  const note = freeNote(before, forMs, takeovers);
+  return { ...seen, outcome: 'free', forMs, ...(takeovers > 0 && { takeovers }), note };
 }
 
-function freeNote({ recognition }: LockDetail, forMs: number): string {
+function freeNote({ recognition }: LockDetail, forMs: number, takeovers: number): string {
+  const period = formatDuration(forMs);
+  const taken = takeovers === 0 ? '' : `taken by ${amount(takeovers, 'other owner')}, and now `;
   if (recognition.convention === claimConvention)
-    return `${formatDuration(forMs)}: no known mark of a claim remains; check that the application continues its work`;
+    return `${period}: ${taken}no known mark of a claim remains; check that the application continues its work`;
   return forMs === 0
     ? 'the lock was free immediately after the release'
-    : `${formatDuration(forMs)}: free; the old owner did not come back`;
+    : `${period}: ${taken}free; the old owner did not come back`;
 }
 
 /** Ends early, without an error, when interrupted. */

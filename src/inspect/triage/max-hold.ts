@@ -12,6 +12,7 @@ import { sleep } from '../../domain/waiting.ts';
 import { everyLock, type Backend, type TrackingStatus } from '../../locks/backend.ts';
 import { valueOf } from '../../domain/known.ts';
 import { holderDocument } from '../../locks/conventions/holder-document.ts';
+import { measuredHoldMs } from './age.ts';
 import { grantOf, recordReread, type Subject } from './observe.ts';
 import { serverToken } from '../../domain/lock/lock-now.ts';
 import { timesOf, rangeWord } from '../../domain/lock/times.ts';
@@ -24,14 +25,16 @@ export function hasHoldLimit(lock: LockSnapshot): boolean {
   return (lock.state === 'held' || lock.state === 'no-ttl') && !isElection(lock);
 }
 
-/** For a hold whose length, or a lower bound of it, is known. */
+/** For a hold that has been measured. Any other one is observed instead. */
 export function withStoredExcess(lock: LockSnapshot, maxHoldMs: number): LockSnapshot {
-  // The idle time of a Redis key can be too long, so such a hold is observed instead.
-  const isCertain = serverToken(lock) !== undefined || lock.lease.kind === 'session';
-  const { held } = timesOf(isCertain ? lock : { ...lock, bounds: undefined });
-  return (held?.minMs ?? 0) > maxHoldMs && hasHoldLimit(lock)
-    ? withExcess(lock, `held for ${rangeWord(held)}, which exceeds --max-hold`)
+  return (measuredHoldMs(lock) ?? 0) > maxHoldMs && hasHoldLimit(lock)
+    ? withExcess(lock, `held for ${rangeWord(timesOf(lock).held)}, which exceeds --max-hold`)
     : lock;
+}
+
+/** Whether the length of the hold is known without an observation. */
+export function isTimed(lock: LockSnapshot): boolean {
+  return (lock.hasEstimatedAge === true ? lock.recorded?.grant : lock)?.heldForMs.kind === 'known';
 }
 
 function withExcess(lock: LockSnapshot, text: string): LockSnapshot {

@@ -17,8 +17,7 @@ import type { Backend } from '../../locks/backend.ts';
 import { lockNow } from '../../domain/lock/lock-now.ts';
 import { narrowed } from '../../domain/lock/times.ts';
 import { compareReads } from '../release/deadline.ts';
-
-export type ObserveOption = number | 'auto' | 'off';
+import { periodMsOf, type ObserveOption } from '../waiters.ts';
 
 /** A listed lock. The observation updates it. */
 export interface Subject {
@@ -41,10 +40,6 @@ export interface Subject {
   isInCycle?: boolean;
   /** Set if the record is not recognized as a lock. It is ranked, but not observed. */
   readonly marker?: Marker;
-}
-
-export function periodMsOf(observe: ObserveOption): number {
-  return typeof observe === 'number' ? observe : 3000;
 }
 
 /** A longer lease is unlikely to be renewed within the default period. */
@@ -75,9 +70,12 @@ export class Observer {
     this.#signal = signal;
   }
 
-  /** @returns the duration of the observation, or 0 if waiting could not decide anything */
-  async run(subjects: readonly Subject[]): Promise<number> {
+  async inspect(subjects: readonly Subject[]): Promise<void> {
     await this.#each(subjects, (subject, backend) => this.#inspect(subject, backend));
+  }
+
+  /** @returns the duration of the observation, or 0 if waiting could not decide anything */
+  async watch(subjects: readonly Subject[]): Promise<number> {
     const observed = subjects.filter((one) => one.detail !== undefined && this.#canDecide(one));
     if (observed.length === 0) return 0;
     const startedMs = performance.now();
@@ -162,7 +160,7 @@ export function grantOf({ holders, fence, identity }: LockSnapshot): string {
  * Updates the times of a subject from a later read of its grant, which may show a renewal.
  * The listing may have reset the idle time, so its bounds are kept while they hold.
  */
-export function recordReread(subject: Subject, detail: LockDetail, sentAtMs: number): void {
+export function recordReread(subject: Subject, detail: LockSnapshot, sentAtMs: number): void {
   const { lock, readAtMs } = subject;
   const nowMs = performance.now();
   const sample = compareReads(lock, readAtMs, detail, sentAtMs);

@@ -4,26 +4,27 @@ import { atLeast } from '../../domain/lock/times.ts';
 import { namesData } from '../../locks/conventions/lock-names.ts';
 import { doubtOf } from '../../locks/markers.ts';
 import type { Subject } from './observe.ts';
-import { suspicionOf, suspicionOfMarker } from './suspicion.ts';
+import { suspicionOf, suspicionOfMarker, tierOf } from './suspicion.ts';
 import { verdictOf } from './verdict.ts';
 import { warning } from '../../domain/lock/diagnosis.ts';
 
 /** Each lock is compared with this many others. */
 const maxPeers = 200;
 
-/** Stuck locks keep their order, and come first. The others follow by suspicion. */
+/** Stuck locks keep their order, and come first. The others follow by tier, and then by suspicion. */
 export function ranked(subjects: readonly Subject[]): readonly Subject[] {
   const peers = subjects.slice(-maxPeers);
-  const markers = subjects.flatMap(({ marker }) => marker ?? []);
-  const scoreOf = (subject: Subject): number => {
-    if (subject.marker !== undefined) return suspicionOfMarker(subject.marker, markers);
-    if (verdictOf(subject).verdict === 'stuck') return Number.MAX_VALUE;
+  const markers = subjects.filter(({ marker }) => marker !== undefined);
+  const placeOf = (subject: Subject): { tier: number; score: number } => {
+    if (subject.marker !== undefined)
+      return { tier: 0, score: suspicionOfMarker(subject, markers) };
+    if (verdictOf(subject).verdict === 'stuck') return { tier: Number.MAX_VALUE, score: 0 };
     // Locks that differ only by the moment of their read keep their order.
-    return Math.round(20 * suspicionOf(subject, peers)) / 20;
+    return { tier: tierOf(subject), score: Math.round(20 * suspicionOf(subject, peers)) / 20 };
   };
   return subjects
-    .map((subject) => ({ subject, score: scoreOf(subject) }))
-    .sort((a, b) => b.score - a.score)
+    .map((subject) => ({ subject, ...placeOf(subject) }))
+    .sort((a, b) => b.tier - a.tier || b.score - a.score)
     .map(({ subject }) => subject);
 }
 

@@ -3,12 +3,9 @@
  * shows which of them were renewed or have changed hands, at a fraction of the cost.
  */
 import { expectedError } from '../../domain/errors.ts';
-import { lockNow } from '../../domain/lock/lock-now.ts';
-import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
 import { everyLock, type Backend } from '../../locks/backend.ts';
-import { compareReads } from '../release/deadline.ts';
-import { grantOf, type Subject } from './observe.ts';
+import { grantOf, recordReread, type Subject } from './observe.ts';
 
 const batchSize = 50;
 
@@ -33,16 +30,7 @@ export async function lookAgain(
         (one) => one.ref.name === name && grantOf(one) === grantOf(subject.lock),
       );
       if (now === undefined) subject.seemsMoved = true;
-      else compare(subject, now, sentAtMs);
+      else recordReread(subject, now, sentAtMs);
     }
   }
-}
-
-function compare(subject: Subject, now: LockSnapshot, sentAtMs: number): void {
-  const sample = compareReads(subject.lock, subject.readAtMs, now, sentAtMs);
-  if (sample === undefined) return;
-  subject.sample = sample;
-  subject.lock = lockNow(subject.lock, sample, subject.readAtMs, sentAtMs);
-  // The server may have read the TTL only just before it replied.
-  subject.readAtMs = performance.now();
 }

@@ -1,11 +1,15 @@
 /** Orders the locks that cannot be decided, the likeliest to be stuck first. The order decides nothing. Pure. */
 import { valueOf } from '../../domain/known.ts';
 import { compareHold, isElection, symptomsOf, waiterCount } from '../../domain/lock/diagnosis.ts';
-import { standingRenewal } from '../../domain/lock/liveness.ts';
+import { isWanted } from '../../domain/lock/demand.ts';
+import { demandOf, isPolled } from '../../domain/lock/holder.ts';
+import { standingRenewal, waiterMayRenew } from '../../domain/lock/liveness.ts';
 import { ttlMsOf } from '../../domain/lock/lock-now.ts';
-import type { LockSnapshot, Marker } from '../../domain/lock/lock.ts';
+import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import { timesOf } from '../../domain/lock/times.ts';
 import { doubtOf } from '../../locks/markers.ts';
+import { statedAgeMs } from './age.ts';
+import { looksOld } from './verdict.ts';
 import type { Subject } from './observe.ts';
 
 /** For comparison, a lock that is ten times as old as another gets two more points. */
@@ -15,6 +19,7 @@ const points = {
   symptom: 3,
   waiters: 2,
   severalWaiters: 1,
+  doubtfulWaiters: -2,
   signOfData: -2,
   election: -3,
   renewed: -2,
@@ -31,20 +36,46 @@ const minAgeMs = 4000;
 /** Data is idle for much longer than any lock, so the age of a doubtful record counts only up to here. */
 const maxDoubtfulAgeMs = 30_000;
 
+/** A lease that ends within this time either frees its lock soon, or is being renewed. */
+const shortLeaseMs = 60_000;
+
+/** A lock of a higher tier stands above every lock of a lower one, whatever its suspicion. */
+export function tierOf(subject: Subject): number {
+  const { lock } = subject;
+  if (hasEnded(subject) || isElection(lock)) return 0;
+  if (isUnusualHold(lock)) return 2;
+  const needsHelp = (ttlMsOf(lock) ?? Infinity) > shortLeaseMs && compareHold(lock) !== 'usual';
+  return isWanted(lock) && !isRenewed(subject) && needsHelp ? 1 : 0;
+}
+
+function hasEnded({ hasMoved, seemsMoved }: Subject): boolean {
+  return hasMoved === true || seemsMoved === true;
+}
+
+function isUnusualHold(lock: LockSnapshot): boolean {
+  return compareHold(lock) === 'unusual' && !isElection(lock);
+}
+
+function isRenewed({ lock, sample }: Subject): boolean {
+  if (waiterMayRenew(lock)) return false;
+  return sample?.outcome === 'renewed' || standingRenewal(lock, sample) !== undefined;
+}
+
 /** @param peers the other locks of the listing */
 export function suspicionOf(subject: Subject, peers: readonly Subject[] = []): number {
-  const { lock, hasMoved, seemsMoved, sample } = subject;
+  const { lock } = subject;
   const signs: Readonly<Record<keyof typeof points, boolean>> = {
-    unusualHold: compareHold(lock) === 'unusual' && !isElection(lock),
+    unusualHold: isUnusualHold(lock),
     missedRenewal: hasMissedRenewal(subject),
     symptom: symptomsOf(lock).some((code) => !queueSymptoms.includes(code)),
-    waiters: waiterCount(lock) > 0,
-    severalWaiters: waiterCount(lock) > 1,
+    waiters: isWanted(lock),
+    severalWaiters: (demandOf(lock.waiters)?.count ?? waiterCount(lock)) > 1,
+    doubtfulWaiters: demandOf(lock.waiters)?.isAmbiguous === true,
     signOfData: lock.recognition.confidence === 'low',
     election: isElection(lock),
-    renewed: sample?.outcome === 'renewed' || standingRenewal(lock, sample) !== undefined,
+    renewed: isRenewed(subject),
     usualHold: compareHold(lock) === 'usual',
-    moved: hasMoved === true || seemsMoved === true,
+    moved: hasEnded(subject),
   };
   const leaseMs = likelyLeaseMs(lock, peers);
   const ageMs = Math.max(knownAgeMs(lock), (leaseMs - (ttlMsOf(lock) ?? leaseMs)) / 4);
@@ -60,15 +91,16 @@ export function suspicionOf(subject: Subject, peers: readonly Subject[] = []): n
 const queueSymptoms: readonly string[] = ['still-renewed', 'stalled-queue'];
 
 /** Few markers are locks, so each likelier one is a further sign that this one is data. */
-export function suspicionOfMarker(marker: Marker, all: readonly Marker[]): number {
-  const position = all.toSorted((a, b) => markerPoints(b) - markerPoints(a)).indexOf(marker);
-  return markerPoints(marker) + points.signOfData * position;
+export function suspicionOfMarker(subject: Subject, all: readonly Subject[]): number {
+  const position = all.toSorted((a, b) => markerPoints(b) - markerPoints(a)).indexOf(subject);
+  return markerPoints(subject) + points.signOfData * position;
 }
 
-function markerPoints(marker: Marker): number {
-  const ageMs = Math.min(Math.max(minAgeMs, marker.idleMs ?? 0), maxDoubtfulAgeMs);
-  const asLock = points.symptom + magnitude(marker.ttlMs ?? dayMs) + 2 * magnitude(ageMs);
-  return asLock + points.signOfData * doubtOf(marker);
+/** A setting is read as often as a lock is asked for, so requests only restore the age. */
+function markerPoints({ lock, marker }: Subject): number {
+  const ageMs = Math.min(knownAgeMs(lock), maxDoubtfulAgeMs);
+  const asLock = points.symptom + magnitude(ttlMsOf(lock) ?? dayMs) + 2 * magnitude(ageMs);
+  return asLock + points.signOfData * (marker === undefined ? 0 : doubtOf(marker));
 }
 
 /** 0 for no time, 1 for about ten seconds, 5 for a day. */
@@ -81,7 +113,10 @@ function knownAgeMs(lock: LockSnapshot): number {
   const lowerBounds = [held, sinceRenewal, longestWait].map(
     ({ likelyMs = 0, minMs = likelyMs }) => minMs,
   );
-  return Math.max(minAgeMs, ...lowerBounds, (held.maxMs ?? 0) / 2);
+  // Waiters that poll keep resetting the idle time, so it says nothing about the age.
+  const floorMs = isPolled(lock.waiters) ? maxDoubtfulAgeMs : minAgeMs;
+  const statedMs = looksOld(lock) ? statedAgeMs(lock) : 0;
+  return Math.max(floorMs, statedMs, ...lowerBounds, (held.maxMs ?? 0) / 2);
 }
 
 /** Redis does not store the lease. A similar lock with more time left suggests how long it was. */
@@ -89,7 +124,7 @@ function likelyLeaseMs(lock: LockSnapshot, peers: readonly Subject[]): number {
   const { lease, recognition } = lock;
   if (lease.kind !== 'ttl') return lease.kind === 'never' ? dayMs : usualSessionMs;
   const ttlMs = Math.max(0, ttlMsOf(lock) ?? 0);
-  const ownMs = ttlMs + (lock.bounds?.sinceRenewal?.minMs ?? 0);
+  const ownMs = ttlMs + ((lock.bounds?.sinceRenewal ?? lock.bounds?.held)?.minMs ?? 0);
   const similarMs = peers
     .filter((peer) => peer.lock.recognition.convention === recognition.convention)
     .map((peer) => ttlMsOf(peer.lock) ?? 0)

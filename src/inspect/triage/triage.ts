@@ -14,16 +14,13 @@ import {
   type UndecidedCode,
 } from '../../reports/locks/stuck.ts';
 import type { Backend } from '../../locks/backend.ts';
-import {
-  hasObservableLease,
-  Observer,
-  type ObserveOption,
-  type Subject,
-  periodMsOf,
-} from './observe.ts';
+import { hasObservableLease, Observer, type Subject } from './observe.ts';
 import { findWaitCycles } from './wait-cycles.ts';
-import { oldAge } from './verdict.ts';
-import { hasHoldLimit, observeHolds, withStoredExcess } from './max-hold.ts';
+import { looksOld } from './verdict.ts';
+import { hasHoldLimit, isTimed, observeHolds, withStoredExcess } from './max-hold.ts';
+import { observeWaiters, periodMsOf, type ObserveOption } from '../waiters.ts';
+import { isWanted, mayHideWaiters } from '../../domain/lock/demand.ts';
+import type { Waiters } from '../../domain/lock/holder.ts';
 import { lookAgain } from './second-look.ts';
 import { suspicionOf } from './suspicion.ts';
 import { sleep } from '../../domain/waiting.ts';
@@ -33,6 +30,8 @@ import type { Sightings } from '../sightings/sightings.ts';
 /** Each observed lock is polled, so this bounds the requests in flight. */
 const maxObserved = 100;
 const maxReread = 1000;
+/** A waiter makes a lock look young, so many more locks are searched for waiters than observed. */
+const maxSpare = 10_000;
 const maxNamed = 5;
 /** A longer `--max-hold` is compared only with stored times. */
 const maxObservedHoldMs = 300_000;
@@ -46,6 +45,8 @@ export class Triage {
   #checked = 0;
   /** The most suspicious locks that have neither a symptom nor waiters. */
   readonly #quiet: { readonly subject: Subject; readonly suspicion: number }[] = [];
+  /** Less suspicious locks, which are ranked only if they turn out to have waiters. */
+  readonly #spare: Subject[] = [];
 
   constructor(observe: ObserveOption, maxHoldMs = Infinity, sightings?: Sightings) {
     this.#sightings = sightings;
@@ -64,7 +65,7 @@ export class Triage {
       lock,
       target,
       readAtMs: performance.now(),
-      isOld: oldAge(lock) !== undefined,
+      isOld: looksOld(lock),
       undecided: this.#initialDoubt(lock),
     };
     if (needsAttention(lock) || waiterCount(lock) > 0) this.#subjects.push(subject);
@@ -75,21 +76,29 @@ export class Triage {
   #dropLeastSuspicious(): void {
     this.#quiet.sort((a, b) => b.suspicion - a.suspicion);
     for (const { subject } of this.#quiet.splice(maxObserved)) {
-      const { lock, undecided } = subject;
-      const isObservable = hasObservableLease(lock, this.#observe) || this.#needsTiming(lock);
-      this.#count(lock, isObservable ? 'too-many' : undecided);
+      if (this.#spare.length < maxSpare && mayHideWaiters(subject.lock)) this.#spare.push(subject);
+      else this.#countUnobserved(subject);
     }
   }
 
-  /** Observes the locks, and returns those that are still held, with the worst symptoms first. */
+  #countUnobserved({ lock, undecided }: Subject): void {
+    const isObservable = hasObservableLease(lock, this.#observe) || this.#needsTiming(lock);
+    this.#count(lock, isObservable ? 'too-many' : undecided);
+  }
+
+  /**
+   * Observes the locks, and returns those that are still held, with the worst symptoms first.
+   * @param markers other records, which are only searched for waiters
+   */
   async finish(
     backends: readonly (Backend | undefined)[],
+    markers: readonly Subject[],
     signal: AbortSignal,
   ): Promise<{ readonly subjects: readonly Subject[]; readonly summary: StuckSummary }> {
     this.#dropLeastSuspicious();
     this.#subjects.push(...this.#quiet.map(({ subject }) => subject));
     for (const [subject] of inCycles(this.#subjects)) subject.isInCycle = true;
-    const sampledMs = await new Observer(backends, this.#observe, signal).run(this.#select());
+    const sampledMs = await this.#watch(backends, markers, signal);
     const waitedMs = await this.#lookAgain(backends, sampledMs, signal);
     const observedMs = sampledMs + waitedMs + (await this.#timeHolds(backends, signal));
     // A listing is not atomic. A cycle counts only if none of its locks has changed hands since.
@@ -118,7 +127,34 @@ export class Triage {
   }
 
   /**
-   * Tells healthy locks from their twins, so it is skipped if there is nothing to order.
+   * Watches the leases and the waiters during the same period.
+   * @returns its duration
+   */
+  async #watch(
+    backends: readonly (Backend | undefined)[],
+    markers: readonly Subject[],
+    signal: AbortSignal,
+  ): Promise<number> {
+    const observer = new Observer(backends, this.#observe, signal);
+    const selected = this.#select();
+    await observer.inspect(selected);
+    const startedMs = performance.now();
+    const held = [...this.#subjects, ...markers, ...this.#spare].filter((one) => !one.hasMoved);
+    const [found, sampledMs] = await Promise.all([
+      waitersOfEach(held, backends, this.#observe, signal),
+      observer.watch(selected),
+    ]);
+    for (const [subject, waiters] of found) subject.lock = { ...subject.lock, waiters };
+    for (const subject of this.#spare.splice(0)) {
+      if (isWanted(subject.lock)) this.#subjects.push(subject);
+      else this.#countUnobserved(subject);
+    }
+    const hasWatched = this.#observe !== 'off' && found.length > 0;
+    return hasWatched ? Math.round(performance.now() - startedMs) : sampledMs;
+  }
+
+  /**
+   * Tells healthy locks from their twins, so it does not wait if there is nothing to order.
    * @returns how long it waited for the end of the period
    */
   async #lookAgain(
@@ -130,7 +166,8 @@ export class Triage {
       .filter(({ detail, hasMoved }) => detail === undefined && hasMoved !== true)
       .filter(({ target }) => typeof backends[target]?.follow === 'function')
       .slice(0, maxReread);
-    if (this.#observe === 'off' || this.#subjects.length < 2 || unpolled.length === 0) return 0;
+    const isNeeded = this.#subjects.length > 1 || sampledMs > 0;
+    if (this.#observe === 'off' || !isNeeded || unpolled.length === 0) return 0;
     const waitMs = Math.max(0, periodMsOf(this.#observe) - sampledMs);
     await sleep(waitMs, signal);
     for (const [target, own] of groupBy(unpolled, (one) => one.target)) {
@@ -143,7 +180,7 @@ export class Triage {
   #needsTiming(lock: LockSnapshot): boolean {
     const canWait = this.#observe !== 'off' && this.#maxHoldMs <= maxObservedHoldMs;
     const isOver = lock.notes.some(({ code }) => code === 'over-max-hold');
-    return canWait && hasHoldLimit(lock) && lock.heldForMs.kind !== 'known' && !isOver;
+    return canWait && hasHoldLimit(lock) && !isTimed(lock) && !isOver;
   }
 
   /** @returns the duration of the observation */
@@ -201,6 +238,23 @@ export class Triage {
     group.count += 1;
     if (group.names.length < maxNamed) group.names.push(ref.name);
   }
+}
+
+/** @returns the waiters of the subjects on those targets that need a search for them */
+async function waitersOfEach(
+  subjects: readonly Subject[],
+  backends: readonly (Backend | undefined)[],
+  observe: ObserveOption,
+  signal: AbortSignal,
+): Promise<readonly (readonly [Subject, Waiters])[]> {
+  const targets = [...groupBy(subjects, (one) => one.target)].map(async ([target, own]) => {
+    const backend = backends[target];
+    if (backend?.findWaiters === undefined) return [];
+    const locks = own.map(({ lock }) => lock);
+    const found = await observeWaiters(backend, locks, observe, signal);
+    return own.map((one, at) => [one, found[at] ?? one.lock.waiters] as const);
+  });
+  return (await Promise.all(targets)).flat();
 }
 
 /** Session IDs are comparable only within one target. */

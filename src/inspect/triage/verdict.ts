@@ -4,8 +4,16 @@ import { valueOf } from '../../domain/known.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import { type StuckDiagnosis, noEvidence } from '../../reports/locks/stuck.ts';
 import type { Subject } from './observe.ts';
-import { oldHoldMs } from '../../domain/lock/diagnosis.ts';
-import { hasSignOfLife, renewalReasons, type HolderFacts } from '../../domain/lock/liveness.ts';
+import { isElection, needsAttention, oldHoldMs } from '../../domain/lock/diagnosis.ts';
+import { isWanted } from '../../domain/lock/demand.ts';
+import { demandOf } from '../../domain/lock/holder.ts';
+import { statedAgeMs, storedHoldMs } from './age.ts';
+import {
+  hasSignOfLife,
+  renewalReasons,
+  waiterMayRenew,
+  type HolderFacts,
+} from '../../domain/lock/liveness.ts';
 
 type Verdict = Pick<StuckDiagnosis, 'verdict' | 'evidence'>;
 
@@ -49,9 +57,9 @@ export function verdictOf(subject: Subject, nowMs = Date.now()): Verdict {
   const work = signOfWork(subject);
   if (work !== undefined) return { verdict: 'undecided', evidence: work };
   const evidence =
-    signOfDeath(subject) ?? warningIn(lock, lapses) ?? idleBlocker(lock) ?? oldAge(lock, nowMs);
+    signOfDeath(subject) ?? warningIn(lock, lapses) ?? idleBlocker(lock) ?? oldAge(lock);
   return evidence === undefined
-    ? { verdict: 'undecided', evidence: noEvidence }
+    ? { verdict: 'undecided', evidence: suspicionWords(lock, nowMs) }
     : { verdict: 'stuck', evidence };
 }
 
@@ -81,6 +89,7 @@ function supportOf(subject: Subject): string | undefined {
 }
 
 function signOfWork(subject: Subject): string | undefined {
+  if (waiterMayRenew(subject.lock)) return 'its TTL is reset constantly, perhaps by a waiter';
   if (subject.sample?.outcome === 'renewed') return 'the holder was active during the observation';
   return hasSignOfLife(holderFacts(subject), subject.sample) ? supportOf(subject) : undefined;
 }
@@ -99,47 +108,42 @@ function idleBlocker(lock: LockSnapshot): string | undefined {
   return idleMs >= limitMs ? `no statement for ${formatDuration(idleMs)}` : undefined;
 }
 
-export function oldAge(lock: LockSnapshot, nowMs = Date.now()): string | undefined {
-  const heldMs = storedHoldMs(lock);
-  // A claim has already been compared with the other rows of its table.
-  if (lock.notes.some(({ code }) => code === 'not-overdue')) return undefined;
-  const claim = warningIn(lock, new Set(['old-claim']));
-  if (claim !== undefined) return heldMs === undefined || hasRunningLease(lock) ? undefined : claim;
-  if (warningIn(lock, unbounded) === undefined) return undefined;
-  if (heldMs !== undefined)
-    return heldMs >= oldHoldMs ? `held for ${formatDuration(heldMs)}` : undefined;
-  const storedMs = nowMs - newestStoredTimeMs(lock);
-  return storedMs >= oldHoldMs
-    ? `its newest timestamp is at least ${formatDuration(storedMs)} old`
-    : undefined;
+/** Whether the age that the record states would make the lock stuck, if one clock had measured it. */
+export function looksOld(lock: LockSnapshot, nowMs = Date.now()): boolean {
+  return (
+    oldAge(lock) !== undefined || (outlastsHolder(lock) && statedAgeMs(lock, nowMs) >= oldHoldMs)
+  );
 }
 
-/** Data that is only named like a lock also stays in a recording for hours. */
-function storedHoldMs({ heldForMs, recorded }: LockSnapshot): number | undefined {
-  const heldMs = valueOf(heldForMs);
-  return recorded?.grant && valueOf(recorded.grant.heldForMs) === heldMs ? undefined : heldMs;
+/** A claim has already been compared with the other rows of its table. */
+function outlastsHolder(lock: LockSnapshot): boolean {
+  return warningIn(lock, unbounded) !== undefined && !isRecentClaim(lock);
+}
+
+function isRecentClaim({ notes }: LockSnapshot): boolean {
+  return notes.some(({ code }) => code === 'not-overdue');
+}
+
+function oldAge(lock: LockSnapshot): string | undefined {
+  const heldMs = storedHoldMs(lock);
+  if (heldMs === undefined || lock.hasEstimatedAge === true || isRecentClaim(lock))
+    return undefined;
+  const claim = warningIn(lock, new Set(['old-claim']));
+  if (claim !== undefined) return hasRunningLease(lock) ? undefined : claim;
+  return outlastsHolder(lock) && heldMs >= oldHoldMs
+    ? `held for ${formatDuration(heldMs)}`
+    : undefined;
 }
 
 function hasRunningLease({ lease, notes }: LockSnapshot): boolean {
   return lease.kind === 'ttl' && !notes.some(({ code }) => code === 'far-expiry');
 }
 
-/** A grant, a heartbeat or an expiry. A time inside a token is left out: it can be the start of a process. */
-function newestStoredTimeMs({ holders }: LockSnapshot): number {
-  const times = (valueOf(holders) ?? [])
-    .flatMap(({ owner, record = '' }) => [owner, record])
-    .filter((text) => /^\{|^"?(?:[\d.]+|\d{4}-[\d:.TZ +-]+)"?$/.test(text))
-    .flatMap(timesIn);
-  return times.length === 0 ? Infinity : times.reduce((newest, ms) => Math.max(newest, ms));
-}
-
-/** A date without a zone is read as the latest instant that it can mean. */
-function timesIn(text: string): readonly number[] {
-  const dates = [...text.matchAll(/(2\d{3}-\d\d-\d\d)[T ]([\d:.]+) ?(Z|[+-]\d\d:?\d\d)?/g)].map(
-    ([, day, time, zone = '-12:00']) => Date.parse(`${day}T${time}${zone}`),
-  );
-  const epochs = [...text.matchAll(/(?<![\w.-])((?:1[4-9]|2\d)\d{8})(?:\d{3})*(?![\w-])/g)].map(
-    ([, seconds]) => Number(seconds) * 1000,
-  );
-  return [...dates, ...epochs].filter(Number.isFinite);
+/** Why a lock without evidence may still be the one to look at. */
+function suspicionWords(lock: LockSnapshot, nowMs: number): string {
+  if (looksOld(lock, nowMs))
+    return `its timestamp is ${formatDuration(statedAgeMs(lock, nowMs))} old, if the clocks agree`;
+  if (needsAttention(lock) || !isWanted(lock) || isElection(lock)) return noEvidence;
+  const want = demandOf(lock.waiters)?.isAmbiguous === true ? 'may want' : 'want';
+  return `clients ${want} it, and ${noEvidence}`;
 }

@@ -17,6 +17,8 @@ export interface Column<Row> {
   readonly cut?: 'middle' | 'end';
   /** Allows hiding the column if the minimum widths do not fit. The lowest rank goes first. */
   readonly dropRank?: number;
+  /** Hidden if no row has a value in it, even if there is room. */
+  readonly isOptional?: boolean;
 }
 
 const gap = '  ';

@@ -28,7 +28,8 @@ export function fitTable<Row>(
     columns.reduce((sum, column) => sum + cells(column) + gapCells, -gapCells) <= width;
   const empty = columns.filter(
     (column) =>
-      !fits && column.dropRank !== undefined && !rows.some((row) => hasValue(column, row)),
+      (column.isOptional === true || (!fits && column.dropRank !== undefined)) &&
+      !rows.some((row) => hasValue(column, row)),
   );
   const shown = columns.filter((column) => !empty.includes(column));
   return { layout: new ColumnLayout(shown, rows, width), empty };

@@ -27,8 +27,6 @@ import {
   stuckHeadline,
   type StuckDiagnosis,
   type StuckSummary,
-  briefEvidence,
-  evidenceOf,
   unobservedLines,
 } from './stuck.ts';
 import { heldForWord, renewedWord, waitedWord } from './times.ts';
@@ -54,66 +52,24 @@ export interface ListLayout {
   readonly brief: boolean;
   /** The width of the terminal. */
   readonly width?: number | undefined;
-  /** The table of `--stuck`, which has verdicts and their evidence. */
-  readonly isRanked?: boolean;
   /** Local time at which the locks were read, for the absolute times of `wide`. */
   readonly nowMs: () => number;
   readonly paint: Paint;
 }
 
-export function listColumns(layout: ListLayout): readonly Column<ListedLock>[] {
-  const columns = lockColumns(layout);
-  return layout.isRanked === true ? rankedColumns(columns, layout) : columns;
-}
-
 const renewedColumn: Column<ListedLock> = {
   title: 'RENEWED',
   cell: ({ lock }) => renewedWord(lock),
-  dropRank: 7,
 };
 const waitedColumn: Column<ListedLock> = {
   title: 'WAITED',
   cell: ({ lock }) => waitedWord(lock),
-  dropRank: 5,
 };
-
-function rankedColumns(
-  usual: readonly Column<ListedLock>[],
-  { wide, brief, paint }: ListLayout,
-): readonly Column<ListedLock>[] {
-  const pick = (...titles: string[]): Column<ListedLock>[] =>
-    usual.filter(({ title }) => titles.includes(title));
-  const verdict: Column<ListedLock> = {
-    title: 'VERDICT',
-    cell: ({ diagnosis }) => (diagnosis?.verdict === 'stuck' ? 'STUCK' : 'undecided'),
-    paint: (text, { diagnosis }) => (diagnosis?.verdict === 'stuck' ? paint.bad(text) : text),
-  };
-  const evidence: Column<ListedLock> = {
-    title: 'EVIDENCE',
-    cell: ({ lock, diagnosis }) =>
-      diagnosis === undefined
-        ? ''
-        : (brief && !wide ? briefEvidence : evidenceOf)({ lock, diagnosis }),
-    shrinkTo: 16,
-  };
-  if (wide) return [...usual.filter(({ title }) => title !== 'NOTE'), verdict, evidence];
-  return [
-    ...pick('CONTEXT', 'TARGET', 'NAME'),
-    verdict,
-    ...pick('OWNER').map((column) => ({ ...column, dropRank: 1 })),
-    ...pick('TTL'),
-    ...pick('HELD').map((column) => ({ ...column, dropRank: 8 })),
-    renewedColumn,
-    ...pick('WAITERS'),
-    waitedColumn,
-    evidence,
-  ];
-}
 
 /** Other columns are hidden before a name is truncated to less than this share of the terminal. */
 const minNameShare = 0.4;
 
-function lockColumns(layout: ListLayout): readonly Column<ListedLock>[] {
+export function listColumns(layout: ListLayout): readonly Column<ListedLock>[] {
   const { paint, wide, width = 80 } = layout;
   const shrinkTo = Math.floor(width * minNameShare);
   const target: Column<ListedLock> = {

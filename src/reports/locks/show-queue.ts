@@ -6,7 +6,7 @@ import type { LockDetail } from '../../domain/lock/lock.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import type { Column } from '../../platform/terminal/table.ts';
 import { foldedTable } from './fitted-table.ts';
-import { knownWord, leaseCell, unknownSentence } from './words.ts';
+import { knownWord, leaseCell, unknownSentence, waitersWord } from './words.ts';
 
 const rowLimit = (verbose: boolean): number => (verbose ? 200 : 3);
 
@@ -22,9 +22,11 @@ export function waiterLines(
   const maxRows = rowLimit(verbose);
   switch (waiters.kind) {
     case 'unknown':
-      return [unknownSentence(waiters)];
+      return [
+        waiters.demand ? `${waitersWord(waiters)}: ${waiters.reason}` : unknownSentence(waiters),
+      ];
     case 'count':
-      return [`${waiters.count} (count only${verbose ? `; source: ${waiters.source}` : ''})`];
+      return [`${waiters.count} (${verbose || waiters.count > 0 ? waiters.source : 'count only'})`];
     case 'exact':
       if (waiters.list.length === 0) return ['0'];
       return [

@@ -154,7 +154,9 @@ function briefSections(
   const { waiters, chain = [] } = lock;
   const unknowns = [
     ...(heldSentence(lock) === undefined ? ['held'] : []),
-    ...(waiters.kind === 'unknown' && waiters.remedy === undefined ? ['waiters'] : []),
+    ...(waiters.kind === 'unknown' && (waiters.remedy ?? waiters.demand) === undefined
+      ? ['waiters']
+      : []),
   ];
   // The chain has the waiters too.
   const details = [

@@ -1,6 +1,7 @@
 /** Text about stuck locks: cures, undecided locks, and the clients that may be renewing a lock. */
 import { amount, countWord } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
+import type { Waiters } from '../../domain/lock/holder.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import {
   mayBeData,
@@ -72,6 +73,7 @@ interface RankedJson extends Pick<StuckDiagnosis, 'verdict' | 'evidence' | 'comm
   readonly target: string;
   readonly name: string;
   readonly times: ReturnType<typeof timesJson>;
+  readonly waiters: Waiters;
 }
 
 export function rankedJson(row: DiagnosedLock & { readonly target: string }): RankedJson {
@@ -83,6 +85,7 @@ export function rankedJson(row: DiagnosedLock & { readonly target: string }): Ra
     verdict,
     evidence: evidenceOf(row),
     times: timesJson(lock),
+    waiters: lock.waiters,
     command,
   };
 }

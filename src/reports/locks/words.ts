@@ -4,7 +4,7 @@
  */
 import { formatDuration } from '../../domain/duration.ts';
 import type { Fence } from '../../domain/lock/fence.ts';
-import type { Holder, OwnerPlace, Waiters } from '../../domain/lock/holder.ts';
+import type { Demand, Holder, OwnerPlace, Waiters } from '../../domain/lock/holder.ts';
 import { valueOf, type Known } from '../../domain/known.ts';
 import type { Lease } from '../../domain/lock/lease.ts';
 import type { LockSnapshot, LockState } from '../../domain/lock/lock.ts';
@@ -134,8 +134,14 @@ export function knownWord<T>(fact: Known<T>, format: (value: T) => string): stri
 }
 
 export function waitersWord(waiters: Waiters): string {
-  if (waiters.kind === 'unknown') return unknownWord;
+  if (waiters.kind === 'unknown') return waiters.demand ? demandWord(waiters.demand) : unknownWord;
   return String(waiters.kind === 'exact' ? waiters.list.length : waiters.count);
+}
+
+function demandWord({ seen, count, isAmbiguous = false }: Demand): string {
+  if (seen === 'nothing') return 'not seen';
+  if (count !== undefined) return `${isAmbiguous ? '≤' : '~'}${count}`;
+  return isAmbiguous ? 'maybe' : 'polling';
 }
 
 export function fenceWord(fence: Fence): string {

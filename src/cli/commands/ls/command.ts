@@ -66,6 +66,7 @@ export const registerLs: RegisterCommand = (program, io, setExit) => {
       'with --stuck: the longest time that a healthy holder keeps these locks',
       durationValue,
     )
+    .option('--verbose', 'with --stuck: print the evidence and a command for more rows')
     .addOption(
       new Option('--table <name>', 'list the locks or possible claims in this SQL table').conflicts(
         ['from', 'diff'],

@@ -7,6 +7,7 @@ export interface ListOptions extends TargetOptions {
   readonly convention?: readonly string[];
   readonly state?: readonly string[];
   readonly stuck?: true;
+  readonly verbose?: true;
   readonly table?: string;
   /** Milliseconds, or a keyword. */
   readonly observe?: number | 'auto' | 'off';

@@ -10,6 +10,7 @@ import {
   type TargetWord,
   type ListSummary,
 } from '../../../reports/locks/list.ts';
+import { rankedColumns } from '../../../reports/locks/ranked-table.ts';
 import type { Column } from '../../../platform/terminal/table.ts';
 import type { Io } from '../../io.ts';
 import { paintFor, type LineWriter, type ProgressLine, asLines } from '../../output.ts';
@@ -68,15 +69,16 @@ export async function openListing(
     case 'json':
       return documentSink(place);
     default: {
-      const columns = listColumns({
+      const layout = {
         wide: options.output === 'wide',
         withTarget: place.withTarget,
         brief: io.outIsTerminal,
         width: io.columns,
-        isRanked: options.stuck === true,
         nowMs: readAt(place),
         paint: await paintFor(io),
-      });
+      };
+      const usual = listColumns(layout);
+      const columns = options.stuck === true ? rankedColumns(usual, layout) : usual;
       // Wide output never truncates or hides columns.
       const fitTo = options.output === 'wide' ? undefined : io.columns;
       return new TableSink(place, { ...options, io, columns, fitTo });

@@ -154,7 +154,8 @@ async function listAll(targets: readonly AnyTarget[], listing: Listing): Promise
     progress.clear();
     await writer.end();
   }
-  writeNotes(summaryLines(totals.summary()), io);
+  const summary = totals.summary();
+  writeNotes(listing.stuck?.notes(summary) ?? summaryLines(summary), io);
   return code;
 }
 

@@ -31,8 +31,10 @@ import type { SavedListing } from './save.ts';
 import type { Totals } from './totals.ts';
 import { urlsOfEnvironment } from '../../chosen-targets.ts';
 import { verdictOf } from '../../../inspect/triage/verdict.ts';
-import { hasHoldLimit } from '../../../inspect/triage/max-hold.ts';
-import type { ListedLock } from '../../../reports/locks/list.ts';
+import { hasHoldLimit, isTimed } from '../../../inspect/triage/max-hold.ts';
+import { summaryLines, type ListedLock, type ListSummary } from '../../../reports/locks/list.ts';
+import { linesBelowTable, type RankedLead } from '../../../reports/locks/ranked-table.ts';
+import { isWanted } from '../../../domain/lock/demand.ts';
 import { lockNow } from '../../../domain/lock/lock-now.ts';
 import { deservesRow, markerSubject, ranked } from '../../../inspect/triage/ranking.ts';
 import { unknown } from '../../../domain/known.ts';
@@ -57,6 +59,8 @@ interface Output {
 const maxInspected = 20;
 /** Without `--limit`, the table ends after this many undecided locks. */
 const maxUndecidedRows = 15;
+/** With the heading, the lines below the table and two prompts, they fill 24 lines. */
+const maxBriefRows = 18;
 const maxRememberedNames = 50_000;
 
 export class StuckListing {
@@ -68,6 +72,7 @@ export class StuckListing {
   readonly #markers: Subject[] = [];
   /** By target and name: whether several locks have the name, so that it needs a convention. */
   readonly #isShared = new Map<string, boolean>();
+  #lead: RankedLead | undefined;
 
   constructor(sources: readonly Source[], options: ListOptions, io: Io, sightings?: Sightings) {
     this.#sightings = sightings;
@@ -100,7 +105,7 @@ export class StuckListing {
     const { sink, totals, save } = output;
     const backends = this.#sources.map(({ backend }) => backend);
     const { subjects, summary } = await withProgress('observing the locks', this.#io, () =>
-      this.#triage.finish(backends, this.#io.signal),
+      this.#triage.finish(backends, this.#markers, this.#io.signal),
     );
     const wanted = [...subjects, ...this.#markers].filter(
       ({ lock }) => this.#options.state?.includes(lock.state) !== false,
@@ -112,6 +117,12 @@ export class StuckListing {
     const held = ordered.filter(({ hasMoved }) => hasMoved !== true);
     const rows = await this.#rowsOf(held, listed);
     if (this.#isTable) for (const row of rows) await sink.lock(row);
+    const [first] = rows;
+    this.#lead = first && {
+      ...first,
+      standsOut: needsAttention(first.lock) || isWanted(first.lock),
+      hasMoreRows: summary.checked > rows.length,
+    };
     const stuck = [...listed.values()].filter(isStuck);
     const undecided = rows.filter((row) => !isStuck(row));
     const allNeedRelease = [...listed].every(([subject, { cure }]) =>
@@ -130,6 +141,17 @@ export class StuckListing {
         ? ['--save and -o name include undecided locks; check each holder before a release']
         : []),
     ]);
+  }
+
+  /** The lines for stderr, after `print`. */
+  notes(summary: ListSummary): readonly string[] {
+    const { errIsTerminal, columns } = this.#io;
+    if (this.#lead === undefined || !this.#isBrief) return summaryLines(summary);
+    return linesBelowTable(summary, this.#lead, errIsTerminal ? columns : undefined);
+  }
+
+  get #isBrief(): boolean {
+    return this.#options.output === 'table' && this.#options.verbose !== true;
   }
 
   get #isTable(): boolean {
@@ -157,8 +179,8 @@ export class StuckListing {
     ordered: readonly Subject[],
     listed: ReadonlyMap<Subject, Row>,
   ): Promise<readonly Row[]> {
-    const count =
-      this.#options.limit ?? [...listed.values()].filter(isStuck).length + maxUndecidedRows;
+    const wanted = [...listed.values()].filter(isStuck).length + maxUndecidedRows;
+    const count = this.#options.limit ?? Math.min(wanted, this.#isBrief ? maxBriefRows : Infinity);
     const rows: Row[] = [];
     for (const subject of ordered.slice(0, count))
       rows.push(listed.get(subject) ?? (await this.#diagnose(subject)));
@@ -177,8 +199,7 @@ export class StuckListing {
     const canDecide = ({ lock }: DiagnosedLock): boolean =>
       !isOtherRecord(lock) &&
       hasHoldLimit(lock) &&
-      (lock.heldForMs.kind === 'known' ||
-        this.#sources.some((one) => one.backend?.hasTables !== true));
+      (isTimed(lock) || this.#sources.some((one) => one.backend?.hasTables !== true));
     return (maxHold ?? from) === undefined && undecided.some(canDecide)
       ? [
           'if no healthy holder needs over 30s, ls --stuck --max-hold 30s watches that long and marks longer holds',

@@ -108,8 +108,9 @@ function verificationLines({ verification, successors = [] }: ReleaseReport): re
   const also = successors.map((record) => labeled('released', `${record}, a disconnected waiter`));
   if (verification === undefined) return also;
   const { note, stillBlocked, outcome } = verification;
+  const next = outcome === 'free' ? '' : '; run `fencepost show` again';
   if (stillBlocked !== undefined)
-    return [...also, labeled('BLOCKED', `${note}; ${stillBlocked}; run \`fencepost show\` again`)];
+    return [...also, labeled('BLOCKED', `${note}; ${stillBlocked}${next}`)];
   return [...also, labeled(outcome === 'unknown' ? 'unverified' : 'verified', note)];
 }
 

@@ -47,6 +47,7 @@ import { claimConvention } from '../../../domain/lock/row.ts';
 import { rowLines } from '../../../reports/locks/show-record.ts';
 import { maskOf } from '../../../domain/secret-values.ts';
 import { findRenewer } from './renewer.ts';
+import { observeWaiters } from '../../../inspect/waiters.ts';
 import { Sightings } from '../../../inspect/sightings/sightings.ts';
 
 export interface ShowOptions extends TargetOptions, LockRefOptions {
@@ -79,7 +80,10 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
       await io.out(`${lock.ref.name}\n`);
       return exitCodes.ok;
     }
-    const sample = await watchLease(backend, lock, options, io);
+    const [[waiters = lock.waiters], sample] = await Promise.all([
+      observeWaiters(backend, [lock], options.observe, io.signal),
+      watchLease(backend, lock, options, io),
+    ]);
     const { evidence, likelyClient } = await findRenewer(
       backend,
       { ...lock, ref },
@@ -92,7 +96,7 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
       latestFences(backend, ref, io.signal, hasChanged ? undefined : read),
     );
     const links = linksOf(lock, context?.ownerLinks ?? []);
-    const now = lockNow(lock, sample, readAtMs, performance.now());
+    const now = lockNow({ ...lock, waiters }, sample, readAtMs, performance.now());
     if (!hasChanged) sightings.noteWatch(now, sample);
     await sightings.save();
     const diagnosed = diagnoseHolder(diagnose(now), lock.evidence, sample);

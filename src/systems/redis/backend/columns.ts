@@ -10,7 +10,7 @@ export const redisColumns: ColumnMeanings = {
   TTL: 'The key\'s PTTL. "never" means that it has no TTL.',
   HELD: 'From the acquisition time in the record, or from a recording. Otherwise OBJECT IDLETIME gives a lower bound (≥), which every client that reads the key resets.',
   WAITERS:
-    'Queue entries (Redisson fair locks) or channel subscribers. "?" means that waiters poll, so the server cannot count them.',
+    'Queue entries (Redisson fair locks) or channel subscribers. "?" means that the server stores no count. --stuck also looks for clients that poll or block.',
   FENCE:
     "The lock's fencing counter, if it has one. It protects only a resource that rejects smaller tokens.",
 };

@@ -8,8 +8,7 @@ import { known, mapKnown, unknown, valueOf } from '../../../domain/known.ts';
 import type { LockSnapshot, OwnerEvidence } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 import type { Sender } from '../client/connection.ts';
-import { asBuffer, parsePairs } from '../client/replies.ts';
-import { clientsUnknown } from '../client/refusals.ts';
+import { listClients, type ClientRow } from './clients.ts';
 import type { IdleTime } from './idle-time.ts';
 import { suspectList } from '../../../domain/lock/likely-client.ts';
 
@@ -37,26 +36,15 @@ function idleEvidence(idle: IdleTime): OwnerEvidence {
   return { name: 'idle-time', source: 'OBJECT IDLETIME', points: 'none', finding };
 }
 
-/** One row of CLIENT LIST. */
-interface ClientRow {
-  readonly id: string;
-  readonly address: string;
-  readonly name: string;
-  readonly row: ReadonlyMap<string, string>;
-}
-
 async function connectionEvidence(
   context: Context,
   snapshot: LockSnapshot,
 ): Promise<OwnerEvidence> {
   const base = { name: 'owner-connection', source: 'CLIENT LIST' };
   const owners = (valueOf(snapshot.holders) ?? []).map((holder) => holder.owner);
-  const [answer] = await context.sender.sendAll([['CLIENT', 'LIST']], { signal: context.signal });
-  if (answer instanceof Error) {
-    const finding = clientsUnknown(answer);
-    return { ...base, points: 'none', finding };
-  }
-  const rows = parseClients(asBuffer(answer, 'CLIENT LIST').toString());
+  const clients = await listClients(context.sender, { signal: context.signal });
+  if (clients.kind === 'unknown') return { ...base, points: 'none', finding: clients };
+  const rows = clients.value;
   const match = owners.flatMap((owner) => rows.filter((row) => isOwnersClient(row, owner)))[0];
   if (match !== undefined) {
     return { ...base, points: 'likely-alive', finding: known(describeClient(match)) };
@@ -81,19 +69,17 @@ function renewalSuspects(
   { lease }: LockSnapshot,
 ): Pick<OwnerEvidence, 'suspects' | 'clients'> {
   if (lease.kind !== 'ttl') return {};
-  const idleMs = ({ row }: ClientRow): number => Number(row.get('idle') ?? 0) * 1000;
-  const command = ({ row }: ClientRow): string => row.get('cmd') ?? '';
   // Some libraries renew only when a fifth of the lease is left.
   const maxIdleMs = Math.max(60_000, 4 * lease.ttlMs);
   const active = rows
-    .filter((one) => renewalCommand.test(command(one)) && idleMs(one) <= maxIdleMs)
-    .sort((a, b) => idleMs(a) - idleMs(b));
+    .filter((one) => renewalCommand.test(one.command) && one.idleMs <= maxIdleMs)
+    .sort((a, b) => a.idleMs - b.idleMs);
   const clients = active.slice(0, maxCompared).map((one) => ({
     address: stringToText(one.address),
     name: stringToText(one.name),
-    idleMs: idleMs(one),
-    mayBePolling: command(one) === 'set',
-    description: `${describeClient(one)}, last command ${command(one)}`,
+    idleMs: one.idleMs,
+    mayBePolling: one.command === 'set',
+    description: `${describeClient(one)}, last command ${one.command}`,
   }));
   return clients.length === 0
     ? { clients }
@@ -101,21 +87,6 @@ function renewalSuspects(
 }
 
 const addressIn = /(?:\d{1,3}\.){3}\d{1,3}/;
-
-function parseClients(text: string): ClientRow[] {
-  return text
-    .split('\n')
-    .filter((line) => line !== '')
-    .map((line) => {
-      const row = parsePairs(line, / /, '=');
-      return {
-        id: row.get('id') ?? '?',
-        address: row.get('addr') ?? '',
-        name: row.get('name') ?? '',
-        row,
-      };
-    });
-}
 
 /**
  * Whether the owner value contains the client's name or address, or the name contains the value.
@@ -139,10 +110,9 @@ function contains(whole: string, part: string): boolean {
   return false;
 }
 
-function describeClient({ id, address, name, row }: ClientRow): string {
-  const seconds = (field: string): string => formatDuration(Number(row.get(field) ?? 0) * 1000);
+function describeClient({ id, address, name, ageMs, idleMs }: ClientRow): string {
   const called = name === '' ? '' : ` named ${name}`;
   return stringToText(
-    `client ${id} ${address}${called} is connected for ${seconds('age')}, idle for ${seconds('idle')}`,
+    `client ${id} ${address}${called} is connected for ${formatDuration(ageMs)}, idle for ${formatDuration(idleMs)}`,
   );
 }

@@ -36,14 +36,24 @@ function toIdleTime(answer: unknown): IdleTime {
 }
 
 const resolutionMs = 1000;
-/** Keys with the same small integer share one object, and therefore one idle time. */
-const sharedInteger = /^\d{1,4}$/;
+const dayMs = 86_400_000;
 
-/** For how long the key has not been accessed. */
-export function minIdleMs({ idleMs = 0, value }: RedisRecord): number | undefined {
-  return idleMs <= resolutionMs || sharedInteger.test(value ?? '')
-    ? undefined
-    : idleMs - resolutionMs;
+/** Keys with the same small integer can share one object, and therefore one idle time. */
+export function isSharedInteger(value: string | undefined): boolean {
+  return /^\d{1,4}$/.test(value ?? '');
+}
+
+/**
+ * For how long the key has not been accessed. A key that was written under an LFU policy has a
+ * counter in place of its access time, which later reads as any age up to 194 days. So an age of
+ * days is believed only if both the server and the lease can be that old.
+ */
+export function minIdleMs(
+  { idleMs = 0, value, ttlMs = Infinity }: RedisRecord,
+  uptimeMs = Infinity,
+): number | undefined {
+  if (idleMs <= resolutionMs || isSharedInteger(value)) return undefined;
+  return idleMs > dayMs && (idleMs > uptimeMs || ttlMs < dayMs) ? undefined : idleMs - resolutionMs;
 }
 
 /** These libraries set their string in a script. */
@@ -57,7 +67,12 @@ const scriptWriters: readonly string[] = [
 ];
 
 /** Redis reuses the objects of script arguments, so a string from a script can begin with an old idle time. */
-export function mayOverstateIdle({ convention, candidates }: Recognized): boolean {
+export function mayOverstateIdle(
+  { idleMs = 0 }: RedisRecord,
+  { convention, candidates }: Recognized,
+  uptimeMs = Infinity,
+): boolean {
+  if (idleMs > Math.min(dayMs, uptimeMs + 2 * resolutionMs)) return true;
   const libraries = [convention.id, ...candidates];
   // Every token of redis-py also fits node-redlock, but the reverse is rare.
   return libraries.some((id) => scriptWriters.includes(id)) && !libraries.includes('redis-py');

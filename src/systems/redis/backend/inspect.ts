@@ -275,10 +275,7 @@ async function complement(
     backendContext.sender,
     backendContext.reader,
     [{ record, convention }],
-    {
-      signal: backendContext.signal,
-      inFull: backendContext.listing === undefined,
-    },
+    { signal: backendContext.signal },
   );
   return complete ?? record;
 }

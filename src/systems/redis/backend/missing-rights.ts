@@ -17,7 +17,7 @@ export function refusedAction(text: string): string {
 
 /** All permissions for inspection. An account that lacks one often lacks others. */
 export const inspectorRights =
-  '+@read -keys +info +role +time +eval_ro +evalsha_ro +client|list +client|setname +pubsub|numsub +pubsub|shardnumsub +ping +command|info';
+  '+@read -keys +info +role +time +eval_ro +evalsha_ro +client|list +client|setname +pubsub|numsub +pubsub|shardnumsub +pubsub|channels +pubsub|shardchannels +ping +command|info';
 
 export function permissionRemedy(text: string, doing: 'connect' | 'read' | 'write'): string {
   const command = refusedCommand(text);

@@ -12,6 +12,7 @@ import {
   tolerated,
   unreadable,
 } from '../client/errors.ts';
+import { announced } from './own-reads.ts';
 import { joined, parsePage, type Page } from './page.ts';
 import { pipelinedKeys, pipelinedPage } from './pipelined-reader.ts';
 import { keysScript, pageScript } from './scripts/read.ts';
@@ -130,11 +131,13 @@ export class RecordReader {
   async #keysAtOnce(keys: readonly Text[], how: RequestOptions): Promise<Page> {
     // The client encodes a command faster if it contains no buffer.
     const raw = keys.map((key) => (key.includes('\\') ? textToBuffer(key) : key));
-    return this.#read(
-      'keys',
-      [keysScript, raw.length, ...raw],
-      () => pipelinedKeys(this.#sender, keys.map(textToBuffer), how),
-      how,
+    return announced(keys, () =>
+      this.#read(
+        'keys',
+        [keysScript, raw.length, ...raw],
+        () => pipelinedKeys(this.#sender, keys.map(textToBuffer), how),
+        how,
+      ),
     );
   }
 

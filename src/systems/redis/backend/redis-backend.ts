@@ -23,7 +23,7 @@ import { RecordReader } from './reader.ts';
 import { releaseLock, type ReleaseContext } from './release/release.ts';
 import { Sentinels } from '../client/sentinel.ts';
 import { recordRestoration } from './release/undo.ts';
-import { lineageOf, readServerFacts, toServerView, oneNode } from './server-view.ts';
+import { lineageOf, readServerFacts, toServerView, oneNode, processOf } from './server-view.ts';
 import { sampleLease } from './sample.ts';
 import type { SnapshotContext } from './snapshot.ts';
 import { preflightClean, preflightRelease } from './release/preflight.ts';
@@ -38,6 +38,9 @@ import {
 } from '../client/sentinel-view.ts';
 import type { RedisBackend } from './types.ts';
 import { locate } from './locate.ts';
+import { findWaiters } from './waiters/find-waiters.ts';
+import { waitersLeftAsleep } from './waiters/left-asleep.ts';
+import type { WaiterContext } from './waiters/sleepers.ts';
 
 /**
  * Connects on the first request.
@@ -81,6 +84,9 @@ function redisBackend(
     context: await context(signal),
     signal,
   });
+  const waiterContext = (signal: AbortSignal): WaiterContext => {
+    return { sender: connection, servers: [connection], conventions, signal };
+  };
   return {
     kind: 'redis',
     display: connection.display,
@@ -104,6 +110,8 @@ function redisBackend(
     history: (ref, signal) => lockHistory(() => backendContext(signal), ref),
     sample: (seen, forMs, signal, onProgress) =>
       sampleLease({ connection, reader, conventions }, seen, { forMs, signal, onProgress }),
+    findWaiters: (locks, forMs, signal) => findWaiters(waiterContext(signal), locks, forMs),
+    remainingBlocker: (seen, signal) => waitersLeftAsleep(waiterContext(signal), seen),
     preview: (seen, how) => previewRelease(conventions, seen, how),
     ...writesOn({ connection, conventions }, sentinels),
     close() {
@@ -125,7 +133,7 @@ async function readContext(
   const seen = named(await sentinels?.view(signal), connection.endpoint);
   return {
     database: connection.database,
-    runId: valueOf(facts.runId),
+    ...processOf(facts),
     server: { ...toServerView(connection, facts), ...seen },
     ...(facts.mode === 'cluster' ? { slotOf } : {}),
   };

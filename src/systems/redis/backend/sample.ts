@@ -17,6 +17,8 @@ import type { RedisConnection } from '../client/connection.ts';
 import { unreadable } from '../client/errors.ts';
 import { ttlLease } from '../conventions/parts.ts';
 import { readField } from './field-locks.ts';
+import { deadlineToleranceMs, hasSameDeadline, type TtlReading } from './key-deadline.ts';
+import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { grantBytes } from './release/grant.ts';
 import { readIdentity, type StoredRecord } from './release/identity.ts';
 import type { RecordReader } from './reader.ts';
@@ -54,12 +56,13 @@ export async function sampleLease(
   const inspectedTtlMs = 'copies' in seen ? (stored.record.ttlMs ?? Infinity) : lease.ttlMs;
   const grantedMs = valueOf(lease.grantedMs);
   let incarnation = grantBytes(stored.record, stored.convention, stored.holder);
+  let lastRead: TtlReading | undefined;
   const source: LeaseSource = {
     inspected: {
       ttlMs: inspectedTtlMs,
       epoch: 'copies' in seen ? undefined : epochOf(stored.runId, role),
     },
-    toleranceMs: 5,
+    toleranceMs: deadlineToleranceMs,
     mayBeFixedLease: stored.convention.renewal?.mayBeFixedLease,
     isReplica: role === 'replica',
     minIntervalMs: 50,
@@ -68,8 +71,14 @@ export async function sampleLease(
         ? unknown('this server is a replica, which may not have received the latest renewal')
         : overdueAfterMs(stored.convention.renewal, seen.recognition, { ttlMs, grantedMs }),
     async read() {
-      const reading = await readLease({ ...server, signal: request.signal }, stored, incarnation);
-      ({ incarnation } = reading);
+      const context = { ...server, signal: request.signal };
+      let reading = lastRead && (await readUnchanged(context, stored, lastRead));
+      if (reading === undefined) {
+        reading = await readLease(context, stored, incarnation);
+        const { ttlMs: pttlMs = -1, sentMs, receivedMs } = reading;
+        if (isWholeKey(stored)) lastRead = { pttlMs, sentMs, receivedMs };
+        ({ incarnation } = reading);
+      }
       return { ...reading, incarnation: incarnation && maskSecrets(incarnation) };
     },
   };
@@ -80,19 +89,46 @@ function epochOf(runId: string | undefined, role: string | undefined): string | 
   return runId === undefined && role === undefined ? undefined : `${runId ?? '?'} ${role ?? '?'}`;
 }
 
+type TimedReading = LeaseReading & Pick<TtlReading, 'sentMs' | 'receivedMs'>;
+
+function isWholeKey({ convention, record }: StoredRecord): boolean {
+  return convention.grantOf === undefined && record.field === undefined;
+}
+
+/**
+ * Reads only the TTL, because a read of the value would hide the attempts of waiters.
+ * @returns undefined if the deadline has moved, so that the value must be read
+ */
+async function readUnchanged(
+  context: Context,
+  { record }: StoredRecord,
+  before: TtlReading,
+): Promise<TimedReading | undefined> {
+  const { connection, signal } = context;
+  const sentMs = performance.now();
+  const [pttlMs] = await connection.sendAll([['PTTL', textToBuffer(record.key)]], { signal });
+  const receivedMs = performance.now();
+  if (typeof pttlMs !== 'number' || !hasSameDeadline(before, { pttlMs, sentMs, receivedMs }))
+    return undefined;
+  return { sentMs, receivedMs, ttlMs: pttlMs, epoch: await readEpoch(context), end: undefined };
+}
+
+/** Call it after reading the TTL, so that a TTL from a new server never carries the old epoch. */
+async function readEpoch({ connection, signal }: Context): Promise<string | undefined> {
+  const { runId, role } = await readServerFacts(connection, { signal });
+  return epochOf(valueOf(runId), valueOf(role));
+}
+
 async function readLease(
   context: Context,
   stored: StoredRecord,
   previous: string | undefined,
-): Promise<LeaseReading> {
-  const { connection, signal } = context;
+): Promise<TimedReading> {
   const { convention, holder } = stored;
   const sentMs = performance.now();
   const record = await readWithParts(context, stored);
   const receivedMs = performance.now();
-  // Read after the TTL, so that a TTL from a new server never carries the old epoch.
-  const facts = await readServerFacts(connection, { signal });
-  const epoch = epochOf(valueOf(facts.runId), valueOf(facts.role));
+  const epoch = await readEpoch(context);
   const ttlMs = leftFor(record, stored);
   const incarnation = grantBytes(record, convention, holder) ?? otherType(record, convention);
   const rewritten = incarnation !== previous;

@@ -85,7 +85,18 @@ export async function contextOf(
 ): Promise<SnapshotContext> {
   const facts = await readServerFacts(connection, { signal });
   const server = toServerView(connection, facts);
-  return { database: connection.database, runId: valueOf(facts.runId), server };
+  return { database: connection.database, ...processOf(facts), server };
+}
+
+export function processOf({
+  runId,
+  info,
+}: ServerFacts): Pick<SnapshotContext, 'runId' | 'uptimeMs'> {
+  const uptimeS = info.get('uptime_in_seconds');
+  return {
+    runId: valueOf(runId),
+    uptimeMs: uptimeS === undefined ? undefined : Number(uptimeS) * 1000,
+  };
 }
 
 /** Builds the server view that accompanies each result. */
@@ -139,7 +150,8 @@ function lag(info: ReadonlyMap<string, string>): Known<number> {
   };
 }
 
-function infoPairs(reply: unknown): Map<string, string> {
+/** Empty if INFO is denied or missing. */
+export function infoPairs(reply: unknown): Map<string, string> {
   if (reply instanceof Error) return tolerated(reply);
   return parsePairs(asBuffer(reply, 'INFO').toString(), /\r?\n/, ':');
 }

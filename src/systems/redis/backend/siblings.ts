@@ -5,7 +5,7 @@ import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
 import { isAclRefusal, tolerated } from '../client/errors.ts';
 import type { RecordReader } from './reader.ts';
-import { asArray, asBuffer, asNumber } from '../client/replies.ts';
+import { asArray, asNumber } from '../client/replies.ts';
 import { isPartial, readInFull } from './large-records.ts';
 import type {
   RedisConvention,
@@ -13,15 +13,9 @@ import type {
   RedisSibling,
   RedisSiblingRequest,
 } from '../conventions/types.ts';
-import { clientsUnknown } from '../client/refusals.ts';
 
 /** Keys or channels requested at once. */
 const batch = 200;
-
-/** `inFull` enables queries that are too expensive for each row of a listing. */
-export interface SiblingOptions extends RequestOptions {
-  readonly inFull?: boolean;
-}
 
 /** A record whose siblings have not been read yet. */
 export interface Incomplete {
@@ -36,7 +30,7 @@ export async function withSiblings(
   sender: Sender,
   reader: RecordReader,
   wanted: readonly Incomplete[],
-  how: SiblingOptions,
+  how: RequestOptions,
 ): Promise<RedisRecord[]> {
   const records: RedisRecord[] = [];
   const requests: (readonly RedisSiblingRequest[])[] = [];
@@ -49,13 +43,6 @@ export async function withSiblings(
   const { found, unread } = await readKeys(sender, reader, namesOf(requests, 'key'), how);
   for (const [key, subscribers] of await countSubscribers(sender, channels, how)) {
     found.set(key, toChannel(key, subscribers));
-  }
-  const blocking = namesOf(requests, 'blocked');
-  if (how.inFull === true && blocking.length > 0) {
-    const blocked = await countBlocked(sender, how);
-    for (const key of blocking) {
-      found.set(key, { ...(found.get(key) ?? { key, type: 'none', ttlMs: undefined }), blocked });
-    }
   }
   const complete = records.map((record, index): RedisRecord => {
     const own = requests[index] ?? [];
@@ -166,12 +153,4 @@ function notCounted(error: Error): Known<number> {
 /** NUMSUB returns {channel, count, channel, count, …} in request order. */
 function countAt(reply: unknown, index: number): number {
   return asNumber(asArray(reply, 'PUBSUB NUMSUB')[index * 2 + 1], 'PUBSUB NUMSUB');
-}
-
-/** Counts the clients that are blocked in a pop on any list. */
-async function countBlocked(sender: Sender, how: RequestOptions): Promise<Known<number>> {
-  const [answer] = await sender.sendAll([['CLIENT', 'LIST']], how);
-  if (answer instanceof Error) return clientsUnknown(answer);
-  const rows = asBuffer(answer, 'CLIENT LIST').toString().split('\n');
-  return known(rows.filter((row) => /\bcmd=b(?:[lr]pop|lmpop|rpoplpush|lmove)\b/.test(row)).length);
 }

@@ -7,6 +7,7 @@ import type {
   LockRef,
   LockSnapshot,
   ServerView,
+  TimeBounds,
 } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
@@ -22,6 +23,7 @@ import { minIdleMs, mayOverstateIdle } from './idle-time.ts';
 
 export interface SnapshotContext extends GrantSource {
   readonly server: ServerView;
+  readonly uptimeMs?: number | undefined;
   /** Redis Cluster only: the hash slot of a key. */
   readonly slotOf?: (key: Text) => number;
 }
@@ -37,6 +39,8 @@ export function toSnapshot(
     recognized === undefined ? undecoded(record.type) : decodeRead(record, recognized.convention);
   const decoded = withMaskedOwners(read);
   const holder = named ?? onlyExpired(decoded);
+  const mayOverstate = recognized && mayOverstateIdle(record, recognized, context.uptimeMs);
+  const held = idleBound(context, record, decoded, recognized?.convention);
   return {
     ref: refOf(record, recognized, holder),
     state: decoded.state,
@@ -47,8 +51,13 @@ export function toSnapshot(
     waiters: decoded.waiters,
     fence: decoded.fence,
     heldForMs: decoded.heldForMs,
-    bounds: boundsOf(record, decoded, recognized?.convention),
-    mayOverstate: recognized && mayOverstateIdle(recognized),
+    bounds: held && {
+      held,
+      sinceRenewal: mayOverstate || record.ttlMs === undefined ? undefined : held,
+    },
+    mayOverstate,
+    hasEstimatedAge: true,
+    mayRenewIrregularly: recognized?.convention.renewal === undefined,
     helpers: decoded.helpers,
     notes: [...decoded.notes, ...notes, ...splitNotes(context, record, decoded)],
     // The leftovers of an ended hold are not a grant.
@@ -64,15 +73,15 @@ export function toSnapshot(
 }
 
 /** A lock with a part for each holder can be granted and renewed in its other keys. */
-function boundsOf(
+function idleBound(
+  { uptimeMs }: SnapshotContext,
   record: RedisRecord,
   { state, mode }: Decoded,
   convention: RedisConvention | undefined,
-): LockSnapshot['bounds'] {
-  const idle = atLeast(minIdleMs(record));
-  if (idle === undefined || convention === undefined || state === 'free') return undefined;
+): TimeBounds | undefined {
+  if (convention === undefined || state === 'free') return undefined;
   if (convention.grantOf !== undefined && mode !== 'exclusive') return undefined;
-  return { held: idle, sinceRenewal: record.ttlMs === undefined ? undefined : idle };
+  return atLeast(minIdleMs(record, uptimeMs));
 }
 
 function hasGrant({ state, holders }: Decoded, named: Text | undefined): boolean {

@@ -41,6 +41,7 @@ export function customRedis(description: CustomRedis): RedisConvention {
         what: 'channel' as const,
       })),
     ],
+    signalListOf: (key) => captures(key) && filled(listTemplates(description), captures(key))[0],
     helperOf: (key) => lockOfHelper(description.key, helpers, key),
     keyOf: (name) => keyOf(description.key, name),
     decode: (record) => decode(description, record),
@@ -61,9 +62,13 @@ function wakeWords(wake: Wake): string {
 }
 
 /** The templates of a lock's auxiliary keys. */
-function helperTemplates({ fence, wake }: CustomRedis): readonly Template[] {
-  const lists = wake.flatMap((one) => ('push' in one ? [one.push] : []));
-  return fence === undefined ? lists : [fence, ...lists];
+function helperTemplates(description: CustomRedis): readonly Template[] {
+  const { fence } = description;
+  return [...(fence === undefined ? [] : [fence]), ...listTemplates(description)];
+}
+
+function listTemplates({ wake }: CustomRedis): readonly Template[] {
+  return wake.flatMap((one) => ('push' in one ? [one.push] : []));
 }
 
 function channelTemplates({ wake }: CustomRedis): readonly Template[] {

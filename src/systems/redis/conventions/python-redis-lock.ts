@@ -3,7 +3,6 @@
  * release pushes one element to that list. A signal list alone is not a held lock.
  * @see ionelmc/python-redis-lock@e448f12 src/redis_lock/__init__.py
  */
-import type { Waiters } from '../../../domain/lock/holder.ts';
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
@@ -20,6 +19,7 @@ const base = stringLock({
   title: 'python-redis-lock',
   recognises: 'lock:<name> → 24 base64 characters',
   wakes: 'LPUSH lock-signal:<name> 1',
+  waiters: { hidden: 'waiters block in BLPOP, and Redis does not report on which list' },
   matches(value, key) {
     if (!key.startsWith(prefix)) return undefined;
     if (tokenShape(value) === 'base64-18') return 'high';
@@ -37,10 +37,8 @@ export const pythonRedisLock: RedisConvention = {
         ? undefined
         : 'high'
       : base.matches(record),
-  siblings: ({ key }) => [
-    { key: signalKey(key), what: 'key' },
-    { key: signalKey(key), what: 'blocked' },
-  ],
+  siblings: ({ key }) => [{ key: signalKey(key), what: 'key' }],
+  signalListOf: (key) => (key.startsWith(prefix) ? signalKey(key) : undefined),
   helperOf: (key) =>
     key.startsWith(signalPrefix)
       ? parseText(`${prefix}${key.slice(signalPrefix.length)}`)
@@ -48,7 +46,6 @@ export const pythonRedisLock: RedisConvention = {
   decode(record): Decoded {
     return {
       ...base.decode(record),
-      waiters: waitersOf(record),
       helpers: signalOf(record) === undefined ? [] : [signalKey(record.key)],
     };
   },
@@ -67,22 +64,4 @@ function signalKey(key: Text): Text {
 function signalOf({ key, siblings }: RedisRecord): RedisSibling | undefined {
   const signal = siblings.get(signalKey(key));
   return signal?.type === 'list' ? signal : undefined;
-}
-
-/** Redis does not report which list a client is blocked on, so only a count of zero is exact. */
-function waitersOf({ key, siblings }: RedisRecord): Waiters {
-  const blocked = siblings.get(signalKey(key))?.blocked;
-  if (blocked === undefined) {
-    return {
-      kind: 'unknown',
-      reason: 'waiters block in BLPOP, and blocked clients were not counted',
-    };
-  }
-  if (blocked.kind === 'unknown') return blocked;
-  return blocked.value === 0
-    ? { kind: 'count', count: 0, source: 'no client is blocked on a list' }
-    : {
-        kind: 'unknown',
-        reason: `${blocked.value} client${blocked.value === 1 ? ' is' : 's are'} blocked on lists, but Redis does not report which lists`,
-      };
 }

@@ -54,6 +54,7 @@ export const tokenList: RedisConvention = {
       weakOwner: false,
     };
   },
+  signalListOf: (key) => (key.endsWith(suffix) ? availableKey(key) : undefined),
   grantOf(record, holder) {
     const want = entryOf(grabsOf(record), holder, ownerOf);
     const { key } = record;
@@ -61,7 +62,7 @@ export const tokenList: RedisConvention = {
   },
   release(record, _decoded, holder) {
     const [argument] = entryOf(grabsOf(record), holder, ownerOf) ?? [];
-    const key = parseText(`${record.key.slice(0, -suffix.length)}:AVAILABLE`);
+    const key = availableKey(record.key);
     return {
       ...bareRelease,
       tidy: argument === undefined ? [] : [{ command: 'LPUSH', key, argument }],
@@ -72,3 +73,7 @@ export const tokenList: RedisConvention = {
     };
   },
 };
+
+function availableKey(key: Text): Text {
+  return parseText(`${key.slice(0, -suffix.length)}:AVAILABLE`);
+}

@@ -44,8 +44,6 @@ export interface RedisSibling {
   readonly memberCount?: number;
   /** Subscribers of a channel (PUBSUB NUMSUB), where the sibling is a channel. */
   readonly subscribers?: Known<number>;
-  /** The number of clients blocked on any list, if requested. */
-  readonly blocked?: Known<number>;
 }
 
 /** What a forced release does besides deleting, in the same script. */
@@ -162,8 +160,7 @@ export type Word = { readonly text: Text } | { readonly put: 'owner' | 'fence' |
 
 export interface RedisSiblingRequest {
   readonly key: Text;
-  /** `blocked` counts clients in a blocking pop, and only for a full read of one lock. */
-  readonly what: 'key' | 'channel' | 'blocked';
+  readonly what: 'key' | 'channel';
 }
 
 /** A match that rests only on a shape that ordinary data can have too. */
@@ -200,6 +197,8 @@ export interface RedisConvention extends Convention<RedisRecord> {
   siblings(record: RedisSibling): readonly RedisSiblingRequest[];
   /** Channels whose names are stored in the siblings, such as one for each queued waiter. */
   waiterChannels?(record: RedisRecord): readonly Text[];
+  /** The list on which the waiters of the lock at `key` block, if the key can be such a lock. */
+  signalListOf?(key: Text): Text | undefined;
   /** Whether ordinary data has this record's shape, so that `matches` needs its siblings. */
   isAmbiguous?(record: RedisSibling): boolean;
   /** If `key` is an auxiliary key, returns its lock's key. Auxiliary keys are never listed. */

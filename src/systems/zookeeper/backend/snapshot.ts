@@ -72,6 +72,7 @@ export function toSnapshot(input: SnapshotInput): LockSnapshot {
     ),
     heldForMs: decoded.heldForMs,
     bounds: boundsOf(meant, decoded, input),
+    hasEstimatedAge: true,
     helpers: decoded.helpers,
     notes: [...decoded.notes, ...backendNotes(input, decoded, valueOf(holders) ?? [])],
     identity: meant === undefined ? undefined : identityOf(meant, input, valueOf(holders) ?? []),

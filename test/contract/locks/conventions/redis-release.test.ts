@@ -214,13 +214,8 @@ describe('Redisson', () => {
 describe('other libraries', () => {
   test('a release wakes a python-redis-lock waiter blocked in BLPOP', async () => {
     await raw.set('lock:import', 'AAECAwQFBgcICQoLDA0ODxAR', 'EX', 60);
-    expect((await look('lock:import')).waiters).toMatchObject({ kind: 'count', count: 0 });
     const popped = client().blpop('lock-signal:import', 20);
     await until('it sleeps', async () => (await raw.info('clients')).includes('blocked_clients:1'));
-    expect((await look('lock:import')).waiters).toMatchObject({
-      kind: 'unknown',
-      reason: expect.stringContaining('1 client is blocked') as unknown,
-    });
     expect(await release('lock:import')).toMatchObject({ outcome: 'released' });
     expect(await popped).toEqual(['lock-signal:import', '1']);
     await raw.set('lock:again', 'AAECAwQFBgcICQoLDA0ODxAR', 'EX', 60);

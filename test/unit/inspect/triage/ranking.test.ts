@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { known, unknown } from '../../../../src/domain/known.ts';
 import { diagnose } from '../../../../src/domain/lock/diagnosis.ts';
 import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
+import { withStoredExcess } from '../../../../src/inspect/triage/max-hold.ts';
 import type { Subject } from '../../../../src/inspect/triage/observe.ts';
 import { ranked } from '../../../../src/inspect/triage/ranking.ts';
 import { verdictOf } from '../../../../src/inspect/triage/verdict.ts';
@@ -32,4 +33,36 @@ test.each([
 ])('a lock with %s stands above its twin, and is undecided', (_, suspect, twin) => {
   expect(ranked([twin, suspect])[0]).toBe(suspect);
   expect(verdictOf(suspect).verdict).toBe('undecided');
+});
+
+const ttl = (ttlMs: number) => ({ kind: 'ttl', ttlMs, grantedMs: unknown('') }) as const;
+const polled = { kind: 'unknown', reason: '', demand: { seen: 'requests' } } as const;
+
+test('a wanted lock stands below an unusual hold, and above any other that is not renewed', () => {
+  const unusual = held(7_200_000, 3000);
+  const wanted = subject({ lease: ttl(600_000), waiters: polled });
+  const ancient = subject({ state: 'no-ttl', bounds: { held: { minMs: 80_000_000 } } });
+  const renewed = { ...wanted, sample: sample({ outcome: 'renewed' }) };
+  const expiring = subject({ lease: ttl(5000), waiters: polled });
+  const order = ranked([expiring, renewed, ancient, wanted, unusual]);
+  expect(order.slice(0, 3)).toEqual([unusual, wanted, ancient]);
+});
+
+test('an age from two clocks ranks a lock, but does not make it stuck', () => {
+  const aged = (ms: number) =>
+    subject({ state: 'no-ttl', heldForMs: known(ms), hasEstimatedAge: true });
+  const old = aged(7_200_000);
+  expect(ranked([aged(60_000), old])[0]).toBe(old);
+  expect(verdictOf(old).verdict).toBe('undecided');
+  expect(withStoredExcess(old.lock, 1000)).toBe(old.lock);
+});
+
+test.each([
+  [false, 'stuck'],
+  [true, 'undecided'],
+])('renewals that have ceased, with mayRenewIrregularly %s, are %s', (isIrregular, verdict) => {
+  const intervals = { usualMs: 3000, longestMs: 3100 };
+  const renewals = { count: 9, intervals, lastAgoMs: 20_000, silentMs: 20_000 };
+  const recorded = { grant: { heldForMs: known(50_000), renewals } };
+  expect(verdictOf(subject({ recorded, mayRenewIrregularly: isIrregular })).verdict).toBe(verdict);
 });

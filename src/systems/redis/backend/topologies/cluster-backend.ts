@@ -48,6 +48,10 @@ import { grantOf } from '../release/grant.ts';
 import type { RedisRecord } from '../../conventions/types.ts';
 import type { RedisBackend } from '../types.ts';
 import { noteOtherDatabases } from '../databases.ts';
+import { findWaiters } from '../waiters/find-waiters.ts';
+import { waitersLeftAsleep } from '../waiters/left-asleep.ts';
+import { reachable, type WaiterContext } from '../waiters/sleepers.ts';
+import type { Waiters } from '../../../../domain/lock/holder.ts';
 
 /**
  * Connects lazily.
@@ -217,6 +221,28 @@ class ClusterBackend implements Backend {
     const { connection, reader } = await this.#shardOf(this.#keyOf(seen), signal);
     const conventions = this.#conventions;
     return sampleLease({ connection, reader, conventions }, seen, { forMs, signal, onProgress });
+  }
+
+  async findWaiters(
+    locks: readonly LockSnapshot[],
+    forMs: number,
+    signal: AbortSignal,
+  ): Promise<readonly Waiters[]> {
+    return findWaiters(await this.#waiterContext(signal), locks, forMs);
+  }
+
+  async remainingBlocker(seen: LockSnapshot, signal: AbortSignal): Promise<string | undefined> {
+    return waitersLeftAsleep(await this.#waiterContext(signal), seen);
+  }
+
+  async #waiterContext(signal: AbortSignal): Promise<WaiterContext> {
+    const { nodes } = await this.#cluster.map(signal);
+    const servers = await reachable(
+      nodes.map(({ endpoint }) => this.#cluster.at(endpoint)),
+      signal,
+    );
+    const sender = new ClusterSender(this.#cluster, servers[0]);
+    return { sender, servers, conventions: this.#conventions, signal };
   }
 
   preview(...[seen, how]: Parameters<Backend['preview']>): ReturnType<Backend['preview']> {

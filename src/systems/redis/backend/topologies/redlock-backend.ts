@@ -59,6 +59,10 @@ import { noteOtherDatabases } from '../databases.ts';
 import { serverTarget } from '../../target.ts';
 import type { RedisBackend } from '../types.ts';
 import { locate } from '../locate.ts';
+import { findWaiters } from '../waiters/find-waiters.ts';
+import { waitersLeftAsleep } from '../waiters/left-asleep.ts';
+import { reachable, type WaiterContext } from '../waiters/sleepers.ts';
+import type { Waiters } from '../../../../domain/lock/holder.ts';
 
 /**
  * Connects lazily.
@@ -293,6 +297,27 @@ class RedlockBackend implements Backend {
     const [first] = this.#members;
     if (first === undefined) throw new Interrupted();
     return sampleOn(first, { ...seen, identity: undefined });
+  }
+
+  async findWaiters(
+    locks: readonly LockSnapshot[],
+    forMs: number,
+    signal: AbortSignal,
+  ): Promise<readonly Waiters[]> {
+    return findWaiters(await this.#waiterContext(signal), locks, forMs);
+  }
+
+  async remainingBlocker(seen: LockSnapshot, signal: AbortSignal): Promise<string | undefined> {
+    return waitersLeftAsleep(await this.#waiterContext(signal), seen);
+  }
+
+  /** A waiter asks every server, so one of them is enough. */
+  async #waiterContext(signal: AbortSignal): Promise<WaiterContext> {
+    const [sender] = await reachable(
+      this.#members.map(({ connection }) => connection),
+      signal,
+    );
+    return { sender, servers: [sender], conventions: this.#conventions, signal };
   }
 
   preview(...[seen, how]: Parameters<Backend['preview']>): ReleasePreview {

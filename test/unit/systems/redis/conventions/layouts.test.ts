@@ -259,7 +259,6 @@ function sibling(text: fc.Arbitrary<Text>): fc.Arbitrary<RedisSibling> {
     value: text,
     members: fc.array(fc.record({ member: text, score: fc.double() }), { maxLength: 3 }),
     subscribers: fc.constantFrom(known(0), known(3), unknown('refused')),
-    blocked: fc.constantFrom(known(0), known(2), unknown('refused')),
   });
 }
 

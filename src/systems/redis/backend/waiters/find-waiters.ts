@@ -1,0 +1,155 @@
+/** Finds the waiters of locks whose library stores no queue: clients that poll, block or subscribe. */
+import { amount } from '../../../../domain/amount.ts';
+import { formatDuration } from '../../../../domain/duration.ts';
+import { isPolled, type Demand, type Waiters } from '../../../../domain/lock/holder.ts';
+import { mayHideWaiters } from '../../../../domain/lock/demand.ts';
+import { ttlMsOf } from '../../../../domain/lock/lock-now.ts';
+import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
+import type { Text } from '../../../../domain/text.ts';
+import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import type { Command } from '../../client/connection.ts';
+import { minPeriodMs, watchAccesses, type KeyAccesses } from './accesses.ts';
+import {
+  findSleepers,
+  storedLock,
+  type Sleepers,
+  type StoredLock,
+  type WaiterContext,
+} from './sleepers.ts';
+import { withTraffic, type Traffic } from './traffic.ts';
+import { valueOf } from '../../../../domain/known.ts';
+import { isSharedInteger } from '../idle-time.ts';
+
+/** See `Backend.findWaiters`. */
+export async function findWaiters(
+  context: WaiterContext,
+  locks: readonly LockSnapshot[],
+  forMs: number,
+): Promise<readonly Waiters[]> {
+  const stored = locks.map((lock) => storedLock(lock, context.conventions));
+  const [sleepers, pollers] = await Promise.all([
+    findSleepers(context, stored),
+    findPollers(context, forMs < minPeriodMs ? [] : stored.filter(canWatch), forMs),
+  ]);
+  return stored.map((one, at) => waitersOf(one, sleepers[at], pollers.get(one)));
+}
+
+/** The holders of a shared key access it too, and waiters do not ask a replica. */
+function canWatch({ lock, convention }: StoredLock): boolean {
+  return (
+    mayHideWaiters(lock) &&
+    (convention.grantOf ?? convention.fieldLocks ?? lock.server.replicaOf) === undefined
+  );
+}
+
+type UncountedWaiters = Waiters & { readonly kind: 'unknown' };
+
+function waitersOf(
+  { lock }: StoredLock,
+  sleepers: Sleepers | undefined,
+  pollers: UncountedWaiters | undefined,
+): Waiters {
+  const { waiters } = lock;
+  if (sleepers === undefined || !mayHideWaiters(lock)) return waiters;
+  const { channels, subscribers, list, problem } = sleepers;
+  if (subscribers > 0)
+    return { kind: 'count', count: subscribers, source: `subscribers of ${channels.join(', ')}` };
+  const blocked = blockedWaiters(sleepers);
+  const requests = pollers !== undefined && isPolled(pollers) ? pollers : undefined;
+  const sign =
+    blocked?.demand?.isAmbiguous === true ? (requests ?? blocked) : (blocked ?? requests);
+  if (sign !== undefined) return sign;
+  if (waiters.kind !== 'unknown') return waiters;
+  if (problem?.kind === 'unknown') return problem;
+  if (list?.isRecognized === true)
+    return { kind: 'count', count: 0, source: `no client can be blocked on ${list.key}` };
+  return pollers ?? waiters;
+}
+
+function blockedWaiters({ list, blocked }: Sleepers): UncountedWaiters | undefined {
+  if (list === undefined || blocked === undefined) return undefined;
+  const { clients, isAmbiguous } = blocked;
+  const on = isAmbiguous
+    ? `on ${list.key} or on a list with an equally long name`
+    : `probably on ${list.key}`;
+  return seen(
+    { seen: 'blocked-clients', count: clients.length, isAmbiguous },
+    `${amount(clients.length, 'client')} blocked, ${on} (Redis reports only the length of the name)`,
+  );
+}
+
+function seen(demand: Demand, reason: string): UncountedWaiters {
+  return { kind: 'unknown', reason, demand };
+}
+
+async function findPollers(
+  context: WaiterContext,
+  locks: readonly StoredLock[],
+  forMs: number,
+): Promise<ReadonlyMap<StoredLock, UncountedWaiters | undefined>> {
+  if (locks.length === 0) return new Map();
+  const { sender, servers, signal } = context;
+  const keys = locks.map(({ key }) => key);
+  const [accesses, traffic] = await withTraffic(servers, signal, () =>
+    watchAccesses(sender, keys, forMs, signal),
+  );
+  const shared = await withSharedValue(
+    context,
+    locks.filter(({ key }) => accesses.get(key)?.isAccessed),
+  );
+  return new Map(
+    locks.map((one) => {
+      const ofKey = accesses.get(one.key);
+      const facts = { ...traffic, forMs, isShared: shared.has(one.key) };
+      return [one, ofKey && pollersOf(one.lock, ofKey, facts)];
+    }),
+  );
+}
+
+/** No library renews twice in seconds while this much of its lease is left. */
+const longTtlMs = 15_000;
+
+function pollersOf(
+  lock: LockSnapshot,
+  { isAccessed, extensions, problem }: KeyAccesses,
+  facts: Traffic & { readonly forMs: number; readonly isShared: boolean },
+): UncountedWaiters | undefined {
+  if (extensions > 1 && facts.hasSetnx && (ttlMsOf(lock) ?? 0) > longTtlMs)
+    return seen(
+      { seen: 'extensions', isAmbiguous: true },
+      'the TTL is reset long before it runs out, by the holder or by a waiter that sends EXPIRE after a failed SETNX',
+    );
+  if (problem?.kind === 'unknown') return problem;
+  if (isAccessed === undefined) return undefined;
+  if (!isAccessed)
+    return seen(
+      { seen: 'nothing' },
+      `no client was seen to ask for the key in ${formatDuration(facts.forMs)}; one that retries less often, or only with EXISTS, leaves no trace`,
+    );
+  if (facts.hasOtherInspector)
+    return {
+      kind: 'unknown',
+      reason: 'another fencepost reads this server, and its reads look like those of a waiter',
+      remedy: 'on Redis 7.2 or later, grant +client|no-touch',
+    };
+  return facts.isShared
+    ? seen(
+        { seen: 'requests', isAmbiguous: true },
+        'a client asks for this key, or for another one that holds the same number',
+      )
+    : seen({ seen: 'requests' }, 'a client asks for the key without renewing it');
+}
+
+/** The keys whose value is an object that other keys share, along with its idle time. */
+async function withSharedValue(
+  { sender, signal }: WaiterContext,
+  locks: readonly StoredLock[],
+): Promise<ReadonlySet<Text>> {
+  const keys = locks
+    .filter(({ lock }) => isSharedInteger(valueOf(lock.holders)?.[0]?.owner ?? '1'))
+    .map(({ key }) => key);
+  if (keys.length === 0) return new Set();
+  const commands = keys.map((key): Command => ['OBJECT', 'REFCOUNT', textToBuffer(key)]);
+  const counts = await sender.sendAll(commands, { signal });
+  return new Set(keys.filter((_, at) => counts[at] !== 1));
+}

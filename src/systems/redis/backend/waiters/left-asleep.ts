@@ -1,0 +1,36 @@
+/** After a release: finds the waiters that sleep on although the lock is free. */
+import { amount } from '../../../../domain/amount.ts';
+import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
+import { sleep } from '../../../../domain/waiting.ts';
+import { shellQuote } from '../../../../platform/terminal/escape.ts';
+import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import { findSleepers, storedLock, type Sleepers, type WaiterContext } from './sleepers.ts';
+
+/** A waiter that has been woken needs a moment to take the lock. */
+const wakeUpMs = 250;
+
+/** See `Backend.remainingBlocker`. */
+export async function waitersLeftAsleep(
+  context: WaiterContext,
+  released: LockSnapshot,
+): Promise<string | undefined> {
+  const { sender, conventions, signal } = context;
+  const lock = storedLock(released, conventions);
+  const look = async (): Promise<string | undefined> => {
+    const [sleepers] = await findSleepers(context, [lock]);
+    const sentence = sleepers && sleepersSentence(sleepers);
+    if (sentence === undefined) return undefined;
+    const [type] = await sender.sendAll([['TYPE', textToBuffer(lock.key)]], { signal });
+    return String(type) === 'none' ? sentence : undefined;
+  };
+  if ((await look()) === undefined) return undefined;
+  await sleep(wakeUpMs, signal);
+  return look();
+}
+
+function sleepersSentence({ channels, subscribers, list, blocked }: Sleepers): string | undefined {
+  if (subscribers > 0)
+    return `${amount(subscribers, 'client')} still subscribed to ${channels.join(', ')}: if the work does not resume, publish the library's release message there, or restart the waiting processes`;
+  if (list === undefined || blocked === undefined) return undefined;
+  return `${amount(blocked.clients.length, 'client')} still blocked, probably on ${list.key}: to wake one, send LPUSH ${shellQuote(list.key)} 1`;
+}

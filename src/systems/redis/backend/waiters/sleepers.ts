@@ -1,0 +1,105 @@
+/** Finds the waiters that sleep until they are told of a release: subscribers and blocked clients. */
+import { valueOf, type Known } from '../../../../domain/known.ts';
+import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
+import { ttlMsOf } from '../../../../domain/lock/lock-now.ts';
+import type { Text } from '../../../../domain/text.ts';
+import type { RedisConnection, RequestOptions, Sender } from '../../client/connection.ts';
+import { Interrupted } from '../../../../domain/errors.ts';
+import { tolerated } from '../../client/errors.ts';
+import { plainRedis } from '../../conventions/plain.ts';
+import type { RedisConvention } from '../../conventions/types.ts';
+import { listClients } from '../clients.ts';
+import type { RedisConventions } from '../recognize.ts';
+import { countSubscribers } from '../siblings.ts';
+import { isBlockedOnList, matchBlocked, type BlockedClients, type SignalList } from './blocked.ts';
+import { activeChannels, channelsByKey } from './channels.ts';
+
+export interface WaiterContext {
+  /** Sends a command to the server that has its key. */
+  readonly sender: Sender;
+  /** On a Cluster, a waiter can sleep on any node. */
+  readonly servers: readonly RedisConnection[];
+  readonly conventions: RedisConventions;
+  readonly signal: AbortSignal;
+}
+
+/** @throws {TargetError} if no server answers */
+export async function reachable(
+  servers: readonly RedisConnection[],
+  signal: AbortSignal,
+): Promise<readonly [RedisConnection, ...RedisConnection[]]> {
+  const sessions = await Promise.all(servers.map((one) => one.session(signal).catch(tolerated)));
+  const [first, ...others] = servers.filter((_, at) => !(sessions[at] instanceof Error));
+  if (first === undefined) throw sessions.find((one) => one instanceof Error) ?? new Interrupted();
+  return [first, ...others];
+}
+
+export interface StoredLock {
+  readonly lock: LockSnapshot;
+  readonly key: Text;
+  readonly convention: RedisConvention;
+}
+
+export interface Sleepers {
+  /** The channels that are named after the lock, and their subscribers. */
+  readonly channels: readonly Text[];
+  readonly subscribers: number;
+  readonly list: SignalList | undefined;
+  readonly blocked: BlockedClients | undefined;
+  /** Why a part of the search was not possible. */
+  readonly problem: Known<never> | undefined;
+}
+
+/** A record that is not recognized counts as a plain string. */
+export function storedLock(lock: LockSnapshot, conventions: RedisConventions): StoredLock {
+  const { ref, recognition } = lock;
+  const convention =
+    conventions.every.find(({ id }) => id === recognition.convention) ?? plainRedis;
+  const isKey = ref.convention === undefined || convention.nameOf?.(ref.name) !== undefined;
+  return { lock, convention, key: isKey ? ref.name : (convention.keyOf?.(ref.name) ?? ref.name) };
+}
+
+/** @returns the sleepers of each lock, in order */
+export async function findSleepers(
+  { sender, servers, conventions, signal }: WaiterContext,
+  locks: readonly StoredLock[],
+): Promise<readonly Sleepers[]> {
+  const how: RequestOptions = { signal };
+  const active = await Promise.all(servers.map((server) => activeChannels(server, how)));
+  const clients = await Promise.all(servers.map((server) => listClients(server, how)));
+  const problem = [...active, ...clients].find((one) => one.kind === 'unknown');
+  const channelsOf = channelsByKey(
+    locks.map(({ key }) => key),
+    active.flatMap((one) => valueOf(one) ?? []),
+  );
+  const counts = await countSubscribers(sender, [...new Set([...channelsOf.values()].flat())], how);
+  const countOf = (channel: Text): number => {
+    const count = counts.get(channel);
+    return (count && valueOf(count)) ?? 1;
+  };
+  const lists = locks.map((one) => signalListOf(one, conventions));
+  const blockedOn = matchBlocked(
+    lists.flatMap((one) => one ?? []),
+    clients
+      .flatMap((one) => valueOf(one) ?? [])
+      .filter((one) => isBlockedOnList(one) && one.database === servers[0]?.database),
+  );
+  return locks.map(({ key }, at) => {
+    const [channels = [], list] = [channelsOf.get(key), lists[at]];
+    const subscribers = channels.reduce((sum, channel) => sum + countOf(channel), 0);
+    return { channels, subscribers, list, blocked: list && blockedOn.get(list), problem };
+  });
+}
+
+/** An application can choose its own owner value, which then hides the library. */
+function signalListOf(
+  { lock, key, convention }: StoredLock,
+  conventions: RedisConventions,
+): SignalList | undefined {
+  const ttlMs = ttlMsOf(lock);
+  const own = convention.signalListOf?.(key);
+  if (own !== undefined) return { key: own, isRecognized: true, ttlMs };
+  if (!convention.types.includes('string')) return undefined;
+  const [other] = conventions.all.flatMap((one) => one.signalListOf?.(key) ?? []);
+  return other && { key: other, isRecognized: false, ttlMs };
+}
