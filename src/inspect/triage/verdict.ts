@@ -4,9 +4,7 @@ import { valueOf } from '../../domain/known.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import { type StuckDiagnosis, noEvidence } from '../../reports/locks/stuck.ts';
 import type { Subject } from './observe.ts';
-import { isElection, needsAttention, oldHoldMs } from '../../domain/lock/diagnosis.ts';
-import { isWanted } from '../../domain/lock/demand.ts';
-import { demandOf } from '../../domain/lock/holder.ts';
+import { oldHoldMs } from '../../domain/lock/diagnosis.ts';
 import { statedAgeMs, storedHoldMs } from './age.ts';
 import {
   hasSignOfLife,
@@ -58,9 +56,9 @@ export function verdictOf(subject: Subject, nowMs = Date.now()): Verdict {
   if (work !== undefined) return { verdict: 'undecided', evidence: work };
   const evidence =
     signOfDeath(subject) ?? warningIn(lock, lapses) ?? idleBlocker(lock) ?? oldAge(lock);
-  return evidence === undefined
-    ? { verdict: 'undecided', evidence: suspicionWords(lock, nowMs) }
-    : { verdict: 'stuck', evidence };
+  if (evidence !== undefined) return { verdict: 'stuck', evidence };
+  const age = `its timestamp is ${formatDuration(statedAgeMs(lock, nowMs))} old, if the clocks agree`;
+  return { verdict: 'undecided', evidence: looksOld(lock, nowMs) ? age : noEvidence };
 }
 
 function warningIn({ notes }: LockSnapshot, codes: ReadonlySet<string>): string | undefined {
@@ -137,13 +135,4 @@ function oldAge(lock: LockSnapshot): string | undefined {
 
 function hasRunningLease({ lease, notes }: LockSnapshot): boolean {
   return lease.kind === 'ttl' && !notes.some(({ code }) => code === 'far-expiry');
-}
-
-/** Why a lock without evidence may still be the one to look at. */
-function suspicionWords(lock: LockSnapshot, nowMs: number): string {
-  if (looksOld(lock, nowMs))
-    return `its timestamp is ${formatDuration(statedAgeMs(lock, nowMs))} old, if the clocks agree`;
-  if (needsAttention(lock) || !isWanted(lock) || isElection(lock)) return noEvidence;
-  const want = demandOf(lock.waiters)?.isAmbiguous === true ? 'may want' : 'want';
-  return `clients ${want} it, and ${noEvidence}`;
 }

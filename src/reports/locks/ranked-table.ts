@@ -1,12 +1,22 @@
 /** The table of `ls --stuck`, and the few lines below it. Together they fit a screen of 80 by 24. */
 import { amount, countWord } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
+import { isWanted } from '../../domain/lock/demand.ts';
+import { needsAttention } from '../../domain/lock/diagnosis.ts';
+import { demandOf } from '../../domain/lock/holder.ts';
+import { mayBeData } from '../../domain/lock/lock.ts';
 import { standingRenewal } from '../../domain/lock/liveness.ts';
 import type { Column } from '../../platform/terminal/table.ts';
 import { displayWidth, fitCells } from '../../platform/terminal/width.ts';
 import { claimLines } from './claims.ts';
 import type { ListedLock, ListLayout, ListSummary } from './list.ts';
-import { briefEvidence, evidenceOf, noEvidence, unobservedLines } from './stuck.ts';
+import {
+  briefEvidence,
+  evidenceOf,
+  noEvidence,
+  unobservedLines,
+  type DiagnosedLock,
+} from './stuck.ts';
 
 /** A narrower terminal needs the room for the names. */
 const minWidthForEvidence = 110;
@@ -64,8 +74,6 @@ function statusWord({ lock, diagnosis }: ListedLock): string {
 
 /** The first row of the table. */
 export interface RankedLead extends ListedLock {
-  /** It has a symptom or waiters. */
-  readonly standsOut: boolean;
   readonly hasMoreRows: boolean;
 }
 
@@ -97,15 +105,32 @@ export function linesBelowTable(
 /** A sentence and a command. An old claim in a table has no row, and can be the better lead. */
 function nextStep(
   { claims, targetFlags }: ListSummary,
-  { lock, diagnosis, standsOut }: RankedLead,
+  { lock, diagnosis }: RankedLead,
 ): readonly string[] {
   const [claim] = claims?.possible ?? [];
+  const standsOut = needsAttention(lock) || isWanted(lock);
   const isBetter = claim?.isUndecided === true ? !standsOut : diagnosis?.verdict !== 'stuck';
   if (claim !== undefined && isBetter) return claimLines(claims, targetFlags).slice(0, 2);
   if (diagnosis === undefined) return [];
-  const { evidence, command } = diagnosis;
-  const reason = evidence === noEvidence ? evidenceOf({ lock, diagnosis }) : evidence;
-  return [`First row: ${reason}`, ...(command === undefined ? [] : [`  ${command}`])];
+  const { command } = diagnosis;
+  return [
+    `First row: ${reasonFor({ lock, diagnosis })}`,
+    ...(command === undefined ? [] : [`  ${command}`]),
+  ];
+}
+
+function reasonFor({ lock, diagnosis: { evidence, text } }: DiagnosedLock): string {
+  if (evidence !== noEvidence) return evidence;
+  const isCertain = demandOf(lock.waiters)?.isAmbiguous !== true;
+  const signs = [
+    ...(needsAttention(lock) ? [text] : []),
+    ...(isWanted(lock) && isCertain ? ['clients want it'] : []),
+  ];
+  const data = mayBeData(lock) ? ['may be application data'] : [];
+  return [
+    ...(signs.length === 0 ? ['no symptom, but it may still be stuck'] : signs),
+    ...data,
+  ].join('; ');
 }
 
 function totalsLine(summary: ListSummary, { hasMoreRows }: RankedLead): string {

@@ -34,7 +34,6 @@ import { verdictOf } from '../../../inspect/triage/verdict.ts';
 import { hasHoldLimit, isTimed } from '../../../inspect/triage/max-hold.ts';
 import { summaryLines, type ListedLock, type ListSummary } from '../../../reports/locks/list.ts';
 import { linesBelowTable, type RankedLead } from '../../../reports/locks/ranked-table.ts';
-import { isWanted } from '../../../domain/lock/demand.ts';
 import { lockNow } from '../../../domain/lock/lock-now.ts';
 import { deservesRow, markerSubject, ranked } from '../../../inspect/triage/ranking.ts';
 import { unknown } from '../../../domain/known.ts';
@@ -118,11 +117,7 @@ export class StuckListing {
     const rows = await this.#rowsOf(held, listed);
     if (this.#isTable) for (const row of rows) await sink.lock(row);
     const [first] = rows;
-    this.#lead = first && {
-      ...first,
-      standsOut: needsAttention(first.lock) || isWanted(first.lock),
-      hasMoreRows: summary.checked > rows.length,
-    };
+    this.#lead = first && { ...first, hasMoreRows: summary.checked > rows.length };
     const stuck = [...listed.values()].filter(isStuck);
     const undecided = rows.filter((row) => !isStuck(row));
     const allNeedRelease = [...listed].every(([subject, { cure }]) =>

@@ -57,6 +57,7 @@ export async function sampleLease(
   const grantedMs = valueOf(lease.grantedMs);
   let incarnation = grantBytes(stored.record, stored.convention, stored.holder);
   let lastRead: TtlReading | undefined;
+  let isValueStale = false;
   const source: LeaseSource = {
     inspected: {
       ttlMs: inspectedTtlMs,
@@ -73,6 +74,7 @@ export async function sampleLease(
     async read() {
       const context = { ...server, signal: request.signal };
       let reading = lastRead && (await readUnchanged(context, stored, lastRead));
+      isValueStale = reading !== undefined;
       if (reading === undefined) {
         reading = await readLease(context, stored, incarnation);
         const { ttlMs: pttlMs = -1, sentMs, receivedMs } = reading;
@@ -82,7 +84,11 @@ export async function sampleLease(
       return { ...reading, incarnation: incarnation && maskSecrets(incarnation) };
     },
   };
-  return sampleTtl(source, request);
+  const sample = await sampleTtl(source, request);
+  if (sample.outcome !== 'not-renewed' || !isValueStale) return sample;
+  // A write can keep the deadline, as SET with KEEPTTL does.
+  const { end } = await readLease({ ...server, signal: request.signal }, stored, incarnation);
+  return { ...sample, ...end };
 }
 
 function epochOf(runId: string | undefined, role: string | undefined): string | undefined {
