@@ -112,7 +112,7 @@ const declared: Readonly<Record<string, () => readonly string[]>> = {
   'test .findings[]': () =>
     ['Finding', 'Violation']
       .flatMap((name) => fieldsOf(declarationOf(name, 'domain/run/')))
-      .concat('operations', 'heldMs'),
+      .concat('operations', 'heldMs', 'actualFault'),
   'run .': () => fields('RunReport', 'Sharded'),
   'run .cells[]': () => fields('CellReport'),
   'run .cells[].main': () => fields('ExecutionReport'),

@@ -49,6 +49,7 @@ export function recordTrial(trial: TrialExecutor): Omit<TrialFacts, 'ending'> {
     grants: recordedGrants(trial),
     events: trial.events,
     evidence: trial.evidence,
+    disturbance: trial.disturbance,
     result: trial.result,
     reruns: trial.reruns,
     observed: allViolations(trial),

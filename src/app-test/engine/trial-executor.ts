@@ -109,7 +109,7 @@ export class TrialExecutor extends Executor {
   blocked: string | undefined;
   /** When B had acquired a contested record, as of that check. */
   takeoverMs: number | undefined;
-  disturbance: TrialState['disturbance'];
+  disturbance: TrialFacts['disturbance'];
   result: RunResult | undefined;
   /** The instances whose callers would run them again. */
   gaveUp: readonly InstanceName[] = [];

@@ -2,7 +2,8 @@
 import { appInvariantName, customCheckOf } from '../file/schema.ts';
 import { mayRunAgain } from '../verdict/participation.ts';
 import { checkFinalState, checkInvariants } from './invariants.ts';
-import { disturbanceOf, judgeVacancy } from './leases.ts';
+import { disturbanceOf } from './disturbance.ts';
+import { judgeVacancy } from './leases.ts';
 import { recordOperation } from './operations.ts';
 import { separateTriggers } from './same-process.ts';
 import type { TrialExecutor } from './trial-executor.ts';
@@ -65,7 +66,7 @@ async function recordData(trial: TrialExecutor, told: RunResult): Promise<void> 
   );
 }
 
-function isCompared({ fault, expiry, basis }: TrialExecutor): boolean {
-  const faults = expiry === 'session' ? [fault, 'crash'] : [fault];
+function isCompared({ fault, expiry, disturbance, basis }: TrialExecutor): boolean {
+  const faults = [fault, expiry === 'session' ? 'crash' : [], disturbance?.fault ?? []].flat();
   return comparesData(basis.reference.baseline.serial, faults);
 }

@@ -8,7 +8,7 @@ import { type Exchange, anyPointOf } from '../traffic/trace.ts';
 import { recordedRequests } from './recorder.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import { isDataWrite } from '../traffic/transactions.ts';
-import { hasTimedOut } from './leases.ts';
+import { hasTimedOut } from './disturbance.ts';
 
 export function stateOf(trial: TrialExecutor): TrialState {
   const requests = recordedRequests(trial);
@@ -20,7 +20,7 @@ export function stateOf(trial: TrialExecutor): TrialState {
     takeoverMs: trial.takeoverMs,
     recovering: isRecovering(trial, trial.obstacles.get('B')),
     unexpired: trial.unexpired,
-    disturbance: trial.disturbance,
+    disturbance: trial.disturbance?.note,
     deadlocked: trial.deadlock !== undefined,
     trapped: trial.isTrapped,
     hasSessions: trial.tracker.sessions.some(({ timeoutMs }) => timeoutMs !== undefined),

@@ -17,10 +17,21 @@ export function findingsOf(
     .filter((text) => text.startsWith('GET '));
   return bestFindings(
     trials.flatMap((trial) => {
-      const { id, fault, expiry, unrepeated, need, operations, heldMs, steps = [] } = trial;
+      const {
+        id,
+        fault,
+        actualFault,
+        expiry,
+        unrepeated,
+        need,
+        operations,
+        heldMs,
+        steps = [],
+      } = trial;
       return trial.violations.map((violation) => ({
         ...violation,
         fault,
+        actualFault,
         need,
         operations,
         heldMs,
@@ -30,7 +41,7 @@ export function findingsOf(
         confirmed: isConfirmed(trial, violation),
         steps,
         interleaving: steps.map(({ instance, text }) => `${instance}: ${text}`),
-        fix: fixFor(violation, fault, reads),
+        fix: fixFor(violation, actualFault ?? fault, reads),
         replay: `${command} --only ${id}`,
       }));
     }),

@@ -126,6 +126,22 @@ export interface ScheduleEnding extends Pick<TrialReport, 'outcome' | 'note' | '
   readonly countsAs?: AppFaultName | undefined;
   /** Holding an instance has itself become a fault, which may be the cause of what followed. */
   readonly disturbed?: boolean | undefined;
+  /** fencepost kept an instance from finishing, so some of the work is missing. */
+  readonly unfinished?: boolean | undefined;
+}
+
+/** The fault that a delay has become. */
+export interface Disturbance {
+  /** A client's timeout is a `lose-reply`: the request takes effect, and its sender does not learn that. */
+  readonly fault: 'pause' | 'lose-reply';
+  /** Otherwise it is inferred from timing. */
+  readonly isObserved: boolean;
+  readonly note: string;
+}
+
+export interface AcceptedRisk {
+  readonly invariant: string;
+  readonly fault: AppFaultName;
 }
 
 /** What a verdict is made from. */
@@ -137,14 +153,16 @@ export interface TrialFacts {
   readonly maxLeaseMs?: number | undefined;
   /** A breach of the lock client's contract is a violation even if this trial shows no damage. */
   readonly isStrict?: boolean | undefined;
-  /** The test includes `pause`, so a lease that ends by accident is one of its faults. */
-  readonly testsPause?: boolean | undefined;
+  /** The risks that the file accepts. Absent in older records. */
+  readonly tolerate?: readonly AcceptedRisk[] | undefined;
   /** The user named its fault, and only `serial` checks the data. It cannot pass with other data than in a serial run. */
   readonly needsSerialData?: boolean | undefined;
   /** The record of the serial runs, relative to the run folder. */
   readonly baseline: string;
   readonly schedule: readonly Action[];
   readonly ending: ScheduleEnding;
+  /** It counts only if the ending is `disturbed`. Absent in older records. */
+  readonly disturbance?: Disturbance | undefined;
   /** In the order of `atMs`. */
   readonly requests: readonly RecordedRequest[];
   readonly grants: readonly RecordedGrant[];

@@ -1,7 +1,6 @@
 /** The parts of a trial's record and report that depend on the serial runs. */
 import { testTraitsOf } from '../../domain/faults/table.ts';
 import type { AppProblem, TrialReport } from '../../domain/run/app-report.ts';
-import { namesOfFault } from '../../domain/run/app-faults.ts';
 import type { Violation } from '../../domain/run/violation.ts';
 import { withRows } from '../engine/recorder.ts';
 import type { Basis } from '../engine/serial-runs.ts';
@@ -10,11 +9,12 @@ import { wasAlreadySent } from '../explain/already-sent.ts';
 import { explain } from '../explain/explain.ts';
 import type { AppFile } from '../file/read.ts';
 import type { TrialFacts, TrialRecord } from '../record/trial.ts';
+import { acceptedRisk } from '../verdict/actual-fault.ts';
 import { judgeTrial, type TrialVerdict } from '../verdict/judge.ts';
 
 type TrialResult = Pick<
   TrialReport,
-  'outcome' | 'note' | 'problem' | 'violations' | 'need' | 'steps'
+  'outcome' | 'note' | 'problem' | 'violations' | 'need' | 'actualFault' | 'steps'
 >;
 
 export interface TrialJudgement {
@@ -61,11 +61,9 @@ function resultOf(
   file: AppFile,
 ): TrialResult {
   if (record.violations.length === 0) return { outcome, note, problem, violations: [] };
-  const names = [fault, record.fault].flatMap(namesOfFault);
   const { violations, steps } = explain(record, reference);
   const reasonFor = ({ invariant }: Violation): string | undefined =>
-    file.tolerate.find((risk) => risk.invariant === invariant && names.includes(risk.fault))
-      ?.reason;
+    acceptedRisk(file.tolerate, invariant, { actual: fault, planned: record.fault })?.reason;
   const isAlreadySent = ({ invariant }: Violation): boolean =>
     record.violations.some((one) => one.invariant === invariant && wasAlreadySent(record, one));
   const reported = violations.map((one): Violation => ({
@@ -80,6 +78,7 @@ function resultOf(
     ...(isAccepted && { note: note ?? problem?.message, problem }),
     violations: reported,
     need: need ?? testTraitsOf(fault).need,
+    actualFault: fault === record.fault ? undefined : fault,
     steps,
   };
 }

@@ -18,10 +18,12 @@ export function needsRepeat(
   return isDoubtful(report, earlier);
 }
 
-/** An accident may not recur, so its violation stands. A long delay would run into the same timeout. */
-function isWorthRepeating({ fault, variant, violations }: TrialReport): boolean {
+/** An accident may not recur, so its damage stands, even if it is undecided. A long delay would run into the same timeout. */
+function isWorthRepeating({ fault, variant, violations, problem }: TrialReport): boolean {
   const isLong = fault === 'slow-holder' || variant === 'gives-up';
-  return !isLong && violations.every(({ tolerated }) => tolerated !== undefined);
+  return (
+    !isLong && problem === undefined && violations.every(({ tolerated }) => tolerated !== undefined)
+  );
 }
 
 /** A violation that does not repeat prevents a pass, unless the first run is shown to be invalid. */

@@ -149,12 +149,12 @@ function isMirrored(baseline: Baseline, interleaving: FinishedTrial['interleavin
 
 function demandsOn(
   fault: TrialSpec['fault'],
-  { faults, namedFaults }: Baseline,
+  { namedFaults }: Baseline,
   file: Testbed['file'],
-): Pick<TrialFacts, 'testsPause' | 'needsSerialData'> {
+): Pick<TrialFacts, 'tolerate' | 'needsSerialData'> {
   const isUnchecked = hasOnlySerial(file) && rulesUnder(serialRules(file), [fault]).length === 0;
   return {
-    testsPause: faults.includes('pause'),
+    tolerate: file.tolerate.map(({ invariant, fault }) => ({ invariant, fault })),
     needsSerialData: isUnchecked && namedFaults.includes(fault) && !!testTraitsOf(fault).aborts,
   };
 }
@@ -226,7 +226,7 @@ function interferenceIn(
   );
   if (stopped !== undefined) {
     const note = `fencepost stopped the loop of ${stopped.name} on a connection that its other work was using`;
-    return { ...notReached(note), disturbed: true };
+    return { ...notReached(note), disturbed: true, unfinished: true };
   }
   const isParked = ({ signature, ordinal, sentMs }: Exchange): boolean =>
     leaderWork.includes(signature) && ordinal === 0 && sentMs === undefined;
@@ -239,11 +239,11 @@ function interferenceIn(
 
 /** Adds what the strategy established. */
 function completed(record: Omit<TrialFacts, 'ending'>, result: StrategyResult): TrialFacts {
-  const { outcome, note, problem, need, countsAs, disturbed } = result;
+  const { outcome, note, problem, need, countsAs, disturbed, unfinished } = result;
   const { evidence = [], exercised = [] } = result;
   return {
     ...record,
-    ending: { outcome, note, problem, need, countsAs, disturbed },
+    ending: { outcome, note, problem, need, countsAs, disturbed, unfinished },
     evidence: [...record.evidence, ...evidence],
     observed: [record.observed, result.violation ?? []].flat(),
     checked: [...exercised, ...record.checked],

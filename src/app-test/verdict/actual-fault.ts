@@ -1,25 +1,91 @@
 /** A trial is judged by the fault that it had, which is not always the planned one. */
 import { testTraitsOf } from '../../domain/faults/table.ts';
+import { namesOfFault, type AppFaultName } from '../../domain/run/app-faults.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { TrialFacts } from '../record/trial.ts';
+import type { BaselineRecord } from '../record/result.ts';
+import type { AcceptedRisk, ScheduleEnding, TrialFacts } from '../record/trial.ts';
+import { isShutOut } from './interruptions.ts';
 import { isGrantedAt, wasLost } from './renewals.ts';
 
-/** @returns the facts under that fault. They stay `disturbed` if the test does not include it. */
-export function asItHappened(facts: TrialFacts): TrialFacts {
-  const { ending, fault, testsPause = false } = facts;
-  const mayLapse = ending.disturbed === true || testTraitsOf(fault).testsClient;
-  if (!mayLapse || staleWorkers(facts).length === 0)
-    return { ...facts, fault: ending.countsAs ?? fault };
-  if (!testsPause) {
-    const note = ending.note ?? 'a lease ended during the work';
-    return { ...facts, ending: { ...ending, outcome: 'not-reached', note, disturbed: true } };
-  }
+/** The facts of a trial under the fault that it had. */
+export interface Reading {
+  readonly facts: TrialFacts;
+  /** Set if `facts` rest on something that was not observed. */
+  readonly guess?: Guess | undefined;
+}
+
+export interface Guess {
+  /** Completes "it depends on whether". */
+  readonly claim: string;
+  /** How the user can settle it. */
+  readonly hint: string;
+  /** The facts if it is wrong. */
+  readonly otherwise: TrialFacts;
+}
+
+/** @param hasDamage whether an invariant on the data is violated */
+export function asItHappened(
+  recorded: TrialFacts,
+  lock: BaselineRecord['lock'],
+  hasDamage: (facts: TrialFacts) => boolean,
+): Reading {
+  const { ending, disturbance } = recorded;
+  const planned = { ...recorded, fault: ending.countsAs ?? recorded.fault };
+  const mayLapse = ending.disturbed === true || testTraitsOf(recorded.fault).testsClient;
+  const isStale = mayLapse && staleWorkers(recorded).length > 0;
+  if (isStale) return asPause(planned, { disturbed: false, unfinished: false }, lock);
+  if (ending.unfinished === true) return { facts: planned };
+  if (ending.disturbed === true)
+    return disturbance?.fault === 'pause' ? asPause(planned, {}, lock) : asTimeout(planned);
+  return isShutOut(planned) && hasDamage(planned) ? asShutOut(planned) : { facts: planned };
+}
+
+/** @param change after stale work, all is judged as in a planned pause */
+function asPause(
+  planned: TrialFacts,
+  change: Partial<ScheduleEnding>,
+  lock: BaselineRecord['lock'],
+): Reading {
+  const ending = { ...planned.ending, ...change, need: 'lost-lease' } as const;
+  const facts = { ...planned, fault: 'pause', isStrict: false, ending };
+  if (lock !== 'guessed') return { facts };
+  const name = planned.grants[0]?.name ?? 'NAME';
+  const claim = `${name} is a lock, whose lease ended while fencepost delayed its holder`;
+  const hint = `If it is, add under "lock" in the file: name: ${JSON.stringify(name)}`;
+  return { facts, guess: { claim, hint, otherwise: { ...facts, fault: planned.fault } } };
+}
+
+function asTimeout(planned: TrialFacts): Reading {
+  const ending = { ...planned.ending, need: 'failed-request' } as const;
+  const facts = { ...planned, fault: 'lose-reply', ending };
+  if (planned.disturbance?.isObserved === true) return { facts };
+  const claim = `a client timed out because of fencepost's delay, which makes the trial a lose-reply instead of ${planned.fault}`;
+  const hint = `Raise the timeouts of the program's clients for the test. Or treat both faults alike in "tolerate" and in a serial invariant: under: [${planned.fault}, lose-reply]`;
+  return { facts, guess: { claim, hint, otherwise: { ...facts, fault: planned.fault } } };
+}
+
+function asShutOut(planned: TrialFacts): Reading {
+  const claim = 'A left a lock that fencepost does not follow, so that B could not run';
+  const note = 'A seems to have left a lock that fencepost does not follow, so B could not run';
+  const hint =
+    'If it did, declare that lock in the file, so that fencepost can end its lease: lock: { system: SYSTEM, name: NAME }';
   return {
-    ...facts,
-    fault: 'pause',
-    isStrict: false,
-    ending: { ...ending, need: 'lost-lease', disturbed: false },
+    facts: { ...planned, ending: { outcome: 'not-reached', note, unfinished: true } },
+    guess: { claim, hint, otherwise: planned },
   };
+}
+
+/**
+ * The entry of `tolerate` that accepts a violation. A slow holder is a form of `pause`, but its timeout is not.
+ * @param actual the fault under which the trial was judged
+ */
+export function acceptedRisk<Risk extends AcceptedRisk>(
+  risks: readonly Risk[],
+  invariant: string,
+  { actual, planned }: Readonly<Record<'actual' | 'planned', AppFaultName>>,
+): Risk | undefined {
+  const names = [...namesOfFault(actual), planned];
+  return risks.find((risk) => risk.invariant === invariant && names.includes(risk.fault));
 }
 
 /** The instances whose guarded work reached its server after their lease had ended. */
@@ -34,4 +100,9 @@ export function staleWorkers(facts: TrialFacts): readonly InstanceName[] {
       });
     return isStale ? instance : [];
   });
+}
+
+/** Whether fencepost did something that can make a correct operation fail. */
+export function hasFault({ fault, ending }: TrialFacts): boolean {
+  return fault !== 'overlap' || ending.need !== undefined;
 }

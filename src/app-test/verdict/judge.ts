@@ -9,18 +9,14 @@ import {
 } from '../../domain/run/app-report.ts';
 import type { RecordedViolation, TrialFacts } from '../record/trial.ts';
 import type { SerialRule, OperationRecord } from '../record/result.ts';
-import { endedWritingSession, isLedAgain, isShutOut } from './interruptions.ts';
+import { endedWritingSession, isLedAgain } from './interruptions.ts';
 import { exercisedInvariants, leaseViolations, takesLiveLock } from './lock-invariants.ts';
 import { codeText, isError } from './outcomes.ts';
 import { mayRunAgain } from './participation.ts';
 import type { Reference } from './reference.ts';
-import { responseFields, serialViolation, undecidedProblem } from './serial-findings.ts';
-import { judgeSerial, SerialCheck } from './serial.ts';
-import type { ViolationCause } from '../../domain/run/violation.ts';
+import { judgeRule, type InvariantResult } from './serial-rule.ts';
 import { breachesOf, isLackOfProgress, worksWithoutLock } from './contract.ts';
-import { incomparableKeys, keyNames, spacedRunsFor } from './expired-keys.ts';
-import { listOf } from '../../domain/amount.ts';
-import { asItHappened, staleWorkers } from './actual-fault.ts';
+import { acceptedRisk, asItHappened, hasFault, type Guess } from './actual-fault.ts';
 import { isUnder } from '../../domain/run/app-faults.ts';
 import { testTraitsOf } from '../../domain/faults/table.ts';
 
@@ -36,15 +32,6 @@ export interface TrialVerdict extends Pick<
   readonly warnings: readonly string[];
 }
 
-/** What one invariant contributes. */
-interface InvariantResult {
-  readonly checked?: string;
-  readonly violation?: RecordedViolation | undefined;
-  readonly problem?: AppProblem;
-  readonly warning?: string | readonly string[];
-  readonly breach?: ViolationCause | undefined;
-}
-
 /** They say nothing about a record that may be no lock. */
 const lockInvariants: readonly string[] = [
   ...reservedInvariants,
@@ -52,25 +39,70 @@ const lockInvariants: readonly string[] = [
   'lock-released',
 ];
 
+/** A guess can make a failure inconclusive, but never a pass. */
 export function judgeTrial(
-  planned: TrialFacts,
+  recorded: TrialFacts,
   reference: Reference,
   reveal: Reveal = (cell) => `(digest ${cell.slice(0, 10)})`,
 ): TrialVerdict {
+  const judge = (facts: TrialFacts): TrialVerdict => judgeFacts(facts, reference, reveal);
+  const hasDamage = (facts: TrialFacts): boolean => judge(facts).violations.some(concernsData);
+  const { facts, guess } = asItHappened(recorded, reference.baseline.lock, hasDamage);
+  const verdict = judge(facts);
+  if (guess === undefined) return verdict;
+  const ifRight = failuresOf(verdict, recorded);
+  const ifWrong = failuresOf(judge(guess.otherwise), recorded);
+  const undecided = [...ifRight, ...ifWrong].filter(({ invariant }) =>
+    [ifRight, ifWrong].some((all) => !all.some((one) => one.invariant === invariant)),
+  );
+  return withUndecided(verdict, undecided, guess);
+}
+
+function concernsData({ kind }: RecordedViolation): boolean {
+  return kind !== 'lock';
+}
+
+/** The damage that the file does not accept. */
+function failuresOf(
+  { violations, fault: actual }: TrialVerdict,
+  { tolerate = [], fault: planned }: TrialFacts,
+): readonly RecordedViolation[] {
+  return violations
+    .filter(concernsData)
+    .filter(({ invariant }) => !acceptedRisk(tolerate, invariant, { actual, planned }));
+}
+
+function withUndecided(
+  verdict: TrialVerdict,
+  undecided: readonly RecordedViolation[],
+  { claim, hint }: Guess,
+): TrialVerdict {
+  const [first] = undecided;
+  if (first === undefined) return verdict;
+  const isDecided = (name: string): boolean => undecided.every((one) => one.invariant !== name);
+  const violations = verdict.violations.filter(({ invariant }) => isDecided(invariant));
+  const message = `cannot decide invariant ${first.invariant}: it was not satisfied (${first.detail}). The result depends on whether ${claim}`;
+  return {
+    ...verdict,
+    outcome: violations.length > 0 ? 'violated' : 'inconclusive',
+    problem: { code: 'invariant-unchecked', message, hint },
+    violations,
+    exercised: verdict.exercised.filter(isDecided),
+    warnings: [],
+  };
+}
+
+function judgeFacts(facts: TrialFacts, reference: Reference, reveal: Reveal): TrialVerdict {
   const { lock, renewals } = reference.baseline;
-  const facts = asItHappened(planned);
   const judgements = judgementsOf(facts, reference, reveal);
   const isProven = (invariant: string): boolean =>
     lock !== 'guessed' || !lockInvariants.includes(invariant);
   const found = judgements.flatMap(({ violation }) => violation ?? []);
-  const isBlocked = found.some(({ kind }) => kind !== 'lock') && isShutOut(facts);
-  const all = [...(isBlocked ? [] : found), ...leaseViolations(facts)].filter(({ invariant }) =>
-    isProven(invariant),
-  );
+  const all = [...found, ...leaseViolations(facts)].filter(({ invariant }) => isProven(invariant));
   const violations = all.filter(
     (one) => all.find(({ invariant }) => invariant === one.invariant) === one,
   );
-  const ending = isBlocked ? shutOut : endingOf(facts, judgements);
+  const ending = endingOf(facts, judgements);
   const tested = ['passed', 'violated'].includes(ending.outcome)
     ? [
         ...judgements.flatMap(({ checked }) => checked ?? []),
@@ -98,11 +130,6 @@ export function judgeTrial(
     warnings: judgements.flatMap(({ warning }) => warning ?? []),
   };
 }
-
-const shutOut: Pick<TrialVerdict, 'outcome' | 'note'> = {
-  outcome: 'not-reached',
-  note: 'A seems to have left a lock that fencepost does not follow, so B could not run',
-};
 
 function endingOf(
   { ending: { outcome, note, problem } }: TrialFacts,
@@ -132,10 +159,11 @@ function judgementsOf(
   const ofData = [
     ...observed.filter(({ violation }) => violation.kind !== 'lock'),
     ...rules.map((rule) => judgeRule(rule, facts, reference, reveal)),
-  ];
+  ].map((one) => (facts.ending.unfinished === true ? despiteMissingWork(one, facts) : one));
   if (facts.ending.disturbed === true)
     return [
-      ...ofData.flatMap((one) => unplannedDamage(one, facts)),
+      ...ofData,
+      judgeReruns(facts, reference),
       ...observed.filter(({ violation }) => takesLiveLock(violation, facts)),
     ];
   const fails = facts.isStrict === true || ofData.some(({ violation }) => violation);
@@ -152,14 +180,14 @@ function judgementsOf(
   ];
 }
 
-/** The test does not include the fault that the delay turned into, such as a timeout. */
-function unplannedDamage(
+/** Unfinished work is not damage, but it cannot explain a duplicate. */
+function despiteMissingWork(
   { violation }: InvariantResult,
   { ending }: TrialFacts,
-): InvariantResult[] {
-  if (violation === undefined) return [];
-  const warning = `${violation.invariant} was violated after fencepost's delay had become a fault of its own: ${ending.note ?? ''}`;
-  return [{ warning }];
+): InvariantResult {
+  if (violation === undefined || violation.kind === 'at-most-once') return { violation };
+  const warning = `${violation.invariant} was not satisfied, but the work was unfinished: ${ending.note ?? ''}`;
+  return { warning };
 }
 
 /** The program may be correct without its lock. */
@@ -172,95 +200,6 @@ const leaderless: AppProblem = {
   message: 'no instance did the work of the leader again after the fault',
   hint: 'An instance may hold the lock without leading. If the program only needs longer, raise app.takeover.',
 };
-
-function judgeRule(
-  rule: SerialRule,
-  facts: TrialFacts,
-  reference: Reference,
-  reveal: Reveal,
-): InvariantResult {
-  const { result, oneProcess, fault } = facts;
-  if (result?.changes === undefined || !reference.seesWork(rule.ignore)) return {};
-  const trial = { result, oneProcess, hasFault: hasFault(facts), stale: staleWorkers(facts) };
-  const compare = (): InvariantResult =>
-    compareDespiteExpiry(new SerialCheck(rule, trial, reference), facts, reveal);
-  if (isUnder(rule, endedWritingSession(facts) ? 'crash' : fault)) return compare();
-  if (facts.needsSerialData !== true) return {};
-  const compared = compare();
-  return compared.violation ? { problem: uncheckedDifference(rule, fault) } : compared;
-}
-
-function uncheckedDifference({ name, under }: SerialRule, fault: string): AppProblem {
-  return {
-    code: 'invariant-unchecked',
-    message: `${fault} left other data than any serial run, and no invariant says whether that is acceptable`,
-    hint: `Add an invariant that must be satisfied after this fault, or set in ${name}: under: [${[...under, fault].join(', ')}]`,
-  };
-}
-
-/** An expired key may differ. All other data must equal a serial run. */
-function compareDespiteExpiry(
-  check: SerialCheck,
-  facts: TrialFacts,
-  reveal: Reveal,
-): InvariantResult {
-  const { rule, trial, reference } = check;
-  const whole = compareWithSerial(check, facts, reveal);
-  const expired =
-    (whole.violation ?? whole.problem) ? incomparableKeys(trial.result, reference) : [];
-  if (expired.length === 0) return whole;
-  const rest = new SerialCheck(rule, { ...trial, expired }, reference);
-  const compared = compareWithSerial(rest, facts, reveal);
-  if (compared.violation !== undefined) return compareWithSpaced(rest, facts, reveal) ?? compared;
-  const warning = `${rule.name} left out ${listOf(keyNames(expired))}, which had expired. If that is expected, as for a cache, no action is needed`;
-  return rest.seesWork
-    ? { ...compared, warning: [compared.warning ?? [], warning].flat() }
-    : { warning };
-}
-
-/** After a cooldown, a program rightly does its work again. @returns undefined unless such a run explains the trial */
-function compareWithSpaced(
-  { rule, trial, reference }: SerialCheck,
-  facts: TrialFacts,
-  reveal: Reveal,
-): InvariantResult | undefined {
-  const spacedRuns = spacedRunsFor(trial.result, reference);
-  if (spacedRuns.length === 0) return undefined;
-  const check = new SerialCheck(rule, { ...trial, spacedRuns }, reference);
-  const compared = compareWithSerial(check, facts, reveal);
-  if (compared.violation !== undefined) return undefined;
-  if (compared.problem !== undefined) return compared;
-  const keys = listOf(keyNames(spacedRuns.flatMap(({ afterExpiryOf = [] }) => afterExpiryOf)));
-  const warning = `${rule.name} matched only a serial run whose second operation began after ${keys} had expired. It does not check the time between the writes. If the work must happen only once, or once per period, add an invariant that says so`;
-  return { ...compared, warning: [compared.warning ?? [], warning].flat() };
-}
-
-function compareWithSerial(check: SerialCheck, facts: TrialFacts, reveal: Reveal): InvariantResult {
-  const { rule } = check;
-  const verdict = judgeSerial(check);
-  const checked = rule.name;
-  if (verdict.result === 'held') {
-    const warning = `a job exited 0 without doing its work, and ${rule.name} took that for a deliberate skip. If the job ignores a write that matched no row, its update was lost`;
-    return verdict.assumesSkip ? { checked, warning } : { checked };
-  }
-  const { closest } = verdict;
-  if (verdict.result === 'undecided') return { problem: undecidedProblem(rule, closest) };
-  if (verdict.result === 'only-bodies') {
-    const warning = `${listOf(responseFields(closest))} differed from every serial run. To make that a violation, add "bodies: true" to ${rule.name}`;
-    return { checked, warning };
-  }
-  const violation = serialViolation(check, closest, reveal);
-  const requestsMs = facts.requests
-    .filter(({ channel, text }) =>
-      closest.rows.some(({ table }) => table.channel === channel && table.name === text),
-    )
-    .map(({ repliedMs }) => repliedMs);
-  return { checked, violation: { ...violation, requestsMs } };
-}
-
-function hasFault({ fault, ending }: TrialFacts): boolean {
-  return fault !== 'overlap' || ending.need !== undefined;
-}
 
 /** If A is delayed until B gives up its wait, an error of B is how it gives up. */
 function expectedToSucceed({ schedule, requests, events }: TrialFacts): readonly InstanceName[] {

@@ -33,15 +33,15 @@ export function leaseViolations({
 
 /**
  * No timeout or late timer excuses this: the server was still keeping every lease when one was removed.
- * Other faults than `overlap` may prolong a lease without the knowledge of its clients.
+ * A lease that fencepost has prolonged is different, because its clients do not know that.
  */
 export function takesLiveLock(
   { invariant, atMs = Infinity }: RecordedViolation,
-  { fault, grants }: TrialFacts,
+  { schedule, grants }: TrialFacts,
 ): boolean {
   return (
     invariant === 'no-foreign-release' &&
-    fault === 'overlap' &&
+    !schedule.some(({ type }) => type === 'prolong') &&
     grants.every(
       ({ expires, end, toMs = 0 }) => expires === true && (end !== 'expired' || toMs > atMs),
     )

@@ -231,6 +231,8 @@ export interface TrialReport extends TrialSpec {
   /** Set if there are violations: what they needed, and the schedule that led to them. */
   readonly need?: FaultNeed | undefined;
   readonly steps?: readonly ScheduleStep[] | undefined;
+  /** Set if there are violations, and the trial was judged under another fault than the planned one. */
+  readonly actualFault?: AppFaultName | undefined;
   /** The file with all actions and requests of the trial, relative to the run folder. */
   readonly record?: string;
   readonly evidence: readonly {
@@ -248,7 +250,8 @@ export interface TrialReport extends TrialSpec {
 }
 
 /** The best evidence for one invariant that one fault violated. */
-export interface Finding extends Violation, Pick<TrialReport, 'operations' | 'heldMs'> {
+export interface Finding
+  extends Violation, Pick<TrialReport, 'operations' | 'heldMs' | 'actualFault'> {
   readonly fault: AppFaultName;
   readonly trial: string;
   readonly expiry: Expiry;

@@ -153,6 +153,7 @@ export function adviceLines(finding: Finding): readonly string[] {
   const { tolerated, ignore, invariant, heldMs } = finding;
   return [
     ...diagnosisLines(finding),
+    ...actualFaultNote(finding),
     ...(heldMs === undefined
       ? []
       : [`Long delay: fencepost delayed A for ${formatDuration(heldMs)}.`]),
@@ -169,7 +170,16 @@ function wouldHideBug({ ignore = [], anomaly, cause }: Finding): boolean {
   return isOfLock || ignore.includes(anomaly?.objects[0] ?? '');
 }
 
-function tolerateAdvice({ cause, invariant, fault }: Finding): readonly string[] {
+function actualFaultNote({ fault, actualFault }: Finding): readonly string[] {
+  if (actualFault === undefined) return [];
+  const reason =
+    actualFault === 'lose-reply' ? ", because a client timed out during fencepost's delay" : '';
+  return [`Fault: planned as ${fault}, and judged as ${actualFault}${reason}.`];
+}
+
+function tolerateAdvice(finding: Finding): readonly string[] {
+  const { cause, invariant } = finding;
+  const fault = finding.actualFault ?? finding.fault;
   if (cause?.code !== 'write-after-lease' || fault === 'overlap') return [];
   const { testsClient, formOf = fault } = testTraitsOf(fault);
   const name = /^[\w.-]+$/.test(invariant) ? invariant : JSON.stringify(invariant);

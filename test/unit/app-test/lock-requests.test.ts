@@ -35,23 +35,6 @@ const usual = { exit: 0, writes: ['account.balance'] };
 const lostUpdate = deposit(1, 1, 0).tables;
 
 it.each([
-  [true, 'violated', 0],
-  [false, 'not-reached', 1],
-])(
-  'judges an accidental expiry as a pause, if the test has one (%s)',
-  (testsPause, outcome, warnings) => {
-    const verdict = tester(deposit, usual).judge(deposit(2, 1, 0).tables, usual, usual, {
-      testsPause,
-      ending: { outcome: 'not-reached', disturbed: true },
-      grants: [{ instance: 'A', name: 'lock', fromMs: 0, toMs: 5, end: 'expired' }],
-      requests: [work(10)],
-      observed: [{ invariant: 'paid-once', kind: 'sql', detail: '' }],
-    });
-    expect([verdict.outcome, verdict.warnings.length]).toEqual([outcome, warnings]);
-  },
-);
-
-it.each([
   [true, 'inconclusive'],
   [false, 'passed'],
 ])(

@@ -335,7 +335,7 @@ it('does not pass after a second run of an instance that may have written', () =
   expect([again([]), again(['account.balance?'])]).toEqual(['passed', 'inconclusive']);
 });
 
-it('does not blame a crash if B only waits for a lock that fencepost cannot see', () => {
+it('cannot decide a crash if B seems to wait for a lock that fencepost cannot see', () => {
   const refused = request('SET lock:job', {
     instance: 'B',
     apparentLock: 'use',
@@ -346,5 +346,5 @@ it('does not blame a crash if B only waits for a lock that fencepost cannot see'
   const { outcome } = tester(debits, debit);
   const after = (requests: TrialFacts['requests']) =>
     outcome(account(80), debit, debit, { fault: 'crash', observed, requests });
-  expect([after([refused]), after([])]).toEqual(['not-reached', 'violated']);
+  expect([after([refused]), after([])]).toEqual(['inconclusive', 'violated']);
 });

@@ -1,6 +1,6 @@
 /** How leases end, and when holding an instance becomes a fault. A acquires at 1 ms, and is held at 5 ms. */
 import { expect, it } from 'vitest';
-import { disturbanceOf } from '../../../../src/app-test/engine/leases.ts';
+import { disturbanceOf } from '../../../../src/app-test/engine/disturbance.ts';
 import { sleep } from './virtual-clock.ts';
 import {
   looping,
@@ -109,7 +109,7 @@ it.each([
     await trial.advanceTo(untilMs + 20);
     await trial.apply(deliver);
     await trial.advanceTo(untilMs + 30);
-    expect(disturbanceOf(trial.executor)).toBe(reason);
+    expect(disturbanceOf(trial.executor)?.note).toBe(reason);
   },
 );
 
@@ -125,7 +125,24 @@ it.each([
   const trial = await heldWithLease(60_000, { A });
   await trial.advanceTo(1000);
   await trial.apply(deliver);
-  expect(disturbanceOf(trial.executor)).toBe(reason);
+  expect(disturbanceOf(trial.executor)?.note).toBe(reason);
+});
+
+it.each([
+  [1, true],
+  [0, false],
+])('if A exits with %i during a hold, its timeout is observed: %s', async (code, isObserved) => {
+  const A: ProgramScript = async (program) => {
+    await program.tryLock();
+    await Promise.race([program.send(write), sleep(600)]);
+    await program.unlock();
+    program.exit();
+    program.exitCode = code;
+  };
+  const trial = await heldWithLease(60_000, { A });
+  await trial.advanceTo(1000);
+  await trial.apply(deliver);
+  expect(disturbanceOf(trial.executor)).toMatchObject({ fault: 'lose-reply', isObserved });
 });
 
 it.each([
