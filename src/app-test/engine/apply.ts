@@ -68,6 +68,7 @@ async function rerun(trial: TrialExecutor, { instance: name }: Action<'rerun'>):
     violated: trial.violations.after.map(({ invariant }) => invariant),
   });
   trial.violations.after = [];
+  trial.hasFinalCheck = false;
   for (const owner of ['A', 'B'] as const) {
     const records = trial.tracker.recordsOf(owner);
     if (records.length === 0) continue;

@@ -44,12 +44,17 @@ function guessedTimeout(note: string): Disturbance {
 
 /**
  * A program that never awaits a request also moves on without its reply. One that has timed out
- * reports a failure, or closes the connection and carries on.
+ * reports a failure, closes the connection and carries on, or sends the request more often than usual.
  */
 function showedTimeout(trial: TrialExecutor, name: InstanceName, hold: HeldMessage): boolean {
-  const { closedMs = Infinity, toMs = Infinity } = hold;
-  const carriesOn = trial.exchangesOf(name).some(({ arrivedMs }) => arrivedMs > closedMs);
-  return hasFailed(trial, name) || (closedMs < toMs && carriesOn);
+  const { exchange, closedMs = Infinity, toMs = Infinity } = hold;
+  const sent = trial.exchangesOf(name);
+  const carriesOn = closedMs < toMs && sent.some(({ arrivedMs }) => arrivedMs > closedMs);
+  const times = sent.filter(
+    ({ signature, arrivedMs }) => signature === exchange.signature && arrivedMs < toMs,
+  ).length;
+  const usual = profileFor(trial.baseline.profile, name).requests.get(exchange.signature);
+  return hasFailed(trial, name) || carriesOn || times > (usual ?? Infinity);
 }
 
 function hasFailed(trial: TrialExecutor, name: InstanceName): boolean {

@@ -36,10 +36,17 @@ export async function checkFinalState(
   // A service that loops was stopped wherever it was.
   for (const { name } of isLooping(testbed.file) ? [] : instances)
     if (!tracker.isAbandonedBy(name)) tracker.checkExpiry(name, 'had finished');
-  const duplicates = testbed.file.invariants.flatMap(({ 'at-most-once': spec }) =>
-    spec === undefined ? [] : (checkAtMostOnce(spec, executor.exchanges, usual) ?? []),
+  return [...(await checkInvariants(testbed, 'after')), ...checkDuplicates(executor, usual)];
+}
+
+/** Checks the `at-most-once` invariants. */
+export function checkDuplicates(
+  { testbed, exchanges }: Executor,
+  usual: UsualRequests,
+): readonly Violation[] {
+  return testbed.file.invariants.flatMap(({ 'at-most-once': spec }) =>
+    spec === undefined ? [] : (checkAtMostOnce(spec, exchanges, usual) ?? []),
   );
-  return [...(await checkInvariants(testbed, 'after')), ...duplicates];
 }
 
 /** Checks the `sql`, `command` and `http` invariants that apply at this time. @throws {Inconclusive} */

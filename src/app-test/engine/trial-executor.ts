@@ -105,6 +105,8 @@ export class TrialExecutor extends Executor {
     beforeResume: [],
     after: [],
   };
+  /** `violations.after` is from a check of the finished work. */
+  hasFinalCheck = false;
   /** What B was waiting for at the `during` check. */
   blocked: string | undefined;
   /** When B had acquired a contested record, as of that check. */

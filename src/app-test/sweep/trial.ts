@@ -1,7 +1,5 @@
 /** Runs one trial: applies the actions of a strategy, and saves the record. */
-import { notReached } from '../strategies/outcomes.ts';
 import type { Exchange } from '../traffic/trace.ts';
-import { isLedAgain } from '../verdict/interruptions.ts';
 import { mirroredPoint } from '../strategies/overlap.ts';
 import { interleavingOf } from '../engine/interleaving-of.ts';
 import { judgeAgainst, withSerialInDoubt, type TrialJudgement } from './judged-trial.ts';
@@ -19,13 +17,10 @@ import { runPath, type Testbed } from '../testbed/testbed.ts';
 import type { TrialFacts, TrialRecord } from '../record/trial.ts';
 import { TrialExecutor, type TrialSettings } from '../engine/trial-executor.ts';
 import { recordTrial } from '../engine/recorder.ts';
-import { apply } from '../engine/apply.ts';
 import { trialTimeline } from '../explain/timeline.ts';
 import { invariantsOf, hasOnlySerial, serialRules } from '../file/schema.ts';
 import type { RequestObserver } from '../instance/instance.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
 import { hasKeptState } from '../reuse/kept-state.ts';
-import { requireProof } from '../strategies/steps.ts';
 import type { FinishedTrial, StrategyResult } from '../strategies/strategy.ts';
 import { withWholeCluster } from './server-trials.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
@@ -35,8 +30,7 @@ import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { withCommentFrames } from '../locate/comments.ts';
 import { testTraitsOf, isServerFault } from '../../domain/faults/table.ts';
-import { strategyOf } from '../strategies/registry.ts';
-import { showsNotApplicable } from '../../domain/result/trial.ts';
+import { play } from './play.ts';
 import { lockIntervals } from './lock-timing.ts';
 import { rulesUnder } from '../record/result.ts';
 
@@ -183,58 +177,6 @@ function isOrderly(
 ): boolean {
   const isPlain = fault === 'overlap' && (variant ?? delayMs) === undefined && need === undefined;
   return isPlain && outcome === 'passed' && problem === undefined && !trial.hasUnexplainedWait;
-}
-
-async function play(
-  trial: TrialExecutor,
-  plan: TrialSpec,
-  { namedFaults }: Baseline,
-): Promise<StrategyResult> {
-  try {
-    const script = strategyOf(plan.fault).run(plan, trial.baseline);
-    let step = script.next();
-    while (step.done !== true) step = script.next(await apply(trial, step.value));
-    const { outcome, evidence = [], pairs = [] } = step.value;
-    const interference = interferenceIn(trial, step.value);
-    // B has still sent those requests, and a pair may end before the interference.
-    if (interference !== undefined) return { ...interference, pairs };
-    if (outcome === 'passed') requireProof({ evidence: [...trial.evidence, ...evidence] }, plan);
-    return step.value;
-  } catch (error) {
-    if (!(error instanceof Inconclusive)) throw error;
-    const { problem } = error;
-    const isNamed = namedFaults.includes(plan.fault);
-    const hasLockService = trial.testbed.lock !== undefined;
-    return showsNotApplicable(problem, plan.fault, { isNamed, hasLockService })
-      ? { ...notReached(problem.message), dropped: true }
-      : { outcome: 'inconclusive', problem };
-  }
-}
-
-/** fencepost stops the loops of a service after some rounds. What it then fails to do is no result. */
-function interferenceIn(
-  trial: TrialExecutor,
-  { outcome }: StrategyResult,
-): StrategyResult | undefined {
-  const { instances, exchanges: requests, events } = trial;
-  const { leaderWork, faultFree, idle, profile } = trial.baseline;
-  const steps = faultFree.filter(
-    (one) => one.ordinal > 0 && !one.lockEffect && !idle.has(one.signature),
-  );
-  const stopped = instances.find(({ gate }) =>
-    gate.parkedRequests.holdsUp(steps, [...idle, ...profile.acquires]),
-  );
-  if (stopped !== undefined) {
-    const note = `fencepost stopped the loop of ${stopped.name} on a connection that its other work was using`;
-    return { ...notReached(note), disturbed: true, unfinished: true };
-  }
-  const isParked = ({ signature, ordinal, sentMs }: Exchange): boolean =>
-    leaderWork.includes(signature) && ordinal === 0 && sentMs === undefined;
-  return outcome === 'passed' &&
-    !isLedAgain(events, requests, leaderWork) &&
-    requests.some(isParked)
-    ? notReached('fencepost had stopped the loop of the leader before the fault')
-    : undefined;
 }
 
 /** Adds what the strategy established. */
