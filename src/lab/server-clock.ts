@@ -6,6 +6,7 @@ import type { LabServer } from './lab.ts';
 import type { ServerPlan } from './plan.ts';
 import { folderEntries, requireProgram, treeFolder } from './programs.ts';
 import type { LabRecipe, LabTopology, ServerProgram } from './recipe.ts';
+import { shareFile } from './unprivileged.ts';
 
 const name = 'libfaketime';
 
@@ -50,12 +51,17 @@ export async function withMovableClocks(
   await installServers([{ ...recipe, programs: [libfaketime] }], options);
   const { file } = requireProgram(libfaketime.find(options.env), name, recipe.id);
   const preloads = (await recipe.clockPreloads?.(options.env)) ?? [];
-  const preload = (server: ServerPlan): ServerPlan => ({
+  // A server that runs as another user usually cannot read this user's cache.
+  const libraryFor = ({ account }: ServerPlan, folder: string): string =>
+    account === undefined ? file : shareFile(file, folder);
+  const preload = (server: ServerPlan, folder: string): ServerPlan => ({
     ...server,
     files: { ...server.files, [clockFile(server)]: '+0' },
     env: {
       ...server.env,
-      LD_PRELOAD: [file, ...preloads].concat(server.env['LD_PRELOAD'] ?? []).join(':'),
+      LD_PRELOAD: [libraryFor(server, folder), ...preloads]
+        .concat(server.env['LD_PRELOAD'] ?? [])
+        .join(':'),
       NO_FAKE_STAT: '1',
       FAKETIME_TIMESTAMP_FILE: clockFile(server),
       FAKETIME_NO_CACHE: '1',
@@ -66,11 +72,25 @@ export async function withMovableClocks(
     members: topology.members,
     async plan(deployment) {
       const plan = await topology.plan(deployment);
-      return { ...plan, servers: plan.servers.map(preload) };
+      return { ...plan, servers: plan.servers.map((one) => preload(one, deployment.folder)) };
     },
   });
   const topologies = Object.entries(recipe.topologies).map(([id, one]) => [id, wrap(one)] as const);
-  return { ...recipe, topologies: Object.fromEntries(topologies) };
+  return {
+    ...recipe,
+    topologies: Object.fromEntries(topologies),
+    copiesPrograms: (env) => process.getuid?.() === 0 || (recipe.copiesPrograms?.(env) ?? false),
+  };
+}
+
+/** Whether the server was started under libfaketime. It may still have failed to load it. */
+export function hasClockFile(server: LabServer): boolean {
+  return existsSync(clockFile(server));
+}
+
+/** The loader's complaint, if the server could not load a library and ran without it. */
+export function preloadError({ logFile }: LabServer): string | undefined {
+  return /^.*cannot be preloaded.*$/m.exec(readFileSync(logFile, 'utf8'))?.[0];
 }
 
 /** Sets the server's wall clock forward until it restarts. Its monotonic clock is unaffected. */

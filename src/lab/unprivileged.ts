@@ -8,7 +8,7 @@ import {
   readlinkSync,
   symlinkSync,
 } from 'node:fs';
-import { join, relative } from 'node:path';
+import { basename, join, relative } from 'node:path';
 import { runProgram } from './install/run-program.ts';
 import type { SystemUser } from './plan.ts';
 import { libraryPath, type LabProgram } from './programs.ts';
@@ -33,6 +33,15 @@ export function shareProgram(program: LabProgram, labFolder: string): LabProgram
   mirror(program.tree, tree);
   const file = join(tree, relative(program.tree, program.file));
   return { ...program, tree, file, env: libraryPath(tree) };
+}
+
+/** Returns a copy of `file` in the lab folder, which other users can read. */
+export function shareFile(file: string, labFolder: string): string {
+  const copy = join(labFolder, basename(file));
+  chmodSync(labFolder, 0o711);
+  copyFileSync(file, copy);
+  chmodSync(copy, 0o755);
+  return copy;
 }
 
 const unusedFolders: ReadonlySet<string> = new Set(['bitcode', 'doc', 'locale', 'man']);

@@ -50,6 +50,8 @@ export interface WorkDatabase {
   locksTable(sessionIds: readonly number[], hasOpenTransaction: boolean): Promise<boolean>;
   /** Names what these statements can reach that reads a clock which `clockAheadMs` does not move. */
   findFixedClock(statements: readonly string[]): Promise<string | undefined>;
+  /** How to get a lab server whose whole clock moves, if this one should have had it. */
+  readonly clockRemedy?: string;
   /** Moves the clock of the whole server. If present, `clockAheadMs` is ignored. */
   readonly setClockAhead?: (aheadMs: number) => void;
   /** Sets the time of a lab server, to which `clockAheadMs` is added. Undefined selects the real time. */

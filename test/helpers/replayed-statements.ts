@@ -33,7 +33,12 @@ export function usePreparedWork(kind: string): (keys: StatementFile) => Promise<
       platform,
       report: () => undefined,
     });
-    database = await withServerClock(await system.open(lab.target, 'temporary'), system, lab);
+    database = await withServerClock(
+      await system.open(lab.target, 'temporary'),
+      system,
+      lab,
+      expect.unreachable,
+    );
   });
   afterAll(async () => {
     await database.close();

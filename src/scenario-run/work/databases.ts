@@ -76,7 +76,8 @@ export async function withPreparedWork<T>(
       const temporary = resourceUrl === undefined;
       const url = resourceUrl ?? (await temporaryUrl(work, databases, labs, host));
       const database =
-        byUrl.get(url) ?? (await openDatabase(system, url, temporary, labs.get(labKey(work))));
+        byUrl.get(url) ??
+        (await openDatabase(system, url, temporary, labs.get(labKey(work)), host.onNote));
       byUrl.set(url, database);
       if (!temporary) reservation ??= await reserve(database, system, host.addressOf(url));
       host.onNote(`${scenario.name}: checking the setup and the statements`);
@@ -130,9 +131,10 @@ async function openDatabase(
   url: string,
   isTemporary: boolean,
   lab: Lab | undefined,
+  onNote: WorkHost['onNote'],
 ): Promise<WorkDatabase> {
   const database = await system.open(url, isTemporary ? 'temporary' : 'user');
-  return lab === undefined ? database : withServerClock(database, system, lab);
+  return lab === undefined ? database : withServerClock(database, system, lab, onNote);
 }
 
 /** Scenarios with the same setup files share a server. */

@@ -4,11 +4,19 @@ import { installServers, type InstallOptions } from '../../lab/install/install.t
 import { testLabSpec } from '../../lab/lab-spec.ts';
 import type { Lab } from '../../lab/lab.ts';
 import type { LabRecipe } from '../../lab/recipe.ts';
-import { setClockAhead, withMovableClocks } from '../../lab/server-clock.ts';
+import {
+  hasClockFile,
+  preloadError,
+  setClockAhead,
+  withMovableClocks,
+} from '../../lab/server-clock.ts';
 import { startLab } from '../../lab/start-lab.ts';
 import type { WorkDatabase, WorkSystem } from '../../services/work-database.ts';
 
 const trialJumpMs = 3_600_000;
+const installRemedy = "Install libfaketime with the system's package manager";
+const reinstallRemedy =
+  "Install or reinstall libfaketime with the system's package manager, for the architecture of the server";
 
 export async function startDatabase(
   recipe: LabRecipe,
@@ -29,14 +37,16 @@ export async function startDatabase(
   }
 }
 
-/** Returns `database` itself unless its server is seen to follow the lab's clock. */
+/** The database gets the lab's clock only if its server is seen to follow it. @param report says at once that it does not */
 export async function withServerClock(
   database: WorkDatabase,
   { labClock }: WorkSystem,
   { servers: [server] }: Lab,
+  report: (note: string) => void,
 ): Promise<WorkDatabase> {
   if ('sessionSetting' in labClock) return withSessionClocks(database, labClock.sessionSetting);
-  if (server === undefined) return database;
+  if (server === undefined || process.platform !== 'linux') return database;
+  if (!hasClockFile(server)) return { ...database, clockRemedy: installRemedy };
   let baseMs = 0;
   let currentMs = 0;
   const set = (aheadMs: number): void => {
@@ -47,7 +57,13 @@ export async function withServerClock(
   const [row] = await database.query(labClock.epochQuery);
   set(0);
   const hasMoved = Number(row?.['seconds']) * 1000 - Date.now() > trialJumpMs / 2;
-  if (!hasMoved) return database;
+  if (!hasMoved) {
+    const reason = preloadError(server) ?? 'the server ignores libfaketime';
+    report(
+      `the clock of the lab's database does not move (${reason}), so only the times in the text of the statements will. ${reinstallRemedy}`,
+    );
+    return { ...database, clockRemedy: reinstallRemedy };
+  }
   return {
     ...database,
     setTime(epochMs) {

@@ -48,7 +48,7 @@ export async function findTakeoverTime(
   ]);
   const time = await (fixedClock === undefined
     ? movedTime(open, play)
-    : awaitedTime(work, lock.leaseMs, fixedClock, play));
+    : awaitedTime(open, lock.leaseMs, fixedClock, play));
   return { ...time, problem: time.problem ?? (await literalTimeProblem(work, play)) };
 }
 
@@ -165,7 +165,7 @@ function limitAt(
 
 /** The orders really wait, for at most one lease of the lock. */
 async function awaitedTime(
-  work: CompiledWork,
+  { work, database }: OpenWork,
   leaseMs: number,
   fixedClock: string,
   play: PlayOrder,
@@ -180,10 +180,11 @@ async function awaitedTime(
   if (waitMs === maxPauseMs) return time;
   const limit = `${formatDuration(waitMs)}, because ${fixedClock} may read a clock that fencepost cannot move on this database`;
   if (isDecisive && maxPauseMs === undefined) return { ...time, leftOut: `pauses above ${limit}` };
+  const remedy = database.clockRemedy ?? "Use the lab's database on Linux";
   return {
     ...time,
     pausesMs: isDecisive ? pausesMs : [],
-    problem: `no takeover was tested after more than ${limit}. Use the lab's database on Linux, or make your own lease shorter than lock.lease. If the statements keep no lease, set resource.maxPause: 1ms`,
+    problem: `no takeover was tested after more than ${limit}. ${remedy}, or make your own lease shorter than lock.lease. If the statements keep no lease, set resource.maxPause: 1ms`,
   };
 }
 
