@@ -23,12 +23,18 @@ const storedCode = `SELECT proname::text AS name, pg_get_functiondef(oid) AS cod
     JOIN pg_class c ON c.oid = attrelid JOIN pg_type t ON t.oid = atttypid LEFT JOIN pg_attrdef ON (attrelid, attnum) = (adrelid, adnum)
     WHERE adbin IS NOT NULL OR typdefault IS NOT NULL`;
 
-export function withClockAhead(statement: string, aheadMs: number): string {
-  if (aheadMs === 0) return statement;
+/** @param transactionAheadMs as of the start of the transaction, at which `now()` stands still */
+export function withClockAhead(
+  statement: string,
+  aheadMs: number,
+  transactionAheadMs = aheadMs,
+): string {
+  if (aheadMs === 0 && transactionAheadMs === 0) return statement;
   return statement.replaceAll(new RegExp(`${syntax.opaque}|${clockCall}`, 'gi'), (token) => {
     const name = /^(?:pg_catalog\.)?(\w{3,})/i.exec(token)?.[1];
     if (name === undefined) return token;
-    const moved = `(${token} + interval '${aheadMs / 1000} seconds')${/date/i.test(name) ? '::date' : ''}`;
+    const byMs = /^(?:clock|statement)_/i.test(name) ? aheadMs : transactionAheadMs;
+    const moved = `(${token} + interval '${byMs / 1000} seconds')${/date/i.test(name) ? '::date' : ''}`;
     // The subquery keeps the name of a result column. CALL does not allow one.
     return /^\s*call\b/i.test(statement) ? moved : `(SELECT ${moved} AS ${name})`;
   });

@@ -42,15 +42,27 @@ export class WorkSessions {
       unanswered -= 1;
       return reply;
     };
+    /** The open transaction. Its first statement fixes its time. */
+    let transaction: { aheadMs?: number } | undefined;
+    const end = (statement: 'COMMIT' | 'ROLLBACK'): Promise<unknown> => {
+      transaction = undefined;
+      return counted(client.query(statement));
+    };
     return {
       id: pid,
-      begin: () => counted(client.sendAhead('BEGIN')),
-      run: (parts, clockAheadMs = 0) => counted(this.#run(client, parts, clockAheadMs)),
+      begin() {
+        transaction = {};
+        return counted(client.sendAhead('BEGIN'));
+      },
+      run: (parts, clockAheadMs = 0) => {
+        if (transaction !== undefined) transaction.aheadMs ??= clockAheadMs;
+        return counted(this.#run(client, parts, clockAheadMs, transaction?.aheadMs));
+      },
       runDeferred: hasDeferredTriggers
         ? () => counted(client.query('SET CONSTRAINTS ALL IMMEDIATE'))
         : undefined,
-      commit: () => counted(client.query('COMMIT')),
-      rollback: () => counted(client.query('ROLLBACK')),
+      commit: () => end('COMMIT'),
+      rollback: () => end('ROLLBACK'),
       hadAdvisoryLock: async () =>
         (await this.#sql.query(`${advisoryLocks} AND pid = ${pid}`)).length > 0,
       close: () => (unanswered > 0 ? this.#terminate(connection) : this.#keep(connection)),
@@ -97,13 +109,14 @@ export class WorkSessions {
     client: PostgresConnection,
     parts: readonly (string | WorkValue)[],
     clockAheadMs: number,
+    transactionAheadMs: number | undefined,
   ): Promise<StatementReply> {
     const values: unknown[] = [];
     // Without its type, the parameter in `$1 + 10` would be a 32-bit integer.
     const bound = parts.map((part) =>
       typeof part === 'string' ? part : `($${values.push(part.value)}::${part.type})`,
     );
-    const text = withClockAhead(bound.join(''), clockAheadMs);
+    const text = withClockAhead(bound.join(''), clockAheadMs, transactionAheadMs);
     const { rows, rowCount, fields } = await client.query<(string | null)[]>({
       text,
       values,
