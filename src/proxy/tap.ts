@@ -73,7 +73,8 @@ export class Tap {
 
   /** @returns the bytes to forward */
   async #admit({ bytes, request, fail, subscribes }: ClientFrame): Promise<Buffer | undefined> {
-    if (subscribes === true) this.#lose(await this.#gate.subscribing?.());
+    if (subscribes === true) this.#lose(await this.#gate.subscribing?.(this.#output.client));
+    if (subscribes === false) this.#gate.unsubscribing?.(this.#output.client);
     if (request === undefined) return bytes;
     const isPipelined = this.#codec.serial && this.#inFlight.size > 0;
     if (isPipelined) await new Promise<void>((resolve) => (this.#onIdle = resolve));

@@ -127,7 +127,7 @@ export interface ClientFrame {
   readonly bytes: Buffer;
   /** Absent if the frame has no reply of its own. */
   readonly request?: WireRequest;
-  /** It subscribes to notifications. */
+  /** It subscribes to notifications or, if false, ends a subscription. */
   readonly subscribes?: boolean;
   /**
    * Returns bytes to send instead, which do not execute the request. The codec turns their reply into
@@ -206,7 +206,8 @@ export interface RequestGate {
   /** Reports a connection of the client, possibly more than once. */
   connected?(client: Socket): void;
   /** Resolves when a subscription may be forwarded. With a loss, its connection is closed instead. */
-  subscribing?(): Promise<ReplyLoss | undefined>;
+  subscribing?(client: Socket): Promise<ReplyLoss | undefined>;
+  unsubscribing?(client: Socket): void;
   /** Reports traffic that could not be decoded. */
   undecodable(reason: string): void;
   /** Reports a message of more than `maxMessageBytes`. It is not forwarded. */

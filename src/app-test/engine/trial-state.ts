@@ -51,6 +51,7 @@ function instanceState(
     locks: locksOf(trial, name),
     requests: requests.filter((request) => request.instance === name),
     controls: instance.gate.controls.exchanges.map(controlOf),
+    unsubscribedMs: instance.gate.subscriptions.endedMs,
     endedMs: endedMsOf(instance, name),
     summary: instance.summary,
   };

@@ -38,7 +38,8 @@ export class GateSwitch {
           });
         this.#connections.add(client);
       },
-      subscribing: async () => current().subscribing?.(),
+      subscribing: async (client) => current().subscribing?.(client),
+      unsubscribing: (client) => current().unsubscribing?.(client),
       oversized: (what) => current().oversized?.(what),
       undecodable: (reason) => {
         current().undecodable(reason);

@@ -3,6 +3,7 @@
  * It asks the engine nothing. It emits events, and the engine sends it rules and commands.
  */
 import { EventEmitter } from 'node:events';
+import { OpenSubscriptions } from './open-subscriptions.ts';
 import { ParkedRequests } from './parked-requests.ts';
 import type { Socket } from 'node:net';
 import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
@@ -63,6 +64,7 @@ export class InstanceGate extends EventEmitter<GateEvents> {
   parked: Exchange | undefined;
   /** When it last sent any request, or received a reply. */
   activeMs = 0;
+  readonly subscriptions = new OpenSubscriptions();
   /** When it last subscribed to notifications. */
   subscribedMs = 0;
   /** While it is set, it receives the requests in place of `trace`, and they are no points. */
@@ -112,7 +114,11 @@ export class InstanceGate extends EventEmitter<GateEvents> {
         if (channel === lockChannel) await this.withheld;
         await this.partition.untilReachable(channel);
       },
-      subscribing: async () => {
+      unsubscribing: (client) => {
+        this.subscriptions.remove(client);
+      },
+      subscribing: async (client) => {
+        if (channel === this.#rules.channel) this.subscriptions.add(client, this.#closed.promise);
         const request = { text: 'SUBSCRIBE', effect: 'control', opens: 'subscription' } as const;
         await this.#noteControl(channel, request);
         this.subscribedMs = performance.now();

@@ -136,7 +136,15 @@ export function hasSubscribed({ controls = [] }: InstanceState): boolean {
   return controls.some(({ control }) => control === 'subscription');
 }
 
-/** Silence may be a back-off or a slow exit. A waiter has subscribed, blocks in the server, keeps its place in the queue, or asks again and again. */
+/** A waiter that has left the queue no longer waits for its watch, whether or not that is open. */
+function wasSubscribedAt(waiter: InstanceState, atMs: number): boolean {
+  const { requests, unsubscribedMs = Infinity } = waiter;
+  const last = requests.findLast(({ role, rerun }) => role === 'lock' && rerun !== true);
+  const leftMs = last?.lockEffect === 'release' ? last.arrivedMs : Infinity;
+  return hasSubscribed(waiter) && Math.min(unsubscribedMs, leftMs) > atMs;
+}
+
+/** Silence may be a back-off or a slow exit. A waiter is still subscribed, blocks in the server, keeps its place in the queue, or asks again and again. */
 function hasWaitedSince(waiter: InstanceState, freedMs: number): boolean {
   const { requests, failed } = waiter;
   const attempts = requests.filter(({ contests, arrivedMs }) => contests && arrivedMs > freedMs);
@@ -152,7 +160,7 @@ function hasWaitedSince(waiter: InstanceState, freedMs: number): boolean {
   return (
     isBlocked ||
     (failed && leftQueueLate) ||
-    hasSubscribed(waiter) ||
+    wasSubscribedAt(waiter, freedMs + idleMs) ||
     [...groupBy(attempts, ({ signature }) => signature).values()].some(({ length }) => length > 3)
   );
 }

@@ -65,6 +65,8 @@ export interface InstanceState {
   readonly requests: readonly RecordedRequest[];
   /** Those of its lock client's requests that are not in `requests`. */
   readonly controls?: readonly LockRequest[];
+  /** When its last subscription ended, if that was seen. */
+  readonly unsubscribedMs?: number | undefined;
   /** When it exited, or answered its trigger. */
   readonly endedMs?: number | undefined;
   /** How it ended, for a message. */

@@ -44,6 +44,12 @@ it('delays a subscription until the release', async () => {
   ]);
 });
 
+it('does not take a slow exit after a subscription for a missed release', async () => {
+  const spec = renewingClient('exits-slowly');
+  const { trials } = await expectExit(0, spec, '--only', atWrite);
+  expect(trials).toMatchObject([{ outcome: 'passed' }]);
+});
+
 it('only warns about a faulty client if the program is correct without its lock', async () => {
   const { answers } = await expectExit(0, renewingClient('open-after-error atomic'), ...noPairs);
   expect(answers?.client.verdict).toBe('violated');

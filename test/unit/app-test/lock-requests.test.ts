@@ -13,6 +13,8 @@ const attempts = [1, 2, 3, 4].map((second) =>
   request('SET', { contests: true, atMs: 1000 * second }),
 );
 const subscribed = [{ control: 'subscription' }];
+const gaveUp = { controls: subscribed, failed: true, endedMs: 8000 };
+const leaves = request('DEL', { role: 'lock', lockEffect: 'release', atMs: 100 });
 const blocking = (repliedMs: number) => request('BLPOP', { channel: 'lock', sentMs: 0, repliedMs });
 
 it.each([
@@ -23,6 +25,9 @@ it.each([
   ['blocks in the server for a lease', { requests: [blocking(4900), work(5000)] }, true],
   ['is woken by the server, and is slow', { requests: [blocking(5), work(5000)] }, false],
   ['backs off for a long time', { requests: [work(9000)] }, false],
+  ['unsubscribes, and is slow to exit', { ...gaveUp, unsubscribedMs: 100 }, false],
+  ['unsubscribes only when it times out', { ...gaveUp, unsubscribedMs: 7900 }, true],
+  ['leaves the queue, and is slow to exit', { ...gaveUp, requests: [leaves] }, false],
   ['is slow to exit', { failed: true, endedMs: 8000 }, false],
 ])('a waiter that %s', (_, B, hasMissed) => {
   const A = { requests: [work(0), request('DEL', { lockEffect: 'release', atMs: 1 })] };
