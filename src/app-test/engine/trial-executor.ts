@@ -105,11 +105,13 @@ export class TrialExecutor extends Executor {
     beforeResume: [],
     after: [],
   };
+  /** `violations.after` is from a check of the finished work. */
+  hasFinalCheck = false;
   /** What B was waiting for at the `during` check. */
   blocked: string | undefined;
   /** When B had acquired a contested record, as of that check. */
   takeoverMs: number | undefined;
-  disturbance: TrialState['disturbance'];
+  disturbance: TrialFacts['disturbance'];
   result: RunResult | undefined;
   /** The instances whose callers would run them again. */
   gaveUp: readonly InstanceName[] = [];
