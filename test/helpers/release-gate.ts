@@ -12,8 +12,10 @@ import { pointIds } from '../../src/domain/audit/point-ids.ts';
 function gateFolder(staging: Staging) {
   const folder = mkdtempSync(join(staging.folder, 'gate-'));
   const env = { ...stateOf(staging), FENCEPOST_CONFIG: join(staging.folder, 'config.yaml') };
+  let lastStderr = '';
   const expectExit = async (exitCode: number, args: string) => {
     const { code, stdout, stderr } = await inShell(`cd '${folder}' && fencepost ${args}`, env);
+    lastStderr = stderr;
     expect(code, stderr + stdout).toBe(exitCode);
     expect(stdout + stderr).not.toContain(staging.env.FENCEPOST_PASSWORD);
     return stdout;
@@ -21,6 +23,7 @@ function gateFolder(staging: Staging) {
   return {
     folder,
     expectExit,
+    lastStderr: () => lastStderr,
     saved: () => readdirSync(join(folder, 'fencepost-runs')),
     checklist: async (exitCode: number, args = '') =>
       JSON.parse(await expectExit(exitCode, `checklist ${args} -o json`)) as ChecklistReport,

@@ -57,16 +57,18 @@ test('what the user named cannot be left out of a pass', async () => {
   ]);
 });
 
-test('a program that does not start in the lab is tested on the cluster, and only once', async () => {
+test('a program that does not start in the lab gets no fault on the cluster until the user runs the printed command', async () => {
   await staging().admin(['SET', 'mail:settings', '{}']);
   const env = { REQUIRED_KEY: 'mail:settings' };
-  const { checklist } = await mailerGate(staging(), ['pause', 'lose-primary'], env);
+  const { checklist, expectExit, lastStderr } = await mailerGate(staging(), ['pause'], env);
   const command = `${withoutFaults} --allow lose-replica`;
-  const { tested } = await checklist(0, command);
-  expect(tested).toMatchObject([{ isSample: false, faults: ['pause', 'lose-replica'] }]);
   const before = staging().actions();
-  expect((await checklist(0, command)).tested).toEqual(tested);
+  expect((await checklist(3, command)).tested).toEqual([]);
   expect(staging().actions()).toEqual(before);
+  await expectExit(0, /^ +fencepost (test .*--context.*)$/m.exec(lastStderr())?.[1] ?? '');
+  const { tested } = await checklist(0);
+  expect(tested).toMatchObject([{ isSample: false, faults: ['pause', 'lose-replica'] }]);
+  expect((await checklist(0, command)).tested).toEqual(tested);
 });
 
 test("--lab takes the primary's name from the checklist, and test has options for the same lab", async () => {

@@ -89,12 +89,13 @@ function saved(runs: readonly Run[]) {
   });
 }
 
-function nextStep(runs: readonly Run[], servers = staging) {
+function nextStep(runs: readonly Run[], servers = staging, allowWrites: string[] = []) {
   const options = {
     runs: '',
     output: '',
     connectTimeout: 1,
     timeout: 1,
+    allowWrites,
     allow: ['lose-primary', 'partition'],
   };
   const collection = {
@@ -102,7 +103,6 @@ function nextStep(runs: readonly Run[], servers = staging) {
     servers,
     options,
     evidence: withServices(checklist, saved(runs)),
-    unfitForLab: new Set<string>(),
   };
   const [step] = jobsOf(collection).flatMap((job) => [...stepsOf(job, collection)]);
   return step && `${step.isInLab ? 'lab' : 'cluster'} ${(step.faults ?? step.trials ?? []).join()}`;
@@ -147,6 +147,13 @@ test.each<[string, Run[], string | undefined]>([
   ['everything', [explored, sampled], undefined],
 ])('after %s, it runs only what is missing', (_name, runs, step) => {
   expect(nextStep(runs)).toBe(step);
+});
+
+test('without the lab, the cluster still gets one trial of each server fault', () => {
+  expect(nextStep([], staging, ['lock'])).toBe('cluster pause');
+  expect(nextStep([{ pause: { servers: staging } }], staging, ['lock'])).toBe(
+    'cluster lose-primary:db:1,partition:db:1',
+  );
 });
 
 test('the result of a third cluster does not stand for the chosen one', () => {

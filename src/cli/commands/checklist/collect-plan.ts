@@ -54,8 +54,6 @@ export interface Collection {
   readonly options: ChecklistOptions;
   /** It is read again after each step. */
   evidence: ServiceEvidence;
-  /** The files whose code did not start in the lab. They run on the team's servers instead. */
-  readonly unfitForLab: Set<string>;
 }
 
 export function jobsOf({ checklist, servers, evidence }: Collection): readonly CollectJob[] {
@@ -77,19 +75,13 @@ export function jobsOf({ checklist, servers, evidence }: Collection): readonly C
 }
 
 /** Each step is planned from the results of those before it. */
-export function* stepsOf(job: CollectJob, collection: Collection): Iterable<CollectStep> {
+export function stepsOf(job: CollectJob, collection: Collection): Iterable<CollectStep> {
   const steps = job.isApplication ? testSteps : scenarioSteps;
-  for (const step of steps(job, collection, exploresInLab(collection.options))) {
-    yield step;
-    if (collection.unfitForLab.has(job.file)) {
-      yield* steps(job, collection, false);
-      return;
-    }
-  }
+  return steps(job, collection, exploresInLab(collection.options));
 }
 
 /** After a step without a verdict: whether this code has never started in the lab, and other servers were chosen. */
-export function needsOwnServers(
+export function isUnfitForLab(
   job: CollectJob,
   { isInLab }: CollectStep,
   collection: Collection,
@@ -124,12 +116,14 @@ function* testSteps(
     checklist,
     servers.target === undefined ? undefined : allowed,
   );
-  const wanted = [...new Set([...explored, ...blocking])].filter(
-    (fault) => !isInLab || runsInLab(fault),
+  // Live servers get one trial of a server fault, and never all of its schedules.
+  const isLimited = isInLab || servers.place === 'live';
+  const wanted = [...new Set([...explored, ...blocking])].filter((fault) =>
+    isInLab ? runsInLab(fault) : !(isLimited && isServerFault(fault)),
   );
   const faults = missingFaults(wanted, tracksOf(job, collection), isInLab ? 'lab' : standing);
-  if (faults.length > 0) yield { isInLab, faults, laterTrials: isInLab ? allowed.length : 0 };
-  const trials = isInLab ? sampleTrials(allowed, tracksOf(job, collection), standing) : [];
+  if (faults.length > 0) yield { isInLab, faults, laterTrials: isLimited ? allowed.length : 0 };
+  const trials = isLimited ? sampleTrials(allowed, tracksOf(job, collection), standing) : [];
   if (trials.length > 0) yield { isInLab: false, trials };
 }
 

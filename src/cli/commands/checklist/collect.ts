@@ -10,22 +10,21 @@ import { run } from '../run/run.ts';
 import { runTest } from '../test/run.ts';
 import { auditChosenServers, withFilesBeside } from './collect-audit.ts';
 import {
+  isUnfitForLab,
   jobsOf,
   leftFault,
-  needsOwnServers,
   stepsOf,
   type Collection,
   type CollectJob,
   type CollectStep,
 } from './collect-plan.ts';
 import type { ChecklistOptions } from './options.ts';
+import { unfitForLabText } from './remedy.ts';
 
 /** The checklist itself reports these. */
 const verdictCodes: readonly ExitCode[] = [exitCodes.ok, exitCodes.violated];
 /** Of a trial whose fault is not proven. */
 const maxAttempts = { lab: 3, chosen: 2 } as const;
-const unfitText =
-  'it did not run in the lab, so all of its trials run on your servers. To avoid that, correct the problem above.';
 
 /** @returns the exit code of a step that gave no verdict, if any */
 export async function collect(
@@ -42,7 +41,6 @@ export async function collect(
     servers,
     options,
     evidence: withServices(checklist, await read()),
-    unfitForLab: new Set<string>(),
   };
   let failure: ExitCode | undefined;
   for (const [job, step] of allSteps(collection, io)) {
@@ -61,9 +59,9 @@ export async function collect(
     if (leftFault(code, before, collection.evidence)) return exitCodes.undo;
     if (io.signal.aborted) return exitCodes.interrupted;
     const hasTimeLeft = performance.now() < endsAtMs;
-    if (mayNeedOwnServers && hasTimeLeft && needsOwnServers(job, step, collection)) {
-      collection.unfitForLab.add(job.file);
-      io.err(`fencepost: ${printable(job.file)}: ${unfitText}\n`);
+    if (mayNeedOwnServers && hasTimeLeft && isUnfitForLab(job, step, collection)) {
+      io.err(unfitForLabText(job, step, options));
+      failure ??= exitCodes.inconclusive;
     } else if (!verdictCodes.includes(code)) failure ??= code;
   }
   return failure;

@@ -3,13 +3,15 @@ import type { ChecklistReport } from '../../../domain/audit/checklist.ts';
 import { ignoreExpected } from '../../../domain/errors.ts';
 import { isSameService } from '../../../domain/run/provenance.ts';
 import { displayTarget } from '../../../domain/target.ts';
-import { shellQuote } from '../../../platform/terminal/escape.ts';
+import { isServerFault, traitsOf } from '../../../domain/faults/table.ts';
+import { printable, shellQuote } from '../../../platform/terminal/escape.ts';
 import { urlsOfEnvironment } from '../../chosen-targets.ts';
 import { loadContexts } from '../../config/contexts-file.ts';
 import type { Io } from '../../io.ts';
 import { temporaryFlags } from '../../shared-options.ts';
 import { targetFlag } from '../../target-options.ts';
 import { namesServers } from '../run/lab-options.ts';
+import type { CollectJob, CollectStep } from './collect-plan.ts';
 import { defaultChecklistFile, type ChecklistOptions } from './options.ts';
 
 /** Undefined if nothing is missing, or if it would need servers that are not known. */
@@ -31,6 +33,35 @@ export async function remedyFor(
     ...flag('--waivers', options.waivers),
     ...flag('--runs', options.runs === 'fencepost-runs' ? undefined : options.runs),
   ].join(' ');
+}
+
+/** Only the user may decide to run every trial on the team's servers. */
+export function unfitForLabText(
+  { file, isApplication }: CollectJob,
+  { faults = [] }: CollectStep,
+  options: ChecklistOptions,
+): string {
+  const allowed = (options.allow ?? []).filter(
+    (fault) => !isApplication || traitsOf(fault).test !== undefined,
+  );
+  const tested = [...faults.filter((fault) => !isServerFault(fault)), ...allowed];
+  const command = [
+    `fencepost ${isApplication ? 'test' : 'run'} ${shellQuote(file)}`,
+    ...targetFlag(options),
+    ...flag('--fault', isApplication ? tested.join() : undefined),
+    ...flag('--allow', allowed.join()),
+    ...flag('--allow-writes', options.allowWrites),
+    ...flag('--override', options.override),
+    ...flag('--out', options.runs === 'fencepost-runs' ? undefined : options.runs),
+  ].join(' ');
+  return [
+    `fencepost: ${file} did not run in the lab. Correct the problem above, and collect again.`,
+    '  If it runs only on your servers, use this command, and then checklist without --collect.',
+    '  It can inject each allowed fault many times:',
+    `    ${command}`,
+  ]
+    .map((line) => `${printable(line)}\n`)
+    .join('');
 }
 
 function flag(name: string, values: string | readonly string[] = []): readonly string[] {
