@@ -8,7 +8,7 @@ import {
   type SourceResult,
 } from '../../domain/audit/checklist.ts';
 import { decisionSeeds, points, type Point } from './points.ts';
-import { answerResult, checkResults, auditRisk } from './sources.ts';
+import { answerResult, checkResults, auditRisk, unlistedBlockers } from './sources.ts';
 import { caseEvidence } from './case-evidence.ts';
 import { withServices, type SavedEvidence, type ServiceEvidence } from './evidence.ts';
 import { overviewOf } from './overview.ts';
@@ -17,8 +17,9 @@ import { observedFor } from './observed.ts';
 import { decidingTracks } from './tracks.ts';
 
 /** Pure: the same checklist, evidence and time give the same report. */
-export function judgeChecklist(checklist: Checklist, saved: SavedEvidence): ChecklistReport {
-  const evidence = withServices(checklist, saved);
+export function judgeChecklist(written: Checklist, saved: SavedEvidence): ChecklistReport {
+  const evidence = withServices(written, saved);
+  const checklist = withBlockers(written, evidence);
   const tracks = decidingTracks(evidence, checklist.points.get('fault-tests')?.maxAgeMs ?? 0);
   const results = points.map((point, at) => ({
     ...judgePoint(point, at + 1, checklist.points.get(point.id), evidence),
@@ -33,6 +34,14 @@ export function judgeChecklist(checklist: Checklist, saved: SavedEvidence): Chec
     ...overviewOf(checklist, results, tracks, evidence),
     decisions: decisionSeeds,
   };
+}
+
+/** The point about the lock service takes the serious failures that no point lists. */
+function withBlockers(checklist: Checklist, evidence: ServiceEvidence): Checklist {
+  const point = checklist.points.get('isolation');
+  if (point === undefined) return checklist;
+  const checks = [...point.checks, ...unlistedBlockers(checklist, evidence)];
+  return { ...checklist, points: new Map(checklist.points).set('isolation', { ...point, checks }) };
 }
 
 function judgePoint(

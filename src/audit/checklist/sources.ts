@@ -2,6 +2,7 @@
 import { severities } from '../../domain/audit/audit-report.ts';
 import type {
   Answer,
+  Checklist,
   SavedAudit,
   PointSources,
   SourceResult,
@@ -45,6 +46,29 @@ export function auditsWith(id: string, evidence: ServiceEvidence): readonly Save
     evidence.audits.filter(
       (audit) => auditCounts(audit, evidence) && audit.checks.some((check) => check.id === id),
     ),
+  );
+}
+
+/**
+ * These block only if a point lists them: TLS and authentication, the version, and the audit's own
+ * account. A lock works the same whether or not they fail.
+ */
+const advisoryChecks: readonly string[] = ['R16', 'E11', 'Z15', 'R21', 'E14', 'X03'];
+
+/** The failed checks that block the release although no point lists them. */
+export function unlistedBlockers(
+  { points }: Checklist,
+  evidence: ServiceEvidence,
+): readonly string[] {
+  const listed = [...points.values()].flatMap(({ checks }) => checks);
+  const ids = new Set(evidence.audits.flatMap(({ checks }) => checks.map(({ id }) => id)));
+  return [...ids].filter(
+    (id) =>
+      !listed.includes(id) &&
+      !advisoryChecks.includes(id) &&
+      auditsWith(id, evidence).some(
+        (audit) => checkResult(id, audit, Infinity, evidence.nowMs).state === 'contradicted',
+      ),
   );
 }
 

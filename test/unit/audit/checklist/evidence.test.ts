@@ -197,10 +197,20 @@ test('a signature does not excuse two files with one name', () => {
   expect(judge({ ...original, files }).verdict).toBe('unanswered');
 });
 
-test('a failed check that no point lists is a risk', () => {
-  const failed = { id: 'R15', severity: 'high', state: 'fail', text: 'found' } as const;
+test.each([
+  [{ id: 'R09', severity: 'high' }, 'failed'],
+  [{ id: 'S04', severity: 'high' }, 'failed'],
+  [{ id: 'R12', severity: 'med' }, 'failed'],
+  [{ id: 'R08', severity: 'low' }, 'passed'],
+  [{ id: 'R16', severity: 'high' }, 'passed'],
+  [{ id: 'R21', severity: 'med' }, 'passed'],
+  [{ id: 'R09', severity: 'high', state: 'waived' }, 'passed'],
+] as const)('the failed check %j, which no point lists, leaves it %s', (check, verdict) => {
+  const failed = { state: 'fail', text: 'found', ...check } as const;
   const audits = original.audits.map((one) => ({ ...one, checks: [...one.checks, failed] }));
-  expect(judge({ ...original, audits }).risks).toEqual([expect.stringContaining('R15')]);
+  const report = judge({ ...original, audits }, true);
+  expect(report.verdict).toBe(verdict);
+  if (verdict === 'passed') expect(report.risks).toEqual([expect.stringContaining(check.id)]);
 });
 
 test.each([
