@@ -26,6 +26,8 @@ export interface SavedEvidence extends Omit<Age, 'maxAgeMs'> {
   readonly audits: readonly SavedAudit[];
   readonly results: readonly ChaosResult[];
   readonly files: readonly SubjectFile[];
+  /** The scenarios beside them that have only built-in or example workers. */
+  readonly examples?: readonly Pick<SubjectFile, 'name' | 'file'>[];
   /** The exit code of a step of `--collect` that gave no verdict. */
   readonly collectFailure?: number | undefined;
   /** Resolves a kind of target or a URL scheme. `system` is the same for all topologies of a product. */

@@ -11,7 +11,7 @@ import { caseServersText } from '../../domain/result/result.ts';
 import { auditCounts, auditedServers, newestAudits, type ServiceEvidence } from './evidence.ts';
 import { answerResult } from './sources.ts';
 import { risksOf } from './risks.ts';
-import { isProgramUntested, testedFaults, untestedFaults } from './tested-faults.ts';
+import { isProgramUntested, testedFaults, untestedFaults, untestedFiles } from './tested-faults.ts';
 import type { CaseTrack } from './tracks.ts';
 import { pointIds } from '../../domain/audit/point-ids.ts';
 
@@ -51,6 +51,7 @@ export function overviewOf(
     isProgramUntested: isProgramUntested(tracks),
     tested: testedFaults(own),
     notTested: untestedFaults(own),
+    untestedFiles: untestedFiles(tracks, evidence),
     notCounted: [
       ...audits
         .filter((audit) => !counted.includes(audit))

@@ -1,10 +1,10 @@
 /** What ran where, and what did not run. */
-import type { SourceResult, TestedFaults } from '../../domain/audit/checklist.ts';
+import type { SourceResult, TestedFaults, UntestedFile } from '../../domain/audit/checklist.ts';
 import { appFaultNames, runsInLab, defaultStatementFaults } from '../../domain/faults/table.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import { caseServersText } from '../../domain/result/result.ts';
 import { allFaults } from '../../domain/run/app-faults.ts';
-import type { ServiceEvidence } from './evidence.ts';
+import { gatedFiles, type ServiceEvidence } from './evidence.ts';
 import { isResultOf, type CaseTrack } from './tracks.ts';
 
 function isConclusive({ outcome, outdated, fault }: CaseTrack): boolean {
@@ -39,6 +39,35 @@ export function untestedFaults(tracks: readonly CaseTrack[]): readonly string[] 
       return untested.length === 0 ? [] : `${subject}: ${untested.join(', ')}`;
     },
   );
+}
+
+/** A signed answer does not take a file off this list. */
+export function untestedFiles(
+  tracks: readonly CaseTrack[],
+  evidence: ServiceEvidence,
+): readonly UntestedFile[] {
+  const { files, examples = [] } = evidence;
+  const gated = gatedFiles(files, evidence);
+  const current = tracks.filter(
+    ({ outdated, isSample }) => outdated === undefined && isSample !== true,
+  );
+  const own = files
+    .filter((file) => !current.some((track) => isResultOf(file, track)))
+    .map((one) => ({
+      file: one.file,
+      reason: gated.includes(one)
+        ? 'it has no current result'
+        : `it is for ${one.kinds.join(' or ')}, so it needs a checklist for that lock system`,
+    }));
+  const unlisted = examples
+    .filter(
+      ({ name }) => !current.some(({ subject, code }) => subject === name && code === 'example'),
+    )
+    .map(({ file }) => ({
+      file,
+      reason: 'it does not run your code; to collect it, list it in `scenarios` of a point',
+    }));
+  return [...own, ...unlisted];
 }
 
 export function isProgramUntested(tracks: readonly CaseTrack[]): boolean {

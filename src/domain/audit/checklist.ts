@@ -151,6 +151,11 @@ export interface TestedFaults {
   readonly faults: readonly string[];
 }
 
+export interface UntestedFile {
+  readonly file: string;
+  readonly reason: string;
+}
+
 export interface ChecklistReport {
   readonly service: string;
   readonly file: string;
@@ -174,6 +179,8 @@ export interface ChecklistReport {
   readonly tested: readonly TestedFaults[];
   /** For each subject, the faults that have no current result. */
   readonly notTested: readonly string[];
+  /** The application files and scenarios beside the checklist that have no current result. */
+  readonly untestedFiles: readonly UntestedFile[];
   /** The `--collect` command for the missing evidence. */
   readonly remedy?: string | undefined;
   /** Saved evidence about other servers or other locks. */

@@ -31,6 +31,7 @@ import {
   nextTitle,
   sourceText,
   toneOf,
+  untestedLines,
   wordOf,
 } from './checklist.ts';
 
@@ -58,7 +59,7 @@ export function checklistDocument(report: ChecklistReport, runs = '.'): ReportDo
     coverageTable(report.coverage) ?? untested,
     section('What ran where', [
       testedTable(report),
-      ...factLines({ 'Not tested': report.notTested }),
+      ...factLines({ 'Not tested': untestedLines(report) }),
     ]),
     section('The twelve points', [pointTable(report)]),
     section('Missing evidence', [

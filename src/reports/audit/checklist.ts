@@ -75,7 +75,7 @@ export function renderChecklist(
     ...listed('Risks:', openRisks(report)),
     ...acceptanceLines(report).flatMap((text) => hang(text, 0, columns)),
     ...listed('Accepted risks:', verbose ? report.acceptedRisks : []),
-    ...listed('Not tested:', report.notTested),
+    ...listed('Not tested:', untestedLines(report)),
     ...listed('Not counted:', report.notCounted),
     ...nextLines(report),
     paint[decision.tone](oneLine(decision.text)),
@@ -151,6 +151,10 @@ export function missingLines({ points, file }: ChecklistReport): readonly string
   );
 }
 
+export function untestedLines({ untestedFiles, notTested }: ChecklistReport): readonly string[] {
+  return [...untestedFiles.map(({ file, reason }) => `${file}: ${reason}`), ...notTested];
+}
+
 export function observedLines({ observed = [] }: PointResult): readonly string[] {
   return observed.map((text) => oneLine(`observed: ${text}`));
 }
@@ -189,15 +193,23 @@ export function wordOf(point: PointResult): string {
 
 /** Whether to ship. */
 export function decisionSpan(report: ChecklistReport): TonedText {
-  const { service, verdict, points, isProgramUntested } = report;
+  const { service, verdict, points, isProgramUntested, untestedFiles } = report;
   const count = amount(points.filter(({ state }) => state === verdict).length, 'point');
   if (verdict === 'failed') return { text: `Do not ship ${service}: ${count} failed`, tone: 'bad' };
   if (verdict === 'unanswered')
     return { text: `Do not ship ${service} yet: ${count} open`, tone: 'bad' };
   const risks = openRisks(report);
-  const limit = isProgramUntested ? ' (statements only; the program was not run)' : '';
+  const files = untestedFiles.map(({ file }) => file).join(', ');
+  const limits = [
+    ...(isProgramUntested ? ['statements only; the program was not run'] : []),
+    ...(files === '' ? [] : [`not tested: ${files}`]),
+  ];
+  const limit = limits.length === 0 ? '' : ` (${limits.join('; ')})`;
   return risks.length === 0
-    ? { text: `Ship ${service}: every point is answered${limit}`, tone: 'good' }
+    ? {
+        text: `Ship ${service}: every point is answered${limit}`,
+        tone: files === '' ? 'good' : 'warn',
+      }
     : {
         text: `Ship ${service} if you accept ${amount(risks.length, 'risk')}${limit}`,
         tone: 'warn',

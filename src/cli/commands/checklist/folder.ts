@@ -1,12 +1,11 @@
-/** Finds the scenarios and application files of the current folder that test the team's code. */
-import { existsSync, readdirSync } from 'node:fs';
-import { dirname, join, parse, resolve } from 'node:path';
+/** Finds the scenarios and application files beside the checklist and in the current folder. */
+import { existsSync, readdirSync, realpathSync } from 'node:fs';
+import { dirname, join, parse, relative, resolve } from 'node:path';
 import { parse as parseYaml } from 'yaml';
 import { z } from 'zod';
-import type { SubjectFile } from '../../../audit/checklist/evidence.ts';
+import type { SavedEvidence, SubjectFile } from '../../../audit/checklist/evidence.ts';
 import { scriptText } from '../../../chaos/store/fingerprint.ts';
 import { kindOfTestFile } from '../../../domain/run/file-kinds.ts';
-import { defaultAppFile } from '../test/options.ts';
 import { usesCustomWorker } from './saved-runs.ts';
 import { isTestedFile } from '../../../chaos/store/tested-source.ts';
 
@@ -24,28 +23,38 @@ const headShape = z.object({
   faults: z.array(z.string()).optional().catch(undefined),
 });
 
-export function folderFiles(): readonly SubjectFile[] {
-  return ['.', 'scenarios']
+export function folderFiles(
+  checklistFile: string,
+): Required<Pick<SavedEvidence, 'files' | 'examples'>> {
+  const folders = new Set(['.', relative('.', realpathSync(dirname(checklistFile))) || '.']);
+  const heads = [...new Set([...folders].flatMap((folder) => [folder, join(folder, 'scenarios')]))]
     .filter((folder) => existsSync(`${folder}/.`))
     .flatMap((folder) => readdirSync(folder).map((name) => join(folder, name)))
-    .filter((file) => /\.ya?ml$/.test(file))
+    .filter((file) => /\.(?:ya?ml|json)$/i.test(file))
     .sort()
-    .flatMap((file) => describeFile(file, scriptText(file) ?? '') ?? [])
-    .map((one) => ({ ...one, isSource: (source) => isTestedFile(source, one.file) }));
+    .flatMap((file) => describeFile(file, scriptText(file) ?? '') ?? []);
+  return {
+    files: heads
+      .filter(({ isExample }) => isExample !== true)
+      .map((one) => ({ ...one, isSource: (source) => isTestedFile(source, one.file) })),
+    examples: heads.filter(({ isExample }) => isExample === true),
+  };
 }
 
-type FileHead = Omit<SubjectFile, 'isSource'>;
+type FileHead = Omit<SubjectFile, 'isSource'> & { readonly isExample?: boolean };
 
 function describeFile(file: string, text: string): FileHead | undefined {
+  // A lock file of a package manager is slow to parse.
+  if (file.endsWith('.json') && !/"(?:app|resource|steps)"\s*:\s*[{[]/.test(text)) return undefined;
   const head = readHead(text);
   if (head === undefined) return invalidFile(file, text);
   const { name, app, lock, worker, resource, faults } = head;
   const isApplication = app?.command !== undefined;
   if (!isApplication && resource === undefined) return invalidFile(file, text);
   const hasWorker = usesCustomWorker({ name, text, folder: worker && resolve(dirname(file)) });
-  if (!isApplication && !hasWorker && resource?.work === undefined) return undefined;
+  const isExample = !isApplication && !hasWorker && resource?.work === undefined;
   const kinds = [lock?.system, worker?.targets].flatMap((one) => one ?? []);
-  return { name, file, isApplication, faults, kinds };
+  return { name, file, isApplication, faults, kinds, isExample };
 }
 
 function readHead(text: string): z.output<typeof headShape> | undefined {
@@ -59,7 +68,11 @@ function readHead(text: string): z.output<typeof headShape> | undefined {
 
 /** A file of ours with an error must not drop out of the gate. */
 function invalidFile(file: string, text: string): FileHead | undefined {
-  if (file !== defaultAppFile && !/^invariants:/m.test(text)) return undefined;
+  const isOurs =
+    /(?:^|\/)fencepost\.app\.ya?ml$/.test(file) ||
+    /^invariants:/m.test(text) ||
+    (/^app:/m.test(text) && /^(?:lock|faults):/m.test(text) && /^version:/m.test(text));
+  if (!isOurs) return undefined;
   const isApplication = kindOfTestFile(text) !== 'scenario';
   return { name: parse(file).name, file, isApplication, kinds: [], faults: undefined };
 }

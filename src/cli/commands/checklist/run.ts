@@ -46,9 +46,11 @@ export async function checklist(
   const nowMs = Date.now();
   const suites = await auditSuites();
   const given = parseChecklist(await readChecklist(file), file, combineChecks(suites), nowMs);
-  const files = folderFiles();
-  const read = (): Promise<SavedEvidence> =>
-    readEvidence(options.runs, options.audit ?? [], files, given.code);
+  const { files, examples } = folderFiles(file);
+  const read = async (): Promise<SavedEvidence> => ({
+    ...(await readEvidence(options.runs, options.audit ?? [], files, given.code)),
+    examples,
+  });
   const failure =
     options.collect && (await (await import('./collect.ts')).collect(given, read, options, io));
   if (failure === exitCodes.interrupted) return failure;

@@ -10,6 +10,7 @@ import { resultOfRun } from '../../../../src/domain/result/of-run.ts';
 import { resultOfTest } from '../../../../src/domain/result/of-test.ts';
 import type { AppReport } from '../../../../src/domain/run/app-report.ts';
 import type { CellReport, RunReport } from '../../../../src/domain/run/run-report.ts';
+import { decisionSpan } from '../../../../src/reports/audit/checklist.ts';
 import { evidenceOf } from '../../../helpers/checklist.ts';
 import { pointIds, type PointId } from '../../../../src/domain/audit/point-ids.ts';
 
@@ -153,7 +154,12 @@ const damages: Record<string, (saved: Saved, seed: number) => unknown> = {
 };
 
 test('the saved results are a clean pass', () => {
-  expect(judge(original)).toMatchObject({ verdict: 'passed', risks: [], notCounted: [] });
+  expect(judge(original)).toMatchObject({
+    verdict: 'passed',
+    risks: [],
+    notCounted: [],
+    untestedFiles: [],
+  });
 });
 
 test.each(Object.keys(damages))(
@@ -190,6 +196,8 @@ test.each([
 ])('a file for %s that never ran leaves it %s with %i risks', (kind, verdict, count) => {
   const report = judge({ ...original, files: [...original.files, ['mail', 'mail', [kind]]] });
   expect([report.verdict, report.risks.length]).toEqual([verdict, count]);
+  expect(report.untestedFiles).toMatchObject([{ file: 'mail' }]);
+  expect(decisionSpan(report).text).toContain('not tested: mail');
 });
 
 test('a signature does not excuse two files with one name', () => {

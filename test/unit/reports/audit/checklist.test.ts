@@ -25,6 +25,7 @@ const report: ChecklistReport = {
   isProgramUntested: false,
   tested: [],
   notTested: [],
+  untestedFiles: [],
   notCounted: [],
   signatures: [],
   points: [
