@@ -140,6 +140,7 @@ const source = z.object({
   files: z.record(z.string(), z.string()),
   commit: z.string().optional(),
   tree: z.string().optional(),
+  named: z.array(z.string()).optional(),
 });
 
 export const provenanceShape = z.object({

@@ -1,32 +1,31 @@
 /** Compares the code of saved results with the files as they are now. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { amount } from '../../domain/amount.ts';
 import { globMatcher } from '../../domain/glob.ts';
 import type { CodeScope, SourceChange, TestedSource } from '../../domain/run/provenance.ts';
-import { entriesIn } from '../../platform/files/project-files.ts';
+import { statsOf } from './code-files.ts';
+import { outputMark } from './file-digest.ts';
 import { scriptDigest } from './fingerprint.ts';
 import {
-  outputMark,
   projectDigests,
+  projectRoot,
   type FileDigest,
   type ProjectDigests,
 } from './project-digests.ts';
 import { sha256 } from './run-seal.ts';
-import { manifestName } from './tested-source.ts';
-
-/** Downloaded shards are nested as deeply as ARTIFACT/fencepost-runs/RUN. */
-const maxRunDepth = 3;
+import { readManifest, readOutputs, runFoldersIn } from './saved-projects.ts';
+import { namedBy } from './tested-source.ts';
 
 /** It reads each project once, so a later comparison needs a new object. */
 export class SourceChanges {
-  readonly #runs: string;
+  readonly #runs: readonly string[];
   readonly #scope: CodeScope | undefined;
   readonly #projects = new Map<string, ProjectDigests | undefined>();
   readonly #changes = new Map<TestedSource, SourceChange | undefined>();
 
   constructor(runs: string, scope?: CodeScope) {
-    this.#runs = runs;
+    this.#runs = runFoldersIn(runs);
     this.#scope = scope;
   }
 
@@ -35,7 +34,8 @@ export class SourceChanges {
     return this.#changes.get(source);
   }
 
-  #compare({ paths, files, tree }: TestedSource): SourceChange | undefined {
+  #compare(source: TestedSource): SourceChange | undefined {
+    const { paths, files, tree } = source;
     const file = paths.find((path) => existsSync(path));
     if (file === undefined)
       return {
@@ -48,20 +48,38 @@ export class SourceChanges {
     );
     return named.length > 0 || tree === undefined
       ? changeOf(named)
-      : this.#compareProject(folder, tree);
+      : this.#compareProject(folder, tree, namedBy(source, folder));
   }
 
-  #compareProject(folder: string, tree: string): SourceChange | undefined {
-    if (!this.#projects.has(folder)) this.#projects.set(folder, projectDigests(folder));
-    const project = this.#projects.get(folder);
+  #compareProject(
+    folder: string,
+    tree: string,
+    named: readonly string[],
+  ): SourceChange | undefined {
+    const { include = [], exclude = [] } = this.#scope ?? {};
+    const key = JSON.stringify([folder, named]);
+    if (!this.#projects.has(key))
+      this.#projects.set(key, projectDigests(projectRoot(folder), { named, include }));
+    const project = this.#projects.get(key);
     if (project === undefined)
-      return { known: false, text: 'the project has too many files to compare them without Git' };
-    const code = project.files.filter(([, digest]) => digest !== outputMark);
-    if (sha256(JSON.stringify(code)) === tree) return undefined;
-    const saved = findManifest(this.#runs, tree, maxRunDepth);
+      return { known: false, text: 'the project has too many files to compare them' };
+    const { root, files } = project;
+    if (sha256(JSON.stringify(files.filter(([, digest]) => digest !== outputMark))) === tree)
+      return undefined;
+    const saved = readManifest(this.#runs, tree);
     if (saved === undefined) return { known: true, text: 'the code has changed since the test' };
+    const globs = exclude.map((glob) => relative(root, glob));
+    const isExcluded = globMatcher(
+      globs.flatMap((glob) => [glob, `${glob}/*`]),
+      'exact',
+    );
+    // Only its exact path excludes a file that the command names.
+    const kept = named.filter((path) => !exclude.includes(path));
+    const outputs = { own: readOutputs(this.#runs, tree), all: readOutputs(this.#runs) };
     return changeOf(
-      changedPaths(saved, project.files).filter(scopeMatcher(project.root, this.#scope)),
+      changedPaths(saved, project, outputs).filter(
+        (path) => !isExcluded(path) || kept.includes(join(root, path)),
+      ),
     );
   }
 }
@@ -73,41 +91,20 @@ function changeOf([first, ...more]: readonly string[]): SourceChange | undefined
   return { known: true, text: `${subject} changed since the test` };
 }
 
+/** @param outputs the files that this run wrote, and those that any run wrote */
 function changedPaths(
   saved: readonly FileDigest[],
-  current: readonly FileDigest[],
+  { root, files }: ProjectDigests,
+  outputs: Readonly<Record<'own' | 'all', ReadonlySet<string>>>,
 ): readonly string[] {
-  const [before, after] = [new Map(saved), new Map(current)];
+  const digestsOf = (list: readonly FileDigest[]): ReadonlyMap<string, string> =>
+    new Map(list.map(([path, digest]) => [path, digest]));
+  const [before, after] = [digestsOf(saved), digestsOf(files)];
   return [...new Set([...before.keys(), ...after.keys()])].filter((path) => {
-    const digests = [before.get(path), after.get(path)];
-    return digests[0] !== digests[1] && !digests.includes(outputMark);
+    const [then, now] = [before.get(path), after.get(path)];
+    if (then === now || [then, now].includes(outputMark)) return false;
+    if ((then === undefined ? outputs.all : outputs.own).has(path)) return false;
+    // A file that exists but is not listed counted only for another checklist, or an older release.
+    return now !== undefined || statsOf(join(root, path)) === undefined;
   });
-}
-
-function scopeMatcher(root: string, scope: CodeScope | undefined): (path: string) => boolean {
-  const { include = [root], exclude = [] } = scope ?? {};
-  const globs = exclude.map((glob) => relative(root, glob));
-  const isExcluded = globMatcher(
-    globs.flatMap((glob) => [glob, `${glob}/*`]),
-    'exact',
-  );
-  return (path) =>
-    !isExcluded(path) && include.some((one) => join(root, path, '/').startsWith(join(one, '/')));
-}
-
-/** Its digest shows that fencepost wrote it. */
-function findManifest(
-  folder: string,
-  tree: string,
-  depth: number,
-): readonly FileDigest[] | undefined {
-  const file = join(folder, manifestName(tree));
-  const text = existsSync(file) ? readFileSync(file, 'utf8') : '';
-  if (sha256(text) === tree) return JSON.parse(text) as readonly FileDigest[];
-  if (depth === 0 || existsSync(join(folder, 'plan.json'))) return undefined;
-  for (const entry of entriesIn(folder).filter((one) => one.isDirectory())) {
-    const found = findManifest(join(folder, entry.name), tree, depth - 1);
-    if (found !== undefined) return found;
-  }
-  return undefined;
 }

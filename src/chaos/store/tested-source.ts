@@ -1,32 +1,50 @@
 /** Ties a test to the code that it ran, so that the checklist can tell when that code has changed. */
 import { existsSync, realpathSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { TestedSource } from '../../domain/run/provenance.ts';
 import { scriptDigest } from './fingerprint.ts';
 import { sha256 } from './run-seal.ts';
-import { git, hasUncommittedCode, projectDigests, repositoryOf } from './project-digests.ts';
+import { includedPaths, namedPaths } from './added-code.ts';
+import { isExcluded } from './code-files.ts';
+import { manifestName } from './saved-projects.ts';
+import {
+  git,
+  hasUncommittedCode,
+  projectDigests,
+  projectRoot,
+  repositoryOf,
+} from './project-digests.ts';
 import { writeRunFile } from './run-folder.ts';
 
 /**
  * Also saves the digest of each file of the project in the run folder.
  * @param names the scripts, templates and SQL files that the file names, relative to it
+ * @param words other words that may be the paths of files or folders, relative to it or absolute
  */
 export function testedSource(
   file: string,
   names: readonly string[],
   runFolder: string,
+  words: readonly string[] = [],
 ): TestedSource {
-  const project = projectDigests(dirname(resolve(file)));
-  if (project === undefined) return testedFiles(file, names);
+  const folder = realpathSync(dirname(resolve(file)));
+  const root = projectRoot(folder);
+  const source = testedFiles(
+    file,
+    names.filter((name) => !isExcluded(basename(name), ['logs'])),
+  );
+  const named = namedPaths([...names, ...words], folder, root);
+  const project = projectDigests(root, { named, include: includedPaths(folder, root) });
+  if (project === undefined) return source;
   const manifest = JSON.stringify(project.files);
   const tree = sha256(manifest);
   writeRunFile(runFolder, manifestName(tree), manifest);
-  return { ...testedFiles(file, names), tree };
+  return { ...source, tree, named: named.map((path) => relative(folder, path)) };
 }
 
-/** The scenarios of one run can belong to several projects. */
-export function manifestName(tree: string): string {
-  return `project-${tree.slice(0, 12)}.json`;
+/** @param folder where the tested file is now */
+export function namedBy({ named = [] }: TestedSource, folder: string): readonly string[] {
+  return named.map((path) => resolve(realpathSync(folder), path));
 }
 
 /** Undefined outside a repository. */

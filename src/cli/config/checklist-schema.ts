@@ -116,7 +116,7 @@ function codeScopeOf(
 ): CodeScope | undefined {
   if (parsed?.code === undefined) return undefined;
   const folder = realpathSync(dirname(file));
-  const include = parsed.code.include?.flatMap((path, at) => {
+  const include = (parsed.code.include ?? []).flatMap((path, at) => {
     if (existsSync(resolve(folder, path))) return realpathSync(resolve(folder, path));
     problems.push({
       path: ['code', 'include', at],

@@ -9,6 +9,8 @@ export interface TestedSource {
   readonly commit?: string | undefined;
   /** A digest of the files of the project. */
   readonly tree?: string | undefined;
+  /** The files and folders that it names, by their path from its folder. `tree` covers them too. */
+  readonly named?: readonly string[] | undefined;
 }
 
 /** How a test was started. */
@@ -26,10 +28,10 @@ export interface TestOrigin {
   readonly source?: TestedSource;
 }
 
-/** The part of a project whose changes make a result stale. All paths are absolute. */
+/** Changes to the set of files that can make a result stale. All paths are absolute. */
 export interface CodeScope {
-  /** Files and folders. Undefined for the whole project. */
-  readonly include: readonly string[] | undefined;
+  /** Files and folders that count besides the project. */
+  readonly include: readonly string[];
   /** Globs. */
   readonly exclude: readonly string[];
 }

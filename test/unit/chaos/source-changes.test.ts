@@ -1,16 +1,31 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { pathWords } from '../../../src/chaos/store/added-code.ts';
+import { saveOutputs } from '../../../src/chaos/store/program-outputs.ts';
 import { SourceChanges } from '../../../src/chaos/store/source-changes.ts';
 import { testedSource } from '../../../src/chaos/store/tested-source.ts';
 import { parseChecklist } from '../../../src/cli/config/checklist-schema.ts';
 
-function testedProject(hasGit: boolean) {
-  const root = mkdtempSync(join(tmpdir(), 'fencepost-project-'));
+function testedProject(
+  hasGit: boolean,
+  files: Record<string, string> = {},
+  command: string[] = [],
+) {
+  const parent = mkdtempSync(join(tmpdir(), 'fencepost-project-'));
+  const root = join(parent, 'project');
   onTestFinished(() => {
-    rmSync(root, { recursive: true });
+    rmSync(parent, { recursive: true });
   });
   const write = (name: string, text = 'new') => {
     mkdirSync(dirname(join(root, name)), { recursive: true });
@@ -18,24 +33,33 @@ function testedProject(hasGit: boolean) {
   };
   const git = (...args: string[]) => execFileSync('git', args, { cwd: root, stdio: 'ignore' });
   for (const name of ['pay/app.yaml', 'pay/lib/pay.js', 'shared/lock.js']) write(name, 'old');
+  for (const [name, text] of Object.entries(files)) write(name, text);
   if (hasGit) git('init');
-  const source = testedSource(
-    join(root, 'pay/app.yaml'),
-    [],
-    join(root, 'pay/results/20261210-120000-abcd'),
-  );
+  const runFolder = join(root, 'pay/results/20261210-120000-abcd');
+  const start = () => testedSource(join(root, 'pay/app.yaml'), [], runFolder, pathWords(command));
+  const source = start();
   if (hasGit) git('add', '.');
-  const change = (code?: object) => {
-    const text = JSON.stringify({ version: 1, service: 'pay', code, points: {} });
-    const checklist = parseChecklist(text, join(root, 'pay/checklist.yaml'), [], 0);
-    return new SourceChanges(join(root, 'pay/results'), checklist.code).since(source)?.text;
+  const change = (code?: object, tested = source) => {
+    const checklist = parseChecklist(checklistText(code), join(root, 'pay/checklist.yaml'), [], 0);
+    return new SourceChanges(join(root, 'pay/results'), checklist.code).since(tested)?.text;
   };
-  return { root, write, change };
+  return { root, write, change, source, runFolder, start };
 }
+
+const checklistText = (code?: object) =>
+  JSON.stringify({ version: 1, service: 'pay', code, points: {} });
 
 test.each([true, false])('only code makes a result stale (with Git: %s)', (hasGit) => {
   const { root, write, change } = testedProject(hasGit);
-  for (const name of ['README.md', 'logo.png', 'fencepost.waivers.yaml', 'app.log'])
+  for (const name of [
+    'README.md',
+    'logo.png',
+    'fencepost.waivers.yaml',
+    'app.log',
+    'app.log.1',
+    'logs/monday.txt',
+    'target/maven-status/files.lst',
+  ])
     write(`pay/${name}`);
   write('pay/saved.json', '{\n  "schemaVersion": 1,\n  "target": ""\n}');
   expect(change()).toBeUndefined();
@@ -61,16 +85,92 @@ test('the state folder is left out by its place, and not by its name', () => {
   expect(change()).toContain('labs/lock.js');
 });
 
-test('a checklist narrows the files, but not to a path that does not exist', () => {
-  const { write, change } = testedProject(true);
-  const code = { include: ['.', '../shared'], exclude: ['*.test.js'] };
-  write('payroll/job.js');
-  write('pay/lib/pay.test.js');
+test.each([
+  'pay/target/classes/log/Pay.class',
+  'pay/node_modules/key/index.js',
+  'pay/.venv/lib/key.py',
+  'pay/.env',
+])('%s counts, although Git ignores it', (name) => {
+  const { write, change } = testedProject(true, { '.gitignore': `${name}\n`, [name]: 'old\0' });
+  expect(change()).toBeUndefined();
+  write(name, 'new\0');
+  expect(change()).toContain(name);
+});
+
+test.each([
+  ['../lib/pay.jar', ['java', '-cp', 'x.jar:../../lib/*', 'Pay']],
+  ['../app/key.py', ['sh', '-c', 'python3 ../../app/main.py']],
+  ['pay/job.md', ['run', '--script=job.md']],
+])('%s counts for the command %j', (name, command) => {
+  const { write, change } = testedProject(true, { [name]: 'old', '../app/main.py': '' }, command);
+  expect(change()).toBeUndefined();
+  write(name);
+  expect(change()).toContain(name);
+});
+
+test('a symbolic link counts with its target', () => {
+  const { root, write, change, start } = testedProject(true, { '../key/index.js': 'old' });
+  const link = join(root, 'pay/key');
+  symlinkSync('../../key', link);
+  symlinkSync('..', join(root, 'pay/loop'));
+  const source = start();
+  expect(change(undefined, source)).toBeUndefined();
+  write('../key/index.js');
+  expect(change(undefined, source)).toContain('key/index.js');
+  rmSync(link);
+  symlinkSync('lib', link);
+  expect(change(undefined, source)).toContain('pay/key');
+});
+
+test('what the program wrote does not count, but a build during the test does', () => {
+  const { root, write, change, source, runFolder } = testedProject(true, {
+    '.gitignore': 'var\ndist\n',
+    'var/trace': 'one\n',
+    'dist/pay.js': 'old',
+  });
+  appendFileSync(join(root, 'var/trace'), 'two\n');
+  write('var/12345');
+  write('dist/pay.js');
+  appendFileSync(join(root, 'pay/lib/pay.js'), ' and new');
+  saveOutputs(source, runFolder);
+  write('var/trace', 'rotated');
+  expect(change()).toMatch(/^dist\/pay.js and 1 more file /);
+  write('dist/pay.js', 'old');
+  write('pay/lib/pay.js', 'old');
+  expect(change()).toBeUndefined();
+});
+
+test('a checklist adds and excludes files, but not a path that does not exist', () => {
+  const code = { include: ['mail', '../../tools'], exclude: ['*.test.js', '../payroll'] };
+  const added = ['pay/mail/paid.md', '../tools/key'];
+  const { write, change } = testedProject(true, {
+    ...Object.fromEntries(added.map((name) => [name, 'old'])),
+    'pay/checklist.yaml': checklistText(code),
+  });
+  for (const name of ['payroll/job.js', 'pay/lib/pay.test.js', 'pay/mail/README.md']) write(name);
   expect(change()).toBeDefined();
   expect(change(code)).toBeUndefined();
-  write('shared/lock.js');
-  expect(change(code)).toContain('shared/lock.js');
+  for (const name of [...added, 'shared/lock.js']) {
+    write(name);
+    expect(change(code)).toContain(name);
+    write(name, 'old');
+  }
   expect(() => change({ include: ['../shard'] })).toThrow(
     expect.objectContaining({ code: 'bad-checklist' }),
   );
+});
+
+test('a result of 0.7.0 is current unless there is a build that it did not record', () => {
+  const { write, change, source } = testedProject(true);
+  const blob = createHash('sha1').update('blob 3\0old').digest('hex');
+  const manifest = JSON.stringify(
+    ['pay/app.yaml', 'pay/lib/pay.js', 'shared/lock.js'].map((path) => [path, blob]),
+  );
+  const tree = createHash('sha256').update(manifest).digest('hex');
+  write(`pay/results/20261201-120000-abcd/project-${tree.slice(0, 12)}.json`, manifest);
+  const old = { paths: source.paths, files: source.files, tree };
+  expect(change(undefined, old)).toBeUndefined();
+  write('.git/info/exclude', 'target\n');
+  write('target/pay.jar');
+  expect(change(undefined, old)).toContain('target/pay.jar');
 });

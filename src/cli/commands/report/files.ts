@@ -4,6 +4,7 @@
  */
 import { accessSync, constants, existsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { saveOutputs } from '../../../chaos/store/program-outputs.ts';
 import { pointLatest, writeRunFile, type StoredRun } from '../../../chaos/store/run-folder.ts';
 import { sealRun } from '../../../chaos/store/run-seal.ts';
 import { exitCodes, systemReason, UsageError, type ExitCode } from '../../../domain/errors.ts';
@@ -61,7 +62,11 @@ export async function publishReport(
         });
   const sarif =
     !('cells' in report) && hasLocation(report) ? join(folder, 'report.sarif') : undefined;
+  const sources = 'cells' in report ? Object.values(report.sources ?? {}) : [report.origin?.source];
   const unwritten = [
+    ...whyLost('the list of the files that the program wrote could not be saved', () => {
+      for (const source of sources) if (source) saveOutputs(source, folder);
+    }),
     ...lost,
     ...write(join(folder, 'report.html'), 'html'),
     ...write(join(folder, 'junit.xml'), 'junit'),

@@ -1,9 +1,10 @@
 /** Records what a test ran, for the checklist and for merging shards. */
-import { sep } from 'node:path';
+import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { allSteps } from '../../../app-test/file/schema.ts';
 import type { TestRequest } from '../../../app-test/sweep/test-state.ts';
+import { pathWords } from '../../../chaos/store/added-code.ts';
 import { fingerprintOf, relativeWords, scriptDigests } from '../../../chaos/store/fingerprint.ts';
-import { testedSource } from '../../../chaos/store/tested-source.ts';
+import { testedFiles, testedSource } from '../../../chaos/store/tested-source.ts';
 import { version } from '../../version.ts';
 import { shippedScenarios } from '../run/scenario-files.ts';
 import { defaultAppFile, type TestOptions } from './options.ts';
@@ -21,25 +22,33 @@ export function identityOf(
 ): Pick<TestRequest, 'origin' | 'shard'> {
   // These differ between machines, as the environment does.
   const spec = { ...file, envFromFiles: undefined, inputFiles: undefined };
+  const { command, b, companions = {}, files = {}, env_file: envFiles = [] } = spec.app;
+  const commands = [command, b?.command ?? [], ...Object.values(companions)];
+  // Commands run in `app.cwd`.
+  const cwd = relative(dirname(resolve(path)), folder) || '.';
+  const fromFile = (word: string): string => (isAbsolute(word) ? word : join(cwd, word));
+  const paths = commands.flatMap(pathWords);
+  const names = [
+    ...commands
+      .flatMap(relativeWords)
+      .filter((word) => paths.includes(word))
+      .map(fromFile),
+    ...[...allSteps(spec), ...spec.invariants].flatMap(({ sql }) => sql?.file ?? []),
+    ...Object.values(files).flatMap(({ template }) => template ?? []),
+  ];
+  const searchPaths = Object.entries({ ...spec.app.env, ...b?.env }).flatMap(([name, value]) =>
+    name.endsWith('PATH') ? String(value) : [],
+  );
+  const words = [cwd, ...envFiles, ...[...paths, ...pathWords(searchPaths)].map(fromFile)];
+  const example = folder.startsWith(shippedScenarios + sep);
   const origin = {
     file: path === defaultAppFile ? undefined : path,
-    example: folder.startsWith(shippedScenarios + sep),
+    example,
     only,
     ...(collecting && only !== undefined && { isSample: true }),
     distinctB: spec.app.b !== undefined || Object.keys(spec.app.operations ?? {}).length > 1,
-    source: testedSource(
-      path,
-      [
-        ...[
-          spec.app.command,
-          spec.app.b?.command ?? [],
-          ...Object.values(spec.app.companions ?? {}),
-        ].flatMap(relativeWords),
-        ...[...allSteps(spec), ...spec.invariants].flatMap(({ sql }) => sql?.file ?? []),
-        ...Object.values(spec.app.files ?? {}).flatMap(({ template }) => template ?? []),
-      ],
-      runFolder,
-    ),
+    // No checklist counts an example.
+    source: example ? testedFiles(path, names) : testedSource(path, names, runFolder, words),
   };
   if (shard === undefined) return { origin, shard };
   const scripts = scriptDigests(spec.app.command, folder);
