@@ -6,7 +6,7 @@ permissions:
   contents: read
 env:
   # The path or URL of the file from `npm pack`.
-  FENCEPOST_TARBALL: ${{ vars.FENCEPOST_TARBALL || './vendor/fencepost.tgz' }}
+  FENCEPOST_TARBALL: ${{ vars.FENCEPOST_TARBALL || './chaos/fencepost.tgz' }}
 jobs:
   chaos:
     runs-on: ubuntu-latest

@@ -12,7 +12,7 @@ permissions:
   contents: read
 env:
   # The path or URL of the file from `npm pack`.
-  FENCEPOST_TARBALL: ${{ vars.FENCEPOST_TARBALL || './vendor/fencepost.tgz' }}
+  FENCEPOST_TARBALL: ${{ vars.FENCEPOST_TARBALL || './chaos/fencepost.tgz' }}
 jobs:
   lab:
     if: github.event_name == 'pull_request'

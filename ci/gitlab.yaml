@@ -8,7 +8,7 @@
   timeout: 45m
   variables:
     # The path or URL of the file from `npm pack`. A project variable overrides it.
-    FENCEPOST_TARBALL: ./vendor/fencepost.tgz
+    FENCEPOST_TARBALL: ./chaos/fencepost.tgz
   before_script:
     - npm install --global "$FENCEPOST_TARBALL"
     # Build the program. Replace this line for other languages.
