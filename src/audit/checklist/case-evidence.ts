@@ -186,7 +186,9 @@ function gapOf(track: CaseTrack, lacking: readonly Circumstance[], id: PointId):
     faults.includes(name.replace(`${track.subject}.`, '')),
   );
   const omission = skipped.find(({ lacksPermission }) => lacksPermission === true) ?? skipped[0];
-  const wasTried = omission !== undefined || cases.some(({ fault = '' }) => faults.includes(fault));
+  const wasTried =
+    omission !== undefined ||
+    cases.some(({ fault = '', lacksPairs }) => faults.includes(fault) && lacksPairs !== true);
   return {
     source: trackName({ ...track, fault: names }),
     state: 'unknown',

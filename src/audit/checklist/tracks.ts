@@ -22,6 +22,7 @@ export interface CaseTrack extends Pick<
   | 'servers'
   | 'source'
   | 'isPartial'
+  | 'lacksPairs'
   | 'isSample'
   | 'keyTrial'
   | 'hasUnconfirmedViolation'

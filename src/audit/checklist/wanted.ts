@@ -60,7 +60,9 @@ function isNewest(track: CaseTrack, tracks: readonly CaseTrack[]): boolean {
 /** A violation is final, because a repetition could only hide it. */
 function isDecided(fault: string, current: readonly CaseTrack[]): boolean {
   const newest = current.find(
-    (one) => one.fault === fault && !(one.isPartial && one.outcome === 'passed'),
+    (one) =>
+      one.fault === fault &&
+      !((one.isPartial || one.lacksPairs === true) && one.outcome === 'passed'),
   );
   return (
     newest !== undefined &&

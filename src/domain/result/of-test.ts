@@ -133,6 +133,11 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
     .reduce((sum, { count }) => sum + count, 0);
   const limit =
     untestedPairs === 0 ? '' : ` (${amount(untestedPairs, 'more pair')} not run or not reached)`;
+  const circumstances = circumstancesOf(test, fault, trials);
+  const lacksPairs =
+    origin?.maxPairs !== undefined &&
+    untestedPairs > 0 &&
+    circumstances.length < traitsOf(fault).standsFor.length;
   return {
     subject: name,
     title: `${passed} of ${trials.length} trials passed${limit}${repeatText(trials)}`,
@@ -140,7 +145,8 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
     source: origin?.source,
     servers: serversOf(test),
     fault,
-    circumstances: circumstancesOf(test, fault, trials),
+    circumstances,
+    ...(lacksPairs && { lacksPairs }),
     verdicts: [...findings.map(findingVerdict), ...heldVerdicts(test, trials, findings)],
     isPartial: !isComplete(test, fault),
     isSample: origin?.isSample,

@@ -52,6 +52,8 @@ export interface Case {
   readonly problems: readonly string[];
   /** The user limited it. It can fail, but does not stand for all its trials. */
   readonly isPartial: boolean;
+  /** `--max-pairs` left out pairs that could show more circumstances. */
+  readonly lacksPairs?: boolean;
   /** One trial on the team's servers. It adds to the exploration of its fault, and does not replace it. */
   readonly isSample?: boolean | undefined;
   /** The ID of the trial that is most worth repeating on other servers. */

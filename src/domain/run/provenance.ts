@@ -20,6 +20,8 @@ export interface TestOrigin {
   /** Whether the program ships with fencepost. */
   readonly example: boolean;
   readonly only?: string | undefined;
+  /** `--max-pairs`, if it was given. */
+  readonly maxPairs?: number;
   /** The checklist chose those trials, to see on the team's servers what it had explored in the lab. */
   readonly isSample?: boolean;
   /** B had its own command, environment or trigger. */

@@ -111,6 +111,7 @@ function nextStep(runs: readonly Run[], servers = staging, allowWrites: string[]
 test.each<[string, Run[], string | undefined]>([
   ['nothing', [], 'lab pause,lose-primary,change-leader'],
   ['an interrupted test', [{ pause: {}, 'lose-primary': interrupted }], 'lab lose-primary'],
+  ['a pass without pairs', [{ ...explored, pause: { lacksPairs: true } }], 'lab pause'],
   ['a pass of other code', [{ ...explored, pause: changed }], 'lab pause'],
   [
     'a pass of another file',

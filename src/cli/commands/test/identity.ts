@@ -45,6 +45,7 @@ export function identityOf(
     file: path === defaultAppFile ? undefined : path,
     example,
     only,
+    ...(maxPairs !== undefined && { maxPairs }),
     ...(collecting && only !== undefined && { isSample: true }),
     distinctB: spec.app.b !== undefined || Object.keys(spec.app.operations ?? {}).length > 1,
     // No checklist counts an example.
