@@ -69,6 +69,9 @@ test('the audit reads the replicas that can be promoted, with the waivers beside
 test('a program is explored in the lab, and the cluster loses one replica once that is allowed', async () => {
   const { checklist, expectExit, folder } = gate;
   await checklist(0, collect);
+  expect(readFileSync(join(folder, 'fencepost-runs/audit.json'), 'utf8')).toContain(
+    'observed in the tests',
+  );
   expect(staging().actions()).toEqual([]);
   const { tested, points } = await checklist(0, `${collect} --allow lose-replica`);
   expect(tested).toMatchObject([

@@ -24,6 +24,14 @@ const describers: Readonly<Partial<Record<PointId, (uses: readonly LockUse[]) =>
   },
 };
 
+/** The shortest lease of the current code. */
+export function observedLeaseMs(tracks: readonly CaseTrack[]): number | undefined {
+  const own = tracks.filter(
+    ({ hasChanged, standing }) => !hasChanged && standing !== 'other-system',
+  );
+  return rangeOf(own.flatMap(({ result }) => result.lockUse?.leaseMs ?? []))?.minMs;
+}
+
 export function observedFor(id: PointId, tracks: readonly CaseTrack[]): readonly string[] {
   const current = tracks.filter(
     ({ outdated, standing }) => outdated === undefined && standing !== 'other-system',

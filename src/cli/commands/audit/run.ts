@@ -38,6 +38,8 @@ export interface AuditOptions extends TargetOptions {
   readonly failOn: Severity;
   readonly allowUnknown?: readonly string[];
   readonly lease?: number;
+  /** The shortest lease that the tests of a checklist saw. A profile takes precedence. */
+  readonly observedLeaseMs?: number | undefined;
   readonly sampleTime?: number;
   readonly verbose?: true;
   readonly output: string;
@@ -150,12 +152,13 @@ function auditOne(backend: Backend, plan: AuditPlan, io: Io): Promise<AuditRepor
 }
 
 function leaseLimit(
-  { lease }: AuditOptions,
+  { lease, observedLeaseMs }: AuditOptions,
   profile: AuditProfile | undefined,
 ): Pick<Limits, 'leaseMs' | 'leaseFrom'> {
   if (lease !== undefined) return { leaseMs: lease, leaseFrom: '--lease' };
-  if (profile?.leaseMs === undefined) return { leaseMs: defaultLeaseMs };
-  return { leaseMs: profile.leaseMs, leaseFrom: profile.file };
+  if (profile?.leaseMs !== undefined) return { leaseMs: profile.leaseMs, leaseFrom: profile.file };
+  if (observedLeaseMs === undefined) return { leaseMs: defaultLeaseMs };
+  return { leaseMs: observedLeaseMs, leaseFrom: 'observed in the tests' };
 }
 
 function progressWords({ tally, locks }: AuditProgress, elapsedMs: number): string {

@@ -1,5 +1,7 @@
 /** The first step of `checklist --collect`: identifies the chosen servers, and audits them. */
 import { standingOf, type ServiceEvidence } from '../../../audit/checklist/evidence.ts';
+import { observedLeaseMs } from '../../../audit/checklist/observed.ts';
+import { decidingTracks } from '../../../audit/checklist/tracks.ts';
 import type { CaseServers } from '../../../domain/result/result.ts';
 import { lockChannel } from '../../../domain/run/app-report.ts';
 import { displayTarget } from '../../../domain/target.ts';
@@ -83,7 +85,7 @@ export async function auditChosenServers(
       'Choose the servers of that system, or correct `lock` in the checklist.',
     );
   }
-  await saveAudit(options, io);
+  await saveAudit(options, evidence, io);
   return { ...servers, primaryName: primaryNameIn(displayTarget(target)) };
 }
 
@@ -99,18 +101,29 @@ async function auditCopy(
   const plan = await planCompose(options, [{ name: lockChannel, kinds }], io);
   return withCopy(plan, options, io, async ({ deployments }) => {
     const lock = lockIn(deployments);
-    await saveAudit({ ...options, target: [lock.secretUrl] }, io);
+    await saveAudit({ ...options, target: [lock.secretUrl] }, evidence, io);
     return { kind: lock.kind, place };
   });
 }
 
-async function saveAudit(options: ChecklistOptions, io: Io): Promise<void> {
+export function leaseSeenIn(evidence: ServiceEvidence): number | undefined {
+  return observedLeaseMs(decidingTracks(evidence, Infinity));
+}
+
+async function saveAudit(
+  options: ChecklistOptions,
+  evidence: ServiceEvidence,
+  io: Io,
+): Promise<void> {
   const file = collectedAuditFile(options.runs);
   const out = (text: string): Promise<void> => {
     saveInRuns(file, text, io);
     return Promise.resolve();
   };
-  await audit({ ...options, failOn: 'med', output: 'json' }, { ...io, out });
+  await audit(
+    { ...options, observedLeaseMs: leaseSeenIn(evidence), failOn: 'med', output: 'json' },
+    { ...io, out },
+  );
   const inputs = [options.profile ?? [], options.waivers ?? []].flat().join(' and ');
   io.err(`fencepost: audit in ${printable(file + (inputs && `, with ${inputs}`))}\n`);
 }

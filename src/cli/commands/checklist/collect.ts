@@ -8,7 +8,7 @@ import { reportError } from '../../exit.ts';
 import type { Io } from '../../io.ts';
 import { run } from '../run/run.ts';
 import { runTest } from '../test/run.ts';
-import { auditChosenServers, withFilesBeside } from './collect-audit.ts';
+import { auditChosenServers, leaseSeenIn, withFilesBeside } from './collect-audit.ts';
 import {
   isUnfitForLab,
   jobsOf,
@@ -58,6 +58,9 @@ export async function collect(
     collection.evidence = withServices(checklist, await read());
     if (leftFault(code, before, collection.evidence)) return exitCodes.undo;
     if (io.signal.aborted) return exitCodes.interrupted;
+    // The audit must not judge by an assumed lease once a test has seen the real one.
+    if (options.lab !== true && leaseSeenIn(collection.evidence) !== leaseSeenIn(before))
+      await auditChosenServers(auditOptions, collection.evidence, io);
     const hasTimeLeft = performance.now() < endsAtMs;
     if (mayNeedOwnServers && hasTimeLeft && isUnfitForLab(job, step, collection)) {
       io.err(unfitForLabText(job, step, options));
