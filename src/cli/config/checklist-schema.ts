@@ -7,7 +7,7 @@ import type {
   PointSources,
   GatedService,
 } from '../../domain/audit/checklist.ts';
-import { dayStartMs } from '../../domain/day.ts';
+import { dayStartMs, normalDay } from '../../domain/day.ts';
 import { checkShape, durationShape, unknownWord } from '../../platform/files/shapes.ts';
 import {
   readYaml,
@@ -31,9 +31,12 @@ const checklistFile: FileKind = {
 };
 const usualMaxAgeMs = 7 * 86_400_000;
 
-const dayShape = z.string().refine((day) => dayStartMs(day) !== undefined, {
-  error: 'write a date as 2027-01-31',
-});
+const dayShape = z
+  .string()
+  .overwrite(normalDay)
+  .refine((day) => dayStartMs(day) !== undefined, {
+    error: 'write a date as 2027-01-31',
+  });
 
 const answerShape = z.strictObject({
   who: z.string().min(2).max(200),

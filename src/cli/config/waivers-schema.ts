@@ -1,7 +1,7 @@
 /** Schema and parser of a waiver file. */
 import { z } from 'zod';
 import type { CheckDescription } from '../../domain/audit/audit-report.ts';
-import { dayStartMs, daysUntil } from '../../domain/day.ts';
+import { dayStartMs, normalDay, daysUntil } from '../../domain/day.ts';
 import type { Waiver } from '../../domain/audit/waiver.ts';
 import { checkShape, unknownWord } from '../../platform/files/shapes.ts';
 import {
@@ -21,7 +21,7 @@ const waiverShape = z.strictObject({
   scope: z.string().min(1).max(500),
   reason: z.string().min(3).max(2000),
   owner: z.string().min(2).max(200),
-  expires: z.string(),
+  expires: z.string().overwrite(normalDay),
 });
 
 const fileShape = z.strictObject({

@@ -5,7 +5,7 @@ import { draftChecklist, seenOf } from '../../../audit/checklist/draft.ts';
 import { points } from '../../../audit/checklist/points.ts';
 import { sampleLocks } from '../../../audit/run-audit.ts';
 import type { Answer } from '../../../domain/audit/checklist.ts';
-import { dayStartMs } from '../../../domain/day.ts';
+import { dayStartMs, normalDay } from '../../../domain/day.ts';
 import {
   exitCodes,
   systemCode,
@@ -120,7 +120,7 @@ async function sign(
 ): Promise<ReadonlyMap<PointId, Answer>> {
   const when = today();
   const who = await given(options.who, whoQuestion, io);
-  const expires = await given(options.expires, expiryQuestion(when), io);
+  const expires = normalDay(await given(options.expires, expiryQuestion(when), io));
   const entries = [...texts].map(([id, text]): [PointId, Answer] => [
     id,
     { who, when, expires, text, link: undefined, satisfied: true },
@@ -158,9 +158,11 @@ function expiryQuestion(from: string): Question {
     flag: '--expires',
     text: 'Expiry date (2027-01-31): ',
     fault: (answer) => {
-      if (dayStartMs(answer) === undefined)
+      if (dayStartMs(normalDay(answer)) === undefined)
         return `"${answer}" is not a date: write it as 2027-01-31`;
-      return answer <= from ? `"${answer}" is not in the future: use a later date` : undefined;
+      return normalDay(answer) <= from
+        ? `"${answer}" is not in the future: use a later date`
+        : undefined;
     },
   };
 }
