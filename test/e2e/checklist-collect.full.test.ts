@@ -1,5 +1,5 @@
 /** `checklist --collect` on a cluster. The soak groups `live` and `partitions` have statements and failovers. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { expectOn, useStaging } from '../helpers/live-runs.ts';
@@ -42,7 +42,7 @@ test('no primary is killed if Sentinel may not promote a replica', async () => {
 });
 
 test('the audit reads the replicas that can be promoted, with the waivers beside the checklist', async () => {
-  const { expectExit, checklist, folder } = gate;
+  const { expectExit, checklist, waive } = gate;
   const configure = (settings: string) =>
     staging().admin(['CONFIG', 'SET', ...settings.split(' ')], 'r3');
   const audit = 'audit --context staging --check R04';
@@ -51,12 +51,7 @@ test('the audit reads the replicas that can be promoted, with the waivers beside
   });
   await configure('maxmemory 100mb maxmemory-policy allkeys-lru');
   await expectExit(1, audit);
-  const expires = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
-  const waiver = { id: 'R04', scope: '*', reason: 'see OPS-88', owner: 'Storage', expires };
-  writeFileSync(
-    join(folder, 'fencepost.waivers.yaml'),
-    JSON.stringify({ version: 1, waivers: [waiver] }),
-  );
+  waive('R04');
   expect(await checklist(3, `${collect} --deadline 1ms`)).toMatchObject({
     acceptedRisks: expect.arrayContaining([expect.stringContaining('R04')]) as string[],
     tested: [],

@@ -12,6 +12,19 @@ import { pointIds } from '../../src/domain/audit/point-ids.ts';
 function gateFolder(staging: Staging) {
   const folder = mkdtempSync(join(staging.folder, 'gate-'));
   const env = { ...stateOf(staging), FENCEPOST_CONFIG: join(staging.folder, 'config.yaml') };
+  const waive = (...ids: string[]) => {
+    const expires = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
+    // The cluster has an operator's account, so R15 fails.
+    const waivers = ['R15', ...ids].map((id) => ({
+      id,
+      scope: '*',
+      reason: 'see OPS-88',
+      owner: 'Storage',
+      expires,
+    }));
+    writeFileSync(join(folder, 'fencepost.waivers.yaml'), JSON.stringify({ version: 1, waivers }));
+  };
+  waive();
   let lastStderr = '';
   const expectExit = async (exitCode: number, args: string) => {
     const { code, stdout, stderr } = await inShell(`cd '${folder}' && fencepost ${args}`, env);
@@ -23,6 +36,7 @@ function gateFolder(staging: Staging) {
   return {
     folder,
     expectExit,
+    waive,
     lastStderr: () => lastStderr,
     saved: () => readdirSync(join(folder, 'fencepost-runs')),
     checklist: async (exitCode: number, args = '') =>

@@ -1,5 +1,6 @@
 /** The saved evidence, and how each piece relates to the checklist's lock service. */
 import type { Checklist, GatedService, SavedAudit } from '../../domain/audit/checklist.ts';
+import type { PointId } from '../../domain/audit/point-ids.ts';
 import type { CaseServers, ChaosResult } from '../../domain/result/result.ts';
 import {
   isSameService,
@@ -28,6 +29,8 @@ export interface SavedEvidence extends Omit<Age, 'maxAgeMs'> {
   readonly files: readonly SubjectFile[];
   /** The scenarios beside them that have only built-in or example workers. */
   readonly examples?: readonly Pick<SubjectFile, 'name' | 'file'>[];
+  /** The point under which `checklist init` lists a check of some system. */
+  readonly usualPointOf?: (check: string) => PointId | undefined;
   /** The exit code of a step of `--collect` that gave no verdict. */
   readonly collectFailure?: number | undefined;
   /** Resolves a kind of target or a URL scheme. `system` is the same for all topologies of a product. */

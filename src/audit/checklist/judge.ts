@@ -36,12 +36,16 @@ export function judgeChecklist(written: Checklist, saved: SavedEvidence): Checkl
   };
 }
 
-/** The point about the lock service takes the serious failures that no point lists. */
+/** A serious failure that no point lists goes to its usual point, or else to the one about the lock service. */
 function withBlockers(checklist: Checklist, evidence: ServiceEvidence): Checklist {
-  const point = checklist.points.get('isolation');
-  if (point === undefined) return checklist;
-  const checks = [...point.checks, ...unlistedBlockers(checklist, evidence)];
-  return { ...checklist, points: new Map(checklist.points).set('isolation', { ...point, checks }) };
+  const all = new Map(checklist.points);
+  for (const check of unlistedBlockers(checklist, evidence)) {
+    const common = points.find(({ checks = [] }) => checks.includes(check));
+    const id = common?.id ?? evidence.usualPointOf?.(check) ?? 'isolation';
+    const point = all.get(id);
+    if (point !== undefined) all.set(id, { ...point, checks: [...point.checks, check] });
+  }
+  return { ...checklist, points: all };
 }
 
 function judgePoint(

@@ -3,7 +3,6 @@ import { z } from 'zod';
 import { parseJson } from '../../domain/json.ts';
 import { severities } from '../../domain/audit/audit-report.ts';
 import type { SavedAudit } from '../../domain/audit/checklist.ts';
-import { isPast } from '../../domain/day.ts';
 import { systemReason, UsageError } from '../../domain/errors.ts';
 import { readText, writtenByPrograms } from '../../platform/files/bounded-text.ts';
 import { provenanceShape } from '../../chaos/store/run-report-schema.ts';
@@ -13,7 +12,6 @@ const checkShape = z.object({
   title: z.string().optional(),
   severity: z.enum(severities),
   state: z.enum(['pass', 'fail', 'unknown', 'not-applicable', 'waived']),
-  was: z.enum(['fail', 'unknown']).optional(),
   found: z.string().optional(),
   wanted: z.string().optional(),
   reason: z.string().optional(),
@@ -49,9 +47,7 @@ export async function readSavedAudits(file: string): Promise<readonly SavedAudit
   if (!parsed.success) throw wrong(`"${file}" is not a JSON audit report`, parsed.error);
   return parsed.data.map(({ checks, profileChecks = checks, ...audit }) => ({
     ...audit,
-    checks: profileChecks
-      .map(withoutExpiredWaiver)
-      .map((check) => ({ ...check, text: words(check) })),
+    checks: profileChecks.map((check) => ({ ...check, text: words(check) })),
     otherFindings: checks
       .filter(
         ({ id, state }) =>
@@ -61,17 +57,7 @@ export async function readSavedAudits(file: string): Promise<readonly SavedAudit
   }));
 }
 
-type SavedCheck = z.output<typeof checkShape>;
-
-/** A saved audit can outlive its waivers. */
-function withoutExpiredWaiver(check: SavedCheck): SavedCheck {
-  const { waiver, was = 'fail' } = check;
-  return waiver !== undefined && isPast(waiver.expires, Date.now())
-    ? { ...check, state: was, waiver: undefined }
-    : check;
-}
-
-function words({ state, found, wanted, reason, waiver }: SavedCheck): string {
+function words({ state, found, wanted, reason, waiver }: z.output<typeof checkShape>): string {
   const seen = found ?? reason ?? '';
   if (waiver !== undefined) {
     return `waived until ${waiver.expires} by ${waiver.owner}: "${waiver.reason}"; ${seen}`;

@@ -3,6 +3,7 @@ import { judgeChecklist } from '../../../audit/checklist/judge.ts';
 import { combineChecks } from '../../../audit/registry.ts';
 import { parseChecklist } from '../../config/checklist-schema.ts';
 import type { ChecklistReport } from '../../../domain/audit/checklist.ts';
+import { pointIds } from '../../../domain/audit/point-ids.ts';
 import { exitCodes, systemReason, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import {
   checklistJson,
@@ -50,6 +51,8 @@ export async function checklist(
   const read = async (): Promise<SavedEvidence> => ({
     ...(await readEvidence(options.runs, options.audit ?? [], files, given.code)),
     examples,
+    usualPointOf: (check) =>
+      pointIds.find((id) => suites.some((one) => one.checklist[id]?.includes(check))),
   });
   const failure =
     options.collect && (await (await import('./collect.ts')).collect(given, read, options, io));
