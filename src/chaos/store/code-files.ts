@@ -76,26 +76,31 @@ export function listCode(root: string, { named, include }: AddedCode): CodeFiles
   for (let folder = folders.shift(); folder !== undefined; folder = folders.shift()) {
     if (seen.has(folder.path)) continue;
     seen.add(folder.path);
-    const { prefix, kinds } = folder;
-    const children: Folder[] = [];
-    for (const entry of entriesIn(folder.path)) {
-      const [path, name] = [`${folder.path}/${entry.name}`, prefix + entry.name];
-      const type = entry.isSymbolicLink() ? statsOf(path) : entry;
-      if (type?.isFile() === true && !isExcluded(name, kinds)) files.add(path);
-      if (type?.isDirectory() !== true || isExcluded(`${name}/`, kinds)) continue;
-      const target = entry.isSymbolicLink() ? realpathSync(path) : path;
-      if (target !== path) {
-        // It is `latest` in a folder of runs, or it leads to the folders around the project.
-        if (isExcluded(`${basename(target)}/`, ['fencepost']) || isInside(root, target)) continue;
-        links.set(path, target);
-      }
-      children.push({ path: target, prefix: `${name}/`, kinds });
-    }
     // An included folder is finished first, because it has fewer exclusions.
-    folders.unshift(...children);
+    folders.unshift(...readFolder(folder, root, { files, links }));
     if (files.size + seen.size > maxEntries) return undefined;
   }
   return { files, links };
+}
+
+/** Adds its files and links to `found`, and returns its folders. */
+function readFolder(
+  { path: parent, prefix, kinds }: Folder,
+  root: string,
+  found: { readonly files: Set<string>; readonly links: Map<string, string> },
+): readonly Folder[] {
+  return entriesIn(parent).flatMap((entry) => {
+    const [path, name] = [`${parent}/${entry.name}`, prefix + entry.name];
+    const type = entry.isSymbolicLink() ? statsOf(path) : entry;
+    if (type?.isFile() === true && !isExcluded(name, kinds)) found.files.add(path);
+    if (type?.isDirectory() !== true || isExcluded(`${name}/`, kinds)) return [];
+    if (!entry.isSymbolicLink()) return { path, prefix: `${name}/`, kinds };
+    const target = realpathSync(path);
+    // It is `latest` in a folder of runs, or it leads to the folders around the project.
+    if (isExcluded(`${basename(target)}/`, ['fencepost']) || isInside(root, target)) return [];
+    found.links.set(path, target);
+    return { path: target, prefix: `${name}/`, kinds };
+  });
 }
 
 /** A CI job may keep these in its workspace. */

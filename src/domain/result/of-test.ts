@@ -134,10 +134,6 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
   const limit =
     untestedPairs === 0 ? '' : ` (${amount(untestedPairs, 'more pair')} not run or not reached)`;
   const circumstances = circumstancesOf(test, fault, trials);
-  const lacksPairs =
-    origin?.maxPairs !== undefined &&
-    untestedPairs > 0 &&
-    circumstances.length < traitsOf(fault).standsFor.length;
   return {
     subject: name,
     title: `${passed} of ${trials.length} trials passed${limit}${repeatText(trials)}`,
@@ -146,7 +142,7 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
     servers: serversOf(test),
     fault,
     circumstances,
-    ...(lacksPairs && { lacksPairs }),
+    ...(untestedPairs > 0 && couldShowMore(test, fault, circumstances) && { lacksPairs: true }),
     verdicts: [...findings.map(findingVerdict), ...heldVerdicts(test, trials, findings)],
     isPartial: !isComplete(test, fault),
     isSample: origin?.isSample,
@@ -158,6 +154,15 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
           !confirmed && tolerated === undefined && unrepeated !== 'deadline',
       ),
   };
+}
+
+/** With more pairs than the user allowed. */
+function couldShowMore(
+  { origin }: TestFacts,
+  fault: string,
+  shown: readonly Circumstance[],
+): boolean {
+  return origin?.maxPairs !== undefined && shown.length < traitsOf(fault).standsFor.length;
 }
 
 function repeatText(trials: readonly TrialReport[]): string {

@@ -1,5 +1,9 @@
 /** `checklist --collect`: audits the servers, and runs what has no current result. */
-import { withServices, type SavedEvidence } from '../../../audit/checklist/evidence.ts';
+import {
+  withServices,
+  type SavedEvidence,
+  type ServiceEvidence,
+} from '../../../audit/checklist/evidence.ts';
 import type { Checklist } from '../../../domain/audit/checklist.ts';
 import { exitCodes, TargetError, type ExitCode } from '../../../domain/errors.ts';
 import { traitsOf } from '../../../domain/faults/table.ts';
@@ -42,7 +46,7 @@ export async function collect(
     options,
     evidence: withServices(checklist, await read()),
   };
-  let failure: ExitCode | undefined;
+  const codes: ExitCode[] = [];
   for (const [job, step] of allSteps(collection, io)) {
     const leftMs = Math.floor(endsAtMs - performance.now());
     if (leftMs <= 0) {
@@ -59,15 +63,18 @@ export async function collect(
     if (leftFault(code, before, collection.evidence)) return exitCodes.undo;
     if (io.signal.aborted) return exitCodes.interrupted;
     // The audit must not judge by an assumed lease once a test has seen the real one.
-    if (options.lab !== true && leaseSeenIn(collection.evidence) !== leaseSeenIn(before))
+    if (hasNewLease(before, collection))
       await auditChosenServers(auditOptions, collection.evidence, io);
     const hasTimeLeft = performance.now() < endsAtMs;
-    if (mayNeedOwnServers && hasTimeLeft && isUnfitForLab(job, step, collection)) {
-      io.err(unfitForLabText(job, step, options));
-      failure ??= exitCodes.inconclusive;
-    } else if (!verdictCodes.includes(code)) failure ??= code;
+    const isUnfit = mayNeedOwnServers && hasTimeLeft && isUnfitForLab(job, step, collection);
+    if (isUnfit) io.err(unfitForLabText(job, step, options));
+    codes.push(isUnfit ? exitCodes.inconclusive : code);
   }
-  return failure;
+  return codes.find((code) => !verdictCodes.includes(code));
+}
+
+function hasNewLease(before: ServiceEvidence, { options, evidence }: Collection): boolean {
+  return options.lab !== true && leaseSeenIn(evidence) !== leaseSeenIn(before);
 }
 
 /** The code may require the team's account or data, or this machine may lack a server. Overload is no such reason. */

@@ -32,7 +32,10 @@ export function folderFiles(
     .flatMap((folder) => readdirSync(folder).map((name) => join(folder, name)))
     .filter((file) => /\.(?:ya?ml|json)$/i.test(file))
     .sort()
-    .flatMap((file) => describeFile(file, scriptText(file) ?? '') ?? []);
+    .map((file) => ({ file, text: scriptText(file) ?? '' }))
+    // The JSON of a package manager is slow to parse.
+    .filter(({ file, text }) => !file.endsWith('.json') || /"(?:app|resource)"\s*:\s*\{/.test(text))
+    .flatMap(({ file, text }) => describeFile(file, text) ?? []);
   return {
     files: heads
       .filter(({ isExample }) => isExample !== true)
@@ -44,8 +47,6 @@ export function folderFiles(
 type FileHead = Omit<SubjectFile, 'isSource'> & { readonly isExample?: boolean };
 
 function describeFile(file: string, text: string): FileHead | undefined {
-  // A lock file of a package manager is slow to parse.
-  if (file.endsWith('.json') && !/"(?:app|resource|steps)"\s*:\s*[{[]/.test(text)) return undefined;
   const head = readHead(text);
   if (head === undefined) return invalidFile(file, text);
   const { name, app, lock, worker, resource, faults } = head;

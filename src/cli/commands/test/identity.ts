@@ -22,24 +22,7 @@ export function identityOf(
 ): Pick<TestRequest, 'origin' | 'shard'> {
   // These differ between machines, as the environment does.
   const spec = { ...file, envFromFiles: undefined, inputFiles: undefined };
-  const { command, b, companions = {}, files = {}, env_file: envFiles = [] } = spec.app;
-  const commands = [command, b?.command ?? [], ...Object.values(companions)];
-  // Commands run in `app.cwd`.
-  const cwd = relative(dirname(resolve(path)), folder) || '.';
-  const fromFile = (word: string): string => (isAbsolute(word) ? word : join(cwd, word));
-  const paths = commands.flatMap(pathWords);
-  const names = [
-    ...commands
-      .flatMap(relativeWords)
-      .filter((word) => paths.includes(word))
-      .map(fromFile),
-    ...[...allSteps(spec), ...spec.invariants].flatMap(({ sql }) => sql?.file ?? []),
-    ...Object.values(files).flatMap(({ template }) => template ?? []),
-  ];
-  const searchPaths = Object.entries({ ...spec.app.env, ...b?.env }).flatMap(([name, value]) =>
-    name.endsWith('PATH') ? String(value) : [],
-  );
-  const words = [cwd, ...envFiles, ...[...paths, ...pathWords(searchPaths)].map(fromFile)];
+  const { names, words } = namesIn(path, { ...file, folder });
   const example = folder.startsWith(shippedScenarios + sep);
   const origin = {
     file: path === defaultAppFile ? undefined : path,
@@ -55,4 +38,30 @@ export function identityOf(
   const scripts = scriptDigests(spec.app.command, folder);
   const inputs = [version(), spec, scripts, lockSystem, faults, maxPoints, maxPairs, naturalExpiry];
   return { origin, shard: { ...shard, fingerprint: fingerprintOf(inputs, env) } };
+}
+
+/** What the file names, from its own folder. `words` may or may not be paths. */
+function namesIn(
+  path: string,
+  spec: TestRequest['file'],
+): Readonly<Record<'names' | 'words', readonly string[]>> {
+  const { command, b, companions = {}, files = {}, env_file: envFiles = [] } = spec.app;
+  const commands = [command, b?.command ?? [], ...Object.values(companions)];
+  // Commands run in `app.cwd`.
+  const cwd = relative(dirname(resolve(path)), spec.folder) || '.';
+  const fromFile = (word: string): string => (isAbsolute(word) ? word : join(cwd, word));
+  const paths = commands.flatMap(pathWords);
+  const names = [
+    ...commands
+      .flatMap(relativeWords)
+      .filter((word) => paths.includes(word))
+      .map(fromFile),
+    ...[...allSteps(spec), ...spec.invariants].flatMap(({ sql }) => sql?.file ?? []),
+    ...Object.values(files).flatMap(({ template }) => template ?? []),
+  ];
+  const searchPaths = Object.entries({ ...spec.app.env, ...b?.env }).flatMap(([name, value]) =>
+    name.endsWith('PATH') ? value : [],
+  );
+  const words = [cwd, ...envFiles, ...[...paths, ...pathWords(searchPaths)].map(fromFile)];
+  return { names, words };
 }
