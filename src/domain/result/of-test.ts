@@ -133,6 +133,7 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
     .reduce((sum, { count }) => sum + count, 0);
   const limit =
     untestedPairs === 0 ? '' : ` (${amount(untestedPairs, 'more pair')} not run or not reached)`;
+  const circumstances = circumstancesOf(test, fault, trials);
   return {
     subject: name,
     title: `${passed} of ${trials.length} trials passed${limit}${repeatText(trials)}`,
@@ -140,7 +141,8 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
     source: origin?.source,
     servers: serversOf(test),
     fault,
-    circumstances: circumstancesOf(test, fault, trials),
+    circumstances,
+    ...(untestedPairs > 0 && couldShowMore(test, fault, circumstances) && { lacksPairs: true }),
     verdicts: [...findings.map(findingVerdict), ...heldVerdicts(test, trials, findings)],
     isPartial: !isComplete(test, fault),
     isSample: origin?.isSample,
@@ -152,6 +154,15 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
           !confirmed && tolerated === undefined && unrepeated !== 'deadline',
       ),
   };
+}
+
+/** With more pairs than the user allowed. */
+function couldShowMore(
+  { origin }: TestFacts,
+  fault: string,
+  shown: readonly Circumstance[],
+): boolean {
+  return origin?.maxPairs !== undefined && shown.length < traitsOf(fault).standsFor.length;
 }
 
 function repeatText(trials: readonly TrialReport[]): string {

@@ -9,6 +9,8 @@ export interface TestedSource {
   readonly commit?: string | undefined;
   /** A digest of the files of the project. */
   readonly tree?: string | undefined;
+  /** The files and folders that it names, by their path from its folder. `tree` covers them too. */
+  readonly named?: readonly string[] | undefined;
 }
 
 /** How a test was started. */
@@ -18,6 +20,8 @@ export interface TestOrigin {
   /** Whether the program ships with fencepost. */
   readonly example: boolean;
   readonly only?: string | undefined;
+  /** `--max-pairs`, if it was given. */
+  readonly maxPairs?: number;
   /** The checklist chose those trials, to see on the team's servers what it had explored in the lab. */
   readonly isSample?: boolean;
   /** B had its own command, environment or trigger. */
@@ -26,10 +30,10 @@ export interface TestOrigin {
   readonly source?: TestedSource;
 }
 
-/** The part of a project whose changes make a result stale. All paths are absolute. */
+/** Changes to the set of files that can make a result stale. All paths are absolute. */
 export interface CodeScope {
-  /** Files and folders. Undefined for the whole project. */
-  readonly include: readonly string[] | undefined;
+  /** Files and folders that count besides the project. */
+  readonly include: readonly string[];
   /** Globs. */
   readonly exclude: readonly string[];
 }

@@ -1,5 +1,9 @@
 /** `checklist --collect`: audits the servers, and runs what has no current result. */
-import { withServices, type SavedEvidence } from '../../../audit/checklist/evidence.ts';
+import {
+  withServices,
+  type SavedEvidence,
+  type ServiceEvidence,
+} from '../../../audit/checklist/evidence.ts';
 import type { Checklist } from '../../../domain/audit/checklist.ts';
 import { exitCodes, TargetError, type ExitCode } from '../../../domain/errors.ts';
 import { traitsOf } from '../../../domain/faults/table.ts';
@@ -8,24 +12,23 @@ import { reportError } from '../../exit.ts';
 import type { Io } from '../../io.ts';
 import { run } from '../run/run.ts';
 import { runTest } from '../test/run.ts';
-import { auditChosenServers, withFilesBeside } from './collect-audit.ts';
+import { auditChosenServers, leaseSeenIn, withFilesBeside } from './collect-audit.ts';
 import {
+  isUnfitForLab,
   jobsOf,
   leftFault,
-  needsOwnServers,
   stepsOf,
   type Collection,
   type CollectJob,
   type CollectStep,
 } from './collect-plan.ts';
 import type { ChecklistOptions } from './options.ts';
+import { unfitForLabText } from './remedy.ts';
 
 /** The checklist itself reports these. */
 const verdictCodes: readonly ExitCode[] = [exitCodes.ok, exitCodes.violated];
 /** Of a trial whose fault is not proven. */
 const maxAttempts = { lab: 3, chosen: 2 } as const;
-const unfitText =
-  'it did not run in the lab, so all of its trials run on your servers. To avoid that, correct the problem above.';
 
 /** @returns the exit code of a step that gave no verdict, if any */
 export async function collect(
@@ -42,9 +45,8 @@ export async function collect(
     servers,
     options,
     evidence: withServices(checklist, await read()),
-    unfitForLab: new Set<string>(),
   };
-  let failure: ExitCode | undefined;
+  const codes: ExitCode[] = [];
   for (const [job, step] of allSteps(collection, io)) {
     const leftMs = Math.floor(endsAtMs - performance.now());
     if (leftMs <= 0) {
@@ -60,13 +62,19 @@ export async function collect(
     collection.evidence = withServices(checklist, await read());
     if (leftFault(code, before, collection.evidence)) return exitCodes.undo;
     if (io.signal.aborted) return exitCodes.interrupted;
+    // The audit must not judge by an assumed lease once a test has seen the real one.
+    if (hasNewLease(before, collection))
+      await auditChosenServers(auditOptions, collection.evidence, io);
     const hasTimeLeft = performance.now() < endsAtMs;
-    if (mayNeedOwnServers && hasTimeLeft && needsOwnServers(job, step, collection)) {
-      collection.unfitForLab.add(job.file);
-      io.err(`fencepost: ${printable(job.file)}: ${unfitText}\n`);
-    } else if (!verdictCodes.includes(code)) failure ??= code;
+    const isUnfit = mayNeedOwnServers && hasTimeLeft && isUnfitForLab(job, step, collection);
+    if (isUnfit) io.err(unfitForLabText(job, step, options));
+    codes.push(isUnfit ? exitCodes.inconclusive : code);
   }
-  return failure;
+  return codes.find((code) => !verdictCodes.includes(code));
+}
+
+function hasNewLease(before: ServiceEvidence, { options, evidence }: Collection): boolean {
+  return options.lab !== true && leaseSeenIn(evidence) !== leaseSeenIn(before);
 }
 
 /** The code may require the team's account or data, or this machine may lack a server. Overload is no such reason. */

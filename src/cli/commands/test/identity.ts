@@ -1,9 +1,10 @@
 /** Records what a test ran, for the checklist and for merging shards. */
-import { sep } from 'node:path';
+import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { allSteps } from '../../../app-test/file/schema.ts';
 import type { TestRequest } from '../../../app-test/sweep/test-state.ts';
+import { pathWords } from '../../../chaos/store/added-code.ts';
 import { fingerprintOf, relativeWords, scriptDigests } from '../../../chaos/store/fingerprint.ts';
-import { testedSource } from '../../../chaos/store/tested-source.ts';
+import { testedFiles, testedSource } from '../../../chaos/store/tested-source.ts';
 import { version } from '../../version.ts';
 import { shippedScenarios } from '../run/scenario-files.ts';
 import { defaultAppFile, type TestOptions } from './options.ts';
@@ -21,28 +22,46 @@ export function identityOf(
 ): Pick<TestRequest, 'origin' | 'shard'> {
   // These differ between machines, as the environment does.
   const spec = { ...file, envFromFiles: undefined, inputFiles: undefined };
+  const { names, words } = namesIn(path, { ...file, folder });
+  const example = folder.startsWith(shippedScenarios + sep);
   const origin = {
     file: path === defaultAppFile ? undefined : path,
-    example: folder.startsWith(shippedScenarios + sep),
+    example,
     only,
+    ...(maxPairs !== undefined && { maxPairs }),
     ...(collecting && only !== undefined && { isSample: true }),
     distinctB: spec.app.b !== undefined || Object.keys(spec.app.operations ?? {}).length > 1,
-    source: testedSource(
-      path,
-      [
-        ...[
-          spec.app.command,
-          spec.app.b?.command ?? [],
-          ...Object.values(spec.app.companions ?? {}),
-        ].flatMap(relativeWords),
-        ...[...allSteps(spec), ...spec.invariants].flatMap(({ sql }) => sql?.file ?? []),
-        ...Object.values(spec.app.files ?? {}).flatMap(({ template }) => template ?? []),
-      ],
-      runFolder,
-    ),
+    // No checklist counts an example.
+    source: example ? testedFiles(path, names) : testedSource(path, names, runFolder, words),
   };
   if (shard === undefined) return { origin, shard };
   const scripts = scriptDigests(spec.app.command, folder);
   const inputs = [version(), spec, scripts, lockSystem, faults, maxPoints, maxPairs, naturalExpiry];
   return { origin, shard: { ...shard, fingerprint: fingerprintOf(inputs, env) } };
+}
+
+/** What the file names, from its own folder. `words` may or may not be paths. */
+function namesIn(
+  path: string,
+  spec: TestRequest['file'],
+): Readonly<Record<'names' | 'words', readonly string[]>> {
+  const { command, b, companions = {}, files = {}, env_file: envFiles = [] } = spec.app;
+  const commands = [command, b?.command ?? [], ...Object.values(companions)];
+  // Commands run in `app.cwd`.
+  const cwd = relative(dirname(resolve(path)), spec.folder) || '.';
+  const fromFile = (word: string): string => (isAbsolute(word) ? word : join(cwd, word));
+  const paths = commands.flatMap(pathWords);
+  const names = [
+    ...commands
+      .flatMap(relativeWords)
+      .filter((word) => paths.includes(word))
+      .map(fromFile),
+    ...[...allSteps(spec), ...spec.invariants].flatMap(({ sql }) => sql?.file ?? []),
+    ...Object.values(files).flatMap(({ template }) => template ?? []),
+  ];
+  const searchPaths = Object.entries({ ...spec.app.env, ...b?.env }).flatMap(([name, value]) =>
+    name.endsWith('PATH') ? value : [],
+  );
+  const words = [cwd, ...envFiles, ...[...paths, ...pathWords(searchPaths)].map(fromFile)];
+  return { names, words };
 }
