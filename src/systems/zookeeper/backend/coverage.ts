@@ -6,7 +6,9 @@ import type { ZooKeeperSession } from '../client/session.ts';
 import { countMembers } from './ensemble.ts';
 import { readFingerprint } from './fingerprint.ts';
 import type { Connections } from './snapshot.ts';
-import { readConnections } from '../client/members.ts';
+import type { ServerWatches } from './siblings.ts';
+import { chrootOf } from '../client/chroot.ts';
+import { readConnections, readWatches } from '../client/members.ts';
 import { withSessionOn } from '../client/member-session.ts';
 
 interface CoverageContext {
@@ -26,6 +28,12 @@ export async function readAllConnections(context: CoverageContext): Promise<Conn
     "the list of connections lacks fencepost's own, so it may lack the holder's too",
     'list every member of the ensemble in the target, without a load balancer',
   );
+}
+
+export async function readAllWatches(context: CoverageContext): Promise<ServerWatches> {
+  const { target, timeoutMs } = context;
+  const watches = await withCoverage(context, await readWatches(target, timeoutMs));
+  return { watches, chroot: chrootOf(target) };
 }
 
 /** Marks the members' combined report as partial unless the target names every member. */

@@ -12,8 +12,7 @@ import {
 } from '../../../domain/lock/lock.ts';
 import type { Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
-import { readWatches } from '../client/members.ts';
-import { withCoverage, readAllConnections } from './coverage.ts';
+import { readAllConnections, readAllWatches } from './coverage.ts';
 import { withSharedSession } from './ephemerals.ts';
 import { findLock, type FindContext } from './find.ts';
 import { readIdentity } from './identity.ts';
@@ -22,7 +21,6 @@ import { nodeOf, toSnapshot, type Connections } from './snapshot.ts';
 import { withWatches } from './watching.ts';
 import { withNamedHolder } from '../../../locks/named-holder.ts';
 import type { ZooKeeperRecord } from '../conventions/types.ts';
-import { chrootOf } from '../client/chroot.ts';
 import { maskOf } from '../../../domain/secret-values.ts';
 import { silenceMs } from './times.ts';
 import { formatDuration } from '../../../domain/duration.ts';
@@ -53,10 +51,11 @@ export async function inspectLock(
   const { read, recognized, focus } = found;
   const [connections, watches] = await Promise.all([
     readAllConnections(context),
-    readWatches(context.target, context.timeoutMs).then((all) => withCoverage(context, all)),
+    readAllWatches(context),
   ]);
   const { record } = read;
   const input = {
+    watches,
     record,
     recognized,
     connections,
@@ -69,10 +68,9 @@ export async function inspectLock(
       ? toSnapshot({ ...input, focus: holder.record })
       : undefined,
   );
-  const chroot = chrootOf(context.target);
   const { convention } = recognized;
-  const watched = withWatches(snapshot, { record, convention, watches, chroot });
-  const shared = await withSharedSession(context, watched, chroot);
+  const watched = withWatches(snapshot, { record, convention, ...watches });
+  const shared = await withSharedSession(context, watched, watches.chroot);
   const lock = {
     ...shared,
     evidence: evidenceOf(shared, record, connections),

@@ -37,12 +37,15 @@ import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';
 import { countOther } from '../../../locks/tally.ts';
 import { isLockChild, lockChildren } from '../conventions/lock-children.ts';
 import { scopeOf } from './scope.ts';
+import { siblingsOf, type ServerWatches } from './siblings.ts';
 
 export interface ListContext {
   readonly session: ZooKeeperSession;
   readonly server: ServerView;
   readonly conventions: ZooKeeperConventions;
   readonly admit: () => Promise<void>;
+  /** Called only for a lock that has other children than its contenders. */
+  readonly readWatches?: (() => Promise<ServerWatches>) | undefined;
 }
 
 /** Further unreadable paths are only counted. */
@@ -183,9 +186,12 @@ export async function snapshotOf(
     readsWaiters(node, query, tally),
   );
   tally.hidden += hidden;
+  const needsWatches =
+    context.readWatches !== undefined && siblingsOf(record, recognized.convention).length > 0;
   const lock = toSnapshot({
     record,
     recognized,
+    watches: needsWatches ? await context.readWatches() : undefined,
     connections: noConnections,
     server: context.server,
     countsWaiters: query.withWaiterSessions !== true,

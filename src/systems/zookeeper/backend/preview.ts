@@ -14,6 +14,8 @@ import { type Obstacle, unrecognizedFormat } from '../../../locks/ability.ts';
 import { firstWaiter, releasePreview } from '../../../locks/release-preview.ts';
 import { readIdentity, type NodeIdentity } from './identity.ts';
 import type { ZooKeeperConventions } from './recognize.ts';
+import { siblingNoteOf } from './siblings.ts';
+import { blockingKeyNote } from '../../../domain/lock/effect.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 
 /** A hold must replace the record atomically, but a new node joins the end of the queue. */
@@ -43,6 +45,13 @@ export function impossible(
   seen: LockSnapshot,
   how: PreviewOptions,
 ): Obstacle | undefined {
+  const blocked = seen.notes.find(({ code }) => code === blockingKeyNote);
+  if (blocked !== undefined) {
+    return {
+      reason: `no contender holds the lock: ${blocked.text}`,
+      remedy: 'move or delete that node or, if another library holds it, pass its --convention',
+    };
+  }
   if (seen.identity === undefined) {
     const isRecognized = seen.recognition.convention !== unrecognized;
     return isRecognized
@@ -71,7 +80,7 @@ export function previewRelease(
   const convention = grant && conventions.byId(grant.convention);
   return releasePreview(impossible(conventions, seen, how), {
     deletes: grant === undefined ? [] : [releasedRecord(grant, convention?.freedBy)],
-    next: nextHolder(seen, grant),
+    ...handover(seen, grant),
     ...(how.fenceFloor === undefined ? {} : { fenceFloor: noFloor }),
     atomicity: atomicity(grant, convention?.freedBy),
     alsoFalls: how.endSession === true ? fallsWithSession(seen) : known([]),
@@ -119,6 +128,18 @@ function otherHolders(seen: LockSnapshot, grant: NodeIdentity | undefined): read
       ? []
       : [record],
   );
+}
+
+function handover(
+  seen: LockSnapshot,
+  grant: NodeIdentity | undefined,
+): Pick<ReleasePreview, 'next' | 'effects'> {
+  const text = siblingNoteOf(seen)?.text;
+  if (text === undefined) return { next: nextHolder(seen, grant) };
+  return {
+    next: unknown(text),
+    effects: [{ kind: 'still-blocked', object: seen.ref.name, text, isReversible: true }],
+  };
 }
 
 function nextHolder(seen: LockSnapshot, grant: NodeIdentity | undefined): Known<Waiter | 'nobody'> {

@@ -21,6 +21,8 @@ import type { ZooKeeperChild, ZooKeeperConvention, ZooKeeperRecord } from '../co
 import { childNamed } from '../conventions/children.ts';
 import { withMaskedOwners } from '../../../locks/owner-secrets.ts';
 import { atLeast } from '../../../domain/lock/times.ts';
+import { decodeBlockedQueue } from '../conventions/queue.ts';
+import { siblingFinding, type ServerWatches } from './siblings.ts';
 import { ageMs, heldRange, silenceMs } from './times.ts';
 
 export interface Recognized {
@@ -35,6 +37,8 @@ export interface SnapshotInput {
   readonly record: ZooKeeperRecord;
   readonly recognized: Recognized;
   readonly connections: Connections;
+  /** Undefined if they were not requested. */
+  readonly watches?: ServerWatches | undefined;
   readonly server: ServerView;
   readonly hiddenChildren: number;
   /** The caller only counts the waiters, so their sessions are not looked up. */
@@ -44,8 +48,27 @@ export interface SnapshotInput {
 }
 
 export function toSnapshot(input: SnapshotInput): LockSnapshot {
+  const { record, recognized, watches } = input;
+  const { convention, recognition } = recognized;
+  const finding =
+    recognition.convention === unrecognized
+      ? undefined
+      : siblingFinding(record, convention, watches);
+  const decoded =
+    finding?.first === 'waits'
+      ? decodeBlockedQueue(record, (name) => convention.contender(name))
+      : decode(input);
+  const lock = describe(input, withMaskedOwners(decoded));
+  if (finding === undefined) return lock;
+  const notes = [finding.note, ...lock.notes];
+  if (finding.first !== 'may-wait') return { ...lock, notes };
+  // The first contender keeps its identity, so that it can be released if it is the holder.
+  const gap = { kind: 'unknown', reason: 'the first contender may be waiting' } as const;
+  return { ...lock, state: 'unknown', holders: gap, fence: gap, bounds: undefined, notes };
+}
+
+function describe(input: SnapshotInput, decoded: Decoded): LockSnapshot {
   const { record, recognized, focus } = input;
-  const decoded = withMaskedOwners(decode(input));
   const holders = mapKnown(decoded.holders, (list) =>
     list.map((holder) => withSession(holder, input)),
   );

@@ -6,17 +6,15 @@ import type { LockNote, LockSnapshot } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 import type { Watches } from '../client/members.ts';
 import { rawPath } from './records.ts';
+import type { ServerWatches } from './siblings.ts';
 import { childPath } from '../lock-reader.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 import { childNamed } from '../conventions/children.ts';
 import { warning } from '../../../domain/lock/diagnosis.ts';
 
-export interface WatchedQueue {
+export interface WatchedQueue extends ServerWatches {
   readonly record: ZooKeeperRecord;
   readonly convention: ZooKeeperConvention;
-  readonly watches: Known<Watches>;
-  /** With a leading slash, or empty. Members report paths that include the chroot. */
-  readonly chroot: string;
 }
 
 /** Adds each waiter's watch, and a note for each waiter without one. */

@@ -8,6 +8,8 @@ import { untilAborted } from '../../../domain/waiting.ts';
 import { zookeeperColumns } from './columns.ts';
 import type { Backend, BackendOptions, ListTally, LockQuery } from '../../../locks/backend.ts';
 import { LazySession, memberTimeoutMs } from './connection.ts';
+import { readAllWatches } from './coverage.ts';
+import type { ServerWatches } from './siblings.ts';
 import { withDeadHolders } from './dead-holders.ts';
 import { requireUsefulLogin } from './digest-login.ts';
 import { followLocks } from './follow.ts';
@@ -95,6 +97,12 @@ async function* listing(
 ): AsyncGenerator<LockSnapshot> {
   const context = await open();
   const admit = rateLimiter(query.ratePerSecond, signal);
-  const locks = listLocks({ ...context, admit }, query, tally, signal);
-  yield* query.withDeadHolders === true ? withDeadHolders(context, locks) : locks;
+  if (query.withDeadHolders !== true) {
+    yield* listLocks({ ...context, admit }, query, tally, signal);
+    return;
+  }
+  let watches: Promise<ServerWatches> | undefined;
+  const readWatches = (): Promise<ServerWatches> => (watches ??= readAllWatches(context));
+  const locks = listLocks({ ...context, admit, readWatches }, query, tally, signal);
+  yield* withDeadHolders(context, locks);
 }

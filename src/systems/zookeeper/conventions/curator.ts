@@ -15,11 +15,17 @@ import { childNamed } from './children.ts';
 
 const guid = '_c_[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}-';
 
+/** Curator sorts all children by what follows the recipe's word, or else by their whole name. */
+function textAfter(word: RegExp): (child: Text) => string {
+  return (child) => child.split(word).at(-1) ?? child;
+}
+
 const mutex = queueConvention({
   id: 'curator-mutex',
   title: 'Curator mutex',
   recognises: '_c_<uuid>-lock-<seq>: InterProcessMutex, LeaderSelector, Spring Integration',
   child: new RegExp(`^${guid}lock-${sequenceSuffix}`),
+  sortKey: textAfter(/lock-/),
   confidence: 'high',
   uniqueNames: true,
 });
@@ -41,6 +47,7 @@ const readWrite = queueConvention({
   recognises: '_c_<uuid>-__READ__<seq>, __WRIT__',
   child: new RegExp(`^(?:_c_.+?-)?(?<kind>__READ__|__WRIT__)${sequenceSuffix}`),
   kinds: { __READ__: 'read', __WRIT__: 'write' },
+  sortKey: textAfter(/__READ__|__WRIT__/),
   confidence: 'high',
   uniqueNames: true,
 });
@@ -75,6 +82,7 @@ export const curatorLeaderLatch = queueConvention({
   title: 'Curator leader latch',
   recognises: '_c_<uuid>-latch-<seq>',
   child: new RegExp(`^${guid}latch-${sequenceSuffix}`),
+  sortKey: textAfter(/latch-/),
   confidence: 'high',
   uniqueNames: true,
 });

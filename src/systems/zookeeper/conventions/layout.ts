@@ -5,7 +5,7 @@ import { parseSequence } from './sequence.ts';
 import { decodeQueue } from './queue.ts';
 import type { ContenderName, ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
 
-type Description = 'id' | 'title' | 'recognises' | 'uniqueNames';
+type Description = 'id' | 'title' | 'recognises' | 'uniqueNames' | 'sortKey';
 
 export interface QueueLayout extends Pick<ZooKeeperConvention, Description> {
   /** Captures `sequence` and, for read/write locks, `kind`, which is a key of `kinds`. */
@@ -23,6 +23,7 @@ export function queueConvention(layout: QueueLayout): ZooKeeperConvention {
     recognises: layout.recognises,
     system: 'zookeeper',
     uniqueNames: layout.uniqueNames,
+    sortKey: layout.sortKey,
     contender: read,
     matches: (record: ZooKeeperRecord) =>
       record.children.some((child) => read(child.name) !== undefined)

@@ -94,6 +94,21 @@ export function decodeQueue(
   };
 }
 
+/** Decodes a queue in which even the first contender waits. */
+export function decodeBlockedQueue(
+  record: ZooKeeperRecord,
+  read: (name: Text) => ContenderName | undefined,
+): Decoded {
+  const list = orderContenders(record, read).map((one, index) => toWaiter(one, index + 1));
+  return {
+    ...decodeQueue(record, read),
+    state: 'orphan-waiters',
+    holders: known([]),
+    waiters: { kind: 'exact', list },
+    fence: fenceOf([]),
+  };
+}
+
 export function fenceOf([first]: readonly Contender[]): Decoded['fence'] {
   return first === undefined
     ? { kind: 'none', whileFree: true }

@@ -45,6 +45,8 @@ export interface ZooKeeperConvention extends Convention<ZooKeeperRecord> {
   contender(child: Text): ContenderName | undefined;
   /** Whether a child is auxiliary, such as a breadcrumb. Auxiliary nodes are never listed. */
   helper?(child: Text): boolean;
+  /** Set if the library queues behind every child, in the order of this key. */
+  readonly sortKey?: ((child: Text) => string) | undefined;
   /** Whether names contain a GUID and are therefore never reused. */
   readonly uniqueNames: boolean;
   /**
