@@ -52,9 +52,12 @@ function flagsOf(hold: RecordedHold, anomalies: readonly RecordedAnomaly[]): rea
 function isGrant(record: FenceRecord, hold: RecordedHold): boolean {
   if (record.ended.how === 'holding' && hold.end !== undefined) return false;
   const owner = valueOf(record.owner);
-  if (owner !== undefined && owner !== hold.owner) return false;
-  if (record.fence.kind === 'token') return record.fence.token === hold.fence;
-  return owner !== undefined && record.ended.how === 'holding' && hold.end === undefined;
+  const isCurrent = record.ended.how === 'holding';
+  if (record.fence.kind !== 'token' || hold.fence === undefined)
+    return isCurrent && owner === hold.owner;
+  // The holder of a server's own token may have changed its value.
+  const mayDiffer = isCurrent && ['create-revision', 'czxid'].includes(record.fence.source);
+  return record.fence.token === hold.fence && (mayDiffer || (owner ?? hold.owner) === hold.owner);
 }
 
 function isEarlier(record: FenceRecord, hold: RecordedHold): boolean {

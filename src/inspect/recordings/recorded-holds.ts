@@ -67,7 +67,7 @@ export function recordedLock(recording: Recording): RecordedLock {
   let holds: readonly RecordedHold[] = [];
   const anomalies: RecordedAnomaly[] = [];
   for (const recorder of recording.recorders) {
-    holds = join(holds, holdsOf(recorder));
+    holds = join(holds, holdsOf(recorder), recorder.firstAt);
     for (const line of recorder.locks) if (isAnomaly(line)) anomalies.push(line);
   }
   return { holds, anomalies: distinct(anomalies) };
@@ -94,8 +94,8 @@ type OpenHold = { -readonly [Key in keyof RecordedHold]: RecordedHold[Key] };
 /** The holds of one recorder, in the order of its lines. */
 class Holds {
   readonly all: OpenHold[] = [];
-  /** By lock and owner: several may share a lock. */
-  readonly #open = new Map<string, OpenHold>();
+  /** By lock, oldest first. Several holders may share a lock, and also an owner value. */
+  readonly #open = new Map<string, OpenHold[]>();
   readonly #missed = new Set<Text>();
   readonly #lastAt: string;
 
@@ -113,13 +113,22 @@ class Holds {
       watchedUntil: this.#lastAt,
       lowest: undefined,
     };
-    this.#open.set(key(line, owner), hold);
+    this.#open.set(recordedKey(line), [...this.#holding(line), hold]);
     this.all.push(hold);
   }
 
   end(line: RecordedLockLine, owner: Text, how: Ended, by: EndedBy): void {
-    const hold = this.#open.get(key(line, owner));
+    const holding = this.#holding(line);
+    const fence = 'oldFence' in line ? line.oldFence : undefined;
+    const sameToken = holding.filter((one) => fence !== undefined && one.fence === fence);
+    // A holder may have changed its value, and its token may have been read only after its grant.
+    const hold =
+      sameToken.findLast((one) => one.owner === owner) ??
+      holding.find((one) => one.owner === owner && one.fence === undefined) ??
+      holding.findLast((one) => one.owner === owner) ??
+      sameToken.at(-1);
     if (hold === undefined) return;
+    hold.fence ??= fence;
     const hasExpired = 'expired' in line && line.expired === true;
     hold.end = {
       at: line.at,
@@ -129,7 +138,14 @@ class Holds {
       ...(line.afterGap && { afterGap: true }),
     };
     hold.watchedUntil = line.at;
-    this.#open.delete(key(line, owner));
+    this.#open.set(
+      recordedKey(line),
+      holding.filter((one) => one !== hold),
+    );
+  }
+
+  #holding(line: RecordedLockLine): readonly OpenHold[] {
+    return this.#open.get(recordedKey(line)) ?? [];
   }
 
   missed({ target }: RecordedLockLine): void {
@@ -138,18 +154,12 @@ class Holds {
 
   /** Ignores shared locks, where the record's lease belongs to no single holder. */
   renewed(line: Renewal): void {
-    const holding = [...this.#open].filter(([of]) => of.startsWith(key(line, '')));
-    const [only] = holding;
-    if (holding.length !== 1 || only === undefined) return;
-    const [, hold] = only;
+    const [hold, ...others] = this.#holding(line);
+    if (hold === undefined || others.length > 0) return;
     if (hold.lowest === undefined || line.lowestTtlMs < hold.lowest.ttlMs) {
       hold.lowest = lowestOf(line);
     }
   }
-}
-
-function key(line: RecordedLockLine, owner: string): string {
-  return `${recordedKey(line)}\n${owner}`;
 }
 
 function lowestOf({ at, lowestTtlMs, ttlMs }: Renewal): LowestTtl {
@@ -175,7 +185,11 @@ function addLine(holds: Holds, line: RecordedLockLine): void {
   if (line.kind === 'handed-over' || line.kind === 'freed') {
     holds.end(line, line.oldOwner, line.ended, line.kind);
   }
-  if (line.kind === 'seen') for (const owner of line.owners) holds.begin(line, owner, line.fence);
+  if (line.kind === 'seen') {
+    // The line has only the first holder's token.
+    for (const [at, owner] of line.owners.entries())
+      holds.begin(line, owner, at === 0 ? line.fence : undefined);
+  }
   if (line.kind === 'taken' || line.kind === 'retaken' || line.kind === 'handed-over') {
     holds.begin(line, line.owner, line.fence);
   }
@@ -185,13 +199,19 @@ function addLine(holds: Holds, line: RecordedLockLine): void {
  * Adds the holds of one recorder, in time order. Each is merged with at most one hold of the other
  * recorders, using the earlier start and the earlier end.
  */
-function join(others: readonly RecordedHold[], own: readonly RecordedHold[]): RecordedHold[] {
+function join(
+  others: readonly RecordedHold[],
+  own: readonly RecordedHold[],
+  startedAt: string,
+): RecordedHold[] {
   const all = new Set(others);
   const newestFirst = groupBy(others.toReversed(), ({ owner }) => owner);
   for (const hold of own) {
     const candidates = newestFirst.get(hold.owner) ?? [];
     candidates.length = candidates.findLastIndex((one) => !endedBefore(one, hold)) + 1;
-    const at = candidates.findLastIndex((one) => isSame(one, hold));
+    const at = candidates.findLastIndex(
+      (one) => isSame(one, hold) && !isLater(hold, one, startedAt),
+    );
     const [found] = at < 0 ? [] : candidates.splice(at, 1);
     if (found !== undefined) all.delete(found);
     all.add(found === undefined ? hold : joined(found, hold));
@@ -208,6 +228,11 @@ function isSame(a: RecordedHold, b: RecordedHold): boolean {
   }
   // Without a token, compare times, because one owner may have held the lock twice.
   return meets(a, b) && meets(b, a);
+}
+
+/** A recorder that started after the last sight of `other` saw the lock without this holder. */
+function isLater(hold: RecordedHold, other: RecordedHold, startedAt: string): boolean {
+  return hold.sawGrant && other.watchedUntil < startedAt && startedAt <= hold.seenAt;
 }
 
 function endedBefore(a: RecordedHold, b: RecordedHold): boolean {

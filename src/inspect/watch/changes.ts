@@ -8,7 +8,13 @@ import { valueOf } from '../../domain/known.ts';
 import { remember } from '../../domain/remember.ts';
 import type { ConventionId, LockSnapshot, LockState } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
-import { fenceAnomalies, tokenOf, lastFence, type FenceNews } from './fence-track.ts';
+import {
+  fenceAnomalies,
+  tokenOf,
+  lastFence,
+  withInferredToken,
+  type FenceNews,
+} from './fence-track.ts';
 import {
   acrossGap,
   firstReading,
@@ -101,9 +107,11 @@ export function applyPoll(memory: MutableMemory, poll: Observation): readonly Ch
     for (const one of news) changes.push({ target, atMs, at, lock, convention, afterGap, ...one });
   };
   const missing = new Set(poll.complete ? memory.tracks.keys() : poll.gone);
-  for (const lock of poll.locks) {
-    const key = lockKey(lock);
+  for (const read of poll.locks) {
+    const key = lockKey(read);
     const before = memory.tracks.get(key);
+    const last = before?.fence ?? memory.gone.get(key);
+    const lock = withInferredToken(read, before?.snapshot, last, poll);
     const { track, news } =
       before === undefined ? firstSight(lock, poll, memory) : nextSight(before, lock, poll);
     memory.tracks.set(key, track);

@@ -34,6 +34,29 @@ export function tokenOf(lock: LockSnapshot): FencingToken | undefined {
   return lock.fence.kind === 'token' ? lock.fence.token : undefined;
 }
 
+/**
+ * Completes a read that has no token. The holder of the previous read keeps its token until another
+ * one is read. A new holder has the counter's value if the counter has risen by only one.
+ */
+export function withInferredToken(
+  lock: LockSnapshot,
+  before: LockSnapshot | undefined,
+  last: LastFence | undefined,
+  { writes, gap }: Observation,
+): LockSnapshot {
+  const holder = valueOf(lock.holders)?.[0];
+  if (lock.fence.kind !== 'unknown' || holder === undefined) return lock;
+  const previous = before && valueOf(before.holders)?.[0];
+  if (before !== undefined && previous?.owner === holder.owner) {
+    const isKept = before.fence.kind === 'token' && previous.record === holder.record;
+    return isKept && gap === undefined ? { ...lock, fence: before.fence } : lock;
+  }
+  const token = writes?.get(lock.ref.name)?.laterCounter;
+  return last !== undefined && token === last.token + 1n
+    ? { ...lock, fence: { kind: 'token', token, source: 'counter' } }
+    : lock;
+}
+
 /** Compares the token with the previous one. Skips shared locks, whose holders are unordered. */
 export function fenceAnomalies(
   last: LastFence | undefined,

@@ -2,7 +2,7 @@
 import { valueOf } from '../../domain/known.ts';
 import type { FencingToken } from '../../domain/lock/fence.ts';
 import type { Holder } from '../../domain/lock/holder.ts';
-import { hasLapsed } from '../../domain/lock/lock-now.ts';
+import { hasLapsed, serverToken } from '../../domain/lock/lock-now.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
 import { tokenOf } from './fence-track.ts';
@@ -101,6 +101,7 @@ function successor(
 ): readonly GrantNews[] {
   const { owner } = to;
   const [oldFence, fence] = [tokenOf(before.snapshot), tokenOf(lock)];
+  if (isSameServerGrant(before.snapshot, lock)) return [];
   if (from.owner !== owner) {
     const end = endOf(before, from, poll);
     return [{ kind: 'handed-over', oldOwner: from.owner, oldFence, owner, fence, ...end }];
@@ -109,8 +110,22 @@ function successor(
   const another = tokens ? oldFence !== fence : from.record !== to.record;
   if (another) return [{ kind: 'retaken', owner, fence, oldFence }];
   // A token or a grant time in the record would have changed with a new grant.
-  if (tokens || lock.heldForMs.kind === 'known' || from.holds !== to.holds) return [];
-  return rewritten(lock, owner, writesTo(lock, poll));
+  const writes = writesTo(lock, poll);
+  const hasToken = (fence ?? writes?.laterCounter) !== undefined;
+  if (hasToken || lock.heldForMs.kind === 'known' || from.holds !== to.holds) return [];
+  return rewritten(lock, owner, writes);
+}
+
+/** A holder can change its value, as the leader of an etcd election does to proclaim a new one. */
+function isSameServerGrant(before: LockSnapshot, now: LockSnapshot): boolean {
+  const [token, session] = [serverToken(now), sessionOf(now)];
+  if (token === undefined || session === undefined) return false;
+  return token === serverToken(before) && session === sessionOf(before);
+}
+
+function sessionOf({ lease }: LockSnapshot): Text | undefined {
+  if (lease.kind === 'session') return lease.sessionId;
+  return lease.kind === 'ttl' ? lease.id : undefined;
 }
 
 function rewritten(

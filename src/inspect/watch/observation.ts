@@ -14,6 +14,8 @@ export interface Writes {
   /** The first report arrived in this interval of the monotonic clock. */
   readonly earliestMs: number;
   readonly latestMs: number;
+  /** The fencing counter, if a write during the read may have raised it after the holder was read. */
+  readonly laterCounter?: FencingToken | undefined;
 }
 
 /** The result of one poll. */

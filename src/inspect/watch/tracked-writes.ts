@@ -4,6 +4,7 @@ import type { Text } from '../../domain/text.ts';
 import type { RereadNotes, TrackingStatus } from '../../locks/backend.ts';
 import type { Observation, Writes } from './observation.ts';
 import { compacted } from './compacted.ts';
+import { tokenOf } from './fence-track.ts';
 
 interface Pending {
   count: number;
@@ -105,6 +106,7 @@ export class TrackedWrites {
           before.get(name)?.isRetry === true ||
           performance.now() - startedMs > maxRetriedReadMs
         ) {
+          writes.set(name, { ...own, laterCounter: tokenOf(lock) });
           return [
             { ...lock, fence: { kind: 'unknown', reason: 'the lock changed during the read' } },
           ];
@@ -135,7 +137,7 @@ export class TrackedWrites {
     return { ...poll, ...(gap && { gap }), ...(tracking && { tracking }) };
   }
 
-  #collect(before: ReadonlyMap<Text, Pending | undefined>): ReadonlyMap<Text, Writes> {
+  #collect(before: ReadonlyMap<Text, Pending | undefined>): Map<Text, Writes> {
     const writes = new Map<Text, Writes>();
     const nowMs = performance.now();
     for (const [name, earlier] of before) {
