@@ -129,7 +129,7 @@ export interface ServerView {
 export interface TimeBounds {
   readonly minMs?: number | undefined;
   readonly maxMs?: number | undefined;
-  /** Set instead of the bounds if the only source can overstate the time. */
+  /** Set if the best source can overstate the time. The bounds are what is proved. */
   readonly likelyMs?: number | undefined;
 }
 

@@ -4,8 +4,18 @@ import type { Known } from '../known.ts';
 export interface LockInRecording {
   /** Missing unless the recording is shown to describe the grant that was read. */
   readonly grant?: GrantInRecording | undefined;
+  /** Set if the owner also held the lock before a gap, possibly with another grant. */
+  readonly sameOwner?: OwnerInRecording | undefined;
   /** The earlier holds whose start and end were both recorded. */
   readonly earlier?: EarlierHolds | undefined;
+}
+
+export interface OwnerInRecording {
+  /** RFC 3339. */
+  readonly since: string;
+  readonly forMs: number;
+  /** The total length of the gaps. */
+  readonly unobservedMs: number;
 }
 
 export interface GrantInRecording {

@@ -57,7 +57,7 @@ export function timesOf(lock: LockSnapshot): LockTimes {
   };
   const held = rangeOf(lock.heldForMs);
   return {
-    held: preferred(held, bounds.held, lock) ?? narrowed(held, bounds.held),
+    held: acrossGaps(preferred(held, bounds.held, lock) ?? narrowed(held, bounds.held), lock),
     sinceRenewal:
       preferred(recordedRenewal, bounds.sinceRenewal, lock) ??
       narrowed(bounds.sinceRenewal, recordedRenewal),
@@ -73,6 +73,13 @@ function preferred(
 ): TimeBounds | undefined {
   if (mayOverstate !== true || bound === undefined || bound.maxMs !== undefined) return undefined;
   return better ?? { likelyMs: bound.minMs };
+}
+
+/** The same owner before a gap in the recording gives an estimate, beside what is proved. */
+function acrossGaps(held: TimeBounds | undefined, lock: LockSnapshot): TimeBounds | undefined {
+  const likelyMs = lock.recorded?.sameOwner?.forMs ?? 0;
+  const { minMs = held?.likelyMs ?? 0, maxMs = Infinity } = held ?? {};
+  return likelyMs > minMs && likelyMs <= maxMs ? { likelyMs, minMs: held?.minMs } : held;
 }
 
 function rangeOf(duration: Known<number>): TimeBounds | undefined {

@@ -8,6 +8,7 @@ import { valueOf } from '../../domain/known.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import { type Change, type ChangeKind, isHandOver, waiterCount } from '../watch/changes.ts';
 import type { Memory, Observation, Track } from '../watch/observation.ts';
+import type { SameOwner } from '../recordings/summary/holds.ts';
 import type { LockGroups } from './lock-groups.ts';
 
 const byGroup = ['target', 'group'] as const;
@@ -19,7 +20,11 @@ export interface ForcedRelease {
   readonly lock: LockSnapshot['ref']['name'];
 }
 
+export type RecordedOwner = (target: string, lock: LockSnapshot) => SameOwner | undefined;
+
 export interface WatchMetricsOptions {
+  /** What the recording knows, also from before this watch began. */
+  readonly recordedOwner?: RecordedOwner | undefined;
   readonly groups: LockGroups;
   /** The number of busiest locks to export by name, per target. */
   readonly hottest: number;
@@ -117,7 +122,8 @@ export class WatchMetrics {
     tracks: readonly Track[],
     nowMs: number,
   ): void {
-    const { held, ttlLeft, lowest, waiters, fence, locks, noTtl, orphans } = this.#gauges;
+    const { held, unobserved, ttlLeft, lowest, waiters, fence, locks, noTtl, orphans } =
+      this.#gauges;
     const states = tracks.map(({ snapshot }) => snapshot.state);
     locks.set(labels, tracks.length);
     noTtl.set(labels, states.filter((state) => state === 'no-ttl').length);
@@ -132,7 +138,12 @@ export class WatchMetrics {
       const combined = values.reduce((a, b) => combine(a, b));
       gauge.set(labels, combined);
     };
-    set(held, (track) => heldS(track, nowMs), Math.max);
+    const recorded = ({ snapshot }: Track): SameOwner | undefined =>
+      snapshot.heldForMs.kind === 'known'
+        ? undefined
+        : this.#options.recordedOwner?.(labels.target, snapshot);
+    set(held, (track) => heldS(track, recorded(track), nowMs), Math.max);
+    set(unobserved, (track) => unobservedS(recorded(track)), Math.max);
     set(ttlLeft, (track) => ttlLeftS(track, nowMs), Math.min);
     set(lowest, lowestShare, Math.min);
     set(
@@ -192,7 +203,12 @@ function gaugesIn(registry: Registry) {
     locks: gauge('locks', 'Number of watched locks.', byGroup),
     held: gauge(
       'lock_held_seconds',
-      'Longest time that a current holder has held its lock (a lower bound).',
+      'Longest time for which a lock has been seen with its current owner.',
+      byGroup,
+    ),
+    unobserved: gauge(
+      'lock_held_unobserved_seconds',
+      'Longest part of such a time in which the owner may have locked again without being recorded.',
       byGroup,
     ),
     ttlLeft: gauge('lock_ttl_left_seconds', 'Shortest remaining TTL of any lease.', byGroup),
@@ -248,9 +264,18 @@ function countersIn(registry: Registry) {
   };
 }
 
-function heldS({ snapshot, heldSinceMs }: Track, nowMs: number): number | undefined {
+function heldS(
+  { snapshot, heldSinceMs }: Track,
+  recorded: SameOwner | undefined,
+  nowMs: number,
+): number | undefined {
   if ((valueOf(snapshot.holders)?.length ?? 0) === 0) return undefined;
-  return seconds(Math.max(nowMs - heldSinceMs, valueOf(snapshot.heldForMs) ?? 0));
+  const recordedMs = recorded === undefined ? 0 : Date.now() - recorded.sinceMs;
+  return seconds(Math.max(nowMs - heldSinceMs, recordedMs, valueOf(snapshot.heldForMs) ?? 0));
+}
+
+function unobservedS(recorded: SameOwner | undefined): number | undefined {
+  return recorded && seconds(recorded.unobservedMs);
 }
 
 function ttlLeftS({ snapshot, endedMs }: Track, nowMs: number): number | undefined {

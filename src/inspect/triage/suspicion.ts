@@ -78,8 +78,8 @@ function magnitude(ms: number): number {
 
 function knownAgeMs(lock: LockSnapshot): number {
   const { held = {}, sinceRenewal = {}, longestWait = {} } = timesOf(lock);
-  const lowerBounds = [held, sinceRenewal, longestWait].map(
-    ({ likelyMs = 0, minMs = likelyMs }) => minMs,
+  const lowerBounds = [held, sinceRenewal, longestWait].map(({ likelyMs = 0, minMs = 0 }) =>
+    Math.max(likelyMs, minMs),
   );
   return Math.max(minAgeMs, ...lowerBounds, (held.maxMs ?? 0) / 2);
 }

@@ -5,7 +5,11 @@ import { EventMetrics } from '../../../inspect/metrics/event-metrics.ts';
 import { LockGroups } from '../../../inspect/metrics/lock-groups.ts';
 import { ResourceMetrics } from '../../../inspect/metrics/resource-metrics.ts';
 import { serveMetrics, type MetricsPlace } from '../../../inspect/metrics/serve-metrics.ts';
-import { WatchMetrics, type ForcedRelease } from '../../../inspect/metrics/watch-metrics.ts';
+import {
+  WatchMetrics,
+  type ForcedRelease,
+  type RecordedOwner,
+} from '../../../inspect/metrics/watch-metrics.ts';
 import { hasRemoved } from '../../../inspect/lock-history/forced-releases.ts';
 import { readChain } from '../../../inspect/release/audit-log.ts';
 import { auditLogFile } from '../../../inspect/release/audit-log-file.ts';
@@ -26,11 +30,13 @@ export async function openMetrics(
   place: MetricsPlace,
   options: WatchOptions,
   io: Io,
+  recordedOwner: RecordedOwner | undefined,
 ): Promise<WatchSink & { readonly url: string }> {
   const registry = new Registry();
   const groups = new LockGroups(options.metricsGroup ?? []);
   const metrics = new WatchMetrics(registry, {
     groups,
+    recordedOwner,
     hottest: options.metricsTop,
     forcedReleases: () => forcedReleases(auditLogFile(io.env)),
   });

@@ -3,6 +3,8 @@ import { existsSync } from 'node:fs';
 import { UsageError } from '../../../domain/errors.ts';
 import { groupBy } from '../../../domain/group-by.ts';
 import type { Backend } from '../../../locks/backend.ts';
+import type { RecordedOwner } from '../../../inspect/metrics/watch-metrics.ts';
+import type { Summarizer } from '../../../inspect/recordings/summary/summarizer.ts';
 import { olderFile } from '../../../inspect/recordings/recording-file.ts';
 import { WatchRecorder } from '../../../inspect/recordings/recorder.ts';
 import {
@@ -19,6 +21,7 @@ import type { WatchSink } from './sink.ts';
 interface OpenRecordings {
   readonly sinks: readonly WatchSink[];
   readonly memories: ReadonlyMap<Backend, Memory>;
+  readonly recordedOwner: RecordedOwner;
 }
 
 /** @throws {UsageError} `no-recording`, `not-a-recording`, `unwritable-recording` */
@@ -30,14 +33,21 @@ export async function openRecordings(
 ): Promise<OpenRecordings> {
   const sinks: WatchSink[] = [];
   const memories = new Map<Backend, Memory>();
+  const summarizers = new Map<string, Summarizer>();
   for (const [file, sharing] of groupBy(targets, (target) => fileOf(target, options))) {
     const backends = sharing.map(({ backend }) => backend);
     const isResumed = existsSync(file) || existsSync(olderFile(file));
-    sinks.push(await openRecording(file, pattern, options, io, backends));
+    const { sink, writers } = await openRecording(file, pattern, options, io, backends);
+    sinks.push(sink);
+    for (const [{ display }, { summarizer }] of writers) summarizers.set(display, summarizer);
     if (!isResumed) continue;
     for (const backend of backends) memories.set(backend, await rememberedFrom(file, backend));
   }
-  return { sinks, memories };
+  return {
+    sinks,
+    memories,
+    recordedOwner: (target, lock) => summarizers.get(target)?.ownerOf(lock),
+  };
 }
 
 function fileOf({ context }: OpenedTarget, { record }: WatchOptions): string {
@@ -56,7 +66,7 @@ async function openRecording(
   { every: everyMs }: WatchOptions,
   io: Io,
   backends: readonly Backend[],
-): Promise<WatchSink> {
+): Promise<{ readonly sink: WatchSink; readonly writers: ReadonlyMap<Backend, SummaryWriter> }> {
   const facts = {
     tool: `fencepost ${version()}`,
     targets: backends.map(({ display }) => display),
@@ -74,7 +84,7 @@ async function openRecording(
     const target = backend.display;
     writers.set(backend, await openSummaryWriter(file, { target, pattern, everyMs, onProblem }));
   }
-  return {
+  const sink: WatchSink = {
     take(step) {
       const { backend, look: poll, changes, cluster } = step;
       const writer = writers.get(backend);
@@ -91,6 +101,7 @@ async function openRecording(
       await Promise.all([recorder, ...writers.values()].map((one) => one.close()));
     },
   };
+  return { sink, writers };
 }
 
 /** Loads the last recorded tokens, so that the first poll detects a rollback between watches. */

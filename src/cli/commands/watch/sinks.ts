@@ -3,6 +3,7 @@ import type { Backend } from '../../../locks/backend.ts';
 import { UsageError } from '../../../domain/errors.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { nothingSeen, type Memory } from '../../../inspect/watch/observation.ts';
+import type { RecordedOwner } from '../../../inspect/metrics/watch-metrics.ts';
 import type { Io } from '../../io.ts';
 import type { WatchOptions } from './options.ts';
 import type { WatchSink } from './sink.ts';
@@ -34,15 +35,16 @@ export async function openSinks(
   }
   const sinks: WatchSink[] = [];
   let memories: ReadonlyMap<Backend, Memory> = new Map();
+  let recordedOwner: RecordedOwner | undefined;
   if (options.record !== undefined) {
     const { openRecordings } = await import('./record.ts');
     const recordings = await openRecordings(pattern, options, io, targets);
     sinks.push(...recordings.sinks);
-    memories = recordings.memories;
+    ({ memories, recordedOwner } = recordings);
   }
   if (options.metrics !== undefined) {
     const { openMetrics } = await import('./metrics.ts');
-    const metrics = await openMetrics(options.metrics, options, io);
+    const metrics = await openMetrics(options.metrics, options, io, recordedOwner);
     io.err(`metrics at ${printable(metrics.url)}\n`);
     sinks.push(metrics);
   }

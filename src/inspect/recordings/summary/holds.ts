@@ -24,6 +24,8 @@ export interface SummarizedHold {
   readonly sinceMs: number;
   readonly readMs: number;
   readonly sawStart: boolean;
+  /** Set if the same owner held the lock before a gap, and nothing shows that this is the same grant. */
+  readonly sameOwner?: SameOwner | undefined;
   /** A gap has followed the last reading. */
   readonly isInterrupted?: true | undefined;
   readonly deadline?: Deadline | undefined;
@@ -31,6 +33,12 @@ export interface SummarizedHold {
   readonly renewals?: Renewals | undefined;
   /** The first waiters in the queue, and when each was first read. */
   readonly waiters?: readonly (readonly [string, number])[] | undefined;
+}
+
+export interface SameOwner {
+  readonly sinceMs: number;
+  /** The total length of the gaps. */
+  readonly unobservedMs: number;
 }
 
 export interface Renewals {
@@ -110,11 +118,28 @@ export function continued(
     token: now.token ?? before.token,
     sinceMs: before.sinceMs,
     sawStart: before.sawStart,
+    sameOwner: before.sameOwner,
     deadline: nextDeadline(before.deadline, now.deadline, change),
     silentMs: 'silentMs' in change ? change.silentMs : 0,
     renewals: renewalsAfter(before.renewals, change, isWatched),
     waiters: now.waiters?.map(([name, sinceMs]) => [name, waitingSince.get(name) ?? sinceMs]),
   };
+}
+
+/** A longer gap links two readings only if the owner was observed for longer still. */
+const maxUnobservedMs = 3_600_000;
+
+/** For two readings that look alike, but that `continued` cannot join. */
+export function sameOwnerAcross(
+  before: SummarizedHold,
+  now: SummarizedHold,
+): SameOwner | undefined {
+  const { sinceMs, unobservedMs: earlierMs } = before.sameOwner ?? { ...before, unobservedMs: 0 };
+  const unobservedMs = earlierMs + Math.max(0, now.readMs - before.readMs);
+  const observedMs = before.readMs - sinceMs - earlierMs;
+  return unobservedMs > Math.max(maxUnobservedMs, observedMs)
+    ? undefined
+    : { sinceMs, unobservedMs };
 }
 
 function renewalsAfter(

@@ -6,7 +6,14 @@ import { lockKey, type Observation } from '../../watch/observation.ts';
 import type { Watched } from '../../watch/watch-locks.ts';
 import { mayHaveExpired, type ReadTime } from './deadlines.ts';
 import { EarlierHoldCounts } from './earlier-holds.ts';
-import { continued, holdsIn, looksAlike, type SummarizedHold } from './holds.ts';
+import {
+  continued,
+  holdsIn,
+  looksAlike,
+  sameOwnerAcross,
+  type SameOwner,
+  type SummarizedHold,
+} from './holds.ts';
 import { shortKey } from './keys.ts';
 import type { Summary } from './summary.ts';
 
@@ -92,6 +99,14 @@ export class Summarizer {
     };
   }
 
+  /** Since when a lock has had its oldest holder, including the time before a restart. */
+  ownerOf(lock: LockSnapshot): SameOwner | undefined {
+    return this.#locks
+      .get(lockKey(lock))
+      ?.holds.map(({ sinceMs, sameOwner }) => sameOwner ?? { sinceMs, unobservedMs: 0 })
+      .sort((a, b) => a.sinceMs - b.sinceMs)[0];
+  }
+
   /** After a gap, another cluster may answer at the same address. */
   #identify(cluster: ClusterIdentity | undefined): void {
     const isInDoubt = this.#isInterrupted || !this.#isIdentified;
@@ -112,7 +127,13 @@ export class Summarizer {
     return found.map((now) => {
       const alike = old.find((one) => looksAlike(one, now));
       if (alike === undefined) return now;
-      return continued(alike, now, this.#maxAgeMs) ?? { ...now, sawStart: false };
+      return (
+        continued(alike, now, this.#maxAgeMs) ?? {
+          ...now,
+          sawStart: false,
+          sameOwner: sameOwnerAcross(alike, now),
+        }
+      );
     });
   }
 

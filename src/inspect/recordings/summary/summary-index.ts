@@ -1,12 +1,25 @@
 /** Adds what the summaries of a cluster know to a lock that has just been read. */
+import { formatDuration } from '../../../domain/duration.ts';
 import { groupBy } from '../../../domain/group-by.ts';
 import { known, partial, type Known } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { GrantInRecording, RecordedRenewals } from '../../../domain/lock/recorded.ts';
+import type { LockNote, LockSnapshot } from '../../../domain/lock/lock.ts';
+import type {
+  GrantInRecording,
+  LockInRecording,
+  OwnerInRecording,
+  RecordedRenewals,
+} from '../../../domain/lock/recorded.ts';
 import { withoutIds } from '../../metrics/lock-groups.ts';
 import type { ReadTime } from './deadlines.ts';
 import { earlierHoldsOf, type EndedHolds, type ReleaseMoment } from './earlier-holds.ts';
-import { continued, holdsIn, type SummarizedHold, type Renewals } from './holds.ts';
+import {
+  continued,
+  holdsIn,
+  looksAlike,
+  sameOwnerAcross,
+  type SummarizedHold,
+  type Renewals,
+} from './holds.ts';
 import { shortKey } from './keys.ts';
 import type { Summary } from './summary.ts';
 
@@ -29,42 +42,74 @@ export class SummaryIndex {
     this.#forced = groupBy(forced, ({ lock }) => withoutIds(lock));
   }
 
-  describe(lock: LockSnapshot, read: ReadTime): Pick<LockSnapshot, 'heldForMs' | 'recorded'> {
-    const grant = this.#grantOf(lock, read);
+  describe(
+    lock: LockSnapshot,
+    read: ReadTime,
+  ): Pick<LockSnapshot, 'heldForMs' | 'recorded' | 'notes'> {
+    const { grant, sameOwner } = this.#holdOf(lock, read);
     // Two recorders may have seen the same holds, so their counts are not added.
     const [earlier] = this.#summaries
       .flatMap((one) => earlierHoldsOf(lock.ref.name, one.earlier, this.#forced) ?? [])
       .sort((a, b) => b.count - a.count);
-    return { heldForMs: better(lock.heldForMs, grant?.heldForMs), recorded: { grant, earlier } };
+    const heldForMs = better(lock.heldForMs, grant?.heldForMs);
+    // The record itself, or another recorder, may know when the grant began.
+    if (sameOwner === undefined || heldForMs.kind === 'known')
+      return { heldForMs, recorded: { grant, earlier }, notes: lock.notes };
+    const notes = [...lock.notes, gapNote(sameOwner)];
+    return { heldForMs, recorded: { grant, earlier, sameOwner }, notes };
   }
 
   /** Of several holders, describes the selected one, or else the oldest. */
-  #grantOf(lock: LockSnapshot, read: ReadTime): GrantInRecording | undefined {
+  #holdOf(lock: LockSnapshot, read: ReadTime): Omit<LockInRecording, 'earlier'> {
     const { name, holder } = lock.ref;
     const present = holdsIn(lock, read, false).filter(
       ({ owner }) => holder === undefined || owner === shortKey(holder),
     );
-    const [oldest] = this.#summaries
-      .flatMap(({ holds, maxAgeMs }) =>
-        (holds.get(shortKey(name)) ?? []).flatMap((before) =>
-          present.flatMap((now) => continued(before, now, maxAgeMs) ?? []),
-        ),
-      )
-      .sort((a, b) => a.sinceMs - b.sinceMs);
-    if (oldest === undefined) return undefined;
+    const matches = this.#summaries.flatMap(({ holds, maxAgeMs }) =>
+      (holds.get(shortKey(name)) ?? []).flatMap((before) =>
+        present
+          .filter((now) => looksAlike(before, now))
+          .map((now) => {
+            const hold = continued(before, now, maxAgeMs);
+            return { hold, owner: hold ? hold.sameOwner : sameOwnerAcross(before, now) };
+          }),
+      ),
+    );
+    const oldest = oldestOf(matches.map(({ hold }) => hold));
+    const owner = oldestOf(matches.map((match) => match.owner));
     // The silence of one holder says nothing about the others.
-    return grantOf(present.length === 1 ? oldest : { ...oldest, renewals: undefined }, read.toMs);
+    const renewals = present.length === 1 ? oldest?.renewals : undefined;
+    const grant = oldest && grantOf({ ...oldest, renewals }, read.toMs);
+    if (owner === undefined || owner.sinceMs >= (oldest?.sinceMs ?? Infinity)) return { grant };
+    const { sinceMs, unobservedMs } = owner;
+    const since = new Date(sinceMs).toISOString();
+    return { grant, sameOwner: { since, forMs: Math.max(0, read.toMs - sinceMs), unobservedMs } };
   }
+}
+
+function oldestOf<T extends { readonly sinceMs: number }>(
+  items: readonly (T | undefined)[],
+): T | undefined {
+  return items.filter((one) => one !== undefined).sort((a, b) => a.sinceMs - b.sinceMs)[0];
+}
+
+function gapNote({ since, unobservedMs }: OwnerInRecording): LockNote {
+  return {
+    code: 'recording-gap',
+    severity: 'info',
+    text: `same owner since ${since}, but it may have locked again during a gap of ${formatDuration(unobservedMs)} in the recording`,
+  };
 }
 
 function grantOf(hold: SummarizedHold, nowMs: number): GrantInRecording {
   const { sinceMs, sawStart, renewals, silentMs, waiters = [] } = hold;
   const heldMs = Math.max(0, nowMs - sinceMs);
   const waitMs = Math.max(0, ...waiters.map(([, waitingSinceMs]) => nowMs - waitingSinceMs));
+  const start = hold.sameOwner === undefined ? 'first recorded at' : 'without a gap since';
   return {
     heldForMs: sawStart
       ? known(heldMs)
-      : partial(heldMs, `first recorded at ${new Date(sinceMs).toISOString()}`),
+      : partial(heldMs, `${start} ${new Date(sinceMs).toISOString()}`),
     renewals: renewals && renewalsOf(renewals, silentMs, nowMs),
     longestWaitMs: waitMs > 0 ? waitMs : undefined,
   };

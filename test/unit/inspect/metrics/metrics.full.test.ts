@@ -269,6 +269,23 @@ describe('ResourceMetrics', () => {
   });
 });
 
+test('a hold continues from the recording, with its gap', async () => {
+  registry = new Registry();
+  watched = new WatchMetrics(registry, {
+    groups: new LockGroups([]),
+    hottest: 2,
+    forcedReleases: () => Promise.resolve(undefined),
+    recordedOwner: () => ({ sinceMs: Date.now() - 660_000, unobservedMs: 5000 }),
+  });
+  look(0, {});
+  expect(series(await scrape(17_000))).toEqual(
+    expect.arrayContaining([
+      expect.stringMatching(/^fencepost_lock_held_seconds\{.*\} 66\d/),
+      `fencepost_lock_held_unobserved_seconds${labels('lock:a')} 5`,
+    ]),
+  );
+});
+
 describe('promtool', () => {
   test('accepts the metrics without warnings', async () => {
     const events = new EventMetrics(registry, new LockGroups([]), 1);

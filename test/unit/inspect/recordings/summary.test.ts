@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { known } from '../../../../src/domain/known.ts';
 import type { LockSnapshot } from '../../../../src/domain/lock/lock.ts';
+import { timesOf } from '../../../../src/domain/lock/times.ts';
 import type { ReleaseMoment } from '../../../../src/inspect/recordings/summary/earlier-holds.ts';
 import { Summarizer } from '../../../../src/inspect/recordings/summary/summarizer.ts';
 import { SummaryIndex } from '../../../../src/inspect/recordings/summary/summary-index.ts';
@@ -116,6 +117,31 @@ describe('the current grant', () => {
         isSame ? known(101_000) : { kind: 'partial', value: 1000 },
       );
     }
+  });
+
+  test('keeps its owner across restarts as an estimate, with the gaps', () => {
+    const lock = lockOf({ ttlMs: 'never' });
+    const restarted = (previous: Recorder, second: number, now = lock) =>
+      new Recorder(previous.saved()).poll(second, second + 20, () => now);
+    const first = started().poll(0, 600, () => lock);
+    const third = restarted(restarted(first, 605), 630);
+    const recorded = third.read(651, lock);
+    expect(recorded?.sameOwner).toEqual({
+      since: new Date(startMs).toISOString(),
+      forMs: 651_000,
+      unobservedMs: 10_000,
+    });
+    expect(timesOf({ ...lock, recorded, heldForMs: recorded!.grant!.heldForMs }).held).toEqual({
+      likelyMs: 651_000,
+      minMs: 21_000,
+    });
+    expect(third.summarizer.ownerOf(lock)).toEqual({ sinceMs: startMs, unobservedMs: 10_000 });
+    expect(first.read(700, lock)?.sameOwner).toMatchObject({ unobservedMs: 100_000 });
+
+    const other = lockOf({ owners: ['B'], ttlMs: 'never' });
+    expect(restarted(first, 605, other).read(626, other)?.sameOwner).toBeUndefined();
+    expect(restarted(first, 5000).read(5021, lock)?.sameOwner).toBeUndefined();
+    expect(third.read(651, { ...lock, heldForMs: known(30_000) })?.sameOwner).toBeUndefined();
   });
 
   test('is not renewed by a step of the local clock', () => {
