@@ -3,6 +3,40 @@
 groups:
   - name: fencepost
     rules:
+      - alert: FencepostLongHold
+        # A leader is meant to keep its lock.
+        expr: >-
+          fencepost_lock_held_seconds{group!~"(?i)(.*[^a-z])?(leader|election|elector)([^a-z].*)?"} > 15 * 60
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'a lock of {{ $labels.group }} on {{ $labels.target }} has had one owner for {{ $value | humanizeDuration }}'
+          description: >-
+            Its holder may be stuck, or may have stopped. Check it with fencepost ls --stuck.
+      - alert: FencepostTargetUnreachable
+        expr: fencepost_target_up == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'fencepost cannot read {{ $labels.target }}'
+          description: >-
+            Its locks are not recorded, and their alerts cannot fire. Check the server and the
+            account with fencepost context test.
+      - alert: FencepostTargetNotWatched
+        # A watch that starts during an outage exits, so it reports no 0.
+        expr: >-
+          max by (target) (max_over_time(fencepost_target_up[1d]))
+          unless on (target) fencepost_target_up
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'no watch reports on {{ $labels.target }}'
+          description: >-
+            The watch has stopped, cannot be scraped, or could not reach the target when it started.
+            Check its log.
       - alert: FencepostHotLock
         expr: fencepost_lock_waiters > 20
         for: 5m

@@ -298,7 +298,7 @@ describe('promtool', () => {
 
   test('accepts the rules, which use only exported metrics', async () => {
     const said = execFileSync('promtool', ['check', 'rules', rulesFile]).toString();
-    expect(said).toContain('SUCCESS: 5 rules found');
+    expect(said).toContain('SUCCESS: 8 rules found');
     new EventMetrics(registry, new LockGroups([]), 1);
     new ResourceMetrics(registry, new LockGroups([]), () => Promise.resolve(new Map()));
     const served = (await registry.getMetricsAsJSON()).map(({ name }) => name);
