@@ -70,8 +70,8 @@ test('every metric is listed with its type and labels', () => {
     .getMetricsAsArray()
     .map((one) => metric.parse(one))
     .map(({ name, type, labelNames }) => [name, type, ...labelNames].join(' '));
-  const documented = rowsOf('docs/reference/metrics.md', 'Metrics').map(
-    ([name, type, labels]) => [...codesIn(name), type, ...codesIn(labels)].join(' '),
+  const documented = rowsOf('docs/reference/metrics.md', 'Metrics').map(([name, type, labels]) =>
+    [...codesIn(name), type, ...codesIn(labels)].join(' '),
   );
   expect(documented.sort()).toEqual(actual.sort());
 });

@@ -20,8 +20,7 @@ interface Covered {
 
 /** Combines the coverage of `lock` by all recorders, on any target. */
 export function coverageOf(recording: Recording, lock: Text): Coverage {
-  const covered = recording.recorders
-    .filter(({ header }) => watches(header.pattern, lock))
+  const covered = watchersOf(recording, lock)
     .flatMap(coveredBy)
     .sort((a, b) => a.fromMs - b.fromMs);
   const [first] = covered;
@@ -44,9 +43,8 @@ export function coverageOf(recording: Recording, lock: Text): Coverage {
 const untracked = 'the server did not report each write to this lock';
 
 /** The periods in which the lock was only polled, so that a short hold left no trace. */
-export function polledPeriods({ recorders }: Recording, lock: Text): readonly RecordedGap[] {
-  const periods = recorders
-    .filter(({ header }) => watches(header.pattern, lock))
+export function polledPeriods(recording: Recording, lock: Text): readonly RecordedGap[] {
+  const periods = watchersOf(recording, lock)
     .flatMap((recorder) =>
       recorder.header.targets.flatMap((target) => polledBy(recorder, target, lock)),
     )
@@ -57,7 +55,18 @@ export function polledPeriods({ recorders }: Recording, lock: Text): readonly Re
     if (last === undefined || last.to < period.from) merged.push(period);
     else if (last.to < period.to) merged[merged.length - 1] = { ...last, to: period.to };
   }
-  return merged;
+  return [...excerptPeriod(recording, lock), ...merged];
+}
+
+/** Of the time before the oldest whole file, the gaps and the tracking are no longer known. */
+function excerptPeriod(recording: Recording, lock: Text): readonly RecordedGap[] {
+  const [from] = recording.recorders
+    .flatMap(({ locks }) => locks.find((line) => line.lock === lock)?.at ?? [])
+    .sort();
+  const to = watchersOf(recording, lock)[0]?.firstAt;
+  if (recording.hasExcerpt !== true || from === undefined || to === undefined || to <= from)
+    return [];
+  return [{ from, to, reason: 'of that time, the recording keeps only the last holders' }];
 }
 
 function polledBy(
@@ -73,8 +82,11 @@ function polledBy(
   });
 }
 
-function watches(pattern: Text | undefined, lock: Text): boolean {
-  return pattern === undefined || globMatcher([pattern], 'exact')(lock);
+function watchersOf({ recorders }: Recording, lock: Text): readonly RecorderLines[] {
+  return recorders.filter(
+    ({ header: { pattern, excerpt } }) =>
+      excerpt !== true && (pattern === undefined || globMatcher([pattern], 'exact')(lock)),
+  );
 }
 
 function coveredBy(recorder: RecorderLines): readonly Covered[] {

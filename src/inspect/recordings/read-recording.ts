@@ -1,12 +1,12 @@
 /**
- * Reads a recording, starting with its rotated file. Damaged lines are counted and skipped, so that
+ * Reads a recording, starting with its oldest file. Damaged lines are counted and skipped, so that
  * one recorder's crash does not hide the others' data.
  */
 import { open, type FileHandle } from 'node:fs/promises';
 import { InputFileError, systemCode, systemReason, UsageError } from '../../domain/errors.ts';
 import { readLines } from '../../platform/jsonl.ts';
 import { parseJson } from '../../domain/json.ts';
-import { olderFile } from './recording-file.ts';
+import { excerptFile, olderFile } from './recording-file.ts';
 import { recordingFormat, recordingVersion } from './recording-format.ts';
 import {
   isLockLine,
@@ -46,6 +46,8 @@ export interface Recording {
   readonly damaged: number;
   /** The last line is unterminated because its writer was killed. */
   readonly cutOff: boolean;
+  /** Older files were dropped, except for the last holders of each lock. */
+  readonly hasExcerpt?: boolean;
 }
 
 /**
@@ -63,18 +65,21 @@ export async function readRecording(
   // Open the newer file first. After a concurrent rotation, it is read twice instead of missed.
   const newer = await openFile(file);
   const older = await openFile(olderFile(file));
+  const excerpt = await openFile(excerptFile(file));
   try {
     if (newer === undefined && older === undefined)
       throw unreadable(file, 'ENOENT, no such file or folder', undefined);
-    for (const handle of [older, newer]) if (handle !== undefined) await reader.read(handle);
+    for (const handle of [excerpt, older, newer])
+      if (handle !== undefined) await reader.read(handle);
   } catch (cause) {
     if (cause instanceof UsageError || cause instanceof InputFileError) throw cause;
     throw unreadable(file, systemReason(cause), cause);
   } finally {
+    await excerpt?.close();
     await older?.close();
     await newer?.close();
   }
-  return reader.finish();
+  return { ...reader.finish(), hasExcerpt: excerpt !== undefined };
 }
 
 /** A lock with ten thousand waiters produces a line of several megabytes. */
@@ -155,8 +160,9 @@ class RecordingReader {
     if (found === undefined) this.#recorders.set(line.recorder, recorder);
     if (recorder.seen.has(line.seq)) return;
     recorder.seen.set(line.seq, Date.parse(line.at));
-    if (line.kind === 'recorder') recorder.header ??= line;
-    else if (isLockLine(line) ? this.#wanted(line) : line.kind !== 'alive')
+    if (line.kind === 'recorder') {
+      if (recorder.header === undefined || recorder.header.excerpt) recorder.header = line;
+    } else if (isLockLine(line) ? this.#wanted(line) : line.kind !== 'alive')
       recorder.lines.push(line);
     else if (recorder.lines.at(-1)?.kind !== 'alive') recorder.lines.push(aliveOf(line));
     else recorder.lines[recorder.lines.length - 1] = aliveOf(line);
@@ -216,7 +222,7 @@ function toRecorder(
     clusters: lines.filter((line) => line.kind === 'cluster'),
     dropped: droppedPeriods(lines, seen),
     firstAt: header.at,
-    lastAt: times.at(-1) ?? header.at,
+    lastAt: (header.excerpt ? undefined : times.at(-1)) ?? header.at,
     stopped: lines.at(-1)?.kind === 'stopped',
   };
 }

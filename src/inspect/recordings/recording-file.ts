@@ -1,13 +1,14 @@
 /**
  * Appends whole lines to a shared recording, one writer at a time. At half the limit, the file is
- * rotated to FILE.1, replacing the previous FILE.1.
+ * rotated to FILE.1, replacing the previous FILE.1, whose last holders move to FILE.2.
  */
-import { open, rename, type FileHandle } from 'node:fs/promises';
+import { chmod, open, rename, rm, writeFile, type FileHandle } from 'node:fs/promises';
+import { systemCode } from '../../domain/errors.ts';
 import { withFileLock } from '../../platform/files/file-lock.ts';
 import { appendLines } from '../../platform/jsonl.ts';
 import { recordingFormat } from './recording-format.ts';
 
-/** The combined size limit of both files, unless a single line exceeds it. */
+/** The combined size limit of FILE and FILE.1, unless a single line exceeds it. */
 export const defaultLimitBytes = 64 * 1024 * 1024;
 
 /** The prefix of every recording file. */
@@ -16,6 +17,11 @@ export const firstChars = `{"kind":"recorder","format":"${recordingFormat}"`;
 /** Returns the rotated file's path. */
 export function olderFile(file: string): string {
   return `${file}.1`;
+}
+
+/** Returns the path of the last holders from the files that were dropped. */
+export function excerptFile(file: string): string {
+  return `${file}.2`;
 }
 
 export class RecordingFile {
@@ -42,6 +48,7 @@ export class RecordingFile {
         const { size, mode } = await handle.stat();
         if (size > 0 && size + length > this.#halfBytes) {
           await handle.close();
+          await this.#keepLastHolders(mode & 0o666);
           await rename(this.#file, olderFile(this.#file));
           handle = await open(this.#file, 'a+', 0o600);
           await handle.chmod(mode & 0o666);
@@ -51,6 +58,24 @@ export class RecordingFile {
         await handle.close();
       }
     });
+  }
+
+  async #keepLastHolders(mode: number): Promise<void> {
+    const { lastHolders } = await import('./last-holders.ts');
+    const file = excerptFile(this.#file);
+    const temporary = `${file}.new`;
+    try {
+      const text = await lastHolders([file, olderFile(this.#file)], this.#halfBytes / 4);
+      if (text === '') return await rm(file, { force: true });
+      await writeFile(temporary, text, { mode });
+      await chmod(temporary, mode);
+      await rename(temporary, file);
+    } catch (error) {
+      await rm(temporary, { force: true });
+      // The rotation frees space. The old excerpt would hide the holders that came after it.
+      if (!['ENOSPC', 'EDQUOT'].includes(systemCode(error, ''))) throw error;
+      await rm(file, { force: true });
+    }
   }
 
   async #write(handle: FileHandle, lines: string, top: () => string): Promise<void> {

@@ -17,6 +17,8 @@ const header = z.object({
   targets: z.array(text),
   pattern: text.exactOptional(),
   everyMs: milliseconds.exactOptional(),
+  /** Only the last holders of each lock follow, and `at` is the time of the recorder's last line. */
+  excerpt: z.literal(true).exactOptional(),
 });
 /** A heartbeat: the recorder observed no change since its last line. */
 const alive = z.object({ ...line, kind: z.literal('alive') });

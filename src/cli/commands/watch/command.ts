@@ -34,7 +34,8 @@ misses shorter holds. If a target is unavailable, watch retries and reports the
 missed time (kind "gap").
 
 --record writes each change within a second. At 32 MiB, FILE is renamed to
-FILE.1, replacing the previous one. Several recorders can share a file.
+FILE.1, replacing the previous one. FILE.2 keeps the last holders of each lock
+from the replaced files. Several recorders can share a file.
 The folder FILE.summary has the current holds and the longest earlier ones.
 Recordings contain owner tokens; metrics do not.
 

@@ -3,12 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { stringToText } from '../../../../src/domain/text.ts';
-import { coverageOf } from '../../../../src/inspect/recordings/coverage.ts';
+import { coverageOf, polledPeriods } from '../../../../src/inspect/recordings/coverage.ts';
 import { knownFences } from '../../../../src/inspect/recordings/known-fences.ts';
 import {
   readRecording,
   type Recording,
 } from '../../../../src/inspect/recordings/read-recording.ts';
+import { ofCluster } from '../../../../src/inspect/recordings/of-cluster.ts';
 import { recordedLock } from '../../../../src/inspect/recordings/recorded-holds.ts';
 import {
   WatchRecorder,
@@ -200,6 +201,42 @@ describe('bounded size', () => {
     expect(await sizeOf(`${file}.1`)).toBeGreaterThan(0);
     const [hold] = recordedLock(await readRecording(file, ({ lock }) => lock === 'quiet')).holds;
     expect(hold).toMatchObject({ owner: 'Q', fence: 5n, seenAt: '2026-01-01T00:00:00.000Z' });
+  });
+});
+
+test('neither a busy lock nor many names evict the last holders of a quiet lock', async () => {
+  const limitBytes = 128 * 1024;
+  const nightly = stringToText('lock:nightly');
+  const first = await record({ limitBytes });
+  first.setCluster({ target, lineage: ['one'] }, new Date().toISOString());
+  const runs = Array.from({ length: 12 }, (_, at) => ({ name: nightly, owners: [`run-${at}`] }));
+  add(first, changesOver('gone', ...runs.flatMap((run) => [run, 'gone' as const])));
+  await first.close();
+  const second = await record({ limitBytes });
+  for (let round = 1; round <= 12; round += 1) {
+    const sights = Array.from({ length: 30 }, (_, at) => [
+      { name: 'lock:busy', owners: [`owner-${round}-${at}`] },
+      { name: `lock:${round}${at}` },
+      { name: `lock:user:${'x'.repeat(round)}${'y'.repeat(at)}` },
+    ]);
+    add(second, changesFrom(nothingSeen, round * 100_000, ...sights.flat()));
+    await second.flush();
+  }
+  expect(await readFile(`${file}.1`, 'utf8')).not.toContain(nightly);
+  const { size, mode } = await stat(`${file}.2`);
+  expect([size <= limitBytes / 8, mode & 0o777]).toEqual([true, 0o600]);
+
+  const all = await readRecording(file, everything, nightly);
+  const recording = ofCluster(all, { target: 'redis://other:6379', lineage: ['one'] });
+  expect(all.damaged).toBe(0);
+  expect(recordedLock(recording).holds).toMatchObject(
+    runs.slice(2).map(({ owners }) => ({ owner: owners[0], end: { by: 'freed' } })),
+  );
+  // The dropped time must not count as fully recorded.
+  expect(coverageOf(recording, nightly).whole).toBeUndefined();
+  expect(polledPeriods(all, nightly)[0]).toMatchObject({
+    from: '2026-01-01T00:00:05.000Z',
+    to: coverageOf(all, nightly).whole?.from,
   });
 });
 
