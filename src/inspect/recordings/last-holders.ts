@@ -2,6 +2,7 @@
  * Selects what outlives a rotation: the last holders of each lock. Without them, a busy lock would
  * decide how far back the history of a quiet one goes.
  */
+import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { systemCode } from '../../domain/errors.ts';
@@ -11,8 +12,8 @@ import { withoutIds } from '../metrics/lock-groups.ts';
 
 /** A hold has up to two lines. */
 const linesPerLock = 20;
-/** Bounds memory if every hold has a new name. The result has room for far fewer. */
-const maxLocks = 20_000;
+/** Bounds memory if every hold has a new name. */
+const maxLocks = 10_000;
 
 /** A reader validates the lines. These fields only sort them. */
 interface Fields {
@@ -27,12 +28,12 @@ interface Fields {
 interface KeptLine {
   readonly recorder: string;
   readonly seq: number;
-  readonly at: string;
   readonly text: string;
 }
 
 interface KeptLock {
-  readonly name: string;
+  readonly family: string;
+  lastMs: number;
   readonly lines: KeptLine[];
 }
 
@@ -54,7 +55,10 @@ export async function lastHolders(files: readonly string[], limitBytes: number):
   for (const file of files) {
     const input = createReadStream(file);
     try {
-      for await (const text of createInterface({ input })) selection.add(text);
+      const lines = createInterface({ input }).on('line', (text) => {
+        selection.add(text);
+      });
+      await once(lines, 'close');
     } catch (error) {
       if (systemCode(error, '') !== 'ENOENT') throw error;
     } finally {
@@ -104,11 +108,12 @@ class Selection {
 
   #keep(name: string, { target, recorder, seq, at }: Fields, text: string): void {
     const key = `${String(target)}\n${name}`;
-    const lock = this.#locks.get(key) ?? { name, lines: [] };
+    const lock = this.#locks.get(key) ?? { family: familyOf(name), lastMs: 0, lines: [] };
     this.#locks.set(key, lock);
     // Each file repeats the last line of a lock.
     if (lock.lines.some((one) => one.recorder === recorder && one.seq === seq)) return;
-    lock.lines.push({ recorder, seq, at, text });
+    lock.lines.push({ recorder, seq, text });
+    lock.lastMs = Date.parse(at);
     if (lock.lines.length > linesPerLock) lock.lines.shift();
     if (this.#locks.size > 2 * maxLocks)
       this.#locks = new Map(byPriority(this.#locks).slice(0, maxLocks));
@@ -124,11 +129,9 @@ class Selection {
 
 /** The latest lock of each family comes first, then the second latest of each, and so on. */
 function byPriority(locks: ReadonlyMap<string, KeptLock>): (readonly [string, KeptLock])[] {
-  const latestFirst = [...locks]
-    .map((entry) => ({ entry, atMs: Date.parse(entry[1].lines.at(-1)?.at ?? '') }))
-    .sort((a, b) => b.atMs - a.atMs);
-  return [...groupBy(latestFirst, ({ entry }) => familyOf(entry[1].name)).values()]
-    .flatMap((family) => family.map(({ entry }, rank) => ({ entry, rank })))
+  const latestFirst = [...locks].sort(([, a], [, b]) => b.lastMs - a.lastMs);
+  return [...groupBy(latestFirst, ([, { family }]) => family).values()]
+    .flatMap((family) => family.map((entry, rank) => ({ entry, rank })))
     .sort((a, b) => a.rank - b.rank)
     .map(({ entry }) => entry);
 }
@@ -141,6 +144,6 @@ function familyOf(name: string): string {
 
 function hasFields(value: unknown): value is Fields {
   if (typeof value !== 'object' || value === null) return false;
-  const { kind, recorder, seq, at }: Readonly<Record<string, unknown>> = { ...value };
+  const { kind, recorder, seq, at }: Partial<Record<keyof Fields, unknown>> = value;
   return typeof seq === 'number' && [kind, recorder, at].every((one) => typeof one === 'string');
 }
