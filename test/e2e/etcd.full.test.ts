@@ -278,7 +278,9 @@ describe('with users', () => {
       fencepost(['ls', '--target', target, ...args], { FENCEPOST_PASSWORD: password });
     const some = await listing('s3cretpw', '/locks/*');
     expect([some.code, some.stdout]).toEqual([0, expect.stringContaining(name)]);
-    const everything = await listing('s3cretpw');
+    const readable = await listing('s3cretpw');
+    expect([readable.code, readable.stdout]).toEqual([0, expect.stringContaining(name)]);
+    const everything = await listing('s3cretpw', '*');
     expect([everything.code, everything.stdout]).toEqual([4, expect.stringContaining(name)]);
     expect(everything.stderr).toContain('do not allow reading the whole range (every key)');
     expect(everything.stderr).toContain("fencepost ls '/locks/*'");

@@ -8,13 +8,17 @@ import { openWatch, type KeyEvent, type Watch } from '../client/watch.ts';
 import { possibleQueueOf, queueOf } from '../conventions/queue.ts';
 import type { LockRef } from '../../../domain/lock/lock.ts';
 import type { LockFollower, LockQuery, FollowerEvents } from '../../../locks/backend.ts';
-import { prefixRange, type KeyRange } from '../client/key-range.ts';
+import { prefixRange, within, type KeyRange } from '../client/key-range.ts';
 import { literalHead, rereadLocks } from './list.ts';
+import { orUnknown } from './probe.ts';
+import { readableRanges } from './refusal.ts';
 import type { EtcdContext } from './context.ts';
 
 /** Each lock costs three requests: its key, its queue and its lease. */
 const maxPerSecond = 100;
 const inFlight = 16;
+/** An account with more readable ranges polls them. */
+const maxWatches = 16;
 /** The server confirms or refuses a watch immediately. */
 const openedMs = 2000;
 /** The length of one wait. An idle watch is not an error. */
@@ -26,10 +30,17 @@ export function followLocks(context: EtcdContext, query: LockQuery): LockFollowe
   return {
     maxPerSecond,
     async listen(on, signal) {
-      const watch = await open(context.connection, range, signal);
-      if (watch === undefined) return 'nothing';
-      void pump(watch, on, signal);
-      return 'writes';
+      const { connection } = context;
+      const watch = async (part: KeyRange): Promise<boolean> => {
+        const opened = await open(connection, part, signal);
+        if (opened !== undefined) void pump(opened, on, signal);
+        return opened !== undefined;
+      };
+      if (await watch(range)) return 'writes';
+      const parts = within((await readableRanges(connection, signal)) ?? [], range);
+      if (parts.length === 0 || parts.length > maxWatches) return 'nothing';
+      const watched = await Promise.all(parts.map(watch));
+      return watched.every(Boolean) ? 'writes' : 'nothing';
     },
     reread: (refs, signal) => rereadLocks(context, query, { refs, limit }, signal),
   };
@@ -41,8 +52,9 @@ async function open(
   range: KeyRange,
   signal: AbortSignal,
 ): Promise<Watch | undefined> {
-  const { answer } = await connection.read(rangeCall(range, 1), { signal });
-  const startRevision = answer.revision + 1n;
+  const read = await orUnknown(connection.read(rangeCall(range, 1), { signal }));
+  if (read.kind === 'unknown') return undefined;
+  const startRevision = read.value.answer.revision + 1n;
   const watch = await openWatch(connection, { ...range, startRevision, previous: false }, signal);
   try {
     const first = await watch.next(openedMs);

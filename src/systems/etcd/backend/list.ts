@@ -11,7 +11,7 @@ import type { EtcdConnection } from '../client/connection.ts';
 import type { ListTally, LockQuery } from '../../../locks/backend.ts';
 import { ahead } from '../../../locks/streams.ts';
 import { witnessOf } from '../../../locks/conventions/witness.ts';
-import { findLock, witnessed } from './find.ts';
+import { findLock, witnessed, type Found } from './find.ts';
 import { Grouper } from './groups.ts';
 import { LeaseMemory, type LeaseState } from './leases.ts';
 import { pacer } from '../../../locks/pacer.ts';
@@ -40,7 +40,8 @@ const batchSize = 96;
 
 /**
  * Streams the locks in batches, and updates `tally` as it goes.
- * @throws {PermissionError} `range-refused`, after yielding the locks in readable ranges
+ * @throws {PermissionError} `range-refused`, after yielding the locks in readable ranges. No
+ *   pattern means every key that the account can read.
  */
 export async function* listLocks(
   context: EtcdContext,
@@ -92,7 +93,8 @@ async function* listReadable(
   const isWhole = (record: EtcdRecord): boolean =>
     record.keys[0]?.key === record.name || covers(readable, queueRange(record.name));
   yield* listRanges(scan, parts, isWhole);
-  return query.readableOnly === true || wanted.some((one) => covers(readable, one));
+  const isOpenQuery = query.readableOnly === true || query.pattern === undefined;
+  return isOpenQuery || wanted.some((one) => covers(readable, one));
 }
 
 async function* listRanges(
@@ -137,7 +139,7 @@ export async function rereadLocks(
   const { connection, conventions } = context;
   const view = await readServerView(connection, signal);
   const found = await Promise.all(
-    refs.map(({ name }) => limit(() => findLock(context, { name }, signal))),
+    refs.map(({ name }) => limit(() => findReadable(context, name, signal))),
   );
   const records = new Map(found.flatMap((one) => (one ? [[one.record.name, one.record]] : [])));
   const choose = chooser(conventions, query, { read: 0, others: 0, hidden: 0, holes: [] });
@@ -146,6 +148,23 @@ export async function rereadLocks(
   const leases = new LeaseMemory(connection, signal);
   for await (const page of described(leases, view, chosen, query)) locks.push(...page);
   return locks;
+}
+
+/** A name at the edge of the account's ranges is missing if its readable part is, as in a listing. */
+async function findReadable(
+  context: EtcdContext,
+  name: Text,
+  signal: AbortSignal,
+): Promise<Found | undefined> {
+  try {
+    return await findLock(context, { name }, signal);
+  } catch (error) {
+    if (!(error instanceof FencepostError) || error.code !== 'range-refused') throw error;
+    const readable = (await readableRanges(context.connection, signal)) ?? [];
+    if ([keyRange(name), queueRange(name)].some((one) => within(readable, one).length > 0))
+      return undefined;
+    throw error;
+  }
 }
 
 /** Waits for the rate limit between pages. */

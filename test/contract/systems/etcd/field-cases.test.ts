@@ -1,6 +1,16 @@
 /** Real-world cases, set up as etcdctl would and read through the adapter. */
 import type { Etcd3 } from 'etcd3';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  describe,
+  expect,
+  onTestFinished,
+  test,
+  vi,
+} from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import { valueOf } from '../../../../src/domain/known.ts';
 import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
@@ -159,8 +169,30 @@ describe('a cluster with users', () => {
     ]);
   });
 
-  test('listing all keys is refused, and the hint names the readable prefix', async () => {
-    const told = await refusal('op:oppw');
+  test('no pattern lists the readable keys, and says that there may be others', async () => {
+    const { locks, tally } = op.list(everyLock, forever);
+    expect(await collect(locks)).toMatchObject([{ ref: { name: '/locks/build' } }]);
+    expect(tally.outOfReach).toEqual([expect.stringContaining('/locks/*')]);
+  });
+
+  test('a watch without a pattern is notified of the readable keys, and reads them', async () => {
+    if ('unsupported' in op.follow) throw new Error('etcd has no follower');
+    const [follower, end, touched] = [op.follow(everyLock), new AbortController(), vi.fn()];
+    onTestFinished(() => end.abort());
+    expect(await follower.listen({ touched, lost: vi.fn() }, end.signal)).toBe('writes');
+    const ref = { name: parseText('/locks/watched') };
+    await enter(raw, ref.name, 'c', 300);
+    await vi.waitFor(() => expect(touched).toHaveBeenCalledWith(ref), { timeout: 10_000 });
+    expect(await follower.reread([ref], forever)).toMatchObject([{ state: 'held' }]);
+    // The account can read the queue of this name, but not the key.
+    expect(await follower.reread([{ name: parseText('/locks') }], forever)).toEqual([]);
+    await expect(
+      follower.reread([{ name: parseText('/other/build') }], forever),
+    ).rejects.toMatchObject({ code: 'range-refused' });
+  });
+
+  test('a pattern for all keys is refused, and the hint names the readable prefix', async () => {
+    const told = await refusal('op:oppw', '*');
     expect(told).toMatchObject({ code: 'range-refused', exitCode: 4 });
     expect(told.message).toMatch(/do not allow reading the whole range \(every key\)/);
     expect(told.hint).toContain("fencepost ls '/locks/*'");
@@ -182,7 +214,7 @@ describe('a cluster with users', () => {
       refusal('op:WrongPassword'),
       refusal('op'),
       refusal(''),
-      refusal('op:oppw'),
+      refusal('op:oppw', '*'),
     ]);
     expect(told.map(({ code }) => code)).toEqual([
       'wrong-password',
