@@ -22,6 +22,12 @@ export function outlivesDeadline(
   return ttlMs > 0 && sentAtMs + ttlMs > deadlineMs;
 }
 
+/** An etcd election resets every lease, so the deadline then moves without a renewal. */
+export function isAcrossElection(before: LockSnapshot, now: LockSnapshot): boolean {
+  const [earlier, lease] = [watchedLease(before), watchedLease(now)];
+  return earlier.kind === 'ttl' && lease.kind === 'ttl' && earlier.epoch !== lease.epoch;
+}
+
 /** Two reads of one grant as an observation. Undefined if their TTLs cannot be compared. */
 export function compareReads(
   before: LockSnapshot,

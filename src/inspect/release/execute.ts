@@ -26,7 +26,7 @@ import {
   type Operator,
 } from './act.ts';
 import type { AuditLog } from './audit-log.ts';
-import { outlivesDeadline } from './deadline.ts';
+import { isAcrossElection, outlivesDeadline } from './deadline.ts';
 import { hasMaskedOwner, unplannedEffect } from './effects.ts';
 import { signsOfWork } from './guards/owner.ts';
 import { floorNotice, notify, type Notified } from './notify.ts';
@@ -205,12 +205,18 @@ function lateActivity(
 
 /** The time spent on the confirmation extends the observation. */
 function lateRenewal(
-  { sample, request, deadlineMs }: ReleasePlan,
+  { sample, request, deadlineMs, detail }: ReleasePlan,
   now: LockDetail,
   sentAtMs: number,
 ): ReleaseResult | undefined {
   if (sample?.outcome !== 'not-renewed' || request.overrides.has('no-renewal')) return undefined;
   if (!outlivesDeadline(now, sentAtMs, deadlineMs)) return undefined;
+  if (isAcrossElection(detail, now)) {
+    return refusedRelease(
+      'a leader election reset the lease after the plan was made, which can hide a renewal',
+      'run the release again',
+    );
+  }
   return refusedRelease(
     'the lease was extended after the plan was made, so the holder may be alive',
     'let the holder finish, or stop its process and run the release again',

@@ -11,6 +11,8 @@ import { requireExpected, type PlanRequest } from './plan.ts';
 import { inspectAgain, inspectNamed, isAbsent, requirePrimary } from './presence.ts';
 
 const marginMs = 2_000;
+/** A cluster that keeps electing leaders lets no lease expire. */
+const maxElections = 3;
 
 export interface WaitedExpiry {
   readonly waitedMs: number;
@@ -19,7 +21,8 @@ export interface WaitedExpiry {
 }
 
 /**
- * Waits for the current grant to end, at most for its remaining lease.
+ * Waits for the current grant to end, at most for its remaining lease. An etcd election resets
+ * every lease, so the wait then starts again.
  * @throws {LockChanged} `lock-gone` if the lock is not held
  * @throws {GuardRefused} `still-held` if the lease never expires or was renewed
  */
@@ -36,10 +39,11 @@ export async function waitForExpiry(
   const lease = watchedLease({ ...first, ref });
   if (lease.kind !== 'ttl') throw stillHeld(first, lease);
   let latest: Lease = lease;
-  const deadlineAt = startedAt + lease.ttlMs + marginMs;
-  while (performance.now() < deadlineAt) {
-    onProgress(Math.max(0, startedAt + lease.ttlMs - performance.now()));
-    await delay(Math.min(250, lease.ttlMs + 20), undefined, { signal });
+  let awaited = { lease, endsAtMs: startedAt + lease.ttlMs };
+  let elections = 0;
+  while (performance.now() < awaited.endsAtMs + marginMs) {
+    onProgress(Math.max(0, awaited.endsAtMs - performance.now()));
+    await delay(Math.min(250, awaited.lease.ttlMs + 20), undefined, { signal });
     const now = await inspectAgain(backend, { ...first, ref }, signal);
     if (now === undefined || hasEnded(first, now, ref)) {
       return {
@@ -48,8 +52,29 @@ export async function waitForExpiry(
       };
     }
     latest = watchedLease({ ...now, ref });
+    if (latest.kind !== 'ttl' || !isReset(awaited.lease, latest)) continue;
+    if (latest.epoch !== awaited.lease.epoch) elections += 1;
+    if (elections > maxElections) throw keptByElections(first, elections);
+    awaited = { lease: latest, endsAtMs: performance.now() + latest.ttlMs };
   }
   throw stillHeld(first, latest);
+}
+
+type TtlLease = Extract<Lease, { readonly kind: 'ttl' }>;
+
+/** While the leader changes, a TTL can exceed the granted length, even in the old term. */
+function isReset(before: TtlLease, now: TtlLease): boolean {
+  const exceedsGrant = ({ epoch, ttlMs, grantedMs }: TtlLease): boolean =>
+    epoch !== undefined && ttlMs > (valueOf(grantedMs) ?? ttlMs);
+  return before.epoch !== now.epoch || exceedsGrant(before) || exceedsGrant(now);
+}
+
+function keptByElections({ ref }: LockDetail, elections: number): GuardRefused {
+  const why = `${elections} leader elections have reset its lease, which says nothing about the holder`;
+  return new GuardRefused(`"${ref.name}" is still held: ${why}`, {
+    code: 'still-held',
+    hint: 'nothing was deleted; check the cluster with `fencepost audit`, and run this command again',
+  });
 }
 
 async function inspectHeld(
