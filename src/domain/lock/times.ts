@@ -58,7 +58,7 @@ export function timesOf(lock: LockSnapshot): LockTimes {
   };
   const held = rangeOf(lock.heldForMs);
   return {
-    held: preferred(held, bounds.held, lock) ?? narrowed(held, bounds.held),
+    held: acrossGaps(preferred(held, bounds.held, lock) ?? narrowed(held, bounds.held), lock),
     sinceRenewal: narrowed(bounds.sinceRenewal, recordedRenewal),
     longestWait: narrowed(longestWaitOf(lock), atLeast(recorded?.grant?.longestWaitMs)),
   };
@@ -74,6 +74,13 @@ function preferred(
   if (isPolled(waiters)) return undefined;
   if (mayOverstate !== true || bound === undefined || bound.maxMs !== undefined) return undefined;
   return better ?? { likelyMs: bound.minMs };
+}
+
+/** The same owner before a gap in the recording gives an estimate, beside what is proved. */
+function acrossGaps(held: TimeBounds | undefined, lock: LockSnapshot): TimeBounds | undefined {
+  const likelyMs = lock.recorded?.sameOwner?.forMs ?? 0;
+  const { minMs = held?.likelyMs ?? 0, maxMs = Infinity } = held ?? {};
+  return likelyMs > minMs && likelyMs <= maxMs ? { likelyMs, minMs: held?.minMs } : held;
 }
 
 function rangeOf(duration: Known<number>): TimeBounds | undefined {

@@ -110,8 +110,8 @@ function magnitude(ms: number): number {
 
 function knownAgeMs(lock: LockSnapshot): number {
   const { held = {}, sinceRenewal = {}, longestWait = {} } = timesOf(lock);
-  const lowerBounds = [held, sinceRenewal, longestWait].map(
-    ({ likelyMs = 0, minMs = likelyMs }) => minMs,
+  const lowerBounds = [held, sinceRenewal, longestWait].map(({ likelyMs = 0, minMs = 0 }) =>
+    Math.max(likelyMs, minMs),
   );
   // Waiters that poll keep resetting the idle time, so it says nothing about the age.
   const floorMs = isPolled(lock.waiters) ? maxDoubtfulAgeMs : minAgeMs;
