@@ -161,7 +161,8 @@ class RecordingReader {
     if (recorder.seen.has(line.seq)) return;
     recorder.seen.set(line.seq, Date.parse(line.at));
     if (line.kind === 'recorder') {
-      if (recorder.header === undefined || recorder.header.excerpt) recorder.header = line;
+      const hasHeader = recorder.header !== undefined && recorder.header.excerpt !== true;
+      if (!hasHeader) recorder.header = line;
     } else if (isLockLine(line) ? this.#wanted(line) : line.kind !== 'alive')
       recorder.lines.push(line);
     else if (recorder.lines.at(-1)?.kind !== 'alive') recorder.lines.push(aliveOf(line));

@@ -66,7 +66,10 @@ export class RecordingFile {
     const temporary = `${file}.new`;
     try {
       const text = await lastHolders([file, olderFile(this.#file)], this.#halfBytes / 4);
-      if (text === '') return await rm(file, { force: true });
+      if (text === '') {
+        await rm(file, { force: true });
+        return;
+      }
       await writeFile(temporary, text, { mode });
       await chmod(temporary, mode);
       await rename(temporary, file);

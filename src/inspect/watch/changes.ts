@@ -110,8 +110,7 @@ export function applyPoll(memory: MutableMemory, poll: Observation): readonly Ch
   for (const read of poll.locks) {
     const key = lockKey(read);
     const before = memory.tracks.get(key);
-    const last = before?.fence ?? memory.gone.get(key);
-    const lock = withInferredToken(read, before?.snapshot, last, poll);
+    const lock = withInferredToken(read, memory, poll);
     const { track, news } =
       before === undefined ? firstSight(lock, poll, memory) : nextSight(before, lock, poll);
     memory.tracks.set(key, track);

@@ -6,7 +6,7 @@ import type { FenceSource, FencingToken } from '../../domain/lock/fence.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
-import type { LastFence, Observation } from './observation.ts';
+import { lockKey, type LastFence, type Memory, type Observation } from './observation.ts';
 
 export interface FenceNews {
   readonly kind: 'fence-fell' | 'fence-repeated' | 'fence-jumped';
@@ -35,23 +35,20 @@ export function tokenOf(lock: LockSnapshot): FencingToken | undefined {
 }
 
 /**
- * Completes a read that has no token. The holder of the previous read keeps its token until another
+ * Completes a read whose token is in doubt. The holder of the previous read keeps its token until another
  * one is read. A new holder has the counter's value if the counter has risen by only one.
  */
 export function withInferredToken(
   lock: LockSnapshot,
-  before: LockSnapshot | undefined,
-  last: LastFence | undefined,
-  { writes, gap }: Observation,
+  { tracks, gone }: Memory,
+  { writes }: Observation,
 ): LockSnapshot {
-  const holder = valueOf(lock.holders)?.[0];
-  if (lock.fence.kind !== 'unknown' || holder === undefined) return lock;
-  const previous = before && valueOf(before.holders)?.[0];
-  if (before !== undefined && previous?.owner === holder.owner) {
-    const isKept = before.fence.kind === 'token' && previous.record === holder.record;
-    return isKept && gap === undefined ? { ...lock, fence: before.fence } : lock;
-  }
   const token = writes?.get(lock.ref.name)?.laterCounter;
+  if (token === undefined) return lock;
+  const before = tracks.get(lockKey(lock));
+  if (before !== undefined && ownerOf(before.snapshot) === ownerOf(lock))
+    return { ...lock, fence: before.snapshot.fence };
+  const last = before?.fence ?? gone.get(lockKey(lock));
   return last !== undefined && token === last.token + 1n
     ? { ...lock, fence: { kind: 'token', token, source: 'counter' } }
     : lock;

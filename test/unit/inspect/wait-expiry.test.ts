@@ -15,7 +15,8 @@ function waitThrough(leaseAt: (read: number) => readonly [term: number, ttlMs: n
     const lease = { kind: 'ttl', ttlMs, grantedMs: known(9000), epoch: `raft term ${term}` };
     return Promise.resolve(term && { ...lock, lease });
   };
-  const [backend, request] = [{ inspect } as unknown as Backend, { ref: lock.ref } as PlanRequest];
+  const backend = { inspect } as unknown as Backend;
+  const request = { ref: lock.ref } as PlanRequest;
   return waitForExpiry(backend, request, neverAborted(), () => undefined);
 }
 
@@ -26,13 +27,13 @@ test('an election restarts the wait', async () => {
 
 test('a renewal after an election still ends it', async () => {
   await expect(waitThrough((read) => (read < 2 ? [read + 1, 0] : [2, 9000]))).rejects.toMatchObject(
-    { code: 'still-held', hint: expect.stringContaining('alive') },
+    { code: 'still-held', hint: expect.stringContaining('alive') as unknown },
   );
 });
 
 test('repeated elections end it without a verdict on the holder', async () => {
   await expect(waitThrough((read) => [read + 1, 9000])).rejects.toMatchObject({
     code: 'still-held',
-    hint: expect.not.stringContaining('alive'),
+    hint: expect.not.stringContaining('alive') as unknown,
   });
 });

@@ -50,26 +50,54 @@ export function siblingFinding(
   if (siblings.length === 0) return undefined;
   const [first] = orderContenders(record, (name) => convention.contender(name));
   if (first === undefined) return undefined;
-  const paths = valueOf(server?.watches ?? notRequested)?.get(first.node.ephemeralOwner);
-  const isWatched = ({ name }: ZooKeeperChild): boolean =>
-    paths?.has(`${server?.chroot}${childPath(rawPath(record.path), rawPath(name))}`) === true;
+  const isWatched = watchTest(record, first, server);
   const ahead = siblings.filter((one) => sortsBefore(one, first, convention));
   const watched = siblings.filter(isWatched);
   const blocker = ahead.find(isWatched) ?? watched.find((one) => hasLowerSequence(one, first));
   if (blocker !== undefined) {
     const others = ahead.filter((one) => one !== blocker).length;
-    const more = others === 0 ? '' : `; ${others} more such nodes sort before it`;
-    const text = `the first contender watches its sibling ${blocker.name}, so clients wait until that node is deleted${more}`;
-    return { first: 'waits', note: warning(blockingKeyNote, text) };
+    return hasCache(record, first, isWatched) ? mayWaitFor(blocker) : waitsFor(blocker, others);
   }
-  if (ahead[0] !== undefined) return unwatched(ahead[0], server?.watches ?? notRequested);
+  if (ahead[0] !== undefined) return unwatched(ahead[0], server);
   // The order of an unknown library is unknown too, and its holder may watch a node of settings.
   const suspect = watched.find(
     ({ name, czxid }) => name < first.node.name || czxid < first.node.czxid,
   );
   return suspect === undefined || convention.matches(record) === 'high'
     ? undefined
-    : mayWait(`the first contender watches its sibling ${suspect.name}, and may be waiting for it`);
+    : mayWaitFor(suspect);
+}
+
+type WatchTest = (child: ZooKeeperChild) => boolean;
+
+function watchTest(
+  { path }: ZooKeeperRecord,
+  { node }: Contender,
+  server: ServerWatches | undefined,
+): WatchTest {
+  if (server === undefined) return () => false;
+  const paths = valueOf(server.watches)?.get(node.ephemeralOwner);
+  return ({ name }) => paths?.has(server.chroot + childPath(rawPath(path), rawPath(name))) === true;
+}
+
+/** A cache watches every node, even the session's own. So does a second thread that waits for it. */
+function hasCache(
+  { children }: ZooKeeperRecord,
+  { node }: Contender,
+  isWatched: WatchTest,
+): boolean {
+  const own = children.filter(({ ephemeralOwner }) => ephemeralOwner === node.ephemeralOwner);
+  return own.length === 1 && isWatched(node);
+}
+
+function waitsFor({ name }: ZooKeeperChild, others: number): SiblingFinding {
+  const more = others === 0 ? '' : `; other siblings that come first: ${others}`;
+  const text = `the first contender watches its sibling ${name}, so clients wait until that node is deleted${more}`;
+  return { first: 'waits', note: warning(blockingKeyNote, text) };
+}
+
+function mayWaitFor({ name }: ZooKeeperChild): SiblingFinding {
+  return mayWait(`the first contender watches its sibling ${name}, and may be waiting for it`);
 }
 
 /** The note of a finding, in the snapshot that was built from it. */
@@ -85,7 +113,8 @@ const notRequested: Known<Watches> = {
 };
 
 /** A sibling that was created after the grant does not affect the holder. */
-function unwatched({ name }: ZooKeeperChild, watches: Known<Watches>): SiblingFinding {
+function unwatched({ name }: ZooKeeperChild, server: ServerWatches | undefined): SiblingFinding {
+  const watches = server?.watches ?? notRequested;
   const subject = `the sibling ${name} sorts before every contender`;
   if (watches.kind !== 'known')
     return mayWait(`${subject}, so the first may be waiting for it (${watches.reason})`);

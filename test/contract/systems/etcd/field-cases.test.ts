@@ -178,11 +178,18 @@ describe('a cluster with users', () => {
   test('a watch without a pattern is notified of the readable keys, and reads them', async () => {
     if ('unsupported' in op.follow) throw new Error('etcd has no follower');
     const [follower, end, touched] = [op.follow(everyLock), new AbortController(), vi.fn()];
-    onTestFinished(() => end.abort());
+    onTestFinished(() => {
+      end.abort();
+    });
     expect(await follower.listen({ touched, lost: vi.fn() }, end.signal)).toBe('writes');
     const ref = { name: parseText('/locks/watched') };
     await enter(raw, ref.name, 'c', 300);
-    await vi.waitFor(() => expect(touched).toHaveBeenCalledWith(ref), { timeout: 10_000 });
+    await vi.waitFor(
+      () => {
+        expect(touched).toHaveBeenCalledWith(ref);
+      },
+      { timeout: 10_000 },
+    );
     expect(await follower.reread([ref], forever)).toMatchObject([{ state: 'held' }]);
     // The account can read the queue of this name, but not the key.
     expect(await follower.reread([{ name: parseText('/locks') }], forever)).toEqual([]);

@@ -33,7 +33,11 @@ async function queue(sibling: string, prefix: () => string) {
     second,
     head,
     sibling: `${name}/${sibling}`,
-    inspect: async () => (await backend.inspect({ name }, forever))!,
+    async inspect() {
+      const lock = await backend.inspect({ name }, forever);
+      if (lock === undefined) throw new Error(`${name} is not there`);
+      return lock;
+    },
     async list(withDeadHolders: boolean) {
       const query = { ...everyLock, pattern: name, withDeadHolders };
       for await (const lock of backend.list(query, forever).locks) return lock;
@@ -42,9 +46,9 @@ async function queue(sibling: string, prefix: () => string) {
   };
 }
 
-const naming = (code: string, sibling: string) =>
+const naming = (code: string, sibling: string): unknown =>
   expect.arrayContaining([
-    expect.objectContaining({ code, text: expect.stringContaining(sibling) }),
+    expect.objectContaining({ code, text: expect.stringContaining(sibling) as unknown }),
   ]);
 const heldByFirst = { state: 'held', holders: { kind: 'known', value: [{ owner: 'first' }] } };
 
@@ -67,7 +71,7 @@ test.each([
   expect(await lock.list(true)).toMatchObject(blocked);
   expect(await lock.backend.release(seen, { timeoutMs: 5000 }, forever)).toMatchObject({
     outcome: 'refused',
-    reason: expect.stringContaining(sibling),
+    reason: expect.stringContaining(sibling) as unknown,
   });
   expect(await lock.first.read(lock.head)).toBeDefined();
 });
@@ -93,6 +97,12 @@ test('a contender of an unknown library that watches a sibling may or may not ho
   expect(lock.backend.preview(seen, {}).effects).toMatchObject([{ kind: 'still-blocked' }]);
 });
 
+test('the watches of a cache do not prove that a contender waits', async () => {
+  const lock = await queue('0-archive', curator('lock-'));
+  for (const path of [lock.sibling, lock.head]) await lock.first.watch(path);
+  expect(await lock.inspect()).toMatchObject({ state: 'unknown', holders: { kind: 'unknown' } });
+});
+
 test.each([curator('lock-'), kazoo])(
   'a holder may watch a sibling for which its library does not wait',
   async (prefix) => {
@@ -112,6 +122,6 @@ test('a release says that the next contender will wait, and then that it does', 
   await lock.second.watch(lock.sibling);
   expect(await verifyRelease(lock.backend, seen, undefined, 0, forever)).toMatchObject({
     outcome: 'free',
-    stillBlocked: expect.stringContaining('0-archive'),
+    stillBlocked: expect.stringContaining('0-archive') as unknown,
   });
 });

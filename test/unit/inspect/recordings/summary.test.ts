@@ -131,7 +131,9 @@ describe('the current grant', () => {
       forMs: 651_000,
       unobservedMs: 10_000,
     });
-    expect(timesOf({ ...lock, recorded, heldForMs: recorded!.grant!.heldForMs }).held).toEqual({
+    expect(
+      timesOf({ ...lock, recorded, heldForMs: recorded?.grant?.heldForMs ?? lock.heldForMs }).held,
+    ).toEqual({
       likelyMs: 651_000,
       minMs: 21_000,
     });

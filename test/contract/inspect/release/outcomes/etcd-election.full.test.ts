@@ -20,16 +20,20 @@ async function moveLeader(): Promise<void> {
     .replace('etcd://', '')
     .split(',')
     .map((member) => rawEtcd(`etcd://${member}`));
-  onTestFinished(() => members.forEach((one) => one.close()));
+  onTestFinished(() => {
+    for (const one of members) one.close();
+  });
   const states = await Promise.all(members.map((one) => one.maintenance.status()));
   const leader = states.findIndex(({ header, leader }) => header.member_id === leader);
-  const targetID = states[(leader + 1) % states.length]!.header.member_id;
-  await members[leader]!.maintenance.moveLeader({ targetID });
+  const targetID = states[(leader + 1) % states.length]?.header.member_id ?? '';
+  await members[leader]?.maintenance.moveLeader({ targetID });
 }
 
 test('--wait-expiry waits for the lease of a dead holder that an election has reset', async () => {
   const raw = rawEtcd(lab.target);
-  onTestFinished(() => raw.close());
+  onTestFinished(() => {
+    raw.close();
+  });
   const backend = await open(lab.target);
   await enter(raw, parseText('export'), token(1), 8);
   let moved: Promise<void> | undefined;
@@ -56,5 +60,8 @@ test('an election after the plan is not blamed on the holder', async () => {
   const operator = { user: 'test', host: 'test' };
   const how = { operator, timeoutMs: 5000, verifyMs: 0, notifyMs: 0 };
   const { result } = await executeRelease(backend, { ...plan, refusedBy: [] }, log, how, forever);
-  expect(result).toMatchObject({ outcome: 'refused', reason: expect.stringContaining('election') });
+  expect(result).toMatchObject({
+    outcome: 'refused',
+    reason: expect.stringContaining('election') as unknown,
+  });
 });
