@@ -21,6 +21,15 @@ export function refusedRelease(
   };
 }
 
+/** The record is the planned one, but its lease is not. */
+export function leaseChanged(reply: string): RefusedRelease {
+  return refusedRelease(
+    'the lease was extended or replaced after the plan was made, so the holder may be alive',
+    'let the holder finish, or stop its process and run the release again',
+    reply,
+  );
+}
+
 export function alreadyGone(reply: string): ReleaseResult {
   return { outcome: 'already-gone', reply, fenceRaisedTo: undefined };
 }

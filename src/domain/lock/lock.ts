@@ -6,6 +6,7 @@ import type { Lease, SeenRenewal } from './lease.ts';
 import type { LockInRecording } from './recorded.ts';
 import type { ReleasedRecord } from './release.ts';
 import type { Text } from '../text.ts';
+import type { GrantMarks } from './grant-marks.ts';
 
 /** Stable ID of a convention, e.g. `plain`, `redisson`, `curator-mutex`, `etcd-concurrency`. */
 export type ConventionId = string;
@@ -59,6 +60,8 @@ export interface LockIdentity {
   /** Short token printed by `show`, e.g. `r1.5be2c07d`: binds a release to the grant seen. */
   readonly expect: string;
   readonly record: IdentityRecord;
+  /** Set if a later grant to the same owner can have the same `expect`. */
+  readonly marks?: GrantMarks | undefined;
   /** The grant is one database transaction of its holder. */
   readonly isTransaction?: boolean;
 }

@@ -68,6 +68,8 @@ export interface ReleaseOptions {
    */
   readonly fenceFloor?: Text;
   readonly edit?: RowEdit | undefined;
+  /** Refuses if the lease was set again after the snapshot, by a renewal or by a new grant. */
+  readonly sameLease?: boolean;
   /** The operator accepts a release that may leave waiters blocked (see `incomplete` below). */
   readonly acceptsIncomplete?: boolean;
   /** Deadline for the write. After it the outcome is decided by a read, or unknown. */
@@ -75,7 +77,10 @@ export interface ReleaseOptions {
 }
 
 /** The options that affect a preview. */
-export type PreviewOptions = Pick<ReleaseOptions, 'hold' | 'endSession' | 'fenceFloor' | 'edit'>;
+export type PreviewOptions = Pick<
+  ReleaseOptions,
+  'hold' | 'endSession' | 'fenceFloor' | 'edit' | 'sameLease'
+>;
 
 /**
  * Whether the server would accept every command of a plan.

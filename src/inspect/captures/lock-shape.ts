@@ -11,6 +11,7 @@ import type {
   ServerView,
 } from '../../domain/lock/lock.ts';
 import { parseText } from '../../domain/text.ts';
+import { expectValue, parseExpect } from '../../domain/lock/grant-marks.ts';
 
 /** A string from the file, escaped for printing. */
 export const text = z.string().transform(parseText);
@@ -158,8 +159,12 @@ const ref = z.object({
 const captured = JSON.stringify({ captured: true }) as IdentityRecord;
 
 const identity: z.ZodType<LockIdentity> = z
-  .object({ expect: text })
-  .transform(({ expect }) => ({ expect, record: captured }));
+  .object({ expect: text, expectGrant: text.optional() })
+  .transform(({ expect, expectGrant = expect }) => ({
+    expect,
+    record: captured,
+    marks: parseExpect(expectGrant).marks,
+  }));
 
 export const lockShape: z.ZodType<LockSnapshot> = z
   .object({
@@ -193,5 +198,7 @@ export const lockShape: z.ZodType<LockSnapshot> = z
 /** Serializes a lock for a capture, keeping only the part of its identity that `show` prints. */
 export function lockJson(lock: LockSnapshot): object {
   const { identity: grant, ...rest } = lock;
-  return grant === undefined ? rest : { ...rest, identity: { expect: grant.expect } };
+  return grant === undefined
+    ? rest
+    : { ...rest, identity: { expect: grant.expect, expectGrant: expectValue(grant) } };
 }

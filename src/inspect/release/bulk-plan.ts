@@ -27,6 +27,7 @@ import {
 import { AbsentOnReplica } from './presence.ts';
 import { ttlMsOf } from '../../domain/lock/lock-now.ts';
 import { noSample } from '../../domain/lock/liveness.ts';
+import { expectValue } from '../../domain/lock/grant-marks.ts';
 
 export interface SkippedLock {
   readonly lock: Text;
@@ -122,7 +123,8 @@ async function readCandidate(captured: LockSnapshot, context: BulkContext): Prom
   const base = requestFor(ref.name);
   // A stored convention must not turn a doubtful match into one that the operator forced.
   const stored = recognition.confidence === 'low' ? {} : ref;
-  const request = { ...base, ref: { ...stored, ...base.ref }, expect: identity.expect };
+  const expect = expectValue(identity, base.overrides.has('no-renewal'));
+  const request = { ...base, ref: { ...stored, ...base.ref }, expect };
   const grant = await readGrant(backend, request, probe, signal);
   if (!needsObservation(grant, memory)) return { captured, grant, windowMs: undefined };
   const ttlMs = ttlMsOf(grant.read);

@@ -13,6 +13,7 @@ import {
   refusedRelease,
   alreadyGone,
   holderChanged,
+  leaseChanged,
   noRequestSent,
 } from '../../locks/release-results.ts';
 import {
@@ -30,10 +31,12 @@ import { outlivesDeadline } from './deadline.ts';
 import { hasMaskedOwner, unplannedEffect } from './effects.ts';
 import { signsOfWork } from './guards/owner.ts';
 import { floorNotice, notify, type Notified } from './notify.ts';
-import { changeWords, clusterIdOf, releaseOptions, type ReleasePlan } from './plan.ts';
+import { changeSince, changeWords } from './expected-grant.ts';
+import { clusterIdOf, releaseOptions, type ReleasePlan } from './plan.ts';
 import { releasedHolder } from './released-holder.ts';
 import { verifyRelease, type OnPoll, type Verification } from './verify.ts';
 import { inspectAgain, isAbsent } from './presence.ts';
+import { hasNewLease } from '../../domain/lock/grant-marks.ts';
 
 export interface ExecuteOptions {
   readonly operator: Operator;
@@ -165,11 +168,26 @@ async function pollAgain(
   }
   if (now.identity?.expect === plan.detail.identity?.expect)
     return (
+      (await lateGrant(plan, now)) ??
       lateRenewal(plan, now, sentAtMs) ??
       lateActivity(plan, now) ??
       lateEffect(backend, plan, signal)
     );
   return holderChanged(changeWords(plan.detail, now), noRequestSent);
+}
+
+/** The record is unchanged, but its owner may have written it again. */
+async function lateGrant(
+  { detail, request }: ReleasePlan,
+  now: LockDetail,
+): Promise<ReleaseResult | undefined> {
+  const marks = detail.identity?.marks;
+  if (marks === undefined) return undefined;
+  const change = await changeSince(marks, now, request);
+  if (change?.isLaterGrant === true) return holderChanged(change.text, noRequestSent);
+  if (releaseOptions(request, 0).sameLease !== true) return undefined;
+  if (hasNewLease(marks, now.identity?.marks)) return leaseChanged(noRequestSent);
+  return change && lateRefusal(change.text);
 }
 
 /** The operator has agreed only to the effects that the plan listed. */
@@ -210,11 +228,7 @@ function lateRenewal(
   sentAtMs: number,
 ): ReleaseResult | undefined {
   if (sample?.outcome !== 'not-renewed' || request.overrides.has('no-renewal')) return undefined;
-  if (!outlivesDeadline(now, sentAtMs, deadlineMs)) return undefined;
-  return refusedRelease(
-    'the lease was extended after the plan was made, so the holder may be alive',
-    'let the holder finish, or stop its process and run the release again',
-  );
+  return outlivesDeadline(now, sentAtMs, deadlineMs) ? leaseChanged(noRequestSent) : undefined;
 }
 
 /**

@@ -61,6 +61,10 @@ export interface ReleaseRequest {
 export interface GuardInput {
   readonly probe: ServerInfo;
   readonly detail: LockDetail;
+  /** The value to print for `--expect`. */
+  readonly expectValue?: string | undefined;
+  /** Why this may be a later grant than the one in `--expect`. */
+  readonly grantDoubt?: string | undefined;
   readonly sample: RenewalSample | undefined;
   readonly liveness: Liveness;
   readonly preview: ReleasePreview;

@@ -1,13 +1,12 @@
 /** Plans a release without changing anything. */
 import { toAbility } from '../../locks/ability.ts';
 import type { Backend } from '../../locks/backend.ts';
-import { LockChanged, UsageError, expectedError } from '../../domain/errors.ts';
+import { LockChanged, expectedError } from '../../domain/errors.ts';
 import { blockingKeyNote } from '../../domain/lock/effect.ts';
 import { judgeLiveness, standingRenewal, type Liveness } from '../../domain/lock/liveness.ts';
 import type { RenewalSample, ObservationWindow } from '../../domain/lock/lease.ts';
-import type { LockDetail, LockRef, LockSnapshot, ServerView } from '../../domain/lock/lock.ts';
+import type { LockDetail, LockSnapshot, ServerView } from '../../domain/lock/lock.ts';
 import { lockNow, ttlMsOf } from '../../domain/lock/lock-now.ts';
-import { valueOf } from '../../domain/known.ts';
 import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import type { OwnerToken } from '../../domain/lock/holder.ts';
 import type {
@@ -16,7 +15,6 @@ import type {
   ReleasePreview,
   Preflight,
 } from '../../domain/lock/release.ts';
-import { stringToText } from '../../domain/text.ts';
 import { latestDeadlineMs } from './deadline.ts';
 import { observedEffects, permittedUndo, undoAbility } from './effects.ts';
 import type { Guard, ReleaseRequest } from './guard.ts';
@@ -29,9 +27,17 @@ import { inspectNamed, isAbsent, requirePrimary, inspectAgain } from './presence
 import { withPreflight } from './preflight.ts';
 import type { Sightings } from '../sightings/sightings.ts';
 import { usefulWindowMs } from '../../locks/lease-sampler.ts';
+import {
+  changed,
+  doubtAboutGrant,
+  expectedMarks,
+  grantWords,
+  requireExpected,
+  type GrantRequest,
+} from './expected-grant.ts';
+import { expectValue } from '../../domain/lock/grant-marks.ts';
 
-export interface PlanRequest extends ReleaseRequest {
-  readonly ref: LockRef;
+export interface PlanRequest extends ReleaseRequest, GrantRequest {
   /** The context's name. Undefined if the target was specified by URL. */
   readonly context: string | undefined;
   /** How long to observe the lease. `auto` skips observation if overrides make it unnecessary. */
@@ -72,6 +78,8 @@ export interface ReleasePlan extends GuardedPlan {
   readonly sample: RenewalSample | undefined;
   readonly liveness: Liveness;
   readonly preview: ReleasePreview;
+  /** The `--expect` value that binds a command to the grant of this plan. */
+  readonly expectValue: string | undefined;
   /** Guards that the operator's statement or confirmation covers. */
   readonly unverified: readonly Guard[];
   /** Those of them that still need the answer that the holder has stopped. */
@@ -87,6 +95,8 @@ export interface GrantReading extends Pick<ReleasePlan, 'request' | 'probe' | 'p
   readonly read: LockDetail;
   readonly readAtMs: number;
   readonly preflight: Preflight;
+  /** Why this may be a later grant than the one in `--expect`. */
+  readonly grantDoubt: string | undefined;
   /** False if the release would be refused whatever an observation shows. */
   readonly possible: boolean;
 }
@@ -127,6 +137,7 @@ export async function readGrant(
   const inspected = await inspectGrant(backend, request, probe.server, signal);
   const read = request.sightings?.recall(inspected) ?? inspected;
   const readAtMs = performance.now();
+  const grantDoubt = await doubtAboutGrant(request, read);
   const { options, preview } = plannedRelease(backend, read, releaseOptions(request, 0));
   const supported = probe.writable.can && preview.possible.can;
   const preflight: Preflight = supported
@@ -136,7 +147,8 @@ export async function readGrant(
   // An account that may only read still gets the whole plan.
   const serverEffects = supported ? await backend.effects?.(read, options, signal) : undefined;
   const effects = [...(preview.effects ?? []), ...(serverEffects ?? [])];
-  return { request, probe, read, readAtMs, preview: { ...preview, effects }, preflight, possible };
+  const planned = { ...preview, effects };
+  return { request, probe, read, readAtMs, preview: planned, preflight, possible, grantDoubt };
 }
 
 /** Plans the only release that exists. The `end-session` guard still requires the flag. */
@@ -169,7 +181,7 @@ export function needsObservation(
 /** @throws {UsageError} an override of a guard that is hard for this lock */
 export function evaluatePlan(
   backend: Backend,
-  { request, probe, read, readAtMs, preview: predicted, preflight }: GrantReading,
+  { request, probe, read, readAtMs, preview: predicted, preflight, grantDoubt }: GrantReading,
   sample: RenewalSample | undefined,
   memory: ReleaseMemory,
 ): ReleasePlan {
@@ -182,7 +194,15 @@ export function evaluatePlan(
   const liveness = judgeLiveness(detail, sample);
   const effects = [...(predicted.effects ?? []), ...observedEffects(detail, predicted, sample)];
   const preview = { ...predicted, effects };
+  // Without an observation, a second command would be refused for the next renewal too.
+  const isRenewing =
+    sample === undefined
+      ? grantDoubt !== undefined
+      : sample.outcome === 'renewed' || renewalRefusesForMs(detail, sample) > 0;
+  const value = detail.identity && expectValue(detail.identity, isRenewing);
   const judged = judgeGuards({
+    expectValue: value,
+    grantDoubt,
     probe,
     detail,
     sample,
@@ -204,6 +224,7 @@ export function evaluatePlan(
     detail,
     sample,
     liveness,
+    expectValue: value,
     preview: {
       ...preview,
       atomicity: preflight.atomicity ?? preview.atomicity,
@@ -263,15 +284,6 @@ export async function inspectGrant(
   return detail;
 }
 
-/** @throws {LockChanged} `changed-hands` if the lock has a grant other than the expected one */
-export function requireExpected(request: PlanRequest, detail: LockDetail): void {
-  const seen = detail.identity?.expect;
-  if (request.expect !== undefined && seen !== undefined && seen !== request.expect) {
-    requireToken(request.expect, seen);
-    throw changed(request, `the inspected grant (${request.expect}) → ${grantWords(detail)}`);
-  }
-}
-
 /** If the operator says that a holder has stopped since its last renewal, the next one must stay out. */
 export function windowOf({ read, request }: GrantReading): ObservationWindow {
   if (request.observe !== 'auto') return request.observe === 'off' ? 0 : request.observe;
@@ -310,6 +322,7 @@ export function releaseOptions(request: PlanRequest, timeoutMs: number): Release
     timeoutMs,
     endSession,
     edit: request.edit,
+    sameLease: !overrides.has('no-renewal') || expectedMarks(request)?.lease !== undefined,
     ...(overrides.has('account-may-release') && { acceptsIncomplete: true }),
     ...(fenceFloor === undefined ? {} : { fenceFloor }),
     ...(holdMs === undefined ? {} : { hold: { owner: holdOwner, ttlMs: holdMs } }),
@@ -318,23 +331,6 @@ export function releaseOptions(request: PlanRequest, timeoutMs: number): Release
 
 export function clusterIdOf(probe: ServerInfo): string | undefined {
   return probe.clusterId.kind === 'unknown' ? undefined : probe.clusterId.value;
-}
-
-/** Formats a change of holder: `pod-1 fence 12 (…) → pod-2 fence 13 (…)`. */
-export function changeWords(before: LockDetail, after: LockDetail): string {
-  return `${grantWords(before)} → ${grantWords(after)}`;
-}
-
-/** Formats a grant's owners, fencing token (if any) and `expect` token. */
-function grantWords(lock: LockDetail): string {
-  const owners = (valueOf(lock.holders) ?? []).map(({ owner, holds }) => {
-    const name = owner === '' ? 'unnamed owner' : owner;
-    return holds > 1 ? `${name} (${holds} holds)` : name;
-  });
-  const fence = lock.fence.kind === 'token' ? ` fence ${lock.fence.token.toString()}` : '';
-  const who = owners.length === 0 ? 'unknown owner' : owners.slice(0, 5).join(', ');
-  const more = owners.length > 5 ? ` and ${owners.length - 5} more` : '';
-  return `${who}${more}${fence} (${lock.identity?.expect ?? 'no grant'})`;
 }
 
 function gone(
@@ -354,27 +350,5 @@ function gone(
   return new LockChanged(`"${ref.name}": ${what}`, {
     code: 'already-gone',
     hint: `nothing was deleted; ${located ?? next}`,
-  });
-}
-
-/** A malformed token indicates a typo, not a change of holder. */
-function requireToken(given: string, seen: string): void {
-  const form = (token: string): string => {
-    const [kind = '', ...parts] = token.split('.');
-    // The last part is a fixed-length digest.
-    const digits = parts.pop()?.length ?? 0;
-    return `${kind}.${parts.map((part) => (/^\d+$/.test(part) ? '#' : '?')).join('.')}.${digits}`;
-  };
-  if (form(given) === form(seen)) return;
-  throw new UsageError(`"${stringToText(given)}" is not a valid --expect value for this target`, {
-    code: 'bad-expect',
-    hint: `\`fencepost show\` prints the value for --expect; it is currently ${seen}`,
-  });
-}
-
-function changed({ ref }: PlanRequest, what: string): LockChanged {
-  return new LockChanged(`"${ref.name}" changed hands: ${what}`, {
-    code: 'changed-hands',
-    hint: 'nothing was deleted; check the lock with `fencepost show`',
   });
 }

@@ -9,6 +9,7 @@ import { formatRecognized, noDataLoss } from './guards/lock.ts';
 import { signsOfWork } from './guards/owner.ts';
 import { plannedRelease } from './plan.ts';
 import { isReplica } from './presence.ts';
+import { expectValue } from '../../domain/lock/grant-marks.ts';
 
 export interface SuggestedRelease {
   /** Has a convention only if the plan requires the option. */
@@ -34,10 +35,12 @@ export interface Suggestion {
   readonly clean?: LockRef | undefined;
 }
 
+/** @param isRenewing an observation has just seen the holder renew */
 export async function suggest(
   backend: Backend,
   lock: LockSnapshot & Partial<LockDetail>,
   signal: AbortSignal,
+  isRenewing = false,
 ): Promise<Suggestion> {
   const { ref, identity, recognition, blockedBy, leftovers } = lock;
   if (isReplica(lock.server)) return {};
@@ -51,7 +54,7 @@ export async function suggest(
   if (format.level === 'hard' && format.state === 'refused') return { clean, refusal: format };
   const release = {
     ref: ref.holder === undefined ? named : { ...named, holder: ref.holder },
-    expect: identity.expect,
+    expect: expectValue(identity, isRenewing),
     endSession: preview.endsSession === true,
     ...(preview.row && {
       edit: preview.row.offered,
@@ -68,7 +71,7 @@ async function endBlocker(backend: Backend, name: Text, signal: AbortSignal): Pr
   if (detail instanceof Error || detail?.identity === undefined) return {};
   const release = {
     ref: { name },
-    expect: detail.identity.expect,
+    expect: expectValue(detail.identity),
     isBlocker: true,
     endSession: true,
   } as const;

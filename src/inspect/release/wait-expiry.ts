@@ -7,7 +7,8 @@ import type { Lease } from '../../domain/lock/lease.ts';
 import type { LockDetail, LockRef } from '../../domain/lock/lock.ts';
 import { valueOf } from '../../domain/known.ts';
 import { watchedLease } from '../../domain/lock/lock-now.ts';
-import { requireExpected, type PlanRequest } from './plan.ts';
+import { requireExpected } from './expected-grant.ts';
+import type { PlanRequest } from './plan.ts';
 import { inspectAgain, inspectNamed, isAbsent, requirePrimary } from './presence.ts';
 
 const marginMs = 2_000;

@@ -11,6 +11,7 @@ import { schemaVersion } from '../../platform/terminal/json.ts';
 import type { ListedLock, ListSummary } from './list.ts';
 import { timesJson } from './times.ts';
 import type { LikelyClient } from '../../domain/lock/likely-client.ts';
+import { expectValue } from '../../domain/lock/grant-marks.ts';
 
 /** One lock of a listing. */
 function lockJson(lock: LockSnapshot, target: string, context?: string): object {
@@ -87,6 +88,7 @@ export function detailJson(
 ): object {
   return {
     ...lockJson(lock, target),
+    expectGrant: lock.identity && expectValue(lock.identity, sample?.outcome === 'renewed'),
     liveness,
     sample,
     evidence: lock.evidence.map((one) => ({ ...one, clients: undefined })),

@@ -31,6 +31,7 @@ import { introduced, nextLines, type NextSteps } from './show-next.ts';
 import { contentLines, firstLines, rowLines } from './show-record.ts';
 import type { LikelyClient } from '../../domain/lock/likely-client.ts';
 import { heldSentence, renewedSentence, waitSentence } from './times.ts';
+import { expectValue } from '../../domain/lock/grant-marks.ts';
 
 export interface ShownHistory {
   /** The newest few, oldest first. */
@@ -99,7 +100,12 @@ export async function showText(
     ),
     ...(ended === undefined
       ? [
-          ...block('expect', lock.identity === undefined ? [] : [lock.identity.expect]),
+          ...block(
+            'expect',
+            lock.identity === undefined
+              ? []
+              : [expectValue(lock.identity, shown.sample?.outcome === 'renewed')],
+          ),
           ...nextLines(shown, columns),
         ]
       : introduced([ended.next], columns)),

@@ -16,6 +16,7 @@ import type { ReleaseCommandOptions } from './options.ts';
 import { askMissingReason, withReason } from './reason.ts';
 import { executeOptions, toRequest, underContext } from './request.ts';
 import { holderNotConfirmed, isYes, withHolderStopped } from './questions.ts';
+import { readRecordedHolds } from '../../../inspect/release/recorded-holds.ts';
 
 /** The target comes from the options. An address in the file is never connected to. */
 export async function runBulkRelease(
@@ -30,16 +31,24 @@ export async function runBulkRelease(
     const { display } = backend;
     const rules = await contextRules(chosen, options, io);
     const request = underContext(requested, chosen, rules, options);
+    const probe = await backend.probe(signal);
+    const locks = await locksOfTarget(capture, display, clusterIdOf(probe));
+    const recording = options.recording ?? chosen.context?.recording;
+    const names = locks.map(({ ref }) => ref.name);
+    const holds =
+      recording === undefined
+        ? undefined
+        : await readRecordedHolds(recording, backend, names, signal);
+    const recordedHolds: PlanRequest['recordedHolds'] = (name) =>
+      Promise.resolve(holds?.get(name) ?? []);
     // Confirming the capture confirms each name in it.
     const requestFor = (name: Text): PlanRequest =>
       underContext(
-        { ...requested, ref: { ...requested.ref, name }, confirm: name },
+        { ...requested, ref: { ...requested.ref, name }, confirm: name, recordedHolds },
         chosen,
         rules,
         options,
       );
-    const probe = await backend.probe(signal);
-    const locks = await locksOfTarget(capture, display, clusterIdOf(probe));
     if (capture.header.targets.length > 1)
       io.err(`fencepost: the capture has several targets; this plan covers only ${display}\n`);
     checkConfirmOption(locks.length, options, io);

@@ -18,8 +18,8 @@ Examples:
   fencepost release report:eod --target redis://redis.example.com --execute
   fencepost release --from stuck.jsonl --execute
   fencepost release exports:17 --set status=queued --set locked_by=NULL
-  fencepost release report:eod --expect r1.5be2c07d --confirm report:eod \\
-    --holder-stopped "pod batch-7 is gone" --execute
+  fencepost release report:eod --expect r1.5be2c07d@mxk3q1ab.n \\
+    --confirm report:eod --holder-stopped "pod batch-7 is gone" --execute
 
 If fencepost cannot tell whether the holder has stopped, you must say so: answer
 y on a terminal, or pass --holder-stopped. The lease is still observed. Evidence
@@ -89,10 +89,7 @@ function addReleaseOptions(command: Command): void {
       ]),
     )
     .option('--verbose', 'print every warning and step of the plan')
-    .option(
-      '--expect <token>',
-      'release only if the lock has not changed hands since `show` printed this token',
-    )
+    .option('--expect <token>', 'release only the grant for which `show` printed this token')
     .option(
       '--confirm <name>',
       "confirm without a prompt: give the lock's name or, with --from, the number of locks",

@@ -184,7 +184,7 @@ function nextCommand(plan: ReleasePlan, options: ReleaseCommandOptions): string 
     convention: detail.recognition.convention,
   };
   return releaseCommand(detail, { ...options, ...named }, [
-    ...expectFlag(detail.identity?.expect),
+    ...expectFlag(plan.expectValue),
     ...editFlags(nextEdit(plan), (pair, at) => commandArgument(pair, `SET_${at + 1}`)),
     ...reasonFlags(plan, [...refusedBy, ...plan.unanswered]),
     ...observeFlag(options, plan),
@@ -243,6 +243,7 @@ export function planJson(plan: ReleasePlan): object {
     server: plan.probe.server,
     clusterId: plan.probe.clusterId,
     expect: plan.detail.identity?.expect,
+    expectGrant: plan.expectValue,
     holder: plan.detail.ref.holder,
     holders: plan.detail.holders,
     chain: plan.detail.chain,

@@ -29,6 +29,9 @@ import { askQuestions, canAsk, askAboutHolder } from './questions.ts';
 import { askMissingReason, askOptionalReason, withReason } from './reason.ts';
 import { executeOptions, toRequest, underContext } from './request.ts';
 import { lockNow } from '../../../domain/lock/lock-now.ts';
+import type { Text } from '../../../domain/text.ts';
+import type { RecordedHold } from '../../../inspect/recordings/recorded-holds.ts';
+import { readRecordedHolds } from '../../../inspect/release/recorded-holds.ts';
 
 /**
  * Plans a release and, with `--execute`, performs it.
@@ -46,12 +49,13 @@ export async function runRelease(
   const requested = toRequest(name, options, io);
   return withTarget(options, io, async (backend, chosen) => {
     await refuseTwoLocks(backend, name, options, io);
-    const request = underContext(
-      requested,
-      chosen,
-      await contextRules(chosen, options, io),
-      options,
-    );
+    const file = options.recording ?? chosen.context?.recording;
+    const recordedHolds = async (lock: Text): Promise<readonly RecordedHold[]> =>
+      file === undefined
+        ? []
+        : ((await readRecordedHolds(file, backend, [lock], io.signal)).get(lock) ?? []);
+    const rules = await contextRules(chosen, options, io);
+    const request = underContext({ ...requested, recordedHolds }, chosen, rules, options);
     if (options.waitExpiry === true) return wait(backend, request, options, io);
     const log = await openAuditLog(options, io);
     const plan = await makePlan(backend, request, log, io).catch(async (error: unknown) => {
@@ -84,14 +88,14 @@ async function carryOut(
 /** Plans the release of the same grant again. Undefined if the grant has ended by itself. */
 async function watchLonger(
   backend: Backend,
-  { request, detail, evaluatedAtMs }: ReleasePlan,
+  { request, detail, evaluatedAtMs, expectValue }: ReleasePlan,
   atMostMs: number,
   log: AuditLog,
   io: Io,
 ): Promise<ReleasePlan | undefined> {
   // The next plan can then see a renewal that came while the operator was reading this one.
   request.sightings?.note(lockNow(detail, undefined, evaluatedAtMs, performance.now()));
-  const longer = { ...request, expect: detail.identity?.expect, observe: { atMostMs } };
+  const longer = { ...request, expect: expectValue, observe: { atMostMs } };
   try {
     return await makePlan(backend, longer, log, io);
   } catch (error) {

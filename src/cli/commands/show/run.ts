@@ -236,7 +236,8 @@ async function nextCommands(
     | 'dataLoss'
   >
 > {
-  const { release, clean, refusal, dataLoss } = await suggest(backend, lock, signal);
+  const isRenewing = sample?.outcome === 'renewed';
+  const { release, clean, refusal, dataLoss } = await suggest(backend, lock, signal, isRenewing);
   const leftMs = freesItselfIn({ detail: lock, sample, soonMs });
   const isAlive = seemsAlive(lock, sample);
   const command = waitCommand(lock, options);

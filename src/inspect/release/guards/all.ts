@@ -7,7 +7,6 @@ import {
   noDataLoss,
   ownerDistinct,
   rowState,
-  sameGrant,
   singleHold,
 } from './lock.ts';
 import {
@@ -23,6 +22,7 @@ import {
   sessionEnds,
 } from './operator.ts';
 import { expiresSoon, noMigration, noRenewal, ownerGone, stuckThread } from './owner.ts';
+import { sameGrant } from './same-grant.ts';
 import {
   accountMayRelease,
   clockUnused,

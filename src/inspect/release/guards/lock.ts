@@ -8,7 +8,6 @@ import { operatorHoldPrefix } from '../../../domain/lock/release.ts';
 import type { Obstacle } from '../../../locks/ability.ts';
 import { alternativeWords } from '../edit-flags.ts';
 import type { Guard, GuardInput } from '../guard.ts';
-import { namedBefore } from './named-before.ts';
 
 export function formatRecognized({
   detail,
@@ -53,29 +52,6 @@ export function formatMismatch({ recognition, holders }: LockSnapshot): Obstacle
     remedy:
       'run the command without --convention; if the record is a lock in another format, describe it in a conventions file',
   };
-}
-
-/** The server repeats this comparison atomically with the delete. */
-export function sameGrant({ detail, request }: GuardInput): Guard {
-  const base = { name: 'same-grant', level: 'hard' } as const;
-  const seen = detail.identity?.expect;
-  if (seen === undefined) {
-    return {
-      ...base,
-      state: 'refused',
-      text: 'the lock record identifies no holder, so the release cannot check that the holder is unchanged',
-    };
-  }
-  if (request.expect === undefined) {
-    return namedBefore(base.name, { what: 'the grant', token: seen }, request);
-  }
-  return request.expect === seen
-    ? { ...base, state: 'ok', text: 'the lock has not changed hands since it was inspected' }
-    : {
-        ...base,
-        state: 'refused',
-        text: `the lock changed: expected ${request.expect}, found ${seen}`,
-      };
 }
 
 /** A row that loses its owner but stays in progress is found by no worker and no reaper. */

@@ -4,10 +4,13 @@ import type { IdentityRecord, LockIdentity, LockSnapshot } from '../../../domain
 import type { Text } from '../../../domain/text.ts';
 import type { DatabaseSession } from './dialect.ts';
 import type { LeaseRow } from './row-statements.ts';
+import type { GrantMarks } from '../../../domain/lock/grant-marks.ts';
 
 export interface RowGrant {
   readonly table: Text;
   readonly row: LeaseRow;
+  /** Another grant to the same owner would differ only in its expiry or heartbeat. */
+  readonly canRepeat?: boolean;
 }
 
 export interface SessionGrant {
@@ -48,6 +51,18 @@ export class GrantIdentity implements LockIdentity {
       .update(JSON.stringify([this.#clusterId, parts]))
       .digest('hex')
       .slice(0, 12)}`;
+  }
+
+  /** A session can release a named lock and acquire it again without leaving a trace. */
+  get marks(): GrantMarks | undefined {
+    const grant = this.#grant;
+    const readAtMs = Math.round(Date.now() - (performance.now() - this.#readAtMs));
+    if (!('row' in grant)) return this.isTransaction ? undefined : { readAtMs };
+    if (grant.canRepeat !== true) return undefined;
+    const { renewal } = grant.row;
+    if (renewal === null) return { readAtMs, lease: { kind: 'never' } };
+    const digest = createHash('sha256').update(renewal).digest('hex').slice(0, 6);
+    return { readAtMs, lease: { kind: 'stored', digest } };
   }
 
   get isTransaction(): boolean {

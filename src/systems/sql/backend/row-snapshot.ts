@@ -99,7 +99,9 @@ export function rowSnapshot(
           ]
         : []),
     ],
-    identity: isHeld ? new GrantIdentity(clusterId, { table: table.name, row }) : undefined,
+    identity: isHeld
+      ? new GrantIdentity(clusterId, { table: table.name, row, canRepeat: !identifiesGrant(table) })
+      : undefined,
     server,
   };
 }

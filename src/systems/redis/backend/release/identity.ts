@@ -1,7 +1,7 @@
 /**
  * Identifies a Redis grant by the record as it was read, and the selected holder. A release
- * compares that holder's part atomically with the deletion (grant.ts). Successive grants with a
- * constant owner value have the same identity, so conventions warn about such values.
+ * compares that holder's part atomically with the deletion (grant.ts). Successive grants with the
+ * same owner value have the same identity, and differ only in their marks (marks.ts).
  */
 import { createHash } from 'node:crypto';
 import type { z } from 'zod';
@@ -14,6 +14,8 @@ import { toIdentityRecord, parseIdentityRecord } from '../../../../locks/identit
 import { grantBytes } from './grant.ts';
 import type { RedisConventions } from '../recognize.ts';
 import type { RedisConvention, RedisRecord, RedisSibling } from '../../conventions/types.ts';
+import type { GrantMarks } from '../../../../domain/lock/grant-marks.ts';
+import { marksOf } from './marks.ts';
 
 const stored = lazySchema((z) => {
   const text = z.string().transform(parseText);
@@ -32,6 +34,7 @@ const stored = lazySchema((z) => {
     convention: z.string(),
     holder: text.optional(),
     field: text.optional(),
+    marks: z.custom<GrantMarks>().optional(),
     siblings: z.array(sibling),
   });
 });
@@ -45,6 +48,7 @@ export interface StoredRecord {
   readonly record: RedisRecord;
   /** The selected holder of a shared lock. */
   readonly holder?: Text;
+  readonly marks?: GrantMarks | undefined;
 }
 
 /** The database and server process that a grant was read from. */
@@ -63,6 +67,7 @@ class RedisIdentity implements LockIdentity {
   readonly #convention: RedisConvention;
   readonly #record: RedisRecord;
   readonly #holder: Text | undefined;
+  readonly #readAtMs = Date.now();
 
   constructor(
     source: GrantSource,
@@ -82,6 +87,11 @@ class RedisIdentity implements LockIdentity {
     return `r1.${createHash('sha256').update(bytes).digest('hex').slice(0, 8)}`;
   }
 
+  get marks(): GrantMarks | undefined {
+    const grant = { convention: this.#convention, record: this.#record, holder: this.#holder };
+    return marksOf(grant, this.#readAtMs);
+  }
+
   get record(): IdentityRecord {
     const { database, runId } = this.#source;
     const siblings = [...this.#record.siblings.values()];
@@ -91,6 +101,7 @@ class RedisIdentity implements LockIdentity {
       convention: this.#convention.id,
       holder: this.#holder,
       field: this.#record.field,
+      marks: this.marks,
       ...plain(this.#record),
       siblings: siblings.filter((one) => one.subscribers === undefined).map(plain),
     });
@@ -130,10 +141,11 @@ export function readIdentity(
   conventions: RedisConventions,
 ): StoredRecord {
   const parsed = parseIdentityRecord(identity, stored(), 'Redis');
-  const { database, runId, convention, holder, field, siblings, ...own } = parsed;
+  const { database, runId, convention, holder, field, marks, siblings, ...own } = parsed;
   return {
     database,
     runId,
+    marks,
     convention: conventions.byId(convention),
     ...(holder === undefined ? {} : { holder }),
     record: {

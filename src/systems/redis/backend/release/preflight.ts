@@ -25,6 +25,7 @@ import { dryRun } from '../scriptless/availability.ts';
 import { isPlainDelete, probeDeleteIfEqual } from '../scriptless/conditional-delete.ts';
 import { collectionCommands } from '../scriptless/release-writes.ts';
 import { undoProblemOf } from '../../../../locks/restoration.ts';
+import { needsTransaction } from '../scriptless/release.ts';
 
 export async function preflightRelease(
   {
@@ -41,10 +42,13 @@ export async function preflightRelease(
   const { required, notifying } = releaseNeeds(plan.grant, plan.release, how.hold !== undefined);
   const needs = { required: [...required, ...counterRepair(plan)], notifying };
   const { grant } = plan;
-  const plain = how.hold === undefined && isPlainDelete(grant, plan.release);
+  const isPlain = async (): Promise<boolean> =>
+    how.hold === undefined &&
+    isPlainDelete(grant, plan.release) &&
+    !(await needsTransaction(connection, plan, how, signal));
   const check =
     (await checkScript(connection, grant.key, needs, signal)) ??
-    (await checkWithoutScript(connection, { grant, plain }, needs, signal));
+    (await checkWithoutScript(connection, { grant, plain: await isPlain() }, needs, signal));
   if (check.result === 'denied' || !recordUndoAbility(plan).can) return check;
   const undo = await preflightRestore(connection, restoredKeys(plan), signal);
   return { ...check, undoProblem: undoProblemOf(undo) };

@@ -8,6 +8,7 @@ import type { RecordRelease } from './preview.ts';
 import { releaseScript } from '../scripts/release.ts';
 import { writtenKeys } from './written-keys.ts';
 import type { RedisGrant, RedisMessage, RedisRelease, WordPair } from '../../conventions/types.ts';
+import { serverToleranceMs, type MarkConditions } from './marks.ts';
 
 /**
  * The single command that compares, deletes or replaces, and notifies waiters.
@@ -16,6 +17,7 @@ import type { RedisGrant, RedisMessage, RedisRelease, WordPair } from '../../con
 export function atomicReleaseCommand(
   plan: RecordRelease,
   how: Pick<ReleaseOptions, 'hold'>,
+  { counter, lease }: MarkConditions,
 ): Command {
   const { grant, release } = plan;
   if (grant === undefined)
@@ -30,6 +32,8 @@ export function atomicReleaseCommand(
     grant.exact ? '1' : '0',
     ...counted(grant.want.map(textToBuffer)),
     ...partArguments(grant),
+    counter ?? '',
+    ...counted(lease === undefined ? [] : [lease.ttlMs, lease.atMs ?? '', serverToleranceMs]),
     plan.floor === undefined ? '' : String(plan.floor),
     ...holdArguments(how.hold),
     ...counted(spell(release.hold.as === 'hash' ? release.hold.fields : [])),

@@ -15,6 +15,7 @@ import {
   refusedRelease,
   alreadyGone,
   holderChanged,
+  leaseChanged,
   noRequestSent,
 } from '../../../../locks/release-results.ts';
 import type { Command, RedisConnection, RequestOptions, Sender } from '../../client/connection.ts';
@@ -32,8 +33,10 @@ import { withSiblings } from '../siblings.ts';
 import { requireGrantRead } from '../unread.ts';
 import type { RedisRecord } from '../../conventions/types.ts';
 import { isCommandUnavailable } from '../../client/refusals.ts';
-import { releaseWithoutScript } from '../scriptless/release.ts';
+import { needsTransaction, releaseWithoutScript } from '../scriptless/release.ts';
 import { saveRecord, withUndo } from './undo.ts';
+import { counterChange, hasNewLease } from '../../../../domain/lock/grant-marks.ts';
+import { markConditions, marksOf } from './marks.ts';
 
 export interface ReleaseContext {
   /** The server that stores the lock and receives the write. */
@@ -67,7 +70,7 @@ export async function releaseLock(
   const otherSide = await roleProblem(session, stored, signal);
   if (otherSide !== undefined) return otherSide;
   const now = await poll(readingOf(context, session), stored, signal);
-  const before = compare(stored, now);
+  const before = compare(stored, now) ?? compareMarks(stored, now, how);
   if (before !== undefined) return before;
   const plan = planFor(stored, now);
   if (how.fenceFloor !== undefined) {
@@ -98,15 +101,19 @@ async function write(
     return replicas === undefined ? result : { ...result, replicas };
   };
   const request = { signal: neverAborted(), doing: 'write', timeoutMs: how.timeoutMs } as const;
-  const sent = await sendOnce(context, session, atomicReleaseCommand(plan, how), request);
+  const conditions = markConditions(plan.stored, how.sameLease === true);
+  const command = atomicReleaseCommand(plan, how, conditions);
+  const sent = await sendOnce(context, session, command, request);
   if ('outcome' in sent) return sent;
   const { reply, by } = sent;
   if (!isCommandUnavailable(reply)) return conclude(reply, by);
+  const mustWatch = await needsTransaction(context.connection, plan, how, request.signal);
+  const terms = { hold: how.hold, conditions, mustWatch };
   return context.connection.withDedicatedSession(
     request.signal,
     async (dedicated) =>
       (await roleProblem(dedicated, plan.stored, request.signal)) ??
-      conclude(await releaseWithoutScript(dedicated, plan, how.hold, request), dedicated),
+      conclude(await releaseWithoutScript(dedicated, plan, terms, request), dedicated),
   );
 }
 
@@ -211,6 +218,18 @@ function compare(stored: StoredRecord, now: RedisRecord): ReleaseResult | undefi
   return holderChanged(describe(stored, now), noRequestSent);
 }
 
+function compareMarks(
+  stored: StoredRecord,
+  now: RedisRecord,
+  { sameLease }: ReleaseOptions,
+): ReleaseResult | undefined {
+  const marks = marksOf({ ...stored, record: now }, Date.now());
+  const counter = counterChange(stored.marks, marks);
+  if (counter !== undefined) return holderChanged(counter, noRequestSent);
+  const isOther = sameLease === true && hasNewLease(stored.marks, marks);
+  return isOther ? leaseChanged(noRequestSent) : undefined;
+}
+
 function describe(stored: StoredRecord, now: RedisRecord): string {
   const before = content(stored.record);
   return now.type === 'none' ? `${before} → gone since` : `${before} → ${content(now)}`;
@@ -233,6 +252,8 @@ async function interpret(
   const reply = stringToText(words.join(' '));
   if (outcome === 'gone' || outcome === 'changed')
     return notDeleted(context, stored, outcome, reply);
+  if (outcome === 'other-lease') return leaseChanged(reply);
+  if (outcome === 'other-token') return holderChanged('its fencing token has changed', reply);
   if (outcome === 'refused') {
     return { ...refusedRelease(stringToText(second)), reply, fenceRaisedTo: parseFence(third) };
   }

@@ -2,25 +2,49 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ReleaseOptions } from '../../../../domain/lock/release.ts';
 import { textToBuffer } from '../../../../platform/text-buffer.ts';
-import type { Command, RequestOptions, Sender } from '../../client/connection.ts';
+import type { Command, RedisConnection, RequestOptions, Sender } from '../../client/connection.ts';
 import type { RedisGrant } from '../../conventions/types.ts';
 import type { RecordRelease } from '../release/preview.ts';
 import { writtenKeys } from '../release/written-keys.ts';
 import { deleteIfEqual, isPlainDelete } from './conditional-delete.ts';
 import { ReleaseWrites } from './release-writes.ts';
 import { Transaction, type ScriptlessReply } from './transaction.ts';
+import { isOtherLease, type MarkConditions } from '../release/marks.ts';
+import { dryRun } from './availability.ts';
+import { valueOf } from '../../../../domain/known.ts';
+import { parseTime } from '../page.ts';
+
+interface ReleaseTerms {
+  readonly hold: ReleaseOptions['hold'];
+  readonly conditions: MarkConditions;
+  /** See `needsTransaction`. */
+  readonly mustWatch: boolean;
+}
+
+/** DELEX and DELIFEQ cannot compare a deadline, so a transaction is better if the account has one. */
+export async function needsTransaction(
+  connection: RedisConnection,
+  { stored: { record } }: RecordRelease,
+  { sameLease }: Pick<ReleaseOptions, 'sameLease'>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (sameLease !== true || record.ttlMs === undefined) return false;
+  const { key } = record;
+  const replies = await dryRun(connection, key, [['DEL', textToBuffer(key)]], { signal });
+  return replies?.every((reply) => !(reply instanceof Error)) === true;
+}
 
 /** @param sender a connection that nothing else uses */
 export async function releaseWithoutScript(
   sender: Sender,
   plan: RecordRelease,
-  hold: ReleaseOptions['hold'],
+  { hold, conditions, mustWatch }: ReleaseTerms,
   how: RequestOptions,
 ): Promise<ScriptlessReply> {
   const { grant, release } = plan;
   if (grant === undefined) return ['gone'];
   const transaction = new Transaction(sender, how);
-  if (hold === undefined && isPlainDelete(grant, release)) {
+  if (hold === undefined && !mustWatch && isPlainDelete(grant, release)) {
     const key = textToBuffer(grant.key);
     const deleted = await deleteIfEqual(
       sender,
@@ -34,13 +58,30 @@ export async function releaseWithoutScript(
       return [(await typeOf(transaction, key)) === 'none' ? 'gone' : 'changed'];
   }
   return transaction.run([grant.key, ...writtenKeys(grant.key, release)], async () => {
-    const difference = await compareGrant(transaction, grant);
+    const difference =
+      (await compareGrant(transaction, grant)) ??
+      (await compareMarks(transaction, plan, conditions));
     if (difference !== undefined) return [difference];
     return new ReleaseWrites(transaction, grant, release, hold).prepare(plan.floor);
   });
 }
 
 type Difference = 'gone' | 'changed' | undefined;
+
+async function compareMarks(
+  transaction: Transaction,
+  { stored: { record }, release: { fenceKey } }: RecordRelease,
+  { counter, lease }: MarkConditions,
+): Promise<'other-token' | 'other-lease' | undefined> {
+  if (counter !== undefined && fenceKey !== undefined) {
+    const value = await transaction.counter(fenceKey);
+    if (value !== undefined && String(value) !== counter) return 'other-token';
+  }
+  if (lease === undefined) return undefined;
+  const [ttl, time] = await transaction.attempt([['PTTL', textToBuffer(record.key)], ['TIME']]);
+  if (ttl instanceof Error) throw ttl;
+  return isOtherLease(lease, Number(ttl), valueOf(parseTime(time))) ? 'other-lease' : undefined;
+}
 
 async function typeOf(transaction: Transaction, key: Buffer): Promise<string> {
   const [type] = await transaction.read([['TYPE', key]]);

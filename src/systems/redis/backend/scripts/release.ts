@@ -9,6 +9,8 @@
  *   'string', 'hash', 'zset' or 'set'; '1' when a hash must have no other fields than those compared
  *   list: the string; or the field and value pairs; or the members that must be there
  *   list: fields or members taken away, or none to take the key; list: fields that hold nothing
+ *   the value that the fence counter must have, or ''
+ *   list: the lock's PTTL, the server's time in ms at that read or '', and the tolerance; or none
  *   fence floor: '' for no fence, else the highest token known (decimal)
  *   '' to delete, or the TTL in ms of the record that takes its place, and then its owner
  *   list of words: fields of the replacing hash, or none for a string
@@ -19,8 +21,8 @@
  *   list: channel and message of the queue, or none
  * A word is '=' and a literal, or one of '$owner', '$fence', '$now', '$ttlMs', '$count'.
  *
- * Returns {'gone'}, {'changed'}, {'refused', reason, fence or ''}, or
- * {'released', fence or '', number woken or -1, remark}.
+ * Returns {'gone'}, {'changed'}, {'other-token'}, {'other-lease'}, {'refused', reason, fence or ''},
+ * or {'released', fence or '', number woken or -1, remark}.
  */
 export const releaseScript = `
 local at = 0
@@ -33,6 +35,7 @@ end
 local lock, nextKey = KEYS[1], 3
 local function key() nextKey = nextKey + 1; return KEYS[nextKey] end
 local wanted, exact, want, part, idle = arg(), arg(), list(), list(), list()
+local token, lease = arg(), list()
 local floor, ttl = arg(), arg()
 local owner = ttl ~= '' and arg() or ''
 local fields, length, entry, grant = list(), arg(), list(), list()
@@ -57,6 +60,16 @@ else
     else there = redis.call('SISMEMBER', lock, member) == 1 end
     if not there then return {'gone'} end
   end
+end
+
+local time = redis.pcall('TIME')
+local now = time.err and '0' or time[1] .. string.format('%03d', math.floor(tonumber(time[2]) / 1000))
+if #lease > 0 then
+  local before, readAt, left = tonumber(lease[1]), tonumber(lease[2]), redis.call('PTTL', lock)
+  local moved = left > before
+  if before < 0 or left < 0 then moved = left ~= before
+  elseif readAt and not time.err then moved = math.abs(now + left - readAt - before) > tonumber(lease[3]) end
+  if moved then return {'other-lease'} end
 end
 
 local function may(...)
@@ -102,6 +115,7 @@ if floor ~= '' then
   if type(counter) == 'table' then return {'refused', counter.err, ''} end
   counter = counter or '0'
   if not string.match(counter, '^%d+$') then return {'refused', 'ERR the fence counter holds no number', ''} end
+  if token ~= '' and (string.gsub(counter, '^0+(%d)', '%1')) ~= token then return {'other-token'} end
   if less(counter, floor) then
     local set = redis.pcall('SET', KEYS[2], floor)
     if set.err then return {'refused', set.err, ''} end
@@ -111,8 +125,6 @@ if floor ~= '' then
   fence = redis.call('GET', KEYS[2])
 end
 
-local time = redis.pcall('TIME')
-local now = time.err and '0' or time[1] .. string.format('%03d', math.floor(tonumber(time[2]) / 1000))
 local words = {['$owner'] = owner, ['$fence'] = fence, ['$now'] = now, ['$ttlMs'] = ttl, ['$count'] = ''}
 local function spelled(word) return words[word] or string.sub(word, 2) end
 local function spell(items)

@@ -29,6 +29,7 @@ import {
   type Vote,
 } from './redlock-votes.ts';
 import type { Text } from '../../../../domain/text.ts';
+import type { GrantMarks } from '../../../../domain/lock/grant-marks.ts';
 
 /** The state of a lock on one server. */
 export type NodeView =
@@ -238,7 +239,17 @@ function identityOf(
     .update([...new Set(grants.map(({ expect }) => expect))].sort().join(' '))
     .digest('hex');
   const record = JSON.stringify({ nodes: views.length, grants }) as IdentityRecord;
-  return { expect: `rl1.${digest.slice(0, 8)}`, record };
+  return { expect: `rl1.${digest.slice(0, 8)}`, record, marks: latestMarks(selected) };
+}
+
+/** A new grant or a renewal on any server moves the latest deadline. Each server has its own counter. */
+function latestMarks({ copies }: Vote): GrantMarks | undefined {
+  const deadlineMs = ({ lease }: GrantMarks): number =>
+    lease?.kind === 'deadline' ? lease.atMs : 0;
+  const [latest] = copies
+    .flatMap(({ lock }) => lock.identity?.marks ?? [])
+    .sort((a, b) => deadlineMs(b) - deadlineMs(a));
+  return latest && { readAtMs: latest.readAtMs, lease: latest.lease };
 }
 
 /** @throws {InternalError} if the identity belongs to another backend */

@@ -166,6 +166,10 @@ export function claimDetail(
     .update(JSON.stringify([clusterId, name, image.digest]))
     .digest('hex')
     .slice(0, 12);
+  // The token covers the whole row, but without a time in it the next claim can look the same.
+  const hasTime =
+    heldForMsOf(age).kind !== 'unknown' || (age.ttlMs ?? age.heartbeatMs) !== undefined;
+  const marks = hasTime ? undefined : { readAtMs: Date.now() };
   const lock: LockDetail = {
     ref: isForced ? { name, convention: claimConvention } : { name },
     state: 'held',
@@ -188,7 +192,7 @@ export function claimDetail(
     bounds: { sinceRenewal: (age.isEstimate ? atLeast : exactly)(age.heartbeatMs) },
     helpers: [],
     notes: notesOf(claim),
-    identity: { expect: `s1.${token}`, record: toIdentityRecord({ name }) },
+    identity: { expect: `s1.${token}`, record: toIdentityRecord({ name }), marks },
     server,
     evidence: [evidenceOf(roles.shape.name, age)],
     facts: { table: roles.shape.name },
