@@ -22,6 +22,7 @@ export function leaseWatch(
       );
     }
     reported = true;
-    say(`watching the lease: ${formatDuration(elapsedMs)} of ${formatDuration(totalMs)}…`);
+    const left = formatDuration(totalMs - elapsedMs);
+    say(`watching the lease: ${left} left of ${formatDuration(totalMs)}…`);
   };
 }

@@ -102,7 +102,8 @@ export async function sampleTtl(
 
 export function windowLengthMs(window: ObservationWindow, autoMs: number): number {
   if (window === 'auto') return autoMs;
-  return typeof window === 'number' ? window : window.atMostMs;
+  if (typeof window === 'number') return window;
+  return 'atMostMs' in window ? window.atMostMs : Math.max(autoMs, window.atLeastMs);
 }
 
 /**

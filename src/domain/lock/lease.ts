@@ -49,9 +49,14 @@ export interface LeaseObservation {
 
 /**
  * How long to observe a lease. A number is observed in full. `auto` ends when a renewal is seen or
- * overdue, within 20 s, and `atMostMs` ends at the first renewal.
+ * overdue, within 20 s. `atLeastMs` lengthens that window, and `atMostMs` replaces it. Both end at
+ * the first renewal.
  */
-export type ObservationWindow = number | 'auto' | { readonly atMostMs: number };
+export type ObservationWindow =
+  | number
+  | 'auto'
+  | { readonly atLeastMs: number }
+  | { readonly atMostMs: number };
 
 export interface SeenRenewal {
   readonly agoMs: number;

@@ -16,18 +16,17 @@ import {
   evaluatePlan,
   inspectGrant,
   needsObservation,
-  observe,
   readGrant,
   type GrantReading,
   type PlanRequest,
   type ReleaseMemory,
   type ReleasePlan,
-  windowOf,
 } from './plan.ts';
 import { AbsentOnReplica } from './presence.ts';
 import { ttlMsOf } from '../../domain/lock/lock-now.ts';
 import { noSample } from '../../domain/lock/liveness.ts';
 import { expectValue } from '../../domain/lock/grant-marks.ts';
+import { observe, windowOf } from './observation.ts';
 
 export interface SkippedLock {
   readonly lock: Text;

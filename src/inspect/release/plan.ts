@@ -1,12 +1,11 @@
 /** Plans a release without changing anything. */
 import { toAbility } from '../../locks/ability.ts';
 import type { Backend } from '../../locks/backend.ts';
-import { LockChanged, expectedError } from '../../domain/errors.ts';
 import { blockingKeyNote } from '../../domain/lock/effect.ts';
 import { judgeLiveness, standingRenewal, type Liveness } from '../../domain/lock/liveness.ts';
-import type { RenewalSample, ObservationWindow } from '../../domain/lock/lease.ts';
+import type { RenewalSample } from '../../domain/lock/lease.ts';
 import type { LockDetail, LockSnapshot, ServerView } from '../../domain/lock/lock.ts';
-import { lockNow, ttlMsOf } from '../../domain/lock/lock-now.ts';
+import { lockNow } from '../../domain/lock/lock-now.ts';
 import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import type { OwnerToken } from '../../domain/lock/holder.ts';
 import type {
@@ -23,27 +22,22 @@ import { formatMismatch } from './guards/lock.ts';
 import { quietMs } from './guards/operator.ts';
 import { watchingHelps, renewalRefusesForMs } from './guards/owner.ts';
 import { checkOverrides, standing, type Overrides } from './overrides.ts';
-import { inspectNamed, isAbsent, requirePrimary, inspectAgain } from './presence.ts';
+import { gone, inspectNamed, isAbsent, requirePrimary } from './presence.ts';
 import { withPreflight } from './preflight.ts';
-import type { Sightings } from '../sightings/sightings.ts';
-import { usefulWindowMs } from '../../locks/lease-sampler.ts';
+import { doubtAboutGrant, expectedMarks, requireExpected } from './expected-grant.ts';
 import {
-  changed,
-  doubtAboutGrant,
-  expectedMarks,
-  grantWords,
-  requireExpected,
-  type GrantRequest,
-} from './expected-grant.ts';
+  joined,
+  observe,
+  untilRenewalMs,
+  watch,
+  type ObservationRequest,
+  type OnProgress,
+} from './observation.ts';
 import { expectValue } from '../../domain/lock/grant-marks.ts';
 
-export interface PlanRequest extends ReleaseRequest, GrantRequest {
+export interface PlanRequest extends ReleaseRequest, ObservationRequest {
   /** The context's name. Undefined if the target was specified by URL. */
   readonly context: string | undefined;
-  /** How long to observe the lease. `auto` skips observation if overrides make it unnecessary. */
-  readonly observe: ObservationWindow | 'off';
-  /** What earlier commands saw. */
-  readonly sightings?: Sightings;
   readonly overrides: Overrides;
   /** A person will read the plan, answer its questions, give a reason and confirm. */
   readonly dialogue?: boolean;
@@ -88,6 +82,9 @@ export interface ReleasePlan extends GuardedPlan {
   readonly deadlineMs: number;
   /** The monotonic time that `detail` describes. */
   readonly evaluatedAtMs: number;
+  /** With `watchesWhileAsking`: for how long `finishWatch` must still watch. */
+  readonly watchLeftMs: number;
+  readonly reading: GrantReading;
 }
 
 /** A grant as it was read before the observation. */
@@ -112,16 +109,40 @@ export async function planRelease(
   request: PlanRequest,
   memory: ReleaseMemory,
   signal: AbortSignal,
-  onProgress?: (elapsedMs: number, totalMs: number) => void,
+  onProgress?: OnProgress,
 ): Promise<ReleasePlan> {
   const grant = await readGrant(backend, request, await backend.probe(signal), signal);
   const sample = needsObservation(grant, memory)
     ? await observe(backend, grant, signal, onProgress)
     : undefined;
-  const plan = evaluatePlan(backend, grant, sample, memory);
+  return remembered(evaluatePlan(backend, grant, sample, memory));
+}
+
+/**
+ * Watches for the rest of the time until a renewal is due, and evaluates the guards again.
+ * @throws {LockChanged} the grant ended during the observation
+ */
+export async function finishWatch(
+  backend: Backend,
+  plan: ReleasePlan,
+  memory: ReleaseMemory,
+  signal: AbortSignal,
+  onProgress?: OnProgress,
+): Promise<ReleasePlan> {
+  const { reading, sample, watchLeftMs: atMostMs } = plan;
+  if (sample === undefined || atMostMs === 0) return plan;
+  const rest = await watch(backend, reading, { atMostMs }, signal, onProgress);
+  const finished = evaluatePlan(backend, reading, joined(sample, rest), memory);
+  return remembered({ ...finished, watchLeftMs: 0 });
+}
+
+/** The next command then knows of the renewal, or need not watch for it again. */
+async function remembered(plan: ReleasePlan): Promise<ReleasePlan> {
+  const { request, detail, sample } = plan;
+  const isWatched = sample?.outcome === 'not-renewed' && request.observe === 'auto';
   // The renewal may be known only from a deadline that has moved since the previous command.
-  if (sample?.outcome === 'renewed' || standingRenewal(plan.detail, sample) !== undefined) {
-    request.sightings?.noteWatch(plan.detail, sample);
+  if (isWatched || sample?.outcome === 'renewed' || standingRenewal(detail, sample) !== undefined) {
+    request.sightings?.noteWatch(detail, sample);
     await request.sightings?.save();
   }
   return plan;
@@ -181,10 +202,11 @@ export function needsObservation(
 /** @throws {UsageError} an override of a guard that is hard for this lock */
 export function evaluatePlan(
   backend: Backend,
-  { request, probe, read, readAtMs, preview: predicted, preflight, grantDoubt }: GrantReading,
+  reading: GrantReading,
   sample: RenewalSample | undefined,
   memory: ReleaseMemory,
 ): ReleasePlan {
+  const { request, probe, read, readAtMs, preview: predicted, preflight, grantDoubt } = reading;
   const held = backend.preview(read, {
     ...releaseOptions(request, 0),
     hold: { owner: request.holdOwner, ttlMs: 1 },
@@ -234,7 +256,22 @@ export function evaluatePlan(
     ...settle(standing(guards, request.overrides), request),
     deadlineMs: latestDeadlineMs(read, readAtMs),
     evaluatedAtMs,
+    watchLeftMs: watchLeftMs(request, detail, sample),
+    reading,
   };
+}
+
+function watchLeftMs(
+  { watchesWhileAsking, observe: window, overrides }: PlanRequest,
+  detail: LockDetail,
+  sample: RenewalSample | undefined,
+): number {
+  if (watchesWhileAsking !== true || window !== 'auto' || overrides.has('no-renewal')) return 0;
+  // A claimed row that did not change has no sample of its lease.
+  const isSilent =
+    sample?.outcome === 'not-renewed' ||
+    (sample?.outcome === 'not-applicable' && detail.lease.kind === 'ttl');
+  return isSilent ? untilRenewalMs(detail, sample.windowMs) : 0;
 }
 
 /** Separates the blocking guards that the operator can answer for from those that refuse. */
@@ -284,37 +321,6 @@ export async function inspectGrant(
   return detail;
 }
 
-/** If the operator says that a holder has stopped since its last renewal, the next one must stay out. */
-export function windowOf({ read, request }: GrantReading): ObservationWindow {
-  if (request.observe !== 'auto') return request.observe === 'off' ? 0 : request.observe;
-  const atMostMs = request.holderStopped === undefined ? 0 : renewalRefusesForMs(read);
-  return atMostMs > 0 ? { atMostMs: Math.max(atMostMs, usefulWindowMs(ttlMsOf(read))) } : 'auto';
-}
-
-/** @throws {LockChanged} the grant ended during the observation */
-export async function observe(
-  backend: Backend,
-  grant: GrantReading,
-  signal: AbortSignal,
-  onProgress?: (elapsedMs: number, totalMs: number) => void,
-): Promise<RenewalSample> {
-  const { read: detail, request } = grant;
-  const forMs = windowOf(grant);
-  const continued = forMs === 'auto' ? request.sightings?.continuedSample(detail) : undefined;
-  const sample = continued ?? (await backend.sample(detail, forMs, signal, onProgress));
-  if (sample.outcome === 'gone') {
-    requirePrimary(request.ref, detail.server);
-    throw gone(backend, request, detail);
-  }
-  if (sample.outcome === 'changed-hands') {
-    const now = await inspectAgain(backend, detail, signal).catch(expectedError);
-    const isNamed = !(now instanceof Error) && now?.identity !== undefined;
-    const successor = isNamed ? grantWords(now) : 'another holder';
-    throw changed(request, `${grantWords(detail)} → ${successor}: ${sample.note}`);
-  }
-  return sample;
-}
-
 /** Converts the operator's request to backend options. */
 export function releaseOptions(request: PlanRequest, timeoutMs: number): ReleaseOptions {
   const { holdMs, holdOwner, endSession, fenceFloor, overrides } = request;
@@ -331,24 +337,4 @@ export function releaseOptions(request: PlanRequest, timeoutMs: number): Release
 
 export function clusterIdOf(probe: ServerInfo): string | undefined {
   return probe.clusterId.kind === 'unknown' ? undefined : probe.clusterId.value;
-}
-
-function gone(
-  backend: Backend,
-  { ref, expect }: PlanRequest,
-  detail: LockDetail | undefined,
-  located?: string,
-): LockChanged {
-  const never = detail === undefined && expect === undefined;
-  const what = never
-    ? `no such lock on ${backend.display}`
-    : `already gone: ${ref.holder ?? 'nobody'} ${ref.holder === undefined ? 'holds' : 'does not hold'} it`;
-  const next =
-    detail?.leftovers === undefined
-      ? 'list the locks with `fencepost ls`'
-      : '`fencepost clean` removes expired entries and notifies waiters';
-  return new LockChanged(`"${ref.name}": ${what}`, {
-    code: 'already-gone',
-    hint: `nothing was deleted; ${located ?? next}`,
-  });
 }

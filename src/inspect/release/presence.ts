@@ -1,9 +1,10 @@
 /** Determines whether a grant is present. A record with no comparable grant is not absent. */
 import type { Backend } from '../../locks/backend.ts';
-import { GuardRefused, UsageError } from '../../domain/errors.ts';
+import { GuardRefused, LockChanged, UsageError } from '../../domain/errors.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { LockDetail, LockRef, ServerView } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
+import type { GrantRequest } from './expected-grant.ts';
 
 /** Reads the same record again, with the same convention and holder. */
 export function inspectAgain(
@@ -90,5 +91,25 @@ async function checkConvention(
   throw new UsageError(`"${name}" exists, but does not match the convention ${convention}`, {
     code: 'wrong-type',
     hint: 'run the command without --convention to see what the record is',
+  });
+}
+
+export function gone(
+  backend: Backend,
+  { ref, expect }: GrantRequest,
+  detail: LockDetail | undefined,
+  located?: string,
+): LockChanged {
+  const never = detail === undefined && expect === undefined;
+  const what = never
+    ? `no such lock on ${backend.display}`
+    : `already gone: ${ref.holder ?? 'nobody'} ${ref.holder === undefined ? 'holds' : 'does not hold'} it`;
+  const next =
+    detail?.leftovers === undefined
+      ? 'list the locks with `fencepost ls`'
+      : '`fencepost clean` removes expired entries and notifies waiters';
+  return new LockChanged(`"${ref.name}": ${what}`, {
+    code: 'already-gone',
+    hint: `nothing was deleted; ${located ?? next}`,
   });
 }

@@ -7,7 +7,8 @@ import type { Text } from '../../domain/text.ts';
 import type { Backend } from '../../locks/backend.ts';
 import type { AuditLog } from './audit-log.ts';
 import { executeRelease, type ExecuteOptions, type ReleaseReport } from './execute.ts';
-import { evaluatePlan, observe, readGrant, type ReleaseMemory, type ReleasePlan } from './plan.ts';
+import { observe } from './observation.ts';
+import { evaluatePlan, readGrant, type ReleaseMemory, type ReleasePlan } from './plan.ts';
 
 /** The operator has confirmed these releases together. */
 const noEarlierReleases: ReleaseMemory = {

@@ -64,10 +64,13 @@ export async function askAboutHolder(
   plan: ReleasePlan,
   io: Io,
 ): Promise<ReleasePlan | { readonly watchMs: number }> {
+  const left = formatDuration(plan.watchLeftMs);
+  if (plan.watchLeftMs > 0)
+    io.err(`Watching ${left} more for a renewal. You can answer meanwhile.\n`);
   if (plan.unanswered.length === 0) return plan;
   if (plan.preview.endsSession === true) return askAboutSession(plan, io);
   const watchMs = renewalDueInMs(plan);
-  if (watchMs !== undefined)
+  if (watchMs !== undefined && plan.watchLeftMs === 0)
     io.err(`To watch until a renewal is due, for up to ${formatDuration(watchMs)}, answer w.\n`);
   const answer = await askLine('Have you checked that the holder has stopped? [y/N] ', io);
   if (watchMs !== undefined && /^w(?:atch)?$/i.test(answer.trim())) return { watchMs };

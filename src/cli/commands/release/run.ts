@@ -2,7 +2,7 @@
 import { releaseWithSuccessors } from '../../../inspect/release/successors.ts';
 import type { Backend } from '../../../locks/backend.ts';
 import { formatDuration } from '../../../domain/duration.ts';
-import { exitCodes, LockChanged, type ExitCode } from '../../../domain/errors.ts';
+import { exitCodes, Interrupted, LockChanged, type ExitCode } from '../../../domain/errors.ts';
 import type { AuditLog } from '../../../inspect/release/audit-log.ts';
 import { planRelease, type PlanRequest, type ReleasePlan } from '../../../inspect/release/plan.ts';
 import { AbsentOnReplica } from '../../../inspect/release/presence.ts';
@@ -32,6 +32,7 @@ import { lockNow } from '../../../domain/lock/lock-now.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { RecordedHold } from '../../../inspect/recordings/recorded-holds.ts';
 import { readRecordedHolds } from '../../../inspect/release/recorded-holds.ts';
+import { isRefusedByWatch, startWatch } from './background-watch.ts';
 
 /**
  * Plans a release and, with `--execute`, performs it.
@@ -58,10 +59,17 @@ export async function runRelease(
     const request = underContext({ ...requested, recordedHolds }, chosen, rules, options);
     if (options.waitExpiry === true) return wait(backend, request, options, io);
     const log = await openAuditLog(options, io);
-    const plan = await makePlan(backend, request, log, io).catch(async (error: unknown) => {
-      if (options.output === 'json') await tellChange(error, backend, request, io);
-      throw error;
-    });
+    const watchesWhileAsking =
+      request.execute &&
+      io.inIsTerminal &&
+      options.output !== 'json' &&
+      mustType(request, options, io);
+    const plan = await makePlan(backend, { ...request, watchesWhileAsking }, log, io).catch(
+      async (error: unknown) => {
+        if (options.output === 'json') await tellChange(error, backend, request, io);
+        throw error;
+      },
+    );
     return carryOut(backend, plan, log, options, io);
   });
 }
@@ -78,11 +86,41 @@ async function carryOut(
     return showPlanOnly(plan, options, io);
   if (!mustType(plan.request, options, io)) return execute(backend, plan, log, options, io);
   if (options.output !== 'json') await showPlan(plan, options, io);
-  const answered = await askAboutHolder(plan, io);
-  if (!('watchMs' in answered))
-    return execute(backend, await confirmTyped(answered, options, io), log, options, io);
-  const next = await watchLonger(backend, plan, answered.watchMs, log, io);
-  return next === undefined ? exitCodes.ok : carryOut(backend, next, log, options, io);
+  const answered = await askWhileWatching(backend, plan, log, options, io);
+  if ('watchMs' in answered) {
+    const next = await watchLonger(backend, plan, answered.watchMs, log, io);
+    return next === undefined ? exitCodes.ok : carryOut(backend, next, log, options, io);
+  }
+  return isRefusedByWatch(answered)
+    ? showPlanOnly(answered, options, io)
+    : execute(backend, answered, log, options, io);
+}
+
+/** Returns the confirmed plan, the plan that a renewal has refused, or the wish to watch longer. */
+async function askWhileWatching(
+  backend: Backend,
+  plan: ReleasePlan,
+  log: AuditLog,
+  options: ReleaseCommandOptions,
+  io: Io,
+): ReturnType<typeof askAboutHolder> {
+  const watch = startWatch(backend, plan, log, io);
+  try {
+    // Only this prompt is cut short. The rest of a reason or a name would be typed into the shell.
+    const signal = AbortSignal.any([io.signal, watch.objection]);
+    const answered = await askAboutHolder(plan, { ...io, signal }).catch((error: unknown) => {
+      if (error instanceof Interrupted && watch.objection.aborted) return plan;
+      throw error;
+    });
+    if (watch.objection.aborted) return await watch.finish();
+    if ('watchMs' in answered) return answered;
+    const confirmed = await confirmTyped(answered, options, io);
+    const watched = await watch.finish();
+    if (isRefusedByWatch(watched)) return watched;
+    return { ...confirmed, sample: watched.sample, guards: watched.guards };
+  } finally {
+    await watch.stop();
+  }
 }
 
 /** Plans the release of the same grant again. Undefined if the grant has ended by itself. */

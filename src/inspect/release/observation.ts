@@ -1,0 +1,125 @@
+/** Decides for how long a release watches the lease, and watches it. */
+import { formatDuration } from '../../domain/duration.ts';
+import { expectedError } from '../../domain/errors.ts';
+import { mapKnown, valueOf } from '../../domain/known.ts';
+import type { ObservationWindow, RenewalSample } from '../../domain/lock/lease.ts';
+import { watchedLease } from '../../domain/lock/lock-now.ts';
+import type { LockDetail, LockSnapshot } from '../../domain/lock/lock.ts';
+import type { Backend } from '../../locks/backend.ts';
+import type { Sightings } from '../sightings/sightings.ts';
+import { changed, grantWords, type GrantRequest } from './expected-grant.ts';
+import type { ReleaseRequest } from './guard.ts';
+import { renewalRefusesForMs } from './guards/owner.ts';
+import { gone, inspectAgain, requirePrimary } from './presence.ts';
+
+export interface ObservationRequest extends GrantRequest, Pick<ReleaseRequest, 'holderStopped'> {
+  /** How long to observe the lease. `auto` skips observation if overrides make it unnecessary. */
+  readonly observe: ObservationWindow | 'off';
+  /** What earlier commands saw. */
+  readonly sightings?: Sightings;
+  /** The caller prompts the operator, and meanwhile waits for a renewal with `finishWatch`. */
+  readonly watchesWhileAsking?: boolean;
+}
+
+interface ObservedGrant {
+  readonly read: LockDetail;
+  readonly request: ObservationRequest;
+}
+
+export type OnProgress = (elapsedMs: number, totalMs: number) => void;
+
+/** A release waits for a renewal that is due within this time. */
+const maxDueInMs = 45_000;
+/** The most by which a running client is expected to be late. */
+const maxDelayMs = 2000;
+
+/**
+ * For how much longer to watch, until a holder that renews at a third of its lease has done so.
+ * Zero if that is too far off. If the server does not store the lease, it is at least the TTL plus
+ * the silence. That gives the latest possible renewal, because a longer lease is due sooner.
+ * @param silentMs for how long the lease has been seen not to be renewed
+ */
+export function untilRenewalMs(lock: LockSnapshot, silentMs: number): number {
+  const lease = watchedLease(lock);
+  const windowMs = (leaseMs: number, dueInMs: number): number =>
+    dueInMs > maxDueInMs ? 0 : Math.max(0, Math.ceil(dueInMs + Math.min(maxDelayMs, leaseMs / 10)));
+  if (lease.kind === 'session') {
+    const timeoutMs = valueOf(lease.timeoutMs) ?? 0;
+    return windowMs(timeoutMs, timeoutMs / 3 - silentMs);
+  }
+  if (lease.kind !== 'ttl' || lease.ttlMs <= 0) return 0;
+  const leaseMs = Math.max(valueOf(lease.grantedMs) ?? 0, lease.ttlMs + silentMs);
+  return windowMs(leaseMs, lease.ttlMs - (2 * leaseMs) / 3);
+}
+
+/** If the operator says that a holder has stopped since its last renewal, the next one must stay out. */
+function statedStopMs({ read, request }: ObservedGrant): number {
+  return request.holderStopped === undefined ? 0 : renewalRefusesForMs(read);
+}
+
+function requiredMs(grant: ObservedGrant, silentMs: number): number {
+  const { read, request } = grant;
+  const dueMs = request.watchesWhileAsking === true ? 0 : untilRenewalMs(read, silentMs);
+  return Math.max(dueMs, statedStopMs(grant));
+}
+
+export function windowOf(grant: ObservedGrant): ObservationWindow {
+  const { observe: given } = grant.request;
+  if (given !== 'auto') return given === 'off' ? 0 : given;
+  const atLeastMs = requiredMs(grant, 0);
+  return atLeastMs > 0 ? { atLeastMs } : 'auto';
+}
+
+/**
+ * Continues the observation of an earlier command, if there was one.
+ * @throws {LockChanged} the grant ended during the observation
+ */
+export async function observe(
+  backend: Backend,
+  grant: ObservedGrant,
+  signal: AbortSignal,
+  onProgress?: OnProgress,
+): Promise<RenewalSample> {
+  const { read, request } = grant;
+  const canContinue = request.observe === 'auto' && statedStopMs(grant) === 0;
+  const earlier = canContinue ? request.sightings?.continuedSample(read) : undefined;
+  if (earlier === undefined) return watch(backend, grant, windowOf(grant), signal, onProgress);
+  const atMostMs = requiredMs(grant, earlier.windowMs);
+  return atMostMs === 0
+    ? earlier
+    : joined(earlier, await watch(backend, grant, { atMostMs }, signal, onProgress));
+}
+
+/** Two consecutive observations as one. */
+export function joined(earlier: RenewalSample, later: RenewalSample): RenewalSample {
+  if (later.outcome !== 'not-renewed' || later.lastRenewal !== undefined) return later;
+  const windowMs = earlier.windowMs + later.windowMs;
+  return {
+    ...later,
+    windowMs,
+    neededMs: mapKnown(later.neededMs, (ms) => ms + earlier.windowMs),
+    note: `no renewal in ${formatDuration(windowMs)}`,
+  };
+}
+
+/** @throws {LockChanged} the grant ended during the observation */
+export async function watch(
+  backend: Backend,
+  { read: detail, request }: ObservedGrant,
+  window: ObservationWindow,
+  signal: AbortSignal,
+  onProgress?: OnProgress,
+): Promise<RenewalSample> {
+  const sample = await backend.sample(detail, window, signal, onProgress);
+  if (sample.outcome === 'gone') {
+    requirePrimary(request.ref, detail.server);
+    throw gone(backend, request, detail);
+  }
+  if (sample.outcome === 'changed-hands') {
+    const now = await inspectAgain(backend, detail, signal).catch(expectedError);
+    const isNamed = !(now instanceof Error) && now?.identity !== undefined;
+    const successor = isNamed ? grantWords(now) : 'another holder';
+    throw changed(request, `${grantWords(detail)} → ${successor}: ${sample.note}`);
+  }
+  return sample;
+}

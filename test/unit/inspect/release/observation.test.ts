@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import { known, unknown } from '../../../../src/domain/known.ts';
+import type { Lease } from '../../../../src/domain/lock/lease.ts';
+import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
+import { parseText } from '../../../../src/domain/text.ts';
+import { untilRenewalMs, windowOf } from '../../../../src/inspect/release/observation.ts';
+
+const ref = { name: parseText('lock:job') };
+const lockWith = (lease: Lease) => ({ ref, holders: known([]), lease }) as unknown as LockDetail;
+const ttl = (leftS: number, grantedS?: number): Lease => ({
+  kind: 'ttl',
+  ttlMs: leftS * 1000,
+  grantedMs: grantedS === undefined ? unknown('not stored') : known(grantedS * 1000),
+});
+const session: Lease = { kind: 'session', sessionId: parseText('0x1'), timeoutMs: known(90_000) };
+
+test.each([
+  ['90 s left', ttl(90), 0, 32],
+  ['135 s left', ttl(135), 0, 47],
+  ['138 s left', ttl(138), 0, 0],
+  ['80 s left after 10 s of silence', ttl(80), 10, 22],
+  ['58 s left after 32 s of silence', ttl(58), 32, 0],
+  ['430 s left of 600 s', ttl(430, 600), 0, 32],
+  ['590 s left of 600 s', ttl(590, 600), 0, 0],
+  ['300 s left of 600 s', ttl(300, 600), 0, 0],
+  ['a session of 90 s', session, 20, 12],
+  ['no TTL', { kind: 'never' } as const, 0, 0],
+])('the wait for a renewal with %s', (_what, lease, silentS, waitS) => {
+  expect(untilRenewalMs(lockWith(lease), silentS * 1000)).toBe(waitS * 1000);
+});
+
+test.each([
+  [{}, { atLeastMs: 32_000 }],
+  [{ holderStopped: 'checked' }, { atLeastMs: 32_000 }],
+  [{ observe: 1000 }, 1000],
+  [{ watchesWhileAsking: true }, 'auto'],
+])('a request with %j watches 90 s for %j', (given, window) => {
+  const request = { ref, expect: undefined, observe: 'auto', ...given } as const;
+  expect(windowOf({ read: lockWith(ttl(90)), request })).toEqual(window);
+});
