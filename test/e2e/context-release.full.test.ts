@@ -10,6 +10,7 @@ import { redisDo } from '../helpers/redis.ts';
 import { useLab } from '../helpers/servers.ts';
 import { onTerminal } from '../helpers/terminal.ts';
 import { briefly, checked, token, unwatched } from './release-stage.ts';
+import { refusingGuards } from '../helpers/refusals.ts';
 
 const lab = useLab({ system: 'redis' });
 const other = useLab({ system: 'redis' });
@@ -120,13 +121,13 @@ describe('the command that show prints', () => {
 
   test('runs unchanged if one account both reads and releases', async () => {
     const next = await shown('--context', 'shared', '--password-file', await fileOf('break'));
-    expect((await inShell(next, env())).stdout).toContain('Would delete lock:job');
+    expect((await inShell(next, env())).stdout).toContain('Plan to release lock:job');
   });
 
   test('omits the password option if the context has a release account', async () => {
     const next = await shown('--context', 'prod', '--password-file', await fileOf('look'));
     expect(next).not.toContain('password');
-    expect((await inShell(next, env())).stdout).toContain('Would delete lock:job');
+    expect((await inShell(next, env())).stdout).toContain('Plan to release lock:job');
   });
 
   test('replaces a password in the URL with --ask-password', async () => {
@@ -162,7 +163,7 @@ test("rejects a name that matches both a lock and another lock's resource", asyn
     expect(stderr).toContain(`--target ${other.target}`);
   }
   const plan = await release(name, '--target', other.target);
-  expect(plan.stdout).toContain(`Would delete ${name}`);
+  expect(plan.stdout).toContain(`Plan to release ${name}`);
 });
 
 describe('context test', () => {
@@ -205,13 +206,13 @@ describe('a release in production', () => {
   test('requires --expect, --reason and --confirm', async () => {
     const plan = await release('prod/lock:job');
     expect(plan.code).toBe(5);
-    expect(plan.stdout).toContain('(context prod, PRODUCTION, Redis');
-    expect(plan.stdout).toContain('REFUSED by same-grant, reason-given.');
+    expect(plan.stdout).toContain('(context prod, PRODUCTION)');
+    expect(refusingGuards(plan.stdout)).toEqual(['same-grant', 'reason-given']);
     const grant = await expectToken();
     const unconfirmed = await release(
       ...['prod/lock:job', '--expect', grant, '--reason', 'INC-1', '--execute'],
     );
-    expect(unconfirmed.stdout).toContain('REFUSED by name-confirmed.');
+    expect(refusingGuards(unconfirmed.stdout)).toEqual(['name-confirmed']);
     expect(await raw.get('lock:job')).toBe(token);
   });
 
@@ -266,8 +267,8 @@ describe('a release in production', () => {
     const { stdout, code } = await release('lock:staging', '--context', 'other');
     expect(code).toBe(5);
     // Every context requires --expect without a terminal. Only production also requires a reason.
-    expect(stdout).toContain('REFUSED by same-grant.');
-    expect(stdout).toContain('Would delete lock:staging');
+    expect(refusingGuards(stdout)).toEqual(['same-grant']);
+    expect(stdout).toContain('Plan to release lock:staging');
     expect(stdout).not.toContain('PRODUCTION');
   });
 });

@@ -178,9 +178,7 @@ describe('release', () => {
   test('hands over to the next waiter, and prints and logs the fence floor', async () => {
     const [a, b] = await queue();
     const plan = await run('release', name, ...overrides, '--fence-floor', '/fences/build');
-    expect(plan.stdout).toMatch(
-      /Evidence: .*minimum fencing token in \/fences\/build will be \d+ or more/,
-    );
+    expect(plan.stdout).toMatch(/The minimum fencing token in \/fences\/build will be \d+ or more/);
     const done = await run(
       'release',
       name,
@@ -207,7 +205,7 @@ describe('release', () => {
       const args = [...overrides, '--fence-floor', floor, ...(await consent())];
       const { code, stdout } = await run('release', name, ...args);
       expect(code).toBe(5);
-      expect(stdout).toMatch(/REFUSED +fence +.*under the lock’s own path/);
+      expect(stdout).toMatch(/REFUSED: .*under the lock’s own path.*\(guard fence\)/);
       expect(await raw.getAll().prefix(`${name}/`).keys()).toHaveLength(3);
     },
   );
@@ -225,9 +223,9 @@ describe('release', () => {
       const plan = await run('release', name, ...overrides, '--end-session');
       expect(plan.code).toBe(5);
       expect(plan.stdout).toMatch(
-        /REFUSED +blast-radius +the release also removes another record: \/service/,
+        /REFUSED: the release also removes another record: \/service.*\(guard blast-radius\)/,
       );
-      expect(plan.stdout).toMatch(/^Then would revoke lease .* at present \/service\/a\.$/m);
+      expect(plan.stdout).toMatch(/^ +Then would revoke lease .* at present \/service\/a\.$/m);
       const all = [...overrides, '--override=blast-radius=test', '--end-session'];
       const done = await run('release', name, ...all, ...(await consent()));
       expect(done.code).toBe(0);

@@ -76,12 +76,11 @@ describe('Redis', () => {
     expect(stdout).not.toContain('--override format-recognised');
   });
 
-  test('the usual plan has at most eight lines, and --verbose has the rest', async () => {
+  test('the usual plan has at most three lines besides its refusals, and --verbose has the rest', async () => {
     await redisDo(lab, ['SET', 'report:lock', '7a02be10c4d14f6b']);
     const { run } = operatorOf(lab.target);
     const lines = (await run('release', 'report:lock')).stdout.trimEnd().split('\n');
-    expect(lines.length).toBeLessThanOrEqual(8);
-    expect(lines.slice(1, 3).map((line) => line.split(' ')[0])).toEqual(['Would', 'Check:']);
+    expect(lines.findIndex((line) => line.startsWith('REFUSED'))).toBe(3);
     expect((await run('release', 'report:lock', '--verbose')).stdout).toContain('owner-asked');
   });
 
@@ -98,7 +97,7 @@ describe('Redis', () => {
     expect(await polls()).toMatchObject({ outcome: 'not-renewed', observations: [] });
     await redisDo(lab, ['EXPIRE', 'seen:lock', '600']);
     expect((await run('release', 'seen:lock', '--observe=1ms')).stdout).toMatch(
-      /REFUSED +no-renewal/,
+      /REFUSED: .*\(guard no-renewal\)/,
     );
   });
 
@@ -272,7 +271,7 @@ describe('ZooKeeper', () => {
     await client.create('/reused-lock', 'A', 'ephemeral');
     for (const name of ['/latch', '/reused-lock']) {
       const { stdout } = await operatorOf(lab.target).run('release', name, '--observe=off');
-      expect(stdout).toContain(`Would delete ${name}`);
+      expect(stdout).toContain(`Plan to release ${name}`);
       expect(stdout).not.toMatch(/Hadoop|CREATE|permission/);
     }
   });

@@ -121,7 +121,9 @@ describe('lock recognition and expiry', () => {
     await redisDo(redis, ['DEL', 'cart:42']);
     expect(listed.stdout).toMatch(/^cart:42 .*may be application data/m);
     expect(listed.stderr).toMatch(/^no locks found .* 1 other record$/m);
-    expect(plan.stdout).toMatch(/REFUSED +format-recognised +this record may be application data/);
+    expect(plan.stdout).toMatch(
+      /REFUSED: this record may be application data.*\(guard format-recognised\)/,
+    );
   });
 
   test('--pattern names the plain strings that are locks', async () => {

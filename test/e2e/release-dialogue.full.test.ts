@@ -4,6 +4,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { until } from '../helpers/until.ts';
 import { answer, operatorOf, confirmStopped } from './release-dialogue.ts';
 import { nextToken, token, useReleaseStage } from './release-stage.ts';
+import { refusingGuards } from '../helpers/refusals.ts';
 
 const stage = useReleaseStage();
 const operator = () => operatorOf(stage.lab.target);
@@ -19,7 +20,7 @@ describe('one lock', () => {
     await answer(session, name);
     expect(await session.ended()).toBe(0);
     const seconds = (pattern: RegExp) => Number(pattern.exec(session.shown())?.[1]);
-    expect(seconds(/up to (\d+)s/) + seconds(/verified +(\d+)s/)).toBeLessThanOrEqual(9);
+    expect(seconds(/No renewal in (\d+)/) + seconds(/verified +(\d+)s/)).toBeLessThanOrEqual(9);
     expect(session.shown()).not.toMatch(/REFUSED|--override|--observe \d/);
     expect(await stage.raw.dbsize()).toBe(0);
     expect(await log()).toMatchObject([{ outcome: 'released', reason: 'INC-7' }]);
@@ -37,11 +38,13 @@ describe('one lock', () => {
     expect(await stage.raw.get('lock:job')).toBe(token);
   });
 
-  test('a long lease is not released without a yes, and the plan begins with the doubt', async () => {
+  test('a long lease is not released without a yes, and the question comes within six lines', async () => {
     await stage.raw.set('lock:job', token, 'EX', 86_400);
     const session = operator().terminal('release', 'lock:job', '--execute', '--observe=50ms');
     await session.shows('[y/N]');
-    expect(session.shown()).toMatch(/UNDECIDED.*Plan for/s);
+    const screen = session.shown().slice(session.shown().indexOf('Release lock:job'));
+    expect(screen).toMatch(/may still be running.*can\s+undo/s);
+    expect(screen.split('\n').length).toBeLessThanOrEqual(6);
     session.type('\r');
     expect([await session.ended(), await stage.raw.get('lock:job')]).toEqual([5, token]);
   });
@@ -82,7 +85,7 @@ describe('one lock', () => {
     });
     const session = operator().terminal('release', 'lock:job', '--execute');
     expect(await session.ended()).toBe(5);
-    expect(session.shown()).toContain('REFUSED by no-renewal.');
+    expect(refusingGuards(session.shown())).toEqual(['no-renewal']);
   });
 
   test('a renewal during the dialog refuses the release', async () => {
@@ -108,7 +111,11 @@ describe('one lock', () => {
     await script('context', 'add', 'prod', stage.lab.target, '--production');
     const production = terminal(...release);
     expect(await production.ended()).toBe(5);
-    expect(production.shown()).toContain('REFUSED by same-grant, owner-connection, reason-given.');
+    expect(refusingGuards(production.shown())).toEqual([
+      'same-grant',
+      'owner-connection',
+      'reason-given',
+    ]);
   });
 });
 

@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { briefly, checked, nextToken, token, useReleaseStage } from './release-stage.ts';
+import { refusingGuards } from '../helpers/refusals.ts';
 
 const stage = useReleaseStage();
 
@@ -15,7 +16,7 @@ describe('confirmation', () => {
     const wrong = await stage.release('lock:job', ...bound, '--confirm', 'lock:jab');
     expect([wrong.code, wrong.stdout]).toEqual([
       5,
-      expect.stringMatching(/REFUSED by name-confirmed/),
+      expect.stringMatching(/REFUSED: .*\(guard name-confirmed\)/),
     ]);
     const missing = await stage.release('lock:job', ...bound);
     expect([missing.code, missing.stdout]).toEqual([5, expect.stringMatching(/add --confirm/)]);
@@ -28,7 +29,7 @@ describe('confirmation', () => {
     );
     expect([unbound.code, unbound.stdout]).toEqual([
       5,
-      expect.stringMatching(/REFUSED by same-grant/),
+      expect.stringMatching(/REFUSED: .*\(guard same-grant\)/),
     ]);
     expect(await stage.raw.get('lock:job')).toBe(token);
   });
@@ -122,7 +123,9 @@ describe('the release log', () => {
     const log = ['--audit-log', `${file}/log.jsonl`];
     const done = await stage.release('lock:job', ...consent, ...checked, ...log);
     expect(done.code).toBe(5);
-    expect(done.stdout).toMatch(/REFUSED +audit-record +the release log cannot be written/);
+    expect(done.stdout).toMatch(
+      /REFUSED: the release log cannot be written.*\(guard audit-record\)/,
+    );
     expect(await stage.raw.get('lock:job')).toBe(token);
   });
 
@@ -186,7 +189,7 @@ describe('target and account limitations', () => {
     const target = stage.lab.target.replace('redis://', 'redis://reader:pw@');
     const plan = await stage.release('lock:job', '--target', target, '--expect', expected);
     expect(plan.code).toBe(5);
-    expect(plan.stdout).toMatch(/REFUSED +account-may-release/);
+    expect(refusingGuards(plan.stdout)).toContain('account-may-release');
     expect(plan.stdout).toContain('grant +eval');
     expect(plan.stdout + plan.stderr).not.toContain(':pw@');
   });
@@ -194,10 +197,12 @@ describe('target and account limitations', () => {
   test('--fence-floor and --end-session are refused on Redis', async () => {
     await stage.raw.set('lock:job', token);
     const floor = await stage.release('lock:job', '--fence-floor', 'floor');
-    expect([floor.code, floor.stdout]).toEqual([5, expect.stringMatching(/REFUSED +fence /)]);
+    expect([floor.code, floor.stdout]).toEqual([
+      5,
+      expect.stringMatching(/REFUSED: .*\(guard fence\)/),
+    ]);
     const session = await stage.release('lock:job', '--end-session');
     expect(session.code).toBe(5);
-    expect(session.stdout).toMatch(/REFUSED by .*session-may-hold-newer-grant/);
-    expect(session.stdout).toMatch(/REFUSED +account-may-release/);
+    expect(refusingGuards(session.stdout)).toContain('account-may-release');
   });
 });

@@ -4,6 +4,7 @@ import { rawRedis } from '../contract/systems/redis/redis-seeder.ts';
 import { useLab } from '../helpers/servers.ts';
 import { briefly, checked, nextToken, token, unwatched, useReleaseStage } from './release-stage.ts';
 import { parseTarget } from '../../src/systems/registry.ts';
+import { refusingGuards } from '../helpers/refusals.ts';
 
 const stage = useReleaseStage({ options: { 'repl-diskless-sync-delay': '0' } });
 const other = useLab({ system: 'redis', options: { 'repl-diskless-sync-delay': '0' } });
@@ -14,7 +15,7 @@ describe('a release on a terminal', () => {
     await stage.raw.set('lock:job', token);
     const session = stage.releaseOnTerminal('lock:job', ...checked, ...briefly, '--execute');
     await session.shows(question);
-    expect(session.shown()).toContain('Plan for lock:job');
+    expect(session.shown()).toContain('Release lock:job');
     expect(await stage.raw.get('lock:job')).toBe(token);
     session.type('lock:job\r');
     expect(await session.ended()).toBe(0);
@@ -143,7 +144,7 @@ describe('a replica as the target', () => {
       const refused = await stage.release('lock:job', ...target, ...ready);
       expect(refused.code).toBe(5);
       expect(refused.stdout).toContain(`replica of ${host}:${port}`);
-      expect(refused.stdout).toMatch(/REFUSED +writable-side/);
+      expect(refusingGuards(refused.stdout)).toContain('writable-side');
       const overridden = [...target, ...ready, '--override', 'writable-side=x'];
       expect((await stage.release('lock:job', ...overridden)).code).toBe(2);
       await replica.replicaof('NO', 'ONE');

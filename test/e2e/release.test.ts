@@ -6,6 +6,7 @@ import { acquire as acquireFenced } from '../../src/systems/redis/protocols/fenc
 import { rawRedis } from '../contract/systems/redis/redis-seeder.ts';
 import { until } from '../helpers/until.ts';
 import { briefly, checked, nextToken, token, unwatched, useReleaseStage } from './release-stage.ts';
+import { refusingGuards } from '../helpers/refusals.ts';
 
 const stage = useReleaseStage();
 
@@ -14,12 +15,12 @@ describe('a release plan', () => {
     await stage.raw.set('lock:job', token);
     const plan = await stage.release('lock:job', '--expect', await stage.expect('lock:job'));
     expect(plan.code).toBe(5);
-    expect(plan.stdout).toContain('Nothing is changed without --execute.');
-    expect(plan.stdout).toMatch(/UNKNOWN +owner-connection/);
-    expect(plan.stdout).toContain('REFUSED by owner-connection.');
+    expect(plan.stdout).toContain('Nothing was changed.');
+    expect(refusingGuards(plan.stdout)).toEqual(['owner-connection']);
     expect(plan.stdout).toContain('--holder-stopped "…"');
-    expect(plan.stdout).toContain(`its value is still ${token}`);
-    expect(plan.stdout).toContain('does not stop it');
+    const { stdout: verbose } = await stage.release('lock:job', '--verbose');
+    expect(verbose).toContain(`its value is still ${token}`);
+    expect(verbose).toContain('does not stop it');
     expect(await stage.raw.get('lock:job')).toBe(token);
     expect(await stage.auditLines()).toEqual([]);
   });
@@ -29,7 +30,7 @@ describe('a release plan', () => {
     const expected = await stage.expect('lock:job');
     const plan = await stage.release('lock:job', '--expect', expected, ...checked);
     expect(plan.code).toBe(0);
-    expect(plan.stdout).toContain('Ready to execute.');
+    expect(plan.stdout).toContain('Ready to execute');
     expect(plan.stdout).toContain(`--expect ${expected}`);
     expect(plan.stdout).toContain('--execute --confirm lock:job');
     expect(await stage.raw.get('lock:job')).toBe(token);
@@ -54,7 +55,7 @@ describe('a release plan', () => {
     const plan = await stage.release('lock:job', '--observe', '1500ms');
     clearInterval(renewal);
     expect(plan.code).toBe(5);
-    expect(plan.stdout).toMatch(/REFUSED +no-renewal +the holder is alive: renewed/);
+    expect(plan.stdout).toMatch(/REFUSED: the holder is alive: renewed.*\(guard no-renewal\)/);
     // The suggested command overrides no-renewal, so it need not observe again.
     expect(plan.stdout).toContain('--override no-renewal="…"');
     expect(plan.stdout).not.toContain('--observe');
@@ -68,7 +69,7 @@ describe('a release plan', () => {
     clearInterval(refill);
     expect(plan.code).toBe(5);
     expect(plan.stdout).toMatch(
-      /REFUSED +expires-soon +the lock expires in \S+ unless it is renewed/,
+      /REFUSED: the lock expires in \S+ unless it is renewed.*\(guard expires-soon\)/,
     );
     expect(plan.stdout).toContain('--wait-expiry');
   });
@@ -77,7 +78,7 @@ describe('a release plan', () => {
     await stage.raw.set('lock:import', 'worker');
     const shared = await stage.release('lock:import');
     expect(shared.code).toBe(5);
-    expect(shared.stdout).toMatch(/REFUSED +owner-distinct/);
+    expect(refusingGuards(shared.stdout)).toContain('owner-distinct');
     await stage.raw.rpush('queue:mail', 'a', 'b');
     const noLock = await stage.release('queue:mail', '--override', 'format-recognised=it is one');
     expect(noLock.code).toBe(2);
@@ -246,7 +247,7 @@ describe('an executed release', () => {
       const consent = await stage.consent('lock:job');
       const done = await stage.release('lock:job', ...consent, ...checked, ...briefly);
       expect(done.code).toBe(code);
-      if (code === 5) expect(done.stdout).toMatch(/REFUSED +not-again/);
+      if (code === 5) expect(refusingGuards(done.stdout)).toContain('not-again');
     }
   });
 
@@ -279,7 +280,9 @@ describe('a Redisson lock with a hold count of two', () => {
     const ready = [...consent, ...checked, ...unwatched, ...briefly];
     const refused = await stage.release('invoice:close', ...ready);
     expect(refused.code).toBe(5);
-    expect(refused.stdout).toMatch(/REFUSED +single-hold +the holder acquired it 2 times/);
+    expect(refused.stdout).toMatch(
+      /REFUSED: the holder acquired it 2 times.*\(guard single-hold\)/,
+    );
     expect(await stage.raw.hget('invoice:close', '7d1b-uuid:31')).toBe('2');
     expect(heard).toEqual([]);
     const done = await stage.release('invoice:close', ...ready, '--override', 'single-hold=dead');

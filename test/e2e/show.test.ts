@@ -7,6 +7,7 @@ import { useLab } from '../helpers/servers.ts';
 import { onTerminal as watchedTerminal } from '../helpers/terminal.ts';
 import { until } from '../helpers/until.ts';
 import { queryRedis } from '../../src/systems/redis/lab/query.ts';
+import { refusingGuards } from '../helpers/refusals.ts';
 
 const redis = useLab({ system: 'redis' });
 
@@ -74,7 +75,7 @@ describe('lock details', () => {
       '--target',
       redis.target,
     ]);
-    expect(plan.stdout).toMatch(/REFUSED +expires-soon/);
+    expect(refusingGuards(plan.stdout)).toContain('expires-soon');
     expect(plan.stdout).toContain(wait);
   });
 

@@ -68,7 +68,7 @@ describe('the live screen', () => {
     session.type('rOPS-0\r');
     await session.shows(`release lock:s2:job on ${redis.target}`);
     await session.shows('Reason for the release');
-    expect(session.shown().indexOf('Plan for lock:s2:job')).toBeLessThan(
+    expect(session.shown().indexOf('Release lock:s2:job')).toBeLessThan(
       session.shown().indexOf('Reason for the release'),
     );
     session.type('OPS-1\r');

@@ -191,9 +191,16 @@ describe('release', () => {
       `Would delete ${a} if its czxid is still ${czxid}, its parent’s czxid is`,
     );
     expect(stdout).toContain('worker-b acquires the lock next (1 waiting)');
-    expect(stdout).toMatch(/REFUSED +owner-connection +connected from 127\.0\.0\.1:/);
+    expect(stdout).toMatch(/REFUSED +owner-connection .*connected from 127\.0\.0\.1:/);
     expect(stdout).toMatch(/warning +the holder is not notified: its session remains open/);
     expect(await first.read(a)).toBeDefined();
+  });
+
+  test('the printed command overrides both guards that can see a running session', async () => {
+    await queue();
+    const { stdout } = await run('release', name, '--observe=0s', '--holder-stopped=checked');
+    const overridden = [...stdout.matchAll(/--override ([a-z-]+)=/g)].map(([, guard]) => guard);
+    expect(overridden.sort()).toEqual(['no-renewal', 'owner-connection']);
   });
 
   test('a plan for a persistent node does not say that a session remains open', async () => {
@@ -217,7 +224,7 @@ describe('release', () => {
     const { code, stdout } = await run('release', name, ...all, ...(await consent()));
     expect(code).toBe(5);
     expect(stdout).toContain(reason);
-    expect(stdout).toContain('Cannot be overridden');
+    expect(stdout).toContain('cannot be overridden');
     expect(await first.read(a)).toBeDefined();
   });
 

@@ -6,7 +6,6 @@ import type { Obstacle } from '../../locks/ability.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { GuardRefused, LockChanged, type ExitCode, errorMessage } from '../../domain/errors.ts';
 import { unknown } from '../../domain/known.ts';
-import { judgeLiveness } from '../../domain/lock/liveness.ts';
 import type { Leftovers, LockDetail } from '../../domain/lock/lock.ts';
 import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import type { ReleasePreview, ReleaseResult } from '../../domain/lock/release.ts';
@@ -81,7 +80,6 @@ export async function planClean(
     probe,
     detail: { ...detail, identity: leftovers.identity },
     sample: undefined,
-    liveness: judgeLiveness({}),
     preview: previewOf(leftovers),
     holdPossible: false,
     request,

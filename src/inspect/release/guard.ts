@@ -3,7 +3,6 @@
  * soft guard requires a recorded reason. Info guards never block. An unknown result counts as a
  * soft refusal.
  */
-import type { Liveness } from '../../domain/lock/liveness.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import type { LockDetail } from '../../domain/lock/lock.ts';
 import type { RowEdit } from '../../domain/lock/row.ts';
@@ -66,7 +65,6 @@ export interface GuardInput {
   /** Why this may be a later grant than the one in `--expect`. */
   readonly grantDoubt?: string | undefined;
   readonly sample: RenewalSample | undefined;
-  readonly liveness: Liveness;
   readonly preview: ReleasePreview;
   /** Whether `--hold` can replace the record with the operator's own. */
   readonly holdPossible: boolean;

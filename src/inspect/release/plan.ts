@@ -228,7 +228,6 @@ export function evaluatePlan(
     probe,
     detail,
     sample,
-    liveness,
     preview,
     holdPossible: held.possible.can && probe.capabilities.hold.can,
     request,

@@ -17,6 +17,9 @@ export interface ShownGuard {
   readonly command?: string;
   /** Only the operator's consent is missing. The remedy completes the command. */
   readonly consent?: true;
+  /** See `Guard`. */
+  readonly unverifiable?: true;
+  readonly settledBy?: 'holder-stopped';
 }
 
 export interface ShownPlan {
@@ -72,7 +75,7 @@ const stateWords = { ok: 'ok', warn: 'warn', refused: 'REFUSED', unknown: 'UNKNO
 
 const paints = { ok: 'good', warn: 'warn', refused: 'bad', unknown: 'warn' } as const;
 
-type ShownVerdict = Pick<
+export type ShownVerdict = Pick<
   ShownPlan,
   | 'guards'
   | 'unverified'
@@ -96,7 +99,7 @@ function heading({ lock, holders, server, executing }: ShownPlan, paint: Paint):
 }
 
 /** What would change, and whether that can be undone. */
-function changeLines(
+export function changeLines(
   { deletes, endsSession, replaces, row, undo, effects }: ShownPlan,
   isBrief: boolean,
 ): readonly string[] {
@@ -104,6 +107,7 @@ function changeLines(
   const acts = deletes.map(({ record, condition, writes }) => {
     if (isBrief && row !== undefined)
       return `Would ${row.after ? 'update' : 'delete'} ${record}, unless it has changed hands.`;
+    if (isBrief && endsSession === true) return `Would end ${record}.`;
     const act =
       writes === undefined
         ? `${replaces ? 'replace' : removal} ${record}`
@@ -127,61 +131,11 @@ export function effectLines(effects: readonly ReleaseEffect[] = []): readonly st
   return effects.filter(({ harm }) => harm !== 'loses-work').map(({ text }) => `Effect: ${text}.`);
 }
 
-/** The change and the check come first. Whatever every release of this kind has is left out. */
-export function briefPlanLines(plan: ShownPlan, paint: Paint): readonly string[] {
-  const { afterwards, check, evidence = '', routineWarnings = [], columns } = plan;
-  const warnings = plan.warnings.filter((text) => !routineWarnings.includes(text));
-  const lines = [
-    ...doubtLines(plan, paint),
-    heading(plan, paint),
-    ...changeLines(plan, true),
-    ...(afterwards === undefined ? [] : [paint.warn(`Then would ${afterwards}.`)]),
-    ...(check === undefined ? [] : [paint.warn(`Check: ${check}`)]),
-    ...(evidence === '' ? [] : [`Evidence: ${evidence}.`]),
-    ...warnings.map((text) => `Note: ${text}.`),
-  ];
-  return [
-    ...lines.flatMap((line) => hang(line, 2, columns)),
-    ...chainLines(plan.chain ?? []).flatMap((line) => hang(`    ${line}`, 8, columns)),
-    ...briefVerdict(plan, paint),
-  ];
-}
-
-/** Their warnings are the same for most releases. */
-const routineGuards: readonly string[] = ['fence', 'owner-asked', 'name-confirmed', 'no-renewal'];
-
-/** One line for each guard that needs attention, with its remedy, and then the next step. */
-export function briefVerdict(plan: ShownVerdict, paint: Paint): readonly string[] {
-  const { refusedBy, columns } = plan;
-  const final = finalRefusals(plan);
-  const notable = notableGuards(plan).filter(
-    ({ name, state }) => state !== 'warn' || !routineGuards.includes(name),
-  );
-  const lines = (final.length > 0 ? final : notable).flatMap((guard) => {
-    const { remedy, command } =
-      (plan.asks === true ? undefined : refusedBy.find(({ name }) => name === guard.name)) ?? {};
-    const line = guardLine(guard, plan, 0, paint) + (remedy === undefined ? '' : `; ${remedy}`);
-    return [
-      ...hang(line, wordCells + 4, columns),
-      ...(command === undefined ? [] : [`    ${command}`]),
-    ];
-  });
-  if (refusedBy.length === 0 || plan.asks === true) return [...lines, ...verdict(plan, paint)];
-  const refused = paint.bad(`REFUSED by ${namesOf(refusedBy)}.`);
-  if (final.length > 0)
-    return [...lines, ...hang(`${refused} Cannot be overridden: ${namesOf(final)}.`, 2, columns)];
-  return [
-    ...lines,
-    ...hang(`${refused} To proceed anyway, fill in each "…":`, 2, columns),
-    `  ${plan.next}`,
-  ];
-}
-
-function namesOf(guards: readonly ShownGuard[]): string {
+export function namesOf(guards: readonly ShownGuard[]): string {
   return guards.map(({ name }) => name).join(', ');
 }
 
-function finalRefusals({ refusedBy }: ShownVerdict): readonly ShownGuard[] {
+export function finalRefusals({ refusedBy }: ShownVerdict): readonly ShownGuard[] {
   return refusedBy.filter(({ level, consent }) => level === 'hard' && consent !== true);
 }
 
@@ -199,6 +153,7 @@ export function planLines(plan: ShownPlan, paint: Paint): readonly string[] {
 
   return [
     ...[...doubtLines(plan, paint), heading(plan, paint)].flatMap(broken),
+    ...(plan.check === undefined ? [] : broken(paint.warn(`Check: ${plan.check}`))),
     ...(evidence === '' ? [] : broken(`Evidence: ${evidence}.`)),
     ...chainLines(plan.chain ?? []).flatMap((line) => hang(`    ${line}`, 8, plan.columns)),
     ...guardLines(plan, paint),

@@ -1,5 +1,5 @@
 /** Prints the plan of `release`. */
-import { exactDuration } from '../../../domain/duration.ts';
+import { exactDuration, formatDuration } from '../../../domain/duration.ts';
 import { valueOf } from '../../../domain/known.ts';
 import { seemsDead, seemsAlive } from '../../../domain/lock/liveness.ts';
 import { mayBeData } from '../../../domain/lock/lock.ts';
@@ -12,7 +12,8 @@ import { successorRecords } from '../../../inspect/release/successors.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 import { schemaVersion } from '../../../platform/terminal/json.ts';
 import { ownerWord } from '../../../reports/locks/words.ts';
-import { briefPlanLines, planLines, type ShownGuard } from '../../../reports/locks/release-plan.ts';
+import { briefPlanLines, type BriefPlan } from '../../../reports/locks/release-brief.ts';
+import { planLines, type ShownGuard } from '../../../reports/locks/release-plan.ts';
 import type { Io } from '../../io.ts';
 import {
   aboutLock,
@@ -34,39 +35,51 @@ export async function showPlan(
   options: ReleaseCommandOptions,
   io: Io,
 ): Promise<void> {
-  const lines = (options.verbose ? planLines : briefPlanLines)(
-    {
-      lock: plan.detail.ref.name,
-      executing: plan.request.execute,
-      server: serverWord(plan),
-      holders: releasedOwner(plan),
-      deletes: [...plan.preview.deletes, ...successorRecords(plan)],
-      asks: canAsk(plan, options),
-      replaces: plan.request.holdMs !== undefined,
-      endsSession: plan.preview.endsSession === true,
-      evidence: evidenceLine(plan),
-      row: plan.preview.row,
-      chain: plan.detail.chain,
-      unverified: plan.unverified,
-      doubt: doubtLine(plan),
-      needsStatement: plan.unanswered.length > 0,
-      afterwards: plan.preview.afterwards,
-      wakes: plan.preview.wakes,
-      atomicity: plan.preview.atomicity,
-      warnings: plan.preview.warnings,
-      routineWarnings: plan.preview.routineWarnings,
-      undo: plan.preview.undo,
-      effects: plan.preview.effects,
-      check: checkLine(plan),
-      guards: plan.guards,
-      overrides: plan.request.overrides,
-      refusedBy: plan.refusedBy.map((guard) => withCommand(guard, plan, options)),
-      columns: io.columns,
-      next: nextCommand(plan, options),
-    },
-    await paintFor(io),
-  );
-  await io.out(asLines(lines));
+  const isBrief = options.verbose !== true;
+  const shown: BriefPlan = {
+    detail: plan.detail,
+    sample: plan.sample,
+    additions: additions(plan),
+    lock: plan.detail.ref.name,
+    executing: plan.request.execute,
+    server: serverWord(plan, isBrief),
+    holders: releasedOwner(plan, isBrief),
+    deletes: [...plan.preview.deletes, ...successorRecords(plan)],
+    asks: canAsk(plan, options),
+    replaces: plan.request.holdMs !== undefined,
+    endsSession: plan.preview.endsSession === true,
+    evidence: evidenceLine(plan),
+    row: plan.preview.row,
+    chain: plan.detail.chain,
+    unverified: plan.unverified,
+    doubt: doubtLine(plan),
+    needsStatement: plan.unanswered.length > 0,
+    afterwards: plan.preview.afterwards,
+    wakes: plan.preview.wakes,
+    atomicity: plan.preview.atomicity,
+    warnings: plan.preview.warnings,
+    routineWarnings: plan.preview.routineWarnings,
+    undo: plan.preview.undo,
+    effects: plan.preview.effects,
+    check: checkLine(plan),
+    guards: plan.guards,
+    overrides: plan.request.overrides,
+    refusedBy: plan.refusedBy.map((guard) => withCommand(guard, plan, options)),
+    columns: io.columns,
+    next: nextCommand(plan, options),
+  };
+  await io.out(asLines((isBrief ? briefPlanLines : planLines)(shown, await paintFor(io))));
+}
+
+/** What happens besides the release, because an option or the context asks for it. */
+function additions({ request, guards }: ReleasePlan): readonly string[] {
+  const { holdMs, fenceFloor } = request;
+  const names = ['notify', ...(fenceFloor === undefined ? [] : ['fence'])];
+  const passed = guards.filter(({ name, state }) => state === 'ok' && names.includes(name));
+  return [
+    ...(holdMs === undefined ? [] : [`you would then hold the lock for ${formatDuration(holdMs)}`]),
+    ...passed.map(({ text }) => text),
+  ];
 }
 
 /** Says first that the holder is not known to have stopped, and why. */
@@ -118,12 +131,16 @@ function evidenceLine({ guards, detail }: ReleasePlan): string {
 }
 
 /** If there are several holders, returns only the selected one. */
-export function releasedOwner({ detail, preview }: ReleasePlan): string {
-  return releasedHolder(detail, preview) ?? ownerWord(detail, false);
+export function releasedOwner({ detail, preview }: ReleasePlan, isBrief = false): string {
+  const isAlone = isBrief && valueOf(detail.holders)?.length === 1;
+  return (isAlone ? undefined : releasedHolder(detail, preview)) ?? ownerWord(detail, isBrief);
 }
 
-export function serverWord(plan: Pick<ReleasePlan, 'probe' | 'display' | 'request'>): string {
-  const version = valueOf(plan.probe.version);
+export function serverWord(
+  plan: Pick<ReleasePlan, 'probe' | 'display' | 'request'>,
+  isBrief = false,
+): string {
+  const version = isBrief ? undefined : valueOf(plan.probe.version);
   const { context, production } = plan.request;
   const marks = [
     ...(context === undefined ? [] : [`context ${context}`]),
@@ -147,6 +164,21 @@ function withCommand(guard: Guard, plan: ReleasePlan, options: ReleaseCommandOpt
   return { ...guard, remedy: 'to wait for the expiry instead:', command };
 }
 
+const lifeGuards: readonly string[] = ['no-renewal', 'owner-connection'];
+
+function isSignOfLife({ name, state }: Guard): boolean {
+  return state === 'refused' && lifeGuards.includes(name);
+}
+
+/**
+ * Both guards see the activity of a running session, but not at every moment. The one that missed
+ * it would object to the next command.
+ */
+function nextToObject({ detail, guards, refusedBy, request }: ReleasePlan): readonly Guard[] {
+  if (detail.lease.kind !== 'session' || !refusedBy.some(isSignOfLife)) return [];
+  return guards.filter(({ name }) => lifeGuards.includes(name) && !request.overrides.has(name));
+}
+
 /** Repeats the given reasons, with a `…` placeholder for each one that a refused plan lacks. */
 export function reasonFlags(
   { request, refusedBy }: Pick<ReleasePlan, 'request' | 'refusedBy'>,
@@ -154,9 +186,7 @@ export function reasonFlags(
 ): readonly string[] {
   const { reason, overrides, holderStopped } = request;
   // Nobody should be asked to state that a holder has stopped if it was just seen at work.
-  const isWorking = refusedBy.some(
-    ({ name, state }) => state === 'refused' && ['no-renewal', 'owner-connection'].includes(name),
-  );
+  const isWorking = refusedBy.some(isSignOfLife);
   const settled = overridden.filter(({ settledBy }) => settledBy !== undefined && !isWorking);
   const soft = overridden.filter(
     (guard) => guard.level === 'soft' && guard.name !== 'row-state' && !settled.includes(guard),
@@ -186,7 +216,7 @@ function nextCommand(plan: ReleasePlan, options: ReleaseCommandOptions): string 
   return releaseCommand(detail, { ...options, ...named }, [
     ...expectFlag(plan.expectValue),
     ...editFlags(nextEdit(plan), (pair, at) => commandArgument(pair, `SET_${at + 1}`)),
-    ...reasonFlags(plan, [...refusedBy, ...plan.unanswered]),
+    ...reasonFlags(plan, [...new Set([...refusedBy, ...plan.unanswered, ...nextToObject(plan)])]),
     ...observeFlag(options, plan),
     ...(request.holdMs === undefined ? [] : ['--hold', exactDuration(request.holdMs)]),
     ...((plan.preview.endsSession ?? request.endSession) ? ['--end-session'] : []),

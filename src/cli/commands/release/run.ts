@@ -149,9 +149,17 @@ function makePlan(
   log: AuditLog,
   io: Io,
 ): Promise<ReleasePlan> {
-  return withProgress('reading the lock', io, (say, tell) =>
-    planRelease(backend, request, log, io.signal, leaseWatch(request.observe, say, tell)),
-  );
+  return withProgress('reading the lock', io, (say, tell) => {
+    // Before a question, the progress line is enough.
+    const announce = request.watchesWhileAsking === true ? () => undefined : tell;
+    return planRelease(
+      backend,
+      request,
+      log,
+      io.signal,
+      leaseWatch(request.observe, say, announce),
+    );
+  });
 }
 
 /** Prints a JSON outcome if no plan could be made. The error also goes to stderr. */

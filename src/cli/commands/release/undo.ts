@@ -10,7 +10,8 @@ import {
 } from '../../../inspect/release/undo.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import { hang } from '../../../platform/terminal/width.ts';
-import { briefVerdict, effectLines } from '../../../reports/locks/release-plan.ts';
+import { effectLines } from '../../../reports/locks/release-plan.ts';
+import { briefVerdict } from '../../../reports/locks/release-verdict.ts';
 import type { Io } from '../../io.ts';
 import { asLines, paintFor } from '../../output.ts';
 import { contextRules, mustType, openAuditLog, operator, typeName } from '../../release-consent.ts';

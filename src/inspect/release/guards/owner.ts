@@ -5,7 +5,6 @@ import { isOverdue } from '../../../domain/lock/diagnosis.ts';
 import type { RenewalSample } from '../../../domain/lock/lease.ts';
 import {
   hasStoppedRenewing,
-  judgeLiveness,
   renewalReasons,
   standingRenewal,
   evidenceAfter,
@@ -169,11 +168,7 @@ function silenceGuard(detail: LockDetail, sample: RenewalSample): Guard {
 }
 
 /** Covers all evidence of a live owner other than renewals. */
-export function ownerGone({
-  detail,
-  sample,
-  liveness,
-}: Pick<GuardInput, 'detail' | 'sample' | 'liveness'>): Guard {
+export function ownerGone({ detail, sample }: Pick<GuardInput, 'detail' | 'sample'>): Guard {
   const base = { name: 'owner-connection', level: 'soft' } as const;
   const relevant = evidenceAfter(detail, sample).filter((item) => item.name !== 'idle-time');
   const alive = relevant.find((item) => item.points === 'alive' || item.points === 'likely-alive');
@@ -181,7 +176,7 @@ export function ownerGone({
     return {
       ...base,
       state: 'refused',
-      text: `${sentence(alive)} (liveness: ${liveness.verdict})`,
+      text: `the holder seems to be running: ${sentence(alive)}`,
       remedy: 'check the holder’s process: it may be working, or it may be stuck',
     };
   }
@@ -230,7 +225,7 @@ export function stuckThread({ request }: GuardInput): Guard {
 
 /** The guards that have evidence of a working holder, without an observation. */
 export function signsOfWork(detail: LockDetail): readonly Guard[] {
-  const input = { detail, sample: undefined, liveness: judgeLiveness(detail) };
+  const input = { detail, sample: undefined };
   return [noMigration(input) ?? [], ownerGone(input)]
     .flat()
     .filter(({ state }) => state === 'refused');

@@ -3,10 +3,9 @@ import { parseExpect, showsNextGrant } from '../../../domain/lock/grant-marks.ts
 import type { Guard, GuardInput } from '../guard.ts';
 import { namedBefore } from './named-before.ts';
 
-const base = { name: 'same-grant', level: 'hard' } as const;
-
 /** The server repeats this comparison atomically with the delete. */
 export function sameGrant(input: GuardInput): Guard {
+  const base = { name: 'same-grant', level: 'hard' } as const;
   const { detail, request, grantDoubt } = input;
   const seen = detail.identity?.expect;
   if (seen === undefined) {
@@ -19,7 +18,7 @@ export function sameGrant(input: GuardInput): Guard {
   const token = input.expectValue ?? seen;
   if (request.expect === undefined) {
     const guard = namedBefore(base.name, { what: 'the grant', token }, request);
-    return guard.state === 'ok' ? (blindSpot(input, token) ?? guard) : guard;
+    return guard.state === 'ok' ? withBlindSpot(guard, input, token) : guard;
   }
   if (parseExpect(request.expect).identity !== seen) {
     const text = `the lock changed: expected ${request.expect}, found ${seen}`;
@@ -35,19 +34,19 @@ export function sameGrant(input: GuardInput): Guard {
     };
   }
   const text = 'the lock has not changed hands since it was inspected';
-  return blindSpot(input, request.expect) ?? { ...base, state: 'ok', text };
+  return withBlindSpot({ ...base, state: 'ok', text }, input, request.expect);
 }
 
 /** Warns if a later grant to the same owner would match the `--expect` value. */
-function blindSpot({ detail }: GuardInput, value: string): Guard | undefined {
+function withBlindSpot(passed: Guard, { detail }: GuardInput, value: string): Guard {
   const present = detail.identity?.marks;
-  if (present === undefined) return undefined;
+  if (present === undefined) return passed;
   const { marks } = parseExpect(value);
   const isRecorded = detail.recorded?.grant !== undefined;
-  if (marks !== undefined && (showsNextGrant(marks) || isRecorded)) return undefined;
+  if (marks !== undefined && (showsNextGrant(marks) || isRecorded)) return passed;
   const text =
     marks === undefined && (showsNextGrant(present) || isRecorded)
-      ? 'this --expect value also matches a later grant to the same owner; the one that `show` prints does not'
-      : 'if the same owner has acquired the lock again, fencepost cannot tell';
-  return { ...base, state: 'warn', text };
+      ? 'this --expect value would also match a new grant to the same owner; `show` prints one that does not'
+      : 'a new grant to the same owner would look the same';
+  return { ...passed, state: 'warn', text };
 }

@@ -31,6 +31,9 @@ import type {
   RedisSibling,
 } from './types.ts';
 
+export const mayBeMultilock =
+  'if this lock is part of a multilock, release each of the other locks separately';
+
 const channelPrefix = 'redisson_lock__channel';
 const queuePrefix = 'redisson_lock_queue';
 const timeoutPrefix = 'redisson_lock_timeout';
@@ -268,7 +271,7 @@ function release(record: RedisRecord): RedisRelease {
             'the release removes only expired waiters at the head of the queue, and notifies only the first remaining waiter',
           ]
         : []),
-      'if this lock is part of a multilock, release each of the other locks separately',
+      mayBeMultilock,
     ],
     hold: { as: 'hash', fields: [[{ put: 'owner' }, { text: stringToText('1') }]] },
   };

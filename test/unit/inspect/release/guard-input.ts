@@ -122,7 +122,6 @@ export function guardInput(change: InputChange = {}): GuardInput {
     probe: { ...probe, ...change.probe },
     detail: { ...detail, ...change.detail },
     sample: change.sample === 'none' ? undefined : (change.sample ?? sample({})),
-    liveness: { verdict: 'undecided', reasons: [] },
     preview: { ...preview, ...change.preview },
     holdPossible: change.holdPossible ?? false,
     request: { ...request, ...change.request },

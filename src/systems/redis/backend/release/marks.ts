@@ -6,8 +6,8 @@ import type { Decoded } from '../../../../locks/conventions/convention.ts';
 import type { RedisConvention, RedisRecord } from '../../conventions/types.ts';
 import { grantOf } from './grant.ts';
 
-/** TIME and PTTL are two commands, even in a script. */
-export const serverToleranceMs = 100;
+/** TIME and PTTL are two commands, and a busy server can be descheduled between them. */
+export const serverToleranceMs = 250;
 /** Covers the delay of a reply, or of a second request for the holder's own key. */
 const clientToleranceMs = 1000;
 

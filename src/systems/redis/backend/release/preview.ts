@@ -20,6 +20,7 @@ import { readIdentity, type StoredRecord } from './identity.ts';
 import type { RedisConventions } from '../recognize.ts';
 import { writtenKeys } from './written-keys.ts';
 import type { RedisGrant, RedisRecord, RedisRelease } from '../../conventions/types.ts';
+import { mayBeMultilock } from '../../conventions/redisson.ts';
 
 /** A convention's release plan for a record. */
 export interface RecordRelease {
@@ -115,6 +116,9 @@ function nothingToRelease(seen: LockSnapshot): Obstacle {
       };
 }
 
+/** Every release of their convention has these warnings. */
+const routine: readonly string[] = [mayReappear, mayBeMultilock];
+
 export function previewRelease(
   conventions: RedisConventions,
   seen: LockSnapshot,
@@ -127,6 +131,7 @@ export function previewRelease(
   const stored = readIdentity(seen.identity.record, conventions);
   const plan = planFor(stored, stored.record);
   const { release, floor } = plan;
+  const rivals = rivalWarnings(conventions, seen, plan);
   return releasePreview(obstacle, {
     deletes: deletesOf(plan),
     undo: recordUndoAbility(plan),
@@ -141,9 +146,9 @@ export function previewRelease(
     warnings: [
       ...release.warnings,
       ...seen.notes.filter(({ code }) => code === 'unsubscribed-waiter').map(({ text }) => text),
-      ...rivalWarnings(conventions, seen, plan),
+      ...rivals,
     ],
-    routineWarnings: release.warnings.filter((one) => one === mayReappear),
+    routineWarnings: [...release.warnings.filter((one) => routine.includes(one)), ...rivals],
   });
 }
 

@@ -1,0 +1,118 @@
+/** The short form of a release plan: what is known, what is lost, and what objects. */
+import { amount } from '../../domain/amount.ts';
+import { formatDuration } from '../../domain/duration.ts';
+import { valueOf } from '../../domain/known.ts';
+import type { RenewalSample } from '../../domain/lock/lease.ts';
+import { evidenceAfter, seemsAlive, seemsDead } from '../../domain/lock/liveness.ts';
+import { watchedLease } from '../../domain/lock/lock-now.ts';
+import { mayBeData, type LockDetail } from '../../domain/lock/lock.ts';
+import type { Paint } from '../../platform/terminal/paint.ts';
+import { hang } from '../../platform/terminal/width.ts';
+import { chainLines } from './chain.ts';
+import { changeLines, effectLines, type ShownGuard, type ShownPlan } from './release-plan.ts';
+import { briefVerdict } from './release-verdict.ts';
+import { heldSentence, renewedSentence } from './times.ts';
+import { waitersWord } from './words.ts';
+
+export interface BriefPlan extends ShownPlan {
+  readonly detail: LockDetail;
+  readonly sample: RenewalSample | undefined;
+  /** What the options and the context add to the release. */
+  readonly additions: readonly string[];
+}
+
+/** Whatever every release of this kind has is left to `planLines`. */
+export function briefPlanLines(plan: BriefPlan, paint: Paint): readonly string[] {
+  const { lock, holders, server, executing, columns, routineWarnings = [] } = plan;
+  const verb = executing ? 'Release' : 'Plan to release';
+  const warnings = plan.warnings.filter((text) => !routineWarnings.includes(text));
+  const paragraph = (sentences: readonly string[]): string => sentences.map(sentence).join(' ');
+  const body = [
+    paragraph(lockFacts(plan)),
+    paragraph([...holderFacts(plan), ...doubts(plan), ...undoFacts(plan)]),
+    ...changes(plan),
+    ...[...plan.additions, ...warnings].map((text) => sentence(text)),
+  ];
+  return [
+    ...hang(`${verb} ${paint.heading(lock)} (owner ${holders}) on ${server}`, 2, columns),
+    ...body.flatMap((line) => (line === '' ? [] : hang(`  ${line}`, 2, columns))),
+    ...chainLines(plan.chain ?? []).flatMap((line) => hang(`    ${line}`, 8, columns)),
+    ...briefVerdict({ ...plan, guards: plan.guards.filter((one) => !isDoubt(one)) }, paint),
+  ];
+}
+
+/** Only a plain first word gets a capital letter. */
+function sentence(text: string): string {
+  return `${text.replace(/^(?!etcd )[a-z](?=[a-z]*:? )/, (first) => first.toUpperCase())}.`;
+}
+
+function lockFacts({ detail, sample }: BriefPlan): readonly string[] {
+  const claim = detail.notes.find(({ code }) => code === 'old-claim' || code === 'recent-claim');
+  if (claim !== undefined) return [claim.text];
+  const held = heldSentence(detail);
+  const waiters = waitersWord(detail.waiters);
+  return [
+    held === undefined ? [] : `held ${held}`,
+    expiryFact(detail) ?? [],
+    renewalFact(detail, sample) ?? [],
+    `waiters: ${waiters === '?' ? 'unknown' : waiters}`,
+  ].flat();
+}
+
+function expiryFact(detail: LockDetail): string | undefined {
+  const lease = watchedLease(detail);
+  if (lease.kind === 'never') return 'never expires';
+  if (lease.kind !== 'ttl') return undefined;
+  return lease.ttlMs > 0 ? `expires in ${formatDuration(lease.ttlMs)}` : 'its lease has ended';
+}
+
+/** A renewal during the observation is left to the guard that objects to it. */
+function renewalFact(detail: LockDetail, sample: RenewalSample | undefined): string | undefined {
+  const recorded = detail.recorded?.grant?.renewals && renewedSentence(detail);
+  if (recorded !== undefined) return `renewed ${recorded}`;
+  const isSilent = sample?.outcome === 'not-renewed' && sample.lastRenewal === undefined;
+  return isSilent ? `no renewal in ${formatDuration(sample.windowMs)}` : undefined;
+}
+
+function holderFacts({ detail, sample, refusedBy, unverified = [] }: BriefPlan): readonly string[] {
+  if (seemsAlive(detail, sample) || refusedBy.some(({ name }) => name === 'owner-connection'))
+    return [];
+  const findings = evidenceAfter(detail, sample)
+    .filter(({ name }) => name !== 'idle-time')
+    .flatMap(({ finding }) => valueOf(finding) ?? []);
+  const because = findings.length === 0 ? '' : `: ${findings.join('; ')}`;
+  if (seemsDead(detail, sample)) return [`the holder seems to have stopped${because}`];
+  const isOpen = unverified.some(({ settledBy }) => settledBy !== undefined);
+  return isOpen ? [`the holder may still be running${because}`] : [];
+}
+
+/** No server can settle it, so it is one sentence instead of a guard's line. */
+function isDoubt({ name, state }: ShownGuard): boolean {
+  return name === 'same-grant' && state === 'warn';
+}
+
+function doubts({ detail, row, guards }: BriefPlan): readonly string[] {
+  return [
+    ...(mayBeData(detail) && row === undefined ? ['this may be application data'] : []),
+    ...guards.filter(isDoubt).map(({ text }) => text),
+  ];
+}
+
+function undoFacts({ undo, deletes }: BriefPlan): readonly string[] {
+  if (deletes.length === 0) return [];
+  return [undo?.can === true ? 'you can undo this' : 'you cannot undo this'];
+}
+
+const maxListed = 3;
+
+/** The heading has already said that the lock's own record is deleted. */
+function changes(plan: BriefPlan): readonly string[] {
+  const { deletes, row, endsSession, afterwards, effects } = plan;
+  const then = afterwards === undefined ? [] : [`Then would ${afterwards}.`];
+  if (row !== undefined || endsSession === true || deletes.some((one) => one.writes !== undefined))
+    return [...changeLines({ ...plan, undo: undefined }, true), ...then];
+  const records = deletes.map(({ record }) => record);
+  const more = records.length > maxListed ? ', …' : '';
+  const all = `Would delete ${amount(records.length, 'record')}: ${records.slice(0, maxListed).join(', ')}${more}`;
+  return [...(records.length > 1 ? [all] : []), ...effectLines(effects), ...then];
+}
