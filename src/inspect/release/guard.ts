@@ -3,7 +3,6 @@
  * soft guard requires a recorded reason. Info guards never block. An unknown result counts as a
  * soft refusal.
  */
-import type { Liveness } from '../../domain/lock/liveness.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import type { LockDetail } from '../../domain/lock/lock.ts';
 import type { RowEdit } from '../../domain/lock/row.ts';
@@ -61,8 +60,11 @@ export interface ReleaseRequest {
 export interface GuardInput {
   readonly probe: ServerInfo;
   readonly detail: LockDetail;
+  /** The value to print for `--expect`. */
+  readonly expectValue?: string | undefined;
+  /** Why this may be a later grant than the one in `--expect`. */
+  readonly grantDoubt?: string | undefined;
   readonly sample: RenewalSample | undefined;
-  readonly liveness: Liveness;
   readonly preview: ReleasePreview;
   /** Whether `--hold` can replace the record with the operator's own. */
   readonly holdPossible: boolean;

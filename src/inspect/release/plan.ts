@@ -1,13 +1,11 @@
 /** Plans a release without changing anything. */
 import { toAbility } from '../../locks/ability.ts';
 import type { Backend } from '../../locks/backend.ts';
-import { LockChanged, UsageError, expectedError } from '../../domain/errors.ts';
 import { blockingKeyNote } from '../../domain/lock/effect.ts';
 import { judgeLiveness, standingRenewal, type Liveness } from '../../domain/lock/liveness.ts';
-import type { RenewalSample, ObservationWindow } from '../../domain/lock/lease.ts';
-import type { LockDetail, LockRef, LockSnapshot, ServerView } from '../../domain/lock/lock.ts';
-import { lockNow, ttlMsOf } from '../../domain/lock/lock-now.ts';
-import { valueOf } from '../../domain/known.ts';
+import type { RenewalSample } from '../../domain/lock/lease.ts';
+import type { LockDetail, LockSnapshot, ServerView } from '../../domain/lock/lock.ts';
+import { lockNow } from '../../domain/lock/lock-now.ts';
 import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import type { OwnerToken } from '../../domain/lock/holder.ts';
 import type {
@@ -16,7 +14,6 @@ import type {
   ReleasePreview,
   Preflight,
 } from '../../domain/lock/release.ts';
-import { stringToText } from '../../domain/text.ts';
 import { latestDeadlineMs } from './deadline.ts';
 import { observedEffects, permittedUndo, undoAbility } from './effects.ts';
 import type { Guard, ReleaseRequest } from './guard.ts';
@@ -25,19 +22,22 @@ import { formatMismatch } from './guards/lock.ts';
 import { quietMs } from './guards/operator.ts';
 import { watchingHelps, renewalRefusesForMs } from './guards/owner.ts';
 import { checkOverrides, standing, type Overrides } from './overrides.ts';
-import { inspectNamed, isAbsent, requirePrimary, inspectAgain } from './presence.ts';
+import { gone, inspectNamed, isAbsent, requirePrimary } from './presence.ts';
 import { withPreflight } from './preflight.ts';
-import type { Sightings } from '../sightings/sightings.ts';
-import { usefulWindowMs } from '../../locks/lease-sampler.ts';
+import { doubtAboutGrant, expectedMarks, requireExpected } from './expected-grant.ts';
+import {
+  joined,
+  observe,
+  untilRenewalMs,
+  watch,
+  type ObservationRequest,
+  type OnProgress,
+} from './observation.ts';
+import { expectValue } from '../../domain/lock/grant-marks.ts';
 
-export interface PlanRequest extends ReleaseRequest {
-  readonly ref: LockRef;
+export interface PlanRequest extends ReleaseRequest, ObservationRequest {
   /** The context's name. Undefined if the target was specified by URL. */
   readonly context: string | undefined;
-  /** How long to observe the lease. `auto` skips observation if overrides make it unnecessary. */
-  readonly observe: ObservationWindow | 'off';
-  /** What earlier commands saw. */
-  readonly sightings?: Sightings;
   readonly overrides: Overrides;
   /** A person will read the plan, answer its questions, give a reason and confirm. */
   readonly dialogue?: boolean;
@@ -72,6 +72,8 @@ export interface ReleasePlan extends GuardedPlan {
   readonly sample: RenewalSample | undefined;
   readonly liveness: Liveness;
   readonly preview: ReleasePreview;
+  /** The `--expect` value that binds a command to the grant of this plan. */
+  readonly expectValue: string | undefined;
   /** Guards that the operator's statement or confirmation covers. */
   readonly unverified: readonly Guard[];
   /** Those of them that still need the answer that the holder has stopped. */
@@ -80,6 +82,9 @@ export interface ReleasePlan extends GuardedPlan {
   readonly deadlineMs: number;
   /** The monotonic time that `detail` describes. */
   readonly evaluatedAtMs: number;
+  /** With `watchesWhileAsking`: for how long `finishWatch` must still watch. */
+  readonly watchLeftMs: number;
+  readonly reading: GrantReading;
 }
 
 /** A grant as it was read before the observation. */
@@ -87,6 +92,8 @@ export interface GrantReading extends Pick<ReleasePlan, 'request' | 'probe' | 'p
   readonly read: LockDetail;
   readonly readAtMs: number;
   readonly preflight: Preflight;
+  /** Why this may be a later grant than the one in `--expect`. */
+  readonly grantDoubt: string | undefined;
   /** False if the release would be refused whatever an observation shows. */
   readonly possible: boolean;
 }
@@ -102,16 +109,40 @@ export async function planRelease(
   request: PlanRequest,
   memory: ReleaseMemory,
   signal: AbortSignal,
-  onProgress?: (elapsedMs: number, totalMs: number) => void,
+  onProgress?: OnProgress,
 ): Promise<ReleasePlan> {
   const grant = await readGrant(backend, request, await backend.probe(signal), signal);
   const sample = needsObservation(grant, memory)
     ? await observe(backend, grant, signal, onProgress)
     : undefined;
-  const plan = evaluatePlan(backend, grant, sample, memory);
+  return remembered(evaluatePlan(backend, grant, sample, memory));
+}
+
+/**
+ * Watches for the rest of the time until a renewal is due, and evaluates the guards again.
+ * @throws {LockChanged} the grant ended during the observation
+ */
+export async function finishWatch(
+  backend: Backend,
+  plan: ReleasePlan,
+  memory: ReleaseMemory,
+  signal: AbortSignal,
+  onProgress?: OnProgress,
+): Promise<ReleasePlan> {
+  const { reading, sample, watchLeftMs: atMostMs } = plan;
+  if (sample === undefined || atMostMs === 0) return plan;
+  const rest = await watch(backend, reading, { atMostMs }, signal, onProgress);
+  const finished = evaluatePlan(backend, reading, joined(sample, rest), memory);
+  return remembered({ ...finished, watchLeftMs: 0 });
+}
+
+/** The next command then knows of the renewal, or need not watch for it again. */
+async function remembered(plan: ReleasePlan): Promise<ReleasePlan> {
+  const { request, detail, sample } = plan;
+  const isWatched = sample?.outcome === 'not-renewed' && request.observe === 'auto';
   // The renewal may be known only from a deadline that has moved since the previous command.
-  if (sample?.outcome === 'renewed' || standingRenewal(plan.detail, sample) !== undefined) {
-    request.sightings?.noteWatch(plan.detail, sample);
+  if (isWatched || sample?.outcome === 'renewed' || standingRenewal(detail, sample) !== undefined) {
+    request.sightings?.noteWatch(detail, sample);
     await request.sightings?.save();
   }
   return plan;
@@ -127,6 +158,7 @@ export async function readGrant(
   const inspected = await inspectGrant(backend, request, probe.server, signal);
   const read = request.sightings?.recall(inspected) ?? inspected;
   const readAtMs = performance.now();
+  const grantDoubt = await doubtAboutGrant(request, read);
   const { options, preview } = plannedRelease(backend, read, releaseOptions(request, 0));
   const supported = probe.writable.can && preview.possible.can;
   const preflight: Preflight = supported
@@ -136,7 +168,8 @@ export async function readGrant(
   // An account that may only read still gets the whole plan.
   const serverEffects = supported ? await backend.effects?.(read, options, signal) : undefined;
   const effects = [...(preview.effects ?? []), ...(serverEffects ?? [])];
-  return { request, probe, read, readAtMs, preview: { ...preview, effects }, preflight, possible };
+  const planned = { ...preview, effects };
+  return { request, probe, read, readAtMs, preview: planned, preflight, possible, grantDoubt };
 }
 
 /** Plans the only release that exists. The `end-session` guard still requires the flag. */
@@ -169,10 +202,11 @@ export function needsObservation(
 /** @throws {UsageError} an override of a guard that is hard for this lock */
 export function evaluatePlan(
   backend: Backend,
-  { request, probe, read, readAtMs, preview: predicted, preflight }: GrantReading,
+  reading: GrantReading,
   sample: RenewalSample | undefined,
   memory: ReleaseMemory,
 ): ReleasePlan {
+  const { request, probe, read, readAtMs, preview: predicted, preflight, grantDoubt } = reading;
   const held = backend.preview(read, {
     ...releaseOptions(request, 0),
     hold: { owner: request.holdOwner, ttlMs: 1 },
@@ -182,11 +216,18 @@ export function evaluatePlan(
   const liveness = judgeLiveness(detail, sample);
   const effects = [...(predicted.effects ?? []), ...observedEffects(detail, predicted, sample)];
   const preview = { ...predicted, effects };
+  // Without an observation, a second command would be refused for the next renewal too.
+  const isRenewing =
+    sample === undefined
+      ? grantDoubt !== undefined
+      : sample.outcome === 'renewed' || renewalRefusesForMs(detail, sample) > 0;
+  const value = detail.identity && expectValue(detail.identity, isRenewing);
   const judged = judgeGuards({
+    expectValue: value,
+    grantDoubt,
     probe,
     detail,
     sample,
-    liveness,
     preview,
     holdPossible: held.possible.can && probe.capabilities.hold.can,
     request,
@@ -204,6 +245,7 @@ export function evaluatePlan(
     detail,
     sample,
     liveness,
+    expectValue: value,
     preview: {
       ...preview,
       atomicity: preflight.atomicity ?? preview.atomicity,
@@ -213,7 +255,22 @@ export function evaluatePlan(
     ...settle(standing(guards, request.overrides), request),
     deadlineMs: latestDeadlineMs(read, readAtMs),
     evaluatedAtMs,
+    watchLeftMs: watchLeftMs(request, detail, sample),
+    reading,
   };
+}
+
+function watchLeftMs(
+  { watchesWhileAsking, observe: window, overrides }: PlanRequest,
+  detail: LockDetail,
+  sample: RenewalSample | undefined,
+): number {
+  if (watchesWhileAsking !== true || window !== 'auto' || overrides.has('no-renewal')) return 0;
+  // A claimed row that did not change has no sample of its lease.
+  const isSilent =
+    sample?.outcome === 'not-renewed' ||
+    (sample?.outcome === 'not-applicable' && detail.lease.kind === 'ttl');
+  return isSilent ? untilRenewalMs(detail, sample.windowMs) : 0;
 }
 
 /** Separates the blocking guards that the operator can answer for from those that refuse. */
@@ -263,46 +320,6 @@ export async function inspectGrant(
   return detail;
 }
 
-/** @throws {LockChanged} `changed-hands` if the lock has a grant other than the expected one */
-export function requireExpected(request: PlanRequest, detail: LockDetail): void {
-  const seen = detail.identity?.expect;
-  if (request.expect !== undefined && seen !== undefined && seen !== request.expect) {
-    requireToken(request.expect, seen);
-    throw changed(request, `the inspected grant (${request.expect}) → ${grantWords(detail)}`);
-  }
-}
-
-/** If the operator says that a holder has stopped since its last renewal, the next one must stay out. */
-export function windowOf({ read, request }: GrantReading): ObservationWindow {
-  if (request.observe !== 'auto') return request.observe === 'off' ? 0 : request.observe;
-  const atMostMs = request.holderStopped === undefined ? 0 : renewalRefusesForMs(read);
-  return atMostMs > 0 ? { atMostMs: Math.max(atMostMs, usefulWindowMs(ttlMsOf(read))) } : 'auto';
-}
-
-/** @throws {LockChanged} the grant ended during the observation */
-export async function observe(
-  backend: Backend,
-  grant: GrantReading,
-  signal: AbortSignal,
-  onProgress?: (elapsedMs: number, totalMs: number) => void,
-): Promise<RenewalSample> {
-  const { read: detail, request } = grant;
-  const forMs = windowOf(grant);
-  const continued = forMs === 'auto' ? request.sightings?.continuedSample(detail) : undefined;
-  const sample = continued ?? (await backend.sample(detail, forMs, signal, onProgress));
-  if (sample.outcome === 'gone') {
-    requirePrimary(request.ref, detail.server);
-    throw gone(backend, request, detail);
-  }
-  if (sample.outcome === 'changed-hands') {
-    const now = await inspectAgain(backend, detail, signal).catch(expectedError);
-    const isNamed = !(now instanceof Error) && now?.identity !== undefined;
-    const successor = isNamed ? grantWords(now) : 'another holder';
-    throw changed(request, `${grantWords(detail)} → ${successor}: ${sample.note}`);
-  }
-  return sample;
-}
-
 /** Converts the operator's request to backend options. */
 export function releaseOptions(request: PlanRequest, timeoutMs: number): ReleaseOptions {
   const { holdMs, holdOwner, endSession, fenceFloor, overrides } = request;
@@ -310,6 +327,7 @@ export function releaseOptions(request: PlanRequest, timeoutMs: number): Release
     timeoutMs,
     endSession,
     edit: request.edit,
+    sameLease: !overrides.has('no-renewal') || expectedMarks(request)?.lease !== undefined,
     ...(overrides.has('account-may-release') && { acceptsIncomplete: true }),
     ...(fenceFloor === undefined ? {} : { fenceFloor }),
     ...(holdMs === undefined ? {} : { hold: { owner: holdOwner, ttlMs: holdMs } }),
@@ -318,63 +336,4 @@ export function releaseOptions(request: PlanRequest, timeoutMs: number): Release
 
 export function clusterIdOf(probe: ServerInfo): string | undefined {
   return probe.clusterId.kind === 'unknown' ? undefined : probe.clusterId.value;
-}
-
-/** Formats a change of holder: `pod-1 fence 12 (…) → pod-2 fence 13 (…)`. */
-export function changeWords(before: LockDetail, after: LockDetail): string {
-  return `${grantWords(before)} → ${grantWords(after)}`;
-}
-
-/** Formats a grant's owners, fencing token (if any) and `expect` token. */
-function grantWords(lock: LockDetail): string {
-  const owners = (valueOf(lock.holders) ?? []).map(({ owner, holds }) => {
-    const name = owner === '' ? 'unnamed owner' : owner;
-    return holds > 1 ? `${name} (${holds} holds)` : name;
-  });
-  const fence = lock.fence.kind === 'token' ? ` fence ${lock.fence.token.toString()}` : '';
-  const who = owners.length === 0 ? 'unknown owner' : owners.slice(0, 5).join(', ');
-  const more = owners.length > 5 ? ` and ${owners.length - 5} more` : '';
-  return `${who}${more}${fence} (${lock.identity?.expect ?? 'no grant'})`;
-}
-
-function gone(
-  backend: Backend,
-  { ref, expect }: PlanRequest,
-  detail: LockDetail | undefined,
-  located?: string,
-): LockChanged {
-  const never = detail === undefined && expect === undefined;
-  const what = never
-    ? `no such lock on ${backend.display}`
-    : `already gone: ${ref.holder ?? 'nobody'} ${ref.holder === undefined ? 'holds' : 'does not hold'} it`;
-  const next =
-    detail?.leftovers === undefined
-      ? 'list the locks with `fencepost ls`'
-      : '`fencepost clean` removes expired entries and notifies waiters';
-  return new LockChanged(`"${ref.name}": ${what}`, {
-    code: 'already-gone',
-    hint: `nothing was deleted; ${located ?? next}`,
-  });
-}
-
-/** A malformed token indicates a typo, not a change of holder. */
-function requireToken(given: string, seen: string): void {
-  const form = (token: string): string => {
-    const [kind = '', ...parts] = token.split('.');
-    // The last part is a fixed-length digest.
-    const digits = parts.pop()?.length ?? 0;
-    return `${kind}.${parts.map((part) => (/^\d+$/.test(part) ? '#' : '?')).join('.')}.${digits}`;
-  };
-  if (form(given) === form(seen)) return;
-  throw new UsageError(`"${stringToText(given)}" is not a valid --expect value for this target`, {
-    code: 'bad-expect',
-    hint: `\`fencepost show\` prints the value for --expect; it is currently ${seen}`,
-  });
-}
-
-function changed({ ref }: PlanRequest, what: string): LockChanged {
-  return new LockChanged(`"${ref.name}" changed hands: ${what}`, {
-    code: 'changed-hands',
-    hint: 'nothing was deleted; check the lock with `fencepost show`',
-  });
 }
