@@ -1,7 +1,8 @@
 /** Adds the waiters that a server does not store with a lock, and that only an observation finds. */
-import { expectedError } from '../domain/errors.ts';
+import { expectedError, Interrupted } from '../domain/errors.ts';
 import { mayHideWaiters } from '../domain/lock/demand.ts';
 import type { Waiters } from '../domain/lock/holder.ts';
+import type { RenewalSample } from '../domain/lock/lease.ts';
 import type { LockSnapshot } from '../domain/lock/lock.ts';
 import type { Backend } from '../locks/backend.ts';
 
@@ -24,5 +25,28 @@ export async function observeWaiters(
   const found = locks.some(mayHideWaiters)
     ? await backend.findWaiters?.(locks, periodMsOf(observe), signal).catch(expectedError)
     : undefined;
+  if (found instanceof Interrupted) throw found;
   return found === undefined || found instanceof Error ? locks.map((one) => one.waiters) : found;
+}
+
+/** Looks for the waiters of one lock while its lease is watched, and stops if the grant ends. */
+export async function sampleWithWaiters(
+  backend: Backend,
+  lock: LockSnapshot,
+  observe: ObserveOption,
+  signal: AbortSignal,
+  watchLease: () => Promise<RenewalSample | undefined>,
+): Promise<{ readonly sample: RenewalSample | undefined; readonly waiters: Waiters }> {
+  const ended = new AbortController();
+  const search = observeWaiters(backend, [lock], observe, AbortSignal.any([signal, ended.signal]));
+  // An interruption is reported below, or by `watchLease`.
+  search.catch(() => undefined);
+  try {
+    const sample = await watchLease();
+    const hasEnded = ['gone', 'changed-hands', 'discarded'].includes(sample?.outcome ?? '');
+    const [waiters = lock.waiters] = hasEnded ? [] : await search;
+    return { sample, waiters };
+  } finally {
+    ended.abort();
+  }
 }

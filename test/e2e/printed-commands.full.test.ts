@@ -27,7 +27,13 @@ describe.each(['bash', 'zsh'])('%s', (shell) => {
     async (name) => {
       const { run } = operatorOf(stage.lab.target);
       await stage.raw.set(name, oldGrant);
-      const listing = await run('ls', '--stuck', '--observe=off', '--pattern=*:lock');
+      const listing = await run(
+        'ls',
+        '--stuck',
+        '--observe=1ms',
+        '--max-hold=1ms',
+        '--pattern=*:lock',
+      );
       const release = () =>
         run(...pasted(listing.stderr), '--confirm', name, '--verify=0s', ...checked);
       await stage.raw.set(name, nextToken);
@@ -90,8 +96,9 @@ test('undecided locks are in the table, and get no release command', async () =>
     'ls',
     '--stuck',
     '--observe=off',
+    '--verbose',
   );
-  expect(stdout.match(/^[ab]:lock +undecided /gm)).toHaveLength(2);
+  expect(stdout.match(/^[ab]:lock .* undecided /gm)).toHaveLength(2);
   expect(stderr.match(/fencepost .*/g)?.sort()).toEqual([
     'fencepost show a:lock',
     'fencepost show b:lock',

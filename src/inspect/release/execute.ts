@@ -271,10 +271,7 @@ async function verify(
   const holdOwner = plan.request.holdMs === undefined ? undefined : plan.request.holdOwner;
   try {
     const seen = await verifyRelease(backend, plan.detail, holdOwner, verifyMs, signal, onPoll);
-    const stillBlocked = signal.aborted
-      ? undefined
-      : await backend.remainingBlocker?.(plan.detail, signal);
-    return withStored(stillBlocked === undefined ? seen : { ...seen, stillBlocked }, result);
+    return withStored(seen, result);
   } catch (error) {
     // A failed verification must not discard the release's outcome.
     return { outcome: 'unknown', note: `the lock could not be read again: ${errorMessage(error)}` };

@@ -33,6 +33,7 @@ import {
   type ObservationRequest,
   type OnProgress,
 } from './observation.ts';
+import { sampleWithWaiters, type ObserveOption } from '../waiters.ts';
 import { expectValue } from '../../domain/lock/grant-marks.ts';
 
 export interface PlanRequest extends ReleaseRequest, ObservationRequest {
@@ -112,10 +113,22 @@ export async function planRelease(
   onProgress?: OnProgress,
 ): Promise<ReleasePlan> {
   const grant = await readGrant(backend, request, await backend.probe(signal), signal);
-  const sample = needsObservation(grant, memory)
-    ? await observe(backend, grant, signal, onProgress)
-    : undefined;
-  return remembered(evaluatePlan(backend, grant, sample, memory));
+  const isObserved = needsObservation(grant, memory);
+  const { sample, waiters } = await sampleWithWaiters(
+    backend,
+    grant.read,
+    isObserved ? waiterPeriodOf(request) : 'off',
+    signal,
+    async () => (isObserved ? observe(backend, grant, signal, onProgress) : undefined),
+  );
+  const reading = { ...grant, read: { ...grant.read, waiters } };
+  return remembered(evaluatePlan(backend, reading, sample, memory));
+}
+
+/** A script that executes does not read the plan, so it does not wait for clients that poll. */
+function waiterPeriodOf({ execute, interactive, observe: window }: PlanRequest): ObserveOption {
+  if (execute && !interactive) return 'off';
+  return typeof window === 'object' ? 'auto' : window;
 }
 
 /**

@@ -6,7 +6,7 @@ import { amount } from '../../domain/amount.ts';
 import { seemsDead } from '../../domain/lock/liveness.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { formatDuration } from '../../domain/duration.ts';
-import { FencepostError } from '../../domain/errors.ts';
+import { expectedError, FencepostError } from '../../domain/errors.ts';
 import { blockingKeyNote } from '../../domain/lock/effect.ts';
 import { compareFences } from '../../domain/lock/fence.ts';
 import { valueOf } from '../../domain/known.ts';
@@ -68,9 +68,28 @@ export async function verifyRelease(
     last = seen?.note ?? 'free';
     const leftMs = endsAt - performance.now();
     onPoll(last, Math.min(forMs, forMs - leftMs), forMs);
-    if (leftMs <= 0) return afterLastPoll(seen, before, forMs, successors.size);
+    if (leftMs <= 0) {
+      const final = afterLastPoll(seen, before, forMs, successors.size);
+      return withRemainingBlocker(backend, before, final, signal);
+    }
     await pause(Math.min(everyMs, leftMs), signal);
   }
+}
+
+/** A free lock does not show that the waiting work can go on. */
+async function withRemainingBlocker(
+  backend: Backend,
+  before: LockDetail,
+  seen: Verification,
+  signal: AbortSignal,
+): Promise<Verification> {
+  if (seen.stillBlocked !== undefined || seen.outcome === 'unknown') return seen;
+  const blocker = await backend.remainingBlocker?.(before, signal).catch(expectedError);
+  if (blocker instanceof Error) {
+    const note = `${seen.note}; its waiters could not be checked: ${blocker.message}`;
+    return seen.outcome === 'free' ? { outcome: 'unknown', note } : { ...seen, note };
+  }
+  return blocker === undefined ? seen : { ...seen, stillBlocked: blocker };
 }
 
 function isFinal({ outcome, stillBlocked }: Verification): boolean {

@@ -2,6 +2,7 @@
 import { amount } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { valueOf } from '../../domain/known.ts';
+import type { Waiters } from '../../domain/lock/holder.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import { evidenceAfter, seemsAlive, seemsDead } from '../../domain/lock/liveness.ts';
 import { watchedLease } from '../../domain/lock/lock-now.ts';
@@ -50,13 +51,18 @@ function lockFacts({ detail, sample }: BriefPlan): readonly string[] {
   const claim = detail.notes.find(({ code }) => code === 'old-claim' || code === 'recent-claim');
   if (claim !== undefined) return [claim.text];
   const held = heldSentence(detail);
-  const waiters = waitersWord(detail.waiters);
   return [
     held === undefined ? [] : `held ${held}`,
     expiryFact(detail) ?? [],
     renewalFact(detail, sample) ?? [],
-    `waiters: ${waiters === '?' ? 'unknown' : waiters}`,
+    waitersFact(detail.waiters),
   ].flat();
+}
+
+function waitersFact(waiters: Waiters): string {
+  if (waiters.kind !== 'unknown') return `waiters: ${waitersWord(waiters)}`;
+  if (waiters.demand === undefined) return 'waiters: unknown';
+  return [`waiters: ${waitersWord(waiters)}`, waiters.remedy ?? []].flat().join('; ');
 }
 
 function expiryFact(detail: LockDetail): string | undefined {

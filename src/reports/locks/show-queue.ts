@@ -22,9 +22,7 @@ export function waiterLines(
   const maxRows = rowLimit(verbose);
   switch (waiters.kind) {
     case 'unknown':
-      return [
-        waiters.demand ? `${waitersWord(waiters)}: ${waiters.reason}` : unknownSentence(waiters),
-      ];
+      return [unknownSentence(waiters, waiters.demand && waitersWord(waiters))];
     case 'count':
       return [`${waiters.count} (${verbose || waiters.count > 0 ? waiters.source : 'count only'})`];
     case 'exact':

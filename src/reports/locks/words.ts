@@ -170,9 +170,9 @@ export function leaseSentence(lease: Lease): string {
 }
 
 /** `unknown: reason; remedy`. */
-export function unknownSentence(fact: {
-  readonly reason: string;
-  readonly remedy?: string;
-}): string {
-  return `unknown: ${fact.reason}${fact.remedy === undefined ? '' : `; ${fact.remedy}`}`;
+export function unknownSentence(
+  fact: { readonly reason: string; readonly remedy?: string },
+  label = 'unknown',
+): string {
+  return `${label}: ${fact.reason}${fact.remedy === undefined ? '' : `; ${fact.remedy}`}`;
 }

@@ -3,7 +3,6 @@ import type { Backend } from '../../../locks/backend.ts';
 import { exitCodes, FencepostError, LockChanged, type ExitCode } from '../../../domain/errors.ts';
 import type { FenceRecord } from '../../../domain/lock/fence.ts';
 import { unknown, valueOf } from '../../../domain/known.ts';
-import type { RenewalSample } from '../../../domain/lock/lease.ts';
 import { judgeLiveness, sampleBefore, seemsAlive } from '../../../domain/lock/liveness.ts';
 import { unrecognized, type LockDetail, type LockRef } from '../../../domain/lock/lock.ts';
 import { lockNow } from '../../../domain/lock/lock-now.ts';
@@ -47,7 +46,7 @@ import { claimConvention } from '../../../domain/lock/row.ts';
 import { rowLines } from '../../../reports/locks/show-record.ts';
 import { maskOf } from '../../../domain/secret-values.ts';
 import { findRenewer } from './renewer.ts';
-import { observeWaiters } from '../../../inspect/waiters.ts';
+import { sampleWithWaiters } from '../../../inspect/waiters.ts';
 import { Sightings } from '../../../inspect/sightings/sightings.ts';
 
 export interface ShowOptions extends TargetOptions, LockRefOptions {
@@ -80,10 +79,7 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
       await io.out(`${lock.ref.name}\n`);
       return exitCodes.ok;
     }
-    const [[waiters = lock.waiters], sample] = await Promise.all([
-      observeWaiters(backend, [lock], options.observe, io.signal),
-      watchLease(backend, lock, options, io),
-    ]);
+    const { sample, waiters } = await watchLock(backend, lock, options, io);
     const { evidence, likelyClient } = await findRenewer(
       backend,
       { ...lock, ref },
@@ -180,23 +176,24 @@ async function recordedHold(
   };
 }
 
-async function watchLease(
+function watchLock(
   backend: Backend,
   lock: LockDetail,
-  options: ShowOptions,
+  { observe }: ShowOptions,
   io: Io,
-): Promise<RenewalSample | undefined> {
-  if (options.observe === 'off' || lock.identity === undefined) return undefined;
-  const { observe } = options;
-  try {
-    return await withProgress('watching the lease', io, (say, tell) =>
-      backend.sample(lock, observe, io.signal, leaseWatch(observe, say, tell)),
-    );
-  } catch (error) {
-    if (!(error instanceof FencepostError) || error.exitCode !== exitCodes.target) throw error;
-    io.err('fencepost: the target failed during the observation; showing the last state read\n');
-    return sampleBefore(error);
-  }
+): ReturnType<typeof sampleWithWaiters> {
+  return withProgress('watching the lease', io, (say, tell) =>
+    sampleWithWaiters(backend, lock, observe, io.signal, async () => {
+      if (observe === 'off' || lock.identity === undefined) return undefined;
+      try {
+        return await backend.sample(lock, observe, io.signal, leaseWatch(observe, say, tell));
+      } catch (error) {
+        if (!(error instanceof FencepostError) || error.exitCode !== exitCodes.target) throw error;
+        tell('fencepost: the target failed during the observation; showing the last state read');
+        return sampleBefore(error);
+      }
+    }),
+  );
 }
 
 /** Returns the latest fencing tokens. An unreadable history is reported as incomplete. */

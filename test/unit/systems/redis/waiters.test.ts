@@ -26,7 +26,7 @@ test.each([
 
 const list = (key: string, isRecognized = true, ttlMs?: number) => ({
   key: parseText(key),
-  isRecognized,
+  guessedAs: isRecognized ? undefined : 'python-redis-lock',
   ttlMs,
 });
 

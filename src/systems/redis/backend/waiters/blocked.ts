@@ -2,6 +2,7 @@
  * Matches the clients in a blocking pop with locks. Redis does not name the list, but it reports the
  * length of the command, which is that of its name, the list and the timeout. Pure.
  */
+import type { ConventionId } from '../../../../domain/lock/lock.ts';
 import type { Text } from '../../../../domain/text.ts';
 import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import type { ClientRow } from '../clients.ts';
@@ -9,8 +10,8 @@ import type { ClientRow } from '../clients.ts';
 /** The list to which a lock's library pushes at a release. */
 export interface SignalList {
   readonly key: Text;
-  /** False if the lock only has the name that such a library would give it. */
-  readonly isRecognized: boolean;
+  /** The convention, if the lock only has the name that its library would give it. */
+  readonly guessedAs?: ConventionId | undefined;
   /** A waiter usually blocks for one lease, or without a limit if the lock has none. */
   readonly ttlMs: number | undefined;
 }
@@ -54,10 +55,10 @@ function bestFits(lists: readonly SignalList[], client: ClientRow): readonly Sig
 }
 
 /** 0 if the client has no sign of waiting for this list. Workers of job queues block too. */
-function fitOf({ key, isRecognized, ttlMs }: SignalList, client: ClientRow): number {
+function fitOf({ key, guessedAs, ttlMs }: SignalList, client: ClientRow): number {
   const digits = client.commandBytes - client.command.length - textToBuffer(key).length;
   if (digits < 1 || digits > maxTimeoutDigits) return 0;
   const hasUsualTimeout = digits === String(Math.ceil((ttlMs ?? 0) / 1000)).length;
-  if (isRecognized) return hasUsualTimeout ? 3 : 2;
+  if (guessedAs === undefined) return hasUsualTimeout ? 3 : 2;
   return hasUsualTimeout && client.command === 'blpop' ? 1 : 0;
 }

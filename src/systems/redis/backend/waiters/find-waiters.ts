@@ -61,7 +61,7 @@ function waitersOf(
   if (sign !== undefined) return sign;
   if (waiters.kind !== 'unknown') return waiters;
   if (problem?.kind === 'unknown') return problem;
-  if (list?.isRecognized === true)
+  if (list !== undefined && list.guessedAs === undefined)
     return { kind: 'count', count: 0, source: `no client can be blocked on ${list.key}` };
   return pollers ?? waiters;
 }
@@ -72,10 +72,12 @@ function blockedWaiters({ list, blocked }: Sleepers): UncountedWaiters | undefin
   const on = isAmbiguous
     ? `on ${list.key} or on a list with an equally long name`
     : `probably on ${list.key}`;
-  return seen(
+  const waiters = seen(
     { seen: 'blocked-clients', count: clients.length, isAmbiguous },
     `${amount(clients.length, 'client')} blocked, ${on} (Redis reports only the length of the name)`,
   );
+  if (list.guessedAs === undefined) return waiters;
+  return { ...waiters, remedy: `a release wakes them only with --convention ${list.guessedAs}` };
 }
 
 function seen(demand: Demand, reason: string): UncountedWaiters {

@@ -98,8 +98,11 @@ function signalListOf(
 ): SignalList | undefined {
   const ttlMs = ttlMsOf(lock);
   const own = convention.signalListOf?.(key);
-  if (own !== undefined) return { key: own, isRecognized: true, ttlMs };
+  if (own !== undefined) return { key: own, ttlMs };
   if (!convention.types.includes('string')) return undefined;
-  const [other] = conventions.all.flatMap((one) => one.signalListOf?.(key) ?? []);
-  return other && { key: other, isRecognized: false, ttlMs };
+  for (const other of conventions.all) {
+    const list = other.signalListOf?.(key);
+    if (list !== undefined) return { key: list, guessedAs: other.id, ttlMs };
+  }
+  return undefined;
 }
