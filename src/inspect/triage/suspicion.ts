@@ -19,7 +19,7 @@ const points = {
   symptom: 3,
   waiters: 2,
   severalWaiters: 1,
-  doubtfulWaiters: -2,
+  doubtfulWaiters: -1,
   signOfData: -2,
   election: -3,
   renewed: -2,
@@ -45,7 +45,12 @@ export function tierOf(subject: Subject): number {
   if (hasEnded(subject) || isElection(lock)) return 0;
   if (isUnusualHold(lock)) return 2;
   const needsHelp = (ttlMsOf(lock) ?? Infinity) > shortLeaseMs && compareHold(lock) !== 'usual';
-  return isWanted(lock) && !isRenewed(subject) && needsHelp ? 1 : 0;
+  return hasOwnDemand(lock) && !isRenewed(subject) && needsHelp ? 1 : 0;
+}
+
+/** A sign that fits other locks equally well would raise them all. */
+function hasOwnDemand(lock: LockSnapshot): boolean {
+  return isWanted(lock) && (demandOf(lock.waiters)?.isAmbiguous !== true || waiterMayRenew(lock));
 }
 
 function hasEnded({ hasMoved, seemsMoved }: Subject): boolean {
@@ -70,7 +75,7 @@ export function suspicionOf(subject: Subject, peers: readonly Subject[] = []): n
     symptom: symptomsOf(lock).some((code) => !queueSymptoms.includes(code)),
     waiters: isWanted(lock),
     severalWaiters: (demandOf(lock.waiters)?.count ?? waiterCount(lock)) > 1,
-    doubtfulWaiters: demandOf(lock.waiters)?.isAmbiguous === true,
+    doubtfulWaiters: !hasOwnDemand(lock) && isWanted(lock),
     signOfData: lock.recognition.confidence === 'low',
     election: isElection(lock),
     renewed: isRenewed(subject),
