@@ -73,8 +73,7 @@ export class Tap {
 
   /** @returns the bytes to forward */
   async #admit({ bytes, request, fail, subscribes }: ClientFrame): Promise<Buffer | undefined> {
-    if (subscribes === true) this.#lose(await this.#gate.subscribing?.(this.#output.client));
-    if (subscribes === false) this.#gate.unsubscribing?.(this.#output.client);
+    if (subscribes !== undefined) await this.#noteSubscription(subscribes);
     if (request === undefined) return bytes;
     const isPipelined = this.#codec.serial && this.#inFlight.size > 0;
     if (isPipelined) await new Promise<void>((resolve) => (this.#onIdle = resolve));
@@ -92,6 +91,12 @@ export class Tap {
     if (this.#serverClosed) await this.#complete(request, undefined);
     else if (fails) return (await this.#fail(request, fail)) ?? bytes;
     return bytes;
+  }
+
+  async #noteSubscription(subscribes: boolean): Promise<void> {
+    const { client } = this.#output;
+    if (subscribes) this.#lose(await this.#gate.subscribing?.(client));
+    else this.#gate.unsubscribing?.(client);
   }
 
   #drop(request: WireRequest): void {

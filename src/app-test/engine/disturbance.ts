@@ -50,11 +50,14 @@ function showedTimeout(trial: TrialExecutor, name: InstanceName, hold: HeldMessa
   const { exchange, closedMs = Infinity, toMs = Infinity } = hold;
   const sent = trial.exchangesOf(name);
   const carriesOn = closedMs < toMs && sent.some(({ arrivedMs }) => arrivedMs > closedMs);
-  const times = sent.filter(
-    ({ signature, arrivedMs }) => signature === exchange.signature && arrivedMs < toMs,
-  ).length;
-  const usual = profileFor(trial.baseline.profile, name).requests.get(exchange.signature);
-  return hasFailed(trial, name) || carriesOn || times > (usual ?? Infinity);
+  const timesIn = (all: readonly Exchange[]): number =>
+    all.filter(({ signature }) => signature === exchange.signature).length;
+  const { faultFree } = trial.baseline;
+  const usual = Math.max(
+    ...['A', 'B'].map((one) => timesIn(faultFree.filter(({ actor }) => actor === one))),
+  );
+  const isRetried = usual > 0 && timesIn(sent.filter(({ arrivedMs }) => arrivedMs < toMs)) > usual;
+  return hasFailed(trial, name) || carriesOn || isRetried;
 }
 
 function hasFailed(trial: TrialExecutor, name: InstanceName): boolean {

@@ -18,23 +18,27 @@ export function* wrapUp(
   const isChecked = schedule.some((action) => action.type === 'check' && action.when === 'after');
   if (isChecked || !mayFinish(result, state, schedule)) return result;
 
+  const end = yield* finishWork(state, program);
+  if (end === undefined || end.A.lastHeld !== undefined || end.trapped === true) return result;
+  // No fault was injected.
+  return { ...result, countsAs: 'overlap', disturbed: end.disturbance !== undefined };
+}
+
+/** @returns the state after the check, unless a lock that never expires is in the way */
+function* finishWork(state: TrialState, program: ProgramFacts): Script<TrialState | undefined> {
   for (const instance of ['A', 'B'] as const)
     if (state[instance].started) yield { type: 'end-delay', instance };
   yield { type: 'deliver', instance: 'A' };
   const afterA = yield wait('A', 'stuck');
+  const { A, B } = afterA;
   const leads = stillLeads(afterA, program);
-  if (!leads && [afterA.A, afterA.B].some(leftLockForever)) return result;
-  if (!leads && afterA.A.finished && afterA.A.locks.length > 0) {
+  if (!leads && [A, B].some(leftLockForever)) return undefined;
+  if (!leads && A.finished && A.locks.length > 0) {
     yield { type: 'note', instance: 'A', kind: 'fault', text: 'left its lock behind' };
     yield { type: 'expire', instance: 'A', situation: 'had finished' };
   }
-  if (!leads || afterA.B.started) yield* beginB(afterA);
-  const end = yield* conclude(program);
-
-  const hadFault = end.A.lastHeld !== undefined || end.trapped === true;
-  return hadFault
-    ? result
-    : { ...result, countsAs: 'overlap', disturbed: end.disturbance !== undefined };
+  if (!leads || B.started) yield* beginB(afterA);
+  return yield* conclude(program);
 }
 
 function mayFinish(

@@ -11,10 +11,10 @@ import { tester, type Program } from './serial-tester.ts';
 
 const deposit: Program = (count) => ({ tables: { account: [{ id: 1, balance: 10 * count }] } });
 const usual = { exit: 0, writes: ['account.balance'] };
-const [lostUpdate, intact] = [1, 2].map((count) => deposit(count, 1, 0).tables);
+const [lostUpdate, intact] = [deposit(1, 1, 0).tables, deposit(2, 1, 0).tables];
 const { judge, reference } = tester(deposit, usual);
 const judged = (tables: typeof intact, facts: Partial<TrialFacts>) =>
-  judge(tables!, usual, usual, facts);
+  judge(tables, usual, usual, facts);
 
 const ending = { outcome: 'not-reached', disturbed: true } as const;
 const observed = [{ invariant: 'paid-once', kind: 'sql', detail: '' }] as const;

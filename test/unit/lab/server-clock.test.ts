@@ -8,7 +8,9 @@ import { withServerClock } from '../../../src/scenario-run/work/lab-database.ts'
 
 function privateFolder() {
   const folder = mkdtempSync(join(tmpdir(), 'fencepost-clock-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  onTestFinished(() => {
+    rmSync(folder, { recursive: true });
+  });
   return folder;
 }
 

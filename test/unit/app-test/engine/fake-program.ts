@@ -1,6 +1,6 @@
 /** A lock server and a program in memory. The program sends its requests through a real gate. */
+import { Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
-import type { Socket } from 'node:net';
 import type { GateSwitch } from '../../../../src/app-test/instance/gate-switch.ts';
 import type { LockEntry, LockStore } from '../../../../src/services/services.ts';
 import { Trace } from '../../../../src/app-test/traffic/trace.ts';
@@ -83,7 +83,7 @@ export class FakeProgram {
   }
 
   subscribe(): void {
-    void this.#gates.forChannel('lock').subscribing();
+    void this.#gates.forChannel('lock').subscribing(new Socket());
   }
 
   /** @returns the text of the reply */
