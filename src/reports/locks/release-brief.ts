@@ -74,11 +74,14 @@ function renewalFact(detail: LockDetail, sample: RenewalSample | undefined): str
   return isSilent ? `no renewal in ${formatDuration(sample.windowMs)}` : undefined;
 }
 
+/** The facts about the lock already have these times. */
+const timeEvidence: readonly string[] = ['idle-time', 'lease'];
+
 function holderFacts({ detail, sample, refusedBy, unverified = [] }: BriefPlan): readonly string[] {
   if (seemsAlive(detail, sample) || refusedBy.some(({ name }) => name === 'owner-connection'))
     return [];
   const findings = evidenceAfter(detail, sample)
-    .filter(({ name }) => name !== 'idle-time')
+    .filter(({ name, points }) => points !== 'none' || !timeEvidence.includes(name))
     .flatMap(({ finding }) => valueOf(finding) ?? []);
   const because = findings.length === 0 ? '' : `: ${findings.join('; ')}`;
   if (seemsDead(detail, sample)) return [`the holder seems to have stopped${because}`];

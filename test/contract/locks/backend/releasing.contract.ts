@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { valueOf } from '../../../../src/domain/known.ts';
 import { parseText } from '../../../../src/domain/text.ts';
-import { changeWords } from '../../../../src/inspect/release/plan.ts';
+import { changeWords } from '../../../../src/inspect/release/expected-grant.ts';
 import { expectFree, forever, type World } from './subject.ts';
 
 export function describeReleasing(world: World): void {

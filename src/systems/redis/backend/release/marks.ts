@@ -21,12 +21,19 @@ interface ReadGrant {
 export function marksOf(grant: ReadGrant, readAtMs: number): GrantMarks | undefined {
   const decoded = grant.convention.decode(grant.record);
   const { fence } = decoded;
-  if (fence.kind === 'token' && fence.source !== 'counter') return undefined;
+  if (fence.kind === 'token' && hasToken(grant, fence.token)) return undefined;
   return {
     readAtMs,
     lease: leaseMark(grant, decoded, readAtMs),
     counter: fence.kind === 'token' && hasOneHolder(decoded) ? String(fence.token) : undefined,
   };
+}
+
+/** A token that is not in one of the compared fields was read from the counter. */
+function hasToken({ convention, record }: ReadGrant, token: bigint): boolean {
+  return (
+    convention.grantFields?.some((name) => record.fields?.get(name) === String(token)) === true
+  );
 }
 
 function hasOneHolder({ holders }: Decoded): boolean {
