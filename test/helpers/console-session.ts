@@ -47,6 +47,7 @@ function commandsOf(block: Block): readonly ConsoleCommand[] {
 export function normalise(line: string): string {
   return line
     .replace(/\b\d{8}-\d{6}-\w{4}\b/g, '<run>')
+    .replace(/(?<=\br1\.\w+)@[\w.-]+/g, '@<marks>')
     .replace(/\b[0-9a-f]{6,}\b/g, '<id>')
     .replace(/\b\d+(?:[.,]\d+)*\s?(?:ms|s|m|h|d)?(?:\d+(?:s|m|h))?\b/g, '<n>')
     .replace(/█+/g, '<bar>')

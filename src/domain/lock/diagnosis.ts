@@ -81,7 +81,7 @@ const causes: readonly StuckCause[] = [
   {
     code: 'older-key-under-prefix',
     action: 'show',
-    advice: 'Move that key out of the prefix, or rename the lock.',
+    advice: 'Move that key or node away from the lock, or rename the lock.',
   },
   { code: 'orphan-waiters', action: 'clean', advice: removeWaiters },
   { code: 'implausible-ttl', action: 'release', advice: checkHolder },
