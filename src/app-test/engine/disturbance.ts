@@ -49,7 +49,11 @@ function guessedTimeout(note: string): Disturbance {
 function showedTimeout(trial: TrialExecutor, name: InstanceName, hold: HeldMessage): boolean {
   const { exchange, closedMs = Infinity, toMs = Infinity } = hold;
   const sent = trial.exchangesOf(name);
-  const carriesOn = closedMs < toMs && sent.some(({ arrivedMs }) => arrivedMs > closedMs);
+  // An exit closes every connection, whether or not its request was awaited.
+  const outlives =
+    (trial.instance(name).program.endedMs ?? Infinity) > closedMs + minClientTimeoutMs;
+  const carriesOn =
+    closedMs < toMs && (outlives || sent.some(({ arrivedMs }) => arrivedMs > closedMs));
   const timesIn = (all: readonly Exchange[]): number =>
     all.filter(({ signature }) => signature === exchange.signature).length;
   const { faultFree } = trial.baseline;
