@@ -22,14 +22,14 @@ async function gateOn(kind: NsKind) {
   // The gate adds the server faults.
   if (!isFull) appendFileSync(join(service.folder, 'fencepost.app.yaml'), 'faults: [pause]\n');
   const expires = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
-  const waiver = {
-    id: 'Z13',
+  const waivers = ['Z13', 'Z06', 'E04'].map((id) => ({
+    id,
     scope: '*',
-    reason: 'The members share one disk.',
+    reason: 'The members share one machine and its disk.',
     owner: 'Payments',
     expires,
-  };
-  service.write('fencepost.waivers.yaml', JSON.stringify({ version: 1, waivers: [waiver] }));
+  }));
+  service.write('fencepost.waivers.yaml', JSON.stringify({ version: 1, waivers }));
   const allowed = [
     'lose-replica',
     kind === 'sentinel' ? 'lose-primary' : 'change-leader',
