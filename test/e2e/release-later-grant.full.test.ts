@@ -26,11 +26,11 @@ function closing<T extends { disconnect(): void }>(client: T): T {
 function commands(target: string, name: string, ...flags: string[]) {
   const run = (...args: string[]) => operatorOf(target).script(...args, ...flags, '-o', 'json');
   return {
-    async show() {
+    show: async () => {
       const { stdout } = await run('show', name, '--observe=off');
       return JSON.parse(stdout) as { expect: string; expectGrant: string };
     },
-    async release(value: string, ...more: string[]) {
+    release: async (value: string, ...more: string[]) => {
       const consent = ['--expect', value, '--confirm', name, ...unattended, ...more];
       const { code, stdout } = await run('release', name, ...consent);
       return { code, ...(JSON.parse(stdout) as object) };
@@ -81,8 +81,9 @@ test('a later deadline than that in a capture', async () => {
   const raw = closing(rawRedis(redis.target));
   await raw.set('lock:again', owner, 'EX', 600);
   await raw.set('lock:dead', owner, 'EX', 600);
-  const { save, script, capture } = operatorOf(redis.target);
-  await save('lock:*');
+  const user = operatorOf(redis.target);
+  const { script, capture } = user;
+  await user.save('lock:*');
   await raw.set('lock:again', owner, 'EX', 300);
   const { code } = await script('release', '--from', capture, '--confirm=2', ...unattended);
   expect([code, await raw.mget('lock:again', 'lock:dead')]).toEqual([5, [owner, null]]);

@@ -13,6 +13,7 @@ import { changeLines, effectLines, type ShownGuard, type ShownPlan } from './rel
 import { briefVerdict } from './release-verdict.ts';
 import { heldSentence, renewedSentence } from './times.ts';
 import { waitersWord } from './words.ts';
+import type { ChainLink } from '../../domain/lock/holder.ts';
 
 export interface BriefPlan extends ShownPlan {
   readonly detail: LockDetail;
@@ -36,9 +37,15 @@ export function briefPlanLines(plan: BriefPlan, paint: Paint): readonly string[]
   return [
     ...hang(`${verb} ${paint.heading(lock)} (owner ${holders}) on ${server}`, 2, columns),
     ...body.flatMap((line) => (line === '' ? [] : hang(`  ${line}`, 2, columns))),
-    ...chainLines(plan.chain ?? []).flatMap((line) => hang(`    ${line}`, 8, columns)),
+    ...chainLines(notableChain(plan)).flatMap((line) => hang(`    ${line}`, 8, columns)),
     ...briefVerdict({ ...plan, guards: plan.guards.filter((one) => !isDoubt(one)) }, paint),
   ];
+}
+
+/** The sessions that wait for a named lock are only counted. */
+function notableChain({ detail, chain = [] }: BriefPlan): readonly ChainLink[] {
+  const isBlocker = detail.identity?.isTransaction === true || detail.blockedBy !== undefined;
+  return isBlocker || chain.some(({ depth }) => depth > 1) ? chain : [];
 }
 
 /** Only a plain first word gets a capital letter. */

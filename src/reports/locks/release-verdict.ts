@@ -23,10 +23,17 @@ export function briefVerdict(plan: ShownVerdict, paint: Paint): readonly string[
   ];
 }
 
-function notable({ guards, unverified = [], overrides }: ShownVerdict): readonly ShownGuard[] {
+function notable({
+  guards,
+  unverified = [],
+  overrides,
+  asks,
+}: ShownVerdict): readonly ShownGuard[] {
   return guards.filter((guard) => {
     const { name, level, state } = guard;
     if (state === 'warn') return !routineGuards.includes(name);
+    // Its question says the same.
+    if (name === 'end-session' && asks === true) return false;
     // The question about the holder covers missing evidence, but not a finding.
     if (state === 'unknown' && (unverified.includes(guard) || overrides.has(name))) return false;
     return state !== 'ok' && level !== 'info';

@@ -218,7 +218,7 @@ export function describeClaims(server: TestDatabase) {
     ).run('release', 'exports:3', ...quick);
     expect(code).toBe(5);
     expect(stdout).toMatch(
-      /row-state .*end the work .*status=….*--delete-row[^]*--set status=queued/,
+      /row-state[^]*end the work .*status=….*--delete-row[^]*--set status=queued/,
     );
   });
 
