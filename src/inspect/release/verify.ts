@@ -70,7 +70,9 @@ export async function verifyRelease(
     onPoll(last, Math.min(forMs, forMs - leftMs), forMs);
     if (leftMs <= 0) {
       const final = afterLastPoll(seen, before, forMs, successors.size);
-      return withRemainingBlocker(backend, before, final, signal);
+      // Work that has come and gone was not blocked.
+      const hasResumed = final.outcome === 'free' && successors.size > 0;
+      return hasResumed ? final : withRemainingBlocker(backend, before, final, signal);
     }
     await pause(Math.min(everyMs, leftMs), signal);
   }

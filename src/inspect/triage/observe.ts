@@ -14,7 +14,7 @@ import type { LockDetail, LockSnapshot, Marker } from '../../domain/lock/lock.ts
 import { sleep } from '../../domain/waiting.ts';
 import type { UndecidedCode } from '../../reports/locks/stuck.ts';
 import type { Backend } from '../../locks/backend.ts';
-import { lockNow } from '../../domain/lock/lock-now.ts';
+import { lockNow, serverToken } from '../../domain/lock/lock-now.ts';
 import { narrowed } from '../../domain/lock/times.ts';
 import { compareReads } from '../release/deadline.ts';
 import { periodMsOf, type ObserveOption } from '../waiters.ts';
@@ -167,10 +167,10 @@ export function recordReread(subject: Subject, detail: LockSnapshot, sentAtMs: n
   // A slow request must not make the deadline look earlier, or the next read would show a renewal.
   const now = lockNow(lock, sample, readAtMs, sample === undefined ? nowMs : sentAtMs);
   const sinceRenewal = narrowed(detail.bounds?.sinceRenewal, sample && now.bounds?.sinceRenewal);
-  subject.lock = {
-    ...now,
-    bounds: { held: narrowed(detail.bounds?.held, now.bounds?.held), sinceRenewal },
-  };
+  // A database session can have unlocked and locked again between the two reads.
+  const mayBeNew = lock.lease.kind === 'session' && serverToken(lock) === undefined;
+  const held = narrowed(detail.bounds?.held, mayBeNew ? undefined : now.bounds?.held);
+  subject.lock = { ...now, bounds: { held, sinceRenewal } };
   subject.readAtMs = nowMs;
   if (sample?.outcome === 'renewed') recordSample(subject, sample);
 }

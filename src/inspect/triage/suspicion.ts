@@ -36,16 +36,12 @@ const minAgeMs = 4000;
 /** Data is idle for much longer than any lock, so the age of a doubtful record counts only up to here. */
 const maxDoubtfulAgeMs = 30_000;
 
-/** A lease that ends within this time either frees its lock soon, or is being renewed. */
-const shortLeaseMs = 60_000;
-
 /** A lock of a higher tier stands above every lock of a lower one, whatever its suspicion. */
 export function tierOf(subject: Subject): number {
   const { lock } = subject;
   if (hasEnded(subject) || isElection(lock)) return 0;
   if (isUnusualHold(lock)) return 2;
-  const needsHelp = (ttlMsOf(lock) ?? Infinity) > shortLeaseMs && compareHold(lock) !== 'usual';
-  return hasOwnDemand(lock) && !isRenewed(subject) && needsHelp ? 1 : 0;
+  return hasOwnDemand(lock) && !isRenewed(subject) && compareHold(lock) !== 'usual' ? 1 : 0;
 }
 
 /** A sign that fits other locks equally well would raise them all. */

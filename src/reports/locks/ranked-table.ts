@@ -5,7 +5,7 @@ import { isWanted } from '../../domain/lock/demand.ts';
 import { needsAttention } from '../../domain/lock/diagnosis.ts';
 import { demandOf } from '../../domain/lock/holder.ts';
 import { mayBeData } from '../../domain/lock/lock.ts';
-import { standingRenewal } from '../../domain/lock/liveness.ts';
+import { standingRenewal, waiterMayRenew } from '../../domain/lock/liveness.ts';
 import type { Column } from '../../platform/terminal/table.ts';
 import { displayWidth, fitCells } from '../../platform/terminal/width.ts';
 import { claimLines } from './claims.ts';
@@ -68,7 +68,7 @@ const usualHold: Column<ListedLock> = {
 
 function statusWord({ lock, diagnosis }: ListedLock): string {
   if (diagnosis?.verdict === 'stuck') return 'STUCK';
-  if (standingRenewal(lock, undefined) === undefined) return 'undecided';
+  if (standingRenewal(lock, undefined) === undefined || waiterMayRenew(lock)) return 'undecided';
   return lock.lease.kind === 'session' ? 'active' : 'renewing';
 }
 
@@ -133,9 +133,12 @@ function reasonFor({ lock, diagnosis: { evidence, text } }: DiagnosedLock): stri
   ].join('; ');
 }
 
+/** Finds the waiters that retry only every few seconds. */
+const longObservationMs = 30_000;
+
 function totalsLine(summary: ListSummary, { hasMoreRows }: RankedLead): string {
   const { stuck, claims, hidden, listsClaims } = summary;
-  const { checked = 0, confirmed = 0 } = stuck ?? {};
+  const { checked = 0, confirmed = 0, observedMs = 0, ranking = [] } = stuck ?? {};
   const possible = (claims?.possible ?? []).reduce((sum, { count }) => sum + count, 0);
   const parts = [
     amount(checked, listsClaims === true ? 'possible claim' : 'lock'),
@@ -143,5 +146,13 @@ function totalsLine(summary: ListSummary, { hasMoreRows }: RankedLead): string {
     ...(possible > 0 ? [amount(possible, 'possible claim')] : []),
     ...(hidden > 0 ? [`${amount(hidden, 'record')} not readable`] : []),
   ];
-  return `${parts.join(', ')}. More: ${hasMoreRows ? '--limit N, ' : ''}--verbose`;
+  const mayMissWaiters = ranking.some(({ waiters }) => demandOf(waiters)?.seen === 'nothing');
+  const options = [
+    ...(mayMissWaiters && observedMs < longObservationMs
+      ? [`--observe ${longObservationMs / 1000}s`]
+      : []),
+    ...(hasMoreRows ? ['--limit N'] : []),
+    '--verbose',
+  ];
+  return `${parts.join(', ')}. More: ${options.join(', ')}`;
 }

@@ -140,7 +140,7 @@ export function waitersWord(waiters: Waiters): string {
 
 function demandWord({ seen, count, isAmbiguous = false }: Demand): string {
   if (seen === 'nothing') return 'not seen';
-  if (count !== undefined) return `${isAmbiguous ? '≤' : '~'}${count}`;
+  if (count !== undefined) return `≤${count}`;
   return isAmbiguous ? 'maybe' : 'polling';
 }
 

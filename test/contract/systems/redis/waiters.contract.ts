@@ -84,7 +84,7 @@ export function testWaiters(lab: LabHandle): void {
       'lock:polled': { kind: 'unknown', demand: { seen: 'requests' } },
       'lock:heard': { kind: 'count', count: 2 },
       'lock:blocked': { demand: { seen: 'blocked-clients', count: 1, isAmbiguous: false } },
-      'lock:nobody-is-blocked': { kind: 'count', count: 0 },
+      'lock:nobody-is-blocked': { demand: { seen: 'nothing' } },
     });
     const others = names.slice(3).map((name) => JSON.stringify(waiters[name]));
     expect(others.filter((one) => /requests|blocked-clients|"count":[1-9]/.test(one))).toEqual([]);
@@ -141,6 +141,15 @@ export function testWaiters(lab: LabHandle): void {
     expect(JSON.parse(output)).toMatchObject({
       verification: { outcome: 'free', stillBlocked: expect.stringContaining(place) as unknown },
     });
+  });
+
+  test('clients that only fit the length of a notified list do not block a release', async () => {
+    await client().set('lock:import', pythonToken());
+    await block('lock-signal:export', 0);
+    const operator = operatorOf(as('releaser'));
+    const [lock] = (await operator.ls()).locks;
+    const output = await operator.release(lock, ['owner-connection'], '-o', 'json');
+    expect(JSON.parse(output)).not.toHaveProperty('verification.stillBlocked');
   });
 
   test('the listing fits 80 by 24, with the owner and the waiters', async () => {

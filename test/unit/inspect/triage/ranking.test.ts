@@ -44,8 +44,8 @@ test('a wanted lock stands below an unusual hold, and above any other that is no
   const ancient = subject({ state: 'no-ttl', bounds: { held: { minMs: 80_000_000 } } });
   const renewed = { ...wanted, sample: sample({ outcome: 'renewed' }) };
   const expiring = subject({ lease: ttl(5000), waiters: polled });
-  const order = ranked([expiring, renewed, ancient, wanted, unusual]);
-  expect(order.slice(0, 3)).toEqual([unusual, wanted, ancient]);
+  const order = ranked([renewed, ancient, expiring, wanted, unusual]);
+  expect(order).toEqual([unusual, wanted, expiring, ancient, renewed]);
 });
 
 test('an age from two clocks ranks a lock, but does not make it stuck', () => {

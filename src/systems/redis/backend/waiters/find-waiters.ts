@@ -61,20 +61,17 @@ function waitersOf(
   if (sign !== undefined) return sign;
   if (waiters.kind !== 'unknown') return waiters;
   if (problem?.kind === 'unknown') return problem;
-  if (list !== undefined && list.guessedAs === undefined)
-    return { kind: 'count', count: 0, source: `no client can be blocked on ${list.key}` };
+  if (list !== undefined && list.guessedAs === undefined && !sleepers.isAnyBlocked)
+    return { kind: 'count', count: 0, source: 'no client is blocked on a list' };
   return pollers ?? waiters;
 }
 
 function blockedWaiters({ list, blocked }: Sleepers): UncountedWaiters | undefined {
   if (list === undefined || blocked === undefined) return undefined;
   const { clients, isAmbiguous } = blocked;
-  const on = isAmbiguous
-    ? `on ${list.key} or on a list with an equally long name`
-    : `probably on ${list.key}`;
   const waiters = seen(
     { seen: 'blocked-clients', count: clients.length, isAmbiguous },
-    `${amount(clients.length, 'client')} blocked, ${on} (Redis reports only the length of the name)`,
+    `${amount(clients.length, 'client')} may be blocked on ${list.key}, but Redis reports only the length of a list's name`,
   );
   if (list.guessedAs === undefined) return waiters;
   return { ...waiters, remedy: `a release wakes them only with --convention ${list.guessedAs}` };

@@ -2,7 +2,6 @@
 import { amount } from '../../../../domain/amount.ts';
 import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
 import { sleep } from '../../../../domain/waiting.ts';
-import { shellQuote } from '../../../../platform/terminal/escape.ts';
 import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import { findSleepers, storedLock, type Sleepers, type WaiterContext } from './sleepers.ts';
 
@@ -28,9 +27,12 @@ export async function waitersLeftAsleep(
   return look();
 }
 
+const remedy = 'if the work does not resume, restart the waiting processes';
+
+/** The release has pushed to the list of a recognized library, and other clients can fit its length. */
 function sleepersSentence({ channels, subscribers, list, blocked }: Sleepers): string | undefined {
   if (subscribers > 0)
-    return `${amount(subscribers, 'client')} still subscribed to ${channels.join(', ')}: if the work does not resume, publish the library's release message there, or restart the waiting processes`;
-  if (list === undefined || blocked === undefined) return undefined;
-  return `${amount(blocked.clients.length, 'client')} still blocked, probably on ${list.key}: to wake one, send LPUSH ${shellQuote(list.key)} 1`;
+    return `${amount(subscribers, 'client')} still subscribed to ${channels.join(', ')}; ${remedy}`;
+  if (list?.guessedAs === undefined || blocked === undefined) return undefined;
+  return `up to ${amount(blocked.clients.length, 'client')} may still be blocked on ${list.key}; ${remedy}`;
 }

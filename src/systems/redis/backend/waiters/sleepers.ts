@@ -46,6 +46,8 @@ export interface Sleepers {
   readonly subscribers: number;
   readonly list: SignalList | undefined;
   readonly blocked: BlockedClients | undefined;
+  /** On any list of the database. */
+  readonly isAnyBlocked: boolean;
   /** Why a part of the search was not possible. */
   readonly problem: Known<never> | undefined;
 }
@@ -78,16 +80,18 @@ export async function findSleepers(
     return (count && valueOf(count)) ?? 1;
   };
   const lists = locks.map((one) => signalListOf(one, conventions));
+  const popping = clients
+    .flatMap((one) => valueOf(one) ?? [])
+    .filter((one) => isBlockedOnList(one) && one.database === servers[0]?.database);
   const blockedOn = matchBlocked(
     lists.flatMap((one) => one ?? []),
-    clients
-      .flatMap((one) => valueOf(one) ?? [])
-      .filter((one) => isBlockedOnList(one) && one.database === servers[0]?.database),
+    popping,
   );
+  const shared = { isAnyBlocked: popping.length > 0, problem };
   return locks.map(({ key }, at) => {
     const [channels = [], list] = [channelsOf.get(key), lists[at]];
     const subscribers = channels.reduce((sum, channel) => sum + countOf(channel), 0);
-    return { channels, subscribers, list, blocked: list && blockedOn.get(list), problem };
+    return { channels, subscribers, list, blocked: list && blockedOn.get(list), ...shared };
   });
 }
 
