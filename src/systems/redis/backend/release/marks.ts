@@ -51,7 +51,10 @@ function leaseMark(
   const lease = own ?? decoded.lease;
   if (lease !== undefined && lease.kind !== 'ttl')
     return lease.kind === 'never' ? { kind: 'never' } : undefined;
-  const ttlMs = lease?.ttlMs ?? record.ttlMs;
+  return ttlMark(lease?.ttlMs ?? record.ttlMs, record, readAtMs);
+}
+
+function ttlMark(ttlMs: number | undefined, record: RedisRecord, readAtMs: number): LeaseMark {
   if (ttlMs === undefined) return { kind: 'never' };
   if (ttlMs <= 0) return { kind: 'ended' };
   const serverMs = valueOf(record.serverTimeMs);
