@@ -49,9 +49,10 @@ export function lockLine(
   capturedAt?: string,
 ): string {
   const fields = lockJson(lock, target, context);
-  return JSON.stringify(
-    (capturedAt ?? diagnosis) === undefined ? fields : { ...fields, diagnosis, capturedAt },
-  );
+  if ((capturedAt ?? diagnosis) === undefined) return JSON.stringify(fields);
+  // The marks of a grant cost too much for every line of a plain listing.
+  const expectGrant = diagnosis && lock.identity && expectValue(lock.identity);
+  return JSON.stringify({ ...fields, expectGrant, diagnosis, capturedAt });
 }
 
 function fenceJson(fence: Fence): object {

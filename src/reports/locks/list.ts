@@ -1,5 +1,6 @@
 /** The listing of locks: its columns and its summary. */
 import { amount, countWord } from '../../domain/amount.ts';
+import { expectValue } from '../../domain/lock/grant-marks.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { LockNote, LockSnapshot, ServerView } from '../../domain/lock/lock.ts';
 import { tablesOf, type ClaimSearch } from '../../domain/lock/row.ts';
@@ -130,7 +131,7 @@ const wideColumns: readonly Column<ListedLock>[] = [
     cell: ({ lock }) => lock.recognition.candidates.join(',') || 'none',
   },
   { title: 'SERVER', cell: ({ lock }) => serverWord(lock.server) },
-  { title: 'EXPECT', cell: ({ lock }) => lock.identity?.expect ?? '–' },
+  { title: 'EXPECT', cell: ({ lock }) => (lock.identity ? expectValue(lock.identity) : '–') },
   renewedColumn,
   waitedColumn,
 ];

@@ -40,16 +40,25 @@ function notable({
   });
 }
 
-/** Two guards that lack evidence about the holder have one cause and one remedy. */
+/** These object if they see the holder at work. */
+export const lifeGuards: readonly string[] = ['no-renewal', 'owner-connection'];
+
+export function isSignOfLife({ name, state }: Pick<ShownGuard, 'name' | 'state'>): boolean {
+  return state === 'refused' && lifeGuards.includes(name);
+}
+
+/** Guards that lack evidence about the holder share one line, with the guard that has seen it work if there is one. */
 function joinedDoubts(guards: readonly ShownGuard[], plan: ShownVerdict): readonly ShownGuard[] {
   const shown = guards.map((one) => plan.refusedBy.find(({ name }) => name === one.name) ?? one);
   const doubts = shown.filter(({ state, unverifiable }) => state === 'unknown' && unverifiable);
+  const sign = plan.refusedBy.find(isSignOfLife);
   const [first] = doubts;
   if (first === undefined) return shown;
-  const text = 'fencepost cannot tell whether the holder has stopped';
+  const joined = shown.filter((one) => one === sign || doubts.includes(one));
+  const line = sign ?? { ...first, text: 'fencepost cannot tell whether the holder has stopped' };
   return shown.flatMap((guard) => {
-    if (guard === first) return { ...first, name: namesOf(doubts), text };
-    return doubts.includes(guard) ? [] : guard;
+    if (guard === joined[0]) return { ...line, name: namesOf(joined) };
+    return joined.includes(guard) ? [] : guard;
   });
 }
 

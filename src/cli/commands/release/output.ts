@@ -14,6 +14,7 @@ import { schemaVersion } from '../../../platform/terminal/json.ts';
 import { ownerWord } from '../../../reports/locks/words.ts';
 import { briefPlanLines, type BriefPlan } from '../../../reports/locks/release-brief.ts';
 import { planLines, type ShownGuard } from '../../../reports/locks/release-plan.ts';
+import { isSignOfLife, lifeGuards } from '../../../reports/locks/release-verdict.ts';
 import type { Io } from '../../io.ts';
 import {
   aboutLock,
@@ -162,12 +163,6 @@ function withCommand(guard: Guard, plan: ReleasePlan, options: ReleaseCommandOpt
   if (guard.name !== 'expires-soon' || guard.state !== 'refused') return guard;
   const command = waitCommand(plan.detail, options);
   return { ...guard, remedy: 'to wait for the expiry instead:', command };
-}
-
-const lifeGuards: readonly string[] = ['no-renewal', 'owner-connection'];
-
-function isSignOfLife({ name, state }: Guard): boolean {
-  return state === 'refused' && lifeGuards.includes(name);
 }
 
 /**

@@ -144,8 +144,8 @@ export function testWaiters(lab: LabHandle): void {
   });
 
   test('clients that only fit the length of a notified list do not block a release', async () => {
-    await client().set('lock:import', pythonToken());
-    await block('lock-signal:export', 0);
+    await client().set('lock:{import}', pythonToken());
+    await block('lock-signal:{export}', 0);
     const operator = operatorOf(as('releaser'));
     const [lock] = (await operator.ls()).locks;
     const output = await operator.release(lock, ['owner-connection'], '-o', 'json');
