@@ -8,7 +8,7 @@ import { isShutOut } from './interruptions.ts';
 import { isGrantedAt, wasLost } from './renewals.ts';
 
 /** The facts of a trial under the fault that it had. */
-export interface Reading {
+export interface ActualFacts {
   readonly facts: TrialFacts;
   /** Set if `facts` rest on something that was not observed. */
   readonly guess?: Guess | undefined;
@@ -28,7 +28,7 @@ export function asItHappened(
   recorded: TrialFacts,
   lock: BaselineRecord['lock'],
   hasDamage: (facts: TrialFacts) => boolean,
-): Reading {
+): ActualFacts {
   const { ending, disturbance } = recorded;
   const planned = { ...recorded, fault: ending.countsAs ?? recorded.fault };
   const mayLapse = ending.disturbed === true || testTraitsOf(recorded.fault).testsClient;
@@ -45,7 +45,7 @@ function asPause(
   planned: TrialFacts,
   change: Partial<ScheduleEnding>,
   lock: BaselineRecord['lock'],
-): Reading {
+): ActualFacts {
   const ending = { ...planned.ending, ...change, need: 'lost-lease' } as const;
   const facts = { ...planned, fault: 'pause', isStrict: false, ending };
   if (lock !== 'guessed') return { facts };
@@ -55,7 +55,7 @@ function asPause(
   return { facts, guess: { claim, hint, otherwise: { ...facts, fault: planned.fault } } };
 }
 
-function asTimeout(planned: TrialFacts): Reading {
+function asTimeout(planned: TrialFacts): ActualFacts {
   const ending = { ...planned.ending, need: 'failed-request' } as const;
   const facts = { ...planned, fault: 'lose-reply', ending };
   if (planned.disturbance?.isObserved === true) return { facts };
@@ -64,7 +64,7 @@ function asTimeout(planned: TrialFacts): Reading {
   return { facts, guess: { claim, hint, otherwise: { ...facts, fault: planned.fault } } };
 }
 
-function asShutOut(planned: TrialFacts): Reading {
+function asShutOut(planned: TrialFacts): ActualFacts {
   const claim = 'A left a lock that fencepost does not follow, so that B could not run';
   const note = 'A seems to have left a lock that fencepost does not follow, so B could not run';
   const hint =

@@ -70,9 +70,7 @@ export async function verifyRelease(
     onPoll(last, Math.min(forMs, forMs - leftMs), forMs);
     if (leftMs <= 0) {
       const final = afterLastPoll(seen, before, forMs, successors.size);
-      // Work that has come and gone was not blocked.
-      const hasResumed = final.outcome === 'free' && successors.size > 0;
-      return hasResumed ? final : withRemainingBlocker(backend, before, final, signal);
+      return withRemainingBlocker(backend, before, final, signal);
     }
     await pause(Math.min(everyMs, leftMs), signal);
   }
@@ -86,6 +84,8 @@ async function withRemainingBlocker(
   signal: AbortSignal,
 ): Promise<Verification> {
   if (seen.stillBlocked !== undefined || seen.outcome === 'unknown') return seen;
+  // Work that has come and gone was not blocked.
+  if (seen.outcome === 'free' && seen.takeovers !== undefined) return seen;
   const blocker = await backend.remainingBlocker?.(before, signal).catch(expectedError);
   if (blocker instanceof Error) {
     const note = `${seen.note}; its waiters could not be checked: ${blocker.message}`;

@@ -56,9 +56,14 @@ export function verdictOf(subject: Subject, nowMs = Date.now()): Verdict {
   if (work !== undefined) return { verdict: 'undecided', evidence: work };
   const evidence =
     signOfDeath(subject) ?? warningIn(lock, lapses) ?? idleBlocker(lock) ?? oldAge(lock);
-  if (evidence !== undefined) return { verdict: 'stuck', evidence };
-  const age = `its timestamp is ${formatDuration(statedAgeMs(lock, nowMs))} old, if the clocks agree`;
-  return { verdict: 'undecided', evidence: looksOld(lock, nowMs) ? age : noEvidence };
+  return evidence === undefined
+    ? { verdict: 'undecided', evidence: estimatedAge(lock, nowMs) }
+    : { verdict: 'stuck', evidence };
+}
+
+function estimatedAge(lock: LockSnapshot, nowMs: number): string {
+  if (!looksOld(lock, nowMs)) return noEvidence;
+  return `its timestamp is ${formatDuration(statedAgeMs(lock, nowMs))} old, if the clocks agree`;
 }
 
 function warningIn({ notes }: LockSnapshot, codes: ReadonlySet<string>): string | undefined {

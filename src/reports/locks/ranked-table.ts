@@ -133,12 +133,9 @@ function reasonFor({ lock, diagnosis: { evidence, text } }: DiagnosedLock): stri
   ].join('; ');
 }
 
-/** Finds the waiters that retry only every few seconds. */
-const longObservationMs = 30_000;
-
-function totalsLine(summary: ListSummary, { hasMoreRows }: RankedLead): string {
+function totalsLine(summary: ListSummary, lead: RankedLead): string {
   const { stuck, claims, hidden, listsClaims } = summary;
-  const { checked = 0, confirmed = 0, observedMs = 0, ranking = [] } = stuck ?? {};
+  const { checked = 0, confirmed = 0 } = stuck ?? {};
   const possible = (claims?.possible ?? []).reduce((sum, { count }) => sum + count, 0);
   const parts = [
     amount(checked, listsClaims === true ? 'possible claim' : 'lock'),
@@ -146,13 +143,20 @@ function totalsLine(summary: ListSummary, { hasMoreRows }: RankedLead): string {
     ...(possible > 0 ? [amount(possible, 'possible claim')] : []),
     ...(hidden > 0 ? [`${amount(hidden, 'record')} not readable`] : []),
   ];
-  const mayMissWaiters = ranking.some(({ waiters }) => demandOf(waiters)?.seen === 'nothing');
-  const options = [
-    ...(mayMissWaiters && observedMs < longObservationMs
-      ? [`--observe ${longObservationMs / 1000}s`]
-      : []),
+  return `${parts.join(', ')}. More: ${usefulOptions(summary, lead).join(', ')}`;
+}
+
+/** Finds the waiters that retry only every few seconds. */
+const longObservationMs = 30_000;
+
+function usefulOptions({ stuck }: ListSummary, { hasMoreRows }: RankedLead): readonly string[] {
+  const { observedMs = 0, ranking = [] } = stuck ?? {};
+  const mayMissWaiters =
+    observedMs < longObservationMs &&
+    ranking.some(({ waiters }) => demandOf(waiters)?.seen === 'nothing');
+  return [
+    ...(mayMissWaiters ? [`--observe ${formatDuration(longObservationMs)}`] : []),
     ...(hasMoreRows ? ['--limit N'] : []),
     '--verbose',
   ];
-  return `${parts.join(', ')}. More: ${options.join(', ')}`;
 }

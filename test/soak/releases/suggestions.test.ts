@@ -183,7 +183,7 @@ describe.each(['postgres', 'mysql'])('%s', (system) => {
       INSERT INTO delayed_jobs VALUES (1, 'a', '2020-01-01', NULL), (2, 'b', '2020-01-01', NULL)`);
     const env = { ...operatorEnv(lab.target), ANSWER: 'y', CONFIRMATION: '2' };
     const capture = join(env.XDG_STATE_HOME, 'locks.jsonl');
-    const listing = await runLine(`fencepost ls --stuck --save ${capture}`, env);
+    const listing = await runLine(`fencepost ls --stuck --verbose --save ${capture}`, env);
     const bulk = suggestedIn(listing.output).find((line) => line.includes('--from')) ?? '';
     const { code, output } = await runLine(bulk, env, '--observe', '100ms', '--verify', '0s');
     expect(code, output).toBe(0);

@@ -4,7 +4,7 @@ import { checkConventionNames } from '../../config/catalogue.ts';
 import { exitCodes, UsageError, type ExitCode, FencepostError } from '../../../domain/errors.ts';
 import { defaultLockPatterns, isWholeName } from '../../../domain/glob.ts';
 import { parseText } from '../../../domain/text.ts';
-import { summaryLines, type TargetWord } from '../../../reports/locks/list.ts';
+import { summaryLines, type ListSummary, type TargetWord } from '../../../reports/locks/list.ts';
 import { reportMissing } from '../../exit.ts';
 import type { Io } from '../../io.ts';
 import { lineWriter, progressOn, readWords, ticking, type ProgressLine } from '../../output.ts';
@@ -154,9 +154,12 @@ async function listAll(targets: readonly AnyTarget[], listing: Listing): Promise
     progress.clear();
     await writer.end();
   }
-  const summary = totals.summary();
-  writeNotes(listing.stuck?.notes(summary) ?? summaryLines(summary), io);
+  writeNotes(closingNotes(totals.summary(), listing), io);
   return code;
+}
+
+function closingNotes(summary: ListSummary, { stuck }: Listing): readonly string[] {
+  return stuck?.notes(summary) ?? summaryLines(summary);
 }
 
 /** The ranges that the account may read were listed, so the output is completed. */

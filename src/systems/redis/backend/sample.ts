@@ -17,7 +17,7 @@ import type { RedisConnection } from '../client/connection.ts';
 import { unreadable } from '../client/errors.ts';
 import { ttlLease } from '../conventions/parts.ts';
 import { readField } from './field-locks.ts';
-import { deadlineToleranceMs, hasSameDeadline, type TtlReading } from './key-deadline.ts';
+import { deadlineToleranceMs, hasSameDeadline, type PttlReading } from './key-deadline.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { grantBytes } from './release/grant.ts';
 import { readIdentity, type StoredRecord } from './release/identity.ts';
@@ -56,8 +56,7 @@ export async function sampleLease(
   const inspectedTtlMs = 'copies' in seen ? (stored.record.ttlMs ?? Infinity) : lease.ttlMs;
   const grantedMs = valueOf(lease.grantedMs);
   let incarnation = grantBytes(stored.record, stored.convention, stored.holder);
-  let lastRead: TtlReading | undefined;
-  let isValueStale = false;
+  let lastRead: PttlReading | undefined;
   const source: LeaseSource = {
     inspected: {
       ttlMs: inspectedTtlMs,
@@ -74,7 +73,6 @@ export async function sampleLease(
     async read() {
       const context = { ...server, signal: request.signal };
       let reading = lastRead && (await readUnchanged(context, stored, lastRead));
-      isValueStale = reading !== undefined;
       if (reading === undefined) {
         reading = await readLease(context, stored, incarnation);
         const { ttlMs: pttlMs = -1, sentMs, receivedMs } = reading;
@@ -85,7 +83,7 @@ export async function sampleLease(
     },
   };
   const sample = await sampleTtl(source, request);
-  if (sample.outcome !== 'not-renewed' || !isValueStale) return sample;
+  if (sample.outcome !== 'not-renewed' || lastRead === undefined) return sample;
   // A write can keep the deadline, as SET with KEEPTTL does.
   const { end } = await readLease({ ...server, signal: request.signal }, stored, incarnation);
   return { ...sample, ...end };
@@ -95,7 +93,7 @@ function epochOf(runId: string | undefined, role: string | undefined): string | 
   return runId === undefined && role === undefined ? undefined : `${runId ?? '?'} ${role ?? '?'}`;
 }
 
-type TimedReading = LeaseReading & Pick<TtlReading, 'sentMs' | 'receivedMs'>;
+type TimedReading = LeaseReading & Pick<PttlReading, 'sentMs' | 'receivedMs'>;
 
 function isWholeKey({ convention, record }: StoredRecord): boolean {
   return convention.grantOf === undefined && record.field === undefined;
@@ -108,7 +106,7 @@ function isWholeKey({ convention, record }: StoredRecord): boolean {
 async function readUnchanged(
   context: Context,
   { record }: StoredRecord,
-  before: TtlReading,
+  before: PttlReading,
 ): Promise<TimedReading | undefined> {
   const { connection, signal } = context;
   const sentMs = performance.now();

@@ -7,7 +7,6 @@ import type {
   LockRef,
   LockSnapshot,
   ServerView,
-  TimeBounds,
 } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
@@ -39,8 +38,6 @@ export function toSnapshot(
     recognized === undefined ? undecoded(record.type) : decodeRead(record, recognized.convention);
   const decoded = withMaskedOwners(read);
   const holder = named ?? onlyExpired(decoded);
-  const mayOverstate = recognized && mayOverstateIdle(record, recognized, context.uptimeMs);
-  const held = idleBound(context, record, decoded, recognized?.convention);
   return {
     ref: refOf(record, recognized, holder),
     state: decoded.state,
@@ -51,11 +48,7 @@ export function toSnapshot(
     waiters: decoded.waiters,
     fence: decoded.fence,
     heldForMs: decoded.heldForMs,
-    bounds: held && {
-      held,
-      sinceRenewal: mayOverstate || record.ttlMs === undefined ? undefined : held,
-    },
-    mayOverstate,
+    ...idleTimes(context, record, decoded, recognized),
     hasEstimatedAge: true,
     mayRenewIrregularly: recognized?.convention.renewal === undefined,
     helpers: decoded.helpers,
@@ -73,15 +66,19 @@ export function toSnapshot(
 }
 
 /** A lock with a part for each holder can be granted and renewed in its other keys. */
-function idleBound(
+function idleTimes(
   { uptimeMs }: SnapshotContext,
   record: RedisRecord,
   { state, mode }: Decoded,
-  convention: RedisConvention | undefined,
-): TimeBounds | undefined {
-  if (convention === undefined || state === 'free') return undefined;
-  if (convention.grantOf !== undefined && mode !== 'exclusive') return undefined;
-  return atLeast(minIdleMs(record, uptimeMs));
+  recognized: Recognized | undefined,
+): Pick<LockSnapshot, 'bounds' | 'mayOverstate'> {
+  const mayOverstate = recognized && mayOverstateIdle(record, recognized, uptimeMs);
+  const hasParts = recognized?.convention.grantOf !== undefined && mode !== 'exclusive';
+  const held = atLeast(minIdleMs(record, uptimeMs));
+  if (held === undefined || recognized === undefined || state === 'free' || hasParts)
+    return { bounds: undefined, mayOverstate };
+  const sinceRenewal = mayOverstate === true || record.ttlMs === undefined ? undefined : held;
+  return { bounds: { held, sinceRenewal }, mayOverstate };
 }
 
 function hasGrant({ state, holders }: Decoded, named: Text | undefined): boolean {

@@ -295,7 +295,7 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
       await block(waiter, lockRow);
       const triage = new Triage(1);
       for (const lock of locks) triage.add(lock, 0);
-      const { subjects, summary } = await triage.finish([backend], forever);
+      const { subjects, summary } = await triage.finish([backend], [], forever);
       expect([subjects.filter(({ lock }) => needsAttention(lock)), summary.undecided]).toEqual([
         [],
         [],

@@ -7,7 +7,7 @@ import { sleep } from '../../../../domain/waiting.ts';
 import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import type { Command, Sender } from '../../client/connection.ts';
 import { idleTime } from '../idle-time.ts';
-import { hasSameDeadline, type TtlReading } from '../key-deadline.ts';
+import { hasSameDeadline, type PttlReading } from '../key-deadline.ts';
 import { onOwnRead } from '../own-reads.ts';
 import { unknown, valueOf, type Known } from '../../../../domain/known.ts';
 
@@ -22,7 +22,7 @@ export interface KeyAccesses {
 
 interface WatchedKey extends KeyAccesses {
   readonly key: Text;
-  deadline: TtlReading | undefined;
+  deadline: PttlReading | undefined;
   /** An access up to this monotonic time may have been a renewal, or a read of our own. */
   explainedUntilMs: number;
 }

@@ -51,19 +51,27 @@ function waitersOf(
 ): Waiters {
   const { waiters } = lock;
   if (sleepers === undefined || !mayHideWaiters(lock)) return waiters;
-  const { channels, subscribers, list, problem } = sleepers;
+  const sign = signOfWaiters(sleepers, pollers);
+  if (sign !== undefined || waiters.kind !== 'unknown') return sign ?? waiters;
+  return absenceOf(sleepers) ?? pollers ?? waiters;
+}
+
+/** The most definite one. */
+function signOfWaiters(sleepers: Sleepers, pollers: Waiters | undefined): Waiters | undefined {
+  const { channels, subscribers } = sleepers;
   if (subscribers > 0)
     return { kind: 'count', count: subscribers, source: `subscribers of ${channels.join(', ')}` };
   const blocked = blockedWaiters(sleepers);
   const requests = pollers !== undefined && isPolled(pollers) ? pollers : undefined;
-  const sign =
-    blocked?.demand?.isAmbiguous === true ? (requests ?? blocked) : (blocked ?? requests);
-  if (sign !== undefined) return sign;
-  if (waiters.kind !== 'unknown') return waiters;
+  return blocked?.demand?.isAmbiguous === true ? (requests ?? blocked) : (blocked ?? requests);
+}
+
+/** What it means that no sleeper was found. */
+function absenceOf({ list, isAnyBlocked, problem }: Sleepers): Waiters | undefined {
   if (problem?.kind === 'unknown') return problem;
-  if (list !== undefined && list.guessedAs === undefined && !sleepers.isAnyBlocked)
-    return { kind: 'count', count: 0, source: 'no client is blocked on a list' };
-  return pollers ?? waiters;
+  return list === undefined || list.guessedAs !== undefined || isAnyBlocked
+    ? undefined
+    : { kind: 'count', count: 0, source: 'no client is blocked on a list' };
 }
 
 function blockedWaiters({ list, blocked }: Sleepers): UncountedWaiters | undefined {

@@ -67,7 +67,9 @@ async function readersOf(
   signal: AbortSignal,
 ): Promise<'other' | 'touching' | 'none'> {
   const clients = valueOf(await listClients(server, { signal })) ?? [];
-  const own = clients.find(({ command, commandBytes }) => /^client/.test(command) && commandBytes);
+  const own = clients.find(
+    ({ command, commandBytes }) => command.startsWith('client') && commandBytes > 0,
+  );
   const isOther = (one: ClientRow): boolean =>
     one !== own &&
     /^fencepost-\d+$/.test(one.name) &&
