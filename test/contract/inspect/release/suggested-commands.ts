@@ -60,7 +60,7 @@ export const suggestedIn = (output: string): string[] =>
 /** The `release` and `clean` commands that `ls --stuck`, `show` and the plans of `clean` lead to. */
 async function suggestions(name: string, env: OperatorEnv): Promise<string[]> {
   const lines = new Set([
-    'fencepost ls --stuck --observe 50ms',
+    'fencepost ls --stuck --verbose --observe 50ms',
     `fencepost show ${shellQuote(name)}`,
   ]);
   for (const line of lines) {
