@@ -111,7 +111,8 @@ function verificationLines({ verification, successors = [] }: ReleaseReport): re
   const next = outcome === 'free' ? '' : '; run `fencepost show` again';
   if (stillBlocked !== undefined)
     return [...also, labeled('BLOCKED', `${note}; ${stillBlocked}${next}`)];
-  return [...also, labeled(outcome === 'unknown' ? 'unverified' : 'verified', note)];
+  const isVerified = outcome !== 'unknown' && outcome !== 'came-back';
+  return [...also, labeled(isVerified ? 'verified' : 'unverified', note)];
 }
 
 function notifiedLines({ notified, result }: ReleaseReport): readonly string[] {
