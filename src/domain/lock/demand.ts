@@ -4,7 +4,7 @@ import { demandOf } from './holder.ts';
 import type { LockSnapshot } from './lock.ts';
 
 /** A sign of waiters is enough, so this may rank a lock, but not decide anything. */
-export function isWanted(lock: LockSnapshot): boolean {
+export function isWanted(lock: Pick<LockSnapshot, 'waiters'>): boolean {
   return waiterCount(lock) > 0 || (demandOf(lock.waiters)?.seen ?? 'nothing') !== 'nothing';
 }
 

@@ -253,7 +253,7 @@ export function blocksOthers(lock: LockSnapshot): boolean {
 }
 
 /** The number of known waiters. */
-export function waiterCount({ waiters }: LockSnapshot): number {
+export function waiterCount({ waiters }: Pick<LockSnapshot, 'waiters'>): number {
   if (waiters.kind === 'unknown') return 0;
   return waiters.kind === 'exact' ? waiters.list.length : waiters.count;
 }

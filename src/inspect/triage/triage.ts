@@ -144,11 +144,13 @@ export class Triage {
       waitersOfEach(held, backends, this.#observe, signal),
       observer.watch(selected),
     ]);
-    for (const [subject, waiters] of found) subject.lock = { ...subject.lock, waiters };
-    for (const subject of this.#spare.splice(0)) {
-      if (isWanted(subject.lock)) this.#subjects.push(subject);
-      else this.#countUnobserved(subject);
+    const spare = new Set(this.#spare.splice(0));
+    for (const [subject, waiters] of found) {
+      if (spare.has(subject) && !isWanted({ waiters })) continue;
+      subject.lock = { ...subject.lock, waiters };
+      if (spare.delete(subject)) this.#subjects.push(subject);
     }
+    for (const subject of spare) this.#countUnobserved(subject);
     const hasWatched = this.#observe !== 'off' && found.length > 0;
     return hasWatched ? Math.round(performance.now() - startedMs) : sampledMs;
   }

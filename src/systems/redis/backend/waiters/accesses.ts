@@ -30,8 +30,10 @@ interface WatchedKey extends KeyAccesses {
 /** An idle time is in whole seconds, on a clock that the server advances ten times a second. */
 const resolutionMs = 1000;
 const clockLagMs = 400;
-const intervalMs = 750;
-const batchSize = 500;
+const minIntervalMs = 750;
+/** Many keys are polled less often. */
+const maxPollsPerSecond = 3000;
+const batchSize = 200;
 
 /** A shorter period shows no access. */
 export const minPeriodMs = resolutionMs + clockLagMs;
@@ -42,7 +44,8 @@ export async function watchAccesses(
   forMs: number,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<Text, KeyAccesses>> {
-  const endMs = performance.now() + forMs;
+  const startMs = performance.now();
+  const endMs = startMs + forMs;
   const watched = new Map(keys.map((key) => [key, newKey(key)]));
   const stopListening = onOwnRead(({ keys: read, hasEnded }) => {
     for (const one of read.flatMap((key) => watched.get(key) ?? []))
@@ -50,9 +53,13 @@ export async function watchAccesses(
   });
   try {
     let open = [...watched.values()];
-    for (const batch of batchesOf(open)) await begin(sender, batch, signal);
-    while (open.length > 0 && performance.now() < endMs) {
-      await sleep(Math.min(intervalMs, Math.ceil(endMs - performance.now()) + 1), signal);
+    const intervalMs = Math.max(minIntervalMs, (1000 * open.length) / maxPollsPerSecond);
+    const start = intervalMs > minIntervalMs ? readDeadlines : begin;
+    for (const batch of batchesOf(open)) await start(sender, batch, signal);
+    // The last poll should end with the period, and takes about as long as this first round.
+    const lastPollMs = Math.max(endMs - (performance.now() - startMs), startMs + minPeriodMs);
+    while (open.length > 0 && performance.now() < lastPollMs) {
+      await sleep(Math.min(intervalMs, Math.ceil(lastPollMs - performance.now()) + 1), signal);
       for (const batch of batchesOf(open)) await poll(sender, batch, signal);
       open = open.filter(({ isAccessed, problem }) => isAccessed !== true && problem === undefined);
     }
