@@ -33,7 +33,7 @@ const maxReread = 1000;
 /** A waiter makes a lock look young, so many more locks are searched for waiters than observed. */
 const maxSpare = 10_000;
 const maxNamed = 5;
-/** A longer `--max-hold` is compared only with stored times. */
+/** A longer `--max-hold` is compared only with holds that have been measured. */
 const maxObservedHoldMs = 300_000;
 
 export class Triage {

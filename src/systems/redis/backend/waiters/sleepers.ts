@@ -1,4 +1,4 @@
-/** Finds the waiters that sleep until they are told of a release: subscribers and blocked clients. */
+/** Finds the waiters that sleep until a release notifies them: subscribers and blocked clients. */
 import { valueOf, type Known } from '../../../../domain/known.ts';
 import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
 import { ttlMsOf } from '../../../../domain/lock/lock-now.ts';
