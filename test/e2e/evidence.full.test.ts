@@ -97,7 +97,7 @@ describe('Redis', () => {
     expect(await polls()).toMatchObject({ outcome: 'not-renewed', observations: [] });
     await redisDo(lab, ['EXPIRE', 'seen:lock', '600']);
     expect((await run('release', 'seen:lock', '--observe=1ms')).stdout).toMatch(
-      /REFUSED: .*\(guard no-renewal\)/,
+      /REFUSED: .*\(guards no-renewal,/,
     );
   });
 

@@ -55,7 +55,9 @@ describe('a release plan', () => {
     const plan = await stage.release('lock:job', '--observe', '1500ms');
     clearInterval(renewal);
     expect(plan.code).toBe(5);
-    expect(plan.stdout).toMatch(/REFUSED: the holder is alive: renewed.*\(guard no-renewal\)/);
+    expect(plan.stdout).toMatch(
+      /REFUSED: the holder is alive: renewed.*\(guards no-renewal, owner-connection\)/,
+    );
     // The suggested command overrides no-renewal, so it need not observe again.
     expect(plan.stdout).toContain('--override no-renewal="…"');
     expect(plan.stdout).not.toContain('--observe');
