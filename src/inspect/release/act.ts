@@ -158,6 +158,8 @@ function serverDifference(planned: ServerInfo, now: ServerInfo): string | undefi
   if (!isSameCluster(clusterIdOf(planned), clusterIdOf(now))) {
     return `the server ID changed: ${clusterIdOf(planned) ?? '?'} → ${clusterIdOf(now) ?? '?'}`;
   }
+  // A leader and a follower accept writes alike.
+  if (planned.writable.can && now.writable.can) return undefined;
   const roles = [planned, now].map(({ server }) => valueOf(server.role) ?? '?');
   if (roles[0] !== roles[1]) return `the server role changed: ${roles.join(' → ')}`;
   return now.writable.can ? undefined : now.writable.reason;

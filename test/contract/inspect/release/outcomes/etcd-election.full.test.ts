@@ -15,18 +15,24 @@ import { open, request, token } from './operator.ts';
 
 const lab = useLab({ system: 'etcd', members: 3 });
 
-async function moveLeader(): Promise<void> {
-  const members = lab.target
+async function findLeader() {
+  const urls = lab.target
     .replace('etcd://', '')
     .split(',')
-    .map((member) => rawEtcd(`etcd://${member}`));
+    .map((member) => `etcd://${member}`);
+  const members = urls.map((url) => rawEtcd(url));
   onTestFinished(() => {
     for (const one of members) one.close();
   });
   const states = await Promise.all(members.map((one) => one.maintenance.status()));
   const leader = states.findIndex(({ header, leader }) => header.member_id === leader);
   const targetID = states[(leader + 1) % states.length]?.header.member_id ?? '';
-  await members[leader]?.maintenance.moveLeader({ targetID });
+  return { url: urls[leader] ?? '', client: members[leader], targetID };
+}
+
+async function moveLeader(): Promise<void> {
+  const { client, targetID } = await findLeader();
+  await client?.maintenance.moveLeader({ targetID });
 }
 
 test('--wait-expiry waits for the lease of a dead holder that an election has reset', async () => {
@@ -52,7 +58,8 @@ test('an election after the plan is not blamed on the holder', async () => {
     raw.close();
     await rm(folder, { recursive: true });
   });
-  const backend = await open(lab.target);
+  // This member changes its role, which is no reason to refuse.
+  const backend = await open((await findLeader()).url);
   const log = await AuditLog.open(join(folder, 'releases.jsonl'), undefined);
   await enter(raw, parseText('import'), token(2), 600);
   const plan = await planRelease(backend, { ...request('import'), observe: 4000 }, log, forever);
