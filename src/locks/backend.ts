@@ -248,7 +248,7 @@ export interface Backend {
     signal: AbortSignal,
   ): Promise<readonly ReleaseEffect[]>;
   /** After a release: describes what still blocks the waiters of `seen`, if the lock cannot show it. */
-  remainingBlocker?(seen: LockSnapshot, signal: AbortSignal): Promise<string | undefined>;
+  remainingBlocker?(seen: LockSnapshot, signal: AbortSignal): Promise<Known<string | undefined>>;
   /**
    * Atomically deletes the grant `seen.identity` (or replaces it, with `hold`) if it is unchanged.
    * Also raises the fencing token, if any, and notifies waiters as the lock library would.

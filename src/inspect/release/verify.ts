@@ -87,11 +87,16 @@ async function withRemainingBlocker(
   // Work that has come and gone was not blocked.
   if (seen.outcome === 'free' && seen.takeovers !== undefined) return seen;
   const blocker = await backend.remainingBlocker?.(before, signal).catch(expectedError);
+  if (blocker === undefined) return seen;
+  const unchecked = (reason: string): string =>
+    `${seen.note}; its waiters could not be checked: ${reason}`;
   if (blocker instanceof Error) {
-    const note = `${seen.note}; its waiters could not be checked: ${blocker.message}`;
+    const note = unchecked(blocker.message);
     return seen.outcome === 'free' ? { outcome: 'unknown', note } : { ...seen, note };
   }
-  return blocker === undefined ? seen : { ...seen, stillBlocked: blocker };
+  // An account that may release need not be allowed to list clients.
+  if (blocker.kind === 'unknown') return { ...seen, note: unchecked(blocker.reason) };
+  return blocker.value === undefined ? seen : { ...seen, stillBlocked: blocker.value };
 }
 
 function isFinal({ outcome, stillBlocked }: Verification): boolean {

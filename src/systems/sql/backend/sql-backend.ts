@@ -1,6 +1,6 @@
 /** The backend of PostgreSQL and MySQL: session locks and lease tables of one database. */
 import { expectedError, PermissionError } from '../../../domain/errors.ts';
-import { known, unknown, valueOf } from '../../../domain/known.ts';
+import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import type { ReleaseEffect } from '../../../domain/lock/effect.ts';
 import type { FenceRecord } from '../../../domain/lock/fence.ts';
 import type { RenewalSample } from '../../../domain/lock/lease.ts';
@@ -264,8 +264,11 @@ export class SqlBackend implements Backend {
     return described === undefined ? [] : conventionEffects(context, described);
   }
 
-  async remainingBlocker(seen: LockSnapshot, signal: AbortSignal): Promise<string | undefined> {
-    return remainingBlocker(await this.#contextOfRead(signal), seen);
+  async remainingBlocker(
+    seen: LockSnapshot,
+    signal: AbortSignal,
+  ): Promise<Known<string | undefined>> {
+    return known(await remainingBlocker(await this.#contextOfRead(signal), seen));
   }
 
   async release(

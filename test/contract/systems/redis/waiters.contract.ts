@@ -143,6 +143,17 @@ export function testWaiters(lab: LabHandle): void {
     });
   });
 
+  test('a release says so if its account cannot look for subscribers', async () => {
+    const [, , , ...grants] = accounts.find((one) => one[2] === 'releaser') ?? [];
+    await onEveryServer([['ACL', 'SETUSER', 'blind', ...grants, ...onCluster, '-pubsub|channels']]);
+    await client().set('lock:import', randomUUID());
+    await client().subscribe('import.unlocked');
+    const operator = operatorOf(as('blind'));
+    const [lock] = (await operator.ls()).locks;
+    const output = await operator.release(lock, ['owner-connection'], '--observe=1ms');
+    expect(output).toMatch(/could\s+not\s+be\s+checked/);
+  });
+
   test('clients that only fit the length of a notified list do not block a release', async () => {
     await client().set('lock:{import}', pythonToken());
     await block('lock-signal:{export}', 0);

@@ -7,7 +7,7 @@ import { selectConventions } from '../../../../locks/conventions/convention-set.
 import type { Restoration } from '../../../../locks/restoration.ts';
 import { redisConventions } from '../../conventions/built-in.ts';
 import { groupId } from '../../../../domain/lock/cluster-id.ts';
-import { known, unknown } from '../../../../domain/known.ts';
+import { known, unknown, type Known } from '../../../../domain/known.ts';
 import type { Cleaning } from '../../../../domain/lock/leftovers.ts';
 import type { LockDetail, LockRef, LockSnapshot } from '../../../../domain/lock/lock.ts';
 import type { ServerInfo } from '../../../../domain/lock/server-info.ts';
@@ -231,7 +231,10 @@ class ClusterBackend implements Backend {
     return findWaiters(await this.#waiterContext(signal), locks, forMs);
   }
 
-  async remainingBlocker(seen: LockSnapshot, signal: AbortSignal): Promise<string | undefined> {
+  async remainingBlocker(
+    seen: LockSnapshot,
+    signal: AbortSignal,
+  ): Promise<Known<string | undefined>> {
     return waitersLeftAsleep(await this.#waiterContext(signal), seen);
   }
 

@@ -307,7 +307,10 @@ class RedlockBackend implements Backend {
     return findWaiters(await this.#waiterContext(signal), locks, forMs);
   }
 
-  async remainingBlocker(seen: LockSnapshot, signal: AbortSignal): Promise<string | undefined> {
+  async remainingBlocker(
+    seen: LockSnapshot,
+    signal: AbortSignal,
+  ): Promise<Known<string | undefined>> {
     return waitersLeftAsleep(await this.#waiterContext(signal), seen);
   }
 

@@ -1,5 +1,6 @@
 /** After a release: finds the waiters that sleep on although the lock is free. */
 import { amount } from '../../../../domain/amount.ts';
+import { known, valueOf, type Known } from '../../../../domain/known.ts';
 import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
 import { sleep } from '../../../../domain/waiting.ts';
 import { textToBuffer } from '../../../../platform/text-buffer.ts';
@@ -12,17 +13,18 @@ const wakeUpMs = 250;
 export async function waitersLeftAsleep(
   context: WaiterContext,
   released: LockSnapshot,
-): Promise<string | undefined> {
+): Promise<Known<string | undefined>> {
   const { sender, conventions, signal } = context;
   const lock = storedLock(released, conventions);
-  const look = async (): Promise<string | undefined> => {
+  const look = async (): Promise<Known<string | undefined>> => {
     const [sleepers] = await findSleepers(context, [lock]);
     const sentence = sleepers && sleepersSentence(sleepers);
-    if (sentence === undefined) return undefined;
+    if (sentence === undefined) return sleepers?.problem ?? known(undefined);
     const [type] = await sender.sendAll([['TYPE', textToBuffer(lock.key)]], { signal });
-    return String(type) === 'none' ? sentence : undefined;
+    return known(String(type) === 'none' ? sentence : undefined);
   };
-  if ((await look()) === undefined) return undefined;
+  const first = await look();
+  if (valueOf(first) === undefined) return first;
   await sleep(wakeUpMs, signal);
   return look();
 }
