@@ -1,6 +1,6 @@
 /** As `Map.prototype.getOrInsertComputed`, which Node 20 lacks. */
 export function getOrInsert<Key, Value>(
-  map: Map<Key, Value>,
+  map: Pick<Map<Key, Value>, 'get'> & { set(key: Key, value: Value): unknown },
   key: Key,
   compute: () => NoInfer<Value>,
 ): Value {

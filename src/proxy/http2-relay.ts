@@ -153,7 +153,7 @@ function afterDelay(delayMs: number, act: () => void): void {
   else setTimeout(act, delayMs);
 }
 
-const grpcError = { text: 'error', status: 'rejected' } as const;
+const grpcError = { text: 'error', status: 'rejected', isError: true } as const;
 /** UNAVAILABLE. */
 const injectedStatus = { 'grpc-status': '14', 'grpc-message': injectedMessage };
 

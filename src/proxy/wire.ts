@@ -100,6 +100,8 @@ export interface WireReply {
    * - `resend`: the server asks for the same request in another form (NOSCRIPT) or place (MOVED)
    */
   readonly status: 'accepted' | 'rejected' | 'resend';
+  /** The server answered with an error, and not with a result. */
+  readonly isError?: true;
   /** It found no row or value. A statement is then rejected, although it has not failed. */
   readonly isEmpty?: boolean;
   /** Database: set if the request only read, and left nothing in the session. Never stored. */

@@ -1,5 +1,5 @@
 /** The programs whose right verdicts are known, and the saved records of their trials. */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
@@ -56,6 +56,9 @@ export function saveRecords(name: string, { trials, ...test }: SavedTest) {
   mkdirSync(dirname(savedPath(name)), { recursive: true });
   writeFileSync(savedPath(name), brotliCompressSync(JSON.stringify({ ...test, trials: facts })));
 }
+
+export const savedNames = () =>
+  readdirSync(fixture('trial-records')).map((file) => file.replace('.json.br', ''));
 
 export function savedRecords(name: string) {
   return JSON.parse(brotliDecompressSync(readFileSync(savedPath(name))).toString()) as SavedTest;

@@ -283,6 +283,7 @@ export class BaselineRuns {
     | 'operations'
     | 'timeoutMs'
     | 'waitTimeoutMs'
+    | 'maxLeaseMs'
     | 'needsQuorum'
   > {
     const { mode, trigger, after, replicas, timeout } = this.#testbed.file.app;
@@ -296,6 +297,7 @@ export class BaselineRuns {
       operations: this.#testbed.file.pair,
       timeoutMs: timeout,
       waitTimeoutMs: this.#testbed.file.lock.waitTimeout,
+      maxLeaseMs: this.#testbed.file.lock.maxLease,
     };
   }
 

@@ -4,29 +4,65 @@ import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import { blockedStatement, keepsWaiting, lockAwaitedBy } from './waiting.ts';
-import { deadlockMs } from '../testbed/timing.ts';
+import { mutualWaitMs } from '../testbed/timing.ts';
 import type { ViolationCause } from '../../domain/run/violation.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { queueText } from './waiter-faults.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 
-/** Call it repeatedly while both instances run. @returns whether they are deadlocked */
+/** The programs whose mutual wait has lasted in an earlier trial. */
+const deadlocking = new WeakSet<TrialExecutor['baseline']>();
+
+/**
+ * Call it repeatedly while both instances run. A client may give up and begin again, so a mutual
+ * wait is watched until it costs a lease, or half of `app.timeout`.
+ * @returns whether they are deadlocked
+ */
 export async function isDeadlocked(trial: TrialExecutor): Promise<boolean> {
+  const { baseline, wakeups, testbed } = trial;
+  const wait = await mutualWaitOf(trial);
+  if (wait !== undefined) trial.endedMutualWait = violation(wait.detail, undefined);
+  const hasLasted =
+    wait !== undefined &&
+    (deadlocking.has(baseline) ||
+      wakeups.hasPassed(wait.sinceMs, testbed.file.app.timeout / 2) ||
+      (await isInDatabase(trial)));
+  if (trial.endedMutualWait === undefined || !(hasLasted || hasLostLease(trial))) return false;
+  deadlocking.add(baseline);
+  trial.deadlock = trial.endedMutualWait;
+  trial.endedMutualWait = undefined;
+  return true;
+}
+
+async function mutualWaitOf(trial: TrialExecutor): Promise<TrialExecutor['mutualWait']> {
   const [a, b] = [await awaitedBy(trial, 'A'), await awaitedBy(trial, 'B')];
   if (a === undefined || b === undefined) {
     trial.mutualWait = undefined;
-    return false;
+    return undefined;
   }
   const detail = `A waits for ${a}, which B holds, and B waits for ${b}, which A holds`;
   if (trial.mutualWait?.detail !== detail)
     trial.mutualWait = { detail, sinceMs: performance.now() };
   const { sinceMs } = trial.mutualWait;
-  if (!trial.wakeups.hasPassed(sinceMs, deadlockMs)) return false;
+  if (!trial.wakeups.hasPassed(sinceMs, mutualWaitMs)) return undefined;
   for (const name of ['A', 'B'] as const) {
-    if (!(await keepsWaiting(trial, name, sinceMs))) return false;
+    if (!(await keepsWaiting(trial, name, sinceMs))) return undefined;
   }
-  trial.deadlock = violation(detail, undefined);
-  return true;
+  return trial.mutualWait;
+}
+
+/** The database can end such a wait only by rejecting a statement. */
+async function isInDatabase(trial: TrialExecutor): Promise<boolean> {
+  const [a, b] = [await blockedStatement(trial, 'A'), await blockedStatement(trial, 'B')];
+  return a !== undefined && a.channel === b?.channel;
+}
+
+function hasLostLease({ tracker, expiry }: TrialExecutor): boolean {
+  const grants = (['A', 'B'] as const).flatMap((name) => tracker.grantsToActor(name));
+  return (
+    expiry === 'none' &&
+    grants.some(({ toMs, releasedBy }) => toMs !== undefined && releasedBy === undefined)
+  );
 }
 
 /** Call it once `app.timeout` has passed, because a waiter may have a timeout of its own. */

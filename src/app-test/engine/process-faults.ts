@@ -75,10 +75,11 @@ async function worksWithoutReply(
     gate.trace.exchanges.some(
       ({ arrivedMs, signature }) => arrivedMs > renewal.arrivedMs && trial.guarded.has(signature),
     );
-  const hasReacted = await trial.waitFor(
-    () => hasSent() || program.isAsleep(resumedMs),
-    reactionMs,
-  );
+  // Its next request may follow a part of its usual work.
+  const { sectionMs } = trial.baseline.profile;
+  const isWaiting = (): boolean =>
+    performance.now() > resumedMs + sectionMs && program.isAsleep(resumedMs);
+  const hasReacted = await trial.waitFor(() => hasSent() || isWaiting(), sectionMs + reactionMs);
   return hasSent() || !hasReacted;
 }
 

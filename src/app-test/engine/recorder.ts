@@ -25,6 +25,9 @@ import { deadlockViolations } from './deadlock.ts';
 import { secondTriggerViolations } from './same-process.ts';
 import { getOrInsert } from '../../domain/get-or-insert.ts';
 import { sha256 } from '../../chaos/store/run-seal.ts';
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { Instance } from '../instance/instance.ts';
+import type { InstanceEnd } from '../record/observation.ts';
 import { isData } from './lock-model.ts';
 
 type Visibility = Pick<RecordedRequest, 'committedMs' | 'snapshotMs'>;
@@ -50,10 +53,30 @@ export function recordTrial(trial: TrialExecutor): Omit<TrialFacts, 'ending'> {
     events: trial.events,
     evidence: trial.evidence,
     disturbance: trial.disturbance,
+    instances: trial.instanceEnds ?? instanceEnds(trial),
+    mutualWait: trial.endedMutualWait,
     result: trial.result,
     reruns: trial.reruns,
     observed: allViolations(trial),
     checked: [...trial.checked],
+  };
+}
+
+/** Call it before the instances are stopped. */
+export function instanceEnds({ actors }: TrialExecutor): TrialFacts['instances'] {
+  return Object.fromEntries([...actors].map(([name, one]) => [name, instanceEnd(one, name)]));
+}
+
+export function instanceEnd(
+  { triggers, program, gate, summary }: Instance,
+  name: InstanceName,
+): InstanceEnd {
+  return {
+    failed: triggers.get(name)?.ok === false || (program.exitCode ?? 0) !== 0,
+    endedMs: triggers.get(name)?.atMs ?? program.endedMs,
+    hasSubscribed: gate.controls.exchanges.some(({ request }) => request.opens === 'subscription'),
+    unsubscribedMs: gate.subscriptions.endedMs,
+    summary,
   };
 }
 
@@ -172,7 +195,12 @@ function recorded(trial: TrialExecutor, exchange: Exchange): RecordedRequest {
     sentMs,
     repliedMs: exchange.repliedMs,
     atMs: effectMs(exchange),
-    reply: reply && { text: reply.text, status: reply.status, injected: reply.injected === true },
+    reply: reply && {
+      text: reply.text,
+      status: reply.status,
+      injected: reply.injected === true,
+      ...(reply.isError && { isError: true }),
+    },
     ...factsOf(exchange),
     lockEffect,
     renewing: exchange.renewing,

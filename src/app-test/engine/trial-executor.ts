@@ -97,7 +97,10 @@ export class TrialExecutor extends Executor {
   hasUnexplainedWait = false;
   /** Both instances wait for each other. If that lasts, it is a deadlock. */
   mutualWait: { readonly detail: string; readonly sinceMs: number } | undefined;
+  /** One that was real, but that has not lasted. */
+  endedMutualWait: RecordedViolation | undefined;
   deadlock: RecordedViolation | undefined;
+  instanceEnds: TrialFacts['instances'];
 
   // Set by `check` and `rerun`.
   readonly violations: Record<'during' | 'beforeResume' | 'after', readonly Violation[]> = {

@@ -5,6 +5,7 @@ import { checkDuplicates, checkFinalState, checkInvariants } from './invariants.
 import { disturbanceOf } from './disturbance.ts';
 import { judgeVacancy } from './leases.ts';
 import { recordOperation } from './operations.ts';
+import { instanceEnds } from './recorder.ts';
 import { separateTriggers } from './same-process.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import { type RunResult, comparesData } from '../record/result.ts';
@@ -50,6 +51,7 @@ function markChecked(trial: TrialExecutor, time: 'during' | 'after'): void {
 async function recordOperations(trial: TrialExecutor): Promise<RunResult> {
   const { actors, baseline, fromEpochMs } = trial;
   trial.disturbance = disturbanceOf(trial);
+  trial.instanceEnds = instanceEnds(trial);
   separateTriggers(trial);
   if (isCompared(trial)) await trial.sendAfter();
   const operations = [...actors].map(

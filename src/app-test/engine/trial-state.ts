@@ -5,7 +5,7 @@ import { reachedLockServer } from '../lock/grant.ts';
 import type { RecordedRequest } from '../record/trial.ts';
 import type { BlockedBy, InstanceState, TrialState, LockRequest } from '../strategies/state.ts';
 import { type Exchange, anyPointOf } from '../traffic/trace.ts';
-import { recordedRequests } from './recorder.ts';
+import { instanceEnd, recordedRequests } from './recorder.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import { isDataWrite } from '../traffic/transactions.ts';
 import { hasTimedOut } from './disturbance.ts';
@@ -45,14 +45,12 @@ function instanceState(
     finished: trial.isFinished(name),
     exited: program.closed,
     answered: triggers.get(name) !== undefined,
-    failed: triggers.get(name)?.ok === false || (program.exitCode ?? 0) !== 0,
+    failed: instanceEnd(instance, name).failed,
     gaveUp: trial.gaveUp.includes(name),
     blockedBy: trial.obstacles.get(name),
     locks: locksOf(trial, name),
     requests: requests.filter((request) => request.instance === name),
     controls: instance.gate.controls.exchanges.map(controlOf),
-    unsubscribedMs: instance.gate.subscriptions.endedMs,
-    endedMs: endedMsOf(instance, name),
     summary: instance.summary,
   };
 }
@@ -60,10 +58,6 @@ function instanceState(
 function controlOf(exchange: Exchange): LockRequest {
   const { arrivedMs, request } = exchange;
   return { point: anyPointOf(exchange), arrivedMs, control: request.opens ?? 'keepalive' };
-}
-
-function endedMsOf({ triggers, program }: Instance, name: InstanceName): number | undefined {
-  return triggers.get(name)?.atMs ?? program.endedMs;
 }
 
 function locksOf(trial: TrialExecutor, name: InstanceName): InstanceState['locks'] {
@@ -104,11 +98,12 @@ function lastHeldOf(
   { name, gate, program }: Instance,
 ): InstanceState['lastHeld'] {
   if (gate.hold === undefined) return undefined;
-  const { exchange, toMs = Infinity } = gate.hold;
+  const { exchange, toMs = Infinity, closedMs = Infinity } = gate.hold;
   return {
     channel: exchange.channel,
     text: exchange.request.text,
     delivered: gate.delivered,
+    closed: closedMs < toMs,
     blocksOthers: gate.isQueuedBehindHold,
     fromMs: gate.hold.fromMs,
     abandoned: (program.endedMs ?? Infinity) < toMs,

@@ -114,6 +114,10 @@ const invariant = z.strictObject({
         .describe(
           'A different body of an operation that writes is a violation, and not only a warning.',
         ),
+      cooldowns: z
+        .array(text)
+        .optional()
+        .describe('Redis keys after whose expiry the work may happen again. Globs are allowed.'),
       under: z
         .array(faultChoice)
         .min(1)

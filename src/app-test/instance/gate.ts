@@ -280,12 +280,15 @@ export class InstanceGate extends EventEmitter<GateEvents> {
     const arriving = this.#announce('arrived', exchange);
     if (this.parked === exchange) return this.#keepParked(exchange, connection);
     if (arriving !== undefined) await arriving;
+    if (this.#isSuspended(exchange)) exchange.wasHeld = true;
     while (this.#isSuspended(exchange)) await this.#untilResumed();
     const admitting = this.#announce('admitted', exchange);
     if (admitting !== undefined) await admitting;
     const hold = this.#breakAt('request', exchange);
     if (hold !== undefined) this.#watchHeld(connection);
-    await (hold ?? this.trap?.admit(exchange));
+    const delay = hold ?? this.trap?.admit(exchange);
+    if (delay !== undefined) exchange.wasHeld = true;
+    await delay;
     await this.partition.holdRequest(channel);
     return this.#open ? this.#forward(exchange, connection) : undefined;
   }

@@ -108,6 +108,8 @@ export interface SerialRule {
   readonly ignore: readonly string[];
   /** Those of them that fencepost added, because only a new process declares them. */
   readonly declared?: readonly string[];
+  /** The keys whose expiry is meant to let the work happen again. */
+  readonly cooldowns?: readonly string[] | undefined;
   readonly under: readonly AppFaultName[];
   readonly bodies: boolean;
 }

@@ -4,6 +4,7 @@
  */
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import type { RowScope, SessionLockCall, SqlRequestFacts, WriteEffect } from '../../proxy/facts.ts';
+import type { InstanceEnd, Observation, TrialTiming } from './observation.ts';
 import type { RunResult } from './result.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type {
@@ -48,7 +49,7 @@ export interface RecordedRequest {
   readonly repliedMs?: number | undefined;
   /** When it took effect: usually, when the server answered. */
   readonly atMs: number;
-  readonly reply?: Pick<WireReply, 'text' | 'status' | 'injected'> | undefined;
+  readonly reply?: Pick<WireReply, 'text' | 'status' | 'injected' | 'isError'> | undefined;
   /** For a request that may write: what it did, before any rollback. */
   readonly effect?: WriteEffect | undefined;
   readonly sql?:
@@ -163,6 +164,12 @@ export interface TrialFacts {
   readonly ending: ScheduleEnding;
   /** It counts only if the ending is `disturbed`. Absent in older records. */
   readonly disturbance?: Disturbance | undefined;
+  /** These three are absent in older records. */
+  readonly observation?: Observation | undefined;
+  readonly instances?: Readonly<Partial<Record<InstanceName, InstanceEnd>>> | undefined;
+  readonly timing?: TrialTiming | undefined;
+  /** Each instance waited for a lock of the other, until one of them gave up. */
+  readonly mutualWait?: RecordedViolation | undefined;
   /** In the order of `atMs`. */
   readonly requests: readonly RecordedRequest[];
   readonly grants: readonly RecordedGrant[];

@@ -1,5 +1,4 @@
 /** `error`: one request of A fails without effect. B runs afterwards, or between A's later writes. */
-import { formatDuration } from '../../domain/duration.ts';
 import { pointText, type TrialSpec } from '../../domain/run/app-report.ts';
 import { isCommittedData, type RecordedRequest } from '../record/trial.ts';
 import type { HeldLock, InstanceState, TrialState } from './state.ts';
@@ -18,7 +17,7 @@ import {
 } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
 import { notInterleaved, ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
-import { maxLeftBehindMs } from '../testbed/timing.ts';
+import { defaultLeftBehindMs } from '../testbed/timing.ts';
 
 export const error: Strategy = {
   plan: ({ anyPoints }) => anyPoints.map((point) => ({ point })),
@@ -33,11 +32,13 @@ function* thenB(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> 
   const failed = yield { type: 'fail', instance: 'A' };
   requireProof(failed, plan);
   const mustRelease = held.A.locks.length > 0 && mustReleaseAfter(failed.A, plan, program);
-  const { state, leaked } = yield* watchLock(mustRelease, program);
+  const { state, left } = yield* watchLock(mustRelease, program);
   const isUnknown = state.A.locks.some(({ unknownLease }) => unknownLease === true);
   const exercised = mustRelease && !isUnknown ? ['lock-released'] : [];
-  const found = { exercised, pairs: anyPointsOf(laterWrites(state.A)) };
-  if (leaked !== undefined) return { ...found, ...leak(leaked, plan, state) };
+  const observation = left && skippedRelease(left, plan, state, program);
+  const found = { exercised, observation, pairs: anyPointsOf(laterWrites(state.A)) };
+  if (left !== undefined && (state.timedOut || outlastsLimit(left, program)))
+    return { ...found, ...notReached('the trial ended early, because A left its lock behind') };
   if (!stillLeads(state, program) && (yield* succeed(state)).unexpired === 'no-expiry')
     return neverExpires;
   yield* conclude(program);
@@ -72,36 +73,35 @@ function mustReleaseAfter(
 function* watchLock(
   mustRelease: boolean,
   program: ProgramFacts,
-): Script<{ state: TrialState; leaked?: HeldLock | undefined }> {
+): Script<{ state: TrialState; left?: HeldLock | undefined }> {
+  const limitMs = maxLeftBehindMs(program);
   let state = yield wait('A', 'stuck');
-  if (mustRelease && !(state.A.finished && longLived(state) !== undefined)) {
-    state = yield wait('A', 'unlocked', maxLeftBehindMs);
-    if (state.timedOut) return { state, leaked: state.A.locks[0] };
+  const isLongLived = state.A.locks.some((lock) => outlastsLimit(lock, program));
+  if (mustRelease && !(state.A.finished && isLongLived)) {
+    state = yield wait('A', 'unlocked', limitMs);
+    if (state.timedOut) return { state, left: state.A.locks[0] };
   }
   if (!state.A.finished) state = yield* recover(program);
-  return { state, leaked: mustRelease ? longLived(state) : undefined };
+  const longest = state.A.locks.toSorted((a, b) => (b.leftMs ?? Infinity) - (a.leftMs ?? Infinity));
+  return { state, left: mustRelease ? longest[0] : undefined };
 }
 
-function longLived({ A }: TrialState): HeldLock | undefined {
-  return A.locks.find(({ leftMs = Infinity }) => leftMs > maxLeftBehindMs);
+export function maxLeftBehindMs({ maxLeaseMs = defaultLeftBehindMs }: ProgramFacts): number {
+  return maxLeaseMs;
 }
 
-function leak({ name, leftMs }: HeldLock, { point }: TrialSpec, state: TrialState): StrategyResult {
-  const left = leftMs === undefined ? 'without an expiry' : `for ${formatDuration(leftMs)}`;
-  const detail = state.timedOut
-    ? `A still held ${name} ${formatDuration(maxLeftBehindMs)} after the error`
-    : `A left ${name} behind ${left}`;
-  const text = `A did not release the lock after ${pointText(point)} failed.`;
-  return {
-    outcome: 'violated',
-    note: 'the trial ended early, because A left its lock behind',
-    violation: {
-      invariant: 'lock-released',
-      kind: 'lock',
-      detail,
-      cause: { code: 'release-skipped', text },
-    },
-  };
+function outlastsLimit({ leftMs = Infinity }: HeldLock, program: ProgramFacts): boolean {
+  return leftMs > maxLeftBehindMs(program);
+}
+
+function skippedRelease(
+  { name, leftMs }: HeldLock,
+  { point }: TrialSpec,
+  { timedOut }: TrialState,
+  program: ProgramFacts,
+): StrategyResult['observation'] {
+  const heldMs = timedOut ? maxLeftBehindMs(program) : undefined;
+  return { kind: 'skipped-release', lock: name, after: pointText(point), leftMs, heldMs };
 }
 
 function isFailure({ reply }: RecordedRequest): boolean {

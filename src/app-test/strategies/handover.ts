@@ -5,21 +5,12 @@ import {
   type InstanceName,
   type PausePoint,
   type TrialSpec,
-  lockChannel,
 } from '../../domain/run/app-report.ts';
-import type { Violation, ViolationCause } from '../../domain/run/violation.ts';
-import {
-  idleMs,
-  maxOutwaitedLeaseMs,
-  sessionGraceMs,
-  stalledLeases,
-  waiterReactionMs,
-} from '../testbed/timing.ts';
+import { maxOutwaitedLeaseMs, sessionGraceMs, waiterReactionMs } from '../testbed/timing.ts';
 import { neverExpires, notReached } from './outcomes.ts';
-import type { TrialState, InstanceState } from './state.ts';
+import type { InstanceState } from './state.ts';
 import { wait } from './steps.ts';
 import type { ProgramFacts, Script, StrategyResult } from './strategy.ts';
-import { groupBy } from '../../domain/group-by.ts';
 
 /** The requests that the program sends only under the lock, and that are not for the lock. */
 export function guardedPoints({ points, guarded }: ProgramFacts): readonly PausePoint[] {
@@ -49,10 +40,6 @@ export function whyNotOutwait(
     : undefined;
 }
 
-export function noProgress(detail: string, cause: ViolationCause): Violation {
-  return { invariant: 'progress', kind: 'lock', detail, cause };
-}
-
 /** A waiter that has missed the release may sleep for the rest of the lease. @returns the outcome, if it never proceeds */
 export function* awaitProgress(
   name: InstanceName,
@@ -61,7 +48,6 @@ export function* awaitProgress(
   const {
     timeoutMs,
     profile: { leaseMs = 0 },
-    lockNames,
   } = program;
   const withinMs = timeoutMs + Math.min(leaseMs, maxOutwaitedLeaseMs.named);
   const state = yield wait(name, 'stops-waiting', withinMs);
@@ -71,53 +57,8 @@ export function* awaitProgress(
   const detail = `${name} had neither begun its work nor given up after ${formatDuration(withinMs)}`;
   if (state[other].locks.length > 0 || withinMs < timeoutMs + leaseMs || !showsItsEnd(program))
     return notReached(detail);
-  const text = `${name} went on waiting for ${lockNames.join(', ')}, although ${other} did not hold it.`;
-  return { ...notReached(detail), violation: noProgress(detail, { code: 'missed-wakeup', text }) };
-}
-
-/**
- * Whether B waited for a free lock: until it gave up, or for about a lease. Call it only if no fault
- * has lost a notification, or has left B with a lock that it does not know of.
- */
-export function missedRelease(end: TrialState, program: ProgramFacts): Violation | undefined {
-  const { A, B } = end;
-  const freedMs = A.requests.findLast(({ lockEffect }) => lockEffect === 'release')?.atMs;
-  if (freedMs === undefined) return unreleasedLock(end, program);
-  if (!A.requests.some(({ guarded }) => guarded)) return undefined;
-  const stall = stallOf(B, freedMs, program);
-  if (stall === undefined || !hasWaitedSince(B, freedMs)) return undefined;
-  const lock = program.lockNames.join(', ');
-  return noProgress(`B ${stall} after A had released ${lock} (${B.summary})`, {
-    code: 'missed-wakeup',
-    text: `B went on waiting for ${lock} after A had released it.`,
-  });
-}
-
-/** A job that means to run once per lease makes the next one give up. This one makes it wait. */
-function unreleasedLock(
-  { A, B }: TrialState,
-  { profile, lockNames }: ProgramFacts,
-): Violation | undefined {
-  const isTaken = B.requests.some(({ lockEffect }) => lockEffect === 'acquire');
-  if (profile.outwaitsLock !== true || A.failed || !isTaken) return undefined;
-  const lock = lockNames.join(', ');
-  return noProgress(`A had exited, but B got ${lock} only when its lease ended`, {
-    code: 'unused-lock',
-    text: `The job never releases ${lock}, so the next one waits for the whole lease.`,
-  });
-}
-
-function stallOf(
-  { requests, failed, endedMs = 0 }: InstanceState,
-  freedMs: number,
-  { profile: { leaseMs = Infinity, workMs } }: ProgramFacts,
-): string | undefined {
-  const work = requests.find(({ guarded, rerun }) => guarded && !rerun);
-  const waitedMs = (work?.arrivedMs ?? endedMs) - freedMs;
-  if (work === undefined)
-    return failed && waitedMs >= idleMs ? `gave up ${formatDuration(waitedMs)}` : undefined;
-  const isLate = waitedMs > Math.max(stalledLeases * leaseMs, 2 * idleMs) + workMs;
-  return isLate ? `began its work ${formatDuration(waitedMs)}` : undefined;
+  const observation = { kind: 'endless-wait', instance: name, forMs: withinMs } as const;
+  return { ...notReached(detail), observation };
 }
 
 /** A program that is slow to give up is silent too. */
@@ -129,39 +70,6 @@ export function hasWaited({ requests }: InstanceState): boolean {
       ({ reply, atMs, sentMs = atMs }) => reply === undefined || atMs - sentMs > waiterReactionMs,
     ) ||
     requests.some(({ queued, lockEffect }) => queued === true || lockEffect === 'acquire')
-  );
-}
-
-export function hasSubscribed({ controls = [] }: InstanceState): boolean {
-  return controls.some(({ control }) => control === 'subscription');
-}
-
-/** A waiter that has left the queue no longer waits for its watch, whether or not that is open. */
-function wasSubscribedAt(waiter: InstanceState, atMs: number): boolean {
-  const { requests, unsubscribedMs = Infinity } = waiter;
-  const last = requests.findLast(({ role, rerun }) => role === 'lock' && rerun !== true);
-  const leftMs = last?.lockEffect === 'release' ? last.arrivedMs : Infinity;
-  return hasSubscribed(waiter) && Math.min(unsubscribedMs, leftMs) > atMs;
-}
-
-/** Silence may be a back-off or a slow exit. A waiter is still subscribed, blocks in the server, keeps its place in the queue, or asks again and again. */
-function hasWaitedSince(waiter: InstanceState, freedMs: number): boolean {
-  const { requests, failed } = waiter;
-  const attempts = requests.filter(({ contests, arrivedMs }) => contests && arrivedMs > freedMs);
-  const isBlocked = requests.some(
-    ({ channel, sentMs = Infinity, repliedMs = Infinity }) =>
-      channel === lockChannel && sentMs < freedMs && repliedMs > freedMs + idleMs,
-  );
-  const leftQueueLate =
-    requests.some(({ queued }) => queued) &&
-    requests.some(
-      ({ lockEffect, arrivedMs }) => lockEffect === 'release' && arrivedMs > freedMs + idleMs,
-    );
-  return (
-    isBlocked ||
-    (failed && leftQueueLate) ||
-    wasSubscribedAt(waiter, freedMs + idleMs) ||
-    [...groupBy(attempts, ({ signature }) => signature).values()].some(({ length }) => length > 3)
   );
 }
 
@@ -207,6 +115,6 @@ function* watchLease(
 ): Script<StrategyResult | undefined> {
   if (!(yield wait(name, 'unlocked', withinMs)).timedOut) return undefined;
   const detail = `${name} still held ${lock} ${formatDuration(withinMs)} after it had answered`;
-  const text = `${name} kept ${lock} alive after its work had ended, so no other instance could get it.`;
-  return { ...notReached(detail), violation: noProgress(detail, { code: 'unused-lock', text }) };
+  const observation = { kind: 'kept-lock', instance: name, lock, forMs: withinMs } as const;
+  return { ...notReached(detail), observation };
 }

@@ -36,7 +36,7 @@ export function* lateRenewal(
   yield { type: 'end-delay', instance: 'A' };
   const { A } = yield wait('A', 'trap-answered', idleMs);
   const late = A.requests.find(({ anyPoint }) => anyPoint?.id === renewal.id);
-  return late?.busyLock === undefined || late.reply === undefined
-    ? notReached('the renewal did not reach the server while B held the lock')
+  return late?.busyLock === undefined || late.reply === undefined || late.reply.isError === true
+    ? notReached('the server did not execute the renewal while B held the lock')
     : { ...passed, exercised: ['no-foreign-renewal'] };
 }

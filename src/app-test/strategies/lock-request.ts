@@ -4,31 +4,40 @@
  */
 import type { InstanceName, TrialSpec } from '../../domain/run/app-report.ts';
 import { reactionMs, waiterReactionMs } from '../testbed/timing.ts';
-import { awaitProgress, lastWrite, missedRelease, showsItsEnd, vacate } from './handover.ts';
+import { awaitProgress, lastWrite, showsItsEnd, vacate } from './handover.ts';
 import { notReached, passed, pointNotReached } from './outcomes.ts';
 import type { TrialState } from './state.ts';
-import { conclude, start, wait } from './steps.ts';
-import type { ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
+import { beginB, conclude, start, wait } from './steps.ts';
+import type { Place, ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
 import { lockRequestsOf, targetNotReached, targetsOf, targetTrials, trapOf } from './targets.ts';
-import { ranMeanwhile, startBoth } from './turns.ts';
+import { notInterleaved, ranMeanwhile, startBoth, takeTurns } from './turns.ts';
 
 export const lockRequest: Strategy = {
-  plan(program) {
-    const point = lastWrite(program);
-    const { releases, outlivesLease, outwaitsLock = false } = program.profile;
-    const passesOn = releases.length > 0 || outwaitsLock;
-    return point && showsItsEnd(program) && passesOn && !outlivesLease ? [{ point }] : [];
-  },
+  plan: places,
   followUps: targetTrials,
   run,
   fix: 'A lock request that failed may have taken effect or not. Work only after the server has confirmed the lock, and stop renewing a lock that you have given up',
 };
+
+/** A program that keeps its lock hands nothing over, but its acquire can still fail. */
+function places(program: ProgramFacts): readonly Place[] {
+  const point = lastWrite(program);
+  if (point === undefined || !showsItsEnd(program)) return [];
+  if (passesLockOn(program)) return [{ point }];
+  const acquire = program.anyPoints.find(({ lockEffect }) => lockEffect === 'acquire');
+  return acquire === undefined ? [] : [{ point, variant: 'holder-error', target: acquire }];
+}
+
+function passesLockOn({ profile }: ProgramFacts): boolean {
+  return (profile.releases.length > 0 || profile.outwaitsLock === true) && !profile.outlivesLease;
+}
 
 type Obstacle = Script<StrategyResult | undefined>;
 
 function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const trap = trapOf(plan);
   yield* startBoth({ point: plan.point, at: 'request' }, program, trap);
+  if (!passesLockOn(program)) return yield* failAcquire(plan, program);
   const hang = trap?.instance === 'A' ? yield* untilWork('A', program) : undefined;
   if (hang !== undefined) return hang;
   const held = yield wait('A', 'point');
@@ -38,9 +47,17 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const leftBehind = held.A.held ? undefined : yield* vacate('A', plan, program);
   if (leftBehind !== undefined) return leftBehind;
   const turn = yield* contend(held, plan);
-  return (
-    (yield* handOver(plan, program)) ?? outcomeOf(turn, yield* conclude(program), plan, program)
-  );
+  return (yield* handOver(plan, program)) ?? outcomeOf(turn, yield* conclude(program), plan);
+}
+
+/** If A works in spite of the error, B runs before its last write. No lease is ended. */
+function* failAcquire(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
+  const held = yield wait('A', 'point');
+  yield* beginB(held);
+  yield wait('B', 'turn');
+  const turn = yield { type: 'check', instance: 'B', when: 'during' };
+  const end = yield* takeTurns(turn, program);
+  return targetNotReached(plan, end) ?? notInterleaved(turn, end, program) ?? passed;
 }
 
 /** Runs B until it waits or has finished, and has had time to react to its fault. */
@@ -81,12 +98,7 @@ function* untilWork(name: InstanceName, program: ProgramFacts): Obstacle {
 }
 
 /** @param turn the state before A resumed */
-function outcomeOf(
-  turn: TrialState,
-  end: TrialState,
-  plan: TrialSpec,
-  program: ProgramFacts,
-): StrategyResult {
+function outcomeOf(turn: TrialState, end: TrialState, plan: TrialSpec): StrategyResult {
   if (end.deadlocked) return { outcome: 'violated' };
   if (end.A.lastHeld?.timedOut === true && trapOf(plan)?.instance !== 'A')
     return { ...notReached('A stopped waiting for its delayed request'), disturbed: true };
@@ -97,7 +109,7 @@ function outcomeOf(
     ...(targetNotReached(plan, end) ?? passed),
     ...(isPlain && { evidence: ranMeanwhile(turn), targets: targetsIn(end), countsAs: 'overlap' }),
     exercised: ['progress'],
-    violation: losesNothing ? missedRelease(end, program) : undefined,
+    observation: losesNothing ? { kind: 'handover' } : undefined,
   };
 }
 

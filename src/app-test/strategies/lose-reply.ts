@@ -1,7 +1,6 @@
 /** `lose-reply`: the server executes a request, and A's connection closes before the reply. */
-import { formatDuration } from '../../domain/duration.ts';
 import type { TrialState } from './state.ts';
-import { neverExpires, pairNotReached, passed, pointNotReached } from './outcomes.ts';
+import { neverExpires, notReached, pairNotReached, passed, pointNotReached } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import {
   conclude,
@@ -79,6 +78,7 @@ function* endOrphan({ A }: TrialState, program: ProgramFacts): Script<StrategyRe
     yield { type: 'deliver', instance: 'A' };
     return undefined;
   }
-  const detail = `A kept ${program.lockNames.join(', ')} alive for ${formatDuration(waitMs)} after the lost reply, and neither used nor released it`;
-  return { ...neverExpires, violation: { invariant: 'lock-expires', kind: 'lock', detail } };
+  const lock = program.lockNames.join(', ');
+  const observation = { kind: 'orphaned-lock', lock, forMs: waitMs } as const;
+  return { ...notReached(neverExpires.note ?? ''), observation };
 }

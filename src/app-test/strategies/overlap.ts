@@ -3,7 +3,7 @@ import type { PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { InstanceState, TrialState } from './state.ts';
-import { hasSubscribed, hasWaited } from './handover.ts';
+import { hasWaited } from './handover.ts';
 import { priority } from './points.ts';
 import { notReached, pairNotReached, pointNotReached } from './outcomes.ts';
 import { anyPointsOf, pairsOf } from './pairs.ts';
@@ -119,7 +119,7 @@ function wasOnlyExiting(silent: InstanceState, ended: InstanceState): boolean {
     ended.exited &&
     requests.length === silent.requests.length &&
     !hasWaited(silent) &&
-    !hasSubscribed(ended)
+    ended.controls?.some(({ control }) => control === 'subscription') !== true
   );
 }
 

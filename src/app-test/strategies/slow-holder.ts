@@ -12,6 +12,7 @@ import type { InstanceState, LockRequest, TrialState } from './state.ts';
 import { beginB, conclude, start, wait } from './steps.ts';
 import type { ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
 import { lockRequestsOf, targetNotReached, targetsOf, targetTrials, trapOf } from './targets.ts';
+import { signatureOf } from '../traffic/trace.ts';
 import { isCommittedData } from '../record/trial.ts';
 
 export const slowHolder: Strategy = {
@@ -68,20 +69,23 @@ function* outlastLease(plan: TrialSpec, program: ProgramFacts): Script<StrategyR
       ({ variant }) => variant === 'holder-error',
     ),
   ];
-  return { ...passed, renewal: renewalOf(slow), targets };
+  const renewal = renewalOf(slow, program);
+  const hasStopped = renewal === 'ineffective' && renewalsMeanwhile(slow).length > 0;
+  const observation = hasStopped ? ({ kind: 'stopped-renewing' } as const) : undefined;
+  return { ...passed, renewal, observation, targets };
 }
 
 /** The refused renewal that kept A from its write. An error in its place must do that too. */
 function warningRenewal(
   slow: TrialState,
   end: TrialState,
-  { profile }: ProgramFacts,
+  program: ProgramFacts,
 ): readonly LockRequest[] {
-  if (renewalOf(slow) !== 'none') return [];
+  if (renewalOf(slow, program) !== 'none') return [];
   const fromMs = slow.A.lastHeld?.fromMs ?? 0;
   const later = end.A.requests.filter(({ arrivedMs, rerun }) => arrivedMs > fromMs && !rerun);
   if (later.some((one) => one.guarded && isCommittedData(one))) return [];
-  const renewal = later.find(({ signature }) => profile.renewals.includes(signature));
+  const renewal = later.find(({ signature }) => program.profile.renewals.includes(signature));
   return renewal?.anyPoint ? [{ point: renewal.anyPoint, arrivedMs: renewal.arrivedMs }] : [];
 }
 
@@ -126,9 +130,9 @@ function afterTimeout(slow: TrialState): StrategyResult {
 
 /** A program that stops after a failed renewal has not run into a timeout of its own. */
 function hasGivenUp({ A, trapped = false }: TrialState): boolean {
-  const timedOut = A.lastHeld?.timedOut === true;
+  const { timedOut = false, closed = false } = A.lastHeld ?? {};
   const hasMovedOn = movedOnMs(A) !== undefined;
-  return timedOut && (hasMovedOn || (!trapped && (A.exited || A.answered)));
+  return timedOut && (hasMovedOn || (!trapped && (closed || A.exited || A.answered)));
 }
 
 /** When its first data request after the start of the slow step arrived. */
@@ -141,8 +145,11 @@ function sentMeanwhile({ A }: TrialState): readonly LockRequest[] {
   return lockRequestsOf(A).filter(({ arrivedMs }) => arrivedMs > (A.lastHeld?.fromMs ?? 0));
 }
 
-function renewalOf(slow: TrialState): Renewal {
+/** A read of the lock is no attempt to renew it. */
+function renewalOf(slow: TrialState, { profile }: ProgramFacts): Renewal {
   if (slow.timedOut) return 'renews';
   if (slow.A.lastHeld?.blocksOthers === true) return 'blocked';
-  return sentMeanwhile(slow).length > 0 ? 'ineffective' : 'none';
+  const isAttempt = ({ point, control }: LockRequest): boolean =>
+    point.writes || control === 'keepalive' || profile.renewals.includes(signatureOf(point));
+  return sentMeanwhile(slow).some(isAttempt) ? 'ineffective' : 'none';
 }

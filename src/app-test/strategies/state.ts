@@ -32,6 +32,8 @@ export interface HeldRequest extends Pick<RecordedRequest, 'channel' | 'text'> {
   readonly abandoned?: boolean;
   /** The program stopped waiting for it while it was held. */
   readonly timedOut?: boolean;
+  /** The program closed its connection while it was held. */
+  readonly closed?: boolean;
   /** A later request waits for it, on the same connection. */
   readonly blocksOthers?: boolean;
   readonly fromMs?: number;
@@ -65,10 +67,6 @@ export interface InstanceState {
   readonly requests: readonly RecordedRequest[];
   /** Those of its lock client's requests that are not in `requests`. */
   readonly controls?: readonly LockRequest[];
-  /** When its last subscription ended, if that was seen. */
-  readonly unsubscribedMs?: number | undefined;
-  /** When it exited, or answered its trigger. */
-  readonly endedMs?: number | undefined;
   /** How it ended, for a message. */
   readonly summary: string;
 }

@@ -4,7 +4,7 @@ import type { Interleaving } from '../traffic/interleaving.ts';
 import type { ScheduleEnding } from '../record/trial.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { PausePoint, TrialReport, TrialSpec } from '../../domain/run/app-report.ts';
-import type { Violation } from '../../domain/run/violation.ts';
+import type { Observation } from '../record/observation.ts';
 import type { Action } from '../record/action.ts';
 import type { TrialState } from './state.ts';
 import type { TimingProfile } from '../instance/profile.ts';
@@ -49,6 +49,8 @@ export interface ProgramFacts {
   readonly timeoutMs: number;
   /** `lock.waitTimeout`. */
   readonly waitTimeoutMs?: number | undefined;
+  /** `lock.maxLease`. */
+  readonly maxLeaseMs?: number | undefined;
 }
 
 export type Place = Omit<TrialSpec, 'fault'>;
@@ -56,8 +58,7 @@ export type Place = Omit<TrialSpec, 'fault'>;
 export interface StrategyResult extends ScheduleEnding {
   /** In addition to that of the actions. A trial passes only with evidence, all of which holds. */
   readonly evidence?: readonly Evidence[];
-  /** One that the strategy itself has established. */
-  readonly violation?: Violation | undefined;
+  readonly observation?: Observation | undefined;
   readonly exercised?: readonly string[];
   /** The points at which a pair could hold the instance that ran second. */
   readonly pairs?: readonly PausePoint[];

@@ -1,23 +1,21 @@
 /** `waiter`: something happens to B while it waits for the lock that A holds. Then A releases it. */
 import { formatDuration } from '../../domain/duration.ts';
 import type { TrialSpec, PausePoint } from '../../domain/run/app-report.ts';
-import type { Violation } from '../../domain/run/violation.ts';
-import { reactionMs, waiterReactionMs } from '../testbed/timing.ts';
+import { idleMs, reactionMs, waiterReactionMs } from '../testbed/timing.ts';
 import { notReached, passed, pointNotReached } from './outcomes.ts';
 import type { TrialState } from './state.ts';
 import { beginB, conclude, wait } from './steps.ts';
 import type { Place, ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
-import { runBothTo, takeTurns } from './turns.ts';
+import { ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
 import {
   awaitProgress,
   hasWaited,
   lastWrite,
-  missedRelease,
-  noProgress,
+  showsItsEnd,
   vacate,
   whyNotOutwait,
 } from './handover.ts';
-import { judgeEndedWait, judgeOverdueWait, longestWaitMs, whyNotTimeWait } from './wait-timeout.ts';
+import { longestWaitMs } from '../verdict/wait-timeout.ts';
 
 export const waiter: Strategy = {
   plan: places,
@@ -71,6 +69,14 @@ function whyNotRun(plan: TrialSpec, program: ProgramFacts): string | undefined {
   return plan.variant === 'wait-timeout' ? whyNotTimeWait(program) : undefined;
 }
 
+function whyNotTimeWait(program: ProgramFacts): string | undefined {
+  if (!showsItsEnd(program)) return 'the program does not show when it gives up a wait';
+  const neededMs = longestWaitMs(program.waitTimeoutMs) + idleMs;
+  return program.kind === 'triggered' && neededMs > program.timeoutMs
+    ? `lock.waitTimeout requires an app.timeout of more than ${formatDuration(neededMs)}`
+    : undefined;
+}
+
 /** A keeps the lock until B has given up, or should have. B must then leave no entry that blocks others. */
 function* outlastWaiter(
   held: TrialState,
@@ -79,7 +85,7 @@ function* outlastWaiter(
 ): Script<StrategyResult> {
   yield* beginB(held);
   yield wait('B', 'turn');
-  const state = yield* keepWaiting(longestWaitMs(program), program);
+  const state = yield* keepWaiting(longestWaitMs(program.waitTimeoutMs), program);
   const lostHold = holdEnded(state, plan, program);
   if (lostHold !== undefined) return lostHold;
   const text = state.timedOut
@@ -90,8 +96,9 @@ function* outlastWaiter(
   yield* release(false, program);
   const hang = (yield* awaitProgress('B', program)) ?? (yield* vacate('B', plan, program));
   if (hang !== undefined) return hang;
-  const end = yield* conclude(program);
-  return state.timedOut ? judgeOverdueWait(end.B, program) : judgeEndedWait(state.B, program);
+  yield* conclude(program);
+  const observation = { kind: 'timed-wait', isOverdue: state.timedOut } as const;
+  return { ...passed, evidence: ranMeanwhile(state), observation };
 }
 
 /** @returns the outcome, if A did not remain the holder while B waited */
@@ -131,12 +138,11 @@ function* releaseEarly(held: TrialState, program: ProgramFacts): Script<Strategy
   const hang = yield* awaitProgress('B', program);
   if (hang !== undefined) return hang;
   const end = yield* conclude(program);
-  const violation = end.B.lastHeld?.timedOut === true ? undefined : missedRelease(end, program);
-  if (violation !== undefined) return { ...passed, violation };
   if (end.disturbance !== undefined) return { ...notReached(end.disturbance), disturbed: true };
-  return end.B.requests.some(({ lockEffect }) => lockEffect === 'acquire')
+  const result = end.B.requests.some(({ lockEffect }) => lockEffect === 'acquire')
     ? { ...passed, exercised: ['progress'] }
     : notReached(`instance B did not wait for the lock (${end.B.summary})`);
+  return { ...result, observation: { kind: 'handover' } };
 }
 
 function* disturbWaiter(
@@ -245,7 +251,7 @@ function* handOver(
     ...passed,
     evidence,
     exercised: ['progress'],
-    violation: failureAfterWait(end, program),
+    observation: { kind: 'long-wait' },
   };
 }
 
@@ -270,15 +276,4 @@ function failedInQueue({ A, B }: TrialState): boolean {
     B.requests.findLast(({ lockEffect }) => lockEffect === 'acquire')?.atMs ?? Infinity;
   const freedMs = A.requests.findLast(({ lockEffect }) => lockEffect === 'release')?.sentMs ?? 0;
   return B.failed && queuedMs < freedMs && !B.requests.some(({ guarded }) => guarded);
-}
-
-/** The verdict drops it if B also fails after A without a fault. */
-function failureAfterWait({ B }: TrialState, { lockNames }: ProgramFacts): Violation | undefined {
-  if (!B.failed || !B.requests.some(({ lockEffect }) => lockEffect === 'acquire')) return undefined;
-  const lock = lockNames.join(', ');
-  const text = `B waited for longer than a lease, and then failed although the server had granted it ${lock}.`;
-  return noProgress(`B acquired ${lock}, but failed (${B.summary})`, {
-    code: 'failed-after-wait',
-    text,
-  });
 }

@@ -42,11 +42,11 @@ function* finishWork(state: TrialState, program: ProgramFacts): Script<TrialStat
 }
 
 function mayFinish(
-  { outcome, violation }: StrategyResult,
+  { outcome, observation }: StrategyResult,
   { A, deadlocked }: TrialState,
   schedule: readonly Action[],
 ): boolean {
-  const isStuck = outcome === 'violated' || violation !== undefined || deadlocked;
+  const isStuck = outcome === 'violated' || observation !== undefined || deadlocked;
   const lacksServers = schedule.some(({ type }) => type === 'server');
   return A.started && !isStuck && !lacksServers && !waitsWithoutLease(A);
 }

@@ -9,7 +9,6 @@ import { wasAlreadySent } from '../explain/already-sent.ts';
 import { explain } from '../explain/explain.ts';
 import type { AppFile } from '../file/read.ts';
 import type { TrialFacts, TrialRecord } from '../record/trial.ts';
-import { acceptedRisk } from '../verdict/actual-fault.ts';
 import { judgeTrial, type TrialVerdict } from '../verdict/judge.ts';
 
 type TrialResult = Pick<
@@ -56,14 +55,18 @@ export function withSerialInDoubt(judgement: TrialJudgement, problem: AppProblem
 
 function resultOf(
   record: TrialRecord,
-  { outcome, note, problem, need, fault }: TrialVerdict,
+  { outcome, note, problem, need, fault, accepted }: TrialVerdict,
   { reference }: Basis,
   file: AppFile,
 ): TrialResult {
   if (record.violations.length === 0) return { outcome, note, problem, violations: [] };
   const { violations, steps } = explain(record, reference);
   const reasonFor = ({ invariant }: Violation): string | undefined =>
-    acceptedRisk(file.tolerate, invariant, { actual: fault, planned: record.fault })?.reason;
+    file.tolerate.find(
+      (risk) =>
+        risk.invariant === invariant &&
+        accepted.some((one) => one.invariant === invariant && one.fault === risk.fault),
+    )?.reason;
   const isAlreadySent = ({ invariant }: Violation): boolean =>
     record.violations.some((one) => one.invariant === invariant && wasAlreadySent(record, one));
   const reported = violations.map((one): Violation => ({

@@ -30,6 +30,9 @@ import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { withCommentFrames } from '../locate/comments.ts';
 import { testTraitsOf, isServerFault } from '../../domain/faults/table.ts';
+import { EventLoopLag } from '../../platform/event-loop-lag.ts';
+import type { TrialTiming } from '../record/observation.ts';
+import { maxLeftBehindMs } from '../strategies/error.ts';
 import { play } from './play.ts';
 import { lockIntervals } from './lock-timing.ts';
 import { rulesUnder } from '../record/result.ts';
@@ -89,9 +92,11 @@ function execute(
   const trial = new TrialExecutor(testbed, baseline, { ...options, fault: plan.fault, folder });
   trial.observer = options.observer;
   return trial.run(plan.variant === 'same-process' ? ['A'] : ['A', 'B'], async () => {
-    const outcome = await play(trial, plan, baseline);
+    const lag = new EventLoopLag();
+    const outcome = await play(trial, plan, baseline).finally(() => lag.stop());
     const facts = {
       ...completed(recordTrial(trial), outcome),
+      timing: timingOf(baseline, lag.stop()),
       maxLeaseMs: options.maxLeaseMs,
       isStrict: options.isStrict,
       ...demandsOn(fault, baseline, testbed.file),
@@ -141,6 +146,15 @@ function isMirrored(baseline: Baseline, interleaving: FinishedTrial['interleavin
   return mirrored !== undefined && interleaving?.coverageAt(mirrored.id)() === true;
 }
 
+function timingOf(baseline: Baseline, lagMs: number): TrialTiming {
+  const { leaseMs, workMs, outwaitsLock } = baseline.profile;
+  const limits = {
+    waitTimeoutMs: baseline.waitTimeoutMs,
+    maxLeftBehindMs: maxLeftBehindMs(baseline),
+  };
+  return { leaseMs, workMs, outwaitsLock, ...limits, lagMs };
+}
+
 function demandsOn(
   fault: TrialSpec['fault'],
   { namedFaults }: Baseline,
@@ -182,12 +196,12 @@ function isOrderly(
 /** Adds what the strategy established. */
 function completed(record: Omit<TrialFacts, 'ending'>, result: StrategyResult): TrialFacts {
   const { outcome, note, problem, need, countsAs, disturbed, unfinished } = result;
-  const { evidence = [], exercised = [] } = result;
+  const { evidence = [], exercised = [], observation } = result;
   return {
     ...record,
     ending: { outcome, note, problem, need, countsAs, disturbed, unfinished },
     evidence: [...record.evidence, ...evidence],
-    observed: [record.observed, result.violation ?? []].flat(),
+    observation,
     checked: [...exercised, ...record.checked],
   };
 }
@@ -203,7 +217,7 @@ function saveRecord(
     const isViolated = violations.some((one) => one.invariant === invariant);
     return { invariant, verdict: isViolated ? 'violated' : held };
   });
-  const times = /^(?:at|from|to|arrived|sent|replied|committed|snapshot)Ms$/;
+  const times = /^(?:at|from|to|arrived|sent|replied|committed|snapshot|ended|unsubscribed)Ms$/;
   const whole = { schemaVersion: 1, id, outcome, verdicts, ...record, violations };
   const relative = (key: string, value: unknown): unknown =>
     typeof value === 'number' && times.test(key) ? Math.round((value - originMs) * 10) / 10 : value;

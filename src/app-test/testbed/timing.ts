@@ -40,8 +40,8 @@ export const companionStartMs = 1500;
 export const lockWaitMs = 300;
 /** A request is unanswered, or queued behind the held one. The engine then looks for what blocks it. */
 export const slowRequestMs = 20;
-/** Both instances wait for each other. It is then a deadlock, and not a back-off. PostgreSQL ends one itself after 1 s. */
-export const deadlockMs = 500;
+/** Both instances wait for each other. The wait is then recorded, and watched until it ends. */
+export const mutualWaitMs = 500;
 
 // Polling, for what a server or a process does not announce.
 
@@ -79,8 +79,8 @@ export const maxSlowdownMs = 400;
 
 /** `overlap`, `error`: the longest work of A during which B may stand by. A longer wait could trigger B's timeouts, so B then starts late. */
 export const maxStandbyMs = 3000;
-/** `error`: a lock stays behind. After that, `lock-released` is violated. */
-export const maxLeftBehindMs = 60_000;
+/** `error`: a lock stays behind, unless `lock.maxLease` is set. After that, `lock-released` is violated. */
+export const defaultLeftBehindMs = 60_000;
 /** `pause`: a leader is paused once it has sent nothing for a third of its longest silence, within these bounds. */
 export const leaderIdleMs = { min: 15, max: 700 };
 /** `stop`: silence after SIGTERM. The handler has then done what it can do without the reply. */
@@ -93,10 +93,6 @@ export const maxNaturalLeaseMs = 10_000;
 export const cutOffSilenceMs = 200;
 /** `waiter`, `lock-request`: B reacts to its fault. A then releases the lock. */
 export const waiterReactionMs = 300;
-/** A wait may differ from `lock.waitTimeout` by this share, and last `idleMs` more, as with a back-off. */
-export const waitTimeoutTolerance = 0.5;
-/** A waiter leaves a free lock unused for this share of a lease. It has then missed the release. */
-export const stalledLeases = 0.8;
 /** `slow-holder`: a step takes this many leases. A client that still has its lock then renews it. */
 export const slowHolderLeases = 1.25;
 /** The longest lease that a waiter or a slow holder outwaits, by default and if the user named the fault. */

@@ -41,6 +41,8 @@ export interface Exchange {
   queued?: boolean;
   /** After a pause, its instance sent another request before it had this reply. */
   overtaken?: boolean;
+  /** A breakpoint, a suspension or a trap kept it from its server. */
+  wasHeld?: true;
   /** It waited in the proxy behind another request, so it was sent before `arrivedMs`. */
   pipelined?: true;
   /** The record of a lock that it addressed while the other actor held it. */

@@ -1,26 +1,17 @@
 /** A trial is judged by the fault that it had, which is not always the planned one. */
 import { testTraitsOf } from '../../domain/faults/table.ts';
-import { namesOfFault, type AppFaultName } from '../../domain/run/app-faults.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { BaselineRecord } from '../record/result.ts';
-import type { AcceptedRisk, ScheduleEnding, TrialFacts } from '../record/trial.ts';
+import type { ScheduleEnding, TrialFacts } from '../record/trial.ts';
+import { lagGuess, type Guess } from './guess.ts';
 import { isShutOut } from './interruptions.ts';
 import { isGrantedAt, wasLost } from './renewals.ts';
 
 /** The facts of a trial under the fault that it had. */
 export interface ActualFacts {
   readonly facts: TrialFacts;
-  /** Set if `facts` rest on something that was not observed. */
-  readonly guess?: Guess | undefined;
-}
-
-export interface Guess {
-  /** Completes "it depends on whether". */
-  readonly claim: string;
-  /** How the user can settle it. */
-  readonly hint: string;
-  /** The facts if it is wrong. */
-  readonly otherwise: TrialFacts;
+  /** Set if `facts` rest on something that was not observed. `otherwise` has the facts if that is wrong. */
+  readonly guess?: (Guess & { readonly otherwise: TrialFacts }) | undefined;
 }
 
 /** @param hasDamage whether an invariant on the data is violated */
@@ -31,6 +22,7 @@ export function asItHappened(
 ): ActualFacts {
   const { ending, disturbance } = recorded;
   const planned = { ...recorded, fault: ending.countsAs ?? recorded.fault };
+  if (stoppedRenewing(planned)) return withoutToleratedPause(planned);
   const mayLapse = ending.disturbed === true || testTraitsOf(recorded.fault).testsClient;
   const isStale = mayLapse && staleWorkers(recorded).length > 0;
   if (isStale) return asPause(planned, { disturbed: false, unfinished: false }, lock);
@@ -38,6 +30,20 @@ export function asItHappened(
   if (ending.disturbed === true)
     return disturbance?.fault === 'pause' ? asPause(planned, {}, lock) : asTimeout(planned);
   return isShutOut(planned) && hasDamage(planned) ? asShutOut(planned) : { facts: planned };
+}
+
+function stoppedRenewing({ observation, grants }: TrialFacts): boolean {
+  return (
+    observation?.kind === 'stopped-renewing' &&
+    grants.some(({ instance, end }) => instance === 'A' && end === 'expired')
+  );
+}
+
+/** A client that renews is meant to keep its lock unless it is paused, and only a stalled machine paused this one. */
+function withoutToleratedPause(planned: TrialFacts): ActualFacts {
+  const tolerate = planned.tolerate?.filter(({ fault }) => fault !== 'pause');
+  const lag = lagGuess(planned, planned.timing?.leaseMs ?? Infinity);
+  return { facts: { ...planned, tolerate }, guess: lag && { ...lag, otherwise: planned } };
 }
 
 /** @param change after stale work, all is judged as in a planned pause */
@@ -73,19 +79,6 @@ function asShutOut(planned: TrialFacts): ActualFacts {
     facts: { ...planned, ending: { outcome: 'not-reached', note, unfinished: true } },
     guess: { claim, hint, otherwise: planned },
   };
-}
-
-/**
- * The entry of `tolerate` that accepts a violation. A slow holder is a form of `pause`, but its timeout is not.
- * @param actual the fault under which the trial was judged
- */
-export function acceptedRisk<Risk extends AcceptedRisk>(
-  risks: readonly Risk[],
-  invariant: string,
-  { actual, planned }: Readonly<Record<'actual' | 'planned', AppFaultName>>,
-): Risk | undefined {
-  const names = [...namesOfFault(actual), planned];
-  return risks.find((risk) => risk.invariant === invariant && names.includes(risk.fault));
 }
 
 /** The instances whose guarded work reached its server after their lease had ended. */

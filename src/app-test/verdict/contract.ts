@@ -9,7 +9,9 @@ import {
   type RecordedViolation,
   type TrialFacts,
 } from '../record/trial.ts';
-import { codeText } from './outcomes.ts';
+import type { InvariantResult } from './invariant-result.ts';
+import { judgeProgress } from './progress.ts';
+import { sentBy } from './waits.ts';
 import type { Reference } from './reference.ts';
 import { ignoredRenewal, ignoredRenewalText, isGrantedAt, wasLost } from './renewals.ts';
 
@@ -23,7 +25,7 @@ const grantRules: readonly GrantRule[] = [retakenByRenewal, deletedByRenewal, wo
 /** The later grants of a batch repeat the first. */
 const maxGrantsPerInstance = 20;
 
-export function breachesOf(facts: TrialFacts, reference: Reference): readonly RecordedViolation[] {
+export function breachesOf(facts: TrialFacts, reference: Reference): readonly InvariantResult[] {
   const { lock, renewals } = reference.baseline;
   // The server sees one client for both triggers to a process.
   if (lock !== 'recognized' || facts.oneProcess || facts.ending.disturbed === true) return [];
@@ -36,20 +38,10 @@ export function breachesOf(facts: TrialFacts, reference: Reference): readonly Re
       ...grants.flatMap((grant) => grantRules.map((rule) => rule(grant, facts, renewals))),
     ];
   });
-  const outcome = facts.result?.operations.B?.outcome;
-  const isUsual =
-    outcome && reference.usual('B').some((one) => codeText(one.outcome) === codeText(outcome));
   return [
-    ...ofInstances.filter((one) => one !== undefined),
-    ...facts.observed
-      .filter(isLackOfProgress)
-      .filter(({ cause }) => isUsual !== true || cause?.code !== 'failed-after-wait'),
+    ...ofInstances.flatMap((violation) => (violation === undefined ? [] : { violation })),
+    ...judgeProgress(facts, reference),
   ];
-}
-
-/** Only a strategy can observe this breach. A timeout in the user's file must hold even without damage. */
-export function isLackOfProgress({ kind, invariant, cause }: RecordedViolation): boolean {
-  return kind === 'lock' && invariant === 'progress' && cause?.code !== 'wrong-wait-timeout';
 }
 
 function breach(
@@ -66,10 +58,6 @@ function breach(
     atMs: steps.at(-1)?.atMs,
     requestsMs: steps.map(({ atMs }) => atMs),
   };
-}
-
-function sentBy(name: InstanceName, { requests }: TrialFacts): readonly RecordedRequest[] {
-  return requests.filter(({ instance, rerun }) => instance === name && rerun !== true);
 }
 
 function workWithoutGrant(

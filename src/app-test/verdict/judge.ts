@@ -7,16 +7,27 @@ import {
   type TrialReport,
   clientInvariants,
 } from '../../domain/run/app-report.ts';
-import type { RecordedViolation, TrialFacts } from '../record/trial.ts';
+import type { AcceptedRisk, RecordedViolation, TrialFacts } from '../record/trial.ts';
 import type { SerialRule, OperationRecord } from '../record/result.ts';
 import { endedWritingSession, isLedAgain } from './interruptions.ts';
-import { exercisedInvariants, leaseViolations, takesLiveLock } from './lock-invariants.ts';
+import {
+  exercisedInvariants,
+  judgeMutualWait,
+  judgeOrphanedLock,
+  judgeSkippedRelease,
+  leaseViolations,
+  takesLiveLock,
+} from './lock-invariants.ts';
 import { codeText, isError } from './outcomes.ts';
 import { mayRunAgain } from './participation.ts';
 import type { Reference } from './reference.ts';
-import { judgeRule, type InvariantResult } from './serial-rule.ts';
-import { breachesOf, isLackOfProgress, worksWithoutLock } from './contract.ts';
-import { acceptedRisk, asItHappened, hasFault, type Guess } from './actual-fault.ts';
+import { acceptedRisk, undecidedBy, type Guess } from './guess.ts';
+import type { InvariantResult } from './invariant-result.ts';
+import { isLackOfProgress } from './progress.ts';
+import { judgeTimedWait } from './wait-timeout.ts';
+import { judgeRule } from './serial-rule.ts';
+import { breachesOf, worksWithoutLock } from './contract.ts';
+import { asItHappened, hasFault } from './actual-fault.ts';
 import { isUnder } from '../../domain/run/app-faults.ts';
 import { testTraitsOf } from '../../domain/faults/table.ts';
 
@@ -27,6 +38,8 @@ export interface TrialVerdict extends Pick<
   /** The fault under which it was judged. */
   readonly fault: TrialFacts['fault'];
   readonly violations: readonly RecordedViolation[];
+  /** The entries of `tolerate` that apply to its violations. */
+  readonly accepted: readonly AcceptedRisk[];
   /** The invariants that the trial could have violated. */
   readonly exercised: readonly string[];
   readonly warnings: readonly string[];
@@ -45,13 +58,14 @@ export function judgeTrial(
   reference: Reference,
   reveal: Reveal = (cell) => `(digest ${cell.slice(0, 10)})`,
 ): TrialVerdict {
-  const judge = (facts: TrialFacts): TrialVerdict => judgeFacts(facts, reference, reveal);
+  const judge = (facts: TrialFacts): TrialVerdict =>
+    judgeFacts({ facts, planned: recorded.fault }, reference, reveal);
   const hasDamage = (facts: TrialFacts): boolean => judge(facts).violations.some(concernsData);
   const { facts, guess } = asItHappened(recorded, reference.baseline.lock, hasDamage);
   const verdict = judge(facts);
   if (guess === undefined) return verdict;
-  const ifRight = failuresOf(verdict, recorded);
-  const ifWrong = failuresOf(judge(guess.otherwise), recorded);
+  const ifRight = failuresOf(verdict);
+  const ifWrong = failuresOf(judge(guess.otherwise));
   const undecided = [...ifRight, ...ifWrong].filter(({ invariant }) =>
     [ifRight, ifWrong].some((all) => !all.some((one) => one.invariant === invariant)),
   );
@@ -63,40 +77,48 @@ function concernsData({ kind }: RecordedViolation): boolean {
 }
 
 /** The damage that the file does not accept. */
-function failuresOf(
-  { violations, fault: actual }: TrialVerdict,
-  { tolerate = [], fault: planned }: TrialFacts,
-): readonly RecordedViolation[] {
+function failuresOf({ violations, accepted }: TrialVerdict): readonly RecordedViolation[] {
   return violations
     .filter(concernsData)
-    .filter(({ invariant }) => !acceptedRisk(tolerate, invariant, { actual, planned }));
+    .filter(({ invariant }) => !accepted.some((risk) => risk.invariant === invariant));
 }
 
 function withUndecided(
   verdict: TrialVerdict,
   undecided: readonly RecordedViolation[],
-  { claim, hint }: Guess,
+  guess: Guess,
 ): TrialVerdict {
   const [first] = undecided;
   if (first === undefined) return verdict;
   const isDecided = (name: string): boolean => undecided.every((one) => one.invariant !== name);
   const violations = verdict.violations.filter(({ invariant }) => isDecided(invariant));
-  const message = `cannot decide invariant ${first.invariant}: it was not satisfied (${first.detail}). The result depends on whether ${claim}`;
   return {
     ...verdict,
     outcome: violations.length > 0 ? 'violated' : 'inconclusive',
-    problem: { code: 'invariant-unchecked', message, hint },
+    problem: undecidedBy(guess, first),
     violations,
     exercised: verdict.exercised.filter(isDecided),
     warnings: [],
   };
 }
 
-function judgeFacts(facts: TrialFacts, reference: Reference, reveal: Reveal): TrialVerdict {
+function judgeFacts(
+  { facts, planned }: { readonly facts: TrialFacts; readonly planned: TrialFacts['fault'] },
+  reference: Reference,
+  reveal: Reveal,
+): TrialVerdict {
   const { lock, renewals } = reference.baseline;
-  const judgements = judgementsOf(facts, reference, reveal);
   const isProven = (invariant: string): boolean =>
     lock !== 'guessed' || !lockInvariants.includes(invariant);
+  const riskOf = ({ invariant }: RecordedViolation): AcceptedRisk | undefined =>
+    acceptedRisk(facts.tolerate ?? [], invariant, { actual: facts.fault, planned });
+  const judgements = judgementsOf(facts, reference, reveal).map((one): InvariantResult => {
+    const { violation, guess } = one;
+    if (violation === undefined || guess === undefined || !isProven(violation.invariant))
+      return one;
+    // An accepted risk needs no decision.
+    return riskOf(violation) ? { violation } : { problem: undecidedBy(guess, violation) };
+  });
   const found = judgements.flatMap(({ violation }) => violation ?? []);
   const all = [...found, ...leaseViolations(facts)].filter(({ invariant }) => isProven(invariant));
   const violations = all.filter(
@@ -116,6 +138,7 @@ function judgeFacts(facts: TrialFacts, reference: Reference, reveal: Reveal): Tr
     ...(violations.length > 0 && { outcome: 'violated' }),
     need: endedWritingSession(facts) ? 'crash' : facts.ending.need,
     violations,
+    accepted: violations.flatMap((one) => riskOf(one) ?? []),
     exercised: [
       ...new Set([
         ...tested.filter(
@@ -136,8 +159,10 @@ function endingOf(
   judgements: readonly InvariantResult[],
 ): Pick<TrialVerdict, 'outcome' | 'note' | 'problem'> {
   const open = judgements.find((one) => one.problem !== undefined)?.problem;
-  if (open === undefined || problem !== undefined) return { outcome, note, problem };
-  return { outcome: 'inconclusive', problem: open };
+  if (problem !== undefined) return { outcome, note, problem };
+  if (open !== undefined) return { outcome: 'inconclusive', problem: open };
+  const unreached = judgements.find((one) => one.unreached !== undefined)?.unreached;
+  return unreached === undefined ? { outcome, note } : { outcome: 'not-reached', note: unreached };
 }
 
 function judgementsOf(
@@ -156,7 +181,7 @@ function judgementsOf(
       ? { ...rule, under: [facts.fault] }
       : rule,
   );
-  const ofData = [
+  const ofData: readonly InvariantResult[] = [
     ...observed.filter(({ violation }) => violation.kind !== 'lock'),
     ...rules.map((rule) => judgeRule(rule, facts, reference, reveal)),
   ].map((one) => (facts.ending.unfinished === true ? despiteMissingWork(one, facts) : one));
@@ -166,12 +191,17 @@ function judgementsOf(
       judgeReruns(facts, reference),
       ...observed.filter(({ violation }) => takesLiveLock(violation, facts)),
     ];
-  const fails = facts.isStrict === true || ofData.some(({ violation }) => violation);
+  const fails =
+    facts.isStrict === true || ofData.some(({ violation, guess }) => violation && !guess);
   return [
     ...ofData,
     ...judgeErrors(facts, reference),
     ...observed.filter(({ violation }) => violation.kind === 'lock'),
-    ...breaches.map((violation) => (fails ? { violation } : harmlessBreach(violation))),
+    ...(fails ? breaches : breaches.map(harmlessBreach)),
+    judgeTimedWait(facts),
+    judgeSkippedRelease(facts),
+    judgeOrphanedLock(facts),
+    judgeMutualWait(facts),
     judgeReruns(facts, reference),
     facts.ending.outcome !== 'passed' ||
     isLedAgain(facts.events, facts.requests, reference.baseline.leaderWork)
@@ -182,17 +212,18 @@ function judgementsOf(
 
 /** Unfinished work is not damage, but it cannot explain a duplicate. */
 function despiteMissingWork(
-  { violation }: InvariantResult,
+  { violation, guess }: InvariantResult,
   { ending }: TrialFacts,
 ): InvariantResult {
-  if (violation === undefined || violation.kind === 'at-most-once') return { violation };
+  if (violation === undefined || violation.kind === 'at-most-once') return { violation, guess };
   const warning = `${violation.invariant} was not satisfied, but the work was unfinished: ${ending.note ?? ''}`;
   return { warning };
 }
 
 /** The program may be correct without its lock. */
-function harmlessBreach({ detail, cause }: RecordedViolation): InvariantResult {
-  return { breach: cause, warning: `${detail}, but no invariant showed any damage` };
+function harmlessBreach({ violation, guess }: InvariantResult): InvariantResult {
+  const warning = `${violation?.detail ?? ''}, but no invariant showed any damage`;
+  return guess === undefined ? { breach: violation?.cause, warning } : { warning };
 }
 
 const leaderless: AppProblem = {

@@ -3,6 +3,8 @@ import { formatDuration } from '../../domain/duration.ts';
 import type { BuiltInInvariant } from '../../domain/run/app-report.ts';
 import { databaseLock, type RecordedViolation, type TrialFacts } from '../record/trial.ts';
 import { requestedLeaseMs } from '../record/requested-lease.ts';
+import { lagGuess } from './guess.ts';
+import type { InvariantResult } from './invariant-result.ts';
 import { refusedRenewals } from './renewals.ts';
 
 /** A deadline in the value of a lock is rounded up. */
@@ -29,6 +31,46 @@ export function leaseViolations({
       cause: { code: 'lease-too-long', text },
     },
   ];
+}
+
+/** A lock that stays behind after an error is a violation if it outlasts the limit, and otherwise advice. */
+export function judgeSkippedRelease(facts: TrialFacts): InvariantResult {
+  const { observation, timing } = facts;
+  if (observation?.kind !== 'skipped-release') return {};
+  const { lock, after, leftMs, heldMs } = observation;
+  const text = `A did not release the lock after ${after} failed.`;
+  if (heldMs === undefined && (leftMs ?? Infinity) <= (timing?.maxLeftBehindMs ?? 0))
+    return {
+      warning: `A did not release ${lock} after an error, so others must wait for its lease`,
+    };
+  const left = leftMs === undefined ? 'without an expiry' : `for ${formatDuration(leftMs)}`;
+  const detail =
+    heldMs === undefined
+      ? `A left ${lock} behind ${left}`
+      : `A still held ${lock} ${formatDuration(heldMs)} after the error`;
+  const cause = { code: 'release-skipped', text } as const;
+  return {
+    violation: { invariant: 'lock-released', kind: 'lock', detail, cause },
+    guess: lagGuess(facts, heldMs ?? Infinity),
+  };
+}
+
+export function judgeOrphanedLock(facts: TrialFacts): InvariantResult {
+  if (facts.observation?.kind !== 'orphaned-lock') return {};
+  const { lock, forMs } = facts.observation;
+  const detail = `A kept ${lock} alive for ${formatDuration(forMs)} after the lost reply, and neither used nor released it`;
+  return {
+    violation: { invariant: 'lock-expires', kind: 'lock', detail },
+    guess: lagGuess(facts, forMs),
+  };
+}
+
+/** A mutual wait that ends is no deadlock if both instances then succeed, as after a back-off. */
+export function judgeMutualWait({ mutualWait, instances = {} }: TrialFacts): InvariantResult {
+  if (mutualWait === undefined) return {};
+  return Object.values(instances).some(({ failed }) => failed)
+    ? { violation: mutualWait }
+    : { warning: `${mutualWait.detail}. One of them gave way, and neither failed` };
 }
 
 /**

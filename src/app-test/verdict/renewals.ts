@@ -7,9 +7,6 @@ import {
 } from '../record/trial.ts';
 import { testTraitsOf } from '../../domain/faults/table.ts';
 
-/** A renewal that took longer was delayed. */
-const maxPromptRenewalMs = 200;
-
 /** A lock without an expiry is lost when a rival reclaims it from a holder that has stopped its heartbeats. */
 export function wasLost({ end, expires }: RecordedGrant, { fault }: TrialFacts): boolean {
   return (
@@ -98,7 +95,7 @@ function isStepUnderWay(
   const { instance, arrivedMs, reply } = renewal;
   const { arrivedMs: beganMs = Infinity, atMs: endedMs = 0 } =
     work.findLast((one) => one.arrivedMs < arrivedMs) ?? {};
-  if (mayBeOvertaken(renewal, facts) || endedMs > arrivedMs) return true;
+  if (renewal.overtaken === true || endedMs > arrivedMs) return true;
   // After a resumption, a renewal gets an error only if an earlier trial saw the work wait for its answer.
   if (reply?.injected === true) return false;
   const resumption = facts.events.find((one) => one.instance === instance && one.kind === 'resume');
@@ -110,14 +107,6 @@ function isFailedRenewal(
   renewals: readonly string[],
 ): boolean {
   return reply?.injected === true && renewals.includes(signature);
-}
-
-/** A write can be stuck behind a delayed renewal on its connection. Only `pause` finds out whether it was. */
-function mayBeOvertaken(
-  { overtaken, atMs, arrivedMs }: RecordedRequest,
-  { fault }: TrialFacts,
-): boolean {
-  return overtaken ?? (fault !== 'pause' && atMs - arrivedMs > maxPromptRenewalMs);
 }
 
 export function ignoredRenewalText(

@@ -2,25 +2,18 @@
 import { listOf } from '../../domain/amount.ts';
 import { isUnder } from '../../domain/run/app-faults.ts';
 import type { AppProblem } from '../../domain/run/app-report.ts';
-import type { ViolationCause } from '../../domain/run/violation.ts';
 import type { SerialRule } from '../record/result.ts';
-import type { RecordedViolation, TrialFacts } from '../record/trial.ts';
+import type { TrialFacts } from '../record/trial.ts';
 import { hasFault, staleWorkers } from './actual-fault.ts';
 import type { Reveal } from './differences.ts';
 import { incomparableKeys, keyNames, spacedRunsFor } from './expired-keys.ts';
+import { errorLogs } from './error-logs.ts';
+import type { InvariantResult } from './invariant-result.ts';
+import { notIgnored } from './tables.ts';
 import { endedWritingSession } from './interruptions.ts';
 import type { Reference } from './reference.ts';
 import { responseFields, serialViolation, undecidedProblem } from './serial-findings.ts';
 import { judgeSerial, SerialCheck } from './serial.ts';
-
-/** What one invariant contributes. */
-export interface InvariantResult {
-  readonly checked?: string;
-  readonly violation?: RecordedViolation | undefined;
-  readonly problem?: AppProblem;
-  readonly warning?: string | readonly string[];
-  readonly breach?: ViolationCause | undefined;
-}
 
 export function judgeRule(
   rule: SerialRule,
@@ -32,7 +25,7 @@ export function judgeRule(
   if (result?.changes === undefined || !reference.seesWork(rule.ignore)) return {};
   const trial = { result, oneProcess, hasFault: hasFault(facts), stale: staleWorkers(facts) };
   const compare = (): InvariantResult =>
-    compareDespiteExpiry(new SerialCheck(rule, trial, reference), facts, reveal);
+    compareLikeWithLike(new SerialCheck(rule, trial, reference), facts, reveal);
   if (isUnder(rule, endedWritingSession(facts) ? 'crash' : fault)) return compare();
   if (facts.needsSerialData !== true) return {};
   const compared = compare();
@@ -47,40 +40,62 @@ function uncheckedDifference({ name, under }: SerialRule, fault: string): AppPro
   };
 }
 
-/** An expired key may differ. All other data must equal a serial run. */
-function compareDespiteExpiry(
+/** An expired key, and the log of an injected error, may differ. All other data must equal a serial run. */
+function compareLikeWithLike(
   check: SerialCheck,
   facts: TrialFacts,
   reveal: Reveal,
 ): InvariantResult {
   const { rule, trial, reference } = check;
   const whole = compareWithSerial(check, facts, reveal);
-  const expired =
-    (whole.violation ?? whole.problem) ? incomparableKeys(trial.result, reference) : [];
-  if (expired.length === 0) return whole;
-  const rest = new SerialCheck(rule, { ...trial, expired }, reference);
+  if ((whole.violation ?? whole.problem) === undefined) return whole;
+  const [expired, logs] = [incomparableKeys(trial.result, reference), errorLogs(facts, reference)];
+  if (expired.length + logs.length === 0) return whole;
+  const rest = new SerialCheck(rule, { ...trial, leftOut: [...expired, ...logs] }, reference);
+  // A table that has all the work is no log.
+  if (logs.length > 0 && !rest.seesWork) return whole;
   const compared = compareWithSerial(rest, facts, reveal);
-  if (compared.violation !== undefined) return compareWithSpaced(rest, facts, reveal) ?? compared;
-  const warning = `${rule.name} left out ${listOf(keyNames(expired))}, which had expired. If that is expected, as for a cache, no action is needed`;
+  if (compared.violation !== undefined) return compareWithSpaced(rest, compared, facts, reveal);
+  const leftOut = (tables: typeof logs, reason: string): readonly string[] =>
+    tables.length === 0 ? [] : [`${rule.name} left out ${listOf(keyNames(tables))}, ${reason}`];
+  const warning = [
+    ...leftOut(
+      expired,
+      'which had expired. If that is expected, as for a cache, no action is needed',
+    ),
+    ...leftOut(logs, 'where an instance logged the error that fencepost gave it'),
+  ];
   return rest.seesWork
     ? { ...compared, warning: [compared.warning ?? [], warning].flat() }
     : { warning };
 }
 
-/** After a cooldown, a program rightly does its work again. @returns undefined unless such a run explains the trial */
+/**
+ * After a cooldown, a program rightly does its work again. A "done" marker that expires too soon
+ * looks the same, so only the file can say which it is.
+ * @param violated the result without the serial runs that waited for the expiry
+ */
 function compareWithSpaced(
   { rule, trial, reference }: SerialCheck,
+  violated: InvariantResult,
   facts: TrialFacts,
   reveal: Reveal,
-): InvariantResult | undefined {
+): InvariantResult {
   const spacedRuns = spacedRunsFor(trial.result, reference);
-  if (spacedRuns.length === 0) return undefined;
+  if (spacedRuns.length === 0) return violated;
   const check = new SerialCheck(rule, { ...trial, spacedRuns }, reference);
   const compared = compareWithSerial(check, facts, reveal);
-  if (compared.violation !== undefined) return undefined;
+  if (compared.violation !== undefined) return violated;
   if (compared.problem !== undefined) return compared;
-  const keys = listOf(keyNames(spacedRuns.flatMap(({ afterExpiryOf = [] }) => afterExpiryOf)));
-  const warning = `${rule.name} matched only a serial run whose second operation began after ${keys} had expired. It does not check the time between the writes. If the work must happen only once, or once per period, add an invariant that says so`;
+  const expired = spacedRuns.flatMap(({ afterExpiryOf = [] }) => afterExpiryOf);
+  const keys = keyNames(expired);
+  const isUndeclared = notIgnored(rule.cooldowns ?? []);
+  if (expired.every((key) => isUndeclared(key))) {
+    const claim = `the work may happen again once ${listOf(keys)} has expired`;
+    const hint = `If it may, add to ${rule.name}: cooldowns: ${JSON.stringify(keys)}. If not, the key expires too soon.`;
+    return { violation: violated.violation, guess: { claim, hint } };
+  }
+  const warning = `${rule.name} matched only a serial run whose second operation began after ${listOf(keys)} had expired. It does not check the time between the writes`;
   return { ...compared, warning: [compared.warning ?? [], warning].flat() };
 }
 

@@ -29,8 +29,8 @@ export interface SerialTrial extends JudgedTrial {
   readonly hasFault: boolean;
   /** These worked after their lease. Many clients then throw at the release, which undoes nothing. */
   readonly stale?: readonly InstanceName[];
-  /** The keys that are not compared, because their TTL ran out. */
-  readonly expired?: readonly TableName[];
+  /** What is not compared: keys whose TTL ran out, and logs of an injected error. */
+  readonly leftOut?: readonly TableName[];
   /** Further serial runs that it may equal. */
   readonly spacedRuns?: readonly SerialRun[];
 }
@@ -124,8 +124,8 @@ export class SerialCheck {
     this.rule = rule;
     this.trial = trial;
     this.reference = reference;
-    const [isInRule, expired] = [notIgnored(rule.ignore), new Set(trial.expired?.map(idOf))];
-    this.#covers = (table, column) => isInRule(table, column) && !expired.has(idOf(table));
+    const [isInRule, leftOut] = [notIgnored(rule.ignore), new Set(trial.leftOut?.map(idOf))];
+    this.#covers = (table, column) => isInRule(table, column) && !leftOut.has(idOf(table));
     // A write to what the rule ignores is no work.
     const kinds = new WriteKinds(reference, trial.result, this.#covers, 'nothing');
     this.participation = new Participation(reference, trial, this.#covers, kinds);

@@ -13,10 +13,11 @@ export function withoutUnusedFaults(test: TestFacts): TestFacts {
     const reason = first?.note ?? whyNoTrial(fault);
     return { fault, reason, lacksPermission: false };
   });
-  // Most programs never wait, and a default test needs no line about that.
+  // A program that never waits has no gap in `waiter`. One without a lock has none in its client.
   const isWorthNaming = (fault: string): boolean =>
     !isDefault ||
     testTraitsOf(fault).mayBeLeftOut !== 'always' ||
+    (test.lock.names.length > 0 && testTraitsOf(fault).need !== 'wait') ||
     test.trials.some((trial) => trial.fault === fault);
   return {
     ...test,

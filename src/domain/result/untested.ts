@@ -24,8 +24,10 @@ function whyUntested(fault: string, trials: readonly TrialReport[]): AppProblem 
 
 /** For a fault that applies only to some programs. */
 export function whyNoTrial(fault: string): string {
-  return testTraitsOf(fault).need === 'wait'
-    ? 'the program was not seen to wait for its lock'
+  const { need } = testTraitsOf(fault);
+  if (need === 'wait') return 'the program was not seen to wait for its lock';
+  return need === 'failed-request'
+    ? 'it requires a job, or a request, that works under the lock (for other programs, use --fault error)'
     : 'it requires a job, or a request, that works under a lease and then releases it';
 }
 

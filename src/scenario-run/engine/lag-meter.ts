@@ -2,6 +2,7 @@
  * Measures scheduler lag from this process's event loop and from the heartbeats of workers that no
  * fault silences. A verdict is unreliable if the machine stalls for much of a lease.
  */
+import { EventLoopLag } from '../../platform/event-loop-lag.ts';
 import type { Actor } from '../workers/actor.ts';
 
 export interface SilentTime {
@@ -10,21 +11,10 @@ export interface SilentTime {
   readonly toNs: bigint;
 }
 
-interface Stall {
-  readonly atMs: number;
-  readonly lateMs: number;
-}
-
-const resolutionMs = 10;
 const gapsKept = 50;
 
 export class LagMeter {
-  readonly #timer = setInterval(() => {
-    this.#tick();
-  }, resolutionMs).unref();
-  #lastTickMs = performance.now();
-  #maxMs = 0;
-  readonly #stalls: Stall[] = [];
+  readonly #eventLoop = new EventLoopLag();
   readonly #heartbeatEveryMs: number;
   readonly #gaps: SilentTime[] = [];
 
@@ -35,36 +25,18 @@ export class LagMeter {
 
   /** The longest delay in ms; gaps that overlap a silencing fault do not count. */
   stop(silent: readonly SilentTime[]): number {
-    clearInterval(this.#timer);
-    this.#tick();
+    const ownMs = this.#eventLoop.stop();
     const late = this.#gaps
       .filter((gap) => !silent.some((time) => overlaps(gap, time)))
       .map(({ fromNs, toNs }) => Number(toNs - fromNs) / 1e6 - this.#heartbeatEveryMs);
-    return Math.round(Math.max(this.#maxMs, ...late));
+    return Math.round(Math.max(ownMs, ...late));
   }
 
   /**
    * The largest sum of event loop delays in any `windowMs` period, excluding normal timer jitter.
    */
   totalWithin(windowMs: number): number {
-    const window: Stall[] = [];
-    let [sumMs, maxMs] = [0, 0];
-    for (const stall of this.#stalls) {
-      window.push(stall);
-      sumMs += stall.lateMs;
-      while ((window[0] ?? stall).atMs < stall.atMs - windowMs)
-        sumMs -= window.shift()?.lateMs ?? 0;
-      maxMs = Math.max(maxMs, sumMs);
-    }
-    return Math.round(maxMs);
-  }
-
-  #tick(): void {
-    const nowMs = performance.now();
-    const lateMs = nowMs - this.#lastTickMs - resolutionMs;
-    this.#lastTickMs = nowMs;
-    this.#maxMs = Math.max(this.#maxMs, lateMs);
-    if (lateMs > resolutionMs) this.#stalls.push({ atMs: nowMs, lateMs });
+    return this.#eventLoop.totalWithin(windowMs);
   }
 
   #listen(actor: Actor): void {

@@ -262,7 +262,7 @@ function replyOf(frame: Buffer, { request: { text }, setOptions }: Pending): Wir
   const [, error] = /^-([A-Z]*)/.exec(head) ?? [];
   if (error !== undefined) {
     const resend = error === 'NOSCRIPT' || redirection.test(head);
-    return { text: `error ${error}`, status: resend ? 'resend' : 'rejected' };
+    return { text: `error ${error}`, status: resend ? 'resend' : 'rejected', isError: true };
   }
   const isNil = /^(?:[$*]-1|_)/.test(head);
   if (isNil || text.startsWith('SET ')) {

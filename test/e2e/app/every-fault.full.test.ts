@@ -1,7 +1,9 @@
 /** A correct program passes one trial of each fault of `test`, with evidence that the fault took effect. */
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { AppFaultName } from '../../../src/domain/run/app-faults.ts';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import { readRecords, saveRecords } from '../../helpers/known-verdicts.ts';
 import { appFile } from '../../helpers/live-runs.ts';
 import { nsClusterForTest } from '../../helpers/nscluster-runs.ts';
 import { expectExit, mailer, fixture } from './harness.ts';
@@ -27,13 +29,20 @@ function expectProven({ trials }: Pick<AppReport, 'trials'>, fault: AppFaultName
   expect(new Set(trial?.evidence.map(({ holds }) => holds))).toEqual(new Set([true]));
 }
 
+/** WRITE_FIXTURES=1 saves the trials for the unit tests of the verdict. */
+function save([first = '']: readonly string[], runFolder: string) {
+  if (process.env.WRITE_FIXTURES === '1') saveRecords(`faults/${first}`, readRecords(runFolder));
+}
+
 test.each(programs)('proves %j', async (faults, program) => {
   const report = await expectExit(0, program, ...oneTrialOf(faults.join()));
   for (const fault of faults) expectProven(report, fault);
+  save(faults, join(report.out, 'latest'));
 });
 
 test.runIf(process.getuid?.() === 0)('as root: partition is proven', async () => {
   const cluster = await nsClusterForTest('etcd');
   const args = [appFile(cluster.folder, mailerOn('etcd')), ...oneTrialOf('partition')];
   expectProven(await cluster.expectExit(0, 'test', ...args, '--allow', 'partition'), 'partition');
+  save(['partition'], join(cluster.folder, 'fencepost-runs/latest'));
 });

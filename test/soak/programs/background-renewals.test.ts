@@ -29,10 +29,10 @@ it.each([false, true])(
 );
 
 it.each([
-  ['renews-rarely', 'renews'],
-  ['renews-rarely renews-once', 'ineffective'],
-])('waits for the second renewal: %s', async (variant, renewal) => {
-  const { answers } = await expectExit(0, renewingClient(variant), ...firstTrial);
+  ['renews-rarely', 'renews', 0],
+  ['renews-rarely renews-once', 'ineffective', 1],
+])('waits for the second renewal: %s', async (variant, renewal, exitCode) => {
+  const { answers } = await expectExit(exitCode, renewingClient(variant), ...firstTrial);
   expect(answers?.renewal).toBe(renewal);
 });
 

@@ -87,16 +87,14 @@ it.each([
 );
 
 it.each([
-  ['never-releases', 1],
+  ['never-releases', 3],
   ['never-releases atomic', 0],
 ])(
   'reports the wait for the lock of a job that has exited: %s exits %i',
   async (variant, exitCode) => {
-    const { answers } = await expectExit(exitCode, renewingClient(variant), ...noPairs);
-    expect(answers?.client).toMatchObject({
-      verdict: 'violated',
-      causes: [{ code: 'unused-lock' }],
-    });
+    const { trials } = await expectExit(exitCode, renewingClient(variant), ...noPairs);
+    const remarks = trials.flatMap(({ warnings = [], problem }) => [...warnings, problem?.message]);
+    expect(remarks.join()).toContain('only when its lease ended');
   },
 );
 

@@ -29,17 +29,10 @@ it('waits for the lease if the fencing counter expires with it', async () => {
   expect(findings[0]?.summary).toMatch(/tokens expired/);
 });
 
-it('warns of work that a serial run also repeats once its marker has expired', async () => {
-  const { trials } = await expectExit(
-    0,
-    scoredLock('marker-expires'),
-    ...firstPause,
-    '--max-pairs',
-    '0',
-  );
-  expect(trials.flatMap(({ warnings = [] }) => warnings).join()).toContain(
-    'after granted had expired',
-  );
+it('asks whether work may be repeated once its marker has expired', async () => {
+  const spec = scoredLock('marker-expires');
+  const { problems } = await expectExit(3, spec, ...firstPause, '--max-pairs', '0');
+  expect(problems.map(({ hint }) => hint).join()).toContain('cooldowns: ["granted"]');
 });
 
 it('finds that repeated work if an invariant forbids it', async () => {
@@ -56,7 +49,10 @@ it('finds that repeated work if an invariant forbids it', async () => {
 function expiringKeys(variant: string) {
   const spec = scoredLock();
   const command = [process.execPath, fixture('expiring-keys.js'), ...variant.split(' ')];
-  return { ...spec, app: { ...spec.app, command } };
+  const invariants = spec.invariants.map(({ serial }) => ({
+    serial: { ...serial, cooldowns: ['cooldown'] },
+  }));
+  return { ...spec, app: { ...spec.app, command }, invariants };
 }
 
 const afterLease = ['--fault', 'pause', '--fault', 'slow-holder', '--max-pairs', '0'];

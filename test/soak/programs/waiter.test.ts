@@ -55,7 +55,6 @@ it.each([
   ],
   ['redis', 'sleeps-after-error', 'progress', 'missed-wakeup', atWrite('disconnected')],
   ['redis', 'subscribes-late', 'progress', 'missed-wakeup', atWrite('early-release')],
-  ['redis', 'stale-deadline', 'progress', 'failed-after-wait', ['--fault', 'waiter']],
 ])('on %s, finds %s', async (system, variant, invariant, code, args) => {
   const { findings, answers } = await expectExit(1, waiter(system, variant), ...args);
   const finding = findings.find((one) => one.invariant === invariant);
@@ -64,6 +63,11 @@ it.each([
   const codes = variant === 'no-owner-check' ? [code, 'continued-after-error'] : [code];
   expect(answers?.client.verdict).toBe('violated');
   expect(answers?.client.causes.map((cause) => cause.code)).toEqual(codes);
+});
+
+it('cannot tell why a client fails after a long wait', async () => {
+  const { problems } = await expectExit(3, waiter('redis', 'stale-deadline'), '--fault', 'waiter');
+  expect(problems.map(({ hint }) => hint).join()).toContain('invariant: progress, fault: waiter');
 });
 
 it.each([

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { TrialFacts } from '../../../src/app-test/record/trial.ts';
 import type { FinishedTrial } from '../../../src/app-test/strategies/strategy.ts';
 import { needsRepeat } from '../../../src/app-test/sweep/repeats.ts';
-import { acceptedRisk } from '../../../src/app-test/verdict/actual-fault.ts';
+import { acceptedRisk } from '../../../src/app-test/verdict/guess.ts';
 import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
 import { Reference } from '../../../src/app-test/verdict/reference.ts';
 import { request, trialFacts } from './fake-executor.ts';
@@ -83,6 +83,25 @@ describe('a delay that has become a timeout', () => {
       return needsRepeat({ report, outcome: ending } as unknown as FinishedTrial, []);
     };
     expect([repeats(lostUpdate), repeats(intact)]).toEqual([false, true]);
+  });
+});
+
+describe('a holder that renews, and loses its lock without a fault', () => {
+  const lapsed = (lagMs: number, fault = 'pause') =>
+    judged(intact, {
+      ...{ fault: 'slow-holder', observed, observation: { kind: 'stopped-renewing' } },
+      grants: [{ instance: 'A', name: 'lock:pay', fromMs: 0, toMs: 5000, end: 'expired' }],
+      timing: { leaseMs: 3000, workMs: 10, maxLeftBehindMs: 60_000, lagMs },
+      tolerate: [{ invariant: 'paid-once', fault }],
+    });
+
+  it('is covered by a tolerated slow holder, but not by a tolerated pause', () => {
+    expect(lapsed(0)).toMatchObject({ outcome: 'violated', accepted: [] });
+    expect(lapsed(0, 'slow-holder').accepted).toHaveLength(1);
+  });
+
+  it('is not convicted on a machine that stalled', () => {
+    expect(lapsed(2000)).toMatchObject({ outcome: 'inconclusive', violations: [] });
   });
 });
 

@@ -28,6 +28,7 @@ test.each([
 
 test.each([
   ['left the same data', ['attempts'], 25, 'passed'],
+  ['left the same data, but the key is no declared cooldown', ['attempts'], 25, 'inconclusive'],
   ['left other data', ['attempts'], 30, 'violated'],
   ['also outlasted another key', ['attempts', 'marker'], 25, 'violated'],
   ['saw no key expire', [], 25, 'violated'],
@@ -37,9 +38,11 @@ test.each([
   const afterExpiryOf = names.map((name) => ({ channel: 'db', name }));
   const spacedRuns = [{ ...withBalance(value), order: 'AB', afterExpiryOf } as const];
   const result = { ...withBalance(25), expired: [{ channel: 'db', name: 'attempts' }] };
+  const cooldowns = outcome === 'inconclusive' ? ['other'] : ['att*'];
+  const serial = reference.baseline.serial.map((rule) => ({ ...rule, cooldowns }));
   const verdict = judgeTrial(
     trialFacts({ result }),
-    new Reference({ ...reference.baseline, spacedRuns }),
+    new Reference({ ...reference.baseline, serial, spacedRuns }),
   );
   expect(verdict.outcome).toBe(outcome);
 });

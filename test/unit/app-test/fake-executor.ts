@@ -122,7 +122,7 @@ export function play(
   const actions: Action[] = [];
   const script = strategyOf(plan.fault).run(plan, facts);
   for (let step = script.next(); ; step = script.next(state)) {
-    if (step.done === true) return { ...step.value, schedule, actions };
+    if (step.done === true) return { ...step.value, schedule, actions, state };
     const name = describe(step.value);
     const times = schedule.filter((one) => one === name).length;
     const change = [reactions[name] ?? []].flat()[times] ?? usualChange(step.value, state);

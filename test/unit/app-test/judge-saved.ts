@@ -1,28 +1,58 @@
 import { explain } from '../../../src/app-test/explain/explain.ts';
+import { findingsOf } from '../../../src/app-test/explain/findings.ts';
+import { maskedWorkProblem } from '../../../src/app-test/verdict/masked-work.ts';
+import { withTestOutcome } from '../../../src/domain/result/of-test.ts';
+import type { TestFacts } from '../../../src/domain/result/test-facts.ts';
+import type { BaselineRecord } from '../../../src/app-test/record/result.ts';
+import { getOrInsert } from '../../../src/domain/get-or-insert.ts';
 import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
 import { Reference } from '../../../src/app-test/verdict/reference.ts';
 import type { TrialReport } from '../../../src/domain/run/app-report.ts';
 import type { SavedTest } from '../../helpers/known-verdicts.ts';
 
+/** A reference takes long to build. */
+const references = new WeakMap<BaselineRecord, Reference>();
+
+function referenceOf(baseline: BaselineRecord, change: object) {
+  if (Object.keys(change).length === 0)
+    return getOrInsert(references, baseline, () => new Reference(baseline));
+  const serial = baseline.serial.map((rule) => ({ ...rule, ...change }));
+  return new Reference({ ...baseline, serial });
+}
+
 /** Judges and explains each saved trial. @param change replaces keys of every `serial` invariant */
 export function judgeSaved({ trials, baselines }: SavedTest, change: object = {}) {
-  const references = new Map(
-    Object.entries(baselines).map(([path, baseline]) => {
-      const serial = baseline.serial.map((rule) => ({ ...rule, ...change }));
-      return [path, new Reference({ ...baseline, serial })];
-    }),
+  const byPath = new Map(
+    Object.entries(baselines).map(([path, baseline]) => [path, referenceOf(baseline, change)]),
   );
   return trials.map((trial) => {
-    const reference = references.get(trial.baseline);
+    const reference = byPath.get(trial.baseline);
     if (reference === undefined) throw new Error(`${trial.baseline} was not saved`);
     const verdict = judgeTrial(trial, reference);
     const explanation = explain({ ...trial, violations: verdict.violations }, reference);
+    const violations = explanation.violations.map((one) => ({
+      ...one,
+      tolerated: verdict.accepted.some((risk) => risk.invariant === one.invariant) ? '' : undefined,
+    }));
+    const { id, fault, evidence } = trial;
     return {
-      ...verdict,
-      ...explanation,
-      id: trial.id,
-      fault: trial.fault,
-      point: {},
+      ...{ ...verdict, ...explanation, violations },
+      ...{ id, fault, evidence, point: {} },
     } as unknown as TrialReport;
   });
+}
+
+/** The report of a test with these trials. Its exit code comes from the same code as a real one. */
+export function reportOfSaved(saved: SavedTest, change: object = {}) {
+  const { faults, baselines } = saved;
+  const trials = judgeSaved(saved, change);
+  const problems = Object.values(baselines).flatMap(
+    (one) => maskedWorkProblem(referenceOf(one, {}), faults) ?? [],
+  );
+  const facts = {
+    ...{ name: 'saved', runId: 'saved', tool: 'saved', lock: { system: 'none', names: [] } },
+    ...{ faults, skippedFaults: [], invariants: [], points: [], planned: [], confirmations: [] },
+    ...{ trials, findings: findingsOf(trials, ''), problems },
+  } as unknown as TestFacts;
+  return withTestOutcome(facts, { isInterrupted: false, undoFailed: false });
 }

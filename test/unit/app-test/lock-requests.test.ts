@@ -1,39 +1,10 @@
 /** The rules for trials of the lock client, and for trials that leave their plan. */
 import { expect, it } from 'vitest';
 import { causeLine } from '../../../src/app-test/instance/failure-output.ts';
-import { missedRelease } from '../../../src/app-test/strategies/handover.ts';
-import type { TrialState } from '../../../src/app-test/strategies/state.ts';
 import { TrialQueue } from '../../../src/app-test/sweep/trial-queue.ts';
 import { plannedId, trialId } from '../../../src/domain/run/app-report.ts';
-import { point, program, request } from './fake-executor.ts';
+import { point } from './fake-executor.ts';
 import { tester, type Program } from './serial-tester.ts';
-
-const work = (atMs: number) => request('UPDATE', { guarded: true, atMs });
-const attempts = [1, 2, 3, 4].map((second) =>
-  request('SET', { contests: true, atMs: 1000 * second }),
-);
-const subscribed = [{ control: 'subscription' }];
-const gaveUp = { controls: subscribed, failed: true, endedMs: 8000 };
-const leaves = request('DEL', { role: 'lock', lockEffect: 'release', atMs: 100 });
-const blocking = (repliedMs: number) => request('BLPOP', { channel: 'lock', sentMs: 0, repliedMs });
-
-it.each([
-  ['subscribes and times out', { controls: subscribed, failed: true, endedMs: 8000 }, true],
-  ['subscribes and sleeps for a lease', { controls: subscribed, requests: [work(5000)] }, true],
-  ['is refused for a lease', { requests: [...attempts, work(5000)] }, true],
-  ['subscribes and works at once', { controls: subscribed, requests: [work(100)] }, false],
-  ['blocks in the server for a lease', { requests: [blocking(4900), work(5000)] }, true],
-  ['is woken by the server, and is slow', { requests: [blocking(5), work(5000)] }, false],
-  ['backs off for a long time', { requests: [work(9000)] }, false],
-  ['unsubscribes, and is slow to exit', { ...gaveUp, unsubscribedMs: 100 }, false],
-  ['unsubscribes only when it times out', { ...gaveUp, unsubscribedMs: 7900 }, true],
-  ['leaves the queue, and is slow to exit', { ...gaveUp, requests: [leaves] }, false],
-  ['is slow to exit', { failed: true, endedMs: 8000 }, false],
-])('a waiter that %s', (_, B, hasMissed) => {
-  const A = { requests: [work(0), request('DEL', { lockEffect: 'release', atMs: 1 })] };
-  const state = { A, B: { requests: [], ...B } } as unknown as TrialState;
-  expect(missedRelease(state, program()) !== undefined).toBe(hasMissed);
-});
 
 const deposit: Program = (count) => ({ tables: { account: [{ id: 1, balance: 10 * count }] } });
 const usual = { exit: 0, writes: ['account.balance'] };

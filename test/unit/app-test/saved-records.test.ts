@@ -1,22 +1,12 @@
 /** Judges the saved trials of the programs whose right verdicts are known. It starts no server. */
 import { expect, it } from 'vitest';
-import { maskedWorkProblem } from '../../../src/app-test/verdict/masked-work.ts';
-import { Reference } from '../../../src/app-test/verdict/reference.ts';
 import { knownVerdicts, savedRecords, type SavedTest } from '../../helpers/known-verdicts.ts';
-import { judgeSaved } from './judge-saved.ts';
-import { untestedFaults } from '../../../src/domain/result/untested.ts';
+import { reportOfSaved } from './judge-saved.ts';
 
 function judge(saved: SavedTest, change: object = {}) {
-  const verdicts = judgeSaved(saved, change);
-  const violations = verdicts.flatMap((one) => one.violations);
-  const isOpen =
-    Object.values(saved.baselines).some((one) =>
-      maskedWorkProblem(new Reference(one), saved.faults),
-    ) ||
-    verdicts.some(({ problem }) => problem) ||
-    untestedFaults(saved.faults, verdicts).length > 0;
-  const warnings = verdicts.flatMap((one) => one.warnings ?? []);
-  return { violations, warnings, exitCode: violations.length > 0 ? 1 : isOpen ? 3 : 0 };
+  const { trials, exitCode } = reportOfSaved(saved, change);
+  const violations = trials.flatMap((one) => one.violations);
+  return { violations, warnings: trials.flatMap((one) => one.warnings ?? []), exitCode };
 }
 
 it.each(knownVerdicts.map((row) => [row.name, row] as const))('%s', (name, row) => {

@@ -5,6 +5,7 @@ import type { StrategyResult } from '../../../src/app-test/strategies/strategy.t
 import type { AppFaultName } from '../../../src/domain/run/app-faults.ts';
 import { trialId, type TrialReport, type TrialSpec } from '../../../src/domain/run/app-report.ts';
 import { anywhere, lock, play, point, program, request } from './fake-executor.ts';
+import { playAndJudge } from './play-and-judge.ts';
 import { appFaultNames, testTraitsOf } from '../../../src/domain/faults/table.ts';
 
 const update = point('UPDATE');
@@ -173,24 +174,27 @@ describe('error', () => {
   });
 
   test.each([
-    [600_000, 'lock-released'],
-    [undefined, 'lock-released'],
-    [30_000, undefined],
-  ])('a lock that is left with %s ms violates %s', (leftMs, invariant) => {
-    const { violation, exercised, schedule } = play(at('error'), program(), {
-      'wait A stuck': leaves(leftMs),
-      'wait A unlocked': leaves(leftMs),
-    });
-    expect([violation?.invariant, exercised]).toEqual([invariant, ['lock-released']]);
-    expect(schedule.includes('expire A')).toBe(invariant === undefined);
+    [600_000, undefined, 'violated'],
+    [undefined, undefined, 'violated'],
+    [30_000, undefined, 'passed'],
+    [600_000, 600_000, 'passed'],
+    [30_000, 10_000, 'violated'],
+  ])('a lock that is left with %s ms, and a maxLease of %s: %s', (leftMs, maxLeaseMs, outcome) => {
+    const facts = program({ maxLeaseMs });
+    const reactions = { 'wait A stuck': leaves(leftMs), 'wait A unlocked': leaves(leftMs) };
+    const { schedule, verdict } = playAndJudge(at('error'), facts, reactions);
+    expect(verdict.outcome).toBe(outcome);
+    expect(verdict.exercised).toContain('lock-released');
+    expect(verdict.warnings).toHaveLength(outcome === 'passed' ? 1 : 0);
+    expect(schedule.includes('expire A')).toBe(outcome === 'passed');
   });
 
   test('a running program that renews a short lease for a minute violates lock-released', () => {
-    const { violation } = play(at('error'), program({ kind: 'triggered' }), {
+    const { verdict } = playAndJudge(at('error'), program({ kind: 'triggered' }), {
       'wait A stuck': leaves(30_000, false),
       'wait A unlocked': { timedOut: true },
     });
-    expect(violation?.invariant).toBe('lock-released');
+    expect(verdict.violations).toMatchObject([{ invariant: 'lock-released' }]);
   });
 
   test('a failed release does not violate lock-released', () => {
@@ -275,11 +279,11 @@ describe('the faults that end a lease', () => {
 
 test('lose-reply reports a session that keeps the lock of a lost acquire alive', () => {
   const acquire = point('SET', { lockEffect: 'acquire' });
-  const { violation } = play(at('lose-reply', { point: acquire }), program(), {
+  const { verdict } = playAndJudge(at('lose-reply', { point: acquire }), program(), {
     'wait A stuck': { A: { locks: [lock({ inSession: true })] } },
     'wait A works': [{ timedOut: true }, { timedOut: true }],
   });
-  expect(violation?.invariant).toBe('lock-expires');
+  expect(verdict.violations).toMatchObject([{ invariant: 'lock-expires' }]);
 });
 
 test('a partition is inconclusive if the wait for the election made A time out', () => {

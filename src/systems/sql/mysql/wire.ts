@@ -309,7 +309,7 @@ export class MysqlCodec implements WireCodec {
     if (code === progressReport) return undefined;
     if (code === deadlock.code) this.#responses.status &= ~serverStatus.inTransaction;
     this.#log.failed(request, statement);
-    return { text: `error ${code}`, status: 'rejected', refusal: refusals[code] };
+    return { text: `error ${code}`, status: 'rejected', isError: true, refusal: refusals[code] };
   }
 }
 

@@ -20,27 +20,42 @@ function oppositeOrders(second: SecondLock): TrialSetup {
   return { A: script('lock:1', 'lock:2'), B: script('lock:2', 'lock:1') };
 }
 
-async function run(setup: TrialSetup): Promise<{ atMs: number; details: readonly string[] }> {
+async function run(setup: TrialSetup) {
   const trial = new VirtualTrial(setup);
   await trial.start('A');
   await trial.start('B');
   const { atMs } = await trial.wait('A', 'end');
-  return { atMs, details: trial.record().observed.map(({ detail }) => detail) };
+  const { observed, mutualWait } = trial.record();
+  return { atMs, details: observed.map(({ detail }) => detail), ended: mutualWait?.detail };
 }
 
 const details = ['A waits for lock:2, which B holds, and B waits for lock:1, which A holds'];
 
-it('reports instances that have retried each other’s locks for 500 ms', async () => {
+it('reports instances that have retried each other’s locks for half of app.timeout', async () => {
   // The third attempt fails at 115 ms, which is a tick.
   const setup = oppositeOrders((program, record) => program.lock(50, record));
-  expect(await run(setup)).toEqual({ atMs: 615, details });
+  expect(await run(setup)).toEqual({ atMs: 6115, details });
 });
 
-it('reports instances that wait silently only after 2 s', async () => {
-  const setup = oppositeOrders((one, record) =>
-    one.tryLock(60_000, record).then(() => sleep(9000)),
-  );
-  expect(await run(setup)).toEqual({ atMs: 2015, details });
+it('only records a mutual wait that the instances give up', async () => {
+  const setup = oppositeOrders(async (program, record) => {
+    while (performance.now() < 3000) await program.tryLock(60_000, record).then(() => sleep(50));
+  });
+  expect(await run(setup)).toMatchObject({ details: [], ended: details[0] });
+});
+
+it('reports a mutual wait that has cost a lease', async () => {
+  const script =
+    (own: string, other: string): ProgramScript =>
+    async (program) => {
+      await program.tryLock(2000, own);
+      await sleep(10);
+      await program.lock(50, other);
+      await sleep(1000);
+      program.exit();
+    };
+  const setup = { A: script('lock:1', 'lock:2'), B: script('lock:2', 'lock:1') };
+  expect(await run(setup)).toMatchObject({ details });
 });
 
 it('accepts instances that back off within 500 ms', async () => {
@@ -61,7 +76,7 @@ it('measures the wait anew after it was interrupted', async () => {
     await program.send(write);
     await program.lock(50, record);
   });
-  expect(await run(setup)).toEqual({ atMs: 1025, details });
+  expect(await run(setup)).toEqual({ atMs: 6525, details });
 });
 
 it('reports a cycle through the lock and a row lock of the database', async () => {
@@ -74,7 +89,7 @@ it('reports a cycle through the lock and a row lock of the database', async () =
     blockers: () => [2],
   };
   expect(await run(setup)).toEqual({
-    atMs: 605,
+    atMs: 6105,
     details: ['A waits for a lock in "db", which B holds, and B waits for lock, which A holds'],
   });
 });

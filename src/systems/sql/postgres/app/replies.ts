@@ -101,6 +101,7 @@ export class Replies {
     pending.reply = {
       text: `error ${code}`,
       status: 'rejected',
+      isError: true,
       refusal: refusals[code],
       ...(code === serializationFailure && { failsToSerialize: true }),
     };

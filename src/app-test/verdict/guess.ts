@@ -1,0 +1,45 @@
+/** The rule for everything that was inferred: it can make a failure inconclusive, but never a pass. */
+import { formatDuration } from '../../domain/duration.ts';
+import { namesOfFault, type AppFaultName } from '../../domain/run/app-faults.ts';
+import type { AppProblem } from '../../domain/run/app-report.ts';
+import type { AcceptedRisk, RecordedViolation, TrialFacts } from '../record/trial.ts';
+
+/** Something that the record does not show. */
+export interface Guess {
+  /** Completes "it depends on whether". */
+  readonly claim: string;
+  /** How the user can settle it. */
+  readonly hint: string;
+}
+
+export function undecidedBy({ claim, hint }: Guess, violation: RecordedViolation): AppProblem {
+  const message = `cannot decide invariant ${violation.invariant}: it was not satisfied (${violation.detail}). The result depends on whether ${claim}`;
+  return { code: 'invariant-unchecked', message, hint };
+}
+
+/** As in `run`, a lag of more than a quarter of a duration makes that duration unreliable. */
+export function lagGuess({ timing }: TrialFacts, durationMs: number): Guess | undefined {
+  if (timing === undefined || timing.lagMs <= durationMs / 4) return undefined;
+  return {
+    claim: `the machine caused that: it stalled for ${formatDuration(timing.lagMs)}`,
+    hint: 'Run the test again on a less busy machine.',
+  };
+}
+
+/**
+ * The entry of `tolerate` that accepts a violation. A slow holder is a form of `pause`, but its timeout is not.
+ * @param actual the fault under which the trial was judged
+ */
+export function acceptedRisk<Risk extends AcceptedRisk>(
+  risks: readonly Risk[],
+  invariant: string,
+  { actual, planned }: Readonly<Record<'actual' | 'planned', AppFaultName>>,
+): Risk | undefined {
+  const names = [...namesOfFault(actual), planned];
+  return risks.find((risk) => risk.invariant === invariant && names.includes(risk.fault));
+}
+
+/** The line of the application file that accepts a violation. */
+export function tolerateLine(invariant: string, fault: AppFaultName): string {
+  return `tolerate: [{ invariant: ${invariant}, fault: ${fault}, reason: REASON }]`;
+}

@@ -1,0 +1,17 @@
+/** What one invariant contributes to the verdict of a trial. */
+import type { AppProblem } from '../../domain/run/app-report.ts';
+import type { ViolationCause } from '../../domain/run/violation.ts';
+import type { RecordedViolation } from '../record/trial.ts';
+import type { Guess } from './guess.ts';
+
+export interface InvariantResult {
+  readonly checked?: string;
+  readonly violation?: RecordedViolation | undefined;
+  /** Set if the violation rests on something that was inferred. */
+  readonly guess?: Guess | undefined;
+  readonly problem?: AppProblem;
+  /** Why the trial did not show what it was planned for. */
+  readonly unreached?: string;
+  readonly warning?: string | readonly string[];
+  readonly breach?: ViolationCause | undefined;
+}

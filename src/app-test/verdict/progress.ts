@@ -1,0 +1,124 @@
+/** The `progress` invariant: a lock that is no longer needed must reach the instance that waits for it. */
+import { formatDuration } from '../../domain/duration.ts';
+import { otherInstance } from '../../domain/run/app-report.ts';
+import type { Observation } from '../record/observation.ts';
+import type { RecordedViolation, TrialFacts } from '../record/trial.ts';
+import { lagGuess, tolerateLine } from './guess.ts';
+import type { InvariantResult } from './invariant-result.ts';
+import { codeText } from './outcomes.ts';
+import type { Reference } from './reference.ts';
+import { lockNameOf, noProgress, sentBy, waitedThroughout, waiterOf } from './waits.ts';
+
+/** A timeout that is due this soon after a release may have come first. */
+const wakeUpMs = 2000;
+/** A waiter that leaves a free lock unused for this share of a lease seems to have missed the release. */
+const stalledLeases = 0.8;
+
+export function judgeProgress(facts: TrialFacts, reference: Reference): readonly InvariantResult[] {
+  const stored = facts.observed
+    .filter(isLackOfProgress)
+    .map((violation): InvariantResult => ({ violation }));
+  const outcome = facts.result?.operations.B?.outcome;
+  const endsAsUsual =
+    outcome && reference.usual('B').some((one) => codeText(one.outcome) === codeText(outcome));
+  return [...stored, judgeObservation(facts)].filter(
+    ({ violation }) =>
+      violation !== undefined && !(endsAsUsual && violation.cause?.code === 'failed-after-wait'),
+  );
+}
+
+/** Records from before 0.8.0 have this breach in place of an observation. */
+export function isLackOfProgress({ kind, invariant, cause }: RecordedViolation): boolean {
+  return kind === 'lock' && invariant === 'progress' && cause?.code !== 'wrong-wait-timeout';
+}
+
+function judgeObservation(facts: TrialFacts): InvariantResult {
+  const { observation } = facts;
+  if (observation?.kind === 'handover') return judgeHandover(facts);
+  if (observation?.kind === 'long-wait') return failureAfterWait(facts);
+  if (observation?.kind === 'endless-wait') return endlessWait(observation, facts);
+  return observation?.kind === 'kept-lock' ? keptLock(observation, facts) : {};
+}
+
+/** Whether B waited for a free lock: until it gave up, or for about a lease. */
+function judgeHandover(facts: TrialFacts): InvariantResult {
+  const holder = sentBy('A', facts);
+  const freedMs = holder.findLast(({ lockEffect }) => lockEffect === 'release')?.atMs;
+  if (freedMs === undefined) return unreleasedLock(facts);
+  const waiter = waiterOf(facts);
+  if (!holder.some(({ guarded }) => guarded)) return {};
+  if (!waitedThroughout(waiter, freedMs, freedMs + wakeUpMs)) return {};
+
+  const { leaseMs = Infinity, workMs = 0 } = facts.timing ?? {};
+  const work = waiter.requests.find(({ guarded }) => guarded);
+  const waitedMs = (work?.arrivedMs ?? waiter.endedMs ?? 0) - freedMs;
+  const lock = lockNameOf(facts);
+  const missed = (what: string): RecordedViolation =>
+    noProgress(`B ${what} ${formatDuration(waitedMs)} after A had released ${lock}`, {
+      code: 'missed-wakeup',
+      text: `B went on waiting for ${lock} after A had released it.`,
+    });
+  if (work === undefined)
+    return waiter.failed && waitedMs >= wakeUpMs
+      ? { violation: missed('gave up'), guess: lagGuess(facts, waitedMs) }
+      : {};
+  return waitedMs > Math.max(stalledLeases * leaseMs, 2 * wakeUpMs) + workMs
+    ? unlessIntended(missed('began its work'), 'B missed the release, or only backs off', facts)
+    : {};
+}
+
+/** A job that means to run once per lease makes the next one give up. This one makes it wait. */
+function unreleasedLock(facts: TrialFacts): InvariantResult {
+  const isTaken = sentBy('B', facts).some(({ lockEffect }) => lockEffect === 'acquire');
+  if (facts.timing?.outwaitsLock !== true || facts.instances?.A?.failed || !isTaken) return {};
+  const lock = lockNameOf(facts);
+  const violation = noProgress(`A had exited, but B got ${lock} only when its lease ended`, {
+    code: 'unused-lock',
+    text: `The job never releases ${lock}, so the next one waits for the whole lease.`,
+  });
+  return unlessIntended(violation, 'the job is meant to release its lock', facts);
+}
+
+function failureAfterWait(facts: TrialFacts): InvariantResult {
+  const { failed, requests, summary } = waiterOf(facts);
+  if (!failed || !requests.some(({ lockEffect }) => lockEffect === 'acquire')) return {};
+  const lock = lockNameOf(facts);
+  const violation = noProgress(`B acquired ${lock}, but failed (${summary})`, {
+    code: 'failed-after-wait',
+    text: `B waited for longer than a lease, and then failed although the server had granted it ${lock}.`,
+  });
+  return unlessIntended(violation, 'the lock client failed, or a deadline of B had passed', facts);
+}
+
+function unlessIntended(
+  violation: RecordedViolation,
+  claim: string,
+  { fault }: TrialFacts,
+): InvariantResult {
+  const hint = `Correct the lock client. If it is meant to behave so, add to the file: ${tolerateLine('progress', fault)}`;
+  return { violation, guess: { claim, hint } };
+}
+
+function endlessWait(
+  { instance, forMs }: Observation<'endless-wait'>,
+  facts: TrialFacts,
+): InvariantResult {
+  const detail = `${instance} had neither begun its work nor given up after ${formatDuration(forMs)}`;
+  const text = `${instance} went on waiting for ${lockNameOf(facts)}, although ${otherInstance(instance)} did not hold it.`;
+  return {
+    violation: noProgress(detail, { code: 'missed-wakeup', text }),
+    guess: lagGuess(facts, forMs),
+  };
+}
+
+function keptLock(
+  { instance, lock, forMs }: Observation<'kept-lock'>,
+  facts: TrialFacts,
+): InvariantResult {
+  const detail = `${instance} still held ${lock} ${formatDuration(forMs)} after it had answered`;
+  const text = `${instance} kept ${lock} alive after its work had ended, so no other instance could get it.`;
+  return {
+    violation: noProgress(detail, { code: 'unused-lock', text }),
+    guess: lagGuess(facts, forMs),
+  };
+}

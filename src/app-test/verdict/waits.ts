@@ -1,0 +1,65 @@
+/** What the record shows about the wait of B for the lock. */
+import { groupBy } from '../../domain/group-by.ts';
+import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
+import type { ViolationCause } from '../../domain/run/violation.ts';
+import type { InstanceEnd } from '../record/observation.ts';
+import type { RecordedRequest, RecordedViolation, TrialFacts } from '../record/trial.ts';
+
+/** A client that has asked this often is polling. */
+const attemptsOfPoller = 4;
+
+export interface Waiter extends InstanceEnd {
+  readonly requests: readonly RecordedRequest[];
+}
+
+export function sentBy(name: InstanceName, { requests }: TrialFacts): readonly RecordedRequest[] {
+  return requests.filter(({ instance, rerun }) => instance === name && rerun !== true);
+}
+
+export function waiterOf(facts: TrialFacts): Waiter {
+  const end = facts.instances?.B ?? { failed: false, hasSubscribed: false, summary: '' };
+  return { ...end, requests: sentBy('B', facts) };
+}
+
+export function lockNameOf({ grants }: TrialFacts): string {
+  return [...new Set(grants.map(({ name }) => name))].join(', ');
+}
+
+export function noProgress(detail: string, cause: ViolationCause): RecordedViolation {
+  return { invariant: 'progress', kind: 'lock', detail, cause };
+}
+
+/** The last time at which it was seen to wait. Silence may be a back-off or a slow exit. */
+export function lastWaitedMs(waiter: Waiter): number {
+  const { requests, endedMs = Infinity } = waiter;
+  const answersMs = requests
+    .filter(({ contests, role }) => contests === true || role === 'lock')
+    .map(({ repliedMs = endedMs }) => repliedMs);
+  return Math.min(endedMs, Math.max(subscribedUntilMs(waiter), ...answersMs));
+}
+
+/**
+ * Whether it went on waiting from one time to another: it was subscribed, was blocked in the
+ * server, or asked again and again.
+ */
+export function waitedThroughout(waiter: Waiter, fromMs: number, toMs: number): boolean {
+  const { requests } = waiter;
+  const attempts = requests.filter(({ contests, arrivedMs }) => contests && arrivedMs > fromMs);
+  const isBlocked = requests.some(
+    ({ channel, sentMs = Infinity, repliedMs = Infinity }) =>
+      channel === lockChannel && sentMs < fromMs && repliedMs > toMs,
+  );
+  const repeats = [...groupBy(attempts, ({ signature }) => signature).values()];
+  return (
+    isBlocked ||
+    subscribedUntilMs(waiter) > toMs ||
+    repeats.some(({ length }) => length >= attemptsOfPoller)
+  );
+}
+
+/** A waiter that has left the queue no longer waits for its watch, whether or not that is open. */
+function subscribedUntilMs({ requests, hasSubscribed, unsubscribedMs = Infinity }: Waiter): number {
+  if (!hasSubscribed) return -Infinity;
+  const last = requests.findLast(({ role }) => role === 'lock');
+  return Math.min(unsubscribedMs, last?.lockEffect === 'release' ? last.arrivedMs : Infinity);
+}

@@ -1,0 +1,46 @@
+/** Measures how long the machine keeps this process from running its timers. */
+
+interface Stall {
+  readonly atMs: number;
+  readonly lateMs: number;
+}
+
+const resolutionMs = 10;
+
+export class EventLoopLag {
+  readonly #timer = setInterval(() => {
+    this.#tick();
+  }, resolutionMs).unref();
+  #lastTickMs = performance.now();
+  #maxMs = 0;
+  readonly #stalls: Stall[] = [];
+
+  /** @returns the longest delay in ms */
+  stop(): number {
+    clearInterval(this.#timer);
+    this.#tick();
+    return Math.round(this.#maxMs);
+  }
+
+  /** The largest sum of delays in a period of `windowMs`, excluding normal timer jitter. */
+  totalWithin(windowMs: number): number {
+    const window: Stall[] = [];
+    let [sumMs, maxMs] = [0, 0];
+    for (const stall of this.#stalls) {
+      window.push(stall);
+      sumMs += stall.lateMs;
+      while ((window[0] ?? stall).atMs < stall.atMs - windowMs)
+        sumMs -= window.shift()?.lateMs ?? 0;
+      maxMs = Math.max(maxMs, sumMs);
+    }
+    return Math.round(maxMs);
+  }
+
+  #tick(): void {
+    const nowMs = performance.now();
+    const lateMs = nowMs - this.#lastTickMs - resolutionMs;
+    this.#lastTickMs = nowMs;
+    this.#maxMs = Math.max(this.#maxMs, lateMs);
+    if (lateMs > resolutionMs) this.#stalls.push({ atMs: nowMs, lateMs });
+  }
+}
