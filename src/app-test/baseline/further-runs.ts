@@ -59,6 +59,7 @@ export function serialSettings(
 export class FurtherRuns {
   secondStart: SecondStart = 'on-demand';
   /** The counters from which the first runs have drawn. */
+  #spacedCount = 0;
   readonly #counters = new Map<string, Counter>();
   /** What the first run in each order did, by its first instance. */
   readonly #paths = new Map<InstanceName, string>();
@@ -138,7 +139,10 @@ export class FurtherRuns {
     const second = otherInstance(first);
     const usesBoth = kind === 'again' || kind === 'spaced';
     await (usesBoth ? this.prepareBoth(pool) : pool.prepare());
-    const executor = baselineRun(pool.testbed, model, `${kind}${first === 'B' ? '-b' : ''}`, pool);
+    // Each set of expired keys has a run, and so a log folder, of its own.
+    const number = kind === 'spaced' ? `-${(this.#spacedCount += 1)}` : '';
+    const name = `${kind}${first === 'B' ? '-b' : ''}${number}`;
+    const executor = baselineRun(pool.testbed, model, name, pool);
     return executor.run(usesBoth ? [first, second] : [first], async () => {
       const runs: ObservedRun[] = [];
       await advanceCounters(pool.testbed, [...this.#counters.values()]);

@@ -1,6 +1,6 @@
 /** Recognizes what an instance is waiting for. */
 import { hasUnreadRequest } from '../../platform/processes/connections.ts';
-import { busyProcess, databaseLock, heldConnection } from '../record/trial.ts';
+import { busyProcess, databaseLock, heldConnection, testedLock } from '../record/trial.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
 import { reachedLockServer } from '../lock/grant.ts';
@@ -27,7 +27,7 @@ export async function obstacleOf(
   name: InstanceName,
   eager: boolean,
 ): Promise<BlockedBy | undefined> {
-  if (lockAwaitedBy(trial, name, eager) !== undefined) return { kind: 'lock', text: 'the lock' };
+  if (lockAwaitedBy(trial, name, eager) !== undefined) return { kind: 'lock', text: testedLock };
   if ((await blockedStatement(trial, name)) !== undefined)
     return { kind: 'database', text: databaseLock };
   if (eager && isAcquiring(trial, name))

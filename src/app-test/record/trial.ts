@@ -116,7 +116,8 @@ export interface RecordedViolation extends Violation {
   readonly requestsMs?: readonly (number | undefined)[];
 }
 
-/** The text of the event in which an instance waits for a database. */
+/** The texts of the events in which an instance waits for the lock under test, or for a database. */
+export const testedLock = 'the lock';
 export const databaseLock = "the other instance's database lock";
 
 /** How the schedule ended. `passed` means only that it took place. */

@@ -8,7 +8,7 @@ import {
   clientInvariants,
 } from '../../domain/run/app-report.ts';
 import type { AcceptedRisk, RecordedViolation, TrialFacts } from '../record/trial.ts';
-import type { SerialRule, OperationRecord } from '../record/result.ts';
+import type { SerialRule } from '../record/result.ts';
 import { endedWritingSession, isLedAgain } from './interruptions.ts';
 import {
   exercisedInvariants,
@@ -18,7 +18,7 @@ import {
   leaseViolations,
   takesLiveLock,
 } from './lock-invariants.ts';
-import { codeText, isError } from './outcomes.ts';
+import { judgeErrors } from './errors.ts';
 import { mayRunAgain } from './participation.ts';
 import type { Reference } from './reference.ts';
 import { acceptedRisk, undecidedBy, type Guess } from './guess.ts';
@@ -27,7 +27,7 @@ import { isLackOfProgress } from './progress.ts';
 import { judgeTimedWait } from './wait-timeout.ts';
 import { judgeRule } from './serial-rule.ts';
 import { breachesOf, worksWithoutLock } from './contract.ts';
-import { asItHappened, hasFault } from './actual-fault.ts';
+import { asItHappened } from './actual-fault.ts';
 import { isUnder } from '../../domain/run/app-faults.ts';
 import { testTraitsOf } from '../../domain/faults/table.ts';
 
@@ -231,53 +231,6 @@ const leaderless: AppProblem = {
   message: 'no instance did the work of the leader again after the fault',
   hint: 'An instance may hold the lock without leading. If the program only needs longer, raise app.takeover.',
 };
-
-/** If A is delayed until B gives up its wait, an error of B is how it gives up. */
-function expectedToSucceed({ schedule, requests, events }: TrialFacts): readonly InstanceName[] {
-  const outwaits = schedule.some((action) => action.type === 'wait' && action.until === 'gives-up');
-  const resumedMs = events.find(({ kind }) => kind === 'resume')?.atMs ?? 0;
-  const wentOn = requests.some(({ instance, atMs }) => instance === 'B' && atMs > resumedMs);
-  return outwaits && !wentOn ? ['A'] : ['A', 'B'];
-}
-
-/** An error is an ordinary way to report a busy lock, but a programming error is not. */
-function errorOf({
-  outcome,
-  crashed,
-  refusedLock,
-  runtimeError,
-}: OperationRecord): string | undefined {
-  if (runtimeError !== undefined) return `an uncaught ${runtimeError}`;
-  if (refusedLock) return undefined;
-  if (crashed) return 'a crash';
-  return isError(outcome) ? codeText(outcome) : undefined;
-}
-
-/** After a fault, an error may be the right answer. */
-function judgeErrors(facts: TrialFacts, reference: Reference): readonly InvariantResult[] {
-  const { result } = facts;
-  if (result === undefined || hasFault(facts)) return [];
-  const errors = expectedToSucceed(facts).flatMap((name) => {
-    const operation = result.operations[name];
-    const text = operation && errorOf(operation);
-    if (operation === undefined || text === undefined) return [];
-    const { crashed, outcome } = operation;
-    const isUsual = reference
-      .usual(name)
-      .some((usual) => usual.crashed === crashed && codeText(usual.outcome) === codeText(outcome));
-    return isUsual ? [] : { name, text };
-  });
-  const { noErrors } = reference.baseline;
-  const [first] = errors;
-  if (first === undefined) return noErrors.map((checked) => ({ checked }));
-  const warning = `an operation ended with ${first.text}, which no serial run has. To make that a violation, add the invariant "no-errors"`;
-  if (noErrors.length === 0) return [{ warning }];
-  const detail = `${errors.map(({ name, text }) => `${name} ended with ${text}`).join(' and ')}, which no serial run has`;
-  return noErrors.map((invariant) => ({
-    checked: invariant,
-    violation: { invariant, kind: 'no-errors', detail },
-  }));
-}
 
 /** A second run repairs a lost update, so it must not follow a write that may have been lost. */
 function judgeReruns(facts: TrialFacts, reference: Reference): InvariantResult {

@@ -1,7 +1,12 @@
 /** What the record of a trial shows about the built-in invariants. */
 import { formatDuration } from '../../domain/duration.ts';
 import type { BuiltInInvariant } from '../../domain/run/app-report.ts';
-import { databaseLock, type RecordedViolation, type TrialFacts } from '../record/trial.ts';
+import {
+  databaseLock,
+  testedLock,
+  type RecordedViolation,
+  type TrialFacts,
+} from '../record/trial.ts';
 import { requestedLeaseMs } from '../record/requested-lease.ts';
 import { lagGuess } from './guess.ts';
 import type { InvariantResult } from './invariant-result.ts';
@@ -97,7 +102,7 @@ export function exercisedInvariants(
 ): readonly string[] {
   const busy = requests.filter(({ busyLock, sentMs }) => busyLock && sentMs !== undefined);
   const waited = events.some(
-    ({ kind, text }) => kind === 'blocked' && ['the lock', databaseLock].includes(text),
+    ({ kind, text }) => kind === 'blocked' && [testedLock, databaseLock].includes(text),
   );
   const builtIn: Partial<Record<BuiltInInvariant, boolean>> = {
     'no-foreign-release': busy.some(({ writes }) => writes),

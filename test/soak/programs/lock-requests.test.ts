@@ -98,6 +98,23 @@ it.each([
   },
 );
 
+it.each([
+  ['', 0, []],
+  ['open-after-error', 1, [{ code: 'continued-after-error' }]],
+])('fails the acquire of a job that keeps its lock: %s', async (variant, exitCode, causes) => {
+  const spec = renewingClient(`never-releases throws-when-busy ${variant}`);
+  const { trials, answers } = await expectExit(exitCode, spec, ...noPairs);
+  expect(trials.map(({ variant }) => variant)).toContain('holder-error');
+  expect(answers?.client.causes).toMatchObject(causes);
+});
+
+it('lets a job log that its acquire has failed', async () => {
+  const invariants = [{ serial: { name: 'same-as-serial', under: ['all'] } }];
+  const spec = { ...renewingClient('logs'), invariants };
+  const { trials } = await expectExit(0, spec, '--fault', 'lock-request');
+  expect(trials.flatMap(({ warnings = [] }) => warnings).join()).toContain('left out runs');
+});
+
 it('names the missing release of a service as the cause', async () => {
   const spec = { ...renewingClient('never-releases atomic', true), tolerate: [] };
   const { findings } = await expectExit(1, spec, '--fault', 'pause', ...noPairs);

@@ -7,12 +7,12 @@ import { acceptedRisk } from '../../../src/app-test/verdict/guess.ts';
 import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
 import { Reference } from '../../../src/app-test/verdict/reference.ts';
 import { request, trialFacts } from './fake-executor.ts';
-import { tester, type Program } from './serial-tester.ts';
+import { tester, trialMs, type Program } from './serial-tester.ts';
 
 const deposit: Program = (count) => ({ tables: { account: [{ id: 1, balance: 10 * count }] } });
 const usual = { exit: 0, writes: ['account.balance'] };
 const [lostUpdate, intact] = [deposit(1, 1, 0).tables, deposit(2, 1, 0).tables];
-const { judge, reference } = tester(deposit, usual);
+const { judge, reference, resultOf } = tester(deposit, usual);
 const judged = (tables: typeof intact, facts: Partial<TrialFacts>) =>
   judge(tables, usual, usual, facts);
 
@@ -103,6 +103,14 @@ describe('a holder that renews, and loses its lock without a fault', () => {
   it('is not convicted on a machine that stalled', () => {
     expect(lapsed(2000)).toMatchObject({ outcome: 'inconclusive', violations: [] });
   });
+});
+
+it('warns of a programming error after a fault', () => {
+  const { operations, ...rest } = resultOf(intact, [usual, usual], trialMs);
+  const A = operations.A && { ...operations.A, runtimeError: 'TypeError' };
+  const result = { ...rest, operations: { ...operations, A } };
+  const { outcome, warnings } = judged(intact, { fault: 'error', result });
+  expect([outcome, warnings.length]).toEqual(['passed', 1]);
 });
 
 it('takes unfinished work for the cause of anything but a duplicate', () => {

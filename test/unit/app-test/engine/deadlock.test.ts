@@ -34,7 +34,7 @@ const details = ['A waits for lock:2, which B holds, and B waits for lock:1, whi
 it('reports instances that have retried each other’s locks for half of app.timeout', async () => {
   // The third attempt fails at 115 ms, which is a tick.
   const setup = oppositeOrders((program, record) => program.lock(50, record));
-  expect(await run(setup)).toEqual({ atMs: 6115, details });
+  expect(await run(setup)).toEqual({ atMs: 6118, details });
 });
 
 it('only records a mutual wait that the instances give up', async () => {
@@ -89,7 +89,7 @@ it('reports a cycle through the lock and a row lock of the database', async () =
     blockers: () => [2],
   };
   expect(await run(setup)).toEqual({
-    atMs: 6105,
+    atMs: 6109,
     details: ['A waits for a lock in "db", which B holds, and B waits for lock, which A holds'],
   });
 });

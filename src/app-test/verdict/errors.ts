@@ -1,0 +1,63 @@
+/** The `no-errors` invariant, and the warnings about errors that no serial run has. */
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { OperationRecord, RunResult } from '../record/result.ts';
+import type { TrialFacts } from '../record/trial.ts';
+import { hasFault } from './actual-fault.ts';
+import type { InvariantResult } from './invariant-result.ts';
+import { codeText, isError } from './outcomes.ts';
+import type { Reference } from './reference.ts';
+
+/** If A is delayed until B gives up its wait, an error of B is how it gives up. */
+function expectedToSucceed({ schedule, requests, events }: TrialFacts): readonly InstanceName[] {
+  const outwaits = schedule.some((action) => action.type === 'wait' && action.until === 'gives-up');
+  const resumedMs = events.find(({ kind }) => kind === 'resume')?.atMs ?? 0;
+  const wentOn = requests.some(({ instance, atMs }) => instance === 'B' && atMs > resumedMs);
+  return outwaits && !wentOn ? ['A'] : ['A', 'B'];
+}
+
+/** An error is an ordinary way to report a busy lock, but a programming error is not. */
+function errorOf({
+  outcome,
+  crashed,
+  refusedLock,
+  runtimeError,
+}: OperationRecord): string | undefined {
+  if (runtimeError !== undefined) return `an uncaught ${runtimeError}`;
+  if (refusedLock) return undefined;
+  if (crashed) return 'a crash';
+  return isError(outcome) ? codeText(outcome) : undefined;
+}
+
+/** After a fault, an error may be the right answer. */
+export function judgeErrors(facts: TrialFacts, reference: Reference): readonly InvariantResult[] {
+  const { result } = facts;
+  if (result === undefined) return [];
+  if (hasFault(facts)) return programmingErrors(result);
+  const errors = expectedToSucceed(facts).flatMap((name) => {
+    const operation = result.operations[name];
+    const text = operation && errorOf(operation);
+    if (operation === undefined || text === undefined) return [];
+    const { crashed, outcome } = operation;
+    const isUsual = reference
+      .usual(name)
+      .some((usual) => usual.crashed === crashed && codeText(usual.outcome) === codeText(outcome));
+    return isUsual ? [] : { name, text };
+  });
+  const { noErrors } = reference.baseline;
+  const [first] = errors;
+  if (first === undefined) return noErrors.map((checked) => ({ checked }));
+  const warning = `an operation ended with ${first.text}, which no serial run has. To make that a violation, add the invariant "no-errors"`;
+  if (noErrors.length === 0) return [{ warning }];
+  const detail = `${errors.map(({ name, text }) => `${name} ended with ${text}`).join(' and ')}, which no serial run has`;
+  return noErrors.map((invariant) => ({
+    checked: invariant,
+    violation: { invariant, kind: 'no-errors', detail },
+  }));
+}
+
+function programmingErrors({ operations }: RunResult): readonly InvariantResult[] {
+  const errors = Object.values(operations).flatMap(({ runtimeError }) => runtimeError ?? []);
+  return [...new Set(errors)].map((error) => ({
+    warning: `an operation ended with an uncaught ${error} after the fault`,
+  }));
+}

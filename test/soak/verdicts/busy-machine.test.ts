@@ -1,0 +1,51 @@
+/** A busy machine may leave a test undecided, but causes neither a false alarm nor a false pass. */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { renewingClient, startTest } from '../../e2e/app/harness.ts';
+
+let busyLoops: readonly ChildProcess[] = [];
+
+beforeAll(() => {
+  busyLoops = [1, 2, 3, 4].map(() => spawn('sh', ['-c', 'while :; do :; done']));
+});
+afterAll(() => {
+  for (const loop of busyLoops) loop.kill();
+});
+
+const example = (path: string) =>
+  fileURLToPath(new URL(`../../../scenarios/apps/${path}.yaml`, import.meta.url));
+const keepsLock = 'never-releases throws-when-busy';
+
+const twins = [
+  [
+    'a release before the commit',
+    example('wallet-service/fixed'),
+    example('wallet-service/faulty'),
+  ],
+  ['a lock that an error leaves', example('reminder-job/fixed'), example('reminder-job/faulty')],
+  ['a waiter that misses the release', renewingClient(), renewingClient('subscribes-late')],
+  [
+    'a renewal that stops',
+    renewingClient('renews-rarely'),
+    renewingClient('renews-rarely renews-once'),
+  ],
+  [
+    'an error that counts as a grant',
+    renewingClient(keepsLock),
+    renewingClient(`${keepsLock} open-after-error`),
+  ],
+] as const;
+
+const runs = [1, 2, 3].flatMap((round) =>
+  twins.flatMap(([bug, correct, faulty]) => [
+    { name: `without ${bug}, round ${round}`, spec: correct, exitCode: 0 },
+    { name: `with ${bug}, round ${round}`, spec: faulty, exitCode: 1 },
+  ]),
+);
+
+it.for(runs)('$name', async ({ spec, exitCode }, { annotate }) => {
+  const { code, stdout, stderr } = await startTest(spec, '--max-pairs', '0', '--fail-fast').ended;
+  if (code === 3) await annotate(`undecided: ${stdout}`);
+  expect([exitCode, 3], stdout + stderr).toContain(code);
+});
