@@ -3,7 +3,7 @@ import type { Finding, TrialReport } from '../../domain/run/app-report.ts';
 import { bestFindings } from '../../domain/run/app-verdicts.ts';
 import { actionText } from '../file/actions.ts';
 import type { AppFile } from '../file/read.ts';
-import { fixFor } from './fixes.ts';
+import { fixFor, hasDiagnosis } from './fixes.ts';
 import { isConfirmed } from '../../domain/result/trial.ts';
 
 /** @param command the `fencepost test` command line, without `--only` */
@@ -42,6 +42,7 @@ export function findingsOf(
         steps,
         interleaving: steps.map(({ instance, text }) => `${instance}: ${text}`),
         fix: fixFor(violation, actualFault ?? fault, reads),
+        isFixGeneral: hasDiagnosis(violation, actualFault ?? fault) ? undefined : true,
         replay: `${command} --only ${id}`,
       }));
     }),

@@ -173,6 +173,11 @@ export function fixFor(
   return `${text}${example} (docs/reference/fixing-violations.md${section && `#${section}`}).`;
 }
 
+/** Whether anything in the trial points to its fix. Otherwise `fixFor` has only the usual advice for the fault. */
+export function hasDiagnosis(violation: Violation, fault: AppFaultName): boolean {
+  return (violation.cause ?? specificFix(violation, fault)) !== undefined;
+}
+
 function anomalyFix({ code, form, refused = false }: Anomaly): string {
   const own = fixesByForm[[form, code].join(' ')];
   if (own !== undefined || form === 'key' || form === 'other') return own ?? noFix;

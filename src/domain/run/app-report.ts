@@ -264,6 +264,8 @@ export interface Finding
   /** The steps as sentences. */
   readonly interleaving: readonly string[];
   readonly fix: string;
+  /** No cause was found, so `fix` is only the usual advice for the fault. */
+  readonly isFixGeneral?: boolean | undefined;
   readonly replay: string;
 }
 

@@ -126,10 +126,14 @@ export function exhibitAdvice({ main, findings, others }: Exhibit): readonly str
   const [places, columns] = [further(placeOf), further(wrongColumns)];
   return [
     ...new Set([main, ...findings].flatMap(adviceLines)),
+    ...(findings.every(({ isFixGeneral }) => isFixGeneral) ? [withInstalledPages(noCause)] : []),
     ...(places === '' ? [] : [`The same cause also violates ${places}.`]),
     ...(columns === '' ? [] : [`In other schedules, it also leaves wrong data in ${columns}.`]),
   ];
 }
+
+const noCause =
+  'The cause was not found. The manual lists the usual ones (docs/reference/fixing-violations.md).';
 
 /** Without the fields of a JSON value. */
 function wrongColumns({ values = [] }: Finding): readonly string[] {
@@ -142,7 +146,8 @@ export function isAccepted({ findings }: Exhibit): boolean {
   return findings.every(({ tolerated }) => tolerated !== undefined);
 }
 
-export function diagnosisLines({ cause, fix }: Finding): readonly string[] {
+export function diagnosisLines({ cause, fix, isFixGeneral }: Finding): readonly string[] {
+  if (isFixGeneral === true) return [];
   return [
     ...(cause === undefined ? [] : [`Cause: ${cause.text}`]),
     `Fix: ${withInstalledPages(fix)}`,

@@ -44,7 +44,7 @@ function ruleOf({ main: { anomaly, cause } }: Exhibit): string {
 }
 
 function resultOf(exhibit: Exhibit, report: AppReport): object {
-  const { invariant, fault, fix, trial, anomaly, steps = [] } = exhibit.main;
+  const { invariant, fault, fix, isFixGeneral, trial, anomaly, steps = [] } = exhibit.main;
   const marked = steps.filter(({ conflict }) => conflict);
   const places = marked.flatMap(placeOf);
   const title = exhibitTitle(exhibit);
@@ -53,7 +53,7 @@ function resultOf(exhibit: Exhibit, report: AppReport): object {
     ...marked.map((step) =>
       [stepText(step), ...(step.frames ?? []).slice(0, 1).map(frameText)].join(' at '),
     ),
-    `Fix: ${fix}`,
+    ...(isFixGeneral === true ? [] : [`Fix: ${fix}`]),
     `Replay with --only ${trial}`,
   ];
   const identity = [report.name, ruleOf(exhibit), fault, anomaly?.id ?? invariant].join('\n');

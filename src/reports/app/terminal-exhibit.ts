@@ -85,7 +85,7 @@ function newAdvice(exhibit: Exhibit, previous: Exhibit | undefined): readonly st
   const advice = exhibitAdvice(exhibit);
   const diagnosis = exhibit.findings.flatMap(diagnosisLines);
   const said = previous?.findings.flatMap(diagnosisLines);
-  return isDeepStrictEqual(new Set(diagnosis), new Set(said))
+  return diagnosis.length > 0 && isDeepStrictEqual(new Set(diagnosis), new Set(said))
     ? ['Cause and fix: as above.', ...advice.filter((line) => !diagnosis.includes(line))]
     : advice;
 }

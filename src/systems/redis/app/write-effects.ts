@@ -22,13 +22,14 @@ export function mayWriteNothing(command: string, values: readonly string[]): boo
 export function accessOf(
   keys: readonly string[],
   writes: boolean,
-  fields?: readonly string[],
+  fields: readonly string[] | undefined,
+  onlyAdds: boolean,
 ): DataAccess {
   const names = [...new Set(keys.map(maskName))];
   const columns = fields?.filter((_, at) => at % 2 === 0).map((one) => maskName(one).toLowerCase());
   return {
     reads: writes ? [] : names,
-    writes: writes ? names.map((name) => ({ name, columns })) : [],
+    writes: writes ? names.map((name) => ({ name, columns, ...(onlyAdds && { onlyAdds }) })) : [],
     opaque: writes && names.length === 0,
   };
 }
