@@ -87,7 +87,9 @@ async function gate() {
       collect('faulty', target),
       collect('fixed', target),
     ]);
-    const refusal = (await outputOf(faulty, 1)).match(/^(?:NO|Do not ship) .*/gm);
+    const refusal = (await outputOf(faulty, 1)).match(
+      /^(?:FAIL .*|Do not ship .*(?:\n {2}\S.*)*)/gm,
+    );
     say(`The faulty wallet:\n$ fencepost ${faulty.line}\n…\n${refusal.join('\n')}\n\nIts fix:`);
     await show(fixed);
     say(`Open the checklist's page: ${join(folder, 'fixed/fencepost-runs/checklist.html')}`);

@@ -1,23 +1,7 @@
-/** How the pages of `run`, `test` and `checklist` begin: what was tested, where, and against what. */
-import {
-  coverageColumns,
-  coverageRows,
-  type CoverageMark,
-  type CoverageRow,
-} from '../domain/result/coverage.ts';
+/** What the pages of `run`, `test` and `checklist` say about the code and the servers. */
 import { caseServersText, type ChaosResult } from '../domain/result/result.ts';
-import { paragraph, table, warnings, type Block, type Content, type TextSpan } from './model.ts';
+import { paragraph, warnings, type Content } from './model.ts';
 
-const markSpans: Readonly<Record<CoverageMark, TextSpan>> = {
-  held: { text: 'satisfied', tone: 'good' },
-  violated: { text: 'VIOLATED', tone: 'bad' },
-  accepted: { text: 'violated, as expected', tone: 'warn' },
-  inconclusive: { text: 'inconclusive', tone: 'warn' },
-  'not-tested': { text: 'not tested', tone: 'faint' },
-};
-
-/** The report of a whole folder has its own table of scenarios. */
-const maxOpeningRows = 8;
 const maxNamedOmissions = 6;
 
 export function factLines(facts: Readonly<Record<string, readonly string[]>>): Content {
@@ -28,29 +12,13 @@ export function factLines(facts: Readonly<Record<string, readonly string[]>>): C
     );
 }
 
-export function coverageTable(rows: readonly CoverageRow[]): Block | undefined {
-  const isSingle = new Set(rows.map(({ subject }) => subject)).size === 1;
-  return table(
-    ['Invariant', ...coverageColumns],
-    rows.map(({ subject, invariant, results }) => [
-      isSingle ? invariant : `${subject}: ${invariant}`,
-      ...coverageColumns.map((one) => markSpans[results[one] ?? 'not-tested']),
-    ]),
-  );
-}
-
 export function resultOpening({ cases, notChecked }: ChaosResult): Content {
-  const rows = coverageRows(cases);
-  const isTested = rows.some(({ results }) =>
-    Object.values(results).some((mark) => mark !== 'not-tested'),
-  );
   return [
     ...factLines({
       Commit: cases.flatMap(({ source }) => source?.commit ?? []),
       'Tested on': cases.map(({ servers }) => caseServersText(servers)),
     }),
     ...warnings(notChecked.map((text) => `Not checked: ${text}.`)),
-    isTested && rows.length <= maxOpeningRows ? coverageTable(rows) : undefined,
   ];
 }
 

@@ -95,6 +95,7 @@ function requestedScope(file: TestRequest['file']): TestScope {
     operations: operations === undefined ? [...new Set(triggers)] : Object.keys(operations),
     callers: b === undefined ? 'one' : 'two',
     ignored: [...new Set(serialRules(file).flatMap(({ ignore }) => ignore))],
+    errorInvariants: file.invariants.flatMap((one) => one['no-errors']?.name ?? []),
   };
 }
 

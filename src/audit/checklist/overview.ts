@@ -4,10 +4,12 @@ import type {
   ChecklistReport,
   PointResult,
   Signature,
+  SourceResult,
 } from '../../domain/audit/checklist.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import { coverageRows } from '../../domain/result/coverage.ts';
-import { caseServersText } from '../../domain/result/result.ts';
+import { caseServersText, type ChaosResult } from '../../domain/result/result.ts';
+import { invariantResults, leadingResults } from '../../domain/run/invariant-results.ts';
 import { auditCounts, auditedServers, newestAudits, type ServiceEvidence } from './evidence.ts';
 import { answerResult } from './sources.ts';
 import { risksOf } from './risks.ts';
@@ -35,6 +37,7 @@ export function overviewOf(
   return {
     lockServices: evidence.services,
     servers: [...new Set(servers.map(caseServersText))],
+    invariantResults: leadingResults(invariantResults(own.map(evidenceOf))),
     coverage: coverageRows(
       own.flatMap(({ cases, result }) =>
         cases.map((one) => ({ ...one, problems: [...one.problems, ...result.problems] })),
@@ -42,6 +45,7 @@ export function overviewOf(
     ),
     points: points.map((point) => ({
       ...point,
+      sources: point.sources.map((source) => withTitle(source, evidence)),
       areRisksAccepted: risks.every(
         (risk) => risk.isAccepted || risk.points?.includes(point.id) !== true,
       ),
@@ -66,6 +70,18 @@ export function overviewOf(
     ],
     signatures: signaturesOf(checklist, evidence.nowMs),
   };
+}
+
+/** An outdated failure still stands, but what held beside it is no longer known. */
+function evidenceOf({ cases, result, outdated }: CaseTrack): Pick<ChaosResult, 'cases' | 'problems'> {
+  return { cases, problems: result.problems.concat(outdated?.text ?? []) };
+}
+
+function withTitle(result: SourceResult, { audits }: ServiceEvidence): SourceResult {
+  const title = audits
+    .flatMap(({ checks }) => checks)
+    .find((check) => check.title && result.source.startsWith(`check ${check.id} on `))?.title;
+  return title === undefined ? result : { ...result, title };
 }
 
 function otherSystems(tracks: readonly CaseTrack[]): readonly string[] {

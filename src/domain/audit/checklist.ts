@@ -2,6 +2,7 @@
 import type { ResultState, Severity } from './audit-report.ts';
 import type { CodeScope, Provenance } from '../run/provenance.ts';
 import type { CoverageRow } from '../result/coverage.ts';
+import type { InvariantResult } from '../run/invariant-results.ts';
 import type { PointId } from './point-ids.ts';
 
 /** A manual sign-off. */
@@ -95,6 +96,8 @@ export const manualSignOff = 'manual sign-off';
 export interface SourceResult {
   /** `check R04 on redis://h:1`, `scenario paused-holder-resumes`, `Orders team`. */
   readonly source: string;
+  /** What an audit check is about. */
+  readonly title?: string | undefined;
   readonly state: SourceState;
   readonly text: string;
   /** The next step if the state is not `ok`. */
@@ -167,6 +170,8 @@ export interface ChecklistReport {
   readonly lockServices: readonly GatedService[];
   /** Those of the evidence that counts, with their versions. */
   readonly servers: readonly string[];
+  /** Each invariant of the team's code under each fault that has a result. */
+  readonly invariantResults: readonly InvariantResult[];
   readonly coverage: readonly CoverageRow[];
   readonly points: readonly PointResult[];
   /** What does not block the release, but must be known to whoever signs it. */

@@ -49,14 +49,21 @@ function outline(statement: string): string {
   const structure = structureOf(statement);
   const table = mainOf(structure);
   if (table === undefined) return statement;
+  // A statement with WITH can write several tables.
+  const writes = structure.tables.flatMap((one) => writeOutline(one) ?? []);
+  if (writes.length > 0) return [...new Set(writes)].join(' and ');
   const name = table.name.text;
-  if (table.use === 'insert') return insertOutline(table);
-  if (table.use === 'delete') return ['DELETE FROM', name, ...conditionOf(table)].join(' ');
-  if (table.use === 'update')
-    return ['UPDATE', name, 'SET', columnsOf(table), ...conditionOf(table)].join(' ');
   const joins = structure.tables.some((one) => one.name.text !== name) ? 'JOIN …' : [];
   const lock = structure.lockingClause?.toUpperCase() ?? [];
   return ['SELECT', aggregateIn(statement), name, joins, conditionOf(table), lock].flat().join(' ');
+}
+
+function writeOutline(table: TableReference): string | undefined {
+  const name = table.name.text;
+  if (table.use === 'insert') return insertOutline(table);
+  if (table.use === 'delete') return ['DELETE FROM', name, ...conditionOf(table)].join(' ');
+  if (table.use !== 'update') return undefined;
+  return ['UPDATE', name, 'SET', columnsOf(table), ...conditionOf(table)].join(' ');
 }
 
 function insertOutline({ name, clauses }: TableReference): string {

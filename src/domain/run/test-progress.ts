@@ -39,4 +39,6 @@ export interface TestScope {
   readonly callers: 'one' | 'two';
   /** What `serial` does not compare. */
   readonly ignored: readonly string[];
+  /** The names of the `no-errors` invariants. Absent in older reports. */
+  readonly errorInvariants?: readonly string[] | undefined;
 }

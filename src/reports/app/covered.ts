@@ -15,7 +15,7 @@ export function coveredLines(report: AppReport): readonly string[] {
 }
 
 function operationsText({ operations: names }: TestScope, { operations = [] }: AppReport): string {
-  const text = names.join('; ') || 'one run of the program, without a trigger';
+  const text = names.join('; ') || 'one run of the program';
   const apart = operations.filter(({ outcome }) => outcome === 'no-conflict').length;
   return apart === 0
     ? text
@@ -29,9 +29,9 @@ function callersText({ callers, operations }: TestScope, report: AppReport): str
     return report.operations === undefined
       ? 'two, one as A and one as B'
       : 'one twice, and two different ones';
-  const what =
-    operations.length === 1 ? 'A and B sent identical requests' : 'A and B were the same caller';
-  return `one. ${what}, so a race between two callers was not tried. To try it, add app.b.vars`;
+  return operations.length === 1
+    ? 'one. A and B sent identical requests'
+    : 'one. A and B were the same caller';
 }
 
 function schedulesText({ trials, faults, equivalent }: AppReport): string {

@@ -37,11 +37,13 @@ import {
   valueTable,
   type Exhibit,
 } from './exhibits.ts';
-import { needGroups, verdictTable } from './findings.ts';
+import { needGroups } from './findings.ts';
+import { gapDetails, gapLines } from './gaps.ts';
+import { testInvariants } from './results.ts';
+import { invariantTable } from '../invariant-table.ts';
 import { trialPicture } from './picture.ts';
 import {
   clusterLines,
-  coverageLines,
   faultTables,
   headline,
   resultOf,
@@ -78,31 +80,39 @@ export function appDocument(report: AppReport): ReportDocument {
   const servers = serversText(report);
   const finding = outcome === 'violated' ? firstFinding(report) : undefined;
   const about = `${headline(report)} · run ${runId} · started ${startedAt} · fencepost ${tool}`;
+  const { leading, builtIn } = testInvariants(report);
+  const notes = (lines: readonly string[]): Content => [
+    list(lines.map((line) => prose(line, planned))),
+  ];
   return {
     title: `${name}: ${outcome}`,
     verdict: { text: finding ?? summary(report), tone: tones[outcome] },
     blocks: blocksOf([
       paragraph(finding && summary(report)),
       paragraph({ text: about, tone: 'faint' }),
-      ...answerLines(report).map((line) => paragraph(line)),
-      ...resultOpening(resultOfTest(report)),
-      ...clusterLines(report).map((line) => paragraph(line)),
-      ...warnings([...report.problems.map(problemText), ...warningsOf(trials)]),
+      invariantTable(leading),
       ...needGroups(report).map(({ title, text, tone, exhibits }) =>
         resultSection(
           { text: `${title}: ${text}`, tone },
           exhibits.flatMap((exhibit) => exhibitBlocks(exhibit, report)),
         ),
       ),
+      ...warnings([...report.problems.map(problemText), ...warningsOf(trials)]),
       paragraph(report.locationHint && { text: report.locationHint, tone: 'faint' }),
+      section('Not tested', notes(gapLines(report))),
       ...operationMatrices(report).map((matrix) =>
         section(matrix.title, [matrix.table, paragraph({ text: matrixLegend, tone: 'faint' })]),
       ),
-      section('Invariants', [verdictTable(report)]),
-      paragraph(servers && { text: `Servers: ${servers}`, tone: 'faint' }),
-      section('Covered', [list(coveredLines(report))]),
-      ...faultTables(report).map(faultSection),
-      section('Not covered', [list(coverageLines(report).map((line) => prose(line, planned)))]),
+      section('The lock and the servers', [
+        ...answerLines(report).map((line) => paragraph(line)),
+        ...resultOpening(resultOfTest(report)),
+        paragraph(servers && { text: `Servers: ${servers}`, tone: 'faint' }),
+        ...clusterLines(report).map((line) => paragraph(line)),
+      ]),
+      section('Built-in checks of the lock', [invariantTable(builtIn)], 'appendix'),
+      section('Covered', [list(coveredLines(report))], 'appendix'),
+      section('Notes', notes(gapDetails(report)), 'appendix'),
+      section('Results by request', faultTables(report).map(faultSection), 'appendix'),
       section(
         'Trials',
         trials.map((trial) => trialSection(trial, report)),

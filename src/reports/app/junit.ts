@@ -1,7 +1,9 @@
-/** The test cases of an application report: one per trial, and one for the evidence as a whole. */
+/** The test cases of an application report: one per invariant and fault, one per trial, and one for the evidence as a whole. */
 import type { AppReport, TrialReport } from '../../domain/run/app-report.ts';
 import type { CaseResult, TestCase, TestResults } from '../model.ts';
 import { problemText } from '../problem-text.ts';
+import { invariantCases } from '../invariant-table.ts';
+import { testInvariants } from './results.ts';
 import { adviceLines } from './exhibits.ts';
 import { resultOf, serversText, trialTitle, violationLines } from './text.ts';
 
@@ -13,6 +15,7 @@ export function appTestResults(report: AppReport): TestResults {
       result: trialResult(trial, report),
     }));
   const cases = [
+    ...invariantCases(testInvariants(report).leading, report.outcome === 'violated'),
     ...casesOf(report.trials, ''),
     ...casesOf(report.confirmations, ' (natural expiry)'),
     { name: 'evidence', result: evidenceResult(report) },

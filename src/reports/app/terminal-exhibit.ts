@@ -25,6 +25,8 @@ export interface TerminalLayout {
   readonly paint: Paint;
   /** Of tables and schedules. */
   readonly columns: number;
+  /** Escapes text for the terminal, and may leave out the hashes of scripts. */
+  readonly shown: (text: string) => string;
   /** Breaks a sentence, and indents its further lines. */
   readonly wrap: (line: string, indent?: number) => string;
 }
@@ -33,6 +35,8 @@ const maxValueRows = 5;
 const maxRowLines = 5;
 const maxFrames = 2;
 const margin = 8;
+/** Leaves room for the heading of A. */
+const minOffset = 12;
 
 export function exhibitLines(exhibit: Exhibit, layout: TerminalLayout): readonly string[] {
   const { paint, wrap } = layout;
@@ -131,15 +135,15 @@ function fitted(table: Table<TextSpan>, columns: number): Table<TextSpan> {
 /** One step per line. Each instance has a column, and a step of A may run into that of B. */
 function scheduleLines(
   steps: readonly ScheduleStep[],
-  { paint, columns }: TerminalLayout,
+  { paint, shown, columns }: TerminalLayout,
 ): readonly string[] {
   if (steps.length === 0) return [];
   const width = Math.max(30, columns - margin);
-  const offset = Math.floor(Math.min(width, 120) / 5);
+  const offset = Math.max(minOffset, Math.floor(Math.min(width, 120) / 5));
   const lines = steps.flatMap((step, index) => {
     const indent = step.instance === 'A' ? 0 : offset;
     const fit = (text: string): string =>
-      ' '.repeat(indent) + fitCells(printable(text), width - indent);
+      ' '.repeat(indent) + fitCells(shown(text), width - indent);
     const line = `  ${step.conflict === true ? '!' : ' '}${String(index + 1).padStart(3)}  ${fit(scheduleText(step))}`;
     const frames = newFrames(step, steps.slice(0, index)).map(
       (frame) => ' '.repeat(margin) + fit(`  at ${frameText(frame)}`),
@@ -147,7 +151,7 @@ function scheduleLines(
     if (step.conflict === true) return [paint.bad(line), ...frames];
     return step.folded === undefined ? line : paint.faint(line);
   });
-  return [paint.faint(`${' '.repeat(margin)}${'A'.padEnd(offset)}B`), ...lines];
+  return [paint.faint(`${' '.repeat(margin)}${'instance A'.padEnd(offset)}instance B`), ...lines];
 }
 
 /** If both instances run the same code, its place is shown once. */

@@ -5,14 +5,17 @@ import { matrixLegend, operationMatrices, pairSentence } from './operations.ts';
 import { warningsOf } from '../../domain/run/app-verdicts.ts';
 import type { AppReport } from '../../domain/run/app-report.ts';
 import { printable } from '../../platform/terminal/escape.ts';
-import type { Paint } from '../../platform/terminal/paint.ts';
+import { plainPaint, type Paint } from '../../platform/terminal/paint.ts';
 import { displayWidth, fitCells, hang, padCells } from '../../platform/terminal/width.ts';
+import type { TonedText } from '../model.ts';
 import { problemText } from '../problem-text.ts';
 import { tableLines } from '../writers/terminal.ts';
-import { needGroups, verdictTable } from './findings.ts';
+import { invariantLines } from '../invariant-table.ts';
+import { needGroups } from './findings.ts';
+import { gapDetails, gapLines } from './gaps.ts';
+import { testInvariants } from './results.ts';
 import {
   clusterLines,
-  coverageLines,
   faultTables,
   headline,
   serversText,
@@ -26,48 +29,122 @@ import { type Exhibit, isAccepted } from './exhibits.ts';
 /** The width of the table when the output is not a terminal. */
 const defaultColumns = 100;
 const minRequestCells = 36;
-/** Without `--verbose`. */
-const maxGapLines = 4;
+/** A pass should fit on this screen, unless `--verbose` is set. */
+const screen = { rows: 24, columns: 80 } as const;
+/** So many gaps are shown even if the screen is full. */
+const minShownGaps = 3;
+/** A shorter test needs no advice on its speed. */
+const slowTestMs = 120_000;
 
-/** @param verbose adds the tables of points and invariants, and the schedule of every finding */
+type Lines = readonly string[];
+
+/** @param verbose adds the built-in checks, the tables of points, every note, and the schedule of every finding */
 export function renderAppTerminal(
   report: AppReport,
   paint: Paint,
   columns: number | undefined,
   verbose = false,
 ): string {
-  const wrap = (line: string, indent = 2): string =>
-    hang(printable(line), indent, columns).join('\n');
-  const layout = { paint, wrap, columns: columns ?? defaultColumns };
-  const groups = groupBlocks(report, layout, verbose);
-  const listed = (title: string, lines: readonly string[]): readonly string[] =>
-    lines.length === 0 ? [] : [title, ...lines.map((line) => wrap(`  - ${line}`, 4))];
-  const [, ...verdicts] = verbose ? tableLines(verdictTable(report), paint) : [];
-  const overview = [
-    ...matrixBlocks(report, paint, wrap),
-    ...shownTables(report, verbose).map((table) =>
-      pointTable(table, report, paint, layout.columns),
-    ),
+  if (verbose || report.outcome === 'listed')
+    return joined(detailedBlocks(report, layoutOf(paint, columns, true), verbose));
+  const gaps = gapLines(report);
+  const render = (count: number, layout: TerminalLayout): string =>
+    joined(briefBlocks(report, firstGaps(gaps, count), layout));
+  const rowsWith = (count: number): number =>
+    render(count, layoutOf(plainPaint, screen.columns, false)).split('\n').length - 1;
+  let count = Math.min(gaps.length, screen.rows);
+  while (count > minShownGaps && rowsWith(count) > screen.rows) count -= 1;
+  return render(count, layoutOf(paint, columns, false));
+}
+
+function layoutOf(paint: Paint, columns: number | undefined, hasHashes: boolean): TerminalLayout {
+  const shown = (text: string): string =>
+    printable(hasHashes ? text : text.replaceAll(/\b(EVAL\w*) [0-9a-f]{8}\b/g, '$1'));
+  const wrap = (line: string, indent = 2): string => hang(shown(line), indent, columns).join('\n');
+  return { paint, shown, wrap, columns: columns ?? defaultColumns };
+}
+
+function joined(blocks: readonly Lines[]): string {
+  const texts = blocks.filter((lines) => lines.length > 0).map((lines) => lines.join('\n'));
+  return `${texts.join('\n\n')}\n`;
+}
+
+/** The line that counts the others must stand for at least two. */
+function firstGaps(gaps: Lines, count: number): Lines {
+  if (gaps.length <= count + 1) return gaps;
+  return [
+    ...gaps.slice(0, count),
+    `${gaps.length - count} more: see --verbose or the HTML report.`,
   ];
-  const servers = serversText(report);
-  const blocks = [
+}
+
+function briefBlocks(report: AppReport, gaps: Lines, layout: TerminalLayout): readonly Lines[] {
+  const { paint, wrap } = layout;
+  const { outcome, locationHint = [], speedHints = [], tookMs } = report;
+  const answers = answerLines(report).filter(({ tone }) => outcome === 'passed' || tone === 'warn');
+  const hints = [locationHint, tookMs > slowTestMs ? speedHints : []].flat();
+  return [
+    ...leadingBlocks(report, layout, false),
+    ...(outcome === 'passed' ? [] : matrixBlocks(report, paint, wrap)),
+    listed('Not tested:', gaps, layout),
+    hints.map((hint) => wrap(hint)),
+    closingLines(report, answers, layout, summary(report)),
+  ];
+}
+
+function detailedBlocks(
+  report: AppReport,
+  layout: TerminalLayout,
+  verbose: boolean,
+): readonly Lines[] {
+  const { paint, wrap, columns } = layout;
+  const checks = invariantLines(testInvariants(report).builtIn, paint, columns, () => '');
+  return [
+    ...leadingBlocks(report, layout, verbose),
+    checks.length === 0 ? [] : ['Built-in checks of the lock:', ...checks],
+    ...matrixBlocks(report, paint, wrap),
+    ...faultTables(report).map((table) => pointTable(table, report, paint, columns)),
+    listed('Covered:', coveredLines(report), layout),
+    listed('Not tested:', gapLines(report), layout),
+    listed('Notes:', gapDetails(report), layout),
+    [report.locationHint ?? [], report.speedHints ?? []].flat().map((hint) => wrap(hint)),
+    closingLines(report, answerLines(report), layout, summary(report, true)),
+  ];
+}
+
+/** The invariants, and then what went wrong. */
+function leadingBlocks(
+  report: AppReport,
+  layout: TerminalLayout,
+  verbose: boolean,
+): readonly Lines[] {
+  const { paint, wrap, columns } = layout;
+  return [
     [paint.heading(wrap(headline(report)))],
-    answerLines(report).map(({ text, tone }) => paint[tone](wrap(text))),
-    ...(report.findings.length > 0 ? [...groups, ...overview] : [...overview, ...groups]),
-    verdicts.length === 0 ? [] : ['Invariants:', ...verdicts],
+    invariantLines(testInvariants(report).leading, paint, columns),
+    ...groupBlocks(report, layout, verbose),
     report.problems.map((problem) => paint.warn(wrap(problemText(problem)))),
     warningsOf(report.trials).map((text) => paint.warn(wrap(`Warning: ${text}`))),
-    servers === undefined ? [] : [wrap(`Servers: ${servers}`)],
-    listed('Covered:', coveredLines(report)),
-    listed('Not covered:', shownGaps(report, verbose)),
-    [report.locationHint ?? [], report.speedHints ?? []].flat().map((hint) => wrap(hint)),
-    clusterLines(report).map((line) => wrap(line)),
-    [paint[tones[report.outcome]](wrap(summary(report)))],
   ];
-  return `${blocks
-    .filter((lines) => lines.length > 0)
-    .map((lines) => lines.join('\n'))
-    .join('\n\n')}\n`;
+}
+
+function closingLines(
+  report: AppReport,
+  answers: readonly TonedText[],
+  { paint, wrap }: TerminalLayout,
+  lastLine: string,
+): Lines {
+  const servers = serversText(report);
+  return [
+    ...answers.map(({ text, tone }) => paint[tone](wrap(text))),
+    ...(servers === undefined ? [] : [wrap(`Servers: ${servers}`)]),
+    ...clusterLines(report).map((line) => wrap(line)),
+    paint[tones[report.outcome]](wrap(lastLine)),
+  ];
+}
+
+function listed(title: string, lines: Lines, { wrap }: TerminalLayout): Lines {
+  return lines.length === 0 ? [] : [title, ...lines.map((line) => wrap(`  - ${line}`, 4))];
 }
 
 function groupBlocks(
@@ -84,35 +161,12 @@ function groupBlocks(
       : briefExhibitLines(exhibit, all.slice(0, all.indexOf(exhibit)), layout);
   const headingOf = ({ title, text, tone }: (typeof groups)[number]): string =>
     layout.paint[tone](layout.wrap(`${title}: ${text}`));
-  return [
-    groups.filter(({ exhibits }) => exhibits.length === 0).map(headingOf),
-    ...groups.flatMap((group) =>
-      group.exhibits.map((exhibit, index) => [
-        ...(index === 0 ? [headingOf(group)] : []),
-        ...linesOf(exhibit),
-      ]),
-    ),
-  ];
-}
-
-function shownTables(report: AppReport, verbose: boolean): readonly FaultTable[] {
-  return report.outcome === 'listed' || verbose ? faultTables(report) : [];
-}
-
-function shownGaps(report: AppReport, verbose: boolean): readonly string[] {
-  const { outcome, verdicts = [] } = report;
-  const unexercised = verdicts.flatMap(({ invariant, builtIn, verdict }) =>
-    outcome === 'passed' && !builtIn && verdict === 'not-exercised'
-      ? `No trial exercised ${invariant}.`
-      : [],
+  return groups.flatMap((group) =>
+    group.exhibits.map((exhibit, index) => [
+      ...(index === 0 ? [headingOf(group)] : []),
+      ...linesOf(exhibit),
+    ]),
   );
-  const lines = [...coverageLines(report), ...unexercised];
-  if (verbose || outcome !== 'violated' || lines.length <= maxGapLines + 1) return lines;
-  // The last lines say what did not run.
-  return [
-    ...lines.slice(-maxGapLines),
-    `${lines.length - maxGapLines} more with --verbose, and in the HTML report.`,
-  ];
 }
 
 function matrixBlocks(

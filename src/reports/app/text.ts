@@ -17,11 +17,8 @@ import { type AppFaultName, variantTexts } from '../../domain/run/app-faults.ts'
 import { isFailure, warningsOf } from '../../domain/run/app-verdicts.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { shardSummary } from '../../domain/run/shard.ts';
-import { shortRequest } from '../../domain/run/short-request.ts';
 import type { Tone, TonedText } from '../model.ts';
 import { clusterText, isolationLines } from '../../domain/run/cluster-report.ts';
-import { resultOfTest } from '../../domain/result/of-test.ts';
-import { omissionSummary } from '../opening.ts';
 import { testTraitsOf } from '../../domain/faults/table.ts';
 
 export const tones: Readonly<Record<AppReport['outcome'] | TrialReport['outcome'], Tone>> = {
@@ -36,14 +33,10 @@ export const tones: Readonly<Record<AppReport['outcome'] | TrialReport['outcome'
 };
 
 export function headline({ name, lock, planned, operations }: AppReport): string {
-  const points = amount(
-    new Set(planned.map(({ point }) => point.id.split('.')[0])).size,
-    'distinct request',
-  );
   if (lock.names.length === 0) {
     return planned.length === 0 && operations === undefined
       ? `${name}: the initial run without faults did not complete`
-      : `${name}: no recognized lock, ${points}`;
+      : `${name}: no recognized lock`;
   }
   const withoutLease = {
     'with-session': 'session lock',
@@ -54,7 +47,7 @@ export function headline({ name, lock, planned, operations }: AppReport): string
     lock.leaseMs === undefined
       ? withoutLease[lock.ends ?? 'never']
       : `${formatDuration(lock.leaseMs)} lease`;
-  return `${name}: ${lock.names.join(', ')} (${lock.system}, ${lease}), ${points}`;
+  return `${name}: ${lock.names.join(', ')} (${lock.system}, ${lease})`;
 }
 
 /** Such as `PostgreSQL 18.1 (db), Redis 8.0.2 (lock)`. Undefined if the report names no server. */
@@ -65,8 +58,9 @@ export function serversText({ servers = [] }: AppReport): string | undefined {
   return texts.length === 0 ? undefined : texts.join(', ');
 }
 
-export function summary(report: AppReport): string {
-  const { outcome, findings, trials, tookMs } = report;
+/** @param isDetailed adds how the trials were chosen and run */
+export function summary(report: AppReport, isDetailed = false): string {
+  const { outcome, findings, trials, tookMs, notChecked = [] } = report;
   if (outcome === 'listed') return 'No trial was run. To run one, pass its ID to --only.';
   const violated = findings.filter(isFailure).map(({ invariant }) => invariant);
   const risks = new Set(
@@ -75,25 +69,32 @@ export function summary(report: AppReport): string {
     ),
   ).size;
   const warned = warningsOf(trials).length;
-  const tested = trials.filter(
-    (trial) => trial.outcome === 'passed' || trial.outcome === 'violated',
-  );
-  const skipped = report.equivalent?.count ?? 0;
-  const expiries = new Set(trials.map(({ expiry }) => expiry));
   return [
     `${outcome.toUpperCase()} ${[...new Set(violated)].join(', ')}`.trim(),
     ...(risks > 0 ? [amount(risks, 'accepted risk')] : []),
     ...(warned > 0 ? [amount(warned, 'warning')] : []),
     ...shardSummary(report),
     ...operationsSummary(report),
-    tested.length === trials.length
-      ? amount(trials.length, 'trial')
-      : `${tested.length} of ${amount(trials.length, 'trial')} judged`,
-    ...(skipped > 0 ? [`${amount(skipped, 'equivalent schedule')} skipped`] : []),
-    ...expirySummary(expiries.has('shortened'), expiries.has('natural')),
-    ...(outcome === 'passed' ? omissionSummary(resultOfTest(report)) : []),
+    amount(trials.filter(hasResult).length, 'trial'),
+    ...(isDetailed ? methodSummary(report) : []),
+    ...(outcome === 'passed' ? notChecked.map((text) => `not checked: ${text}`) : []),
     formatDuration(tookMs),
   ].join(' · ');
+}
+
+function hasResult({ outcome }: TrialReport): boolean {
+  return outcome === 'passed' || outcome === 'violated';
+}
+
+function methodSummary({ trials, equivalent }: AppReport): readonly string[] {
+  const withoutResult = trials.filter((trial) => !hasResult(trial)).length;
+  const skipped = equivalent?.count ?? 0;
+  const expiries = new Set(trials.map(({ expiry }) => expiry));
+  return [
+    ...(withoutResult > 0 ? [`${withoutResult} more without a result`] : []),
+    ...(skipped > 0 ? [`${amount(skipped, 'equivalent schedule')} skipped`] : []),
+    ...expirySummary(expiries.has('shortened'), expiries.has('natural')),
+  ];
 }
 
 function expirySummary(hasShortened: boolean, hasNatural: boolean): readonly string[] {
@@ -196,21 +197,6 @@ export function rowLines({ rows = [], differences = [] }: Violation): readonly s
 
 export function violationLines({ violations }: TrialReport): readonly string[] {
   return violations.flatMap((violation) => [violationTitle(violation), ...rowLines(violation)]);
-}
-
-export function coverageLines({
-  skippedFaults,
-  notCovered,
-  background,
-}: AppReport): readonly string[] {
-  return [
-    ...skippedFaults.map(({ fault, reason }) => `The fault ${fault} was skipped: ${reason}.`),
-    ...notCovered,
-    ...background.map(
-      (request) =>
-        `${shortRequest(request)} appears to be sent by a timer, so no fault was injected at it.`,
-    ),
-  ];
 }
 
 /** What the faults did to the lock servers. */

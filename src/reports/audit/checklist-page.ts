@@ -3,6 +3,7 @@ import {
   type ChecklistReport,
   type DecisionSeed,
   type PointResult,
+  type SourceResult,
   risksOfPoint,
 } from '../../domain/audit/checklist.ts';
 import {
@@ -17,8 +18,10 @@ import {
   type ReportDocument,
   type Content,
   type Phrase,
+  type TextSpan,
 } from '../model.ts';
-import { coverageTable, factLines } from '../opening.ts';
+import { invariantTable } from '../invariant-table.ts';
+import { factLines } from '../opening.ts';
 import {
   briefLines,
   countsText,
@@ -32,11 +35,13 @@ import {
   sourceText,
   toneOf,
   untestedLines,
-  wordOf,
+  hasOpenRisk,
+  resultsBySubject,
+  sourceWords,
 } from './checklist.ts';
 
 const decisionHeads = ['Use case', 'Cost of a duplicate', 'Safer mechanism', 'Role of the lock'];
-/** More would push the table off the first screen. */
+/** More would fill the first screen. */
 const maxReasons = { unanswered: 4, passed: 10 } as const;
 
 /** @param runs the path from the page to the folder of the runs */
@@ -47,8 +52,13 @@ export function checklistDocument(report: ChecklistReport, runs = '.'): ReportDo
     text: 'No invariant of your code has a current result.',
     tone: 'warn',
   });
+  const tables = [...resultsBySubject(report)].flatMap(([subject, results]) => [
+    paragraph({ text: `Invariants of ${subject}`, style: 'strong' }),
+    invariantTable(results),
+  ]);
   const blocks = blocksOf([
-    ...violationLines(report),
+    ...(tables.length > 0 ? tables : [untested]),
+    ...findingLines(report),
     list(verdict === 'failed' ? failuresOf(report, runs) : reasonsOf(report, verdict)),
     ...factLines({
       Commit: [commit ?? 'unknown (not in a Git repository)'],
@@ -56,7 +66,6 @@ export function checklistDocument(report: ChecklistReport, runs = '.'): ReportDo
       'Evidence from': report.servers,
     }),
     paragraph({ text: `${countsText(report)} · evaluated at ${at}`, tone: 'faint' }),
-    coverageTable(report.coverage) ?? untested,
     section('What ran where', [
       testedTable(report),
       ...factLines({ 'Not tested': untestedLines(report) }),
@@ -85,15 +94,11 @@ export function checklistDocument(report: ChecklistReport, runs = '.'): ReportDo
   return { title, verdict: decisionSpan(report), blocks };
 }
 
-function violationLines({ coverage }: ChecklistReport): Content {
-  const [lines = []] = coverage.flatMap(({ invariant, results, finding }) => {
-    const under = Object.keys(results).filter((one) => results[one] === 'violated');
-    if (under.length === 0 && finding === undefined) return [];
-    const where = under.length === 0 ? '' : ` (${under.join(', ')})`;
-    const text = `The business rule "${invariant}" was broken in a test${where}.`;
-    return [[paragraph({ text, style: 'strong' }), paragraph(finding)]];
-  });
-  return lines;
+/** The data and the cause of the first violation. */
+function findingLines({ coverage }: ChecklistReport): Content {
+  const first = coverage.find(({ finding }) => finding !== undefined);
+  if (first === undefined) return [];
+  return [paragraph([{ text: `${first.invariant}:`, style: 'strong' }, ` ${first.finding ?? ''}`])];
 }
 
 function failuresOf({ points }: ChecklistReport, runs: string): readonly Phrase[] {
@@ -138,35 +143,46 @@ function testedTable({ tested }: ChecklistReport): Block | undefined {
 function pointTable(report: ChecklistReport): Block | undefined {
   const rows = report.points.map((point) => [
     String(point.number),
-    { text: wordOf(point).trim(), tone: toneOf(point) },
+    { text: resultWords(point), tone: toneOf(point) },
     {
       lines: [
-        point.question,
-        ...[...basisOf(point, report), ...observedLines(point)].map((text) => ({
-          text,
-          tone: 'faint' as const,
-        })),
+        { text: point.question, style: 'strong' as const },
+        ...answerLines(point),
+        ...evidenceLines(point, report),
       ],
     },
   ]);
-  return table(['', 'Result', 'Question'], rows);
+  return table(['', 'Result', 'Question, answer and evidence'], rows);
 }
 
-/** What blocks the point, or else what answers it. */
-function basisOf(point: PointResult, report: ChecklistReport): readonly string[] {
-  if (point.state !== 'answered') return briefLines(point, report);
-  const clause = (lead: string, sources: PointResult['sources']): readonly string[] => {
-    const names = new Set(
-      sources.map(({ source }) => source.replace(/ on \S+:\/\/\S+$| \(.*\)$/, '')),
-    );
-    return names.size === 0 ? [] : [`${lead} ${[...names].join(', ')}`];
-  };
-  const answers = point.sources.filter(({ state }) => state === 'ok');
-  const clauses = [
-    ...clause('answered by', answers),
-    ...clause('the risk is in', risksOfPoint(point)),
-  ];
-  return clauses.length === 0 ? [] : [clauses.join('; ')];
+function resultWords(point: PointResult): string {
+  if (point.state !== 'answered') return point.state === 'failed' ? 'FAILED' : 'open';
+  if (hasOpenRisk(point)) return 'answered, with a risk';
+  return risksOfPoint(point).length > 0 ? 'answered, risk accepted' : 'answered';
+}
+
+/** An answer that fails its point is among the evidence that blocks it. */
+function answerLines({ sources }: PointResult): readonly string[] {
+  return sources
+    .filter(({ isAnswer, state }) => isAnswer === true && state === 'ok')
+    .map(({ source, text }) => `Answer of ${source}: ${text}`);
+}
+
+/** What blocks the point, or else what supports it. */
+function evidenceLines(point: PointResult, report: ChecklistReport): readonly TextSpan[] {
+  const evidence = point.sources.filter(
+    ({ isAnswer, state, absent }) => isAnswer !== true && absent !== true && state !== 'idle',
+  );
+  const lines = point.state === 'answered' ? evidence.map(evidenceText) : briefLines(point, report);
+  return [...lines, ...observedLines(point)].map((text) => ({ text, tone: 'faint' }));
+}
+
+/** The top of the page names the servers, and its details name the runs. */
+function evidenceText({ source, title, state, text }: SourceResult): string {
+  const name = source.replace(/ on \S+:\/\/\S+$/, '');
+  const subject = title === undefined ? name : `${title} (audit ${name})`;
+  const result = text.replaceAll(/ in run \d{8}-\d{6}-\w+/g, '');
+  return `${state === 'ok' ? '' : `${sourceWords[state]}: `}${subject}: ${result}`;
 }
 
 function pointSection(point: PointResult, decisions: readonly DecisionSeed[]): Block {

@@ -13,17 +13,19 @@ import { schemaVersion, toJsonText } from '../../platform/terminal/json.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { hang } from '../../platform/terminal/width.ts';
 import type { TestCase, TestResults, Tone, TonedText } from '../model.ts';
+import type { InvariantResult } from '../../domain/run/invariant-results.ts';
+import { invariantCases, invariantLines, violationText } from '../invariant-table.ts';
 import { oneLine } from '../writers/terminal.ts';
 import { amount } from '../../domain/amount.ts';
 import { groupBy } from '../../domain/group-by.ts';
 
 const pointWords: Readonly<Record<PointResult['state'], string>> = {
-  answered: 'yes ',
-  failed: 'NO  ',
+  answered: 'ok  ',
+  failed: 'FAIL',
   unanswered: 'OPEN',
 };
 
-const sourceWords: Readonly<Record<SourceState, string>> = {
+export const sourceWords: Readonly<Record<SourceState, string>> = {
   ok: 'ok',
   contradicted: 'failed',
   'below-threshold': 'failed, but below the --fail-on severity',
@@ -61,6 +63,12 @@ export function renderChecklist(
   const decision = decisionSpan(report);
   return [
     paint.heading(`Checklist of ${oneLine(report.service)} at ${report.at}`),
+    ...[...resultsBySubject(report)].flatMap(([subject, results], at) => [
+      ...(at === 0 ? [''] : []),
+      `Invariants of ${oneLine(subject)}:`,
+      ...invariantLines(results, paint, columns),
+      '',
+    ]),
     ...report.points.flatMap((point) => [
       ...questionLines(point, paint, columns),
       ...(verbose
@@ -72,15 +80,29 @@ export function renderChecklist(
       ).flatMap((text) => hang(' '.repeat(10) + text, 12, columns)),
     ]),
     ...listed('Missing:', missingLines(report)),
-    ...listed('Risks:', openRisks(report)),
+    ...listed('Risks:', verbose ? openRisks(report) : briefRisks(report)),
     ...acceptanceLines(report).flatMap((text) => hang(text, 0, columns)),
     ...listed('Accepted risks:', verbose ? report.acceptedRisks : []),
     ...listed('Not tested:', untestedLines(report)),
     ...listed('Not counted:', report.notCounted),
     ...nextLines(report),
-    paint[decision.tone](oneLine(decision.text)),
+    ...hang(oneLine(decision.text), 2, columns).map((line) => paint[decision.tone](line)),
     countsText(report) + (verbose ? '' : ' · use --verbose for details'),
   ];
+}
+
+export function resultsBySubject({
+  invariantResults,
+}: ChecklistReport): ReadonlyMap<string, readonly InvariantResult[]> {
+  return groupBy(invariantResults, ({ subject }) => subject);
+}
+
+/** After a failure, the risks would hide what blocks the release. */
+function briefRisks(report: ChecklistReport): readonly string[] {
+  const risks = openRisks(report);
+  return report.verdict === 'failed' && risks.length > 1
+    ? [`${risks.length} risks, which --verbose lists. They are not the reason for the decision.`]
+    : risks;
 }
 
 function blockers({ state, sources }: PointResult): readonly SourceResult[] {
@@ -184,18 +206,25 @@ function questionLines(
   return [paint[toneOf(point)](word) + first.slice(word.length), ...more];
 }
 
-/** A point that is answered in spite of a risk is not a plain "yes". */
-export function wordOf(point: PointResult): string {
-  if (point.state !== 'answered' || risksOfPoint(point).length === 0)
-    return pointWords[point.state];
-  return point.areRisksAccepted === true ? 'yes*' : 'RISK';
+function wordOf(point: PointResult): string {
+  return hasOpenRisk(point) ? 'RISK' : pointWords[point.state];
+}
+
+/** The point is answered in spite of a risk that nobody has accepted. */
+export function hasOpenRisk(point: PointResult): boolean {
+  return (
+    point.state === 'answered' && risksOfPoint(point).length > 0 && point.areRisksAccepted !== true
+  );
 }
 
 /** Whether to ship. */
 export function decisionSpan(report: ChecklistReport): TonedText {
   const { service, verdict, points, isProgramUntested, untestedFiles } = report;
   const count = amount(points.filter(({ state }) => state === verdict).length, 'point');
-  if (verdict === 'failed') return { text: `Do not ship ${service}: ${count} failed`, tone: 'bad' };
+  if (verdict === 'failed') {
+    const reason = violationText(report.invariantResults) ?? failedPointsText(points);
+    return { text: `Do not ship ${service}: ${reason}`, tone: 'bad' };
+  }
   if (verdict === 'unanswered')
     return { text: `Do not ship ${service} yet: ${count} open`, tone: 'bad' };
   const risks = openRisks(report);
@@ -216,8 +245,13 @@ export function decisionSpan(report: ChecklistReport): TonedText {
       };
 }
 
+function failedPointsText(points: readonly PointResult[]): string {
+  const failed = points.filter(({ state }) => state === 'failed');
+  return `${pointsText(failed.map(({ number }) => number))} failed (${failed.map(({ id }) => id).join(', ')})`;
+}
+
 export function toneOf(point: PointResult): Tone {
-  if (point.state === 'answered' && wordOf(point) !== 'RISK') return 'good';
+  if (point.state === 'answered' && !hasOpenRisk(point)) return 'good';
   return point.state === 'failed' ? 'bad' : 'warn';
 }
 
@@ -241,11 +275,8 @@ export function sourceText(result: SourceResult): string {
 export function countsText({ points, acceptedRisks }: ChecklistReport): string {
   const count = (state: PointResult['state']): number =>
     points.filter((point) => point.state === state).length;
-  const mark = points.some((point) => wordOf(point) === 'yes*') ? ' (*)' : '';
   const accepted =
-    acceptedRisks.length === 0
-      ? ''
-      : ` · ${amount(acceptedRisks.length, 'risk')} already accepted${mark}`;
+    acceptedRisks.length === 0 ? '' : ` · ${amount(acceptedRisks.length, 'risk')} already accepted`;
   return `${count('answered')} answered · ${count('failed')} failed · ${count('unanswered')} open${accepted}`;
 }
 
@@ -253,9 +284,11 @@ export function checklistJson(report: ChecklistReport): string {
   return toJsonText({ schemaVersion, ...report });
 }
 
-/** One test case per point. An unanswered point is an error, so that CI does not pass it. */
-export function checklistTestResults({ points, service }: ChecklistReport): TestResults {
-  return { name: 'fencepost checklist', suites: [{ name: service, cases: points.map(caseOf) }] };
+/** The invariants, and one test case per point. An unanswered point is an error, so that CI does not pass it. */
+export function checklistTestResults(report: ChecklistReport): TestResults {
+  const { points, service, invariantResults, verdict } = report;
+  const cases = [...invariantCases(invariantResults, verdict === 'failed'), ...points.map(caseOf)];
+  return { name: 'fencepost checklist', suites: [{ name: service, cases }] };
 }
 
 function caseOf({ number, id, question, state, sources }: PointResult): TestCase {

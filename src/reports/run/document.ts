@@ -75,10 +75,10 @@ export function runDocument(whole: RunReport, pictureOf: PictureOf): ReportDocum
     blocks: blocksOf([
       paragraph(finding && summarySpan(report).text),
       paragraph({ text: about, tone: 'faint' }),
-      ...resultOpening(result),
       ...warnings(warningLines(report)),
+      ...situationSections(whole),
+      ...resultOpening(result),
       ...deploymentLines(report).map((line) => paragraph(line)),
-      ...situationSections(report),
       first && violationCallout(first, report),
       // The timeline of a single run follows immediately.
       first && cells.length > 1 ? timeline(first.execution, pictureOf) : undefined,

@@ -1,5 +1,5 @@
 /** The reports for people show one cell for each fault of the user's statements, and not each order. */
-import { amount, countWord } from '../../domain/amount.ts';
+import { amount } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
@@ -28,30 +28,17 @@ export function withoutReplays(report: RunReport): RunReport {
 
 const relationWords: Readonly<Record<HolderRelation, string>> = {
   turns: 'B follows A',
-  overlap: 'both hold the lock',
+  overlap: 'two holders',
   crash: 'B takes over',
   alone: 'A keeps the lock',
 };
 
-/** The fault, what its injection showed, and what was replayed. */
-export function faultColumns({
-  scenario,
-  situation,
-  orders,
-  protocol,
-}: CellReport): readonly string[] {
-  const name =
-    situation?.fault === undefined ? 'none' : scenario.slice(situation.scenario.length + 1);
-  if (orders === undefined) return protocol === 'none' ? [name, ''] : [name, '', ''];
-  const { relation, tokens, count, ran = count } = orders;
-  const withTokens = tokens.length > 1 ? `, tokens ${tokens.join(' and ')}` : '';
-  return [
-    name,
-    ...(protocol === 'none' ? [] : [relationWords[relation] + withTokens]),
-    ran === count
-      ? amount(count, 'order')
-      : `${amount(ran, 'order')} (+${countWord(count - ran)} equivalent)`,
-  ];
+/** Who got the lock when the fault was injected. Undefined if the cell does not show that. */
+export function injectionText({ orders, protocol, main }: CellReport): string | undefined {
+  if (main?.protection !== undefined) return 'the lock was refused';
+  if (orders === undefined || protocol === 'none') return undefined;
+  const { relation, tokens } = orders;
+  return relationWords[relation] + (tokens.length > 1 ? `, tokens ${tokens.join(' and ')}` : '');
 }
 
 /** How the orders were chosen, if that limits or extends the result. */
@@ -64,7 +51,7 @@ export function orderNotes(cells: readonly CellReport[]): readonly string[] {
       : [],
     pauseMs === 0
       ? []
-      : `The orders also ran with a pause of up to ${formatDuration(pauseMs)} before the next worker began. If two faults lead to the same order, it runs once and counts for both.`,
+      : `The orders also ran with a pause of up to ${formatDuration(pauseMs)} before the next worker began.`,
     orders.some(({ sessionsEnded = 0 }) => sessionsEnded > 0)
       ? 'A worker lost its advisory lock by the end of its session, and stopped at its next statement on that connection.'
       : [],

@@ -1,21 +1,18 @@
 /** The results of the user's own statements: one table of situations and invariants, and each cause. */
 import { formatDuration } from '../../domain/duration.ts';
 import { groupBy } from '../../domain/group-by.ts';
-import { rowText } from '../../domain/run/row-text.ts';
+import { noFault } from '../../domain/result/of-run.ts';
+import {
+  countedRun,
+  invariantResults,
+  type InvariantResult,
+} from '../../domain/run/invariant-results.ts';
 import type { CellReport, ExecutionReport, RunReport } from '../../domain/run/run-report.ts';
 import { noLockControl, type StatementReport, noRow } from '../../domain/run/sql-work.ts';
-import {
-  list,
-  paragraph,
-  section,
-  table,
-  type Content,
-  type Table,
-  type TextSpan,
-} from '../model.ts';
-import { verdictSpan } from './tables.ts';
+import { list, paragraph, section, type Content, type TextSpan } from '../model.ts';
+import { describeFault, invariantTable, type DescribeFault } from '../invariant-table.ts';
 import { cellName, isControlPassed, unexpected } from './words.ts';
-import { errorNotes, faultColumns, orderNotes } from './fault-rows.ts';
+import { errorNotes, injectionText, orderNotes, withoutReplays } from './fault-rows.ts';
 
 /** A longer statement is shown in full only the first time. */
 const maxSummaryChars = 300;
@@ -23,10 +20,11 @@ const excerptChars = 60;
 
 /** The generated cells, by a heading such as `wallet on redis`. */
 export function situationGroups(report: RunReport): ReadonlyMap<string, readonly CellReport[]> {
-  return groupBy(
-    report.cells,
-    (cell) => cell.situation && cellName({ ...cell, scenario: cell.situation.scenario }, report),
-  );
+  return groupBy(report.cells, (cell) => groupName(cell, report));
+}
+
+function groupName(cell: CellReport, report: RunReport): string | undefined {
+  return cell.situation && cellName({ ...cell, scenario: cell.situation.scenario }, report);
 }
 
 /** The report with only the scenarios that have their own steps. */
@@ -41,37 +39,31 @@ export function withoutSituations(report: RunReport): RunReport {
   };
 }
 
-export function situationTable(cells: readonly CellReport[]): Table<TextSpan> | undefined {
-  const names = new Set(
-    cells.flatMap(({ main }) => main?.invariants ?? []).map(({ invariant }) => invariant),
-  );
-  const heads = names.size === 0 ? ['result'] : [...names];
-  const hasOrders = cells.some(({ orders }) => orders !== undefined);
-  const hasLock = cells.some(({ protocol }) => protocol !== 'none');
-  const faultHeads = hasLock ? ['fault', 'injected', 'replayed'] : ['fault', 'replayed'];
-  const rows = cells.map((cell) => [
-    ...(hasOrders ? faultColumns(cell) : [situationText(cell)]).map((text) => ({ text })),
-    ...heads.map((name) => resultOf(cell, name, heads.length === 1)),
-  ]);
-  return table([...(hasOrders ? faultHeads : ['']), ...heads], rows);
+/** The results of a group of `situationGroups`. @param whole also has the cells of single orders */
+export function situationResults(
+  cells: readonly CellReport[],
+  whole: RunReport,
+): readonly InvariantResult[] {
+  const [first] = cells;
+  if (first?.situation === undefined) return [];
+  const name = groupName(first, whole);
+  const own = whole.cells.filter((cell) => groupName(cell, whole) === name);
+  const prefix = `${first.situation.scenario}.`;
+  const skipped = whole.notApplicable
+    .filter(({ scenario, column }) => scenario.startsWith(prefix) && column === first.column)
+    .map(({ scenario }) => scenario.slice(prefix.length));
+  return invariantResults([countedRun({ ...whole, cells: own })], skipped);
 }
 
-function situationText({ title, main }: CellReport): string {
-  const wasBusy = main?.steps.some(({ status, note }) => status === 'done' && /^busy\b/.test(note));
-  return wasBusy === true ? `${title} (A kept the lock)` : title;
-}
-
-function resultOf({ main, outcome }: CellReport, name: string, withRow: boolean): TextSpan {
-  if (main?.protection !== undefined && outcome === 'passed')
-    return { text: 'the lock was refused', tone: 'good' };
-  const found = main?.invariants.find(({ invariant }) => invariant === name);
-  if (main === undefined || found === undefined) return { text: outcome, tone: 'warn' };
-  // Satisfied data proves nothing if the situation did not occur.
-  if (found.verdict === 'held' && main.problems.length > 0)
-    return { text: 'inconclusive', tone: 'warn' };
-  const span = verdictSpan(found);
-  const [row] = found.rows ?? [];
-  return withRow && row !== undefined ? { ...span, text: `${span.text}: ${rowText(row)}` } : span;
+/** Says what the injection of a fault showed, or else what the fault is. */
+export function describeSituation(cells: readonly CellReport[]): DescribeFault {
+  return (fault) => {
+    const own = cells.filter(({ situation }) => (situation?.fault ?? noFault) === fault);
+    return (
+      [...new Set(own.flatMap((cell) => injectionText(cell) ?? []))].join('; ') ||
+      describeFault(fault)
+    );
+  };
 }
 
 /** What a pass rests on: the automatic control, and the rule for statements that find no row. */
@@ -188,11 +180,10 @@ export function statementList(lines: readonly string[]): Content[number] {
   );
 }
 
-export function situationSections(report: RunReport): Content {
-  return [...situationGroups(report)].map(([heading, cells]) =>
+export function situationSections(whole: RunReport): Content {
+  return [...situationGroups(withoutReplays(whole))].map(([heading, cells]) =>
     section(heading, [
-      situationTable(cells),
-      ...[...orderNotes(cells), ...passNotes(cells)].map(paragraph),
+      invariantTable(situationResults(cells, whole), describeSituation(cells)),
       ...causesOf(cells).map(({ title, violations, statements, evidence, advice }) =>
         section(
           { text: `Violated: ${title}`, tone: 'bad' },
@@ -205,6 +196,7 @@ export function situationSections(report: RunReport): Content {
           'callout',
         ),
       ),
+      ...[...passNotes(cells), ...orderNotes(cells)].map(paragraph),
     ]),
   );
 }

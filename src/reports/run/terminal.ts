@@ -1,8 +1,9 @@
-/** Renders a finished run for a terminal: timeline, verdicts and problems. */
+/** Renders a finished run for a terminal: verdicts, timeline and problems. */
 import { stripVTControlCharacters } from 'node:util';
 import type { CellReport, RunReport, TimelineEntry } from '../../domain/run/run-report.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { oneLine, tableLines } from '../writers/terminal.ts';
+import { invariantLines } from '../invariant-table.ts';
 import { survivalTable, verdictMatrix } from './tables.ts';
 import {
   byScenario,
@@ -22,11 +23,15 @@ import {
   causesOf,
   passNotes,
   situationGroups,
-  situationTable,
+  situationResults,
+  describeSituation,
   withoutSituations,
   hasCause,
 } from './situations.ts';
 import { orderNotes, withoutReplays } from './fault-rows.ts';
+
+/** The width of a table when the output is not a terminal. */
+const defaultColumns = 100;
 
 /** Returns the report, one string per line. */
 export function renderRun(whole: RunReport, paint: Paint, columns?: number): readonly string[] {
@@ -37,9 +42,16 @@ export function renderRun(whole: RunReport, paint: Paint, columns?: number): rea
     ...[...situationGroups(report)].flatMap(([heading, cells]) => [
       paint.heading(oneLine(heading)),
       '',
-      ...withGap(tableLines(situationTable(cells), paint)),
-      ...withGap(orderNotes(cells).map((note) => `  ${note}`)),
+      ...withGap(
+        invariantLines(
+          situationResults(cells, whole),
+          paint,
+          columns ?? defaultColumns,
+          describeSituation(cells),
+        ),
+      ),
       ...workLines(cells, paint),
+      ...withGap(orderNotes(cells).map((note) => `  ${note}`)),
     ]),
     ...[...byScenario(written).values()].flatMap((cells) => scenarioLines(cells, report, paint)),
     ...withGap(tableLines(survivalTable(written), paint)),
@@ -70,9 +82,9 @@ function scenarioLines(
   return [
     `${paint.heading(title)}   ${paint.faint(`seed ${oneLine(first.seed ?? report.seed)}`)}`,
     '',
-    ...reported.flatMap((cell) => withGap(timelineLines(cell, paint))),
     ...withGap(tableLines(verdictMatrix(cells), paint)),
     ...withGap(reasonLines(first, paint)),
+    ...reported.flatMap((cell) => withGap(timelineLines(cell, paint))),
     ...workLines(cells, paint),
   ];
 }

@@ -13,7 +13,8 @@ import { clusterText, isolationLines } from '../../domain/run/cluster-report.ts'
 import { composeLines } from '../../domain/run/compose-report.ts';
 import { resultOfRun } from '../../domain/result/of-run.ts';
 import { isAcceptedViolation, isContrary } from '../../domain/result/outcome.ts';
-import type { ChaosResult } from '../../domain/result/result.ts';
+import { listOf } from '../../domain/amount.ts';
+import type { CaseVerdict, ChaosResult } from '../../domain/result/result.ts';
 import { omissionSummary } from '../opening.ts';
 
 export const verdictWords: Readonly<Record<Verdict, string>> = {
@@ -76,7 +77,6 @@ export function notApplicableLines({ notApplicable }: RunReport): readonly strin
 
 /** The verdict of every report. */
 export function summarySpan(report: RunReport): TonedText {
-  const runs = `${report.cells.length} ${report.cells.length === 1 ? 'execution' : 'executions'}`;
   const result = resultOfRun(report);
   const risk = report.outcome === 'passed' ? riskText(result) : undefined;
   const isGood = report.outcome === 'passed' || report.outcome === 'empty';
@@ -84,9 +84,8 @@ export function summarySpan(report: RunReport): TonedText {
   const took = `${(report.tookMs / 1000).toFixed(1)} s${undo}`;
   return {
     text: [
-      risk ?? outcomeText(report),
+      risk ?? outcomeText(report, result),
       ...shardSummary(report),
-      runs,
       ...omissionSummary(result),
       took,
     ].join(' · '),
@@ -116,16 +115,19 @@ export function findingSpan({ cases }: ChaosResult): TonedText | undefined {
   return texts[0] === undefined ? undefined : { text: texts[0], tone: 'bad' };
 }
 
-function outcomeText(report: RunReport): string {
+function outcomeText(report: RunReport, { cases }: ChaosResult): string {
+  const verdicts = cases.flatMap((one) => one.verdicts);
   switch (report.outcome) {
     case 'passed':
-      return report.cells.every(({ main }) => main?.protection !== undefined)
-        ? 'the lock was refused, so it could not be lost'
-        : 'every invariant as expected · every fault took effect';
+      if (report.cells.every(({ main }) => main?.protection !== undefined))
+        return 'the lock was refused, so it could not be lost';
+      return verdicts.some(isAcceptedViolation)
+        ? 'PASSED, with the expected violations · every fault took effect'
+        : 'PASSED · every fault took effect';
     case 'empty':
       return 'no scenario was assigned to this shard';
     case 'failed':
-      return 'AN INVARIANT WAS VIOLATED';
+      return failureText(verdicts.filter(isContrary));
     case 'inconclusive':
       return report.notApplicable.some(({ requested }) => requested)
         ? 'INCONCLUSIVE: something that you named did not run'
@@ -135,6 +137,14 @@ function outcomeText(report: RunReport): string {
     case 'interrupted':
       return report.undoFailed ? 'interrupted' : 'interrupted; everything was undone';
   }
+}
+
+function failureText(contrary: readonly CaseVerdict[]): string {
+  const violated = contrary.filter(({ verdict }) => verdict === 'violated');
+  if (violated.length > 0) return `VIOLATED ${listOf(violated.map(({ invariant }) => invariant))}`;
+  return contrary.length > 0
+    ? `FAILED: ${listOf(contrary.map(({ invariant }) => invariant))} held, but a violation was expected`
+    : 'FAILED';
 }
 
 /** The invariants of a cell that have an unexpected verdict. */

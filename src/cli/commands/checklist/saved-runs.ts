@@ -8,8 +8,7 @@ import { SourceChanges } from '../../../chaos/store/source-changes.ts';
 import type { CodeScope } from '../../../domain/run/provenance.ts';
 import { shippedScenarios } from '../run/scenario-files.ts';
 import type { StoredRun } from '../../../chaos/store/run-folder.ts';
-import { resultOfRun } from '../../../domain/result/of-run.ts';
-import { resultOfTest } from '../../../domain/result/of-test.ts';
+import { countedRun, countedTest } from '../../../domain/run/invariant-results.ts';
 import type { ChaosResult } from '../../../domain/result/result.ts';
 import { findScheme } from '../../../domain/target.ts';
 import { systemOf, targetKinds, urlSchemes } from '../../../systems/registry.ts';
@@ -47,10 +46,10 @@ export async function readEvidence(
 /** The example programs that ship with fencepost say nothing about the team's code. */
 function resultsOf(run: StoredRun): readonly ChaosResult[] {
   if ('kind' in run)
-    return run.origin?.example === false && run.outcome !== 'listed' ? [resultOfTest(run)] : [];
+    return run.origin?.example === false && run.outcome !== 'listed' ? [countedTest(run)] : [];
   const workers = readPlanSources(join(run.folder, 'plan.json')).filter(usesCustomWorker);
   return [
-    resultOfRun(
+    countedRun(
       run.report,
       workers.map(({ name }) => name),
     ),

@@ -1,0 +1,146 @@
+/** Each invariant under each fault. The reports of `test`, `run` and `checklist` begin with this. */
+import { groupBy } from '../group-by.ts';
+import { resultOfRun } from '../result/of-run.ts';
+import { resultOfTest } from '../result/of-test.ts';
+import { caseOutcome, isAcceptedViolation } from '../result/outcome.ts';
+import type { Case, CaseVerdict, ChaosResult } from '../result/result.ts';
+import { isAcceptable } from '../result/trial.ts';
+import type { AppReport } from './app-report.ts';
+import type { RunReport } from './run-report.ts';
+
+/** The worst comes first. `accepted` is a violation that the file tolerates or expects. */
+const marks = ['violated', 'accepted', 'inconclusive', 'held', 'not-tested'] as const;
+export type InvariantMark = (typeof marks)[number];
+
+export interface InvariantResult {
+  /** The application or the scenario. */
+  readonly subject: string;
+  readonly invariant: string;
+  /** False for the checks of the lock that `test` adds by itself. */
+  readonly isDeclared: boolean;
+  readonly fault: string;
+  readonly result: InvariantMark;
+  /** How many trials, orders or runs checked the invariant under the fault, and found it true. */
+  readonly count: number;
+  readonly unit: 'trial' | 'order' | 'run';
+  /** A limit or an early end left out some trials of the fault. */
+  readonly isPartial: boolean;
+}
+
+/** A case with the amount of evidence behind it. Without that, it counts as one run. */
+export interface CountedCase extends Case {
+  readonly unit?: InvariantResult['unit'];
+  /** By invariant. It also has the declared invariants that were never checked. */
+  readonly counts?: ReadonlyMap<string, number>;
+}
+
+export interface CountedResult extends ChaosResult {
+  readonly cases: readonly CountedCase[];
+}
+
+export function countedTest(report: AppReport): CountedResult {
+  const result = resultOfTest(report);
+  const declared = (report.verdicts ?? []).flatMap(({ invariant, builtIn }) =>
+    builtIn ? [] : invariant,
+  );
+  const cases = result.cases.map((one): CountedCase => {
+    const trials = report.trials.filter(
+      (trial) => trial.fault === one.fault && isAcceptable(trial),
+    );
+    // In the oldest reports, every trial checked every invariant.
+    const countOf = (name: string): number =>
+      trials.filter(({ exercised }) => exercised?.includes(name) ?? true).length;
+    const names = [...declared, ...one.verdicts.map(({ invariant }) => invariant)];
+    return { ...one, unit: 'trial', counts: new Map(names.map((name) => [name, countOf(name)])) };
+  });
+  return { ...result, cases };
+}
+
+/** @param ownWorkers the scenarios that ran the team's worker */
+export function countedRun(report: RunReport, ownWorkers: readonly string[] = []): CountedResult {
+  const result = resultOfRun(report, ownWorkers);
+  // A run has one case for each cell.
+  const cases = result.cases.map((one, at): CountedCase => {
+    const { orders, replayOf } = report.cells[at] ?? {};
+    if (orders === undefined && replayOf === undefined) return one;
+    // The cell of a fault also counts the orders that have a cell of their own.
+    const count = orders?.ran ?? orders?.count ?? 0;
+    const counts = new Map(one.verdicts.map(({ invariant }) => [invariant, count]));
+    return { ...one, unit: 'order', counts };
+  });
+  return { ...result, cases };
+}
+
+/**
+ * Every invariant of a subject gets a result under every fault of that subject.
+ * @param skippedFaults did not run
+ */
+export function invariantResults(
+  results: readonly Pick<CountedResult, 'cases' | 'problems'>[],
+  skippedFaults: readonly string[] = [],
+): readonly InvariantResult[] {
+  const cases = results.flatMap((result) =>
+    result.cases.map((one) => ({ ...one, problems: [...one.problems, ...result.problems] })),
+  );
+  return [...groupBy(cases, ({ subject }) => subject)].flatMap(([subject, own]) => {
+    const verdicts = own.flatMap((one) => one.verdicts);
+    const invariants = new Set([
+      ...own.flatMap(({ counts }) => [...(counts?.keys() ?? [])]),
+      ...verdicts.map(({ invariant }) => invariant),
+    ]);
+    const faults = new Set([...own.map(faultOf), ...skippedFaults]);
+    return [...invariants].flatMap((invariant) => {
+      const isDeclared = verdicts.find((one) => one.invariant === invariant)?.isDeclared ?? true;
+      return [...faults].map((fault) => {
+        const under = own.filter((one) => faultOf(one) === fault);
+        return { subject, invariant, isDeclared, fault, ...evidenceOf(invariant, under) };
+      });
+    });
+  });
+}
+
+/** A scenario with written steps is named for what they are proven to have caused. */
+function faultOf({ fault, circumstances }: Case): string {
+  return fault ?? (circumstances.join(', ') || 'its steps');
+}
+
+function evidenceOf(
+  invariant: string,
+  cases: readonly CountedCase[],
+): Pick<InvariantResult, 'result' | 'count' | 'unit' | 'isPartial'> {
+  const marksOf = (one: Case): readonly InvariantMark[] =>
+    one.verdicts
+      .filter((verdict) => verdict.invariant === invariant)
+      .map((verdict) => markOf(verdict, one));
+  const found = cases.flatMap(marksOf);
+  const unit = cases.find((one) => one.unit !== undefined)?.unit;
+  const held = cases.filter((one) => one.unit === unit && marksOf(one).includes('held'));
+  return {
+    result: marks.find((mark) => found.includes(mark)) ?? 'not-tested',
+    count: held.reduce((sum, { counts }) => sum + (counts?.get(invariant) ?? 1), 0),
+    unit: unit ?? 'run',
+    isPartial: cases.some(({ isPartial }) => isPartial),
+  };
+}
+
+function markOf(verdict: CaseVerdict, of: Case): InvariantMark {
+  if (isAcceptedViolation(verdict)) return 'accepted';
+  if (verdict.verdict === 'violated') return 'violated';
+  if (verdict.verdict === 'not-exercised') return 'not-tested';
+  // Correct data proves nothing if the fault is in doubt.
+  const isProven = caseOutcome({ ...of, verdicts: [] }) === 'passed';
+  return verdict.verdict === 'held' && isProven ? 'held' : 'inconclusive';
+}
+
+/** The team's own invariants, and those built-in checks that did not hold. */
+export function leadingResults(results: readonly InvariantResult[]): readonly InvariantResult[] {
+  const broken = results.filter(isViolation);
+  return results.filter(
+    ({ subject, invariant, isDeclared }) =>
+      isDeclared || broken.some((one) => one.subject === subject && one.invariant === invariant),
+  );
+}
+
+export function isViolation({ result }: InvariantResult): boolean {
+  return result === 'violated' || result === 'accepted';
+}

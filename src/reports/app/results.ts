@@ -1,0 +1,22 @@
+/** The results of a test by invariant and fault. */
+import type { AppReport } from '../../domain/run/app-report.ts';
+import {
+  countedTest,
+  invariantResults,
+  leadingResults,
+  type InvariantResult,
+} from '../../domain/run/invariant-results.ts';
+
+interface TestInvariants {
+  /** The report begins with these. */
+  readonly leading: readonly InvariantResult[];
+  /** The other built-in checks of the lock. */
+  readonly builtIn: readonly InvariantResult[];
+}
+
+export function testInvariants(report: AppReport): TestInvariants {
+  const skipped = report.skippedFaults.map(({ fault }) => fault);
+  const all = report.outcome === 'listed' ? [] : invariantResults([countedTest(report)], skipped);
+  const leading = leadingResults(all);
+  return { leading, builtIn: all.filter((one) => !leading.includes(one)) };
+}
