@@ -53,7 +53,7 @@ describe('fencepost run with paused-holder-resumes', () => {
       /^ {2}takeover within lease \+ 2s +satisfied$/m,
       /^ {2}control resource-accepts-any +failed as expected$/m,
       /^ {2}control release-without-owner-check +failed as expected$/m,
-      /^every invariant as expected · every fault took effect/m,
+      /^PASSED · every fault took effect/m,
     ]) {
       expect(ran.stdout).toMatch(line);
     }

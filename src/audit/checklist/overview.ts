@@ -73,7 +73,11 @@ export function overviewOf(
 }
 
 /** An outdated failure still stands, but what held beside it is no longer known. */
-function evidenceOf({ cases, result, outdated }: CaseTrack): Pick<ChaosResult, 'cases' | 'problems'> {
+function evidenceOf({
+  cases,
+  result,
+  outdated,
+}: CaseTrack): Pick<ChaosResult, 'cases' | 'problems'> {
   return { cases, problems: result.problems.concat(outdated?.text ?? []) };
 }
 

@@ -99,7 +99,7 @@ export function appDocument(report: AppReport): ReportDocument {
       ),
       ...warnings([...report.problems.map(problemText), ...warningsOf(trials)]),
       paragraph(report.locationHint && { text: report.locationHint, tone: 'faint' }),
-      section('Not tested', notes(gapLines(report))),
+      section('Not covered', notes(gapLines(report))),
       ...operationMatrices(report).map((matrix) =>
         section(matrix.title, [matrix.table, paragraph({ text: matrixLegend, tone: 'faint' })]),
       ),
@@ -111,7 +111,7 @@ export function appDocument(report: AppReport): ReportDocument {
       ]),
       section('Built-in checks of the lock', [invariantTable(builtIn)], 'appendix'),
       section('Covered', [list(coveredLines(report))], 'appendix'),
-      section('Notes', notes(gapDetails(report)), 'appendix'),
+      section('Also not covered', notes(gapDetails(report)), 'appendix'),
       section('Results by request', faultTables(report).map(faultSection), 'appendix'),
       section(
         'Trials',

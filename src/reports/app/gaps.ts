@@ -14,6 +14,7 @@ const methodNotes = [
 
 /** Reasons in the reader's terms. Any other is shown as it is. */
 const plainReasons: readonly (readonly [RegExp, string])[] = [
+  [/ is too long to wait for$/, '$&. Give the program a shorter lease for the test'],
   [/^instance B did not wait for the lock$/, 'the program does not wait for a busy lock'],
   [
     /^A stopped waiting for the slow step .*/,

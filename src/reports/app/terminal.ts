@@ -86,7 +86,7 @@ function briefBlocks(report: AppReport, gaps: Lines, layout: TerminalLayout): re
   return [
     ...leadingBlocks(report, layout, false),
     ...(outcome === 'passed' ? [] : matrixBlocks(report, paint, wrap)),
-    listed('Not tested:', gaps, layout),
+    listed('Not covered:', gaps, layout),
     hints.map((hint) => wrap(hint)),
     closingLines(report, answers, layout, summary(report)),
   ];
@@ -105,8 +105,8 @@ function detailedBlocks(
     ...matrixBlocks(report, paint, wrap),
     ...faultTables(report).map((table) => pointTable(table, report, paint, columns)),
     listed('Covered:', coveredLines(report), layout),
-    listed('Not tested:', gapLines(report), layout),
-    listed('Notes:', gapDetails(report), layout),
+    listed('Not covered:', gapLines(report), layout),
+    listed('Also not covered:', gapDetails(report), layout),
     [report.locationHint ?? [], report.speedHints ?? []].flat().map((hint) => wrap(hint)),
     closingLines(report, answerLines(report), layout, summary(report, true)),
   ];

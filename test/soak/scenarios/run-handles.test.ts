@@ -55,14 +55,14 @@ describe('fencepost run in a CI job', () => {
     const ran = await run(scenarios, '--summary', summary);
     expect(ran.code, ran.stdout).toBe(0);
     expect(readFileSync(summary, 'utf8')).toMatch(
-      /^# every invariant as expected[^]*## paused-holder-resumes on redis: passed/,
+      /^# PASSED[^]*## paused-holder-resumes on redis: passed/,
     );
   });
 
   test('prints the verdict but exits 3 if reports cannot be written', async () => {
     const full = ['--junit', '/dev/full', '--summary', '/dev/full'];
     const ran = await run(scenarios, ...full);
-    expect(ran.stdout).toContain('every invariant as expected');
+    expect(ran.stdout).toContain('PASSED');
     expect(ran.stderr.match(/^fencepost: \/dev\/full could not be written: ENOSPC/gm)).toHaveLength(
       2,
     );

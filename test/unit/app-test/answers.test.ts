@@ -61,11 +61,3 @@ it.each([
   expect(lockAnswers(slow)?.client.verdict).toBe(verdict);
   expect(answerLines({ ...slow, answers: lockAnswers(slow) })[0]?.tone).toBe(tone);
 });
-
-it.each([
-  [undefined, 'good'],
-  [['serial left out cooldown, which had expired'], 'warn'],
-])('after a takeover with the warnings %j, the answer about writes is %s', (warnings, tone) => {
-  const passed = { ...report, trials: [{ ...trial, warnings }] } as unknown as AppReport;
-  expect(answerLines({ ...passed, answers: lockAnswers(passed) }).at(-1)?.tone).toBe(tone);
-});

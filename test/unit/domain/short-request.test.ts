@@ -40,6 +40,10 @@ it.each([
     `BEGIN; INSERT INTO t (${columns} id) VALUES (?) ON CONFLICT DO NOTHING`,
     'BEGIN; INSERT INTO t ON CONFLICT',
   ],
+  [
+    'WITH paid AS (UPDATE invoice SET paid = ? WHERE id = ? RETURNING id) INSERT INTO payout SELECT id FROM paid',
+    'UPDATE invoice SET paid WHERE id = ? and INSERT INTO payout',
+  ],
 ])('shortens a long statement to its verb, table and condition (%#)', (text, short) => {
   expect(shortRequest(text)).toBe(short);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { resultOfTest } from '../../../../src/domain/result/of-test.ts';
-import { needGroups } from '../../../../src/reports/app/findings.ts';
+import { testInvariants } from '../../../../src/reports/app/results.ts';
 import { codeSources } from '../../../helpers/checklist.ts';
 import { faultOutcomes, mergedTest, problem, wholeTest, type TestSketch } from './test-sketch.ts';
 import type { TrialReport } from '../../../../src/domain/run/app-report.ts';
@@ -21,7 +21,9 @@ test.each([
     };
     for (const report of [wholeTest(sketch), mergedTest(sketch, 2)]) {
       expect(report).toMatchObject({ exitCode, skippedFaults: exitCode === 0 ? [{ fault }] : [] });
-      expect(needGroups(report).every(({ tone }) => tone === 'good')).toBe(exitCode === 0);
+      expect(testInvariants(report).leading).toContainEqual(
+        expect.objectContaining({ invariant: 'sum', fault, result: 'not-tested' }),
+      );
     }
   },
 );

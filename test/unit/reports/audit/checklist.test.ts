@@ -19,6 +19,7 @@ const report: ChecklistReport = {
   verdict: 'failed',
   lockServices: [],
   servers: [],
+  invariantResults: [],
   coverage: [],
   risks: [],
   acceptedRisks: [],
@@ -58,21 +59,21 @@ describe('a checklist', () => {
   test('as text shows points, sources, next steps and the decisions under point 11', () => {
     expect(renderChecklist(report, plainPaint, { verbose: true })).toEqual([
       'Checklist of <orders> at 2026-12-10T12:00:00.000Z',
-      'yes   1  Which one?',
+      'ok    1  Which one?',
       String.raw`          ok: Ana: this | that\x1b[2J`,
-      'NO   11  What else?',
+      'FAIL 11  What else?',
       '          failed: Bo: an index would do',
       '          · p (cost of a duplicate: c)',
       '            unique index; lock: none',
       'OPEN 12  Tested?',
       '          missing: scenario x: no run; next: run it',
-      'Do not ship <orders>: 1 point failed',
+      'Do not ship <orders>: point 11 failed (alternatives)',
       '1 answered · 1 failed · 1 open',
     ]);
   });
 
   test.each(['below-threshold', 'tolerated', 'risk', 'unknown'] as const)(
-    'never says yes above the state %s',
+    'never says ok above the state %s',
     (state) => {
       const sources = [{ source: 'test', state, text: 'the reason' }];
       const points = report.points.slice(0, 1).map((point) => ({ ...point, sources }));
@@ -100,11 +101,13 @@ describe('a checklist', () => {
 
   test('as Markdown and HTML escapes untrusted markup', () => {
     const text = writeMarkdown(checklistDocument(report));
-    expect(text).toContain(String.raw`# Do not ship \<orders\>: 1 point failed`);
+    expect(text).toContain(String.raw`# Do not ship \<orders\>: point 11 failed (alternatives)`);
     expect(text).toContain(String.raw`- ok: Ana: this \| that`);
     expect(text).toContain('| p | c | unique index | none |');
     const page = writeHtml(checklistDocument(report));
-    expect(page).toContain('<h1 class="bad">Do not ship &lt;orders&gt;: 1 point failed</h1>');
+    expect(page).toContain(
+      '<h1 class="bad">Do not ship &lt;orders&gt;: point 11 failed (alternatives)</h1>',
+    );
     expect(page).toContain('<td>unique index</td>');
     expect(page).not.toContain('\u001b');
   });
@@ -135,6 +138,55 @@ describe('a checklist', () => {
     ]);
     expect(writeHtml(checklistDocument({ ...report, points }, 'data:"'))).toContain(
       'href="data%3A%22/run-1/report.html"',
+    );
+  });
+
+  describe('with a violated invariant', () => {
+    const held = {
+      subject: 'orders',
+      invariant: 'stock-adds-up',
+      isDeclared: true,
+      fault: 'overlap',
+      result: 'held',
+      count: 12,
+      unit: 'trial',
+      isPartial: false,
+    } as const;
+    const broken: ChecklistReport = {
+      ...report,
+      invariantResults: [held, { ...held, fault: 'pause', result: 'violated' }],
+      risks: ['no TLS', 'an old version'],
+    };
+
+    test('begins with the invariant, names it in the decision, and only counts the risks', () => {
+      const text = renderChecklist(broken, plainPaint).join('\n');
+      expect(text).toMatch(
+        /stock-adds-up\n +pause .* VIOLATED\n +overlap .* held \(12 trials\)\n\nok /,
+      );
+      expect(text).toContain('Do not ship <orders>: stock-adds-up was violated under pause');
+      expect(text).not.toContain('no TLS');
+      expect(renderChecklist(broken, plainPaint, { verbose: true })).toContain('  - no TLS');
+    });
+
+    test('fails its first JUnit case', () => {
+      expect(checklistTestResults(broken).suites[0]?.cases[0]).toMatchObject({
+        name: 'invariant stock-adds-up under pause',
+        result: { kind: 'failure' },
+      });
+    });
+  });
+
+  test("shows the team's answer, the evidence and an accepted risk beside the question", () => {
+    const sources = [
+      { source: 'Ana', state: 'ok', text: 'One key per order.', isAnswer: true },
+      { source: 'check R04 on redis://h:1', title: 'No eviction', state: 'ok', text: 'noeviction' },
+      { source: 'the audit', state: 'risk', text: 'it checked the lab' },
+    ] as const;
+    const points = report.points
+      .slice(0, 1)
+      .map((point) => ({ ...point, sources, areRisksAccepted: true }));
+    expect(writeMarkdown(checklistDocument({ ...report, points }))).toContain(
+      '| 1 | answered, risk accepted | **Which one?**<br>Answer of Ana: One key per order.<br>No eviction (audit check R04): noeviction<br>risk: the audit: it checked the lab |',
     );
   });
 

@@ -32,7 +32,7 @@ describe('a run on a terminal and as Markdown', () => {
   test('shows the witness and controls that did not fail, without control characters', () => {
     const text = renderRun(report, plainPaint).join('\n');
     expect(text).toContain('1.00 s  B writes');
-    expect(text).toContain('AN INVARIANT WAS VIOLATED');
+    expect(text).toMatch(/^VIOLATED \S/m);
     expect(text).toContain('DID NOT FAIL');
     expect(text).not.toMatch(/[^\n\x20-\x7e·]/);
   });

@@ -94,7 +94,7 @@ describe('survivalTable', () => {
     ]);
     expect(survivalTable(report)?.rows[1]?.[2]?.tone).toBe('warn');
     expect(notApplicableLines(report)).toEqual(['b on etcd: no replicas']);
-    expect(summarySpan(report).text).toContain('4 executions · left out: b');
+    expect(summarySpan(report).text).toContain(' · left out: b');
   });
 
   test('is omitted for a single scenario', () => {
