@@ -219,7 +219,10 @@ test.each([
   writeFileSync(file, scenario.toString());
   const ran = await fencepost(['run', file, '--lab', '--out', join(dirname(file), 'runs')]);
   expect(ran.code).toBe(code);
-  expect(ran.stdout.replaceAll(/\d+ orders?(?: \(.*?\))? {2,}/g, '…  ').split('\n')).toEqual(
-    expect.arrayContaining(output?.lines.filter((line) => line.trim() !== '…') ?? []),
+  const withoutCount = (line: string): string => line.replace(/\(\d+ orders?\)/, '(…)');
+  expect(ran.stdout.split('\n').map(withoutCount)).toEqual(
+    expect.arrayContaining(
+      output?.lines.filter((line) => line.trim() !== '…').map(withoutCount) ?? [],
+    ),
   );
 });
