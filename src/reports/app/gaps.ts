@@ -70,7 +70,7 @@ function invariantGaps({ verdicts = [], scope, faults }: AppReport): readonly st
   const hasFault = faults.some((fault) => fault !== 'overlap');
   return verdicts.flatMap(({ invariant, builtIn, verdict }) => {
     if (errorInvariants.includes(invariant) && hasFault)
-      return `${invariant} applies only to overlap: after a fault, an error can be the right answer.`;
+      return `${invariant} is not checked after a fault, when an error can be correct.`;
     return !builtIn && verdict === 'not-exercised' ? `No trial exercised ${invariant}.` : [];
   });
 }

@@ -41,6 +41,11 @@ import {
 } from './checklist.ts';
 
 const decisionHeads = ['Use case', 'Cost of a duplicate', 'Safer mechanism', 'Role of the lock'];
+const reasonTitles = {
+  passed: 'Risks to accept',
+  failed: 'What failed',
+  unanswered: 'What is missing',
+} as const;
 /** More would fill the first screen. */
 const maxReasons = { unanswered: 4, passed: 10 } as const;
 
@@ -56,10 +61,14 @@ export function checklistDocument(report: ChecklistReport, runs = '.'): ReportDo
     paragraph({ text: `Invariants of ${subject}`, style: 'strong' }),
     invariantTable(results),
   ]);
+  const reasons = list(
+    verdict === 'failed' ? failuresOf(report, runs) : reasonsOf(report, verdict),
+  );
   const blocks = blocksOf([
     ...(tables.length > 0 ? tables : [untested]),
     ...findingLines(report),
-    list(verdict === 'failed' ? failuresOf(report, runs) : reasonsOf(report, verdict)),
+    paragraph(reasons && { text: reasonTitles[verdict], style: 'strong' }),
+    reasons,
     ...factLines({
       Commit: [commit ?? 'unknown (not in a Git repository)'],
       'Lock service': lockServices.map(({ system, target }) => target ?? system),

@@ -86,6 +86,7 @@ export function renderChecklist(
     ...listed('Not tested:', untestedLines(report)),
     ...listed('Not counted:', report.notCounted),
     ...nextLines(report),
+    '',
     ...hang(oneLine(decision.text), 2, columns).map((line) => paint[decision.tone](line)),
     countsText(report) + (verbose ? '' : ' · use --verbose for details'),
   ];
@@ -174,7 +175,11 @@ export function missingLines({ points, file }: ChecklistReport): readonly string
 }
 
 export function untestedLines({ untestedFiles, notTested }: ChecklistReport): readonly string[] {
-  return [...untestedFiles.map(({ file, reason }) => `${file}: ${reason}`), ...notTested];
+  // The questions use "failover" for what `lose-primary` tests.
+  const faults = notTested.map((line) =>
+    line.replace(/(?<=[:,] )failover(?=,|$)/, 'a planned switch of the primary (failover)'),
+  );
+  return [...untestedFiles.map(({ file, reason }) => `${file}: ${reason}`), ...faults];
 }
 
 export function observedLines({ observed = [] }: PointResult): readonly string[] {
@@ -192,7 +197,7 @@ export function acceptanceLines(report: ChecklistReport): readonly string[] {
 }
 
 function nextLines({ remedy }: ChecklistReport): readonly string[] {
-  return remedy === undefined ? [] : ['', nextTitle, '', `  ${printable(remedy)}`, ''];
+  return remedy === undefined ? [] : ['', nextTitle, '', `  ${printable(remedy)}`];
 }
 
 function questionLines(

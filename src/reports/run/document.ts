@@ -194,10 +194,12 @@ function faultRow({
     endedAtMs === undefined
       ? 'not ended'
       : `${seconds(isolation?.lastedMs ?? endedAtMs - beganAtMs)} s`;
-  const lines = evidence.map(({ source, fact, proves, holds }): TextSpan => ({
+  const all = evidence.map(({ source, fact, proves, holds }): TextSpan => ({
     text: `${source}: ${holds ? '' : 'not confirmed: '}${fact}: ${proves}`,
     tone: holds ? undefined : 'bad',
   }));
+  // A fact can be observed at both ends of a fault.
+  const lines = [...new Map(all.map((line) => [line.text, line])).values()];
   return [
     `${fault} of ${target}`,
     proven ? { text: 'proven', tone: 'good' } : { text: 'NOT PROVEN', tone: 'bad' },

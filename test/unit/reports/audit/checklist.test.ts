@@ -67,6 +67,7 @@ describe('a checklist', () => {
       '            unique index; lock: none',
       'OPEN 12  Tested?',
       '          missing: scenario x: no run; next: run it',
+      '',
       'Do not ship <orders>: point 11 failed (alternatives)',
       '1 answered · 1 failed · 1 open',
     ]);
