@@ -5,6 +5,7 @@ import type { ValueDifference } from './violation.ts';
 export function valueName({ on, table, column, row, counts }: ValueDifference): string {
   if (counts !== undefined) return counts === 'rows' ? `rows in ${table}` : table;
   const name = column === undefined || column === '(text)' ? table : `${table}.${column}`;
-  if (row === undefined) return name;
+  // The row of a Redis key has the name of the key.
+  if (row === undefined || row === table) return name;
   return on === '' ? `${name} of ${row}` : `${name} (${row})`;
 }
