@@ -45,7 +45,8 @@ it('finds an unchecked release only in a pair, confirms it, and stores the repor
     false,
     true,
   ]);
-  expect(stored('junit.xml')).toContain('tests="5" failures="2" errors="0"');
+  expect(stored('junit.xml')).toContain('failures="3" errors="0"');
+  expect(stored('junit.xml')).toMatch(/name="invariant no-foreign-release under pause"><failure/);
   writeFileSync(
     join(report.out, 'latest/run.json'),
     stored('run.json').replace('"violated"', '"passed"'),
