@@ -81,16 +81,25 @@ export class DistinctTrials {
     this.excluded = all.length - this.pending.length + orphans.length;
   }
 
-  next(rankOf: (plan: TrialSpec) => number): TrialSpec | undefined {
+  /** @param isSaved those come first, because they cost nothing and may stand for others */
+  next(
+    rankOf: (plan: TrialSpec) => number,
+    isSaved: (plan: TrialSpec) => boolean = () => false,
+  ): TrialSpec | undefined {
+    const waiting = this.pending.filter((plan) => !this.#started.has(plan));
+    const next = waiting.find(isSaved) ?? this.#mostPromising(waiting, rankOf);
+    if (next !== undefined) this.#started.add(next);
+    return next;
+  }
+
+  #mostPromising(
+    plans: readonly TrialSpec[],
+    rankOf: (plan: TrialSpec) => number,
+  ): TrialSpec | undefined {
     const isRanked = this.#witnesses.size === 0 || this.#started.size < rankedPairs;
     let best: TrialSpec | undefined;
-    for (const plan of this.pending)
-      if (
-        !this.#started.has(plan) &&
-        (best === undefined || (isRanked && rankOf(plan) < rankOf(best)))
-      )
-        best = plan;
-    if (best !== undefined) this.#started.add(best);
+    for (const plan of plans)
+      if (best === undefined || (isRanked && rankOf(plan) < rankOf(best))) best = plan;
     return best;
   }
 

@@ -47,9 +47,11 @@ export class TrialProgress {
   readonly #maxPairsOf: (fault: AppFaultName) => number;
   readonly #gapsMs: number[] = [];
   /** The total time of each fault that has outages. Its trials are not in `#gapsMs`. */
-  readonly #outagesMs = new Map<AppFaultName, number>();
+  readonly #outages = new Map<AppFaultName, { readonly ms: number; readonly trials: number }>();
   readonly #costs: ExpectedCosts;
   #finishedMs: number;
+  /** The trials of earlier runs, which took no time. */
+  #savedCount = 0;
 
   constructor(maxPairsOf: (fault: AppFaultName) => number, nowMs: number, costs = noCosts) {
     this.#costs = costs;
@@ -70,7 +72,8 @@ export class TrialProgress {
    * @param pairs those that the whole batch is expected to call for, if equivalent ones are skipped
    */
   finish({ report, outcome }: FinishedTrial, nowMs: number, left: number, pairs?: number): void {
-    this.#addTime(report.fault, nowMs);
+    if (report.savedBy === undefined) this.#addTime(report.fault, nowMs);
+    else this.#savedCount += 1;
     const counts = this.#counts.get(report.fault);
     if (counts === undefined) return;
     counts.done += 1;
@@ -87,17 +90,18 @@ export class TrialProgress {
     const done = counts.reduce((sum, one) => sum + one.done, 0);
     const left = [...this.#counts].map(([fault, one]) => ({
       trials: one.planned + this.#expectedPairs(fault, one) - one.done,
-      trialMs: this.#trialMsOf(fault, one),
+      trialMs: this.#trialMsOf(fault),
     }));
     const total = left.reduce((sum, { trials }) => sum + trials, done);
     const isExact = counts.every(({ pairs, allPairs }) => (pairs ?? allPairs) === undefined);
     const leftMs = left.reduce((sum, one) => sum + one.trials * one.trialMs, this.#costs.laterMs);
+    const timed = done - this.#savedCount;
     const parts = [
       done < minTrialsForEstimate && !isExact
         ? amount(done, 'trial')
         : `${done}/${isExact ? '' : '~'}${total} trials`,
       amount(this.#violated.size, 'violation'),
-      ...(done < minTrialsForEstimate ? [] : [`about ${roughDuration(leftMs)} left`]),
+      ...(timed < minTrialsForEstimate ? [] : [`about ${roughDuration(leftMs)} left`]),
     ];
     return [parts.join(', '), this.activity].filter(Boolean).join(' · ');
   }
@@ -105,13 +109,14 @@ export class TrialProgress {
   #addTime(fault: AppFaultName, nowMs: number): void {
     const gapMs = nowMs - this.#finishedMs;
     this.#finishedMs = nowMs;
+    const { ms = 0, trials = 0 } = this.#outages.get(fault) ?? {};
     if (this.#costs.outageMs(fault) === 0) this.#gapsMs.push(gapMs);
-    else this.#outagesMs.set(fault, (this.#outagesMs.get(fault) ?? 0) + gapMs);
+    else this.#outages.set(fault, { ms: ms + gapMs, trials: trials + 1 });
   }
 
-  #trialMsOf(fault: AppFaultName, { done }: FaultCounts): number {
-    const totalMs = this.#outagesMs.get(fault);
-    return totalMs === undefined ? this.#trialMs + this.#costs.outageMs(fault) : totalMs / done;
+  #trialMsOf(fault: AppFaultName): number {
+    const outage = this.#outages.get(fault);
+    return outage ? outage.ms / outage.trials : this.#trialMs + this.#costs.outageMs(fault);
   }
 
   /** The mean time between two finished trials, without the slowest. */

@@ -29,7 +29,7 @@ import { afterRepeat, isBestEvidence, needsRepeat, untilProven, withoutSerial } 
 import { planTrials, strategyOf } from '../strategies/registry.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import { TrialProgress, LiveNotes } from './progress.ts';
-import { TrialQueue } from './trial-queue.ts';
+import { TrialQueue, type Ticket } from './trial-queue.ts';
 import type { TimelineBudget } from '../explain/timeline.ts';
 import { KnownCauses } from './known-causes.ts';
 import { announceServerTrials, expectedCosts } from './server-trials.ts';
@@ -43,6 +43,9 @@ import { findPlan } from './find-plan.ts';
 import { failsOnBreach, failures } from '../../domain/result/trial.ts';
 import { testTraitsOf } from '../../domain/faults/table.ts';
 import { SweepGaps } from './sweep-gaps.ts';
+import type { SavedTrials } from './saved-trials.ts';
+import { PartTrials } from './part-trials.ts';
+import { TrialOrder } from './trial-order.ts';
 
 export interface SchedulerOptions extends TrialLimits {
   readonly shard: Shard | undefined;
@@ -52,6 +55,9 @@ export interface SchedulerOptions extends TrialLimits {
   readonly maxAttempts?: number | undefined;
   /** For the estimate: how many trials on the team's servers follow this test. */
   readonly laterTrials?: number | undefined;
+  /** See `TrialOrder`. */
+  readonly likeliestFirst?: boolean | undefined;
+  readonly savedTrials?: SavedTrials | undefined;
 }
 
 /** What the trials of all parts share. */
@@ -91,7 +97,8 @@ export class Scheduler {
   readonly #confirming = pLimit(1);
   readonly #causes = new KnownCauses();
   readonly #notes: LiveNotes;
-  readonly #rankOf: (plan: TrialSpec) => number;
+  readonly #order: TrialOrder;
+  readonly #saved: PartTrials;
   /** The single trials of `overlap`. They show whether the program waits for its lock. */
   #overlaps: Trials = Promise.resolve([]);
   #jobs = 1;
@@ -108,7 +115,8 @@ export class Scheduler {
       performance.now(),
       expectedCosts(testbed, options.laterTrials),
     );
-    this.#rankOf = ranking(baseline);
+    this.#order = new TrialOrder(ranking(baseline), options.likeliestFirst ?? false);
+    this.#saved = new PartTrials(options.savedTrials, testbed, baseline);
     this.#reports = new Map(baseline.faults.map((fault) => [fault, []]));
   }
 
@@ -191,7 +199,8 @@ export class Scheduler {
     const reports = this.#reports.get(fault) ?? [];
     const trial = reports.find(({ breaches }) => breaches !== undefined);
     if (!trial || !failsOnBreach(fault, this.#baseline.namedFaults, this.trials)) return;
-    const again = failures(reports).length > 0 ? undefined : await this.#runOne(trial);
+    if (failures(reports).length > 0) return;
+    const again = await this.#runAndSave(trial, this.#order.ticketFor(trial));
     if (again?.report.outcome !== 'violated') return;
     reports[reports.indexOf(trial)] = again.report;
     await this.#confirm(fault);
@@ -247,9 +256,12 @@ export class Scheduler {
     const expectsPairs =
       strategyOf(fault).followUps !== undefined && ['point', 'follow-up'].includes(noun);
     this.#progress.plan(fault, batch.estimate, expectsPairs);
+    const next = (): TrialSpec | undefined =>
+      batch.next(this.#order.rankOf, (plan) => this.#saved.has(plan));
     const work = async (): Promise<void> => {
-      for (let plan = batch.next(this.#rankOf); plan; plan = batch.next(this.#rankOf)) {
-        const result = await this.#runOne(plan);
+      for (let plan = next(); plan; plan = next()) {
+        const ticket = this.#order.ticketFor(plan);
+        const result = this.#earlierResult(plan) ?? (await this.#runAndSave(plan, ticket));
         if (result === undefined) return;
         batch.finish(plan, result);
         this.#causes.note(result.report);
@@ -277,10 +289,20 @@ export class Scheduler {
     }
   }
 
+  #earlierResult(plan: TrialSpec): FinishedTrial | undefined {
+    const saved = this.#saved.find(plan);
+    return saved && { ...saved, report: this.#options.timelines.limit(saved.report) };
+  }
+
+  async #runAndSave(plan: TrialSpec, ticket: Ticket): Promise<FinishedTrial | undefined> {
+    const result = await this.#runOne(plan, ticket);
+    if (result !== undefined) this.#saved.add(result);
+    return result;
+  }
+
   /** @returns undefined if it has stopped */
-  async #runOne(plan: TrialSpec): Promise<FinishedTrial | undefined> {
+  async #runOne(plan: TrialSpec, ticket: Ticket): Promise<FinishedTrial | undefined> {
     const { fault } = plan;
-    const ticket = { fault, rank: this.#rankOf(plan), isPair: plan.pair !== undefined };
     const result = await this.#queue.submit(ticket, async (pool) => {
       if (this.#reasonToStop(fault) !== undefined) return undefined;
       const place = `${fault} ${plan.pair === undefined ? '' : 'pair '}${placeText(plan)}`;
@@ -354,12 +376,10 @@ export class Scheduler {
       whyNotRepeat(leaseMs, this.#options.endsAtMs - performance.now() - tookMs);
     const own = (): readonly TrialReport[] => this.results.filter((trial) => trial.fault === fault);
     const repeat = async (trial: TrialReport | undefined): Promise<FinishedTrial | undefined> => {
-      if (!trial || obstacle(trial) || this.confirmations.some(({ id }) => id === trial.id))
-        return undefined;
-      const result = await this.#queue.submit({ fault, rank: urgent }, (pool) => {
-        this.#show(`confirming: waiting for the ${formatDuration(leaseMs ?? 0)} lease to expire`);
-        return this.#runTrial(pool, trial, { naturalExpiry: true });
-      });
+      if (!trial || this.confirmations.some(({ id }) => id === trial.id)) return undefined;
+      const saved = this.#saved.find(trial, { isConfirmation: true });
+      if (saved === undefined && obstacle(trial)) return undefined;
+      const result = saved ?? (await this.#withNaturalExpiry(trial));
       this.confirmations.push(result.report);
       this.#notes.addFindings(result.report);
       return result;
@@ -372,6 +392,16 @@ export class Scheduler {
       }
     }
     this.#acceptUnrepeated(fault, obstacle);
+  }
+
+  async #withNaturalExpiry(trial: TrialReport): Promise<FinishedTrial> {
+    const { leaseMs = 0 } = this.#baseline.profile;
+    const result = await this.#queue.submit({ fault: trial.fault, rank: urgent }, (pool) => {
+      this.#show(`confirming: waiting for the ${formatDuration(leaseMs)} lease to expire`);
+      return this.#runTrial(pool, trial, { naturalExpiry: true });
+    });
+    this.#saved.add(result, { isConfirmation: true });
+    return result;
   }
 
   /** Marks the violations that must stand on their shortened lease. */

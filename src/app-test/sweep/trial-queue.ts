@@ -5,6 +5,8 @@ export interface Ticket {
   readonly fault: AppFaultName;
   /** Among the trials of a fault, the lowest runs first. A negative one goes before any other fault. */
   readonly rank: number;
+  /** A trial of a lower stage runs first, whatever its fault. Default: 0. */
+  readonly stage?: number;
   /** It waits until no fault has a single trial left. */
   readonly isPair?: boolean;
   /** Nothing else may run meanwhile. */
@@ -69,6 +71,7 @@ export class TrialQueue<Slot> {
     this.#waiting.sort(
       (a, b) =>
         Number(a.isPair ?? false) - Number(b.isPair ?? false) ||
+        (a.stage ?? 0) - (b.stage ?? 0) ||
         this.#turnOf(a) - this.#turnOf(b) ||
         a.rank - b.rank,
     );

@@ -37,6 +37,22 @@ export interface Switches {
 type Step = Pick<InterleavedRequest, 'id' | 'result'>;
 type Sides<T> = Readonly<Record<'a' | 'b', T>>;
 
+/** An interleaving as JSON. */
+export interface SavedInterleaving {
+  readonly steps: Sides<readonly Step[]>;
+  readonly cuts: Sides<readonly (readonly [id: string, Range])[]>;
+  readonly rivalLists: readonly (readonly number[])[];
+  /** For each request of B, the position of its list in `rivalLists`. */
+  readonly rivals: readonly number[];
+  readonly switches: Switches;
+}
+
+type Observed = readonly [
+  a: readonly InterleavedRequest[],
+  b: readonly InterleavedRequest[],
+  switches: Switches,
+];
+
 export class Interleaving {
   readonly #steps: Sides<readonly Step[]>;
   readonly #cuts: Sides<Cuts>;
@@ -46,22 +62,30 @@ export class Interleaving {
   readonly #rivals: readonly (readonly number[])[];
   readonly #switches: Switches;
 
-  constructor(
-    a: readonly InterleavedRequest[],
-    b: readonly InterleavedRequest[],
-    switches: Switches,
-  ) {
-    const stepOf = ({ id, result }: Step): Step => ({ id, result });
+  constructor(...from: Observed | readonly [SavedInterleaving]) {
+    const { steps, cuts, rivalLists, rivals, switches } =
+      from.length === 1 ? from[0] : summaryOf(...from);
     const resultsIn = (prefix: readonly Step[]): Map<string | undefined, string | undefined> =>
       new Map(prefix.map(({ id, result }) => [id, id && result]));
-    this.#steps = { a: a.map(stepOf), b: b.map(stepOf) };
-    this.#cuts = { a: cutsOf(a), b: cutsOf(b) };
+    this.#steps = steps;
+    this.#cuts = { a: new Map(cuts.a), b: new Map(cuts.b) };
     this.#witnessed = {
-      a: resultsIn(a.slice(0, switches.a)),
-      b: resultsIn(b.slice(0, switches.b)),
+      a: resultsIn(steps.a.slice(0, switches.a)),
+      b: resultsIn(steps.b.slice(0, switches.b)),
     };
-    this.#rivals = rivalsOf(b, a.slice(0, switches.blocked));
+    this.#rivals = rivals.map((at) => rivalLists[at] ?? []);
     this.#switches = switches;
+  }
+
+  /** @param mask replaces the result of a read, and keeps equal results equal */
+  toSaved(mask: (result: string) => string): SavedInterleaving {
+    const masked = ({ id, result }: Step): Step => ({ id, result: result && mask(result) });
+    return {
+      steps: { a: this.#steps.a.map(masked), b: this.#steps.b.map(masked) },
+      cuts: { a: [...this.#cuts.a], b: [...this.#cuts.b] },
+      ...sharedLists(this.#rivals),
+      switches: this.#switches,
+    };
   }
 
   /**
@@ -131,6 +155,26 @@ export class Interleaving {
     });
     return [fewest, most];
   }
+}
+
+function summaryOf(...[a, b, switches]: Observed): SavedInterleaving {
+  const stepOf = ({ id, result }: Step): Step => ({ id, result });
+  return {
+    steps: { a: a.map(stepOf), b: b.map(stepOf) },
+    cuts: { a: [...cutsOf(a)], b: [...cutsOf(b)] },
+    ...sharedLists(rivalsOf(b, a.slice(0, switches.blocked))),
+    switches,
+  };
+}
+
+function sharedLists(
+  lists: readonly (readonly number[])[],
+): Pick<SavedInterleaving, 'rivalLists' | 'rivals'> {
+  const positions = new Map([...new Set(lists)].map((list, at) => [list, at]));
+  return {
+    rivalLists: [...positions.keys()],
+    rivals: lists.map((list) => positions.get(list) ?? 0),
+  };
 }
 
 /** A long run repeats few footprints, so each is evaluated once. */

@@ -155,7 +155,7 @@ function trackOf(
   if (first === undefined) return [];
   const change =
     changedResult(first.source, evidence) ?? changedResult(first.servers.source, evidence);
-  const tooOld = staleText(result.startedAt, maxAgeMs, evidence.nowMs);
+  const tooOld = staleText(result.oldestTrialAt ?? result.startedAt, maxAgeMs, evidence.nowMs);
   return [
     {
       ...first,

@@ -2,10 +2,8 @@
 import type { Checklist } from '../../domain/audit/checklist.ts';
 import {
   appFaultNames,
-  defaultAppFaults,
   isServerFault,
   runsInLab,
-  testTraitsOf,
   traitsOf,
 } from '../../domain/faults/table.ts';
 import { judgeResult } from '../../domain/result/outcome.ts';
@@ -70,8 +68,11 @@ function isDecided(fault: string, current: readonly CaseTrack[]): boolean {
   );
 }
 
-/** Those of `wanted` that a test must still explore on servers of this standing. After a violation, none. */
-export function missingFaults(
+/**
+ * The faults of the next test on servers of this standing: none if all are decided, or after a violation.
+ * The test itself skips the trials that have a saved result.
+ */
+export function faultsToTest(
   wanted: readonly string[],
   tracks: readonly CaseTrack[],
   standing: Standing,
@@ -85,14 +86,11 @@ export function missingFaults(
       .some(({ result }) =>
         result.omissions.some((one) => one.name === fault && one.lacksPermission !== true),
       );
-  const missing = wanted.filter((fault) => !isDecided(fault, current) && !isSkipped(fault));
-  if (!missing.some((fault) => testTraitsOf(fault).testsClient)) return missing;
-  // Only the default faults of the same test show whether the program waits for its lock, and needs it.
-  const isViolated = (fault: string): boolean =>
-    current.some((one) => one.fault === fault && hasDoubtfulViolation(one));
-  return wanted.filter(
-    (fault) => missing.includes(fault) || (defaultAppFaults.includes(fault) && !isViolated(fault)),
-  );
+  if (wanted.every((fault) => isDecided(fault, current) || isSkipped(fault))) return [];
+  // A test with other settings may have found the violation, so its trial need not be saved.
+  const isInDoubt = (fault: string): boolean =>
+    current.some((one) => one.fault === fault && isNewest(one, current) && hasDoubtfulViolation(one));
+  return wanted.filter((fault) => !isInDoubt(fault));
 }
 
 /**

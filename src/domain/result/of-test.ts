@@ -106,6 +106,7 @@ function resultOf(
     runId,
     startedAt,
     lastStartedAt: merged?.lastStartedAt ?? startedAt,
+    oldestTrialAt: test.trials.flatMap(({ savedBy }) => savedBy?.startedAt ?? []).sort()[0],
     cases: casesOf(test, problems, isInterrupted),
     problems: problems
       .filter((one) => one.faults === undefined && !isEarlyEnd(one))

@@ -78,6 +78,8 @@ export interface ChaosResult {
   readonly startedAt: string;
   /** When its last shard started. */
   readonly lastStartedAt: string;
+  /** If it has trials of earlier runs: when the first of those runs started. */
+  readonly oldestTrialAt?: string | undefined;
   readonly cases: readonly Case[];
   /** These affect every case. */
   readonly problems: readonly string[];

@@ -246,6 +246,8 @@ export interface TrialReport extends TrialSpec {
   readonly instances: readonly InstanceReport[];
   /** It reused a process or ran beside other trials, so another trial is the evidence for its violations. */
   readonly shared?: true | undefined;
+  /** Set if `checklist --collect` took its result from an earlier run of the same code. */
+  readonly savedBy?: { readonly runId: string; readonly startedAt: string } | undefined;
   readonly tookMs: number;
 }
 

@@ -15,11 +15,13 @@ import {
 } from '../../../audit/checklist/tracks.ts';
 import {
   faultsToExplore,
+  faultsToTest,
   isScenarioCollected,
-  missingFaults,
   sampleTrials,
 } from '../../../audit/checklist/wanted.ts';
 import { faultsToShow } from '../../../audit/checklist/rules.ts';
+import { changedResult, staleText } from '../../../audit/checklist/staleness.ts';
+import type { TrialLogHeader } from '../../../chaos/store/trial-log.ts';
 import type { Checklist } from '../../../domain/audit/checklist.ts';
 import { isServerFault, runsInLab, traitsOf } from '../../../domain/faults/table.ts';
 import { lockChannel } from '../../../domain/run/app-report.ts';
@@ -121,7 +123,7 @@ function* testSteps(
   const wanted = [...new Set([...explored, ...blocking])].filter((fault) =>
     isInLab ? runsInLab(fault) : !(isLimited && isServerFault(fault)),
   );
-  const faults = missingFaults(wanted, tracksOf(job, collection), isInLab ? 'lab' : standing);
+  const faults = faultsToTest(wanted, tracksOf(job, collection), isInLab ? 'lab' : standing);
   if (faults.length > 0) yield { isInLab, faults, laterTrials: isLimited ? allowed.length : 0 };
   const trials = isLimited ? sampleTrials(allowed, tracksOf(job, collection), standing) : [];
   if (trials.length > 0) yield { isInLab: false, trials };
@@ -153,13 +155,12 @@ function tracksOf(
   { checklist, servers, evidence }: Collection,
   select = allTracks,
 ): readonly CaseTrack[] {
-  const maxAgeMs = Math.min(...[...checklist.points.values()].map((point) => point.maxAgeMs));
   const isElsewhere = ({ standing, servers: { target = '' } }: CaseTrack): boolean =>
     standing === 'other-system' ||
     (standing === 'other-servers' &&
       servers.place === 'live' &&
       !isSameService(target, servers.target ?? ''));
-  return select(evidence, maxAgeMs).filter(
+  return select(evidence, shortestMaxAgeMs(checklist)).filter(
     (track) =>
       track.subject === job.name &&
       (track.code === 'program') === job.isApplication &&
@@ -167,6 +168,19 @@ function tracksOf(
       evidence.files.every((file) => file.file !== job.file || isResultOf(file, track)) &&
       track.cases.some(({ column }) => column === (job.column ?? column)),
   );
+}
+
+function shortestMaxAgeMs({ points }: Checklist): number {
+  return Math.min(...[...points.values()].map(({ maxAgeMs }) => maxAgeMs));
+}
+
+/** Whether the saved trials of a run count for every point. */
+export function hasCurrentTrials(
+  { source, startedAt }: TrialLogHeader,
+  { checklist, evidence }: Collection,
+): boolean {
+  const tooOld = staleText(startedAt, shortestMaxAgeMs(checklist), evidence.nowMs);
+  return tooOld === undefined && changedResult(source, evidence) === undefined;
 }
 
 function newResults(before: SavedEvidence, after: SavedEvidence): SavedEvidence['results'] {

@@ -11,9 +11,11 @@ import { printable } from '../../../platform/terminal/escape.ts';
 import { reportError } from '../../exit.ts';
 import type { Io } from '../../io.ts';
 import { run } from '../run/run.ts';
+import type { TestOptions } from '../test/options.ts';
 import { runTest } from '../test/run.ts';
 import { auditChosenServers, leaseSeenIn, withFilesBeside } from './collect-audit.ts';
 import {
+  hasCurrentTrials,
   isUnfitForLab,
   jobsOf,
   leftFault,
@@ -138,9 +140,11 @@ function runStep(
     laterTrials = 0,
     leftMs,
   }: CollectStep & { readonly leftMs: number },
-  { servers: { kind = '', primaryName }, options }: Collection,
+  collection: Collection,
   io: Io,
 ): Promise<ExitCode> {
+  const { options } = collection;
+  const { kind = '', primaryName } = collection.servers;
   const out = (text: string): Promise<void> => {
     io.err(text);
     return Promise.resolve();
@@ -157,7 +161,12 @@ function runStep(
   // Some faults are only for scenarios.
   const allow = common.allow?.filter((one) => traitsOf(one).test !== undefined);
   const selection = trials ? { only: trials.join() } : ({ fault: faults, failFast: true } as const);
-  const collecting = { laterTrials, maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'] };
+  const collecting: TestOptions['collecting'] = {
+    laterTrials,
+    maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'],
+    likeliestFirst: true,
+    isCurrent: (earlier) => hasCurrentTrials(earlier, collection),
+  };
   const settings = { lockSystem: kind, primaryName, collecting, jobs: 1 };
   return runTest(file, { ...common, ...(allow && { allow }), ...selection, ...settings }, stepIo);
 }

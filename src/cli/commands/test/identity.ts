@@ -1,6 +1,6 @@
 /** Records what a test ran, for the checklist and for merging shards. */
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
-import { allSteps } from '../../../app-test/file/schema.ts';
+import { allSteps, type AppSpec } from '../../../app-test/file/schema.ts';
 import type { TestRequest } from '../../../app-test/sweep/test-state.ts';
 import { pathWords } from '../../../chaos/store/added-code.ts';
 import { fingerprintOf, relativeWords, scriptDigests } from '../../../chaos/store/fingerprint.ts';
@@ -11,18 +11,13 @@ import { defaultAppFile, type TestOptions } from './options.ts';
 
 export function identityOf(
   path: string,
-  {
-    file: { folder, ...file },
-    faults,
-    lockSystem,
-    env,
-  }: Pick<TestRequest, 'file' | 'faults' | 'lockSystem' | 'env'>,
+  { file, faults, lockSystem, env }: Pick<TestRequest, 'file' | 'faults' | 'lockSystem' | 'env'>,
   { shard, only, maxPoints, maxPairs, naturalExpiry, collecting }: TestOptions,
   runFolder: string,
 ): Pick<TestRequest, 'origin' | 'shard'> {
-  // These differ between machines, as the environment does.
-  const spec = { ...file, envFromFiles: undefined, inputFiles: undefined };
-  const { names, words } = namesIn(path, { ...file, folder });
+  const { folder } = file;
+  const spec = portableSpec(file);
+  const { names, words } = namesIn(path, file);
   const example = folder.startsWith(shippedScenarios + sep);
   const origin = {
     file: path === defaultAppFile ? undefined : path,
@@ -38,6 +33,16 @@ export function identityOf(
   const scripts = scriptDigests(spec.app.command, folder);
   const inputs = [version(), spec, scripts, lockSystem, faults, maxPoints, maxPairs, naturalExpiry];
   return { origin, shard: { ...shard, fingerprint: fingerprintOf(inputs, env) } };
+}
+
+/** Without what differs between machines, as the environment does. */
+export function portableSpec({
+  folder: _folder,
+  envFromFiles: _envFromFiles,
+  inputFiles: _inputFiles,
+  ...spec
+}: TestRequest['file']): AppSpec {
+  return spec;
 }
 
 /** What the file names, from its own folder. `words` may or may not be paths. */

@@ -3,6 +3,7 @@ import type { TargetOptions } from '../../target-options.ts';
 import type { RunOptions } from '../run/options.ts';
 import type { ComposeOptions } from '../../shared-options.ts';
 import type { TestRequest } from '../../../app-test/sweep/test-state.ts';
+import type { TrialLogHeader } from '../../../chaos/store/trial-log.ts';
 
 export const defaultAppFile = 'fencepost.app.yaml';
 
@@ -39,7 +40,10 @@ export interface TestOptions
   readonly maxPairs?: number;
   readonly jobs: number;
   /** Set by `checklist --collect`. A selected fault that does not apply is then skipped. */
-  readonly collecting?: Pick<TestRequest, 'maxAttempts' | 'laterTrials'>;
+  readonly collecting?: Pick<TestRequest, 'maxAttempts' | 'laterTrials' | 'likeliestFirst'> & {
+    /** Whether the trials of an earlier run are recent enough, and tested the present code. */
+    readonly isCurrent: (earlier: TrialLogHeader) => boolean;
+  };
 }
 
 export interface InitOptions extends ComposeOptions {

@@ -27,6 +27,7 @@ import { defaultAppFile, type TestOptions } from './options.ts';
 import { timedProgress } from '../../progress.ts';
 import { systemsFor } from '../../../services/services.ts';
 import { identityOf } from './identity.ts';
+import { openSavedTrials } from './resume.ts';
 import { appSystems, chaosSystems, labRecipe, parseTarget } from '../../../systems/registry.ts';
 import { preflight, type Clearance } from '../run/preflight.ts';
 import { renderCommands } from '../run/outage-text.ts';
@@ -96,11 +97,10 @@ async function runRequest(
   const deployment = provenanceOf(request.target && displayTarget(request.target), io.env, compose);
   const letExit = io.holdExit();
   try {
+    const run = { ...request, ...identityOf(path, request, options, folder), runId, folder };
     const report = await runAppTest({
-      ...request,
-      ...identityOf(path, request, options, folder),
-      runId,
-      folder,
+      ...run,
+      savedTrials: openSavedTrials(path, { ...run, deployment }, options),
       savedData,
       servers,
       // Each side of a partition needs an address. Otherwise the program gets the URL as it was written.

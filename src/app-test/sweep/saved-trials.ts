@@ -1,0 +1,103 @@
+/** Saves each trial when it ends, and supplies those that earlier runs of the same test have saved. */
+import { createHmac, randomBytes } from 'node:crypto';
+import { posix, relative } from 'node:path';
+import { addToTrialLog, type TrialLog } from '../../chaos/store/trial-log.ts';
+import { trialId, type TrialReport, type TrialSpec } from '../../domain/run/app-report.ts';
+import type { Baseline } from '../baseline/baseline.ts';
+import type { FinishedTrial } from '../strategies/strategy.ts';
+import type { Secrets } from '../testbed/secrets.ts';
+import { Interleaving, type SavedInterleaving } from '../traffic/interleaving.ts';
+
+/** What a result depends on, besides the settings of the whole test. */
+export interface TrialKey extends Pick<Baseline, 'operations' | 'namedFaults'> {
+  readonly plan: TrialSpec;
+  /** It repeats a violation with natural expiry. */
+  readonly isConfirmation: boolean;
+}
+
+interface Entry {
+  readonly key: string;
+  readonly trial: Omit<FinishedTrial, 'interleaving'>;
+  readonly interleaving?: SavedInterleaving | undefined;
+}
+
+export class SavedTrials {
+  readonly #folder: string;
+  readonly #earlier = new Map<string, Entry>();
+  /** With a plain digest, a reader could guess the values that a query returned. */
+  readonly #digestKey = randomBytes(16);
+
+  /** @param folder that of this run @param logs those of runs with the same code and settings */
+  constructor(folder: string, logs: readonly TrialLog[]) {
+    this.#folder = folder;
+    const byAge = logs.toSorted((a, b) => a.header.startedAt.localeCompare(b.header.startedAt));
+    for (const log of byAge) {
+      // The settings include the version of fencepost, so the entries have this form.
+      for (const entry of log.entries as readonly Entry[]) {
+        const report = borrowedReport(entry.trial.report, log, folder);
+        this.#earlier.set(entry.key, { ...entry, trial: { ...entry.trial, report } });
+      }
+    }
+  }
+
+  get earlierCount(): number {
+    return this.#earlier.size;
+  }
+
+  has(key: TrialKey): boolean {
+    return this.#earlier.size > 0 && this.#earlier.has(keyText(key));
+  }
+
+  find(key: TrialKey): FinishedTrial | undefined {
+    const entry = this.#earlier.get(keyText(key));
+    if (entry === undefined) return undefined;
+    const interleaving = entry.interleaving && new Interleaving(entry.interleaving);
+    return { ...entry.trial, interleaving };
+  }
+
+  /** @param isSound nothing outside the trial casts doubt on a pass */
+  add(key: TrialKey, finished: FinishedTrial, isSound: boolean, secrets: Secrets): void {
+    const { interleaving, ...trial } = finished;
+    if (!showsViolation(trial.report) && !(isSound && isSettled(finished))) return;
+    const entry: Entry = {
+      key: keyText(key),
+      trial: secrets.hideInNames(trial),
+      interleaving: interleaving?.toSaved((result) =>
+        createHmac('sha256', this.#digestKey).update(result).digest('base64'),
+      ),
+    };
+    addToTrialLog(this.#folder, entry);
+  }
+}
+
+/** A fault that the user has named is tested more strictly. */
+function keyText({ plan, operations, namedFaults, isConfirmation }: TrialKey): string {
+  return [
+    trialId({ ...plan, operations }),
+    ...(namedFaults.includes(plan.fault) ? ['named'] : []),
+    ...(isConfirmation ? ['confirmation'] : []),
+  ].join(' ');
+}
+
+/** Another attempt could hide it. */
+function showsViolation({ violations, problem }: TrialReport): boolean {
+  return (
+    violations.some(({ tolerated }) => tolerated === undefined) || problem?.code === 'not-repeated'
+  );
+}
+
+function isSettled({ report: { outcome, problem, dropped }, keptState }: FinishedTrial): boolean {
+  return outcome !== 'inconclusive' && problem === undefined && !dropped && keptState !== true;
+}
+
+/** Its files stay in the folder of the run that made them. */
+function borrowedReport(report: TrialReport, log: TrialLog, ownFolder: string): TrialReport {
+  const { runId, startedAt } = log.header;
+  const pathOf = (file: string): string => posix.join(relative(ownFolder, log.folder), file);
+  return {
+    ...report,
+    savedBy: { runId, startedAt },
+    ...(report.record !== undefined && { record: pathOf(report.record) }),
+    instances: report.instances.map((one) => ({ ...one, log: pathOf(one.log) })),
+  };
+}

@@ -1,0 +1,44 @@
+/** The order of the trials of one part, within a fault and across faults. */
+import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import type { TrialSpec } from '../../domain/run/app-report.ts';
+import type { Ticket } from './trial-queue.ts';
+
+const stages = { pausedWrite: 0, firstOfFault: 1, rest: 2 } as const;
+
+export class TrialOrder {
+  readonly #usualRankOf: (plan: TrialSpec) => number;
+  readonly #likeliestFirst: boolean;
+  readonly #begun = new Set<AppFaultName>();
+
+  /**
+   * @param likeliestFirst a paused holder before each write comes first, and then one trial of each
+   * other fault. Otherwise, the faults run one after the other.
+   */
+  constructor(usualRankOf: (plan: TrialSpec) => number, likeliestFirst: boolean) {
+    this.#usualRankOf = usualRankOf;
+    this.#likeliestFirst = likeliestFirst;
+  }
+
+  /** Among the trials of its fault, the lowest runs first. */
+  readonly rankOf = (plan: TrialSpec): number =>
+    this.#likeliestFirst && isPausedWrite(plan) ? 0 : 1 + this.#usualRankOf(plan);
+
+  /** Call it once for each trial, also for one with a saved result. */
+  ticketFor(plan: TrialSpec): Ticket {
+    const { fault, pair } = plan;
+    const stage = this.#stageOf(plan);
+    this.#begun.add(fault);
+    return { fault, rank: this.rankOf(plan), stage, isPair: pair !== undefined };
+  }
+
+  #stageOf(plan: TrialSpec): number {
+    if (!this.#likeliestFirst) return stages.rest;
+    if (isPausedWrite(plan)) return stages.pausedWrite;
+    return this.#begun.has(plan.fault) ? stages.rest : stages.firstOfFault;
+  }
+}
+
+/** The classic bug of a lock: the holder has passed its checks, and writes after its lease has ended. */
+function isPausedWrite({ fault, point, pair }: TrialSpec): boolean {
+  return fault === 'pause' && pair === undefined && point.writes && point.lockEffect === undefined;
+}
