@@ -1,5 +1,6 @@
 # A release gate for GitHub Actions. Save it as .github/workflows/lock-safety.yaml.
-# A pull request is tested in the lab, and a release also on the staging cluster.
+# A pull request is judged on its tests in the lab. A release also needs the audit of the staging cluster.
+# The caches only save time: without them, the decisions are the same.
 name: lock-safety
 on:
   pull_request:
@@ -7,7 +8,7 @@ on:
     branches: [main]
   workflow_dispatch:
   schedule:
-    - cron: '17 4 * * *' # Keeps the audit current.
+    - cron: '17 4 * * *' # Finds changes to the cluster between releases.
 permissions:
   contents: read
 env:
@@ -30,15 +31,13 @@ jobs:
           path: fencepost-runs
           key: fencepost-lab-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: fencepost-lab-
-      # The latest audit of the staging cluster.
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache@v4
         with:
-          path: fencepost-runs/audit.json
-          key: fencepost-audit-${{ github.run_id }}-${{ github.run_attempt }}
-          restore-keys: fencepost-audit-
+          path: ~/.cache/fencepost/servers
+          key: fencepost-servers-${{ runner.os }}-${{ hashFiles('fencepost.*.yaml') }}
       - name: Delete old results
         run: mkdir -p fencepost-runs && find fencepost-runs -mindepth 1 -maxdepth 1 -mtime +14 -exec rm -r {} +
-      - run: fencepost checklist --collect --lab --deadline 30m -o md >> "$GITHUB_STEP_SUMMARY"
+      - run: fencepost checklist --collect --tests-only --deadline 30m -o md >> "$GITHUB_STEP_SUMMARY"
       - if: always()
         uses: actions/cache/save@v4
         with:
@@ -79,11 +78,6 @@ jobs:
         with:
           path: fencepost-runs
           key: fencepost-staging-${{ github.run_id }}-${{ github.run_attempt }}
-      - if: always()
-        uses: actions/cache/save@v4
-        with:
-          path: fencepost-runs/audit.json
-          key: fencepost-audit-${{ github.run_id }}-${{ github.run_attempt }}
       - if: always()
         uses: actions/upload-artifact@v4
         with: { name: lock-safety, path: fencepost-runs }

@@ -1,6 +1,7 @@
 # A release gate for GitLab. Include it in .gitlab-ci.yml.
-# A merge request is tested in the lab, and a release also on the staging cluster.
-# Set the masked variable CHAOS_PASSWORD, and schedule a daily pipeline to keep the audit current.
+# A merge request is judged on its tests in the lab. A release also needs the audit of the staging cluster.
+# The caches only save time: without them, the decisions are the same.
+# Set the masked variable CHAOS_PASSWORD. A daily pipeline finds changes to the cluster between releases.
 # If your pipeline declares `stages`, they must include `test` and `deploy`.
 .locks:
   stage: test
@@ -9,6 +10,8 @@
   variables:
     # The path or URL of the file from `npm pack`. A project variable overrides it.
     FENCEPOST_TARBALL: ./chaos/fencepost.tgz
+    # GitLab caches only files in the project.
+    XDG_CACHE_HOME: $CI_PROJECT_DIR/.cache
   before_script:
     - npm install --global "$FENCEPOST_TARBALL"
     # Build the program. Replace this line for other languages.
@@ -26,12 +29,15 @@ locks-lab:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   cache:
     - { key: fencepost-lab, paths: [fencepost-runs/], when: always }
-    # The latest audit of the staging cluster.
-    - { key: fencepost-audit, paths: [fencepost-runs/audit.json], unprotect: true, policy: pull }
+    - { key: fencepost-servers, paths: [.cache/fencepost/servers/], when: always }
   script:
-    - fencepost checklist --collect --lab --deadline 30m -o junit > fencepost-runs/checklist.xml
-locks-staging: # Its runner must reach the cluster.
+    - fencepost checklist --collect --tests-only --deadline 30m
+  artifacts:
+    reports:
+      junit: fencepost-runs/latest/junit.xml
+locks-staging:
   extends: .locks
+  tags: [staging] # The tag of a runner that reaches the cluster.
   rules:
     - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
   resource_group: staging-chaos
@@ -40,11 +46,7 @@ locks-staging: # Its runner must reach the cluster.
     FAULTS: lose-replica,lose-primary # On etcd and ZooKeeper: lose-replica,change-leader
   cache:
     - { key: fencepost-staging, paths: [fencepost-runs/], when: always }
-    - key: fencepost-audit
-      paths: [fencepost-runs/audit.json]
-      unprotect: true
-      policy: push
-      when: always
+    - { key: fencepost-servers, paths: [.cache/fencepost/servers/], when: always }
   script:
     - chmod 600 "$FENCEPOST_CONFIG" && chaos/permit # Your script that sets the permission key.
     - fencepost checklist --collect --context staging --allow "$FAULTS" --deadline 30m -o junit > fencepost-runs/checklist.xml

@@ -162,6 +162,8 @@ export interface ChecklistReport {
   /** ISO time by this machine's clock. */
   readonly at: string;
   readonly verdict: 'passed' | 'failed' | 'unanswered';
+  /** With `--tests-only`, it decides the exit code in place of `verdict`. */
+  readonly testsVerdict?: ChecklistReport['verdict'];
   /** Of the folder of the file. */
   readonly commit?: string | undefined;
   readonly lockServices: readonly GatedService[];

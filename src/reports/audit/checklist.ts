@@ -13,6 +13,7 @@ import { schemaVersion, toJsonText } from '../../platform/terminal/json.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { hang } from '../../platform/terminal/width.ts';
 import type { TestCase, TestResults, Tone, TonedText } from '../model.ts';
+import { testsDecision } from './tests-decision.ts';
 import { oneLine } from '../writers/terminal.ts';
 import { amount } from '../../domain/amount.ts';
 import { groupBy } from '../../domain/group-by.ts';
@@ -193,6 +194,7 @@ export function wordOf(point: PointResult): string {
 
 /** Whether to ship. */
 export function decisionSpan(report: ChecklistReport): TonedText {
+  if (report.testsVerdict) return testsDecision(report.service, report.testsVerdict);
   const { service, verdict, points, isProgramUntested, untestedFiles } = report;
   const count = amount(points.filter(({ state }) => state === verdict).length, 'point');
   if (verdict === 'failed') return { text: `Do not ship ${service}: ${count} failed`, tone: 'bad' };

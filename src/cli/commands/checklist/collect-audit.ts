@@ -66,7 +66,7 @@ export async function auditChosenServers(
         'Add `lock: { system: redis }` with your system, or pass its audit with --audit.',
       );
     if (options.compose !== undefined) return auditCopy(options, evidence, io);
-    if (evidence.audits.length === 0)
+    if (evidence.audits.length === 0 && options.testsOnly !== true)
       io.err(
         'fencepost: the lab is not audited; to audit your lock service, use --target or --context instead of --lab\n',
       );

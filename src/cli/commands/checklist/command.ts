@@ -1,6 +1,6 @@
 /** `fencepost checklist`: options and wiring. */
 import { Option, type Command } from 'commander';
-import { durationValue, listValue, wordsValue } from '../../option-values.ts';
+import { durationValue, jobsValue, listValue, wordsValue } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
 import { addConventionsOption, addTargetOptions } from '../../target-options.ts';
 import type { ChecklistInitOptions } from './init.ts';
@@ -14,7 +14,7 @@ const details = `
 Examples:
   fencepost checklist --collect --context staging --allow lose-primary
   fencepost checklist --collect --target redis://redis.example.com
-  fencepost checklist --collect --lab
+  fencepost checklist --collect --tests-only
   fencepost checklist --audit redis.json --audit etcd.json -o md
   fencepost checklist init --service orders --target redis://redis.example.com
 
@@ -46,6 +46,14 @@ export const registerChecklist: RegisterCommand = (program, io, setExit) => {
         "print only the command to run to collect the checklist's missing evidence",
       ).conflicts(['output', 'verbose', 'collect']),
     );
+  command.addOption(
+    new Option(
+      '--tests-only',
+      'judge only the tests, without an audit, as for a pull request; --collect then uses the lab',
+    )
+      .implies({ lab: true })
+      .conflicts(['audit', 'target', 'context', 'compose', 'printCommand']),
+  );
   const collecting = addCollectOptions(command);
   addOutputOption(command, ['table', 'md', 'html', 'junit', 'json'])
     .addHelpText('after', details)
@@ -106,6 +114,11 @@ function addCollectOptions(command: Command): readonly Option[] {
       '--deadline <duration>',
       'stop after this time (exit 3); the same command continues',
       durationValue,
+    )
+    .option(
+      '--jobs <n>',
+      'run this many trials side by side in the lab (default: the idle cores, at most 4)',
+      jobsValue,
     )
     .option('--allow <fault>', 'allow this fault on the servers of --context', wordsValue)
     .option('--allow-writes <name>', 'allow tests to write to this server of yours', wordsValue)

@@ -16,6 +16,8 @@ export interface ChecklistOptions
   readonly verbose?: true;
   readonly printCommand?: true;
   readonly collect?: true;
+  readonly testsOnly?: true;
+  readonly jobs?: number;
   readonly profile?: string;
   readonly waivers?: string;
 }

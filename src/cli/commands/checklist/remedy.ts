@@ -89,6 +89,8 @@ async function serverFlags(
     .filter((kind) => kind !== 'test' || !isViolated);
   const faults = isViolated ? [] : open.flatMap(({ serverFault }) => serverFault ?? []);
   if (needs.length + faults.length === 0) return undefined;
+  if (options.testsOnly === true)
+    return needs.some((kind) => kind !== 'check') ? ['--tests-only'] : undefined;
   if (options.compose !== undefined) return temporaryFlags(options);
   const allow = flag('--allow', [...new Set([...(options.allow ?? []), ...faults])].join());
   if (namesServers(options))

@@ -1,8 +1,9 @@
 /** Implements `checklist`: reads the saved evidence, evaluates the points and prints them. */
 import { judgeChecklist } from '../../../audit/checklist/judge.ts';
+import { testsVerdict } from '../../../audit/checklist/tests-verdict.ts';
 import { combineChecks } from '../../../audit/registry.ts';
 import { parseChecklist } from '../../config/checklist-schema.ts';
-import type { ChecklistReport } from '../../../domain/audit/checklist.ts';
+import type { Checklist, ChecklistReport } from '../../../domain/audit/checklist.ts';
 import { pointIds } from '../../../domain/audit/point-ids.ts';
 import { exitCodes, systemReason, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import {
@@ -50,6 +51,7 @@ export async function checklist(
   const { files, examples } = folderFiles(file);
   const read = async (): Promise<SavedEvidence> => ({
     ...(await readEvidence(options.runs, options.audit ?? [], files, given.code)),
+    ...(options.testsOnly && { audits: [] }),
     examples,
     usualPointOf: (check) =>
       pointIds.find((id) => suites.some((one) => one.checklist[id]?.includes(check))),
@@ -57,7 +59,7 @@ export async function checklist(
   const failure =
     options.collect && (await (await import('./collect.ts')).collect(given, read, options, io));
   if (failure === exitCodes.interrupted) return failure;
-  const result = judgeChecklist(given, { ...(await read()), collectFailure: failure });
+  const result = judge(given, { ...(await read()), collectFailure: failure }, options);
   const next = nextSteps(result, given, suites, { ...options, files });
   if (options.printCommand === true) {
     if (next !== undefined) await io.out(`${next.collect}\n`);
@@ -75,7 +77,17 @@ export async function checklist(
     passed: exitCodes.ok,
     failed: exitCodes.violated,
     unanswered: failure ?? exitCodes.inconclusive,
-  }[report.verdict];
+  }[report.testsVerdict ?? report.verdict];
+}
+
+function judge(
+  given: Checklist,
+  evidence: SavedEvidence,
+  { testsOnly }: ChecklistOptions,
+): ChecklistReport {
+  const report = judgeChecklist(given, evidence);
+  if (testsOnly !== true) return report;
+  return { ...report, testsVerdict: testsVerdict(given, evidence, report) };
 }
 
 async function readChecklist(file: string): Promise<string> {
