@@ -99,3 +99,10 @@ export function choiceListValue(
     return listValue(text, before);
   };
 }
+
+const maxJobs = 32;
+
+export function jobsValue(text: string): number {
+  if (/^[1-9]\d?$/.test(text) && Number(text) <= maxJobs) return Number(text);
+  throw new InvalidArgumentError(`write a whole number from 1 to ${maxJobs}`);
+}

@@ -26,6 +26,7 @@ import type { AppProblem, InstanceName } from '../../domain/run/app-report.ts';
 import { requireDetectable, type UsualRequests } from '../engine/at-most-once.ts';
 import { missingWork, requireRepeatable } from './checks.ts';
 import { requireNoneInSequence } from './serial-violation.ts';
+import { failoverFacts } from './failover-facts.ts';
 import { limitsOf } from './limits.ts';
 import {
   idleSignatures,
@@ -133,6 +134,7 @@ export class BaselineRuns {
       ...points,
       ...replyPoints(first, instance),
       ...this.#facts(),
+      ...failoverFacts(this.#testbed, first),
       ...waiterFacts(this.#testbed, model, faultFree),
       namedFaults: selection.namedFaults,
       leaderWork: settings.leaderWork,

@@ -7,6 +7,7 @@ import {
   type DatabaseAddress,
 } from '../../domain/database-addresses.ts';
 import type { Variables } from '../file/templates.ts';
+import { isOneJvmCommand, jvmKindOf } from './jvm-project.ts';
 import { readsOf } from './variable-reads.ts';
 import type { Project } from './project.ts';
 
@@ -113,16 +114,25 @@ export function findAddresses(
   const sql =
     (written.length === 1 ? written[0] : named[0]?.type) ??
     (mentions('mysql') > mentions('postgres') ? 'mysql' : 'postgres');
-  const isSpring =
-    /\b(?:java|mvnw?|gradlew?)\b/.test(commands) ||
-    project.paths.some((path) => /^(?:pom\.xml|build\.gradle)/.test(path));
+  const jvm = jvmKindOf(project, commands);
+  const isSpring = jvm === 'spring';
   const found = classify(values, sql, project)
     .filter((one) => !staysUnset(one, project))
     .map((one) => ({ ...one, source: sources.get(one.variable) }));
   const jdbcUrl = found.find(
     (one) => one.server === sql && one.example.startsWith('jdbc:'),
   )?.example;
-  const usual = ['redis', 'sql', sql].flatMap((type) =>
+  const hasOwnAddress = (type: string): boolean =>
+    found.some(
+      ({ server, field }) =>
+        server.startsWith(type === 'sql' ? sql : type) && (field === 'url' || field === 'host'),
+    );
+  // No JVM library reads a customary name by itself, but a setup step such as psql does.
+  const readsOnlyItsOwn = jvm === 'plain' && isOneJvmCommand(commands);
+  const customaryTypes = ['redis', 'sql', sql].filter(
+    (type) => !readsOnlyItsOwn || !hasOwnAddress(type),
+  );
+  const usual = customaryTypes.flatMap((type) =>
     Object.entries(customary[type] ?? {})
       .filter(
         ([name]) =>
@@ -237,7 +247,7 @@ function classify(
     if (anchors.some((one) => one.variable === variable)) return [];
     // APP_PORT is the program's own, even if APP_URL exists.
     const anchor = anchors.find((one) => one.prefix === prefix && !ownPrefix.test(prefix));
-    const server = anchor?.server ?? databaseNamed(prefix, sql);
+    const server = anchor?.server ?? withTopology(databaseNamed(prefix, sql), field, anchors);
     if (server === undefined) return [];
     return isRedirected(server, field) ? [{ variable, example, field, server }] : [];
   });
@@ -253,9 +263,25 @@ function classify(
   return [...found, ...names];
 }
 
+/** Beside REDIS_SENTINELS, and without another Redis, REDIS_PASSWORD is that of the servers behind them. */
+function withTopology(
+  server: string | undefined,
+  field: Field,
+  anchors: readonly Pick<Address, 'server'>[],
+): string | undefined {
+  const servers = anchors.map((one) => one.server);
+  if (server !== 'redis' || !isAccount(field) || servers.includes('redis')) return server;
+  return servers.find((one) => one.startsWith('redis-')) ?? server;
+}
+
+function isAccount(field: Field): boolean {
+  return field === 'user' || field === 'password';
+}
+
 /** Whether this setting must follow the host to a temporary server. */
 function isRedirected(server: string, field: Field): boolean {
   if (databases.includes(server) || field === 'port') return true;
+  if (server === 'etcd') return isAccount(field);
   return server.startsWith('redis') ? field !== 'database' : server === 'smtp' && field === 'ssl';
 }
 

@@ -1,6 +1,7 @@
 /** The value that points a variable at a temporary server, or at nothing, in the format that the program expects. */
 import { parseAddressList } from '../../domain/address-list.ts';
 import { productName } from '../../domain/database-addresses.ts';
+import { lockChannel } from '../../domain/run/app-report.ts';
 import { isSecretName } from '../testbed/redactor.ts';
 import { databases, onlyLock, otherServer, type Address } from './addresses.ts';
 
@@ -28,7 +29,7 @@ export function templateFor(address: Address, channel: string | undefined): stri
   if (lacksPort === true) return 'unused.invalid';
   if (field === 'host' || field === 'port') return of(field);
   if (field === 'url') return addressValue(address, of, exists);
-  return exists ? loginValue(address, of) : undefined;
+  return exists ? loginValue(address, of, channel === lockChannel) : undefined;
 }
 
 /** A list keeps its brackets and quotes. Unless it is separated by commas, it gets a single entry. */
@@ -47,13 +48,14 @@ function addressValue(address: Address, of: Parts, exists: boolean): string {
     .replace('<address>', () => (exists ? withOptionsOf(first, plain) : plain));
 }
 
-function loginValue({ field, server, variable, example }: Address, of: Parts): string | undefined {
+function loginValue({ field, server, variable, example }: Address, of: Parts, isLock: boolean): string | undefined {
   if (field === 'path') return of(field);
   if (field === 'ssl') {
     if (variable.endsWith('MODE')) return 'disable';
     return /^(?:|0|false|no|off)$/i.test(example) ? undefined : example === '1' ? '0' : 'false';
   }
-  if (!databases.includes(server)) return '';
+  // The lock's account is empty in the lab, and that of the target on staging. Sentinels have their own.
+  if (!databases.includes(server)) return isLock && !variable.includes('SENTINEL') ? of(field) : '';
   // The temporary PostgreSQL accepts any password, and many programs reject an empty one.
   return field === 'password' && server === 'postgres' ? 'not-checked' : of(field);
 }

@@ -196,6 +196,10 @@ const baseShape = z.strictObject({
       .boolean()
       .default(true)
       .describe('Keep the processes of a service with a trigger running between trials.'),
+    tuneJvm: z
+      .boolean()
+      .optional()
+      .describe('With false, fencepost adds no options to a java command to shorten its start.'),
     rounds: z
       .int()
       .min(1)

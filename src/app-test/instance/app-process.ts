@@ -57,7 +57,8 @@ export async function startProcess(
   });
   const { testbed, variables } = workspace;
   await container?.announce(variables);
-  const program = new Program(testbed, app.command, variables, container);
+  const command = shared.jvm?.commandFor(app.command) ?? app.command;
+  const program = new Program(testbed, command, variables, container);
   const onError = (error: Inconclusive): void => {
     gates.abort(error);
   };

@@ -2,17 +2,28 @@
 import { lockChannel, type TrialSpec } from '../../domain/run/app-report.ts';
 import { noTakeover, notReached, pointNotReached, afterTakeover } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
+import { serverOutage } from './server-outage.ts';
 import { finish, requireProof, takeOver, wait } from './steps.ts';
-import type { FinishedTrial, StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
+import type { FinishedTrial, Place, StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
 import type { TrialState } from './state.ts';
 
 export const losePrimary: Strategy = {
-  plan: ({ points }) => points.map((point) => ({ point })),
+  plan: (program) => [...replicatedPlaces(program), ...program.points.map((point) => ({ point }))],
   followUps: failoverPairs,
   pairsAtEveryPoint: true,
   run,
   fix: 'A failover loses the latest writes to the lock service: locks, counters and any other data. Take the fencing token from the database that checks it, or make the write conditional on the state that was read. For data in Redis itself, also require a replica to confirm the write (WAIT)',
 };
+
+/**
+ * A client that waits for replication may refuse an unreplicated lock, so that no other trial reaches its work.
+ * A replicated lock keeps B out at every point, so one trial is enough: before the first write.
+ */
+function replicatedPlaces({ points, needsReplicatedFailover }: ProgramFacts): readonly Place[] {
+  const point =
+    points.find(({ writes, lockEffect }) => writes && lockEffect === undefined) ?? points.at(-1);
+  return needsReplicatedFailover === true && point ? [{ point, variant: 'replicated' }] : [];
+}
 
 /**
  * Each pair costs a failover, so those that only repeat an order of the work are left out. If B is
@@ -64,6 +75,8 @@ export function stoppedEarly(
 
 function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const { point, pair } = plan;
+  if (plan.variant === 'replicated')
+    return yield* serverOutage.run({ ...plan, fault: 'crash-primary' }, program);
   const held = yield* runUnreplicated('hold-replication', plan, program);
   if (held.A.held) yield { type: 'server', instance: 'A', fault: 'lose-primary' };
   const lost = yield { type: 'server', instance: 'A', fault: 'restore-replication' };

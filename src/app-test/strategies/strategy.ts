@@ -37,6 +37,8 @@ export interface ProgramFacts {
   readonly checksMemory?: boolean;
   /** Its lock servers grant a lock only with a majority. */
   readonly needsQuorum?: boolean;
+  /** It waits for replicas, and so may never begin its work with a lock that they lack. */
+  readonly needsReplicatedFailover?: boolean;
   /** Those that the user asked for by name. */
   readonly namedFaults?: readonly string[];
   /** fencepost can add a waiter to the queue of its lock. */

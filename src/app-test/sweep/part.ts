@@ -3,6 +3,8 @@ import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { AppProblem, TrialReport } from '../../domain/run/app-report.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { Testbed } from '../testbed/testbed.ts';
+import { JvmSwitch } from '../instance/jvm-switch.ts';
+import type { JvmTuning } from '../instance/jvm-tuning.ts';
 import { KeptProcesses } from '../reuse/kept-processes.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { maskedWorkProblem } from '../verdict/masked-work.ts';
@@ -17,6 +19,8 @@ export interface PartOptions extends SchedulerOptions {
   readonly listOnly: boolean;
   /** How many trials may run side by side. */
   readonly jobs?: number;
+  /** The user did not ask for `jobs`, so no hint names that option. */
+  readonly areJobsOptional?: boolean;
 }
 
 /** What the parts of a test share. */
@@ -25,6 +29,7 @@ export interface TestServers extends SharedState {
   readonly testbedAt: (index: number) => Promise<Testbed>;
   readonly undoing: Undoing;
   readonly carryOver: CarryOver;
+  readonly jvm: JvmTuning | undefined;
 }
 
 /** It is filled in as the part runs, so an interrupted test can report it. */
@@ -70,7 +75,8 @@ export async function runPart(
     const onProgress = (text: string): void => {
       shared.onProgress(label + text);
     };
-    const own = { ...shared, file: part.file, direct: [...shared.direct], onProgress };
+    const jvm = servers.jvm && new JvmSwitch(servers.jvm);
+    const own = { ...shared, file: part.file, direct: [...shared.direct], onProgress, jvm };
     const pool = new KeptProcesses(own, result.pool?.evidence);
     servers.undoing.push('processes between trials', () => pool.clear());
     pools.push(pool);
@@ -81,7 +87,7 @@ export async function runPart(
     Object.assign(result, { baseline, pool });
     result.speedHints.push(...lateRequestHints(baseline));
     if (!options.listOnly) {
-      const { jobs, hints } = sharingOf(pool.testbed, baseline, options.jobs ?? 1);
+      const { jobs, hints } = sharingOf(pool.testbed, baseline, options);
       const only = options.only && idsOf(options.only, part.file.pair).join();
       result.speedHints.unshift(...hints);
       result.scheduler = new Scheduler(pool.testbed, baseline, { ...options, ...servers, only });

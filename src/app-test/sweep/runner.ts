@@ -20,6 +20,7 @@ import type { CarryOver } from './carry-over.ts';
 import { clusterFailure } from './server-trials.ts';
 import { RuntimeSurvey } from '../locate/observers.ts';
 import { isExplainedFailure } from './confirmations.ts';
+import { JvmTuning } from '../instance/jvm-tuning.ts';
 import { replacesPrimary } from '../../domain/faults/table.ts';
 
 /** @throws {FencepostError} a server is unreachable at the start, or the lock is in use */
@@ -52,7 +53,8 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
     const runtimes = new RuntimeSurvey();
     const carryOver: CarryOver = {};
     const shared = { timelines: new TimelineBudget(), observer: runtimes.observer(first.env) };
-    await runParts(request, { testbedAt, undoing, endsAtMs, carryOver, ...shared }, state);
+    const jvm = mayTuneJvm(request, first) ? JvmTuning.open(first, undoing) : undefined;
+    await runParts(request, { testbedAt, undoing, endsAtMs, carryOver, jvm, ...shared }, state);
     await carryOver.pool?.clear();
     state.serverNotes = await describeServers(first.services, state.serverNotes);
     // A replay would inject one more fault into the team's servers.
@@ -85,6 +87,11 @@ function finalReport(
   const ending = { cluster: liveServers?.report(), undoFailed: undoFailures.length > 0 };
   const report = withLocations(reportOf(request, state, ending), state.locations);
   return { ...secrets.hideInNames(report), name: request.file.name };
+}
+
+/** A replay must run as its trial was confirmed, and the user's servers must not get a fault twice. */
+function mayTuneJvm({ only, listOnly }: TestRequest, { live }: Testbed): boolean {
+  return only === undefined && !listOnly && !live;
 }
 
 /** Other servers would have other sessions than the serial runs had. */

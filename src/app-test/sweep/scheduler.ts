@@ -35,7 +35,7 @@ import { KnownCauses } from './known-causes.ts';
 import { announceServerTrials, expectedCosts } from './server-trials.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { restartNote } from './speed-hints.ts';
-import { runTrial } from './trial.ts';
+import { runTrial, type ExecutedTrial } from './trial.ts';
 import { allowingForExpiry } from './expiry-check.ts';
 import type { RequestObserver } from '../instance/instance.ts';
 import { mayWait } from './implied-waiter.ts';
@@ -332,7 +332,7 @@ export class Scheduler {
     });
   }
 
-  /** Unless it `shares`, the trial has new processes and the full wait, and counts as evidence. */
+  /** Unless it `shares`, the trial has new processes, the user's own JVM options and the full wait, and counts as evidence. */
   async #runTrial(
     pool: KeptProcesses,
     plan: TrialSpec,
@@ -351,10 +351,13 @@ export class Scheduler {
       takeovers: this.#takeovers,
       isLeaseTooLong: whyNotRepeat(this.#baseline.profile.leaseMs, leftMs) !== undefined,
     };
-    const executed = await runTrial(pool, this.#baseline, plan, options);
+    const { jvm } = pool.testbed;
+    const run = (): Promise<ExecutedTrial> => runTrial(pool, this.#baseline, plan, options);
+    const executed = await (shares && jvm ? jvm.withQuickStart(pool.testbed, run) : run());
     const result = await allowingForExpiry(pool, this.#baseline, executed);
     const report = this.#options.timelines.limit(result.report);
-    const isShared = shares && (this.#jobs > 1 || report.instances.some(({ reused }) => reused));
+    const isReused = report.instances.some(({ reused }) => reused);
+    const isShared = shares && (this.#jobs > 1 || isReused || jvm !== undefined);
     return { ...result, report: isShared ? { ...report, shared: true } : report };
   }
 

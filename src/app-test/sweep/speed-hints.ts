@@ -12,14 +12,14 @@ const [minRestarts, maxRestartHints] = [2, 3];
 export function sharingOf(
   { file, live, direct }: Testbed,
   { profile }: Baseline,
-  jobs: number,
+  { jobs = 1, areJobsOptional = false }: { jobs?: number; areJobsOptional?: boolean },
 ): { readonly jobs: number; readonly hints: readonly string[] } {
   const restarts = wantsReuse(file) ? reuseObstacle(file, profile) : undefined;
   const hasDirectConnections = direct.length > 0;
   const waits = jobs > 1 ? parallelObstacle(file, { live, hasDirectConnections }) : undefined;
   const hints = [
     restarts && `The service was started for every trial, because ${restarts}`,
-    waits && `--jobs had no effect. The trials ran one at a time, because ${waits}`,
+    waits && `${areJobsOptional ? '' : '--jobs had no effect. '}The trials ran one at a time, because ${waits}`,
   ];
   return {
     jobs: waits === undefined ? jobs : 1,

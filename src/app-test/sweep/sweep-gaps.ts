@@ -25,7 +25,7 @@ export class SweepGaps {
     points: readonly PausePoint[],
   ): void {
     const unreached = singles
-      .filter(({ report }) => report.takeover && report.timing === undefined)
+      .filter(({ report }) => report.takeover && (report.timing ?? report.variant) === undefined)
       .flatMap(({ outcome: { pairs = [] } }) =>
         points.filter((point) => !pairs.some((one) => isSamePoint(one, point))),
       );

@@ -5,6 +5,7 @@
 import { markTarget } from '../../chaos/live/run-marker.ts';
 import { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
 import { signalTagged } from '../../platform/processes/tagged-processes.ts';
+import type { CommandLine } from '../file/shapes.ts';
 import { KnownEnds } from './known-ends.ts';
 import { createRedactor } from './redactor.ts';
 import { Secrets } from './secrets.ts';
@@ -23,6 +24,13 @@ export interface LoginFacts {
   readonly isUsedUp: boolean;
 }
 
+/** Adds options to the command of a program that runs on a JVM. */
+export interface JvmLauncher {
+  commandFor(command: CommandLine): CommandLine;
+  /** The processes that `work` starts get options that shorten their start. */
+  withQuickStart<T>(testbed: Testbed, work: () => Promise<T>): Promise<T>;
+}
+
 export interface Testbed extends Servers, Omit<TestbedRequest, 'servers'> {
   readonly journal: UndoJournal;
   /** Removes credentials from the output of the user's programs and queries. */
@@ -34,6 +42,7 @@ export interface Testbed extends Servers, Omit<TestbedRequest, 'servers'> {
   readonly direct: Endpoint[];
   /** Set once `before` has been tried. */
   readonly logins?: LoginFacts | undefined;
+  readonly jvm?: JvmLauncher | undefined;
   /** For `--jobs`. It has its own temporary servers, and shares `secrets` and `knownEnds`. */
   readonly openAnother: () => Promise<Testbed>;
 }

@@ -122,7 +122,7 @@ export function sampleTrials(
         return models.find((one) => one.fault === fault)?.keyTrial ?? [];
       return standIn?.keyTrial === undefined
         ? []
-        : plannedId(standIn.keyTrial).replace(/^[^:]+/, fault);
+        : plannedId(standIn.keyTrial).replace(/^[^:]+/, fault).replace(':replicated', '');
     });
 }
 

@@ -174,7 +174,10 @@ function repeatText(trials: readonly TrialReport[]): string {
 /** Before its last write, a holder has passed every check that could stop it. */
 function lastWriteTrial(trials: readonly TrialReport[]): TrialReport | undefined {
   const singles = trials.filter(
-    (trial) => isAcceptable(trial) && (trial.pair ?? trial.timing ?? trial.variant) === undefined,
+    (trial) =>
+      isAcceptable(trial) &&
+      (trial.pair ?? trial.timing) === undefined &&
+      [undefined, 'replicated'].includes(trial.variant),
   );
   const writes = singles.filter(isLateWrite);
   return writes.findLast(({ blocked }) => blocked === undefined) ?? writes[0] ?? singles[0];

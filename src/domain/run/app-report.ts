@@ -183,6 +183,7 @@ export interface TrialSpec {
    * - `same-process`: B is a second trigger to the process of A
    * - `gives-up`: A is held until B gives up waiting
    * - `expired`: A has lost its lease to B
+   * - `replicated`: the primary dies after it has replicated A's lock
    * - `holder-…`, `waiter-…`: what happens to `target`
    * - the others: what happens to B under `waiter`
    */
@@ -244,7 +245,7 @@ export interface TrialReport extends TrialSpec {
   /** The requests that only the record has: setup, timers and repetitions. */
   readonly omittedRequests?: number;
   readonly instances: readonly InstanceReport[];
-  /** It reused a process or ran beside other trials, so another trial is the evidence for its violations. */
+  /** It reused a process, ran beside other trials or had added JVM options, so another trial is the evidence for its violations. */
   readonly shared?: true | undefined;
   /** Set if `checklist --collect` took its result from an earlier run of the same code. */
   readonly savedBy?: { readonly runId: string; readonly startedAt: string } | undefined;

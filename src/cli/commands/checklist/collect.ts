@@ -7,6 +7,7 @@ import {
 import type { Checklist } from '../../../domain/audit/checklist.ts';
 import { exitCodes, TargetError, type ExitCode } from '../../../domain/errors.ts';
 import { traitsOf } from '../../../domain/faults/table.ts';
+import { idleCores } from '../../../platform/processes/idle-cores.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { reportError } from '../../exit.ts';
 import type { Io } from '../../io.ts';
@@ -27,10 +28,17 @@ import {
 import type { ChecklistOptions } from './options.ts';
 import { unfitForLabText } from './remedy.ts';
 
+interface RunningCollection extends Collection {
+  /** How many trials may run side by side in the lab. */
+  readonly labJobs: number;
+}
+
 /** The checklist itself reports these. */
 const verdictCodes: readonly ExitCode[] = [exitCodes.ok, exitCodes.violated];
 /** Of a trial whose fault is not proven. */
 const maxAttempts = { lab: 3, chosen: 2 } as const;
+/** Each job has its own servers, and two instances of the program. */
+const maxDefaultJobs = 4;
 
 /** @returns the exit code of a step that gave no verdict, if any */
 export async function collect(
@@ -40,12 +48,15 @@ export async function collect(
   io: Io,
 ): Promise<ExitCode | undefined> {
   const endsAtMs = performance.now() + (options.deadline ?? Infinity);
+  // It is read before the audit and the tests add to the load.
+  const labJobs = options.jobs ?? Math.min(maxDefaultJobs, idleCores());
   const auditOptions = withFilesBeside(checklist.file, options, io);
   const servers = await auditChosenServers(auditOptions, withServices(checklist, await read()), io);
   const collection = {
     checklist,
     servers,
     options,
+    labJobs,
     evidence: withServices(checklist, await read()),
   };
   const codes: ExitCode[] = [];
@@ -140,7 +151,7 @@ function runStep(
     laterTrials = 0,
     leftMs,
   }: CollectStep & { readonly leftMs: number },
-  collection: Collection,
+  collection: RunningCollection,
   io: Io,
 ): Promise<ExitCode> {
   const { options } = collection;
@@ -165,8 +176,10 @@ function runStep(
     laterTrials,
     maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'],
     likeliestFirst: true,
+    areJobsOptional: options.jobs === undefined,
     isCurrent: (earlier) => hasCurrentTrials(earlier, collection),
   };
-  const settings = { lockSystem: kind, primaryName, collecting, jobs: 1 };
+  const jobs = isInLab ? collection.labJobs : 1;
+  const settings = { lockSystem: kind, primaryName, collecting, jobs };
   return runTest(file, { ...common, ...(allow && { allow }), ...selection, ...settings }, stepIo);
 }

@@ -2,7 +2,7 @@
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { addJobOptions, addComposeOptions } from '../../shared-options.ts';
 import { trialVariants, allFaults } from '../../../domain/run/app-faults.ts';
-import { countValue, wordsValue, durationValue } from '../../option-values.ts';
+import { countValue, jobsValue, wordsValue, durationValue } from '../../option-values.ts';
 import { addOutputOption, runFormats } from '../../output.ts';
 import { addTargetOptions } from '../../target-options.ts';
 import type { RegisterCommand } from '../command.ts';
@@ -11,7 +11,6 @@ import { appFaultNames, defaultAppFaults } from '../../../domain/faults/table.ts
 import { packageFile } from '../../../platform/package-files.ts';
 import { isPlainName } from '../../../lab/lab-spec.ts';
 
-const maxJobs = 32;
 
 const details = `
 Examples:
@@ -64,11 +63,6 @@ function primaryNameValue(text: string): string {
 function limitValue(text: string): number {
   if (/^(?:0|[1-9]\d{0,14})$/.test(text)) return Number(text);
   throw new InvalidArgumentError('write a whole number, 0 or more');
-}
-
-function jobsValue(text: string): number {
-  if (/^[1-9]\d?$/.test(text) && Number(text) <= maxJobs) return Number(text);
-  throw new InvalidArgumentError(`write a whole number from 1 to ${maxJobs}`);
 }
 
 /** A context can define more faults, so the names are checked once the config file is read. */

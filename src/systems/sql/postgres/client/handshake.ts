@@ -20,10 +20,16 @@ const sslRequest = 80877103;
 const gssRequest = 80877104;
 
 /** A program may connect for each of its requests. */
-let secureContext: SecureContext | undefined;
+let secureContext: Promise<SecureContext> | undefined;
 const authentication = { sasl: 10, saslContinue: 11, saslFinal: 12 };
 const passwordRequest = Buffer.from('R\0\0\0\x08\0\0\0\x03');
 const maxMessageBytes = 65_536;
+
+/** Call it before a client connects. On a busy machine, the first call takes longer than a JDBC client waits. */
+export function prepareTls(): Promise<SecureContext> {
+  secureContext ??= proxyCertificate().then(({ cert, key }) => createSecureContext({ cert, key }));
+  return secureContext;
+}
 
 /** Terminates TLS if the program requests it. */
 export async function acceptClient(client: Socket): Promise<Socket> {
@@ -37,10 +43,9 @@ export async function acceptClient(client: Socket): Promise<Socket> {
     client.unshift(head);
     return client;
   }
-  const { cert, key } = await proxyCertificate();
-  secureContext ??= createSecureContext({ cert, key });
+  const context = await prepareTls();
   client.write('S');
-  return ignoreErrors(new TLSSocket(client, { isServer: true, secureContext }));
+  return ignoreErrors(new TLSSocket(client, { isServer: true, secureContext: context }));
 }
 
 /** Starts TLS with the server, and begins the client's login. */

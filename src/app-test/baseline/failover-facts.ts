@@ -1,0 +1,17 @@
+/** What the baselines show about a program that uses replicated lock servers. */
+import type { ProgramFacts } from '../strategies/strategy.ts';
+import type { Testbed } from '../testbed/testbed.ts';
+import type { Exchange } from '../traffic/trace.ts';
+
+/** Behind a single address, the lab cannot bring a dead primary back. */
+const electingKinds: readonly string[] = ['redis-sentinel', 'redis-cluster'];
+
+export function failoverFacts(
+  { lock }: Testbed,
+  run: readonly Exchange[],
+): Pick<ProgramFacts, 'needsReplicatedFailover'> {
+  const awaitsReplicas = run.some(({ request }) => request.awaitsReplicas === true);
+  return {
+    needsReplicatedFailover: awaitsReplicas && electingKinds.includes(lock?.target.kind ?? ''),
+  };
+}
