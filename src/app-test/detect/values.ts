@@ -48,7 +48,11 @@ function addressValue(address: Address, of: Parts, exists: boolean): string {
     .replace('<address>', () => (exists ? withOptionsOf(first, plain) : plain));
 }
 
-function loginValue({ field, server, variable, example }: Address, of: Parts, isLock: boolean): string | undefined {
+function loginValue(
+  { field, server, variable, example }: Address,
+  of: Parts,
+  isLock: boolean,
+): string | undefined {
   if (field === 'path') return of(field);
   if (field === 'ssl') {
     if (variable.endsWith('MODE')) return 'disable';

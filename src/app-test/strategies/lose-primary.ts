@@ -4,7 +4,14 @@ import { noTakeover, notReached, pointNotReached, afterTakeover } from './outcom
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { serverOutage } from './server-outage.ts';
 import { finish, requireProof, takeOver, wait } from './steps.ts';
-import type { FinishedTrial, Place, StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
+import type {
+  FinishedTrial,
+  Place,
+  StrategyResult,
+  ProgramFacts,
+  Script,
+  Strategy,
+} from './strategy.ts';
 import type { TrialState } from './state.ts';
 
 export const losePrimary: Strategy = {
@@ -20,8 +27,8 @@ export const losePrimary: Strategy = {
  * A replicated lock keeps B out at every point, so one trial is enough: before the first write.
  */
 function replicatedPlaces({ points, needsReplicatedFailover }: ProgramFacts): readonly Place[] {
-  const point =
-    points.find(({ writes, lockEffect }) => writes && lockEffect === undefined) ?? points.at(-1);
+  const work = points.filter(({ request }) => !request.startsWith('WAIT'));
+  const point = work.find(({ writes }) => writes) ?? work[0];
   return needsReplicatedFailover === true && point ? [{ point, variant: 'replicated' }] : [];
 }
 

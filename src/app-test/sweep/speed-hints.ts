@@ -19,7 +19,8 @@ export function sharingOf(
   const waits = jobs > 1 ? parallelObstacle(file, { live, hasDirectConnections }) : undefined;
   const hints = [
     restarts && `The service was started for every trial, because ${restarts}`,
-    waits && `${areJobsOptional ? '' : '--jobs had no effect. '}The trials ran one at a time, because ${waits}`,
+    waits &&
+      `${areJobsOptional ? '' : '--jobs had no effect. '}The trials ran one at a time, because ${waits}`,
   ];
   return {
     jobs: waits === undefined ? jobs : 1,

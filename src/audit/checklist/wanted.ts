@@ -1,11 +1,6 @@
 /** Decides what `--collect` must still run. The tracks are those of one file, newest first. */
 import type { Checklist } from '../../domain/audit/checklist.ts';
-import {
-  appFaultNames,
-  isServerFault,
-  runsInLab,
-  traitsOf,
-} from '../../domain/faults/table.ts';
+import { appFaultNames, isServerFault, runsInLab, traitsOf } from '../../domain/faults/table.ts';
 import { judgeResult } from '../../domain/result/outcome.ts';
 import { allFaults } from '../../domain/run/app-faults.ts';
 import { plannedId } from '../../domain/run/app-report.ts';
@@ -89,7 +84,9 @@ export function faultsToTest(
   if (wanted.every((fault) => isDecided(fault, current) || isSkipped(fault))) return [];
   // A test with other settings may have found the violation, so its trial need not be saved.
   const isInDoubt = (fault: string): boolean =>
-    current.some((one) => one.fault === fault && isNewest(one, current) && hasDoubtfulViolation(one));
+    current.some(
+      (one) => one.fault === fault && isNewest(one, current) && hasDoubtfulViolation(one),
+    );
   return wanted.filter((fault) => !isInDoubt(fault));
 }
 
@@ -122,7 +119,9 @@ export function sampleTrials(
         return models.find((one) => one.fault === fault)?.keyTrial ?? [];
       return standIn?.keyTrial === undefined
         ? []
-        : plannedId(standIn.keyTrial).replace(/^[^:]+/, fault).replace(':replicated', '');
+        : plannedId(standIn.keyTrial)
+            .replace(/^[^:]+/, fault)
+            .replace(':replicated', '');
     });
 }
 

@@ -1,6 +1,7 @@
 /** The results that the README of the Spring Boot example shows. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { trialId } from '../../../src/domain/run/app-report.ts';
 import { expectExit } from '../../e2e/app/harness.ts';
 import { useSpringOrders } from '../../e2e/app/spring-orders.ts';
 
@@ -48,6 +49,19 @@ describe('under lose-primary on Sentinel', () => {
     const { codes, trials } = await expectExit(3, variant('sentinel'), ...trial);
     expect(codes).toEqual(['no-takeover']);
     expect(trials).toMatchObject([{ outcome: 'not-reached', violations: [] }]);
+  });
+
+  it('Redisson finishes its work if the primary dies after it replicated the lock', async () => {
+    const { planned } = await expectExit(
+      0,
+      variant('sentinel'),
+      '--fault',
+      'lose-primary',
+      '--list',
+    );
+    const ids = planned.filter((one) => one.variant === 'replicated').map(trialId);
+    const { trials } = await expectExit(0, variant('sentinel'), '--only', ids.join());
+    expect(trials).toMatchObject([{ outcome: 'passed', delivered: true }]);
   });
 
   it('the stock is returned twice without checkLockSyncedSlaves', async () => {

@@ -136,8 +136,9 @@ test('each commit of a history gets the right decision', { timeout: 1_800_000 },
     fencepost ${initArguments.join(' ')} --answer fault-tests=reviewed`);
 
   await commit('README.md', 'Pays invoices.');
-  expect(await expectJob(onGitHub('staging'), 0)).toEqual({ tests: 2, kills: 1 });
+  // A pull request needs nothing from an earlier job.
   expect(await expectJob(onGitLab('locks-lab'), 0)).toEqual({ tests: 1, kills: 0 });
+  expect(await expectJob(onGitHub('staging'), 0)).toEqual({ tests: 2, kills: 1 });
 
   await commit('README.md', 'Pays each invoice once.');
   expect(await expectJob(onGitHub('lab'), 0)).toEqual(nothing);

@@ -364,3 +364,33 @@ it('does not read the libraries that pip has installed into the project', () => 
   });
   expect([...texts.keys()]).toEqual(['lib/job.py']);
 });
+
+const orderJob = {
+  'pom.xml': 'redisson postgresql',
+  'src/Job.java': 'class Job {}',
+  '.env.example': 'REDIS_SENTINELS=a:26379\nREDIS_PASSWORD=\nJDBC_URL=jdbc:postgresql://db/shop',
+};
+
+function jvmVariables(files: Texts, commands = 'java -jar job.jar') {
+  const { addresses } = findAddresses(projectOf(files), {}, commands);
+  const channelOf = (server: string) => (server === 'redis-sentinel' ? 'lock' : 'db');
+  return Object.fromEntries(
+    addresses.map((one) => [one.variable, templateFor(one, channelOf(one.server))]),
+  );
+}
+
+it("gives a plain Java job only its own variables, with the lock's account", () => {
+  expect(jvmVariables(orderJob)).toEqual({
+    JDBC_URL: '${db.jdbcUrl}',
+    REDIS_SENTINELS: '${lock.hosts}',
+    REDIS_PASSWORD: '${lock.password}',
+  });
+});
+
+it.each([
+  ['SPRING_DATASOURCE_URL', { 'pom.xml': 'spring-boot postgresql' }, undefined],
+  ['PGHOST', {}, 'java -jar job.jar\npsql -f seed.sql'],
+  ['REDIS_URL', { '.env.example': '' }, undefined],
+])('keeps %s if a library or a step may read it', (name, files, commands) => {
+  expect(jvmVariables({ ...orderJob, ...files }, commands)).toHaveProperty(name);
+});

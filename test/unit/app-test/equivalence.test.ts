@@ -8,7 +8,10 @@ import {
   isPlainRead,
   type Footprint,
 } from '../../../src/app-test/traffic/footprints.ts';
-import { Interleaving } from '../../../src/app-test/traffic/interleaving.ts';
+import {
+  type SavedInterleaving,
+  Interleaving,
+} from '../../../src/app-test/traffic/interleaving.ts';
 import { Trace } from '../../../src/app-test/traffic/trace.ts';
 import { RedisCodec } from '../../../src/systems/redis/wire.ts';
 import { updatedKeyOf } from '../../../src/systems/sql/app/row-scopes.ts';
@@ -336,11 +339,13 @@ it('covers exactly the schedules in which the same conflicting requests are over
           )
           .join();
       const [ownA, ownB] = [first % a.length, second % (b.length + 1)];
-      const interleaving = new Interleaving(steps(a), steps(b), { a: ownA, b: ownB });
+      const observed = new Interleaving(steps(a), steps(b), { a: ownA, b: ownB });
+      const saved = JSON.parse(JSON.stringify(observed.toSaved(String))) as SavedInterleaving;
+      const both = [observed, new Interleaving(saved)];
       for (const i of a.keys())
         for (const j of b.keys())
-          expect(interleaving.coverageAt(String(i))(String(j))).toBe(
-            overtaken(i, j) === overtaken(ownA, ownB),
+          expect(both.map((one) => one.coverageAt(String(i))(String(j)))).toEqual(
+            both.map(() => overtaken(i, j) === overtaken(ownA, ownB)),
           );
     }),
   );

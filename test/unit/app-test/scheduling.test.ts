@@ -5,6 +5,8 @@ import type { TimingProfile } from '../../../src/app-test/instance/profile.ts';
 import { parallelObstacle, reuseObstacle } from '../../../src/app-test/instance/sharing.ts';
 import type { FinishedTrial } from '../../../src/app-test/strategies/strategy.ts';
 import { TrialProgress } from '../../../src/app-test/sweep/progress.ts';
+import { TrialOrder } from '../../../src/app-test/sweep/trial-order.ts';
+import { point } from './fake-executor.ts';
 import { TrialQueue, type Ticket } from '../../../src/app-test/sweep/trial-queue.ts';
 
 function queueOf(sandboxes: number) {
@@ -31,6 +33,29 @@ it('runs urgent trials first, and then by fault and rank', async () => {
     submit('confirmation', { fault: 'pause', rank: -1 }),
   ]);
   expect(starts).toEqual(['confirmation', 'write', 'read', 'pause']);
+});
+
+it.each([
+  [true, 'pause UPDATE,pause COMMIT,overlap SELECT,overlap UPDATE,pause SELECT'],
+  [false, 'overlap SELECT,overlap UPDATE,pause SELECT,pause UPDATE,pause COMMIT'],
+])('with likeliestFirst %s, the order is %s', async (likeliestFirst, expected) => {
+  const { starts, submit } = queueOf(1);
+  const order = new TrialOrder(() => 0, likeliestFirst);
+  const names = [
+    'overlap SELECT',
+    'overlap UPDATE',
+    'pause SELECT',
+    'pause UPDATE',
+    'pause COMMIT',
+  ];
+  await Promise.all(
+    names.map((name) => {
+      const [fault = '', request = ''] = name.split(' ');
+      const plan = { fault, point: point(request, { writes: request !== 'SELECT' }) };
+      return submit(name, order.ticketFor(plan));
+    }),
+  );
+  expect(starts.join()).toBe(expected);
 });
 
 it('runs nothing beside a trial that must be alone', async () => {

@@ -341,3 +341,19 @@ test('a failover keeps every pair of data requests, and one late release', () =>
   expect(pairsAt(point('GET', { channel: 'lock' }), [...work, release])).toHaveLength(3);
   expect(pairsAt(release, [release, ...work, { ...release, id: 'second' }])).toHaveLength(4);
 });
+
+test('a primary also dies during the work of a client that waits for replicas', () => {
+  const points = [point('WAIT', { writes: true }), point('SELECT'), update];
+  const variantsOf = (needsReplicatedFailover: boolean) =>
+    strategyOf('lose-primary')
+      .plan(program({ needsReplicatedFailover, points }))
+      .filter(({ variant }) => variant !== undefined);
+  expect([variantsOf(false), variantsOf(true)]).toMatchObject([
+    [],
+    [{ variant: 'replicated', point: update }],
+  ]);
+  const { actions } = play(at('lose-primary', { point: update, variant: 'replicated' }));
+  expect(actions.filter(({ type }) => type === 'server')).toMatchObject([
+    { fault: 'crash-primary' },
+  ]);
+});

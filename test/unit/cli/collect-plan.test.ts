@@ -108,20 +108,23 @@ function nextStep(runs: readonly Run[], servers = staging, allowWrites: string[]
   return step && `${step.isInLab ? 'lab' : 'cluster'} ${(step.faults ?? step.trials ?? []).join()}`;
 }
 
+/** The test itself skips the trials that have a saved result. */
+const wholeTest = 'lab pause,lose-primary,change-leader';
+
 test.each<[string, Run[], string | undefined]>([
-  ['nothing', [], 'lab pause,lose-primary,change-leader'],
-  ['an interrupted test', [{ pause: {}, 'lose-primary': interrupted }], 'lab lose-primary'],
-  ['a pass without pairs', [{ ...explored, pause: { lacksPairs: true } }], 'lab pause'],
-  ['a pass of other code', [{ ...explored, pause: changed }], 'lab pause'],
+  ['nothing', [], wholeTest],
+  ['an interrupted test', [{ pause: {}, 'lose-primary': interrupted }], wholeTest],
+  ['a pass without pairs', [{ ...explored, pause: { lacksPairs: true } }], wholeTest],
+  ['a pass of other code', [{ ...explored, pause: changed }], wholeTest],
   [
     'a pass of another file',
     [{ ...explored, pause: { source: { ...source, paths: ['other.yaml'] } } }],
-    'lab pause',
+    wholeTest,
   ],
   [
     'a failure of other code under another fault',
     [{ crash: { ...violated, ...changed } }, explored],
-    'lab crash',
+    `${wholeTest},crash`,
   ],
   ['a pass in the lab', [explored], 'cluster lose-primary:db:1,partition:db:1'],
   [
@@ -145,8 +148,18 @@ test.each<[string, Run[], string | undefined]>([
     [{ ...explored, pause: { ...unproven, hasUnconfirmedViolation: true } }, sampled],
     undefined,
   ],
+  [
+    'a violation that did not repeat, and an interruption',
+    [{ pause: { ...unproven, hasUnconfirmedViolation: true }, 'lose-primary': interrupted }],
+    'lab lose-primary,change-leader',
+  ],
+  [
+    'a pass of a client that waits for replicas',
+    [{ 'lose-primary': { keyTrial: 'lose-primary:db:1:replicated' }, pause: {} }],
+    'cluster lose-primary:db:1:replicated,partition:db:1',
+  ],
   ['everything', [explored, sampled], undefined],
-])('after %s, it runs only what is missing', (_name, runs, step) => {
+])('after %s, it plans the next step', (_name, runs, step) => {
   expect(nextStep(runs)).toBe(step);
 });
 
@@ -162,6 +175,19 @@ test('the result of a third cluster does not stand for the chosen one', () => {
   const runs = [explored, { 'lose-primary': { ...sample, servers: third } }];
   expect(nextStep(runs, third)).toBe('cluster partition:db:1');
   expect(nextStep(runs, second)).toBe('cluster lose-primary:db:1,partition:db:1');
+});
+
+test('a result is as old as its oldest saved trial', () => {
+  const evidence = saved([explored, sampled]);
+  const results = evidence.results.map((one) => ({
+    ...one,
+    oldestTrialAt: '2026-01-01T00:00:00Z',
+  }));
+  const stateOf = (all: typeof evidence) => judgeChecklist(checklist, all).points.at(-1)?.state;
+  expect([stateOf(evidence), stateOf({ ...evidence, results })]).toEqual([
+    'answered',
+    'unanswered',
+  ]);
 });
 
 test('a failed undo ends the collection, even behind the exit code of a violation', () => {

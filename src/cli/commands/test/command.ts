@@ -11,7 +11,6 @@ import { appFaultNames, defaultAppFaults } from '../../../domain/faults/table.ts
 import { packageFile } from '../../../platform/package-files.ts';
 import { isPlainName } from '../../../lab/lab-spec.ts';
 
-
 const details = `
 Examples:
   fencepost test init --detect -- python3 close_orders.py

@@ -40,7 +40,10 @@ export interface TestOptions
   readonly maxPairs?: number;
   readonly jobs: number;
   /** Set by `checklist --collect`. A selected fault that does not apply is then skipped. */
-  readonly collecting?: Pick<TestRequest, 'maxAttempts' | 'laterTrials' | 'likeliestFirst' | 'areJobsOptional'> & {
+  readonly collecting?: Pick<
+    TestRequest,
+    'maxAttempts' | 'laterTrials' | 'likeliestFirst' | 'areJobsOptional'
+  > & {
     /** Whether the trials of an earlier run are recent enough, and tested the present code. */
     readonly isCurrent: (earlier: TrialLogHeader) => boolean;
   };

@@ -4,7 +4,11 @@ import type { TestRequest } from '../../../app-test/sweep/test-state.ts';
 import { sha256 } from '../../../chaos/store/run-seal.ts';
 import { runFoldersIn } from '../../../chaos/store/saved-projects.ts';
 import { isTestedFile } from '../../../chaos/store/tested-source.ts';
-import { readTrialLog, startTrialLog, type TrialLogHeader } from '../../../chaos/store/trial-log.ts';
+import {
+  readTrialLog,
+  startTrialLog,
+  type TrialLogHeader,
+} from '../../../chaos/store/trial-log.ts';
 import { amount } from '../../../domain/amount.ts';
 import type { Provenance } from '../../../domain/run/provenance.ts';
 import { version } from '../../version.ts';

@@ -1,0 +1,82 @@
+/** Which trials a later run may take from an earlier one. */
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { FinishedTrial } from '../../../src/app-test/strategies/strategy.ts';
+import { SavedTrials, type TrialKey } from '../../../src/app-test/sweep/saved-trials.ts';
+import { Secrets } from '../../../src/app-test/testbed/secrets.ts';
+import { readTrialLog, startTrialLog } from '../../../src/chaos/store/trial-log.ts';
+import { scratchFolder } from '../../e2e/app/harness.ts';
+import { point } from './fake-executor.ts';
+
+const header = {
+  runId: 'first',
+  startedAt: '2026-12-10T12:00:00Z',
+  settings: 'digest',
+  source: { paths: [], files: {} },
+};
+const key: TrialKey = {
+  plan: { fault: 'pause', point: point('UPDATE') },
+  namedFaults: [],
+  isConfirmation: false,
+};
+
+function savedRun(report: object = {}, isSound = true, secrets = new Secrets()) {
+  const runs = scratchFolder();
+  const folder = join(runs, 'first');
+  mkdirSync(folder);
+  startTrialLog(folder, header);
+  const usual = { outcome: 'passed', violations: [], record: 'a.json', instances: [] };
+  const trial = { report: { ...key.plan, ...usual, ...report }, outcome: {} };
+  new SavedTrials(folder, []).add(key, trial as unknown as FinishedTrial, isSound, secrets);
+  const nextRun = () =>
+    new SavedTrials(join(runs, 'second'), [readTrialLog(folder, () => true) ?? []].flat());
+  return { nextRun, file: join(folder, 'finished-trials.jsonl') };
+}
+
+test('a saved trial names its run, and points to the files there', () => {
+  expect(savedRun().nextRun().find(key)?.report).toMatchObject({
+    savedBy: { runId: 'first', startedAt: header.startedAt },
+    record: '../first/a.json',
+  });
+});
+
+test.each<[string, object, boolean, boolean]>([
+  ['a pass', {}, true, true],
+  ['a pass with a doubtful baseline', {}, false, false],
+  ['a timeout', { outcome: 'inconclusive', problem: { code: 'timeout' } }, true, false],
+  ['a dropped trial', { outcome: 'not-reached', dropped: true }, true, false],
+  ['a violation with a doubtful baseline', { outcome: 'violated', violations: [{}] }, false, true],
+  [
+    'a violation that did not repeat',
+    { outcome: 'inconclusive', problem: { code: 'not-repeated' } },
+    true,
+    true,
+  ],
+])('decides whether to save %s', (_name, report, isSound, isSaved) => {
+  expect(savedRun(report, isSound).nextRun().has(key)).toBe(isSaved);
+});
+
+test.each<Partial<TrialKey>>([
+  { isConfirmation: true },
+  { namedFaults: ['pause'] },
+  { operations: { A: 'pay', B: 'refund' } },
+])('a saved trial does not count for %j', (change) => {
+  const saved = savedRun().nextRun();
+  expect(saved.has({ ...key, ...change })).toBe(false);
+});
+
+test('a line that was cut off or edited does not count', () => {
+  const { nextRun, file } = savedRun({ outcome: 'violated', violations: [{}] });
+  appendFileSync(file, '{"sha256":"3f');
+  expect(nextRun().earlierCount).toBe(1);
+  writeFileSync(file, readFileSync(file, 'utf8').replace('violated', 'passed'));
+  expect(nextRun().earlierCount).toBe(0);
+});
+
+test('a secret in the name of a key is not saved', () => {
+  const secrets = new Secrets();
+  secrets.add('correcthorse');
+  const { file } = savedRun({ note: 'GET session:correcthorse' }, true, secrets);
+  expect(readFileSync(file, 'utf8')).toMatch(/GET session:(?!correcthorse)/);
+});
