@@ -7,25 +7,31 @@ import type { ChecklistReport } from '../../src/domain/audit/checklist.ts';
 import { pointIds } from '../../src/domain/audit/point-ids.ts';
 import type { AppReport } from '../../src/domain/run/app-report.ts';
 import { fencepost, inShell, program, start } from '../helpers/fencepost.ts';
-import { mailer, scratchFolder } from './app/harness.ts';
+import { fixture, mailer, scratchFolder } from './app/harness.ts';
+
+/** With HANG, the second trial does not end, so the test is still running when it is killed. */
+const hangsOnRequest =
+  '[ -n "$HANG" ] && grep -qs outcome fencepost-runs/*/finished-trials.jsonl && sleep 600; exec "$0" "$@"';
 
 async function signedProject(variants: string) {
   const folder = scratchFolder();
   const env = { XDG_STATE_HOME: join(scratchFolder(), 'state') };
   const runs = join(folder, 'fencepost-runs');
-  const spec = mailer(variants, { env: { LEASE_MS: 600_000 } });
+  const command = ['sh', '-c', hangsOnRequest, process.execPath, fixture('mailer.js')];
+  const app = { command: [...command, ...variants.split(' ')] };
+  const spec = mailer(variants, { app, env: { LEASE_MS: 600_000 } });
   writeFileSync(join(folder, 'fencepost.app.yaml'), stringify(spec));
   const answers = pointIds.map((id) => `--answer ${id}=reviewed`).join(' ');
   const init = `checklist init --service mail --for redis --who Mail --expires 2099-01-01 ${answers}`;
   expect(await inShell(`cd '${folder}' && fencepost ${init}`, env)).toMatchObject({ code: 0 });
-  const startChecklist = (...args: string[]) =>
+  const startChecklist = (args: readonly string[], more: Record<string, string> = {}) =>
     start(
       'sh',
       ['-c', 'cd "$0" && exec "$@"', folder, process.execPath, program, 'checklist', ...args],
-      env,
+      { ...env, ...more },
     );
   const checklist = async (exitCode: number, ...args: string[]) => {
-    const { code, stdout, stderr } = await startChecklist(...args).ended;
+    const { code, stdout, stderr } = await startChecklist(args).ended;
     expect(code, stdout + stderr).toBe(exitCode);
     return stdout;
   };
@@ -45,8 +51,8 @@ const collect = ['--collect', '--tests-only', '--jobs', '1'];
 
 test('after SIGKILL, only the missing trials run, until the code changes', async () => {
   const { folder, env, runs, startChecklist, checklist, latest } = await signedProject('');
-  const killed = startChecklist(...collect);
-  await vi.waitUntil(() => finishedIds(runs).length > 0, { timeout: 120_000, interval: 5 });
+  const killed = startChecklist(collect, { HANG: '1' });
+  await vi.waitUntil(() => finishedIds(runs).length > 0, { timeout: 120_000 });
   killed.child.kill('SIGKILL');
   await killed.ended;
   const finished = finishedIds(runs);

@@ -3,6 +3,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { posix, relative } from 'node:path';
 import { addToTrialLog, type TrialLog } from '../../chaos/store/trial-log.ts';
 import { trialId, type TrialReport, type TrialSpec } from '../../domain/run/app-report.ts';
+import { isUntested } from '../../domain/result/trial.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import type { Secrets } from '../testbed/secrets.ts';
@@ -38,6 +39,15 @@ export class SavedTrials {
         this.#earlier.set(entry.key, { ...entry, trial: { ...entry.trial, report } });
       }
     }
+    this.#dropUntestedFaults();
+  }
+
+  /** If no trial of a fault reached its point, the test cannot pass until one does. */
+  #dropUntestedFaults(): void {
+    const reports = [...this.#earlier.values()].map(({ trial }) => trial.report);
+    const tested = new Set(reports.filter((one) => !isUntested(one)).map(({ fault }) => fault));
+    for (const [key, { trial }] of this.#earlier)
+      if (!tested.has(trial.report.fault)) this.#earlier.delete(key);
   }
 
   get earlierCount(): number {

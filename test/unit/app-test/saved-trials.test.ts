@@ -45,7 +45,8 @@ test.each<[string, object, boolean, boolean]>([
   ['a pass', {}, true, true],
   ['a pass with a doubtful baseline', {}, false, false],
   ['a timeout', { outcome: 'inconclusive', problem: { code: 'timeout' } }, true, false],
-  ['a dropped trial', { outcome: 'not-reached', dropped: true }, true, false],
+  ['a dropped trial', { dropped: true }, true, false],
+  ['the only trial of a fault, which missed its point', { outcome: 'not-reached' }, true, false],
   ['a violation with a doubtful baseline', { outcome: 'violated', violations: [{}] }, false, true],
   [
     'a violation that did not repeat',
@@ -53,7 +54,7 @@ test.each<[string, object, boolean, boolean]>([
     true,
     true,
   ],
-])('decides whether to save %s', (_name, report, isSound, isSaved) => {
+])('decides whether a later run uses %s', (_name, report, isSound, isSaved) => {
   expect(savedRun(report, isSound).nextRun().has(key)).toBe(isSaved);
 });
 

@@ -37,16 +37,16 @@ it('runs urgent trials first, and then by fault and rank', async () => {
 
 it.each([
   [true, 'pause UPDATE,pause COMMIT,overlap SELECT,overlap UPDATE,pause SELECT'],
-  [false, 'overlap SELECT,overlap UPDATE,pause SELECT,pause UPDATE,pause COMMIT'],
+  [false, 'overlap SELECT,overlap UPDATE,pause UPDATE,pause COMMIT,pause SELECT'],
 ])('with likeliestFirst %s, the order is %s', async (likeliestFirst, expected) => {
   const { starts, submit } = queueOf(1);
   const order = new TrialOrder(() => 0, likeliestFirst);
   const names = [
     'overlap SELECT',
     'overlap UPDATE',
-    'pause SELECT',
     'pause UPDATE',
     'pause COMMIT',
+    'pause SELECT',
   ];
   await Promise.all(
     names.map((name) => {
