@@ -31,10 +31,19 @@ export function tunableJava(
   if (!tuneJvm || typeof command === 'string' || (container ?? b?.command) !== undefined)
     return undefined;
   const [executable = '', ...args] = command;
-  if (basename(executable) !== 'java' || args.some((arg) => ownOption.test(arg))) return undefined;
-  const environments = [inheritedEnv(file, env), file.app.env, b?.env ?? {}];
-  if (environments.some((one) => optionVariables.some((name) => (one[name] ?? '') !== '')))
-    return undefined;
+  if (basename(executable) !== 'java' || hasOwnOptions(args, file, env)) return undefined;
   const flagAt = args.findIndex((arg) => classPathFlags.includes(arg));
   return { executable, classPath: flagAt === -1 ? undefined : args[flagAt + 1] };
+}
+
+function hasOwnOptions(
+  args: readonly string[],
+  file: Pick<AppFile, 'app' | 'envFromFiles'>,
+  env: Variables,
+): boolean {
+  const environments = [inheritedEnv(file, env), file.app.env, file.app.b?.env ?? {}];
+  return (
+    args.some((arg) => ownOption.test(arg)) ||
+    environments.some((one) => optionVariables.some((name) => (one[name] ?? '') !== ''))
+  );
 }

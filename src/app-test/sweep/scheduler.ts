@@ -10,18 +10,12 @@ import {
   placeText,
   trialId,
   type TrialReport,
-  type Unrepeated,
   type TrialSpec,
 } from '../../domain/run/app-report.ts';
 import type { Shard } from '../../domain/run/shard.ts';
 import type { Baseline } from '../baseline/baseline.ts';
-import {
-  confirmationCandidates,
-  unconfirmedInvariants,
-  whyNotRepeat,
-  isExplainedFailure,
-  renewalCandidate,
-} from './confirmations.ts';
+import { whyNotRepeat, isExplainedFailure } from './confirmations.ts';
+import { Confirmer } from './confirmer.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { TakeoverTimes } from '../engine/takeover.ts';
 import { isSamePoint, limitByRank, priority } from '../strategies/points.ts';
@@ -78,7 +72,6 @@ type Trials = Promise<readonly FinishedTrial[]>;
 
 /** Its results stay available if `run` is interrupted. */
 export class Scheduler {
-  readonly confirmations: TrialReport[] = [];
   readonly gaps = new SweepGaps();
   /** IDs of the selected trials, of any shard, whose points do not depend on timing. */
   readonly expected: string[] = [];
@@ -94,6 +87,7 @@ export class Scheduler {
   readonly #progress: TrialProgress;
   /** By fault, in the order of their plans. */
   readonly #reports: ReadonlyMap<AppFaultName, TrialReport[]>;
+  readonly #confirmer: Confirmer;
   readonly #confirming = pLimit(1);
   readonly #causes = new KnownCauses();
   readonly #notes: LiveNotes;
@@ -118,6 +112,19 @@ export class Scheduler {
     this.#order = new TrialOrder(ranking(baseline), options.likeliestFirst ?? false);
     this.#saved = new PartTrials(options.savedTrials, testbed, baseline);
     this.#reports = new Map(baseline.faults.map((fault) => [fault, []]));
+    this.#confirmer = new Confirmer({
+      reports: this.#reports,
+      leaseMs: baseline.profile.leaseMs,
+      endsAtMs: options.endsAtMs,
+      failFast: options.failFast,
+      notes: this.#notes,
+      saved: this.#saved,
+      runWithNaturalExpiry: (trial) => this.#withNaturalExpiry(trial),
+    });
+  }
+
+  get confirmations(): readonly TrialReport[] {
+    return this.#confirmer.confirmations;
   }
 
   get trials(): readonly TrialReport[] {
@@ -147,7 +154,7 @@ export class Scheduler {
     } finally {
       clearInterval(ticker);
       if (performance.now() >= this.#options.endsAtMs)
-        for (const fault of faults) this.#acceptUnrepeated(fault, () => 'deadline');
+        for (const fault of faults) this.#confirmer.acceptUnrepeated(fault, () => 'deadline');
     }
   }
 
@@ -191,7 +198,7 @@ export class Scheduler {
       await this.#runEach(fault, 'trial', new DistinctTrials(plans, [], false));
     }
     this.#progress.plan(fault, 0, false);
-    await this.#confirming(() => this.#confirm(fault));
+    await this.#confirming(() => this.#confirmer.confirm(fault));
   }
 
   /** A breach was only a warning, but a later trial has shown that the data depends on the lock. */
@@ -203,7 +210,7 @@ export class Scheduler {
     const again = await this.#runAndSave(trial, this.#order.ticketFor(trial));
     if (again?.report.outcome !== 'violated') return;
     reports[reports.indexOf(trial)] = again.report;
-    await this.#confirm(fault);
+    await this.#confirmer.confirm(fault);
   }
 
   #runPlanned(fault: AppFaultName): Trials {
@@ -269,7 +276,7 @@ export class Scheduler {
         reports.splice(first, Infinity, ...batch.finished.map(({ report }) => report));
         const pairs = noun === 'point' ? batch.pairEstimate : undefined;
         this.#progress.finish(result, performance.now(), batch.estimate, pairs);
-        if (this.#options.failFast) await this.#confirming(() => this.#confirm(fault));
+        if (this.#options.failFast) await this.#confirming(() => this.#confirmer.confirm(fault));
       }
     };
     try {
@@ -373,51 +380,11 @@ export class Scheduler {
     return isSlow && (maxPairs ?? only) === undefined ? this.#causes.reasonToStop : undefined;
   }
 
-  async #confirm(fault: AppFaultName): Promise<void> {
-    const { leaseMs } = this.#baseline.profile;
-    const obstacle = ({ tookMs }: TrialReport): Unrepeated | undefined =>
-      whyNotRepeat(leaseMs, this.#options.endsAtMs - performance.now() - tookMs);
-    const own = (): readonly TrialReport[] => this.results.filter((trial) => trial.fault === fault);
-    const repeat = async (trial: TrialReport | undefined): Promise<FinishedTrial | undefined> => {
-      if (!trial || this.confirmations.some(({ id }) => id === trial.id)) return undefined;
-      const saved = this.#saved.find(trial, { isConfirmation: true });
-      if (saved === undefined && obstacle(trial)) return undefined;
-      const result = saved ?? (await this.#withNaturalExpiry(trial));
-      this.confirmations.push(result.report);
-      this.#notes.addFindings(result.report);
-      return result;
-    };
-    for (const invariant of unconfirmedInvariants(own())) {
-      for (const trial of confirmationCandidates(own(), invariant)) {
-        if (!unconfirmedInvariants(own()).includes(invariant)) break;
-        if ((await repeat(trial))?.lostRenewal === true && !this.#options.failFast)
-          await repeat(renewalCandidate(own()));
-      }
-    }
-    this.#acceptUnrepeated(fault, obstacle);
-  }
-
-  async #withNaturalExpiry(trial: TrialReport): Promise<FinishedTrial> {
+  #withNaturalExpiry(trial: TrialReport): Promise<FinishedTrial> {
     const { leaseMs = 0 } = this.#baseline.profile;
-    const result = await this.#queue.submit({ fault: trial.fault, rank: urgent }, (pool) => {
+    return this.#queue.submit({ fault: trial.fault, rank: urgent }, (pool) => {
       this.#show(`confirming: waiting for the ${formatDuration(leaseMs)} lease to expire`);
       return this.#runTrial(pool, trial, { naturalExpiry: true });
     });
-    this.#saved.add(result, { isConfirmation: true });
-    return result;
-  }
-
-  /** Marks the violations that must stand on their shortened lease. */
-  #acceptUnrepeated(
-    fault: AppFaultName,
-    obstacle: (trial: TrialReport) => Unrepeated | undefined,
-  ): void {
-    const reports = this.#reports.get(fault) ?? [];
-    for (const [index, trial] of reports.entries()) {
-      if (trial.expiry !== 'shortened' || trial.violations.length === 0) continue;
-      if (this.confirmations.some(({ id }) => id === trial.id)) continue;
-      reports[index] = { ...trial, unrepeated: trial.unrepeated ?? obstacle(trial) };
-      this.#notes.addFindings(reports[index]);
-    }
   }
 }

@@ -144,18 +144,13 @@ function inLab({
 /** Its report goes to standard error, because the output is the checklist. */
 function runStep(
   { file, column, isApplication }: CollectJob,
-  {
-    isInLab,
-    faults = [],
-    trials,
-    laterTrials = 0,
-    leftMs,
-  }: CollectStep & { readonly leftMs: number },
+  step: CollectStep & { readonly leftMs: number },
   collection: RunningCollection,
   io: Io,
 ): Promise<ExitCode> {
+  const { isInLab, faults = [], trials, leftMs } = step;
   const { options } = collection;
-  const { kind = '', primaryName } = collection.servers;
+  const { kind = '' } = collection.servers;
   const out = (text: string): Promise<void> => {
     io.err(text);
     return Promise.resolve();
@@ -172,14 +167,25 @@ function runStep(
   // Some faults are only for scenarios.
   const allow = common.allow?.filter((one) => traitsOf(one).test !== undefined);
   const selection = trials ? { only: trials.join() } : ({ fault: faults, failFast: true } as const);
-  const collecting: TestOptions['collecting'] = {
-    laterTrials,
-    maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'],
-    likeliestFirst: true,
-    areJobsOptional: options.jobs === undefined,
-    isCurrent: (earlier) => hasCurrentTrials(earlier, collection),
-  };
-  const jobs = isInLab ? collection.labJobs : 1;
-  const settings = { lockSystem: kind, primaryName, collecting, jobs };
+  const settings = testSettings(step, collection);
   return runTest(file, { ...common, ...(allow && { allow }), ...selection, ...settings }, stepIo);
+}
+
+function testSettings(
+  { isInLab, laterTrials = 0 }: CollectStep,
+  collection: RunningCollection,
+): Pick<TestOptions, 'lockSystem' | 'primaryName' | 'jobs' | 'collecting'> {
+  const { kind = '', primaryName } = collection.servers;
+  return {
+    lockSystem: kind,
+    primaryName,
+    jobs: isInLab ? collection.labJobs : 1,
+    collecting: {
+      laterTrials,
+      maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'],
+      likeliestFirst: true,
+      areJobsOptional: collection.options.jobs === undefined,
+      isCurrent: (earlier) => hasCurrentTrials(earlier, collection),
+    },
+  };
 }

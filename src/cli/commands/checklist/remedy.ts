@@ -89,18 +89,22 @@ async function serverFlags(
     .filter((kind) => kind !== 'test' || !isViolated);
   const faults = isViolated ? [] : open.flatMap(({ serverFault }) => serverFault ?? []);
   if (needs.length + faults.length === 0) return undefined;
-  if (options.testsOnly === true)
-    return needs.some((kind) => kind !== 'check') ? ['--tests-only'] : undefined;
+  const needsCode = needs.some((kind) => kind !== 'check');
+  if (options.testsOnly === true) return needsCode ? ['--tests-only'] : undefined;
   if (options.compose !== undefined) return temporaryFlags(options);
   const allow = flag('--allow', [...new Set([...(options.allow ?? []), ...faults])].join());
   if (namesServers(options))
     return [...targetFlag(options), ...allow, ...flag('--override', options.override)];
-  const lab =
-    needs.some((kind) => kind !== 'check') && report.lockServices.length > 0
-      ? ['--lab']
-      : undefined;
+  const lab = labFlags(report, needsCode);
   if (faults.length === 0 && !needs.includes('check')) return lab;
   return (await lockServiceFlags(report, allow, options, io)) ?? lab;
+}
+
+function labFlags(
+  { lockServices }: ChecklistReport,
+  needsCode: boolean,
+): readonly string[] | undefined {
+  return needsCode && lockServices.length > 0 ? ['--lab'] : undefined;
 }
 
 /** The checklist has the address of the lock service, but only a context or the environment has its account. */
