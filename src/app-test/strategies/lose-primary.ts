@@ -1,5 +1,5 @@
 /** `lose-primary`: the primary dies before it replicates A's writes, and B acquires on a replica. */
-import { lockChannel, type TrialSpec } from '../../domain/run/app-report.ts';
+import { lockChannel, type PausePoint, type TrialSpec } from '../../domain/run/app-report.ts';
 import { noTakeover, notReached, pointNotReached, afterTakeover } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { serverOutage } from './server-outage.ts';
@@ -22,12 +22,17 @@ export const losePrimary: Strategy = {
   fix: 'A failover loses the latest writes to the lock service: locks, counters and any other data. Take the fencing token from the database that checks it, or make the write conditional on the state that was read. For data in Redis itself, also require a replica to confirm the write (WAIT)',
 };
 
+/** `WAIT` counts as a write, but is part of the acquire. */
+export function isReplicaWait({ request }: PausePoint): boolean {
+  return request.startsWith('WAIT');
+}
+
 /**
  * A client that waits for replication may refuse an unreplicated lock, so that no other trial reaches its work.
  * A replicated lock keeps B out at every point, so one trial is enough: before the first write.
  */
 function replicatedPlaces({ points, needsReplicatedFailover }: ProgramFacts): readonly Place[] {
-  const work = points.filter(({ request }) => !request.startsWith('WAIT'));
+  const work = points.filter((point) => !isReplicaWait(point));
   const point = work.find(({ writes }) => writes) ?? work[0];
   return needsReplicatedFailover === true && point ? [{ point, variant: 'replicated' }] : [];
 }

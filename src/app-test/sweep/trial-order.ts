@@ -1,6 +1,7 @@
 /** The order of the trials of one part, within a fault and across faults. */
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import type { TrialSpec } from '../../domain/run/app-report.ts';
+import { isReplicaWait } from '../strategies/lose-primary.ts';
 import type { Ticket } from './trial-queue.ts';
 
 const stages = { pausedWrite: 0, firstOfFault: 1, rest: 2 } as const;
@@ -20,8 +21,10 @@ export class TrialOrder {
   }
 
   /** Among the trials of its fault, the lowest runs first. */
-  readonly rankOf = (plan: TrialSpec): number =>
-    this.#likeliestFirst && isPausedWrite(plan) ? 0 : 1 + this.#usualRankOf(plan);
+  readonly rankOf = (plan: TrialSpec): number => {
+    if (!this.#likeliestFirst) return this.#usualRankOf(plan);
+    return isPausedWrite(plan) ? 0 : this.#usualRankOf(plan) + (isReplicaWait(plan.point) ? 2 : 1);
+  };
 
   /** Call it once for each trial, also for one with a saved result. */
   ticketFor(plan: TrialSpec): Ticket {
@@ -40,5 +43,6 @@ export class TrialOrder {
 
 /** The classic bug of a lock: the holder has passed its checks, and writes after its lease has ended. */
 function isPausedWrite({ fault, point, pair }: TrialSpec): boolean {
-  return fault === 'pause' && pair === undefined && point.writes && point.lockEffect === undefined;
+  const isWork = point.lockEffect === undefined && !isReplicaWait(point);
+  return fault === 'pause' && pair === undefined && point.writes && isWork;
 }
