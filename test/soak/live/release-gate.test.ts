@@ -1,5 +1,5 @@
 /** The whole release gate on a Sentinel cluster that fencepost did not start. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { useStaging } from '../../helpers/live-runs.ts';
@@ -80,4 +80,19 @@ test("--lab takes the primary's name from the checklist, and test has options fo
   );
   await expectExit(2, 'test app.yaml --lab --lock-system sentinel');
   await expectExit(2, "test app.yaml --lab --lock-system redis-sentinel --primary-name 'a b'");
+});
+
+test('the primary of the cluster dies once, during the work of a client that waits for replicas', async () => {
+  const { checklist, folder } = await mailerGate(staging(), ['lose-primary'], { WAITS: '1' });
+  const kills = () =>
+    staging()
+      .actions()
+      .filter((one) => one.startsWith('kill')).length;
+  const before = kills();
+  await checklist(0, collect);
+  const sample = readFileSync(join(folder, 'fencepost-runs/latest/run.json'), 'utf8');
+  expect(JSON.parse(sample)).toMatchObject({
+    trials: [{ variant: 'replicated', outcome: 'passed', delivered: true }],
+  });
+  expect([kills() - before, await staging().isWhole()]).toEqual([1, true]);
 });
