@@ -1,18 +1,41 @@
 /** `lose-primary`: the primary dies before it replicates A's writes, and B acquires on a replica. */
-import { lockChannel, type TrialSpec } from '../../domain/run/app-report.ts';
+import { lockChannel, type PausePoint, type TrialSpec } from '../../domain/run/app-report.ts';
 import { noTakeover, notReached, pointNotReached, afterTakeover } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
+import { serverOutage } from './server-outage.ts';
 import { finish, requireProof, takeOver, wait } from './steps.ts';
-import type { FinishedTrial, StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
+import type {
+  FinishedTrial,
+  Place,
+  StrategyResult,
+  ProgramFacts,
+  Script,
+  Strategy,
+} from './strategy.ts';
 import type { TrialState } from './state.ts';
 
 export const losePrimary: Strategy = {
-  plan: ({ points }) => points.map((point) => ({ point })),
+  plan: (program) => [...replicatedPlaces(program), ...program.points.map((point) => ({ point }))],
   followUps: failoverPairs,
   pairsAtEveryPoint: true,
   run,
   fix: 'A failover loses the latest writes to the lock service: locks, counters and any other data. Take the fencing token from the database that checks it, or make the write conditional on the state that was read. For data in Redis itself, also require a replica to confirm the write (WAIT)',
 };
+
+/** `WAIT` counts as a write, but is part of the acquire. */
+export function isReplicaWait({ request }: PausePoint): boolean {
+  return request.startsWith('WAIT');
+}
+
+/**
+ * A client that waits for replication may refuse an unreplicated lock, so that no other trial reaches its work.
+ * A replicated lock keeps B out at every point, so one trial is enough: before the first write.
+ */
+function replicatedPlaces({ points, needsReplicatedFailover }: ProgramFacts): readonly Place[] {
+  const work = points.filter((point) => !isReplicaWait(point));
+  const point = work.find(({ writes }) => writes) ?? work[0];
+  return needsReplicatedFailover === true && point ? [{ point, variant: 'replicated' }] : [];
+}
 
 /**
  * Each pair costs a failover, so those that only repeat an order of the work are left out. If B is
@@ -64,6 +87,8 @@ export function stoppedEarly(
 
 function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const { point, pair } = plan;
+  if (plan.variant === 'replicated')
+    return yield* serverOutage.run({ ...plan, fault: 'crash-primary' }, program);
   const held = yield* runUnreplicated('hold-replication', plan, program);
   if (held.A.held) yield { type: 'server', instance: 'A', fault: 'lose-primary' };
   const lost = yield { type: 'server', instance: 'A', fault: 'restore-replication' };

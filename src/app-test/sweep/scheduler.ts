@@ -10,18 +10,12 @@ import {
   placeText,
   trialId,
   type TrialReport,
-  type Unrepeated,
   type TrialSpec,
 } from '../../domain/run/app-report.ts';
 import type { Shard } from '../../domain/run/shard.ts';
 import type { Baseline } from '../baseline/baseline.ts';
-import {
-  confirmationCandidates,
-  unconfirmedInvariants,
-  whyNotRepeat,
-  isExplainedFailure,
-  renewalCandidate,
-} from './confirmations.ts';
+import { whyNotRepeat, isExplainedFailure } from './confirmations.ts';
+import { Confirmer } from './confirmer.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { TakeoverTimes } from '../engine/takeover.ts';
 import { isSamePoint, limitByRank, priority } from '../strategies/points.ts';
@@ -29,13 +23,13 @@ import { afterRepeat, isBestEvidence, needsRepeat, untilProven, withoutSerial } 
 import { planTrials, strategyOf } from '../strategies/registry.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import { TrialProgress, LiveNotes } from './progress.ts';
-import { TrialQueue } from './trial-queue.ts';
+import { TrialQueue, type Ticket } from './trial-queue.ts';
 import type { TimelineBudget } from '../explain/timeline.ts';
 import { KnownCauses } from './known-causes.ts';
 import { announceServerTrials, expectedCosts } from './server-trials.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { restartNote } from './speed-hints.ts';
-import { runTrial } from './trial.ts';
+import { runTrial, type ExecutedTrial } from './trial.ts';
 import { allowingForExpiry } from './expiry-check.ts';
 import type { RequestObserver } from '../instance/instance.ts';
 import { mayWait } from './implied-waiter.ts';
@@ -43,6 +37,9 @@ import { findPlan } from './find-plan.ts';
 import { failsOnBreach, failures } from '../../domain/result/trial.ts';
 import { testTraitsOf } from '../../domain/faults/table.ts';
 import { SweepGaps } from './sweep-gaps.ts';
+import type { SavedTrials } from './saved-trials.ts';
+import { PartTrials } from './part-trials.ts';
+import { TrialOrder } from './trial-order.ts';
 
 export interface SchedulerOptions extends TrialLimits {
   readonly shard: Shard | undefined;
@@ -52,6 +49,9 @@ export interface SchedulerOptions extends TrialLimits {
   readonly maxAttempts?: number | undefined;
   /** For the estimate: how many trials on the team's servers follow this test. */
   readonly laterTrials?: number | undefined;
+  /** See `TrialOrder`. */
+  readonly likeliestFirst?: boolean | undefined;
+  readonly savedTrials?: SavedTrials | undefined;
 }
 
 /** What the trials of all parts share. */
@@ -72,7 +72,6 @@ type Trials = Promise<readonly FinishedTrial[]>;
 
 /** Its results stay available if `run` is interrupted. */
 export class Scheduler {
-  readonly confirmations: TrialReport[] = [];
   readonly gaps = new SweepGaps();
   /** IDs of the selected trials, of any shard, whose points do not depend on timing. */
   readonly expected: string[] = [];
@@ -88,10 +87,12 @@ export class Scheduler {
   readonly #progress: TrialProgress;
   /** By fault, in the order of their plans. */
   readonly #reports: ReadonlyMap<AppFaultName, TrialReport[]>;
+  readonly #confirmer: Confirmer;
   readonly #confirming = pLimit(1);
   readonly #causes = new KnownCauses();
   readonly #notes: LiveNotes;
-  readonly #rankOf: (plan: TrialSpec) => number;
+  readonly #order: TrialOrder;
+  readonly #saved: PartTrials;
   /** The single trials of `overlap`. They show whether the program waits for its lock. */
   #overlaps: Trials = Promise.resolve([]);
   #jobs = 1;
@@ -108,8 +109,22 @@ export class Scheduler {
       performance.now(),
       expectedCosts(testbed, options.laterTrials),
     );
-    this.#rankOf = ranking(baseline);
+    this.#order = new TrialOrder(ranking(baseline), options.likeliestFirst ?? false);
+    this.#saved = new PartTrials(options.savedTrials, testbed, baseline);
     this.#reports = new Map(baseline.faults.map((fault) => [fault, []]));
+    this.#confirmer = new Confirmer({
+      reports: this.#reports,
+      leaseMs: baseline.profile.leaseMs,
+      endsAtMs: options.endsAtMs,
+      failFast: options.failFast,
+      notes: this.#notes,
+      saved: this.#saved,
+      runWithNaturalExpiry: (trial) => this.#withNaturalExpiry(trial),
+    });
+  }
+
+  get confirmations(): readonly TrialReport[] {
+    return this.#confirmer.confirmations;
   }
 
   get trials(): readonly TrialReport[] {
@@ -139,7 +154,7 @@ export class Scheduler {
     } finally {
       clearInterval(ticker);
       if (performance.now() >= this.#options.endsAtMs)
-        for (const fault of faults) this.#acceptUnrepeated(fault, () => 'deadline');
+        for (const fault of faults) this.#confirmer.acceptUnrepeated(fault, () => 'deadline');
     }
   }
 
@@ -183,7 +198,7 @@ export class Scheduler {
       await this.#runEach(fault, 'trial', new DistinctTrials(plans, [], false));
     }
     this.#progress.plan(fault, 0, false);
-    await this.#confirming(() => this.#confirm(fault));
+    await this.#confirming(() => this.#confirmer.confirm(fault));
   }
 
   /** A breach was only a warning, but a later trial has shown that the data depends on the lock. */
@@ -191,10 +206,11 @@ export class Scheduler {
     const reports = this.#reports.get(fault) ?? [];
     const trial = reports.find(({ breaches }) => breaches !== undefined);
     if (!trial || !failsOnBreach(fault, this.#baseline.namedFaults, this.trials)) return;
-    const again = failures(reports).length > 0 ? undefined : await this.#runOne(trial);
+    if (failures(reports).length > 0) return;
+    const again = await this.#runAndSave(trial, this.#order.ticketFor(trial));
     if (again?.report.outcome !== 'violated') return;
     reports[reports.indexOf(trial)] = again.report;
-    await this.#confirm(fault);
+    await this.#confirmer.confirm(fault);
   }
 
   #runPlanned(fault: AppFaultName): Trials {
@@ -247,9 +263,12 @@ export class Scheduler {
     const expectsPairs =
       strategyOf(fault).followUps !== undefined && ['point', 'follow-up'].includes(noun);
     this.#progress.plan(fault, batch.estimate, expectsPairs);
+    const next = (): TrialSpec | undefined =>
+      batch.next(this.#order.rankOf, (plan) => this.#saved.has(plan));
     const work = async (): Promise<void> => {
-      for (let plan = batch.next(this.#rankOf); plan; plan = batch.next(this.#rankOf)) {
-        const result = await this.#runOne(plan);
+      for (let plan = next(); plan; plan = next()) {
+        const ticket = this.#order.ticketFor(plan);
+        const result = this.#earlierResult(plan) ?? (await this.#runAndSave(plan, ticket));
         if (result === undefined) return;
         batch.finish(plan, result);
         this.#causes.note(result.report);
@@ -257,7 +276,7 @@ export class Scheduler {
         reports.splice(first, Infinity, ...batch.finished.map(({ report }) => report));
         const pairs = noun === 'point' ? batch.pairEstimate : undefined;
         this.#progress.finish(result, performance.now(), batch.estimate, pairs);
-        if (this.#options.failFast) await this.#confirming(() => this.#confirm(fault));
+        if (this.#options.failFast) await this.#confirming(() => this.#confirmer.confirm(fault));
       }
     };
     try {
@@ -277,10 +296,20 @@ export class Scheduler {
     }
   }
 
+  #earlierResult(plan: TrialSpec): FinishedTrial | undefined {
+    const saved = this.#saved.find(plan);
+    return saved && { ...saved, report: this.#options.timelines.limit(saved.report) };
+  }
+
+  async #runAndSave(plan: TrialSpec, ticket: Ticket): Promise<FinishedTrial | undefined> {
+    const result = await this.#runOne(plan, ticket);
+    if (result !== undefined) this.#saved.add(result);
+    return result;
+  }
+
   /** @returns undefined if it has stopped */
-  async #runOne(plan: TrialSpec): Promise<FinishedTrial | undefined> {
+  async #runOne(plan: TrialSpec, ticket: Ticket): Promise<FinishedTrial | undefined> {
     const { fault } = plan;
-    const ticket = { fault, rank: this.#rankOf(plan), isPair: plan.pair !== undefined };
     const result = await this.#queue.submit(ticket, async (pool) => {
       if (this.#reasonToStop(fault) !== undefined) return undefined;
       const place = `${fault} ${plan.pair === undefined ? '' : 'pair '}${placeText(plan)}`;
@@ -310,7 +339,7 @@ export class Scheduler {
     });
   }
 
-  /** Unless it `shares`, the trial has new processes and the full wait, and counts as evidence. */
+  /** Unless it `shares`, the trial has new processes, the user's own JVM options and the full wait, and counts as evidence. */
   async #runTrial(
     pool: KeptProcesses,
     plan: TrialSpec,
@@ -329,10 +358,13 @@ export class Scheduler {
       takeovers: this.#takeovers,
       isLeaseTooLong: whyNotRepeat(this.#baseline.profile.leaseMs, leftMs) !== undefined,
     };
-    const executed = await runTrial(pool, this.#baseline, plan, options);
+    const { jvm } = pool.testbed;
+    const run = (): Promise<ExecutedTrial> => runTrial(pool, this.#baseline, plan, options);
+    const executed = await (shares && jvm ? jvm.withQuickStart(pool.testbed, run) : run());
     const result = await allowingForExpiry(pool, this.#baseline, executed);
     const report = this.#options.timelines.limit(result.report);
-    const isShared = shares && (this.#jobs > 1 || report.instances.some(({ reused }) => reused));
+    const isReused = report.instances.some(({ reused }) => reused);
+    const isShared = shares && (this.#jobs > 1 || isReused || jvm !== undefined);
     return { ...result, report: isShared ? { ...report, shared: true } : report };
   }
 
@@ -348,43 +380,11 @@ export class Scheduler {
     return isSlow && (maxPairs ?? only) === undefined ? this.#causes.reasonToStop : undefined;
   }
 
-  async #confirm(fault: AppFaultName): Promise<void> {
-    const { leaseMs } = this.#baseline.profile;
-    const obstacle = ({ tookMs }: TrialReport): Unrepeated | undefined =>
-      whyNotRepeat(leaseMs, this.#options.endsAtMs - performance.now() - tookMs);
-    const own = (): readonly TrialReport[] => this.results.filter((trial) => trial.fault === fault);
-    const repeat = async (trial: TrialReport | undefined): Promise<FinishedTrial | undefined> => {
-      if (!trial || obstacle(trial) || this.confirmations.some(({ id }) => id === trial.id))
-        return undefined;
-      const result = await this.#queue.submit({ fault, rank: urgent }, (pool) => {
-        this.#show(`confirming: waiting for the ${formatDuration(leaseMs ?? 0)} lease to expire`);
-        return this.#runTrial(pool, trial, { naturalExpiry: true });
-      });
-      this.confirmations.push(result.report);
-      this.#notes.addFindings(result.report);
-      return result;
-    };
-    for (const invariant of unconfirmedInvariants(own())) {
-      for (const trial of confirmationCandidates(own(), invariant)) {
-        if (!unconfirmedInvariants(own()).includes(invariant)) break;
-        if ((await repeat(trial))?.lostRenewal === true && !this.#options.failFast)
-          await repeat(renewalCandidate(own()));
-      }
-    }
-    this.#acceptUnrepeated(fault, obstacle);
-  }
-
-  /** Marks the violations that must stand on their shortened lease. */
-  #acceptUnrepeated(
-    fault: AppFaultName,
-    obstacle: (trial: TrialReport) => Unrepeated | undefined,
-  ): void {
-    const reports = this.#reports.get(fault) ?? [];
-    for (const [index, trial] of reports.entries()) {
-      if (trial.expiry !== 'shortened' || trial.violations.length === 0) continue;
-      if (this.confirmations.some(({ id }) => id === trial.id)) continue;
-      reports[index] = { ...trial, unrepeated: trial.unrepeated ?? obstacle(trial) };
-      this.#notes.addFindings(reports[index]);
-    }
+  #withNaturalExpiry(trial: TrialReport): Promise<FinishedTrial> {
+    const { leaseMs = 0 } = this.#baseline.profile;
+    return this.#queue.submit({ fault: trial.fault, rank: urgent }, (pool) => {
+      this.#show(`confirming: waiting for the ${formatDuration(leaseMs)} lease to expire`);
+      return this.#runTrial(pool, trial, { naturalExpiry: true });
+    });
   }
 }

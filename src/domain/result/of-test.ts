@@ -106,6 +106,7 @@ function resultOf(
     runId,
     startedAt,
     lastStartedAt: merged?.lastStartedAt ?? startedAt,
+    oldestTrialAt: test.trials.flatMap(({ savedBy }) => savedBy?.startedAt ?? []).sort()[0],
     cases: casesOf(test, problems, isInterrupted),
     problems: problems
       .filter((one) => one.faults === undefined && !isEarlyEnd(one))
@@ -173,7 +174,10 @@ function repeatText(trials: readonly TrialReport[]): string {
 /** Before its last write, a holder has passed every check that could stop it. */
 function lastWriteTrial(trials: readonly TrialReport[]): TrialReport | undefined {
   const singles = trials.filter(
-    (trial) => isAcceptable(trial) && (trial.pair ?? trial.timing ?? trial.variant) === undefined,
+    (trial) =>
+      isAcceptable(trial) &&
+      (trial.pair ?? trial.timing) === undefined &&
+      [undefined, 'replicated'].includes(trial.variant),
   );
   const writes = singles.filter(isLateWrite);
   return writes.findLast(({ blocked }) => blocked === undefined) ?? writes[0] ?? singles[0];

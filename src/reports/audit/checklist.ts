@@ -15,6 +15,7 @@ import { hang } from '../../platform/terminal/width.ts';
 import type { TestCase, TestResults, Tone, TonedText } from '../model.ts';
 import type { InvariantResult } from '../../domain/run/invariant-results.ts';
 import { invariantCases, invariantLines, violationText } from '../invariant-table.ts';
+import { testsDecision } from './tests-decision.ts';
 import { oneLine } from '../writers/terminal.ts';
 import { amount } from '../../domain/amount.ts';
 import { groupBy } from '../../domain/group-by.ts';
@@ -224,6 +225,7 @@ export function hasOpenRisk(point: PointResult): boolean {
 
 /** Whether to ship. */
 export function decisionSpan(report: ChecklistReport): TonedText {
+  if (report.testsVerdict) return testsDecision(report.service, report.testsVerdict);
   const { service, verdict, points, isProgramUntested, untestedFiles } = report;
   const count = amount(points.filter(({ state }) => state === verdict).length, 'point');
   if (verdict === 'failed') {

@@ -7,13 +7,16 @@ import {
 import type { Checklist } from '../../../domain/audit/checklist.ts';
 import { exitCodes, TargetError, type ExitCode } from '../../../domain/errors.ts';
 import { traitsOf } from '../../../domain/faults/table.ts';
+import { idleCores } from '../../../platform/processes/idle-cores.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { reportError } from '../../exit.ts';
 import type { Io } from '../../io.ts';
 import { run } from '../run/run.ts';
+import type { TestOptions } from '../test/options.ts';
 import { runTest } from '../test/run.ts';
 import { auditChosenServers, leaseSeenIn, withFilesBeside } from './collect-audit.ts';
 import {
+  hasCurrentTrials,
   isUnfitForLab,
   jobsOf,
   leftFault,
@@ -25,10 +28,17 @@ import {
 import type { ChecklistOptions } from './options.ts';
 import { unfitForLabText } from './remedy.ts';
 
+interface RunningCollection extends Collection {
+  /** How many trials may run side by side in the lab. */
+  readonly labJobs: number;
+}
+
 /** The checklist itself reports these. */
 const verdictCodes: readonly ExitCode[] = [exitCodes.ok, exitCodes.violated];
 /** Of a trial whose fault is not proven. */
 const maxAttempts = { lab: 3, chosen: 2 } as const;
+/** Each job has its own servers, and two instances of the program. */
+const maxDefaultJobs = 4;
 
 /** @returns the exit code of a step that gave no verdict, if any */
 export async function collect(
@@ -38,12 +48,15 @@ export async function collect(
   io: Io,
 ): Promise<ExitCode | undefined> {
   const endsAtMs = performance.now() + (options.deadline ?? Infinity);
+  // It is read before the audit and the tests add to the load.
+  const labJobs = options.jobs ?? Math.min(maxDefaultJobs, idleCores());
   const auditOptions = withFilesBeside(checklist.file, options, io);
   const servers = await auditChosenServers(auditOptions, withServices(checklist, await read()), io);
   const collection = {
     checklist,
     servers,
     options,
+    labJobs,
     evidence: withServices(checklist, await read()),
   };
   const codes: ExitCode[] = [];
@@ -131,16 +144,13 @@ function inLab({
 /** Its report goes to standard error, because the output is the checklist. */
 function runStep(
   { file, column, isApplication }: CollectJob,
-  {
-    isInLab,
-    faults = [],
-    trials,
-    laterTrials = 0,
-    leftMs,
-  }: CollectStep & { readonly leftMs: number },
-  { servers: { kind = '', primaryName }, options }: Collection,
+  step: CollectStep & { readonly leftMs: number },
+  collection: RunningCollection,
   io: Io,
 ): Promise<ExitCode> {
+  const { isInLab, faults = [], trials, leftMs } = step;
+  const { options } = collection;
+  const { kind = '' } = collection.servers;
   const out = (text: string): Promise<void> => {
     io.err(text);
     return Promise.resolve();
@@ -157,7 +167,25 @@ function runStep(
   // Some faults are only for scenarios.
   const allow = common.allow?.filter((one) => traitsOf(one).test !== undefined);
   const selection = trials ? { only: trials.join() } : ({ fault: faults, failFast: true } as const);
-  const collecting = { laterTrials, maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'] };
-  const settings = { lockSystem: kind, primaryName, collecting, jobs: 1 };
+  const settings = testSettings(step, collection);
   return runTest(file, { ...common, ...(allow && { allow }), ...selection, ...settings }, stepIo);
+}
+
+function testSettings(
+  { isInLab, laterTrials = 0 }: CollectStep,
+  collection: RunningCollection,
+): Pick<TestOptions, 'lockSystem' | 'primaryName' | 'jobs' | 'collecting'> {
+  const { kind = '', primaryName } = collection.servers;
+  return {
+    lockSystem: kind,
+    primaryName,
+    jobs: isInLab ? collection.labJobs : 1,
+    collecting: {
+      laterTrials,
+      maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'],
+      likeliestFirst: true,
+      areJobsOptional: collection.options.jobs === undefined,
+      isCurrent: (earlier) => hasCurrentTrials(earlier, collection),
+    },
+  };
 }
