@@ -1,6 +1,6 @@
 /** Finds out what a service with a trigger sends on its own. */
 import type { Testbed } from '../testbed/testbed.ts';
-import { drainMs, idleMs, firstIdleMs } from '../testbed/timing.ts';
+import { drainMs, idleMs } from '../testbed/timing.ts';
 import { profileOf, type TimingProfile } from '../instance/profile.ts';
 import { housekeepingIn, withoutWork, type TriggeredRun } from '../traffic/housekeeping.ts';
 import {
@@ -16,10 +16,9 @@ import type { LockScope } from '../lock/grant.ts';
 import type { WarmUp } from './warm-up.ts';
 import type { Executor } from '../engine/executor.ts';
 import { baselineRun } from './serial-sequences.ts';
-import { deferred } from '../../domain/deferred.ts';
+import { runWithHeldTimers } from './held-timers.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { Instance } from '../instance/instance.ts';
-import { maskedAnswer } from '../instance/caller.ts';
 
 export interface Background {
   /** The requests of a run without a trigger. Empty if none was needed. */
@@ -81,7 +80,11 @@ export async function findBackground(
   const explains = (run: readonly Exchange[]): boolean => {
     const sent = housekeepingIn(run);
     const hasAll = [...unexplained].every((signature) => sent.has(signature));
-    return hasAll && blocking.every(({ signature }) => sent.get(signature)?.size);
+    return (
+      hasAll &&
+      hasReplies(run, sent) &&
+      blocking.every(({ signature }) => sent.get(signature)?.size)
+    );
   };
   const watch = async (executor: Executor): Promise<UntriggeredRun> => {
     const { gate, startedMs } = await executor.start('A', { untriggered: true });
@@ -92,7 +95,8 @@ export async function findBackground(
     });
     const isComplete = !explains(gate.trace.exchanges);
     const watchedMs = isComplete ? performance.now() - startedMs : undefined;
-    return { untriggered: gate.trace.exchanges, watchedMs };
+    // A request that arrives while the service is being stopped gets no reply.
+    return { untriggered: [...gate.trace.exchanges], watchedMs };
   };
   const known: UntriggeredRun | undefined =
     unexplained.size === 0
@@ -106,6 +110,13 @@ export async function findBackground(
     housekeeping: new Map([...atStartup, ...housekeepingIn(untriggered)]),
     recurring: new Set(signaturesOf([...untriggered, ...late], ({ repetition }) => repetition > 1)),
   };
+}
+
+/** A timer is known by its reply. Without one, each later reply would look like work that it has found. */
+function hasReplies(run: readonly Exchange[], sent: Housekeeping): boolean {
+  return run.every(
+    ({ signature, request }) => request.blocking === true || sent.get(signature)?.size !== 0,
+  );
 }
 
 /**
@@ -178,46 +189,14 @@ export async function confirmTimers(
   operation: SurveyRun,
   doubtful: readonly string[],
 ): Promise<readonly string[]> {
-  const { scope, profile, instance } = operation;
+  const { scope, profile, instance, background } = operation;
   const known = (operation.timers ??= new Map<string, boolean>());
   if (doubtful.some((signature) => !known.has(signature))) {
     const executor = baselineRun(testbed, { scope, profile }, name === 'A' ? 'timers' : 'timers-b');
-    const timers = await executor.run([name], () => runWithout(doubtful, executor, name, instance));
+    const timers = await executor.run([name], () =>
+      runWithHeldTimers(doubtful, executor, name, instance, background?.untriggered ?? []),
+    );
     for (const signature of doubtful) known.set(signature, timers.includes(signature));
   }
   return doubtful.filter((signature) => known.get(signature));
-}
-
-/** @returns none if the handler waits for a held timer, as it does on a shared connection */
-async function runWithout(
-  timers: readonly string[],
-  executor: Executor,
-  name: InstanceName,
-  usual: Instance,
-): Promise<readonly string[]> {
-  const instance = await executor.start(name, { untriggered: true });
-  const { gate } = instance;
-  await executor.untilReady(instance);
-  const held: Exchange[] = [];
-  const isHeld = (signature: string): boolean => held.some((one) => one.signature === signature);
-  const released = deferred<undefined>();
-  gate.on('arrived', (exchange) => {
-    if (!gate.trace.startingUp || !timers.includes(exchange.signature)) return;
-    held.push(exchange);
-    gate.delay(exchange, released.promise);
-  });
-  try {
-    await executor.waitFor(() => timers.every(isHeld), firstIdleMs);
-    instance.allowTrigger();
-    const usualMs = (usual.triggered?.atMs ?? usual.startedMs) - usual.startedMs;
-    await executor.waitFor(() => instance.triggered !== undefined, usualMs + idleMs);
-    if (maskedAnswer(instance.triggered) !== maskedAnswer(usual.triggered)) return [];
-  } finally {
-    released.resolve(undefined);
-  }
-  // A request that the handler did not await may be queued behind a held one.
-  const endMs = (): number => Math.max(...held.map((one) => one.repliedMs ?? Infinity)) + drainMs;
-  const hasDrained = (): boolean => performance.now() > endMs() && instance.program.isAsleep();
-  if (!(await executor.waitFor(hasDrained, idleMs))) return [];
-  return timers.filter((signature) => isHeld(signature) && !gate.trace.hasSent(signature));
 }

@@ -108,6 +108,8 @@ it('sees that a second request waits on the connection of the first', async () =
 
 it.each([
   ['jitter', 'DELETE FROM task', false],
+  ['jitter catches-up', 'DELETE FROM task', false],
+  ['jitter catches-up queues-cleanup', 'DELETE FROM task', true],
   ['jitter awaits-cleanup', 'DELETE FROM task', true],
   ['jitter queues-cleanup', 'DELETE FROM task', true],
   ['racy sweeps', 'SELECT free FROM vacancy', true],

@@ -14,6 +14,14 @@ it('runs a correct service in two sandboxes, without starting it for each trial'
   expect(await alive()).toEqual([]);
 });
 
+it('runs no more trials for a poll whose reply takes time', async () => {
+  const trialsOf = async (variants: string) =>
+    (await expectExit(0, slots(variants).spec)).trials.map(({ id }) => id);
+  const plain = await trialsOf('');
+  expect(plain).toHaveLength(4);
+  expect(await trialsOf('slow-poll')).toEqual(plain);
+});
+
 it('tests only the distinct schedules of the work, in processes with caches and loops', async () => {
   const { spec, starts } = slots('loops caches');
   const { trials, planned, equivalent, notCovered, scope, stdout } = await expectExit(0, spec);
