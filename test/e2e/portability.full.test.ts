@@ -55,6 +55,8 @@ function asNamelessUser(env: Record<string, string>, ...args: string[]) {
 
 test('the lab starts PostgreSQL for a user ID that has no name', async () => {
   const env = { XDG_STATE_HOME: scratchFolder(), TMPDIR: scratchFolder() };
+  const installed = await asNamelessUser(env, 'lab', 'install', 'postgres');
+  expect(installed.stdout).toContain('libnss_wrapper.so');
   const up = await asNamelessUser(env, 'lab', 'up', 'postgres');
   const down = await asNamelessUser(env, 'lab', 'down');
   expect([up.code, down.code], up.stderr + down.stderr).toEqual([0, 0]);

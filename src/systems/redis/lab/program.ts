@@ -1,6 +1,13 @@
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Environment } from '../../../domain/env.ts';
-import { findProgram, queryVersion, type LabProgram } from '../../../lab/programs.ts';
+import { TargetError } from '../../../domain/errors.ts';
+import {
+  findProgram,
+  programVariable,
+  queryVersion,
+  type LabProgram,
+} from '../../../lab/programs.ts';
 import type { ServerProgram } from '../../../lab/recipe.ts';
 
 export const redisProgram: ServerProgram = {
@@ -22,9 +29,19 @@ export function findRedis(env: Environment): LabProgram | undefined {
  * A shared jemalloc reads the clock while it starts, and libfaketime allocates memory while it
  * starts, so Debian 12's Redis hangs. Preloading the C library replaces jemalloc's `malloc`. That is
  * unsafe from Redis 7.4 on, which also calls jemalloc directly.
+ * @throws {TargetError} `lab-clock-unsupported` if the server would hang
  */
 export async function clockPreloads(env: Environment): Promise<readonly string[]> {
   const program = findRedis(env);
   const version = program && (await redisProgram.version(program));
-  return /^(?:[56]\.|7\.[0-2]\.)/.test(version ?? '') ? ['libc.so.6'] : [];
+  if (/^(?:[56]\.|7\.[0-2]\.)/.test(version ?? '')) return ['libc.so.6'];
+  if (program === undefined || !readFileSync(program.file).includes('libjemalloc.so')) return [];
+  throw new TargetError(
+    `cannot move the clock of ${program.file}: it uses a shared jemalloc, which hangs under libfaketime`,
+    {
+      code: 'lab-clock-unsupported',
+      hint: `set ${programVariable('redis')} to a redis-server that is built from source, or is older than 7.4`,
+      definite: true,
+    },
+  );
 }

@@ -63,7 +63,7 @@ export async function planPostgres(deployment: LabDeployment): Promise<LabPlan> 
         args: ['-c', startScript, program.file, ...settings],
         env: {
           ...program.env,
-          ...provideUserName(program, deployment.folder),
+          ...provideUserName(deployment.env, deployment.folder),
           TZ: 'UTC',
           PGDATA: dataDir,
           INITDB: join(dirname(program.file), 'initdb'),

@@ -1,10 +1,11 @@
 import type { LabRecipe } from '../../../../lab/recipe.ts';
 import { mirrorsPostgres, planPostgres } from './plan.ts';
 import { postgresProgram } from './program.ts';
+import { userNamePrograms } from './user-name.ts';
 
 export const recipe: LabRecipe = {
   id: 'postgres',
-  programs: [postgresProgram],
+  programs: [postgresProgram, ...userNamePrograms()],
   optional: true,
   topologies: { postgres: { members: [1], plan: planPostgres } },
   compose: async () => (await import('./compose.ts')).composeSupport,
