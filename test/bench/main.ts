@@ -1,6 +1,6 @@
 /**
  * `npm run bench`: measures fencepost against a peer, a lower bound or an earlier build in the
- * same run. Results do not pass or fail.
+ * same run. Each target is printed as met or missed, which does not affect the exit code.
  */
 import { appOperations } from './app-operations.ts';
 import { writeFileSync } from 'node:fs';

@@ -3,7 +3,7 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from '
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { globSync } from 'tinyglobby';
-import { compare, type Bench, type Contestant } from './bench.ts';
+import { compare, type Bench, type Contestant, type Goal } from './bench.ts';
 import { fencepost, measure } from './child.ts';
 import { withLab } from './lab.ts';
 
@@ -19,7 +19,7 @@ function lostPrimaries(run: string): number {
   ).length;
 }
 
-const checkoutBench = (name: string, statements: number): Bench => ({
+const checkoutBench = (name: string, statements: number, goal: Goal): Bench => ({
   name,
   about: `run of a checkout with ${statements} statements, beside its lease`,
   async run(options) {
@@ -28,7 +28,7 @@ const checkoutBench = (name: string, statements: number): Bench => ({
     const checkout = readFileSync(join(source, 'checkout.yaml'), 'utf8');
     const subject: Contestant = {
       name: `${statements} statements`,
-      ...(statements === 10 && { goal: { ratio: 2, peakMib: 300 } }),
+      goal,
       async measure(build) {
         writeFileSync(
           file,
@@ -50,8 +50,8 @@ const checkoutBench = (name: string, statements: number): Bench => ({
   },
 });
 
-export const ownStatements = checkoutBench('own-statements', 10);
-export const longStatements = checkoutBench('long-statements', 30);
+export const ownStatements = checkoutBench('own-statements', 10, { ratio: 2, peakMib: 300 });
+export const longStatements = checkoutBench('long-statements', 30, { peakMib: 250 });
 
 export const leasedQueue: Bench = {
   name: 'leased-queue',

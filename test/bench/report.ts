@@ -26,7 +26,7 @@ const besidePeer: readonly Column[] = [
   cpu,
   cpuRatio,
   peak,
-  ['GOAL', (row) => goalWords(row.goal)],
+  ['TARGET', goalWords],
 ];
 
 function besideBuild({ name }: Build): readonly Column[] {
@@ -66,14 +66,24 @@ function memory(mib: number | undefined): string {
   return mib === undefined ? '' : `${mib.toFixed(0)} MiB`;
 }
 
-function goalWords({ ratio, peakMib, ms, addedMs }: Goal): string {
-  const words = [
-    ...(addedMs === undefined ? [] : [`≤ ${duration(addedMs)} more`]),
-    ...(ratio === undefined ? [] : [`≤ ${ratio}`]),
-    ...(ms === undefined ? [] : [`≤ ${duration(ms)}`]),
-    ...(peakMib === undefined ? [] : [`≤ ${peakMib} MiB`]),
+function goalWords({ goal, ...measured }: Row): string {
+  const limitWords: readonly (readonly [keyof Goal, (limit: number) => string])[] = [
+    ['addedMs', (limit) => `${duration(limit)} more`],
+    ['ratio', String],
+    ['ms', duration],
+    ['peakMib', memory],
   ];
-  return words.join(', ');
+  return limitWords
+    .flatMap(([key, words]) => {
+      const limit = goal[key];
+      return limit === undefined ? [] : `≤ ${words(limit)}: ${goalResult(measured[key], limit)}`;
+    })
+    .join(', ');
+}
+
+function goalResult(value: number | undefined, limit: number): string {
+  if (value === undefined || Number.isNaN(value)) return 'not measured';
+  return value <= limit ? 'met' : 'MISSED';
 }
 
 function duration(ms: number | undefined): string {

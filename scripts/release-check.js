@@ -1,0 +1,71 @@
+/** `npm run release-check`: runs the stages that this commit has not passed yet, and prints one table. */
+import fs from 'node:fs';
+import { parseArgs } from 'node:util';
+import { cleanCommit, folder, loadResults, saveResults } from './release-check/results.js';
+import { runStage } from './release-check/stage.js';
+import { toTable } from './release-check/table.js';
+
+const stagesFile = 'test/soak/release-stages.json';
+const usage = 'Usage: npm run release-check -- [STAGE…] [--fresh] [--status]';
+
+/** @param {string} line */
+const say = (line) => process.stdout.write(`${line}\n`);
+
+/** @param {string} message @returns {never} */
+function refuse(message) {
+  process.stderr.write(`${message}\n`);
+  process.exit(2);
+}
+
+function readArguments() {
+  const flag = /** @type {const} */ ({ type: 'boolean' });
+  try {
+    return parseArgs({ options: { fresh: flag, status: flag }, allowPositionals: true });
+  } catch {
+    return refuse(usage);
+  }
+}
+
+const { values: flags, positionals: chosen } = readArguments();
+/** @type {import('./release-check/stage.js').Stage[]} */
+const stages = JSON.parse(fs.readFileSync(stagesFile, 'utf8'));
+const names = stages.map(({ name }) => name);
+const unknown = chosen.find((name) => !names.includes(name));
+if (unknown !== undefined) refuse(`There is no stage "${unknown}". Use: ${names.join(', ')}.`);
+
+const commit = cleanCommit() ?? refuse('The check is for a commit. Commit or remove your changes.');
+const results = loadResults(commit);
+const stop = new AbortController();
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop.abort());
+
+/** @param {import('./release-check/stage.js').Stage} stage */
+async function run(stage) {
+  say(`Running ${stage.name}`);
+  const startedMs = performance.now();
+  const { problems, tests } = await runStage(stage, `${folder}/${stage.name}`, stop.signal);
+  if (stop.signal.aborted) return;
+  if (cleanCommit() !== commit) {
+    say(`The checkout changed during ${stage.name}, so its result does not count.`);
+    stop.abort();
+    return;
+  }
+  const failures = (results.get(stage.name)?.failures ?? 0) + Number(problems.length > 0);
+  results.set(stage.name, { problems, tests, failures, tookMs: performance.now() - startedMs });
+  saveResults(commit, results);
+}
+
+/** @param {string} name */
+const hasPassed = (name) => results.get(name)?.problems.length === 0;
+
+if (!flags.status) {
+  const selected = stages.filter(({ name }) => chosen.length === 0 || chosen.includes(name));
+  if (flags.fresh) for (const { name } of selected) results.delete(name);
+  saveResults(commit, results);
+  for (const stage of selected)
+    if (!hasPassed(stage.name) && !stop.signal.aborted) await run(stage);
+}
+
+for (const name of names)
+  for (const problem of results.get(name)?.problems ?? []) say(`${name}: ${problem}`);
+say(`\nCommit ${commit}\n${toTable(names, results)}`);
+process.exitCode = names.every(hasPassed) && !stop.signal.aborted ? 0 : 1;

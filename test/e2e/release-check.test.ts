@@ -1,0 +1,106 @@
+/** `npm run release-check`, with small stages in a repository of its own. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import { scratchFolder } from './app/harness.ts';
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const stagesFile = 'test/soak/release-stages.json';
+
+/** Notes each run in an ignored file. */
+const stage = (name: string, script = 'true') => ({
+  name,
+  command: ['sh', '-c', `echo ${name} >>build/ran; ${script}`],
+});
+
+function repository(stages: readonly object[]) {
+  const cwd = scratchFolder();
+  const write = (file: string, text: string) => {
+    mkdirSync(dirname(join(cwd, file)), { recursive: true });
+    writeFileSync(join(cwd, file), text);
+  };
+  const git = (...args: string[]) =>
+    execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@example.com', ...args], { cwd });
+  const commit = () => {
+    git('add', '.');
+    git('commit', '--quiet', '--no-gpg-sign', '--message', 'change');
+  };
+  write('.gitignore', 'build\nnode_modules\n');
+  write('build/ran', '');
+  write(stagesFile, JSON.stringify(stages));
+  git('init', '--quiet');
+  commit();
+  const script = join(root, 'scripts/release-check.js');
+  return {
+    cwd,
+    write,
+    commit,
+    check: (...args: string[]) =>
+      spawnSync(process.execPath, [script, ...args], { cwd, encoding: 'utf8' }),
+    ran: () => readFileSync(join(cwd, 'build/ran'), 'utf8').split('\n').filter(Boolean),
+  };
+}
+
+test('it repeats only what has not passed, and shows the second attempt', () => {
+  const { check, ran, write } = repository([stage('a', 'test -f build/fixed'), stage('b')]);
+  const first = check();
+  expect(first.status).toBe(1);
+  expect(first.stdout).toMatch(/^a +FAILED +\d+:\d\d\nb +passed +\d+:\d\d\ntotal +1 of 2 passed/m);
+  write('build/fixed', '');
+  const second = check();
+  expect(second.status).toBe(0);
+  expect(second.stdout).toMatch(/^a +passed on attempt 2 /m);
+  expect(ran()).toEqual(['a', 'b', 'a']);
+  expect(check('--fresh', 'b').status).toBe(0);
+  expect(ran()).toEqual(['a', 'b', 'a', 'b']);
+});
+
+test('results count only for their commit, with no changes on top', () => {
+  const { check, ran, write, commit } = repository([stage('a'), stage('b')]);
+  expect([check('a').status, check().status]).toEqual([1, 0]);
+  write('new.txt', '');
+  expect(check().status).toBe(2);
+  commit();
+  expect(check('--status').stdout).toMatch(/^a +not run\nb +not run$/m);
+  expect(ran()).toEqual(['a', 'b']);
+});
+
+test.each([
+  ['a change of the checkout', 'touch new.txt'],
+  ['an interruption', 'kill -TERM $PPID; exec sleep 600'],
+])('%s ends the check, and the stage has no result', (_, script) => {
+  const { status, stdout } = repository([stage('a'), stage('b', script), stage('c')]).check();
+  expect(status).toBe(1);
+  expect(stdout).toMatch(/^a +passed .*\nb +not run\nc +not run$/m);
+});
+
+test('a stage fails if any of its patterns selects no test', () => {
+  const { cwd, check, write, commit } = repository([
+    { name: 'selected', tests: { small: ['passes'] } },
+    { name: 'skipped', tests: { small: ['passes', 'is skipped'] } },
+    { name: 'empty', tests: {} },
+  ]);
+  symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'));
+  write(
+    'test/vitest.config.ts',
+    "export default { cacheDir: 'build', test: { name: 'soak', globals: true } };",
+  );
+  write(
+    'test/soak/small.test.ts',
+    "test('passes', () => {}); test.skip('is skipped', () => {}); test('fails', () => expect.unreachable());",
+  );
+  commit();
+  const { status, stdout } = check();
+  expect(status).toBe(1);
+  expect(stdout).toContain('no test of small that matches /is skipped/ has run');
+  expect(stdout).toMatch(/^selected +passed +1 .*\nskipped +FAILED .*\nempty +FAILED /m);
+});
+
+test('the stages of this project name files that exist', () => {
+  const stages = JSON.parse(readFileSync(join(root, stagesFile), 'utf8')) as { tests?: object }[];
+  const files = stages.flatMap(({ tests = {} }) => Object.keys(tests));
+  expect(files).not.toEqual([]);
+  expect(files.filter((file) => !existsSync(join(root, `test/soak/${file}.test.ts`)))).toEqual([]);
+});
