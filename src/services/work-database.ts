@@ -50,6 +50,8 @@ export interface WorkDatabase {
   locksTable(sessionIds: readonly number[], hasOpenTransaction: boolean): Promise<boolean>;
   /** Names what these statements can reach that reads a clock which `clockAheadMs` does not move. */
   findFixedClock(statements: readonly string[]): Promise<string | undefined>;
+  /** True only if the server shows that none of these statements can read a clock. Absent if it cannot be asked. */
+  readonly isClockFree?: ((statements: readonly string[]) => Promise<boolean>) | undefined;
   /** How to get a lab server whose whole clock moves, if this one should have had it. */
   readonly clockRemedy?: string;
   /** Moves the clock of the whole server. If present, `clockAheadMs` is ignored. */

@@ -31,8 +31,12 @@ const firstPollMs = 3;
 const lastPollMs = 50;
 /** A database has resolved any deadlock that it can see by then. */
 export const stuckMs = 5000;
-/** Stands for a wait that the database hides. Less than a worker's request timeout. */
-const silenceMs = 700;
+/** If the database hides its waits, a statement fails after this time. Less than a worker's request timeout. */
+const hiddenWaitMs = 700;
+const ownLockWait =
+  'it waits for a lock of a worker that waits too; an external statement must not use rows that its own transaction has locked';
+const hiddenWait =
+  'it has not answered, and this account cannot see whether it waits for a lock; grant PROCESS and, on MySQL, SELECT on performance_schema.*';
 
 export class Interleaver {
   readonly #work: CompiledWork;
@@ -44,8 +48,8 @@ export class Interleaver {
     Job,
     { readonly sessionId: number; readonly answered: Promise<true> }
   >();
-  /** Those that are known to wait, and how that is known. */
-  readonly #blocked = new Map<Job, 'seen' | 'silent'>();
+  /** Those that the database has shown to wait. */
+  readonly #blocked = new Set<Job>();
   readonly #serial = pLimit(1);
   readonly #takeover: Takeover;
   #answers = 0;
@@ -162,9 +166,8 @@ export class Interleaver {
     const answered = job.step(session, this.clockAheadMs, this.#work.retries).then(() => {
       this.#answers += 1;
       this.#inFlight.delete(job);
-      // Any statement can free a lock, but silence takes too long to observe after each.
-      for (const [other, how] of this.#blocked)
-        if (other === job || how === 'seen' || !job.inTransaction) this.#blocked.delete(other);
+      // Any statement can free a lock.
+      this.#blocked.clear();
       return true as const;
     });
     this.#inFlight.set(job, { sessionId: session.id, answered });
@@ -186,14 +189,14 @@ export class Interleaver {
       if (this.#blocked.size === this.#inFlight.size) {
         if (canGoOn) return;
         await this.#breakDeadlock();
-        if (waitedMs > stuckMs) await this.#failBlocked();
+        if (waitedMs > stuckMs) await failJobs([...this.#blocked], ownLockWait);
       }
       if ((await within(Promise.race(answers), pollMs)) === undefined)
-        await this.#findBlocked(canGoOn && waitedMs > silenceMs);
+        await this.#findBlocked(canGoOn && waitedMs > hiddenWaitMs);
     }
   }
 
-  async #findBlocked(isSilent: boolean): Promise<void> {
+  async #findBlocked(isOverdue: boolean): Promise<void> {
     const holderIds = [...this.#jobs.values()].flatMap(({ sessionIds }) => sessionIds);
     const answers = this.#answers;
     for (const [job, { sessionId }] of this.#inFlight) {
@@ -201,8 +204,10 @@ export class Interleaver {
       const isWaiting = await this.#database.isWaiting(sessionId, holderIds);
       // The lock may have been freed since.
       if (answers !== this.#answers) return;
-      if (isWaiting === true) job.noteWait();
-      if (isWaiting ?? isSilent) this.#blocked.set(job, isWaiting === true ? 'seen' : 'silent');
+      if (isWaiting === true) {
+        job.noteWait();
+        this.#blocked.add(job);
+      } else if (isWaiting === undefined && isOverdue) await failJobs([job], hiddenWait);
     }
   }
 
@@ -212,14 +217,9 @@ export class Interleaver {
     this.#brokenAt = this.#answers;
     await breakDeadlock?.([...this.#inFlight.values()].map(({ sessionId }) => sessionId));
   }
+}
 
-  async #failBlocked(): Promise<void> {
-    const jobs = [...this.#blocked.keys()];
-    for (const job of jobs)
-      job.end(
-        'failed',
-        'it waits for a lock of a worker that waits too; an external statement must not use rows that its own transaction has locked',
-      );
-    await Promise.all(jobs.map((job) => job.disconnect()));
-  }
+async function failJobs(jobs: readonly Job[], reason: string): Promise<void> {
+  for (const job of jobs) job.end('failed', reason);
+  await Promise.all(jobs.map((job) => job.disconnect()));
 }

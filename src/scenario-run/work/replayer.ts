@@ -13,6 +13,7 @@ import { KnownOrders } from './known-orders.ts';
 import type { AnyOrder } from './orders.ts';
 import { withProgress } from './progress.ts';
 import { resetData, type OpenWork } from './reset.ts';
+import { SharedReports } from './shared-reports.ts';
 import { takeTurns, type TurnContext } from './turns.ts';
 
 export interface OrderResult {
@@ -39,6 +40,7 @@ export class Replayer {
   readonly #inTurn: LimitFunction;
   readonly #bound: readonly ('fence' | 'attempt')[];
   readonly #known = new Map<string, KnownOrders<OrderResult>>();
+  readonly #reports = new SharedReports();
   readonly #measured = { orders: 0, tookMs: 0 };
   readonly #steady: readonly string[];
   #ongoing: readonly string[] = [];
@@ -178,7 +180,7 @@ export class Replayer {
     const { taken, transient } = await untilAborted(turns, signal, { definite: false }).finally(
       () => interleaver.close(),
     );
-    const { statements } = interleaver;
+    const statements = interleaver.statements.map((one) => this.#reports.share(one));
     const [failure] = statementFailures(statements);
     // The data of work that an error ended says nothing about the order.
     const results = (failure === undefined ? checks.results() : []).filter(

@@ -7,7 +7,14 @@ import type { Scenario } from '../../domain/run/scenario.ts';
 import { allStatements } from '../../domain/run/sql-work.ts';
 import type { CompiledWork } from './compile.ts';
 import { literalTimeProblem } from './literal-times.ts';
-import { operationPairs, upTo, type StatementOrder, type TakeoverTime } from './orders.ts';
+import {
+  isExhaustive,
+  operationPairs,
+  timeless,
+  upTo,
+  type StatementOrder,
+  type TakeoverTime,
+} from './orders.ts';
 import type { PlayOrder } from './replayer.ts';
 import type { OpenWork } from './reset.ts';
 import { isClean, sampleOf, signatureOf, type Sample } from './samples.ts';
@@ -42,6 +49,7 @@ export async function findTakeoverTime(
   play: PlayOrder,
 ): Promise<TakeoverTime> {
   const { work, database } = open;
+  if (await needsNoPauses(open, invariants)) return timeless;
   const fixedClock = await database.findFixedClock([
     ...allStatements(work).map(({ text }) => text),
     ...invariants.flatMap(({ probe }) => (probe?.kind === 'sql' ? probe.query : [])),
@@ -50,6 +58,23 @@ export async function findTakeoverTime(
     ? movedTime(open, play)
     : awaitedTime(open, lock.leaseMs, fixedClock, play));
   return { ...time, problem: time.problem ?? (await literalTimeProblem(work, play)) };
+}
+
+/** Pauses double the orders. Short work gets them anyway, because there they cost little. */
+async function needsNoPauses(
+  { work, database }: OpenWork,
+  invariants: Scenario['invariants'],
+): Promise<boolean> {
+  if (database.isClockFree === undefined || isExhaustive(operationPairs(work), 'overlap'))
+    return false;
+  const probes = invariants.flatMap(({ probe }) => probe ?? []);
+  const queries = probes.flatMap((probe) => (probe.kind === 'sql' ? probe.query : []));
+  // A command or a service may ask the database for the time.
+  if (queries.length < probes.length) return false;
+  const statements = allStatements(work).map(({ parts }) =>
+    parts.map((part) => (typeof part === 'string' ? part : 'NULL')).join(''),
+  );
+  return database.isClockFree([...statements, ...queries]);
 }
 
 async function surveyOf(

@@ -1,11 +1,16 @@
 /** Runs the user's own statements on PostgreSQL. */
 import type { WorkRejection } from '../../../../domain/run/sql-work.ts';
-import { statementTimeoutMs, type WorkSystem } from '../../../../services/work-database.ts';
+import {
+  statementTimeoutMs,
+  type WorkSession,
+  type WorkSystem,
+} from '../../../../services/work-database.ts';
 import { cannotConnect } from '../../client/failures.ts';
 import { clientConfig, openPostgresDatabase } from '../app/app-service.ts';
 import { syntax } from '../app/run-script.ts';
 import { urlForScripts } from '../app/script-database.ts';
 import { DatabaseError } from '../client/connection.ts';
+import { isClockFree } from './clock-free.ts';
 import { findFixedClock, withClockAhead } from './clock.ts';
 import { DeadlockDetector } from './deadlocks.ts';
 import { WorkSessions } from './work-sessions.ts';
@@ -30,6 +35,10 @@ export const workSystem: WorkSystem = {
     const config = { ...clientConfig(new URL(url), tls, statementTimeoutMs), ...settings };
     const deadlocks = new DeadlockDetector(sql);
     const sessions = new WorkSessions(config, sql, deadlocks);
+    const openSession = (): Promise<WorkSession> =>
+      sessions.open().catch((cause: unknown) => {
+        throw cannotConnect('PostgreSQL', endpoint, cause);
+      });
     return {
       async execute(script, signal) {
         // A script may change the settings of new sessions.
@@ -46,12 +55,13 @@ export const workSystem: WorkSystem = {
         return holders.some(({ pid }) => sessionIds.includes(Number(pid)));
       },
       findFixedClock: (statements) => findFixedClock(statements, sql),
+      isClockFree:
+        origin === 'temporary'
+          ? async (statements) => isClockFree(statements, await openSession())
+          : undefined,
       snapshot: async () => data?.snapshot(),
       erase: () => service.erase(),
-      openSession: () =>
-        sessions.open().catch((cause: unknown) => {
-          throw cannotConnect('PostgreSQL', endpoint, cause);
-        }),
+      openSession,
       rejectionOf,
       async close() {
         await sessions.closeIdle();
