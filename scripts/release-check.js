@@ -1,5 +1,6 @@
 /** `npm run release-check`: runs the stages that this commit has not passed yet, and prints one table. */
 import fs from 'node:fs';
+import { performance } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
 import { cleanCommit, folder, loadResults, saveResults } from './release-check/results.js';
 import { runStage } from './release-check/stage.js';

@@ -1,4 +1,4 @@
-/** The application files, trial IDs and run folders of 0.2.0, 0.3.0 and 0.6.0 keep working. */
+/** The application files, trial IDs and run folders of 0.2.0, 0.3.0, 0.6.0 and 0.7.0 keep working. */
 import { readFileSync, symlinkSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
@@ -33,6 +33,7 @@ test.each([
 
 test.each([
   ['worker-run-folder', 'runs/worker/run', 0],
+  ['confirmed-run-folder', 'runs/confirmed', 0],
   ['worker-shards', 'runs/worker-shards', 3],
 ])('%s: report %s keeps its outcome', async (name, folder, code) => {
   const values = /\.(?:outcome|exitCode|code|verdict|faults\[\])$/;
