@@ -155,6 +155,8 @@ export interface TrialFacts {
   readonly maxLeaseMs?: number | undefined;
   /** A breach of the lock client's contract is a violation even if this trial shows no damage. */
   readonly isStrict?: boolean | undefined;
+  /** The test includes `pause`. No rule uses it, but the format has it. */
+  readonly testsPause?: boolean | undefined;
   /** The risks that the file accepts. Absent in older records. */
   readonly tolerate?: readonly AcceptedRisk[] | undefined;
   /** The user named its fault, and only `serial` checks the data. It cannot pass with other data than in a serial run. */

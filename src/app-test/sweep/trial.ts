@@ -92,15 +92,7 @@ function execute(
   const trial = new TrialExecutor(testbed, baseline, { ...options, fault: plan.fault, folder });
   trial.observer = options.observer;
   return trial.run(plan.variant === 'same-process' ? ['A'] : ['A', 'B'], async () => {
-    const lag = new EventLoopLag();
-    const outcome = await play(trial, plan, baseline).finally(() => lag.stop());
-    const facts = {
-      ...completed(recordTrial(trial), outcome),
-      timing: timingOf(baseline, lag.stop()),
-      maxLeaseMs: options.maxLeaseMs,
-      isStrict: options.isStrict,
-      ...demandsOn(fault, baseline, testbed.file),
-    };
+    const { outcome, facts } = await playAndRecord(trial, plan, baseline, options);
     const judged = judgeAgainst(trial.basis, facts, trial);
     const originMs = trial.instances[0]?.startedMs ?? startedMs;
     const observed = {
@@ -141,6 +133,20 @@ function execute(
   });
 }
 
+async function playAndRecord(
+  trial: TrialExecutor,
+  plan: TrialSpec,
+  baseline: Baseline,
+  { maxLeaseMs, isStrict }: TrialOptions,
+): Promise<{ readonly outcome: StrategyResult; readonly facts: TrialFacts }> {
+  const lag = new EventLoopLag();
+  const outcome = await play(trial, plan, baseline).finally(() => lag.stop());
+  const timing = timingOf(baseline, lag.stop());
+  const demands = demandsOn(plan.fault, baseline, trial.testbed.file);
+  const record = completed(recordTrial(trial), outcome);
+  return { outcome, facts: { ...record, timing, maxLeaseMs, isStrict, ...demands } };
+}
+
 function isMirrored(baseline: Baseline, interleaving: FinishedTrial['interleaving']): boolean {
   const mirrored = mirroredPoint(baseline);
   return mirrored !== undefined && interleaving?.coverageAt(mirrored.id)() === true;
@@ -157,11 +163,12 @@ function timingOf(baseline: Baseline, lagMs: number): TrialTiming {
 
 function demandsOn(
   fault: TrialSpec['fault'],
-  { namedFaults }: Baseline,
+  { faults, namedFaults }: Baseline,
   file: Testbed['file'],
-): Pick<TrialFacts, 'tolerate' | 'needsSerialData'> {
+): Pick<TrialFacts, 'testsPause' | 'tolerate' | 'needsSerialData'> {
   const isUnchecked = hasOnlySerial(file) && rulesUnder(serialRules(file), [fault]).length === 0;
   return {
+    testsPause: faults.includes('pause'),
     tolerate: file.tolerate.map(({ invariant, fault }) => ({ invariant, fault })),
     needsSerialData: isUnchecked && namedFaults.includes(fault) && !!testTraitsOf(fault).aborts,
   };

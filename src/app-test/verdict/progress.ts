@@ -47,8 +47,11 @@ function judgeHandover(facts: TrialFacts): InvariantResult {
   if (freedMs === undefined) return unreleasedLock(facts);
   const waiter = waiterOf(facts);
   if (!holder.some(({ guarded }) => guarded)) return {};
-  if (!waitedThroughout(waiter, freedMs, freedMs + wakeUpMs)) return {};
+  return waitedThroughout(waiter, freedMs, freedMs + wakeUpMs) ? missedRelease(freedMs, facts) : {};
+}
 
+function missedRelease(freedMs: number, facts: TrialFacts): InvariantResult {
+  const waiter = waiterOf(facts);
   const { leaseMs = Infinity, workMs = 0 } = facts.timing ?? {};
   const work = waiter.requests.find(({ guarded }) => guarded);
   const waitedMs = (work?.arrivedMs ?? waiter.endedMs ?? 0) - freedMs;

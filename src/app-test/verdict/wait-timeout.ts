@@ -45,7 +45,9 @@ function judgeEndedWait(facts: TrialFacts, timeoutMs: number): InvariantResult {
 function judgeOverdueWait(facts: TrialFacts, timeoutMs: number): InvariantResult {
   const { requests } = waiterOf(facts);
   const askedMs = requests.find(({ contests }) => contests)?.sentMs ?? Infinity;
-  const work = requests.find(({ guarded, lockEffect }) => guarded || lockEffect === 'release');
+  const work = requests.find(
+    ({ guarded, lockEffect }) => guarded === true || lockEffect === 'release',
+  );
   const waitedMs = (work?.atMs ?? 0) - askedMs;
   if (waitedMs < longestWaitMs(timeoutMs))
     return { unreached: 'instance B neither ended in time, nor took the lock after its release' };

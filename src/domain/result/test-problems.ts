@@ -2,7 +2,7 @@
 import { listOf } from '../amount.ts';
 import { testTraitsOf } from '../faults/table.ts';
 import { groupBy } from '../group-by.ts';
-import { unrepeatedTexts, type AppProblem, type ProblemCode } from '../run/app-report.ts';
+import type { AppProblem, ProblemCode } from '../run/app-report.ts';
 import type { PartProgress } from '../run/test-progress.ts';
 import {
   isRequired,
@@ -13,7 +13,7 @@ import {
   trialsOf,
   type TestFacts,
 } from './test-facts.ts';
-import { preventsPass, trialProblem, showsNeedForLock } from './trial.ts';
+import { preventsPass, trialProblem, showsNeedForLock, unrepeatedTexts } from './trial.ts';
 import { untestedFaults } from './untested.ts';
 import { isUnder } from '../run/app-faults.ts';
 

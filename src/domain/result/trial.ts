@@ -1,6 +1,6 @@
 /** What one trial of `test` counts for. */
 import { testTraitsOf } from '../faults/table.ts';
-import type { AppProblem, TrialReport } from '../run/app-report.ts';
+import type { AppProblem, TrialReport, Unrepeated } from '../run/app-report.ts';
 import type { Violation } from '../run/violation.ts';
 import { proofProblem } from './proof.ts';
 
@@ -47,6 +47,13 @@ export function isConfirmed(trial: TrialReport, { cause, alreadySent }: Violatio
   if (trial.expiry !== 'shortened' || cause?.code === 'lease-too-long') return true;
   return trial.unrepeated !== undefined && alreadySent === true;
 }
+
+/** Why a violation was not confirmed. */
+export const unrepeatedTexts: Readonly<Record<Unrepeated, string>> = {
+  'long-lease': 'the lease is too long to wait for',
+  'unknown-lease': 'the length of the lease is unknown',
+  deadline: 'there was no time to wait for the lease before --deadline',
+};
 
 /** The violations that fail the test. */
 export function failures(trials: readonly TrialReport[]): readonly Violation[] {

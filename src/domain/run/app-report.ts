@@ -374,12 +374,6 @@ export function plannedId(id: string): string {
   return id.replace(/:gives-up(?=@|$)|(?::(?:holder|waiter)-[\w-]+)?\+[^@]*/, '');
 }
 
-export const unrepeatedTexts: Readonly<Record<Unrepeated, string>> = {
-  'long-lease': 'the lease is too long to wait for',
-  'unknown-lease': 'the length of the lease is unknown',
-  deadline: 'there was no time to wait for the lease before --deadline',
-};
-
 /** Describes where a fault is injected. */
 export function placeText({ fault, point, timing, variant }: TrialSpec): string {
   const side = fault === 'pause' ? timing && `(idle) ${timing}` : timing;

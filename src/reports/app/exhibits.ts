@@ -1,12 +1,13 @@
 /** One cause of violations with its evidence, as every format shows it. */
 import { amount } from '../../domain/amount.ts';
-import { unrepeatedTexts, type Finding, type ScheduleStep } from '../../domain/run/app-report.ts';
+import { type Finding, type ScheduleStep } from '../../domain/run/app-report.ts';
 import type { AnomalyCode, CodeFrame, Violation } from '../../domain/run/violation.ts';
 import { pairName, raceOf } from '../../domain/run/operation-pairs.ts';
 import { valueName } from '../../domain/run/value-difference.ts';
 import { table, type Table, type TextSpan } from '../model.ts';
 import { formatDuration } from '../../domain/duration.ts';
-import { withInstalledPages } from '../../platform/package-files.ts';
+import { unrepeatedTexts } from '../../domain/result/trial.ts';
+import { packageFile, withInstalledPages } from '../../platform/package-files.ts';
 import { testTraitsOf } from '../../domain/faults/table.ts';
 
 export interface Exhibit {
@@ -126,14 +127,16 @@ export function exhibitAdvice({ main, findings, others }: Exhibit): readonly str
   const [places, columns] = [further(placeOf), further(wrongColumns)];
   return [
     ...new Set([main, ...findings].flatMap(adviceLines)),
-    ...(findings.every(({ isFixGeneral }) => isFixGeneral) ? [withInstalledPages(noCause)] : []),
+    ...(findings.every(({ isFixGeneral }) => isFixGeneral) ? [noCauseText()] : []),
     ...(places === '' ? [] : [`The same cause also violates ${places}.`]),
     ...(columns === '' ? [] : [`In other schedules, it also leaves wrong data in ${columns}.`]),
   ];
 }
 
-const noCause =
-  'The cause was not found. The manual lists the usual ones (docs/reference/fixing-violations.md).';
+function noCauseText(): string {
+  const page = packageFile('docs/reference/fixing-violations.md');
+  return `The cause was not found. The manual lists the usual ones (${page}).`;
+}
 
 /** Without the fields of a JSON value. */
 function wrongColumns({ values = [] }: Finding): readonly string[] {

@@ -107,8 +107,10 @@ describe('a holder that renews, and loses its lock without a fault', () => {
 
 it('warns of a programming error after a fault', () => {
   const { operations, ...rest } = resultOf(intact, [usual, usual], trialMs);
-  const A = operations.A && { ...operations.A, runtimeError: 'TypeError' };
-  const result = { ...rest, operations: { ...operations, A } };
+  const crashed = Object.entries(operations).map(
+    ([name, one]) => [name, { ...one, runtimeError: 'TypeError' }] as const,
+  );
+  const result = { ...rest, operations: Object.fromEntries(crashed) };
   const { outcome, warnings } = judged(intact, { fault: 'error', result });
   expect([outcome, warnings.length]).toEqual(['passed', 1]);
 });
