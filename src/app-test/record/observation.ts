@@ -32,7 +32,7 @@ interface Observations {
   readonly 'stopped-renewing': unknown;
 }
 
-export type Observation<Kind extends keyof Observations = keyof Observations> = {
+export type TrialObservation<Kind extends keyof Observations = keyof Observations> = {
   [One in Kind]: { readonly kind: One } & Observations[One];
 }[Kind];
 

@@ -4,7 +4,7 @@
  */
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import type { RowScope, SessionLockCall, SqlRequestFacts, WriteEffect } from '../../proxy/facts.ts';
-import type { InstanceEnd, Observation, TrialTiming } from './observation.ts';
+import type { InstanceEnd, TrialObservation, TrialTiming } from './observation.ts';
 import type { RunResult } from './result.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type {
@@ -168,7 +168,7 @@ export interface TrialFacts {
   /** It counts only if the ending is `disturbed`. Absent in older records. */
   readonly disturbance?: Disturbance | undefined;
   /** These three are absent in older records. */
-  readonly observation?: Observation | undefined;
+  readonly observation?: TrialObservation | undefined;
   readonly instances?: Readonly<Partial<Record<InstanceName, InstanceEnd>>> | undefined;
   readonly timing?: TrialTiming | undefined;
   /** Each instance waited for a lock of the other, until one of them gave up. */

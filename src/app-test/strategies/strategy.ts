@@ -4,7 +4,7 @@ import type { Interleaving } from '../traffic/interleaving.ts';
 import type { ScheduleEnding } from '../record/trial.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type { PausePoint, TrialReport, TrialSpec } from '../../domain/run/app-report.ts';
-import type { Observation } from '../record/observation.ts';
+import type { TrialObservation } from '../record/observation.ts';
 import type { Action } from '../record/action.ts';
 import type { TrialState } from './state.ts';
 import type { TimingProfile } from '../instance/profile.ts';
@@ -60,7 +60,7 @@ export type Place = Omit<TrialSpec, 'fault'>;
 export interface StrategyResult extends ScheduleEnding {
   /** In addition to that of the actions. A trial passes only with evidence, all of which holds. */
   readonly evidence?: readonly Evidence[];
-  readonly observation?: Observation | undefined;
+  readonly observation?: TrialObservation | undefined;
   readonly exercised?: readonly string[];
   /** The points at which a pair could hold the instance that ran second. */
   readonly pairs?: readonly PausePoint[];

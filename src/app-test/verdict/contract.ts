@@ -9,7 +9,7 @@ import {
   type RecordedViolation,
   type TrialFacts,
 } from '../record/trial.ts';
-import type { InvariantResult } from './invariant-result.ts';
+import type { InvariantJudgement } from './invariant-judgement.ts';
 import { judgeProgress } from './progress.ts';
 import { sentBy } from './waits.ts';
 import type { Reference } from './reference.ts';
@@ -25,7 +25,7 @@ const grantRules: readonly GrantRule[] = [retakenByRenewal, deletedByRenewal, wo
 /** The later grants of a batch repeat the first. */
 const maxGrantsPerInstance = 20;
 
-export function breachesOf(facts: TrialFacts, reference: Reference): readonly InvariantResult[] {
+export function breachesOf(facts: TrialFacts, reference: Reference): readonly InvariantJudgement[] {
   const { lock, renewals } = reference.baseline;
   // The server sees one client for both triggers to a process.
   if (lock !== 'recognized' || facts.oneProcess || facts.ending.disturbed === true) return [];

@@ -3,7 +3,7 @@ import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { OperationRecord, RunResult } from '../record/result.ts';
 import type { TrialFacts } from '../record/trial.ts';
 import { hasFault } from './actual-fault.ts';
-import type { InvariantResult } from './invariant-result.ts';
+import type { InvariantJudgement } from './invariant-judgement.ts';
 import { codeText, isError } from './outcomes.ts';
 import type { Reference } from './reference.ts';
 
@@ -29,7 +29,10 @@ function errorOf({
 }
 
 /** After a fault, an error may be the right answer. */
-export function judgeErrors(facts: TrialFacts, reference: Reference): readonly InvariantResult[] {
+export function judgeErrors(
+  facts: TrialFacts,
+  reference: Reference,
+): readonly InvariantJudgement[] {
   const { result } = facts;
   if (result === undefined) return [];
   if (hasFault(facts)) return programmingErrors(result);
@@ -55,7 +58,7 @@ export function judgeErrors(facts: TrialFacts, reference: Reference): readonly I
   }));
 }
 
-function programmingErrors({ operations }: RunResult): readonly InvariantResult[] {
+function programmingErrors({ operations }: RunResult): readonly InvariantJudgement[] {
   const errors = Object.values(operations).flatMap(({ runtimeError }) => runtimeError ?? []);
   return [...new Set(errors)].map((error) => ({
     warning: `an operation ended with an uncaught ${error} after the fault`,

@@ -22,7 +22,7 @@ import { judgeErrors } from './errors.ts';
 import { mayRunAgain } from './participation.ts';
 import type { Reference } from './reference.ts';
 import { acceptedRisk, undecidedBy, type Guess } from './guess.ts';
-import type { InvariantResult } from './invariant-result.ts';
+import type { InvariantJudgement } from './invariant-judgement.ts';
 import { isLackOfProgress } from './progress.ts';
 import { judgeTimedWait } from './wait-timeout.ts';
 import { judgeRule } from './serial-rule.ts';
@@ -112,7 +112,7 @@ function judgeFacts(
     lock !== 'guessed' || !lockInvariants.includes(invariant);
   const riskOf = ({ invariant }: RecordedViolation): AcceptedRisk | undefined =>
     acceptedRisk(facts.tolerate ?? [], invariant, { actual: facts.fault, planned });
-  const judgements = judgementsOf(facts, reference, reveal).map((one): InvariantResult => {
+  const judgements = judgementsOf(facts, reference, reveal).map((one): InvariantJudgement => {
     const { violation, guess } = one;
     if (violation === undefined || guess === undefined || !isProven(violation.invariant))
       return one;
@@ -156,7 +156,7 @@ function judgeFacts(
 
 function endingOf(
   { ending: { outcome, note, problem } }: TrialFacts,
-  judgements: readonly InvariantResult[],
+  judgements: readonly InvariantJudgement[],
 ): Pick<TrialVerdict, 'outcome' | 'note' | 'problem'> {
   const open = judgements.find((one) => one.problem !== undefined)?.problem;
   if (problem !== undefined) return { outcome, note, problem };
@@ -169,7 +169,7 @@ function judgementsOf(
   facts: TrialFacts,
   reference: Reference,
   reveal: Reveal,
-): readonly InvariantResult[] {
+): readonly InvariantJudgement[] {
   const observed = facts.observed
     .filter((one) => !isLackOfProgress(one))
     .map((violation) => ({ violation }));
@@ -181,7 +181,7 @@ function judgementsOf(
       ? { ...rule, under: [facts.fault] }
       : rule,
   );
-  const ofData: readonly InvariantResult[] = [
+  const ofData: readonly InvariantJudgement[] = [
     ...observed.filter(({ violation }) => violation.kind !== 'lock'),
     ...rules.map((rule) => judgeRule(rule, facts, reference, reveal)),
   ].map((one) => (facts.ending.unfinished === true ? despiteMissingWork(one, facts) : one));
@@ -212,16 +212,16 @@ function judgementsOf(
 
 /** Unfinished work is not damage, but it cannot explain a duplicate. */
 function despiteMissingWork(
-  { violation, guess }: InvariantResult,
+  { violation, guess }: InvariantJudgement,
   { ending }: TrialFacts,
-): InvariantResult {
+): InvariantJudgement {
   if (violation === undefined || violation.kind === 'at-most-once') return { violation, guess };
   const warning = `${violation.invariant} was not satisfied, but the work was unfinished: ${ending.note ?? ''}`;
   return { warning };
 }
 
 /** The program may be correct without its lock. */
-function harmlessBreach({ violation, guess }: InvariantResult): InvariantResult {
+function harmlessBreach({ violation, guess }: InvariantJudgement): InvariantJudgement {
   const warning = `${violation?.detail ?? ''}, but no invariant showed any damage`;
   return guess === undefined ? { breach: violation?.cause, warning } : { warning };
 }
@@ -233,7 +233,7 @@ const leaderless: AppProblem = {
 };
 
 /** A second run repairs a lost update, so it must not follow a write that may have been lost. */
-function judgeReruns(facts: TrialFacts, reference: Reference): InvariantResult {
+function judgeReruns(facts: TrialFacts, reference: Reference): InvariantJudgement {
   const { result, oneProcess, reruns, observed } = facts;
   const repaired = reruns
     .flatMap(({ violated }) => violated)

@@ -9,7 +9,7 @@ import {
 } from '../record/trial.ts';
 import { requestedLeaseMs } from '../record/requested-lease.ts';
 import { lagGuess } from './guess.ts';
-import type { InvariantResult } from './invariant-result.ts';
+import type { InvariantJudgement } from './invariant-judgement.ts';
 import { refusedRenewals } from './renewals.ts';
 
 /** A deadline in the value of a lock is rounded up. */
@@ -39,7 +39,7 @@ export function leaseViolations({
 }
 
 /** A lock that stays behind after an error is a violation if it outlasts the limit, and otherwise advice. */
-export function judgeSkippedRelease(facts: TrialFacts): InvariantResult {
+export function judgeSkippedRelease(facts: TrialFacts): InvariantJudgement {
   const { observation, timing } = facts;
   if (observation?.kind !== 'skipped-release') return {};
   const { lock, after, leftMs, heldMs } = observation;
@@ -60,7 +60,7 @@ export function judgeSkippedRelease(facts: TrialFacts): InvariantResult {
   };
 }
 
-export function judgeOrphanedLock(facts: TrialFacts): InvariantResult {
+export function judgeOrphanedLock(facts: TrialFacts): InvariantJudgement {
   if (facts.observation?.kind !== 'orphaned-lock') return {};
   const { lock, forMs } = facts.observation;
   const detail = `A kept ${lock} alive for ${formatDuration(forMs)} after the lost reply, and neither used nor released it`;
@@ -71,7 +71,7 @@ export function judgeOrphanedLock(facts: TrialFacts): InvariantResult {
 }
 
 /** A mutual wait that ends is no deadlock if both instances then succeed, as after a back-off. */
-export function judgeMutualWait({ mutualWait, instances = {} }: TrialFacts): InvariantResult {
+export function judgeMutualWait({ mutualWait, instances = {} }: TrialFacts): InvariantJudgement {
   if (mutualWait === undefined) return {};
   return Object.values(instances).some(({ failed }) => failed)
     ? { violation: mutualWait }

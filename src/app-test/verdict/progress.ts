@@ -1,10 +1,10 @@
 /** The `progress` invariant: a lock that is no longer needed must reach the instance that waits for it. */
 import { formatDuration } from '../../domain/duration.ts';
 import { otherInstance } from '../../domain/run/app-report.ts';
-import type { Observation } from '../record/observation.ts';
+import type { TrialObservation } from '../record/observation.ts';
 import type { RecordedViolation, TrialFacts } from '../record/trial.ts';
 import { lagGuess, tolerateLine } from './guess.ts';
-import type { InvariantResult } from './invariant-result.ts';
+import type { InvariantJudgement } from './invariant-judgement.ts';
 import { codeText } from './outcomes.ts';
 import type { Reference } from './reference.ts';
 import { lockNameOf, noProgress, sentBy, waitedThroughout, waiterOf } from './waits.ts';
@@ -14,10 +14,13 @@ const wakeUpMs = 2000;
 /** A waiter that leaves a free lock unused for this share of a lease seems to have missed the release. */
 const stalledLeases = 0.8;
 
-export function judgeProgress(facts: TrialFacts, reference: Reference): readonly InvariantResult[] {
+export function judgeProgress(
+  facts: TrialFacts,
+  reference: Reference,
+): readonly InvariantJudgement[] {
   const stored = facts.observed
     .filter(isLackOfProgress)
-    .map((violation): InvariantResult => ({ violation }));
+    .map((violation): InvariantJudgement => ({ violation }));
   const outcome = facts.result?.operations.B?.outcome;
   const endsAsUsual =
     outcome && reference.usual('B').some((one) => codeText(one.outcome) === codeText(outcome));
@@ -32,7 +35,7 @@ export function isLackOfProgress({ kind, invariant, cause }: RecordedViolation):
   return kind === 'lock' && invariant === 'progress' && cause?.code !== 'wrong-wait-timeout';
 }
 
-function judgeObservation(facts: TrialFacts): InvariantResult {
+function judgeObservation(facts: TrialFacts): InvariantJudgement {
   const { observation } = facts;
   if (observation?.kind === 'handover') return judgeHandover(facts);
   if (observation?.kind === 'long-wait') return failureAfterWait(facts);
@@ -41,7 +44,7 @@ function judgeObservation(facts: TrialFacts): InvariantResult {
 }
 
 /** Whether B waited for a free lock: until it gave up, or for about a lease. */
-function judgeHandover(facts: TrialFacts): InvariantResult {
+function judgeHandover(facts: TrialFacts): InvariantJudgement {
   const holder = sentBy('A', facts);
   const freedMs = holder.findLast(({ lockEffect }) => lockEffect === 'release')?.atMs;
   if (freedMs === undefined) return unreleasedLock(facts);
@@ -50,7 +53,7 @@ function judgeHandover(facts: TrialFacts): InvariantResult {
   return waitedThroughout(waiter, freedMs, freedMs + wakeUpMs) ? missedRelease(freedMs, facts) : {};
 }
 
-function missedRelease(freedMs: number, facts: TrialFacts): InvariantResult {
+function missedRelease(freedMs: number, facts: TrialFacts): InvariantJudgement {
   const waiter = waiterOf(facts);
   const { leaseMs = Infinity, workMs = 0 } = facts.timing ?? {};
   const work = waiter.requests.find(({ guarded }) => guarded);
@@ -71,7 +74,7 @@ function missedRelease(freedMs: number, facts: TrialFacts): InvariantResult {
 }
 
 /** A job that means to run once per lease makes the next one give up. This one makes it wait. */
-function unreleasedLock(facts: TrialFacts): InvariantResult {
+function unreleasedLock(facts: TrialFacts): InvariantJudgement {
   const isTaken = sentBy('B', facts).some(({ lockEffect }) => lockEffect === 'acquire');
   if (facts.timing?.outwaitsLock !== true || facts.instances?.A?.failed || !isTaken) return {};
   const lock = lockNameOf(facts);
@@ -82,7 +85,7 @@ function unreleasedLock(facts: TrialFacts): InvariantResult {
   return unlessIntended(violation, 'the job is meant to release its lock', facts);
 }
 
-function failureAfterWait(facts: TrialFacts): InvariantResult {
+function failureAfterWait(facts: TrialFacts): InvariantJudgement {
   const { failed, requests, summary } = waiterOf(facts);
   if (!failed || !requests.some(({ lockEffect }) => lockEffect === 'acquire')) return {};
   const lock = lockNameOf(facts);
@@ -97,15 +100,15 @@ function unlessIntended(
   violation: RecordedViolation,
   claim: string,
   { fault }: TrialFacts,
-): InvariantResult {
+): InvariantJudgement {
   const hint = `Correct the lock client. If it is meant to behave so, add to the file: ${tolerateLine('progress', fault)}`;
   return { violation, guess: { claim, hint } };
 }
 
 function endlessWait(
-  { instance, forMs }: Observation<'endless-wait'>,
+  { instance, forMs }: TrialObservation<'endless-wait'>,
   facts: TrialFacts,
-): InvariantResult {
+): InvariantJudgement {
   const detail = `${instance} had neither begun its work nor given up after ${formatDuration(forMs)}`;
   const text = `${instance} went on waiting for ${lockNameOf(facts)}, although ${otherInstance(instance)} did not hold it.`;
   return {
@@ -115,9 +118,9 @@ function endlessWait(
 }
 
 function keptLock(
-  { instance, lock, forMs }: Observation<'kept-lock'>,
+  { instance, lock, forMs }: TrialObservation<'kept-lock'>,
   facts: TrialFacts,
-): InvariantResult {
+): InvariantJudgement {
   const detail = `${instance} still held ${lock} ${formatDuration(forMs)} after it had answered`;
   const text = `${instance} kept ${lock} alive after its work had ended, so no other instance could get it.`;
   return {

@@ -8,7 +8,7 @@ import { hasFault, staleWorkers } from './actual-fault.ts';
 import type { Reveal } from './differences.ts';
 import { incomparableKeys, keyNames, spacedRunsFor } from './expired-keys.ts';
 import { errorLogs } from './error-logs.ts';
-import type { InvariantResult } from './invariant-result.ts';
+import type { InvariantJudgement } from './invariant-judgement.ts';
 import { notIgnored } from './tables.ts';
 import { endedWritingSession } from './interruptions.ts';
 import type { Reference } from './reference.ts';
@@ -20,11 +20,11 @@ export function judgeRule(
   facts: TrialFacts,
   reference: Reference,
   reveal: Reveal,
-): InvariantResult {
+): InvariantJudgement {
   const { result, oneProcess, fault } = facts;
   if (result?.changes === undefined || !reference.seesWork(rule.ignore)) return {};
   const trial = { result, oneProcess, hasFault: hasFault(facts), stale: staleWorkers(facts) };
-  const compare = (): InvariantResult =>
+  const compare = (): InvariantJudgement =>
     compareLikeWithLike(new SerialCheck(rule, trial, reference), facts, reveal);
   if (isUnder(rule, endedWritingSession(facts) ? 'crash' : fault)) return compare();
   if (facts.needsSerialData !== true) return {};
@@ -45,7 +45,7 @@ function compareLikeWithLike(
   check: SerialCheck,
   facts: TrialFacts,
   reveal: Reveal,
-): InvariantResult {
+): InvariantJudgement {
   const { rule, trial, reference } = check;
   const whole = compareWithSerial(check, facts, reveal);
   if ((whole.violation ?? whole.problem) === undefined) return whole;
@@ -77,10 +77,10 @@ function compareLikeWithLike(
  */
 function compareWithSpaced(
   { rule, trial, reference }: SerialCheck,
-  violated: InvariantResult,
+  violated: InvariantJudgement,
   facts: TrialFacts,
   reveal: Reveal,
-): InvariantResult {
+): InvariantJudgement {
   const spacedRuns = spacedRunsFor(trial.result, reference);
   if (spacedRuns.length === 0) return violated;
   const check = new SerialCheck(rule, { ...trial, spacedRuns }, reference);
@@ -99,7 +99,11 @@ function compareWithSpaced(
   return { ...compared, warning: [compared.warning ?? [], warning].flat() };
 }
 
-function compareWithSerial(check: SerialCheck, facts: TrialFacts, reveal: Reveal): InvariantResult {
+function compareWithSerial(
+  check: SerialCheck,
+  facts: TrialFacts,
+  reveal: Reveal,
+): InvariantJudgement {
   const { rule } = check;
   const verdict = judgeSerial(check);
   const checked = rule.name;

@@ -2,7 +2,7 @@
 import { formatDuration } from '../../domain/duration.ts';
 import type { TrialFacts } from '../record/trial.ts';
 import { lagGuess } from './guess.ts';
-import type { InvariantResult } from './invariant-result.ts';
+import type { InvariantJudgement } from './invariant-judgement.ts';
 import { lastWaitedMs, lockNameOf, noProgress, waiterOf } from './waits.ts';
 
 /** A wait may differ from the timeout by this share, and last for one more back-off. */
@@ -14,14 +14,14 @@ export function longestWaitMs(waitTimeoutMs = 0): number {
 }
 
 /** The timeout is in the user's file, so it must be kept even if no data is damaged. */
-export function judgeTimedWait(facts: TrialFacts): InvariantResult {
+export function judgeTimedWait(facts: TrialFacts): InvariantJudgement {
   const { observation, timing } = facts;
   if (observation?.kind !== 'timed-wait') return {};
   const judge = observation.isOverdue ? judgeOverdueWait : judgeEndedWait;
   return judge(facts, timing?.waitTimeoutMs ?? 0);
 }
 
-function judgeEndedWait(facts: TrialFacts, timeoutMs: number): InvariantResult {
+function judgeEndedWait(facts: TrialFacts, timeoutMs: number): InvariantJudgement {
   const waiter = waiterOf(facts);
   const { requests, endedMs, failed, summary } = waiter;
   const attempt = requests.find(({ contests }) => contests);
@@ -42,7 +42,7 @@ function judgeEndedWait(facts: TrialFacts, timeoutMs: number): InvariantResult {
 }
 
 /** Only its work after the release shows that B was still waiting. */
-function judgeOverdueWait(facts: TrialFacts, timeoutMs: number): InvariantResult {
+function judgeOverdueWait(facts: TrialFacts, timeoutMs: number): InvariantJudgement {
   const { requests } = waiterOf(facts);
   const askedMs = requests.find(({ contests }) => contests)?.sentMs ?? Infinity;
   const work = requests.find(
@@ -57,7 +57,7 @@ function judgeOverdueWait(facts: TrialFacts, timeoutMs: number): InvariantResult
   };
 }
 
-function mistimed(fact: string, facts: TrialFacts, timeoutMs: number): InvariantResult {
+function mistimed(fact: string, facts: TrialFacts, timeoutMs: number): InvariantJudgement {
   const detail = `${fact}, but lock.waitTimeout is ${formatDuration(timeoutMs)}`;
   const text = `B did not keep to its timeout while it waited for ${lockNameOf(facts)}.`;
   return { violation: noProgress(detail, { code: 'wrong-wait-timeout', text }) };

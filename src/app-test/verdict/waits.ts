@@ -8,7 +8,7 @@ import type { RecordedRequest, RecordedViolation, TrialFacts } from '../record/t
 /** A client that has asked this often is polling. */
 const attemptsOfPoller = 4;
 
-export interface Waiter extends InstanceEnd {
+export interface RecordedWaiter extends InstanceEnd {
   readonly requests: readonly RecordedRequest[];
 }
 
@@ -16,7 +16,7 @@ export function sentBy(name: InstanceName, { requests }: TrialFacts): readonly R
   return requests.filter(({ instance, rerun }) => instance === name && rerun !== true);
 }
 
-export function waiterOf(facts: TrialFacts): Waiter {
+export function waiterOf(facts: TrialFacts): RecordedWaiter {
   const end = facts.instances?.B ?? { failed: false, hasSubscribed: false, summary: '' };
   return { ...end, requests: sentBy('B', facts) };
 }
@@ -30,7 +30,7 @@ export function noProgress(detail: string, cause: ViolationCause): RecordedViola
 }
 
 /** The last time at which it was seen to wait. Silence may be a back-off or a slow exit. */
-export function lastWaitedMs(waiter: Waiter): number {
+export function lastWaitedMs(waiter: RecordedWaiter): number {
   const { requests, endedMs = Infinity } = waiter;
   const answersMs = requests
     .filter(({ contests, role }) => contests === true || role === 'lock')
@@ -42,7 +42,7 @@ export function lastWaitedMs(waiter: Waiter): number {
  * Whether it went on waiting from one time to another: it was subscribed, was blocked in the
  * server, or asked again and again.
  */
-export function waitedThroughout(waiter: Waiter, fromMs: number, toMs: number): boolean {
+export function waitedThroughout(waiter: RecordedWaiter, fromMs: number, toMs: number): boolean {
   const { requests } = waiter;
   const attempts = requests.filter(({ contests, arrivedMs }) => contests && arrivedMs > fromMs);
   const isBlocked = requests.some(
@@ -58,7 +58,11 @@ export function waitedThroughout(waiter: Waiter, fromMs: number, toMs: number): 
 }
 
 /** A waiter that has left the queue no longer waits for its watch, whether or not that is open. */
-function subscribedUntilMs({ requests, hasSubscribed, unsubscribedMs = Infinity }: Waiter): number {
+function subscribedUntilMs({
+  requests,
+  hasSubscribed,
+  unsubscribedMs = Infinity,
+}: RecordedWaiter): number {
   if (!hasSubscribed) return -Infinity;
   const last = requests.findLast(({ role }) => role === 'lock');
   return Math.min(unsubscribedMs, last?.lockEffect === 'release' ? last.arrivedMs : Infinity);

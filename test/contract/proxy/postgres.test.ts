@@ -67,7 +67,13 @@ it.each([{ text: 'COMMIT' }, { text: 'END', name: 'end' }])(
     await expect(db.query(commit)).rejects.toMatchObject(failure);
     expect(await rows()).toEqual([]);
     expect(gate.exchanges.slice(1).map(({ reply }) => reply)).toEqual([
-      { text: 'injected error', status: 'rejected', effect: 'wrote-nothing', injected: true },
+      {
+        text: 'injected error',
+        status: 'rejected',
+        effect: 'wrote-nothing',
+        injected: true,
+        isError: true,
+      },
       { text: '0 rows', status: 'rejected', isEmpty: true, effect: 'wrote-nothing', committed: [] },
     ]);
   },

@@ -1,6 +1,6 @@
 /** What the verdict makes of a wait for the lock. */
 import { describe, expect, test } from 'vitest';
-import type { InstanceEnd, Observation } from '../../../src/app-test/record/observation.ts';
+import type { InstanceEnd, TrialObservation } from '../../../src/app-test/record/observation.ts';
 import type { RecordedRequest, TrialFacts } from '../../../src/app-test/record/trial.ts';
 import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
 import { play, point, program, request, trialFacts } from './fake-executor.ts';
@@ -18,7 +18,7 @@ const ended = { failed: false, hasSubscribed: false, summary: '' };
 
 /** A works, and releases the lock at 1 ms. @returns the cause of the violation, or the outcome */
 function judge(
-  observation: Observation,
+  observation: TrialObservation,
   { requests = [], ...B }: Waiter,
   more: Partial<TrialFacts> = {},
 ) {

@@ -4,7 +4,7 @@ import type { ViolationCause } from '../../domain/run/violation.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import type { Guess } from './guess.ts';
 
-export interface InvariantResult {
+export interface InvariantJudgement {
   readonly checked?: string;
   readonly violation?: RecordedViolation | undefined;
   /** Set if the violation rests on something that was inferred. */
