@@ -188,10 +188,11 @@ function withoutLock(write: Write, { record }: Case): Diagnosis | undefined {
     const text = `${instance} wrote without the lock: it took ${first.name} only afterwards.`;
     return found('write-outside-lock', text, first.fromMs);
   }
+  const hasAsked = record.requests.some((one) => one.instance === instance && one.role === 'lock');
   return found(
     'no-lock',
     record.grants.length > 0
-      ? `${instance} wrote without the lock: it never asked for it.`
+      ? `${instance} wrote without the lock: it never ${hasAsked ? 'got' : 'asked for'} it.`
       : `${instance} wrote without asking for a lock that fencepost recognizes.`,
   );
 }

@@ -50,7 +50,8 @@ export function explain(record: TrialRecord, reference?: Reference): Explanation
 /** Nothing has raced. B has merely done the work that the kept lock prevents in every serial run. */
 function diagnoseKeptLock(record: TrialRecord, reference?: Reference): Diagnosis | undefined {
   const { grants, requests, violations, result } = record;
-  const next = grants.find(({ instance }) => instance === 'B');
+  const first = grants.find(({ instance }) => instance === 'A');
+  const next = first && grants.find(({ instance }) => instance === 'B');
   const hasCaller = result?.operations.A?.outcome.kind !== 'none';
   const isKept = reference?.baseline.runs.every((run) => Object.keys(run.operations).length < 2);
   if (!next || !hasCaller || !isKept || !violations.some(({ kind }) => kind === 'serial'))

@@ -7,7 +7,7 @@ import type { TrialFacts } from '../record/trial.ts';
 import { hasFault, staleWorkers } from './actual-fault.ts';
 import type { Reveal } from './differences.ts';
 import { incomparableKeys, keyNames, spacedRunsFor } from './expired-keys.ts';
-import { errorLogs } from './error-logs.ts';
+import { runLogs } from './run-logs.ts';
 import type { InvariantJudgement } from './invariant-judgement.ts';
 import { notIgnored } from './tables.ts';
 import { endedWritingSession } from './interruptions.ts';
@@ -40,7 +40,7 @@ function uncheckedDifference({ name, under }: SerialRule, fault: string): AppPro
   };
 }
 
-/** An expired key, and the log of an injected error, may differ. All other data must equal a serial run. */
+/** An expired key, and the log of an instance that had to stop, may differ. All other data must equal a serial run. */
 function compareLikeWithLike(
   check: SerialCheck,
   facts: TrialFacts,
@@ -49,7 +49,7 @@ function compareLikeWithLike(
   const { rule, trial, reference } = check;
   const whole = compareWithSerial(check, facts, reveal);
   if ((whole.violation ?? whole.problem) === undefined) return whole;
-  const [expired, logs] = [incomparableKeys(trial.result, reference), errorLogs(facts, reference)];
+  const [expired, logs] = [incomparableKeys(trial.result, reference), runLogs(facts, reference)];
   if (expired.length + logs.length === 0) return whole;
   const rest = new SerialCheck(rule, { ...trial, leftOut: [...expired, ...logs] }, reference);
   // A table that has all the work is no log.
@@ -63,7 +63,7 @@ function compareLikeWithLike(
       expired,
       'which had expired. If that is expected, as for a cache, no action is needed',
     ),
-    ...leftOut(logs, 'where an instance logged the error that fencepost gave it'),
+    ...leftOut(logs, 'where an instance logged an error or a busy lock'),
   ];
   return rest.seesWork
     ? { ...compared, warning: [compared.warning ?? [], warning].flat() }

@@ -29,7 +29,7 @@ export interface SerialTrial extends JudgedTrial {
   readonly hasFault: boolean;
   /** These worked after their lease. Many clients then throw at the release, which undoes nothing. */
   readonly stale?: readonly InstanceName[];
-  /** What is not compared: keys whose TTL ran out, and logs of an injected error. */
+  /** What is not compared: keys whose TTL ran out, and logs of an instance that had to stop. */
   readonly leftOut?: readonly TableName[];
   /** Further serial runs that it may equal. */
   readonly spacedRuns?: readonly SerialRun[];

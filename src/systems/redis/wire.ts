@@ -198,7 +198,7 @@ function writeFacts(
   const fields = args.length <= maxArguments && /^hm?set$/.test(command) ? values : undefined;
   return {
     effect: writes ? 'write' : 'read',
-    access: { ...accessOf(keys, writes, fields, /^[lr]push$/.test(command)), readsMore },
+    access: { ...accessOf(keys, writes, fields), readsMore },
     unreported: writes && mayWriteNothing(command, values),
   };
 }

@@ -103,7 +103,9 @@ it.each([
   ['open-after-error', 1, [{ code: 'continued-after-error' }]],
 ])('fails the acquire of a job that keeps its lock: %s', async (variant, exitCode, causes) => {
   const spec = renewingClient(`never-releases throws-when-busy ${variant}`);
-  const { trials, answers } = await expectExit(exitCode, spec, ...noPairs);
+  const { trials, answers, findings } = await expectExit(exitCode, spec, ...noPairs);
+  const ofFault = findings.filter(({ fault }) => fault === 'lock-request');
+  expect(ofFault.map(({ cause }) => cause?.code)).not.toContain('never-released');
   expect(trials.map(({ variant }) => variant)).toContain('holder-error');
   expect(answers?.client.causes).toMatchObject(causes);
 });

@@ -18,7 +18,7 @@ interface Operation {
   exit?: number;
   body?: unknown;
   page?: string;
-  /** `TABLE` or `TABLE.COLUMN`, followed by `?` if its effect is unknown, or `+` if it only adds. */
+  /** `TABLE` or `TABLE.COLUMN`, followed by `?` if its effect is unknown. */
   writes?: readonly string[];
   refusedLock?: boolean;
   path?: string;
@@ -53,17 +53,11 @@ function operation(
   encoder: CellEncoder,
 ): OperationRecord {
   const write = (target: string): RecordedWrite => {
-    const [name = '', column] = target.replace(/[?+]$/, '').split('.');
+    const [name = '', column] = target.replace('?', '').split('.');
     return {
-      ...{ channel: 'db', signature: target.replace(/[?+]$/, ''), count: 1, afterAnswer: false },
+      ...{ channel: 'db', signature: target.replace('?', ''), count: 1, afterAnswer: false },
       effect: target.endsWith('?') ? 'unknown' : 'wrote',
-      objects: [
-        {
-          name,
-          columns: column === undefined ? undefined : [column],
-          onlyAdds: target.endsWith('+'),
-        },
-      ],
+      objects: [{ name, columns: column === undefined ? undefined : [column] }],
       role: name === 'attempt' ? 'before-lock' : 'data',
     };
   };

@@ -22,14 +22,13 @@ export function mayWriteNothing(command: string, values: readonly string[]): boo
 export function accessOf(
   keys: readonly string[],
   writes: boolean,
-  fields: readonly string[] | undefined,
-  onlyAdds: boolean,
+  fields?: readonly string[],
 ): DataAccess {
   const names = [...new Set(keys.map(maskName))];
   const columns = fields?.filter((_, at) => at % 2 === 0).map((one) => maskName(one).toLowerCase());
   return {
     reads: writes ? [] : names,
-    writes: writes ? names.map((name) => ({ name, columns, ...(onlyAdds && { onlyAdds }) })) : [],
+    writes: writes ? names.map((name) => ({ name, columns })) : [],
     opaque: writes && names.length === 0,
   };
 }
