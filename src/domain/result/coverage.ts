@@ -13,8 +13,8 @@ export const coverageColumns = [
   'failover',
 ] as const satisfies readonly Circumstance[];
 
-/** The worst comes first. */
-const marks = ['violated', 'accepted', 'inconclusive', 'held', 'not-tested'] as const;
+/** The worst comes first. `accepted` is a violation that the file tolerates or expects. */
+export const marks = ['violated', 'accepted', 'inconclusive', 'held', 'not-tested'] as const;
 export type CoverageMark = (typeof marks)[number];
 
 export interface CoverageRow {
@@ -45,15 +45,17 @@ function worstMark(cases: readonly Case[], invariant: string, under: Circumstanc
     .flatMap((one) =>
       one.verdicts
         .filter((verdict) => verdict.invariant === invariant)
-        .map((verdict) => markOf(verdict, one)),
+        .map((verdict) => markOf(verdict, one))
+        .map((mark) => (mark === 'held' && one.isPartial ? 'inconclusive' : mark)),
     );
   return marks.find((mark) => found.includes(mark)) ?? 'not-tested';
 }
 
-function markOf(one: CaseVerdict, of: Case): CoverageMark {
+export function markOf(one: CaseVerdict, of: Case): CoverageMark {
   if (isAcceptedViolation(one)) return 'accepted';
   if (one.verdict === 'violated') return 'violated';
   if (one.verdict === 'not-exercised') return 'not-tested';
-  const isProven = !of.isPartial && caseOutcome({ ...of, verdicts: [] }) === 'passed';
+  // Correct data proves nothing if the fault is in doubt.
+  const isProven = caseOutcome({ ...of, verdicts: [] }) === 'passed';
   return one.verdict === 'held' && isProven ? 'held' : 'inconclusive';
 }

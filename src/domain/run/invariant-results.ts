@@ -2,15 +2,13 @@
 import { groupBy } from '../group-by.ts';
 import { resultOfRun } from '../result/of-run.ts';
 import { resultOfTest } from '../result/of-test.ts';
-import { caseOutcome, isAcceptedViolation } from '../result/outcome.ts';
-import type { Case, CaseVerdict, ChaosResult } from '../result/result.ts';
+import { markOf, marks, type CoverageMark } from '../result/coverage.ts';
+import type { Case, ChaosResult } from '../result/result.ts';
 import { isAcceptable } from '../result/trial.ts';
 import type { AppReport } from './app-report.ts';
 import type { RunReport } from './run-report.ts';
 
-/** The worst comes first. `accepted` is a violation that the file tolerates or expects. */
-const marks = ['violated', 'accepted', 'inconclusive', 'held', 'not-tested'] as const;
-export type InvariantMark = (typeof marks)[number];
+export type InvariantMark = CoverageMark;
 
 export interface InvariantResult {
   /** The application or the scenario. */
@@ -121,15 +119,6 @@ function evidenceOf(
     unit: unit ?? 'run',
     isPartial: cases.some(({ isPartial }) => isPartial),
   };
-}
-
-function markOf(verdict: CaseVerdict, of: Case): InvariantMark {
-  if (isAcceptedViolation(verdict)) return 'accepted';
-  if (verdict.verdict === 'violated') return 'violated';
-  if (verdict.verdict === 'not-exercised') return 'not-tested';
-  // Correct data proves nothing if the fault is in doubt.
-  const isProven = caseOutcome({ ...of, verdicts: [] }) === 'passed';
-  return verdict.verdict === 'held' && isProven ? 'held' : 'inconclusive';
 }
 
 /** The team's own invariants, and those built-in checks that did not hold. */
