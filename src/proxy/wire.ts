@@ -59,6 +59,8 @@ export interface WireRequest {
   readonly blocking?: boolean;
   /** It waits until replicas have confirmed the client's writes. */
   readonly awaitsReplicas?: boolean;
+  /** It neither reads nor changes stored data: it publishes a message, or asks about the server. */
+  readonly usesNoData?: boolean;
   /** Database: it only begins or ends a transaction, locks rows, or changes a setting. */
   readonly transactional?: boolean;
   /** It prepares or checks the session: a setting, a catalog query or a health check. */

@@ -214,6 +214,7 @@ function recorded(trial: TrialExecutor, exchange: Exchange): RecordedRequest {
     contests: trial.contests(exchange),
     idle: trial.baseline.idle.has(signature),
     awaitsReplicas: request.awaitsReplicas,
+    usesNoData: request.usesNoData,
   };
 }
 

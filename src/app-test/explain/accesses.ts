@@ -66,6 +66,9 @@ export class Overlaps {
   /** @returns undefined if they use other rows or other columns */
   doubt(a: Access, b: Access): number | undefined {
     if (a.request.channel !== b.request.channel) return undefined;
+    // Two messages have an order, but no read depends on one.
+    if (a.request.usesNoData === true || b.request.usesNoData === true)
+      return [a, b].every(isMessage) ? doubts.sameTable : undefined;
     if (a.object === '' || b.object === '')
       return a.object === b.object ? doubts.sameTable : doubts.throughJoin;
     if (a.object !== b.object || !this.#usesColumns(a, b) || !this.#usesColumns(b, a))
@@ -118,6 +121,10 @@ export class Overlaps {
       this.#changes.filter((table) => objectName(table) === object).flatMap(historiesIn),
     );
   }
+}
+
+function isMessage({ request, writes }: Access): boolean {
+  return writes && request.usesNoData === true;
 }
 
 /** @returns undefined if their conditions do not settle it */

@@ -85,6 +85,8 @@ export interface RecordedRequest {
   /** An instance without work sends it too. */
   readonly idle?: boolean;
   readonly awaitsReplicas?: boolean | undefined;
+  /** It neither reads nor changes stored data, although it may publish a message. */
+  readonly usesNoData?: boolean | undefined;
   /** It belongs to a run after the others had stopped. */
   readonly rerun?: boolean;
 }

@@ -28,6 +28,7 @@ const controlCommands =
 /** A command and its first argument. */
 const setupCommand = /^(?:config get|function (?:load|list)|module list|acl whoami|echo .*)$/s;
 const scriptCall = /^(?:eval|evalsha|fcall)(?:_ro)?$/;
+const datalessCommand = /^(?:s?publish|pubsub|time|info)$/;
 const crossesDatabases = /^(?:move|copy|migrate)$/;
 const namesKeysInOptions = /^(?:sort|georadius)/;
 /** Commands that take one key and any number of values. */
@@ -193,6 +194,7 @@ function decodeCommand(command: string, args: readonly Buffer[], database: numbe
     // `filter` leaves room for 16 more elements.
     tokens: tokens.slice(),
     ...conditionOf(command, tokens),
+    ...(datalessCommand.test(command) && { usesNoData: true }),
     awaitsReplicas: command.startsWith('wait'),
     blocking: command.startsWith('wait') || (known && hasFlag(command, 'blocking')),
   };

@@ -12,6 +12,8 @@ const sessionLock = (action: 'try' | 'wait' | 'release') =>
     apparentLock: action === 'release' ? 'release' : 'use',
   }) as const;
 
+const withoutData = { sql: undefined, objects: [], usesNoData: true } as const;
+
 /**
  * Builds a record from steps such as `A acquire x, A read, B write, B release`. `update` is a write
  * that waits for `commit`.
@@ -41,6 +43,8 @@ function recordOf(steps: string, oneProcess = false) {
       snapshot: () => [begun.set(instance, atMs), add('SELECT', { objects: ['settings'] })],
       read: () => add('SELECT'),
       write: () => add('UPDATE'),
+      count: () => add('PUBSUB', { ...withoutData, writes: false, committedMs: undefined }),
+      publish: () => add('PUBLISH', { ...withoutData, writes: true, committedMs: atMs }),
       update: () => add('UPDATE', { committedMs: undefined }),
       commit: () => {
         for (const one of requests.filter((own) => own.instance === instance && own.writes))
@@ -88,6 +92,9 @@ test.each([
   ['different-locks', 'A lock, A read, B lock longer, B read, B write, B unlock, A write'],
   ['ignored-failed-acquire', 'A try 1, A read, B try 2, B read, B write, A write'],
   ['not-excluded', 'A lock, A read, B lock, B read, B write, B unlock, A write, A unlock'],
+  [undefined, 'A count, B count, B publish, A publish'],
+  [undefined, 'A acquire, A count, A release, B acquire, B publish, B release, A count'],
+  ['write-after-lease', 'A acquire, A read, A expire, B acquire, B write, B release, A publish'],
   [undefined, `A acquire, A read, A write, A release, ${wholeB}`],
   [undefined, `A acquire, A read, A write, A expire, ${wholeB}`],
 ])('%s: %s', (code, steps) => {

@@ -119,3 +119,15 @@ it.each([0, 1, 2])('describes a PUBLISH to %i subscribers like any other', (subs
   const [frame] = codec.fromServer(Buffer.from(`:${subscribers}\r\n`));
   expect(frame?.completed).toMatchObject([[{}, { text: 'ok', status: 'accepted' }]]);
 });
+
+it.each([
+  ['PUBLISH jobs 1', true],
+  ['PUBSUB NUMSUB jobs', true],
+  ['DBSIZE', undefined],
+  ['GET jobs', undefined],
+])('knows whether %s uses no data', (command, usesNoData) => {
+  const codec = new RedisCodec();
+  codec.fromClient(Buffer.from(`${command}\r\n`));
+  const [frame] = codec.fromServer(Buffer.from(':1\r\n'));
+  expect(frame?.completed?.map(([request]) => request.usesNoData)).toEqual([usesNoData]);
+});
