@@ -18,6 +18,7 @@ import {
 import type { PartResult } from './part.ts';
 import type { TestRequest, TestState } from './test-state.ts';
 import { coverageGaps } from './coverage.ts';
+import { idleInvariants } from './idle-invariants.ts';
 import { restartHints } from './speed-hints.ts';
 import { withTestOutcome, type TestEnding } from '../../domain/result/of-test.ts';
 import { lockAnswers } from '../../domain/run/app-answers.ts';
@@ -108,6 +109,7 @@ function* gapsOf(request: TestRequest, state: TestState): Iterable<TestGap> {
   const { file, only, savedData } = request;
   const { plan, runs, serverNotes } = state;
   const { caveats = [], uncompared = [] } = serverNotes ?? {};
+  yield* gapsOfKind('limit', idleInvariantGaps(request, state));
   yield* gapsOfKind('limit', caveats);
   yield* gapsOfKind('method', serialRules(file).length > 0 ? uncompared : []);
   yield* gapsOfKind('limit', plan?.notCovered ?? []);
@@ -124,6 +126,18 @@ function* gapsOf(request: TestRequest, state: TestState): Iterable<TestGap> {
   if (only !== undefined && runs.some(({ scheduler }) => scheduler))
     yield { kind: 'limit', text: restrictionText(only, request) };
   yield* gapsOfKind('limit', [...leftOut(state), ...(savedData?.reuseNotes ?? [])]);
+}
+
+/** Only the runs of all operations show what the program writes. */
+function idleInvariantGaps({ file, only }: TestRequest, state: TestState): readonly string[] {
+  const { plan, runs } = state;
+  const hasEveryRun = runs.length > 0 && runs.every(({ baseline }) => baseline !== undefined);
+  if (only !== undefined || plan?.unsurveyed !== undefined || !hasEveryRun) return [];
+  const violated = runs.flatMap(({ trials }) => trials).flatMap(({ violations }) => violations);
+  return idleInvariants(
+    file.invariants.filter(({ sql }) => violated.every(({ invariant }) => invariant !== sql?.name)),
+    runs.flatMap(({ baseline }) => baseline?.faultFree ?? []),
+  );
 }
 
 function gapsOfPart(
