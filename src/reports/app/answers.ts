@@ -39,8 +39,8 @@ function handlingLine(client: LockAnswer, report: AppReport): TonedText | undefi
   const { findings, problems, origin, progress, trials } = report;
   if (findings.filter(concernsClient).some(isFailure)) return undefined;
   if (client.verdict === 'violated') {
-    const lead = 'a built-in check was violated, which does not fail this test.';
-    return { text: [lead, ...client.causes.map(({ text }) => text)].join(' '), tone: 'warn' };
+    const causes = client.causes.map(({ text }) => text);
+    return { text: [harmlessViolationText(report), ...causes].join(' '), tone: 'warn' };
   }
   if (client.trials === 0) return { text: 'not tested.', tone: 'faint' };
   if (client.verdict !== 'held') return { text: 'inconclusive.', tone: 'warn' };
@@ -51,4 +51,13 @@ function handlingLine(client: LockAnswer, report: AppReport): TonedText | undefi
   return isIncomplete
     ? { text: 'the built-in checks held so far, but not every case was tested.', tone: 'warn' }
     : { text: 'the built-in checks held.', tone: 'good' };
+}
+
+/** Why a violation of a built-in check is no finding of the test. */
+function harmlessViolationText({ trials, confirmations }: AppReport): string {
+  const breached = [...trials, ...confirmations].filter(({ breaches = [] }) => breaches.length > 0);
+  const faults = [...new Set(breached.map(({ fault }) => fault))];
+  return faults.length === 0
+    ? 'the file accepts a violation of a built-in check.'
+    : `a built-in check was violated under ${faults.join(', ')}. That is only a warning, because no invariant showed any damage there.`;
 }

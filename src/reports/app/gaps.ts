@@ -5,12 +5,13 @@ import type { AppReport } from '../../domain/run/app-report.ts';
 import { gapsIn } from '../../domain/run/test-gaps.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
 
-/** Each gap once, the faults first. */
+/** Each gap once. Those that explain a "not tested" in the table come first. */
 export function gapLines(report: AppReport): readonly string[] {
   return [
     ...faultGaps(report),
+    ...invariantGaps(report),
     ...gapsIn(report).flatMap(({ kind, text }) => (kind === 'limit' ? text : [])),
-    ...(report.outcome === 'passed' ? [...invariantGaps(report), ...callerGaps(report)] : []),
+    ...(report.outcome === 'passed' ? callerGaps(report) : []),
   ];
 }
 
@@ -32,13 +33,15 @@ function faultGaps({ skippedFaults, trials }: AppReport): readonly string[] {
   });
 }
 
-function invariantGaps({ verdicts = [], scope, faults }: AppReport): readonly string[] {
+function invariantGaps({ verdicts = [], scope, faults, outcome }: AppReport): readonly string[] {
   const { errorInvariants = [] } = scope ?? {};
   const hasFault = faults.some((fault) => fault !== 'overlap');
   return verdicts.flatMap(({ invariant, builtIn, verdict }) => {
     if (errorInvariants.includes(invariant) && hasFault)
       return `${invariant} is not checked after a fault, when an error can be correct.`;
-    return !builtIn && verdict === 'not-exercised' ? `No trial exercised ${invariant}.` : [];
+    // Any other outcome has a reason of its own for the missing trials.
+    const isUnexplained = outcome === 'passed' && !builtIn && verdict === 'not-exercised';
+    return isUnexplained ? `No trial exercised ${invariant}.` : [];
   });
 }
 

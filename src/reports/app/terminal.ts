@@ -117,7 +117,9 @@ function briefParts(report: AppReport, layout: TerminalLayout): readonly BriefPa
     texts.map((text) => ({ block, lines: [text], countsAs: isPass ? noun : undefined }));
   const spaced = (blocks: readonly Lines[]): Lines =>
     blocks.map((lines, at) => (at === 0 ? lines : ['', ...lines]).join('\n'));
-  const answers = answerLines(report).filter(({ tone }) => isPass || tone === 'warn');
+  const answers = answerLines(report);
+  const cautions = answers.filter(({ tone }) => tone === 'warn');
+  const assurances = isPass ? answers.filter(({ tone }) => tone !== 'warn') : [];
   const hints = [locationHint, tookMs > slowTestMs ? speedHints : []].flat();
   return [
     ...partsOf('headline', [paint.heading(wrap(headline(report, maxLockNames)))]),
@@ -125,11 +127,12 @@ function briefParts(report: AppReport, layout: TerminalLayout): readonly BriefPa
     ...partsOf('findings', spaced(groupBlocks(report, layout, false)), 'accepted risk'),
     ...partsOf('warnings', warningLines(report, layout), 'warning'),
     ...partsOf('matrices', isPass ? [] : spaced(matrixBlocks(report, paint, wrap))),
-    ...partsOf('closing', closingLines(report, answers, layout), 'note'),
+    ...partsOf('closing', tonedLines(cautions, layout), 'note'),
     ...gapLines(report).map((line, at): BriefPart => {
       const countsAs = isPass || at >= minShownGaps ? 'gap' : undefined;
       return { block: 'gaps', lines: [wrap(`  - ${line}`, 4)], countsAs };
     }),
+    ...partsOf('closing', closingLines(report, assurances, layout), 'note'),
     ...partsOf(
       'hints',
       hints.map((hint) => wrap(hint)),
@@ -185,14 +188,19 @@ function warningLines({ problems, trials }: AppReport, { paint, wrap }: Terminal
   ].map((text) => paint.warn(wrap(text)));
 }
 
+function tonedLines(texts: readonly TonedText[], { paint, wrap }: TerminalLayout): Lines {
+  return texts.map(({ text, tone }) => paint[tone](wrap(text)));
+}
+
 function closingLines(
   report: AppReport,
   answers: readonly TonedText[],
-  { paint, wrap }: TerminalLayout,
+  layout: TerminalLayout,
 ): Lines {
+  const { wrap } = layout;
   const servers = serversText(report);
   return [
-    ...answers.map(({ text, tone }) => paint[tone](wrap(text))),
+    ...tonedLines(answers, layout),
     ...(servers === undefined ? [] : [wrap(`Servers: ${servers}`)]),
     ...clusterLines(report).map((line) => wrap(line)),
   ];

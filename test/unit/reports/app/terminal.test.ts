@@ -79,6 +79,16 @@ describe('a pass', () => {
     expect(screenOf(report, true)).toContain('Gap 29 is open.');
   });
 
+  test('names its servers only if every gap has room', () => {
+    const servers = [{ name: 'db', product: 'PostgreSQL', version: '18.1' }];
+    const withGaps = (length: number) => {
+      const notCovered = Array.from({ length }, (_, at) => `Gap ${at} is open.`);
+      return screenOf({ ...pass, servers, notCovered });
+    };
+    expect(withGaps(2)).toContain('Servers: PostgreSQL 18.1');
+    expect(withGaps(30)).not.toContain('Servers');
+  });
+
   test('fits 24 lines with many warnings, and counts those that it leaves out', () => {
     const warnings = Array.from(
       { length: 20 },
@@ -158,6 +168,18 @@ describe('the gaps', () => {
     const skippedFaults = ['waiter', 'slow-holder'].map((fault) => ({ fault, reason: 'too long' }));
     expect(gapLines({ ...base, skippedFaults })).toEqual(['waiter, slow-holder: too long.']);
   });
+
+  test.each(['passed', 'violated'] as const)(
+    'first say why no-errors is not tested under a fault, in a test that has %s',
+    (outcome) => {
+      const scope = { operations: [], callers: 'one', ignored: [], errorInvariants: ['mail'] };
+      const report = { ...reportOf({ pause: [outcome] }), scope, notCovered: ['A gap.'] };
+      expect(gapLines(report as AppReport)).toEqual([
+        expect.stringMatching(/^mail is not checked after a fault/),
+        'A gap.',
+      ]);
+    },
+  );
 
   test('join trials with the same note', () => {
     const missed = { fault: 'waiter', outcome: 'not-reached', note: 'no wait' } as const;
