@@ -117,9 +117,13 @@ export function findingSpan({ cases }: ChaosResult): TonedText | undefined {
 
 /** Statements without a lock service run with no workers, so no fault is injected. */
 function faultsText({ cells }: RunReport): string {
-  return cells.every(({ situation, main }) => situation !== undefined && main?.steps.length === 0)
-    ? 'faults were simulated by the order of statements'
-    : 'every fault took effect';
+  const simulated = cells.filter(
+    ({ situation, main }) => situation !== undefined && main?.steps.length === 0,
+  );
+  if (simulated.length === 0) return 'every fault took effect';
+  if (simulated.length === cells.length) return 'faults were simulated by the order of statements';
+  const names = new Set(simulated.flatMap(({ situation }) => situation?.scenario ?? []));
+  return `the faults of ${listOf([...names])} were simulated; the others took effect`;
 }
 
 function outcomeText(report: RunReport, { cases }: ChaosResult): string {

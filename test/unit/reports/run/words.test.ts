@@ -102,6 +102,8 @@ describe('survivalTable', () => {
     const simulated = { ...report, cells: [ran({ situation })], notApplicable: [] };
     expect(summarySpan(simulated).text).toContain('faults were simulated');
     expect(summarySpan(report).text).toContain('every fault took effect');
+    const mixed = { ...simulated, cells: [...simulated.cells, ran({ scenario: 'b' })] };
+    expect(summarySpan(mixed).text).toContain('the faults of a were simulated; the others took');
   });
 
   test('is omitted for a single scenario', () => {
