@@ -210,8 +210,15 @@ function questionLines(
 ): readonly string[] {
   const word = wordOf(point);
   const head = `${word} ${String(point.number).padStart(2)}  `;
-  const [first = '', ...more] = hang(head + point.question, head.length, columns);
+  const [first = '', ...more] = hang(head + point.question + basisOf(point), head.length, columns);
   return [paint[toneOf(point)](word) + first.slice(word.length), ...more];
+}
+
+/** Tells a point that rests on a signature from one that a test or an audit supports. */
+function basisOf({ state, sources }: PointResult): string {
+  const supporting = sources.filter((one) => one.state === 'ok');
+  const isOnlySigned = supporting.length > 0 && supporting.every(({ isAnswer }) => isAnswer);
+  return state === 'answered' && isOnlySigned ? ' (signed, not measured)' : '';
 }
 
 function wordOf(point: PointResult): string {

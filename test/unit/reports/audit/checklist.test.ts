@@ -73,6 +73,18 @@ describe('a checklist', () => {
     ]);
   });
 
+  test('marks a point that only a signature answers', () => {
+    const answer = { source: 'Ana', state: 'ok', text: 'yes', isAnswer: true } as const;
+    const check = { source: 'check R04', state: 'ok', text: 'set' } as const;
+    const points = [[answer], [answer, check]].flatMap((sources) =>
+      report.points.slice(0, 1).map((point) => ({ ...point, sources })),
+    );
+    expect(renderChecklist({ ...report, points }, plainPaint).slice(1, 3)).toEqual([
+      'ok    1  Which one? (signed, not measured)',
+      'ok    1  Which one?',
+    ]);
+  });
+
   test.each(['below-threshold', 'tolerated', 'risk', 'unknown'] as const)(
     'never says ok above the state %s',
     (state) => {
