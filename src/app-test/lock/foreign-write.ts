@@ -14,6 +14,8 @@ export interface ForeignWrite {
   readonly hasEntry: boolean;
   /** Those of both instances on this lock, in order. */
   readonly grants?: readonly InstanceGrant[];
+  /** The requests that found this lock held by someone else. */
+  readonly attempts?: readonly Exchange[];
 }
 
 export function foreignWrite(write: ForeignWrite): RecordedViolation {
@@ -36,15 +38,25 @@ export function foreignWrite(write: ForeignWrite): RecordedViolation {
   };
 }
 
-/** The sender has lost its latest grant without releasing it, and no instance has taken the lock with such a request. */
-function continuesLostGrant({ grants = [], request: write }: ForeignWrite): boolean {
-  const isAlike = ({ signature, request }: Exchange): boolean =>
-    signature === write.signature && request.unconditional === write.request.unconditional;
-  const earlier = grants.filter(({ fromMs }) => fromMs < (write.sentMs ?? 0));
+/**
+ * The sender has lost its latest grant without releasing it and has not asked for the lock again,
+ * and no instance has taken the lock with such a request.
+ */
+function continuesLostGrant({ grants = [], attempts = [], request: write }: ForeignWrite): boolean {
+  const sentMs = write.sentMs ?? 0;
+  const earlier = grants.filter(({ fromMs }) => fromMs < sentMs);
   const latest = earlier.findLast(({ owner }) => owner === write.instance);
   if (latest?.acquiredBy === undefined || latest.releasedBy !== undefined) return false;
-  return (
-    (latest.toMs ?? Infinity) < (write.sentMs ?? 0) &&
-    !earlier.some(({ acquiredBy }) => acquiredBy !== undefined && isAlike(acquiredBy))
+  const { acquiredBy: acquire, fromMs, toMs = Infinity } = latest;
+  const hasRetried = attempts.some(
+    (one) => one.actor === write.actor && (one.sentMs ?? 0) > fromMs && areAlike(one, acquire),
   );
+  const isKnownAcquire = earlier.some(
+    ({ acquiredBy }) => acquiredBy !== undefined && areAlike(acquiredBy, write),
+  );
+  return toMs < sentMs && !hasRetried && !isKnownAcquire;
+}
+
+function areAlike(a: Exchange, b: Exchange): boolean {
+  return a.signature === b.signature && a.request.unconditional === b.request.unconditional;
 }

@@ -100,3 +100,16 @@ it.each([
   await write('A', [entry('A')], ['lock'], 'GETSET');
   expect(tracker.violations).toMatchObject([{ cause: { code } }]);
 });
+
+it.each([
+  ['SETNX', 'acquire-not-atomic'],
+  ['PTTL', 'unchecked-renewal'],
+])('if A has lost the lock and sends %s in vain, its GETSET is an %s', async (attempt, code) => {
+  const { state, tracker, write } = setUp();
+  await write('A', [entry('A', { ttlMs: 1 })], ['lock'], 'SETNX');
+  state.entries = [];
+  await write('B', [entry('B')], ['lock'], 'SETNX');
+  await write('A', [entry('B')], ['lock'], attempt);
+  await write('A', [entry('A')], ['lock'], 'GETSET');
+  expect(tracker.violations).toMatchObject([{ cause: { code } }]);
+});
