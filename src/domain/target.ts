@@ -70,6 +70,8 @@ export interface UrlScheme {
   readonly internal?: true;
   /** Combines the path of the URL with the parts that client options supply. */
   resolvePath?(path: string, parts: PathParts): string | UrlProblem;
+  /** The name by which clients ask for the primary, if the topology has one. */
+  readonly primaryNameOf?: (target: Target) => string;
   /** Applies the rules that are specific to this topology. */
   validate?(target: Target): UrlProblem | undefined;
 }

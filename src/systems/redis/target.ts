@@ -61,6 +61,7 @@ const sentinel: UrlScheme = {
   announcedPort: defaultPort,
   options: ['nat', ...Object.values(sentinelParams)],
   pathPlaceholder: 'PRIMARY_NAME',
+  primaryNameOf,
 };
 
 const cluster: UrlScheme = {

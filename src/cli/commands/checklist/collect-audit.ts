@@ -2,11 +2,13 @@
 import { standingOf, type ServiceEvidence } from '../../../audit/checklist/evidence.ts';
 import { observedLeaseMs } from '../../../audit/checklist/observed.ts';
 import { decidingTracks } from '../../../audit/checklist/tracks.ts';
+import type { GatedService } from '../../../domain/audit/checklist.ts';
 import type { CaseServers } from '../../../domain/result/result.ts';
 import { lockChannel } from '../../../domain/run/app-report.ts';
-import { displayTarget } from '../../../domain/target.ts';
+import { ignoreExpected } from '../../../domain/errors.ts';
+import { displayTarget, type Target } from '../../../domain/target.ts';
 import { isPlainName } from '../../../lab/lab-spec.ts';
-import { targetKinds } from '../../../systems/registry.ts';
+import { parseTarget, targetKinds } from '../../../systems/registry.ts';
 import { planCompose, withCopy } from '../../compose.ts';
 import type { Io } from '../../io.ts';
 import { provenanceOf } from '../../provenance.ts';
@@ -27,9 +29,18 @@ export type CollectingServers = Pick<CaseServers, 'kind' | 'place' | 'target'> &
 };
 
 /** Programs often have the name of their Sentinel primary in their code, so the lab uses it too. */
-function primaryNameIn(url = ''): string | undefined {
-  const [, name = ''] = /^\w+\+sentinel:\/\/[^/]*\/([^/?]+)/.exec(url) ?? [];
+function labPrimaryName(target: Target | undefined): string | undefined {
+  const name = target?.scheme.primaryNameOf?.(target) ?? '';
   return isPlainName(name) ? name : undefined;
+}
+
+/** A saved audit can have a URL that this version does not accept. */
+function targetOf({ target }: GatedService): Target | undefined {
+  try {
+    return target === undefined ? undefined : parseTarget(target);
+  } catch (error) {
+    return ignoreExpected(error);
+  }
 }
 
 /** Adds the profile and the waivers beside the checklist, unless an option or a variable names others. */
@@ -58,8 +69,8 @@ export async function auditChosenServers(
   const { services } = evidence;
   if (options.lab === true || options.compose !== undefined) {
     refuseLiveServerOptions(options);
-    const kind = services[0]?.system;
-    if (kind === undefined)
+    const [service] = services;
+    if (service === undefined)
       throw usage(
         'which-target',
         'the checklist does not name its lock system',
@@ -70,7 +81,7 @@ export async function auditChosenServers(
       io.err(
         'fencepost: the lab is not audited; to audit your lock service, use --target or --context instead of --lab\n',
       );
-    return { kind, place: 'lab', primaryName: primaryNameIn(services[0]?.target) };
+    return { kind: service.system, place: 'lab', primaryName: labPrimaryName(targetOf(service)) };
   }
   const chosen = await namedTarget(options, io);
   const { target } = chosen;
@@ -86,7 +97,7 @@ export async function auditChosenServers(
     );
   }
   await saveAudit(options, evidence, io);
-  return { ...servers, primaryName: primaryNameIn(displayTarget(target)) };
+  return { ...servers, primaryName: labPrimaryName(target) };
 }
 
 async function auditCopy(
