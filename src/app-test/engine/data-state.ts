@@ -80,11 +80,11 @@ export async function readExpired({
   for (const [channel, service] of services) {
     const keys = temporary.includes(service) ? await service.data?.expiries?.read() : undefined;
     if (keys === undefined || keys.length === 0) continue;
-    const locks = exchanges
-      .flatMap((one) => (one.channel === channel ? (one.request.records ?? []) : []))
-      .filter(isLock)
-      .map((record) => store.nameOf(record));
-    const names = keys.filter((key) => !locks.includes(key)).map((key) => maskName(key));
+    const records = new Set(
+      exchanges.flatMap((one) => (one.channel === channel ? (one.request.records ?? []) : [])),
+    );
+    const locks = new Set([...records].filter(isLock).map((record) => store.nameOf(record)));
+    const names = keys.filter((key) => !locks.has(key)).map((key) => maskName(key));
     for (const name of new Set(names)) expired.push({ channel, name });
   }
   return expired.length > 0 ? expired : undefined;

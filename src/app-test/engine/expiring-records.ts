@@ -5,7 +5,6 @@
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { LockStore } from '../../services/services.ts';
 import type { TrialExecutor } from './trial-executor.ts';
-import { maskName } from '../../proxy/mask.ts';
 import { ignoreExpected } from '../../domain/errors.ts';
 import { includesAll } from '../verdict/expired-keys.ts';
 import type { TableName } from '../verdict/tables.ts';
@@ -18,6 +17,7 @@ export interface ExpiryWait {
 }
 
 const expiryPollMs = 250;
+const readsAtOnce = 100;
 
 /** A record with the TTL of the lease is written, and so expires, a little later. */
 const leaseFactor = 1.1;
@@ -38,9 +38,20 @@ export async function hasExpiringRecord(
     const written = writes
       .flatMap((one) => (one.channel === channel ? (one.request.records ?? []) : []))
       .filter((record) => !locks.includes(record));
-    // One key stands for those of a batch, which differ only in their IDs.
-    for (const record of new Map(written.map((one) => [maskName(one), one])).values())
-      if (await expiresWithin(store, record, leftMs * leaseFactor)) return true;
+    if (await anyExpiresWithin(store, [...new Set(written)], leftMs * leaseFactor)) return true;
+  }
+  return false;
+}
+
+async function anyExpiresWithin(
+  store: LockStore,
+  records: readonly string[],
+  timeMs: number,
+): Promise<boolean> {
+  for (let at = 0; at < records.length; at += readsAtOnce) {
+    const batch = records.slice(at, at + readsAtOnce);
+    const results = await Promise.all(batch.map((one) => expiresWithin(store, one, timeMs)));
+    if (results.includes(true)) return true;
   }
   return false;
 }
