@@ -52,7 +52,7 @@ const describingNamespace = wholeWord('stat metric feature flag setting');
 /** Libraries keep their fencing counter in the namespace of their locks. */
 const fenceCounter = /fenc(?:e|ing)[-_:]?(?:token|counter)s?$/i;
 /** `mutex:report:fencing` belongs to the lock `report`, but `mutex:fencing` is a lock. */
-const counterOfLock = /:.+:fencing(?:[-_:]?(?:token|counter))?$/i;
+const counterOfLock = new RegExp(`:.+:(?:fencing$|${fenceCounter.source})`, 'i');
 /** `lock_timeout` and `yarn.lock` describe a lock or a file. */
 const attribute = wholeWord(`reason timeout ttl duration count counter attempt version enabled
   disabled state status mode policy threshold retries retry wait total screen icon battery code pin

@@ -52,5 +52,7 @@ test('a fencing counter key is not a lock name', () => {
   expect(isLockName(stringToText('@simple-redis-mutex:lock-invoice'))).toBe(true);
   expect(isLockName(stringToText('@simple-redis-mutex:fencing-tokens'))).toBe(false);
   expect(isLockName(stringToText('mutex:report:fencing'))).toBe(false);
+  expect(isLockName(stringToText('lock:report:fence-token'))).toBe(false);
+  expect(isLockName(stringToText('lock:map:geofence-counter'))).toBe(true);
   expect(isLockName(stringToText('mutex:fencing'))).toBe(true);
 });
