@@ -97,7 +97,7 @@ describe('cleaning a fair queue', () => {
     await fairQueue();
     const refused = await clean('import:eu', '--execute');
     expect(refused.code).toBe(5);
-    expect(refused.stdout).toMatch(/REFUSED by same-leftovers, name-confirmed/);
+    expect(refused.stdout).toMatch(/REFUSED by guards same-leftovers, name-confirmed/);
     expect(await stage.raw.llen(queue)).toBe(3);
   });
 

@@ -191,7 +191,7 @@ describe('release', () => {
       `Would delete ${a} if its czxid is still ${czxid}, its parent’s czxid is`,
     );
     expect(stdout).toContain('worker-b acquires the lock next (1 waiting)');
-    expect(stdout).toMatch(/REFUSED +owner-connection .*connected from 127\.0\.0\.1:/);
+    expect(stdout).toMatch(/REFUSED .*connected from 127\.0\.0\.1:.*\(guard owner-connection\)/);
     expect(stdout).toMatch(/warning +the holder is not notified: its session remains open/);
     expect(await first.read(a)).toBeDefined();
   });

@@ -90,6 +90,6 @@ export interface RenewalSample {
     | 'gone'
     | 'not-applicable'
     | 'discarded';
-  /** One sentence, such as "TTL fell from 30 s to 11 s without a renewal". */
+  /** One sentence, such as "no renewal in 19s (the TTL counted down from 30s to 11s)". */
   readonly note: string;
 }

@@ -179,23 +179,26 @@ const wordCells = 8;
 /** Passed guards are counted. An informational guard without a finding appears only in JSON. */
 function guardLines(plan: ShownPlan, paint: Paint): readonly string[] {
   const passed = plan.guards.filter(({ state }) => state === 'ok');
-  const others = notableGuards(plan);
-  const width = Math.max(0, ...others.map((guard) => guard.name.length));
   return [
     `  ${paint.good(padCells('ok', wordCells))}  ${passed.length} guards passed (-o json lists them)`,
-    ...others.flatMap((guard) =>
-      hang(guardLine(guard, plan, width, paint), wordCells + width + 6, plan.columns),
+    ...notableGuards(plan).flatMap((guard) =>
+      hang(guardLine(guard, plan, paint), wordCells + 4, plan.columns),
     ),
   ];
 }
 
-function guardLine(guard: ShownGuard, plan: ShownVerdict, width: number, paint: Paint): string {
+function guardLine(guard: ShownGuard, plan: ShownVerdict, paint: Paint): string {
   const reason = plan.overrides.get(guard.name);
   const isAsked = plan.asks === true && plan.refusedBy.some(({ name }) => name === guard.name);
   const state = isAsked ? 'CONFIRM' : stateWords[guard.state];
   const word = padCells(reason === undefined ? state : 'overrode', wordCells);
-  const text = reason === undefined ? guard.text : `${guard.text}; overridden: ${reason}`;
-  return `  ${paint[paints[guard.state]](word)}  ${padCells(guard.name, width)}  ${text}`;
+  const override = reason === undefined ? '' : `; overridden: ${reason}`;
+  return `  ${paint[paints[guard.state]](word)}  ${withGuardName(guard)}${override}`;
+}
+
+/** The name comes last, because it states what the guard requires, and not what it found. */
+export function withGuardName({ name, text }: Pick<ShownGuard, 'name' | 'text'>): string {
+  return `${text} (guard ${name})`;
 }
 
 function verdict(plan: ShownVerdict, paint: Paint): readonly string[] {
@@ -210,7 +213,8 @@ function verdict(plan: ShownVerdict, paint: Paint): readonly string[] {
     if (plan.executing) return hang(paint.good(`Ready to execute on ${plan.server}.`), 2, columns);
     return [`${paint.good('Ready to execute.')} Next:`, `  ${plan.next}`];
   }
-  const refused = hang(paint.bad(`REFUSED by ${namesOf(refusedBy)}.`), 2, columns);
+  const noun = refusedBy.length === 1 ? 'guard' : 'guards';
+  const refused = hang(paint.bad(`REFUSED by ${noun} ${namesOf(refusedBy)}.`), 2, columns);
   const final = finalRefusals(plan);
   if (final.length === 0) {
     return [

@@ -9,7 +9,11 @@ import type { Guard } from '../../../inspect/release/guard.ts';
 import type { ReleasePlan } from '../../../inspect/release/plan.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import { hang } from '../../../platform/terminal/width.ts';
-import { effectLines, unverifiedHeading } from '../../../reports/locks/release-plan.ts';
+import {
+  effectLines,
+  unverifiedHeading,
+  withGuardName,
+} from '../../../reports/locks/release-plan.ts';
 import type { Io } from '../../io.ts';
 import { paintFor } from '../../output.ts';
 import { logWords } from './outcome.ts';
@@ -37,7 +41,7 @@ export function bulkRows(
     ...refused.map(({ detail, refusedBy }): BulkRow => ({
       lock: detail.ref.name,
       outcome: 'refused',
-      reason: refusedBy.map(({ name, text }) => `${name}: ${text}`).join('; '),
+      reason: refusedBy.map(withGuardName).join('; '),
       refusedBy: refusedBy.map(({ name }) => name),
     })),
   ];
@@ -172,7 +176,7 @@ function perGuard(guards: readonly Guard[], describe: (guard: Guard) => string):
   return [...new Set(guards.map(({ name }) => name))].map((name) => {
     const texts = guards.filter((guard) => guard.name === name).map(describe);
     const example = new Set(texts).size > 1 ? 'for example, ' : '';
-    return `  ${name} (${texts.length}): ${example}${texts[0] ?? ''}`;
+    return `  Guard ${name}, ${amount(texts.length, 'lock')}: ${example}${texts[0] ?? ''}`;
   });
 }
 

@@ -56,9 +56,14 @@ function verdict(...refusedBy: readonly ShownGuard[]): string {
   return lines.slice(lines.findIndex((line) => line.startsWith('REFUSED'))).join('\n');
 }
 
+test('a guard says what it found before its name', () => {
+  const renewed: ShownGuard = { ...soft, state: 'refused', text: 'the holder renewed the lock' };
+  expect(planOf([renewed])).toContain('  REFUSED   the holder renewed the lock (guard no-renewal)');
+});
+
 test('a hard refusal suggests no override for the other guards', () => {
   const text = verdict(hard, soft);
-  expect(text).toContain('REFUSED by format-recognised, no-renewal.');
+  expect(text).toContain('REFUSED by guards format-recognised, no-renewal.');
   expect(text).toContain('Cannot be overridden: format-recognised.');
   expect(text).toContain('format-recognised: leave --hold out');
   expect(text).not.toContain('--override');
