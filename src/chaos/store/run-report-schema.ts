@@ -205,6 +205,7 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
       outcome,
       problems: z.array(z.string()),
       reasons: reasons.optional(),
+      errorCode: z.string().optional(),
       main: maybeArm,
       controls: z.array(
         z.object({

@@ -175,6 +175,8 @@ export interface CellReport {
   readonly problems: readonly string[];
   /** Empty unless the outcome is `inconclusive`. Absent in older reports. */
   readonly reasons?: readonly ReasonCode[] | undefined;
+  /** The code of the error that kept it from running, such as `lab-clock-unsupported`. */
+  readonly errorCode?: string | undefined;
   readonly main?: ExecutionReport | undefined;
   readonly controls: readonly ControlReport[];
 }

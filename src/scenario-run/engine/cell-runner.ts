@@ -1,7 +1,13 @@
 /** Runs each cell with its controls and retries, at most three executions at a time. */
 import { setTimeout as delay } from 'node:timers/promises';
 import pLimit, { type LimitFunction } from 'p-limit';
-import { Interrupted, PermissionError, TargetError, expectedError } from '../../domain/errors.ts';
+import {
+  FencepostError,
+  Interrupted,
+  PermissionError,
+  TargetError,
+  expectedError,
+} from '../../domain/errors.ts';
 import type {
   ExecutionReport,
   CellReport,
@@ -362,12 +368,9 @@ export class CellRunner {
       return this.#without(cell, deployment, earlyEnd.outcome, earlyEnd.problem);
     const unreachable = error instanceof TargetError || error instanceof PermissionError;
     if (!unreachable && !isInputError(error)) throw error;
-    return this.#without(
-      cell,
-      deployment,
-      unreachable ? 'unreachable' : 'inconclusive',
-      whyNot(error),
-    );
+    const outcome = unreachable ? 'unreachable' : 'inconclusive';
+    const errorCode = error instanceof FencepostError ? error.code : undefined;
+    return { ...this.#without(cell, deployment, outcome, whyNot(error)), errorCode };
   }
 
   #without(

@@ -172,7 +172,9 @@ describe.concurrent.each(releases)('Debian $version', ({ version, name, movesRed
       test('clock: server-clock-forward is refused', async () => {
         const { code, cells, problems } = await runInLab(debian, user, 'server-clock-forward');
         expect(code, problems).toBe(4);
-        expect(cells).toMatchObject([{ outcome: 'unreachable' }]);
+        expect(cells).toMatchObject([
+          { outcome: 'unreachable', errorCode: 'lab-clock-unsupported' },
+        ]);
         expect(problems).toMatch(/jemalloc.*FENCEPOST_LAB_REDIS/);
       });
     }
