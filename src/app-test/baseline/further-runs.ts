@@ -58,8 +58,8 @@ export function serialSettings(
 
 export class FurtherRuns {
   secondStart: SecondStart = 'on-demand';
-  /** The counters from which the first runs have drawn. */
   #spacedCount = 0;
+  /** The counters from which the first runs have drawn. */
   readonly #counters = new Map<string, Counter>();
   /** What the first run in each order did, by its first instance. */
   readonly #paths = new Map<InstanceName, string>();
