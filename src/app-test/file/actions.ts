@@ -29,7 +29,7 @@ export const action = oneOf(
     http: text.optional().describe('A request, such as "POST /orders", or a URL.'),
     method: z
       .string()
-      .regex(/^[a-z]+$/i, 'write an HTTP method, such as POST')
+      .regex(/^[A-Za-z]+$/, 'write an HTTP method, such as POST')
       .default('GET'),
     headers,
     body: body.optional(),

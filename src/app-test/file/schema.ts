@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { allFaults } from '../../domain/run/app-faults.ts';
 import { builtInInvariants, type InvariantVerdict } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
-import { jsonSchemaOf } from '../../platform/files/json-schema.ts';
+import { jsonSchemaOf, subschemaOf } from '../../platform/files/json-schema.ts';
 import { durationShape, waitShape } from '../../platform/files/shapes.ts';
 import type { AppSystems } from '../../services/services.ts';
 import { appFaultNames, defaultAppFaults } from '../../domain/faults/table.ts';
@@ -90,7 +90,7 @@ const invariant = z.strictObject({
       request: z
         .string()
         .regex(
-          /^[a-z]+ +\/[^\s?]*$/i,
+          /^[A-Za-z]+ +\/[^\s?]*$/,
           'write a method and a path without a query, such as POST /send',
         )
         .optional()
@@ -341,14 +341,12 @@ export function invariantsOf({
 
 export function appJsonSchema(systems: AppSystems): object {
   const one = { $ref: '#/definitions/action' };
-  const { $schema, ...fields } = z.toJSONSchema(action, { io: 'input', target: 'draft-7' });
   const spellings = new Map<z.ZodType, z.core.JSONSchema.BaseSchema[]>([
     [action, [one]],
     [actions, [one, { type: 'array', minItems: 1, items: one }]],
   ]);
   return {
     ...jsonSchemaOf('fencepost application file', appShape(systems), spellings),
-    $schema,
-    definitions: { action: { anyOf: [{ type: 'string' }, fields] } },
+    definitions: { action: { anyOf: [{ type: 'string' }, subschemaOf(action)] } },
   };
 }

@@ -2,12 +2,15 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatted } from '../../helpers/formatted.ts';
+import { Ajv } from 'ajv';
 import { expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { readAppFile } from '../../../src/app-test/file/read.ts';
 import { appJsonSchema } from '../../../src/app-test/file/schema.ts';
 import { expandCommand } from '../../../src/app-test/file/templates.ts';
 import { createRedactor } from '../../../src/app-test/testbed/redactor.ts';
 import { scratchFolder } from '../../e2e/app/harness.ts';
+import { filesBelow } from '../../helpers/declarations.ts';
 import { appSystems } from '../../../src/systems/registry.ts';
 
 const systems = await appSystems();
@@ -80,6 +83,17 @@ it.each(['${db.url}', '"${db.url}"', "'${db.url}'"])(
 it('ships the current JSON Schema', async () => {
   const text = await formatted('schema.json', JSON.stringify(appJsonSchema(systems)));
   await expect(text).toMatchFileSnapshot('../../../scenarios/apps/app.schema.json');
+});
+
+it('has a JSON Schema that accepts the shipped examples, and a method in capitals', () => {
+  const validate = new Ajv({ strict: false }).compile(appJsonSchema(systems));
+  const examples = [...filesBelow('scenarios/apps', /\.yaml$/).values()].filter((text) =>
+    /^app:/m.test(text),
+  );
+  expect(examples).not.toEqual([]);
+  const posting = valid.replace('app:', 'app:\n  trigger: { http: /orders, method: POST }');
+  for (const text of [...examples, posting])
+    expect(validate(parse(text)) || validate.errors, text).toBe(true);
 });
 
 it('passes unquoted values as they are typed', () => {
