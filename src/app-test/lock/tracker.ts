@@ -45,8 +45,7 @@ export class LockTracker {
   /** The request that created an entry, by owner and record. */
   readonly #creators = new Map<string, Exchange>();
   readonly #blocking = new Set<Exchange>();
-  /** The requests that have a `busyRecord`. */
-  readonly #attempts: Exchange[] = [];
+  readonly #busyRequests: Exchange[] = [];
   readonly #commits: CommitLog | undefined;
   /** The records of the lock in which an instance has an entry. */
   readonly #followed = new Set<string>();
@@ -265,7 +264,7 @@ export class LockTracker {
     exchange.busyRecord = held.find(
       ({ record }) => addresses(record) && !own.includes(record),
     )?.record;
-    if (exchange.busyRecord !== undefined) this.#attempts.push(exchange);
+    if (exchange.busyRecord !== undefined) this.#busyRequests.push(exchange);
   }
 
   async #readBefore(named: readonly string[]): Promise<readonly string[]> {
@@ -394,7 +393,7 @@ export class LockTracker {
     const request = leaseWriteOf(cause) ?? cause;
     const lock = this.#store.nameOf(record);
     const grants = this.grants.filter((one) => one.record === record);
-    const attempts = this.#attempts.filter(({ busyRecord }) => busyRecord === record);
+    const attempts = this.#busyRequests.filter(({ busyRecord }) => busyRecord === record);
     const write = { request, owner, lock, effect, hasEntry, grants, attempts };
     this.violations.push(foreignWrite(write));
   }

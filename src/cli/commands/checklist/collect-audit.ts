@@ -39,7 +39,8 @@ function targetOf({ target }: GatedService): Target | undefined {
   try {
     return target === undefined ? undefined : parseTarget(target);
   } catch (error) {
-    return ignoreExpected(error);
+    ignoreExpected(error);
+    return undefined;
   }
 }
 
