@@ -28,7 +28,7 @@ export function trackResult(track: CaseTrack, rule: PointRule = {}): SourceResul
       ...head,
       ...failure,
       runId: track.result.runId,
-      ...(track.hasChanged && repetitionOf(track)),
+      ...(track.hasChanged && { isOfEarlierBuild: true, ...repetitionOf(track) }),
     };
   const open = track.outdated ?? whyOpen(track);
   if (open === undefined) return { ...head, ...conclusionOf(track, rule) };

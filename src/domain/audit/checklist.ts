@@ -111,6 +111,8 @@ export interface SourceResult {
   readonly isAnswer?: true;
   /** The run whose report shows the violation. */
   readonly runId?: string;
+  /** The code has changed since that run. */
+  readonly isOfEarlierBuild?: boolean;
 }
 
 export interface PointResult {

@@ -225,12 +225,12 @@ export function hasOpenRisk(point: PointResult): boolean {
   );
 }
 
-/** A failure stands until the changed code has passed that test. Only a failure of changed code asks for a repetition. */
+/** A failure stands until the changed code has passed that test. */
 function earlierBuildNote(points: ChecklistReport['points']): string {
   const failures = points
     .flatMap(({ sources }) => sources)
     .filter(({ state, runId }) => state === 'contradicted' && runId !== undefined);
-  return failures.length > 0 && failures.every((one) => (one.need ?? one.serverFault) !== undefined)
+  return failures.length > 0 && failures.every((one) => one.isOfEarlierBuild === true)
     ? ' (in an earlier build; this one has not finished that test)'
     : '';
 }

@@ -81,8 +81,8 @@ async function serverFlags(
     .flatMap(({ sources }) => sources);
   // `--collect` does not test a program further while a violation of its current code stands.
   const isViolated = open.some(
-    ({ state, runId, need, serverFault }) =>
-      state === 'contradicted' && runId !== undefined && (need ?? serverFault) === undefined,
+    ({ state, runId, isOfEarlierBuild }) =>
+      state === 'contradicted' && runId !== undefined && isOfEarlierBuild !== true,
   );
   const needs = open
     .flatMap(({ need }) => need?.kind ?? [])

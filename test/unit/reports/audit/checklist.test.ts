@@ -171,12 +171,12 @@ describe('a checklist', () => {
 
     test.each([
       [{}, false],
-      [{ serverFault: 'partition' }, true],
-    ])('says whether the code has changed since the violation: %o', (repetition, hasChanged) => {
+      [{ isOfEarlierBuild: true }, true],
+    ])('says whether the code has changed since the violation: %o', (build, hasChanged) => {
       const failure = { source: 'test', state: 'contradicted', text: '', runId: 'run' } as const;
       const points = broken.points.map((one) => ({
         ...one,
-        sources: [{ ...failure, ...repetition }],
+        sources: [{ ...failure, ...build }],
       }));
       const text = renderChecklist({ ...broken, points }, plainPaint).join(' ');
       expect(text.includes('in an earlier build')).toBe(hasChanged);
