@@ -9,7 +9,7 @@ import { CustomChecks } from '../resource/scenario-checks.ts';
 import { isDataCheck, withInvariants, workEnv } from './checks.ts';
 import { usesValue } from './compile.ts';
 import { Interleaver, stuckMs } from './interleaver.ts';
-import { KnownOrders } from './known-orders.ts';
+import { KnownOrders, ReadyLog } from './known-orders.ts';
 import type { AnyOrder } from './orders.ts';
 import { withProgress } from './progress.ts';
 import { resetData, type OpenWork } from './reset.ts';
@@ -88,14 +88,11 @@ export class Replayer {
       await resetData(this.#open, signal);
       const sleepMs = waits ? order.elapsedMs : 0;
       const limitMs = performance.now() + sleepMs + stuckMs;
-      const result = await this.#play(order, {
-        sleepMs,
-        signal,
-        onReady: known.noteReady.bind(known),
-      });
+      const readyLog = new ReadyLog();
+      const result = await this.#play(order, { sleepMs, signal, readyLog });
       this.#measured.orders += 1;
       this.#measured.tookMs += performance.now() - startedMs;
-      known.noteResult(result.taken, result);
+      known.add(result, readyLog);
       if (performance.now() > limitMs && order.isMutant !== true) timedOut = result.doubt;
       return result;
     };
@@ -122,7 +119,7 @@ export class Replayer {
       return this.#play(order, {
         sleepMs: waits ? order.elapsedMs : 0,
         signal,
-        onReady: () => undefined,
+        readyLog: new ReadyLog(),
       });
     });
   }
@@ -160,7 +157,7 @@ export class Replayer {
 
   async #play(
     order: AnyOrder,
-    settings: Pick<TurnContext, 'sleepMs' | 'signal' | 'onReady'>,
+    settings: Pick<TurnContext, 'sleepMs' | 'signal' | 'readyLog'>,
   ): Promise<OrderResult> {
     const { work, database } = this.#open;
     const { sleepMs, signal } = settings;

@@ -3,7 +3,7 @@ import { allWork, type Stop, type WorkStatement } from '../../domain/run/sql-wor
 import { sleep } from '../../domain/waiting.ts';
 import type { CustomChecks } from '../resource/scenario-checks.ts';
 import type { Interleaver } from './interleaver.ts';
-import { nextWorker } from './known-orders.ts';
+import { nextWorker, type ReadyLog } from './known-orders.ts';
 import type { AnyOrder, OrderHolder } from './orders.ts';
 
 export interface TurnContext {
@@ -13,7 +13,7 @@ export interface TurnContext {
   readonly steady: readonly string[];
   /** Those of them that only unfinished work can violate, such as a limit on running jobs. */
   readonly ongoing: readonly string[];
-  readonly onReady: (taken: string, workers: string) => void;
+  readonly readyLog: ReadyLog;
   /** The real wait before the second holder begins. */
   readonly sleepMs: number;
   readonly signal: AbortSignal;
@@ -40,7 +40,7 @@ export async function takeTurns(order: AnyOrder, context: TurnContext): Promise<
   for (;;) {
     signal.throwIfAborted();
     const ready = readyWorkers(order, left, interleaver);
-    context.onReady(taken, ready);
+    context.readyLog.note(taken.length, ready);
     const next = nextWorker(left, ready);
     const holder = order.holders.find(({ owner }) => owner === next);
     if (holder === undefined) break;
