@@ -34,6 +34,8 @@ interface Watched {
 export async function takeTurns(order: AnyOrder, context: TurnContext): Promise<TakenTurns> {
   const { interleaver, checks, signal } = context;
   let [taken, left] = ['', order.turns];
+  const turnCounts = new Map<string, number>();
+  const isCheckedDuring = checks.dueAt('during').length > 0;
   let dueAtEnd = checks.dueAt('after');
   let watched: Watched = { atCommit: [], atFinish: [] };
   const damaged: string[] = [];
@@ -45,15 +47,17 @@ export async function takeTurns(order: AnyOrder, context: TurnContext): Promise<
     const holder = order.holders.find(({ owner }) => owner === next);
     if (holder === undefined) break;
     const { owner } = holder;
-    if (new Set(taken).size === 1 && !taken.includes(owner)) {
+    const index = turnCounts.get(owner) ?? 0;
+    if (turnCounts.size === 1 && index === 0) {
       if (order.isBeforeExpiry) dueAtEnd = await checks.satisfied(dueAtEnd);
       await sleep(context.sleepMs, signal);
     }
     if (!taken.endsWith(owner)) watched = await watchedFor(owner, taken, order, context);
     left = left.replace(owner, '');
-    const index = taken.split(owner).length - 1;
     await takeTurn(holder, index, !left.includes(owner), interleaver);
-    damaged.push(...(await checkTurn(holder, index, watched, context)));
+    if (isCheckedDuring || isDue(watched, holder, interleaver))
+      damaged.push(...(await checkTurn(holder, index, watched, context)));
+    turnCounts.set(owner, index + 1);
     taken += owner;
   }
   const lasting = await checks.runNamed(dueAtEnd, 'at the end');
@@ -107,6 +111,14 @@ async function takeTurn(
   const { stops } = holder.operation;
   await interleaver.runTo(holder, stops[index]?.name ?? allWork);
   if (isLast && index + 1 < stops.length) await interleaver.disconnect(holder.owner);
+}
+
+function isDue(
+  { atCommit, atFinish }: Watched,
+  { owner }: OrderHolder,
+  interleaver: Interleaver,
+): boolean {
+  return atCommit.length > 0 || (atFinish.length > 0 && interleaver.stateOf(owner) === 'over');
 }
 
 /** @returns the watched invariants that are violated */
