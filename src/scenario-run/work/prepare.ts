@@ -1,6 +1,7 @@
 /** Before any fault: validates the user's statements on their database, and finds their orders. */
 import type { LimitFunction } from 'p-limit';
 import { ignoreExpected } from '../../domain/errors.ts';
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import type { ControlReport } from '../../domain/run/run-report.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import { allStatements, type StatementReport } from '../../domain/run/sql-work.ts';
@@ -40,7 +41,11 @@ interface Preparation extends Pick<PreparedWork, 'inTurn'> {
   readonly onNote?: (note: string) => void;
 }
 
-/** @throws {InputFileError} if `setup`, a statement or an invariant does not work */
+/**
+ * One replayer serves all steps, so the orders in which the workers take turns run once. They run again only
+ * at another start time, after a second `setup` of the user's database, and with a check after each step.
+ * @throws {InputFileError} if `setup`, a statement or an invariant does not work
+ */
 export async function prepareWork(
   scenario: Scenario,
   opened: OpenWork,
@@ -48,23 +53,34 @@ export async function prepareWork(
 ): Promise<PreparedWork> {
   const { signal, inTurn } = preparation;
   const onNote = (note: string): void => preparation.onNote?.(`${scenario.name}: ${note}`);
+  const replayers = new Map<OpenWork, Replayer>();
+  const replayerOf = (candidate: OpenWork): Replayer =>
+    getOrInsert(replayers, candidate, () => new Replayer(scenario, candidate, inTurn));
   const timed = await withStartTime(opened, scenario, async (candidate) =>
-    signatureOf(await playInTurn(scenario, candidate, preparation)),
+    signatureOf(await playInTurn(replayerOf(candidate), candidate.work, signal)),
   );
-  const followers = await requireValid(scenario, timed, preparation);
+  // Only `setup` resets the user's database, so it must undo the work.
+  if (!timed.temporary)
+    await requireValid(new Replayer(scenario, timed, inTurn), timed, preparation);
+  const replayer = replayerOf(timed);
+  const followers = await requireValid(replayer, timed, preparation);
   const server = await timed.database.describe?.().catch(ignoreExpected);
   if (server?.caveat !== undefined) onNote(server.caveat);
-  const open = await prepareFollowers(scenario, timed, followers, preparation);
-  const { work } = open;
+  // Written steps choose their own first operation.
+  const work =
+    followers.length === 0 || scenario.steps.length > 0
+      ? timed.work
+      : await replayer.series(signal, (play) => withPreludes(timed.work, followers, play));
+  const open = { ...timed, work };
   const dependent = work.operations.flatMap(({ name = '', prelude }) =>
     followers.includes(name) && prelude === undefined ? name : [],
   );
-  const steady = await findSteady(scenario, open, preparation);
-  const replayer = new Replayer(scenario, open, inTurn, steady);
+  const steady = await findSteady(scenario, timed, work, preparation);
   return replayer.series(signal, async (play) => {
     // Outside the control, changed statements run only on a temporary database.
-    if (open.temporary && steady.length > 0)
-      replayer.setOngoing(await findOngoing(open, steady, play));
+    const ongoing =
+      open.temporary && steady.length > 0 ? await findOngoing(open, steady, play) : [];
+    replayer.watch({ steady, ongoing });
     const time = runsOnlyItsSteps(scenario, work)
       ? timeless
       : await findTakeoverTime(open, scenario, play);
@@ -85,57 +101,50 @@ export async function prepareWork(
   });
 }
 
-/** @returns the operations that finish only after another one */
+/**
+ * Each operation must finish on fresh data, or after another, even an unfinished one.
+ * @returns the operations that finish only after another one
+ */
 async function requireValid(
-  scenario: Scenario,
+  replayer: Replayer,
   open: OpenWork,
   { signal, inTurn }: Preparation,
 ): Promise<readonly string[]> {
-  const validate = async (): Promise<readonly string[]> => {
-    const replayer = new Replayer(scenario, open, inTurn);
-    await resetData(open, signal);
-    await untilAborted(requireInvariants(replayer.checks(signal), open.work), signal);
-    return replayer.series(signal, (play) => requireAccepted(open.work, play));
-  };
-  const followers = await validate();
-  // Only `setup` resets the user's database, so it must undo the work.
-  if (!open.temporary) await validate();
-  return followers;
-}
-
-/** Written steps choose their own first operation. */
-async function prepareFollowers(
-  scenario: Scenario,
-  open: OpenWork,
-  followers: readonly string[],
-  { signal, inTurn }: Preparation,
-): Promise<OpenWork> {
-  if (followers.length === 0 || scenario.steps.length > 0) return open;
-  const replayer = new Replayer(scenario, open, inTurn);
-  const work = await replayer.series(signal, (play) => withPreludes(open.work, followers, play));
-  return { ...open, work };
+  const { work } = open;
+  await resetData(open, signal);
+  await untilAborted(requireInvariants(replayer.checks(signal), work), signal);
+  const { rejected, followers } = await replayer.series(signal, (play) => findRejected(work, play));
+  // These orders overlap before the invariants to watch are known, so their results must not be reused.
+  await new Replayer(replayer.scenario, open, inTurn).series(signal, async (play) => {
+    for (const [operation, statement] of rejected)
+      if (!followers.has(operation) && !(await finishesLater(work, operation, play)))
+        throw refusal(statement, work);
+  });
+  return [...rejected.keys()].flatMap(({ name }) => name ?? []);
 }
 
 function playInTurn(
-  scenario: Scenario,
-  open: OpenWork,
-  { signal, inTurn }: Preparation,
+  replayer: Replayer,
+  work: CompiledWork,
+  signal: AbortSignal,
 ): Promise<readonly OrderResult[]> {
-  const orders = operationPairs(open.work).map((holders) => inTurnOrder(holders));
-  return new Replayer(scenario, open, inTurn).series(signal, (play) => playAll(play, orders));
+  const orders = operationPairs(work).map((holders) => inTurnOrder(holders));
+  return replayer.series(signal, (play) => playAll(play, orders));
 }
 
 /** An invariant that unfinished work violates even without a fault describes only the final state. */
 async function findSteady(
   scenario: Scenario,
   open: OpenWork,
-  preparation: Preparation,
+  work: CompiledWork,
+  { signal, inTurn }: Preparation,
 ): Promise<readonly string[]> {
   const names = scenario.invariants
     .filter(({ probe }) => probe?.kind === 'sql' && probe.hasDefaultWhen)
     .map(({ name }) => name);
   if (names.length === 0 || scenario.steps.length > 0) return [];
-  const results = await playInTurn(checkedDuring(scenario, names), open, preparation);
+  const replayer = new Replayer(checkedDuring(scenario, names), open, inTurn);
+  const results = await playInTurn(replayer, work, signal);
   const failures = results
     .flatMap(({ checks }) => checks)
     .filter(({ verdict }) => verdict !== 'held');
@@ -153,11 +162,15 @@ async function requireInvariants(checks: CustomChecks, work: CompiledWork): Prom
   );
 }
 
-/**
- * Each operation must finish on fresh data, or after another, even an unfinished one. Errors of a second holder are left to the orders.
- * @returns those of the second kind
- */
-async function requireAccepted(work: CompiledWork, play: PlayOrder): Promise<readonly string[]> {
+interface Rejections {
+  /** The operations that do not finish on fresh data, each with the statement that ended it. */
+  readonly rejected: ReadonlyMap<CompiledOperation, StatementReport>;
+  /** The operations that finish after another one has finished. */
+  readonly followers: ReadonlySet<CompiledOperation>;
+}
+
+/** Errors of a second holder are left to the orders. */
+async function findRejected(work: CompiledWork, play: PlayOrder): Promise<Rejections> {
   const rejected = new Map<CompiledOperation, StatementReport>();
   const followers = new Set<CompiledOperation>();
   for (const holders of operationPairs(work)) {
@@ -172,10 +185,7 @@ async function requireAccepted(work: CompiledWork, play: PlayOrder): Promise<rea
     if (ofFirst !== undefined) rejected.set(first.operation, ofFirst);
     else if (ofSecond === undefined) followers.add(second.operation);
   }
-  for (const [operation, statement] of rejected)
-    if (!followers.has(operation) && !(await finishesLater(work, operation, play)))
-      throw refusal(statement, work);
-  return [...rejected.keys()].flatMap(({ name }) => name ?? []);
+  return { rejected, followers };
 }
 
 /** A reaper finds a row only after another operation has stalled. */

@@ -33,6 +33,8 @@ export interface OrderResult {
 /** @param waits its time really passes @throws {Interrupted | TargetError | InputFileError} */
 export type PlayOrder = (order: AnyOrder, waits?: boolean) => Promise<OrderResult>;
 
+type WatchedInvariants = Pick<TurnContext, 'steady' | 'ongoing'>;
+
 export class Replayer {
   /** With only the invariants that the database decides. */
   readonly scenario: Scenario;
@@ -42,16 +44,9 @@ export class Replayer {
   readonly #known = new Map<string, KnownOrders<OrderResult>>();
   readonly #reports = new SharedReports();
   readonly #measured = { orders: 0, tookMs: 0 };
-  readonly #steady: readonly string[];
-  #ongoing: readonly string[] = [];
+  #watched: WatchedInvariants = { steady: [], ongoing: [] };
 
-  constructor(
-    scenario: Scenario,
-    open: OpenWork,
-    inTurn: LimitFunction,
-    steady: TurnContext['steady'] = [],
-  ) {
-    this.#steady = steady;
+  constructor(scenario: Scenario, open: OpenWork, inTurn: LimitFunction) {
     this.scenario = withInvariants(scenario, isDataCheck);
     this.#open = open;
     this.#inTurn = inTurn;
@@ -59,8 +54,8 @@ export class Replayer {
   }
 
   /** Call it before any order in which operations overlap, because results are remembered. */
-  setOngoing(invariants: TurnContext['ongoing']): void {
-    this.#ongoing = invariants;
+  watch(invariants: WatchedInvariants): void {
+    this.#watched = invariants;
   }
 
   /**
@@ -167,13 +162,7 @@ export class Replayer {
       elapsedMs: order.elapsedMs - sleepMs,
     });
     const checks = this.checks(signal, interleaver);
-    const turns = takeTurns(order, {
-      ...settings,
-      interleaver,
-      checks,
-      steady: this.#steady,
-      ongoing: this.#ongoing,
-    });
+    const turns = takeTurns(order, { ...settings, ...this.#watched, interleaver, checks });
     const { taken, transient } = await untilAborted(turns, signal, { definite: false }).finally(
       () => interleaver.close(),
     );
