@@ -25,12 +25,28 @@ export class PostgresConnection extends pg.Client {
   }
 
   /**
+   * As `query`, for requests that are sent very often. For a promise, and for `query_timeout`, pg assigns a
+   * function literal to a property. V8 allocates that in its old generation, so the query and its rows
+   * stay in memory until the next full collection.
+   */
+  send<Row extends pg.QueryResultRow = SqlRow>(
+    query: string | pg.QueryConfig | pg.QueryArrayConfig,
+  ): Promise<pg.QueryResult<Row>> {
+    return new Promise((resolve, reject) => {
+      this.query<Row>(query, (error: Error | null | undefined, result) => {
+        if (error) reject(error);
+        else resolve(result);
+      });
+    });
+  }
+
+  /**
    * In pipeline mode, this does not wait for the reply. An error closes the connection and fails the
    * next query, which the server may have run by then.
    */
   async sendAhead(text: string): Promise<void> {
     if (!this.pipeline) {
-      await this.query(text);
+      await this.send(text);
       return;
     }
     const { stream } = this.connection;
@@ -39,7 +55,7 @@ export class PostgresConnection extends pg.Client {
     process.nextTick(() => {
       stream.uncork();
     });
-    this.query(text).catch((error: unknown) => {
+    this.send(text).catch((error: unknown) => {
       stream.destroy(error instanceof Error ? error : undefined);
     });
   }

@@ -8,6 +8,8 @@ import type { DeadlockDetector } from './deadlocks.ts';
 
 const applicationName = 'fencepost worker';
 const advisoryLocks = "SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND granted";
+const sessionFacts =
+  'SELECT pg_backend_pid() AS pid, EXISTS (SELECT FROM pg_trigger WHERE tgdeferrable AND NOT tgisinternal) AS defers';
 
 interface WorkerConnection {
   readonly client: PostgresConnection;
@@ -17,14 +19,22 @@ interface WorkerConnection {
 
 export class WorkSessions {
   readonly #config: ClientConfig;
+  readonly #timeoutMs: number;
   readonly #sql: SqlAccess;
   readonly #deadlocks: DeadlockDetector;
   readonly #idle: WorkerConnection[] = [];
   readonly #typeNames = new Map<number, string>();
 
-  constructor(config: ClientConfig, sql: SqlAccess, deadlocks: DeadlockDetector) {
+  /** @param timeoutMs replaces `query_timeout`, for the reason given at `PostgresConnection.send` */
+  constructor(
+    config: ClientConfig,
+    timeoutMs: number,
+    sql: SqlAccess,
+    deadlocks: DeadlockDetector,
+  ) {
     this.#deadlocks = deadlocks;
     this.#config = { ...config, application_name: applicationName };
+    this.#timeoutMs = timeoutMs;
     this.#sql = sql;
   }
 
@@ -34,7 +44,7 @@ export class WorkSessions {
     let unanswered = 0;
     const counted = async <T>(request: Promise<T>): Promise<T> => {
       unanswered += 1;
-      const reply = await request.catch(async (error: unknown) => {
+      const reply = await this.#inTime(request).catch(async (error: unknown) => {
         // After a timeout, the statement is still running.
         if (error instanceof DatabaseError) unanswered -= 1;
         throw await this.#deadlocks.errorOf(pid, error);
@@ -46,7 +56,7 @@ export class WorkSessions {
     let transaction: { aheadMs?: number } | undefined;
     const end = (statement: 'COMMIT' | 'ROLLBACK'): Promise<unknown> => {
       transaction = undefined;
-      return counted(client.query(statement));
+      return counted(client.send(statement));
     };
     return {
       id: pid,
@@ -59,7 +69,7 @@ export class WorkSessions {
         return counted(this.#run(client, parts, clockAheadMs, transaction?.aheadMs));
       },
       runDeferred: hasDeferredTriggers
-        ? () => counted(client.query('SET CONSTRAINTS ALL IMMEDIATE'))
+        ? () => counted(client.send('SET CONSTRAINTS ALL IMMEDIATE'))
         : undefined,
       commit: () => end('COMMIT'),
       rollback: () => end('ROLLBACK'),
@@ -73,12 +83,25 @@ export class WorkSessions {
     await Promise.all(this.#idle.splice(0).map(({ client }) => client.end()));
   }
 
+  /** After a timeout, the request is still running, so the connection must not be used again. */
+  #inTime<T>(request: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => {
+        reject(new Error('Query read timeout'));
+      }, this.#timeoutMs);
+      request.then(resolve, reject).finally(() => {
+        clearTimeout(timer);
+      });
+    });
+  }
+
   async #connect(): Promise<WorkerConnection> {
     const client = new PostgresConnection(this.#config);
     await client.connect();
-    const { rows } = await client.queryOne(
-      'SELECT pg_backend_pid() AS pid, EXISTS (SELECT FROM pg_trigger WHERE tgdeferrable AND NOT tgisinternal) AS defers',
-    );
+    const { rows } = await this.#inTime(client.queryOne(sessionFacts)).catch((error: unknown) => {
+      client.abort();
+      throw error;
+    });
     return {
       client,
       pid: Number(rows[0]?.['pid']),
@@ -89,11 +112,11 @@ export class WorkSessions {
   async #keep(connection: WorkerConnection): Promise<void> {
     const { client } = connection;
     try {
-      if (client.getTransactionStatus() !== 'I') await client.sendAhead('ROLLBACK');
-      await client.query('DISCARD ALL');
+      if (client.getTransactionStatus() !== 'I') await this.#inTime(client.sendAhead('ROLLBACK'));
+      await this.#inTime(client.send('DISCARD ALL'));
       this.#idle.push(connection);
     } catch {
-      await client.end();
+      client.abort();
     }
   }
 
@@ -117,7 +140,7 @@ export class WorkSessions {
       typeof part === 'string' ? part : `($${values.push(part.value)}::${part.type})`,
     );
     const text = withClockAhead(bound.join(''), clockAheadMs, transactionAheadMs);
-    const { rows, rowCount, fields } = await client.query<(string | null)[]>({
+    const { rows, rowCount, fields } = await client.send<(string | null)[]>({
       text,
       values,
       rowMode: 'array',

@@ -32,9 +32,9 @@ export const workSystem: WorkSystem = {
     const service = await openPostgresDatabase(url, origin);
     const { sql, data, tls, endpoint } = service;
     const settings = origin === 'temporary' ? temporarySettings : {};
-    const config = { ...clientConfig(new URL(url), tls, statementTimeoutMs), ...settings };
+    const config = { ...clientConfig(new URL(url), tls, 0), ...settings };
     const deadlocks = new DeadlockDetector(sql);
-    const sessions = new WorkSessions(config, sql, deadlocks);
+    const sessions = new WorkSessions(config, statementTimeoutMs, sql, deadlocks);
     const openSession = (): Promise<WorkSession> =>
       sessions.open().catch((cause: unknown) => {
         throw cannotConnect('PostgreSQL', endpoint, cause);
