@@ -1,6 +1,14 @@
 /** Reads and writes run folders (plan, histories and report) and the `latest` link. */
 import { randomBytes } from 'node:crypto';
-import { existsSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  openSync,
+  readdirSync,
+  renameSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
 import { parseJson } from '../../domain/json.ts';
@@ -10,10 +18,12 @@ import type { History } from '../../domain/run/event.ts';
 import { failedPath, systemReason, UsageError } from '../../domain/errors.ts';
 import type { RunReport } from '../../domain/run/run-report.ts';
 import type { ServerLog } from '../drivers/driver.ts';
+import { reportPieces } from './report-pieces.ts';
 import { runReportShape } from './run-report-schema.ts';
 import { checkSeal, unsealAppReport, type SealedAppReport } from './run-seal.ts';
 import { readTextSync, writtenByPrograms } from '../../platform/files/bounded-text.ts';
 import { makeFolder } from '../../platform/files/make-folder.ts';
+import { toJsonText } from '../../platform/terminal/json.ts';
 
 /** Returns a new run ID. IDs sort by time. */
 export function newRunId(now: Date): string {
@@ -53,6 +63,18 @@ export function writeRunFile(folder: string, name: string, text: string): void {
   const file = join(folder, name);
   makeFolder(dirname(file));
   writeFileSync(file, text);
+}
+
+/** Writes the `run.json` of a run of scenarios, without its whole text in memory. */
+export function writeRunReport(folder: string, report: RunReport): void {
+  makeFolder(folder);
+  const descriptor = openSync(join(folder, 'run.json'), 'w');
+  try {
+    for (const piece of reportPieces(report, toJsonText)) writeFileSync(descriptor, piece);
+    writeFileSync(descriptor, '\n');
+  } finally {
+    closeSync(descriptor);
+  }
 }
 
 const logBytes = 1024 ** 2;

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { EvidenceLost } from '../../domain/errors.ts';
 import type { AppReport } from '../../domain/run/app-report.ts';
 import type { RunFile, RunReport } from '../../domain/run/run-report.ts';
-import { runReportShape } from './run-report-schema.ts';
+import { reportPieces } from './report-pieces.ts';
 
 /** The files of a run that its report was made from, relative to the run's folder. */
 function filesOf({ cells }: RunReport): readonly string[] {
@@ -87,9 +87,10 @@ function lost(
 
 /** Hashes all fields except the seal, in schema order. */
 function digestOf(report: RunReport): string {
-  return sha256(
-    JSON.stringify(runReportShape.parse({ ...report, seal: undefined }, { jitless: true })),
-  );
+  const hash = createHash('sha256');
+  for (const piece of reportPieces({ ...report, seal: undefined }, JSON.stringify))
+    hash.update(piece);
+  return hash.digest('hex');
 }
 
 export function sha256(bytes: Uint8Array | string): string {

@@ -5,7 +5,12 @@
 import { accessSync, constants, existsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { saveOutputs } from '../../../chaos/store/program-outputs.ts';
-import { pointLatest, writeRunFile, type StoredRun } from '../../../chaos/store/run-folder.ts';
+import {
+  pointLatest,
+  writeRunFile,
+  writeRunReport,
+  type StoredRun,
+} from '../../../chaos/store/run-folder.ts';
 import { sealRun } from '../../../chaos/store/run-seal.ts';
 import { exitCodes, systemReason, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import type { AppReport } from '../../../domain/run/app-report.ts';
@@ -89,8 +94,10 @@ function saveReport(
   const lost = whyLost(
     `the run was not saved, so \`fencepost report\` cannot show it: ${join(folder, 'run.json')}`,
     () => {
-      if ('cells' in report) run = { folder, report: sealRun(folder, report) };
-      writeRunFile(folder, 'run.json', reportText(run, 'json'));
+      if ('cells' in report) {
+        run = { folder, report: sealRun(folder, report) };
+        writeRunReport(folder, run.report);
+      } else writeRunFile(folder, 'run.json', reportText(run, 'json'));
     },
   );
   return { run, lost };
