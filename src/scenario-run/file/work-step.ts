@@ -1,5 +1,6 @@
 /** `- A: { work: 2 }` runs the user's statements up to a stop. To the worker, it is a `write`. */
 import { z } from 'zod';
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import type { Step } from '../../domain/run/scenario.ts';
 import { allWork } from '../../domain/run/sql-work.ts';
 import { checkShape, memberOf } from '../../platform/files/shapes.ts';
@@ -10,6 +11,21 @@ export const workOptions = z.strictObject({
   'self-check': z.boolean().optional(),
   bypass: z.boolean().optional(),
 });
+
+type WorkShape = z.ZodType<z.output<typeof workOptions> & { readonly work: string }>;
+
+/** A schema is expensive to build, and long work has thousands of generated steps with the same stops. */
+const shapesByStops = new Map<string, WorkShape>();
+
+function workShape(stops: readonly string[]): WorkShape {
+  return z.strictObject({
+    work: z.preprocess(
+      (stop) => (typeof stop === 'number' ? String(stop) : stop),
+      z.enum([allWork, ...stops]),
+    ),
+    ...workOptions.shape,
+  });
+}
 
 /** Whether the value of a worker's step is meant as work, not as an operation on the lock. */
 export function isWorkStep(value: unknown): boolean {
@@ -22,13 +38,7 @@ export function parseWorkStep(
   stops: readonly string[],
   { path, problems }: { readonly path: Path; readonly problems: FileProblem[] },
 ): Omit<Step & { kind: 'business' }, 'id' | 'line'> | undefined {
-  const shape = z.strictObject({
-    work: z.preprocess(
-      (stop) => (typeof stop === 'number' ? String(stop) : stop),
-      z.enum([allWork, ...stops]),
-    ),
-    ...workOptions.shape,
-  });
+  const shape = getOrInsert(shapesByStops, stops.join('\n'), () => workShape(stops));
   const parsed = checkShape(shape, value === 'work' ? { work: allWork } : value, path, problems);
   if (parsed === undefined) return undefined;
   const { work, park, 'self-check': selfCheck = false, bypass = false } = parsed;
