@@ -156,10 +156,7 @@ function statementsOf(
   const { holders, elapsedMs } = shown.order;
   const statements = usesValue(prepared.work, 'fence')
     ? shown.result.statements
-    : shown.result.statements.map((one) => ({
-        ...one,
-        fence: holders.find(({ worker }) => worker === one.worker)?.fence ?? null,
-      }));
+    : shown.result.statements.map((one) => prepared.replayer.withToken(one, holders));
   const [transient] = violation?.result.transient ?? [];
   if (transient !== undefined) return { statements, advice: transientAdvice(transient) };
   const advice =

@@ -119,6 +119,12 @@ export class Replayer {
     });
   }
 
+  /** If no statement binds the token, a result may have the tokens of an equal order. This gives it those of `holders`. */
+  withToken(report: StatementReport, holders: AnyOrder['holders']): StatementReport {
+    const fence = holders.find(({ worker }) => worker === report.worker)?.fence ?? null;
+    return fence === report.fence ? report : this.#reports.share({ ...report, fence });
+  }
+
   checks(signal: AbortSignal, interleaver?: Interleaver): CustomChecks {
     return new CustomChecks(this.scenario, {
       query: (sql) => this.#open.database.query(sql, interleaver?.clockAheadMs),
