@@ -9,7 +9,7 @@ import { CustomChecks } from '../resource/scenario-checks.ts';
 import { isDataCheck, withInvariants, workEnv } from './checks.ts';
 import { usesValue } from './compile.ts';
 import { Interleaver, stuckMs } from './interleaver.ts';
-import { KnownOrders } from './known-orders.ts';
+import { KnownOrders, ReadyLog } from './known-orders.ts';
 import type { AnyOrder } from './orders.ts';
 import { withProgress } from './progress.ts';
 import { resetData, type OpenWork } from './reset.ts';
@@ -33,6 +33,8 @@ export interface OrderResult {
 /** @param waits its time really passes @throws {Interrupted | TargetError | InputFileError} */
 export type PlayOrder = (order: AnyOrder, waits?: boolean) => Promise<OrderResult>;
 
+type WatchedInvariants = Pick<TurnContext, 'steady' | 'ongoing'>;
+
 export class Replayer {
   /** With only the invariants that the database decides. */
   readonly scenario: Scenario;
@@ -42,16 +44,9 @@ export class Replayer {
   readonly #known = new Map<string, KnownOrders<OrderResult>>();
   readonly #reports = new SharedReports();
   readonly #measured = { orders: 0, tookMs: 0 };
-  readonly #steady: readonly string[];
-  #ongoing: readonly string[] = [];
+  #watched: WatchedInvariants = { steady: [], ongoing: [] };
 
-  constructor(
-    scenario: Scenario,
-    open: OpenWork,
-    inTurn: LimitFunction,
-    steady: TurnContext['steady'] = [],
-  ) {
-    this.#steady = steady;
+  constructor(scenario: Scenario, open: OpenWork, inTurn: LimitFunction) {
     this.scenario = withInvariants(scenario, isDataCheck);
     this.#open = open;
     this.#inTurn = inTurn;
@@ -59,8 +54,8 @@ export class Replayer {
   }
 
   /** Call it before any order in which operations overlap, because results are remembered. */
-  setOngoing(invariants: TurnContext['ongoing']): void {
-    this.#ongoing = invariants;
+  watch(invariants: WatchedInvariants): void {
+    this.#watched = invariants;
   }
 
   /**
@@ -88,14 +83,11 @@ export class Replayer {
       await resetData(this.#open, signal);
       const sleepMs = waits ? order.elapsedMs : 0;
       const limitMs = performance.now() + sleepMs + stuckMs;
-      const result = await this.#play(order, {
-        sleepMs,
-        signal,
-        onReady: known.noteReady.bind(known),
-      });
+      const readyLog = new ReadyLog();
+      const result = await this.#play(order, { sleepMs, signal, readyLog });
       this.#measured.orders += 1;
       this.#measured.tookMs += performance.now() - startedMs;
-      known.noteResult(result.taken, result);
+      known.add(result, readyLog);
       if (performance.now() > limitMs && order.isMutant !== true) timedOut = result.doubt;
       return result;
     };
@@ -122,9 +114,15 @@ export class Replayer {
       return this.#play(order, {
         sleepMs: waits ? order.elapsedMs : 0,
         signal,
-        onReady: () => undefined,
+        readyLog: new ReadyLog(),
       });
     });
+  }
+
+  /** If no statement binds the token, a result may have the tokens of an equal order. This gives it those of `holders`. */
+  withToken(report: StatementReport, holders: AnyOrder['holders']): StatementReport {
+    const fence = holders.find(({ worker }) => worker === report.worker)?.fence ?? null;
+    return fence === report.fence ? report : this.#reports.share({ ...report, fence });
   }
 
   checks(signal: AbortSignal, interleaver?: Interleaver): CustomChecks {
@@ -160,7 +158,7 @@ export class Replayer {
 
   async #play(
     order: AnyOrder,
-    settings: Pick<TurnContext, 'sleepMs' | 'signal' | 'onReady'>,
+    settings: Pick<TurnContext, 'sleepMs' | 'signal' | 'readyLog'>,
   ): Promise<OrderResult> {
     const { work, database } = this.#open;
     const { sleepMs, signal } = settings;
@@ -170,13 +168,7 @@ export class Replayer {
       elapsedMs: order.elapsedMs - sleepMs,
     });
     const checks = this.checks(signal, interleaver);
-    const turns = takeTurns(order, {
-      ...settings,
-      interleaver,
-      checks,
-      steady: this.#steady,
-      ongoing: this.#ongoing,
-    });
+    const turns = takeTurns(order, { ...settings, ...this.#watched, interleaver, checks });
     const { taken, transient } = await untilAborted(turns, signal, { definite: false }).finally(
       () => interleaver.close(),
     );
