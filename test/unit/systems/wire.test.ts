@@ -129,5 +129,5 @@ it.each([
   const codec = new RedisCodec();
   codec.fromClient(Buffer.from(`${command}\r\n`));
   const [frame] = codec.fromServer(Buffer.from(':1\r\n'));
-  expect(frame?.completed?.map(([request]) => request.usesNoData)).toEqual([usesNoData]);
+  expect(frame?.completed.map(([request]) => request.usesNoData)).toEqual([usesNoData]);
 });
