@@ -96,9 +96,10 @@ it('only warns about a faulty client if the program is correct without its lock'
     client: { verdict: 'violated' },
     lostLease: { verdict: 'held' },
   });
-  expect(trials.filter(({ warnings }) => warnings)).toMatchObject([
-    { variant: 'session-ends' },
-    { variant: 'holder-error' },
+  const warnings = [expect.stringContaining('without holding') as unknown];
+  expect(trials.filter(({ breaches }) => breaches)).toMatchObject([
+    { variant: 'session-ends', warnings },
+    { variant: 'holder-error', warnings },
   ]);
 });
 
