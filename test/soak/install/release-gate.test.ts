@@ -6,6 +6,7 @@ import {
   mkdtempSync,
   readFileSync,
   readdirSync,
+  writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -80,6 +81,8 @@ const knownRuns = new Set<string>();
 async function expectJob(steps: readonly Step[], exitCode: number) {
   const clone = mkdtempSync(join(staging().folder, 'clone-'));
   const [actionsBefore, runsBefore] = [staging().actions().length, knownRuns.size];
+  // Each job starts with an empty summary, which only those of GitHub write.
+  writeFileSync(join(staging().folder, 'summary.md'), '');
   const results = [await shell(clone, 'git clone --quiet ../service .')];
   for (const step of steps) {
     if ('run' in step) {
@@ -130,6 +133,10 @@ test('each commit of a history gets the right decision', { timeout: 1_800_000 },
   appendFileSync(join(folder, 'fencepost.app.yaml'), 'faults: [pause]\n');
   write('chaos/config.yaml', read(staging().folder, 'config.yaml'));
   write('chaos/permit', '#!/bin/sh\n');
+  // The cluster has an operator's account, so R15 fails.
+  const expires = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
+  const waiver = { id: 'R15', scope: '*', reason: 'see OPS-88', owner: 'Storage', expires };
+  write('fencepost.waivers.yaml', JSON.stringify({ version: 1, waivers: [waiver] }));
   await inRepository(`
     chmod 600 chaos/config.yaml && chmod +x chaos/permit
     git init && git config user.name test && git config user.email test@example.com
