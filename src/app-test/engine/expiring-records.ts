@@ -2,7 +2,6 @@
  * Shortening a lease ages nothing else. A fencing counter or an idempotency key with a shorter TTL
  * would survive it, and protect the program as it cannot after a real pause.
  */
-import pLimit from 'p-limit';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { LockStore } from '../../services/services.ts';
 import type { TrialExecutor } from './trial-executor.ts';
@@ -49,10 +48,12 @@ async function anyExpiresWithin(
   records: readonly string[],
   timeMs: number,
 ): Promise<boolean> {
-  const results = await pLimit(readsAtOnce).map(records, (one) =>
-    expiresWithin(store, one, timeMs),
-  );
-  return results.includes(true);
+  for (let at = 0; at < records.length; at += readsAtOnce) {
+    const batch = records.slice(at, at + readsAtOnce);
+    const results = await Promise.all(batch.map((one) => expiresWithin(store, one, timeMs)));
+    if (results.includes(true)) return true;
+  }
+  return false;
 }
 
 /** The records of a session end with it, also when it is shortened. */
