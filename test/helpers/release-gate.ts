@@ -9,20 +9,24 @@ import { appFile, stateOf } from './live-runs.ts';
 import type { Staging } from './staging.ts';
 import { pointIds } from '../../src/domain/audit/point-ids.ts';
 
+/** Also waives R15, which fails because the cluster has an operator's account. */
+export function writeWaivers(folder: string, ids: readonly string[] = []): void {
+  const expires = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
+  const waivers = ['R15', ...ids].map((id) => ({
+    id,
+    scope: '*',
+    reason: 'see OPS-88',
+    owner: 'Storage',
+    expires,
+  }));
+  writeFileSync(join(folder, 'fencepost.waivers.yaml'), JSON.stringify({ version: 1, waivers }));
+}
+
 function gateFolder(staging: Staging) {
   const folder = mkdtempSync(join(staging.folder, 'gate-'));
   const env = { ...stateOf(staging), FENCEPOST_CONFIG: join(staging.folder, 'config.yaml') };
   const waive = (...ids: string[]) => {
-    const expires = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
-    // The cluster has an operator's account, so R15 fails.
-    const waivers = ['R15', ...ids].map((id) => ({
-      id,
-      scope: '*',
-      reason: 'see OPS-88',
-      owner: 'Storage',
-      expires,
-    }));
-    writeFileSync(join(folder, 'fencepost.waivers.yaml'), JSON.stringify({ version: 1, waivers }));
+    writeWaivers(folder, ids);
   };
   waive();
   let lastStderr = '';

@@ -14,6 +14,7 @@ import { parse } from 'yaml';
 import { inShell } from '../../helpers/fencepost.ts';
 import { stateOf, useStaging } from '../../helpers/live-runs.ts';
 import { initArguments, packageJson, payoutService } from '../../helpers/payout-service.ts';
+import { writeWaivers } from '../../helpers/release-gate.ts';
 
 interface GitHubStep {
   readonly run?: string;
@@ -133,10 +134,7 @@ test('each commit of a history gets the right decision', { timeout: 1_800_000 },
   appendFileSync(join(folder, 'fencepost.app.yaml'), 'faults: [pause]\n');
   write('chaos/config.yaml', read(staging().folder, 'config.yaml'));
   write('chaos/permit', '#!/bin/sh\n');
-  // The cluster has an operator's account, so R15 fails.
-  const expires = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
-  const waiver = { id: 'R15', scope: '*', reason: 'see OPS-88', owner: 'Storage', expires };
-  write('fencepost.waivers.yaml', JSON.stringify({ version: 1, waivers: [waiver] }));
+  writeWaivers(folder);
   await inRepository(`
     chmod 600 chaos/config.yaml && chmod +x chaos/permit
     git init && git config user.name test && git config user.email test@example.com
