@@ -117,8 +117,7 @@ async function poll(
     else earliestAccessMs.set(one, sentMs - idle.value - minPeriodMs);
   }
   // The deadline is read after the idle time, so that it shows every renewal that reset it.
-  const changing = keys.filter((one) => earliestAccessMs.has(one) || one.extensions > 0);
-  await readDeadlines(sender, changing, signal);
+  await readDeadlines(sender, keys, signal);
   for (const [one, accessMs] of earliestAccessMs)
     if (accessMs >= one.explainedUntilMs) one.isAccessed = true;
 }
@@ -128,7 +127,6 @@ async function readDeadlines(
   keys: readonly WatchedKey[],
   signal: AbortSignal,
 ): Promise<void> {
-  if (keys.length === 0) return;
   const commands = keys.map(({ key }): Command => ['PTTL', textToBuffer(key)]);
   const sentMs = performance.now();
   const replies = await sender.sendAll(commands, { signal });
