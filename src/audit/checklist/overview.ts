@@ -8,7 +8,7 @@ import type {
 } from '../../domain/audit/checklist.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import { coverageRows } from '../../domain/result/coverage.ts';
-import { caseServersText, type ChaosResult } from '../../domain/result/result.ts';
+import { caseServersText, type CaseServers, type ChaosResult } from '../../domain/result/result.ts';
 import { invariantResults, leadingResults } from '../../domain/run/invariant-results.ts';
 import { auditCounts, auditedServers, newestAudits, type ServiceEvidence } from './evidence.ts';
 import { answerResult } from './sources.ts';
@@ -36,7 +36,7 @@ export function overviewOf(
   const risks = risksOf(checklist, points, tracks, evidence);
   return {
     lockServices: evidence.services,
-    servers: [...new Set(servers.map(caseServersText))],
+    servers: distinctServers(servers),
     invariantResults: leadingResults(invariantResults(own.map(evidenceOf))),
     coverage: coverageRows(
       own.flatMap(({ cases, result }) =>
@@ -115,4 +115,15 @@ function signaturesOf({ points }: Checklist, nowMs: number): readonly Signature[
     });
   }
   return [...signatures.values()];
+}
+
+/** Names each deployment once. An audit knows only the version of the lock service, and a test knows more. */
+function distinctServers(servers: readonly CaseServers[]): readonly string[] {
+  const byName = new Map<string, CaseServers>();
+  for (const one of servers) {
+    const name = caseServersText({ ...one, versions: [] });
+    const versions = new Set([...(byName.get(name)?.versions ?? []), ...one.versions]);
+    byName.set(name, { ...one, versions: [...versions] });
+  }
+  return [...byName.values()].map(caseServersText);
 }

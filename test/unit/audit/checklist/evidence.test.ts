@@ -269,3 +269,7 @@ test.each([true, false])(
     ]);
   },
 );
+
+test('an audit, a run and a test on one cluster name it once, with each version', () => {
+  expect(judge(original).servers).toEqual([`${target} (Redis 7.0.15, PostgreSQL 15.18)`]);
+});
