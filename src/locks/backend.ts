@@ -154,8 +154,11 @@ export interface FollowerEvents {
   readonly written?: (ref: LockRef) => void;
   /** With `lostSinceMs`, writes since that monotonic time may not have been reported. */
   readonly tracking?: (status: TrackingStatus, lostSinceMs?: number) => void;
-  /** The lock may have been created, changed or deleted. Duplicate calls are possible. */
-  readonly touched: (ref: LockRef, isCreation?: boolean) => void;
+  /**
+   * The lock may have been created, changed or deleted. Duplicate calls are possible.
+   * @param isFirstWrite no earlier write since the lock was last read can have gone unreported
+   */
+  readonly touched: (ref: LockRef, isFirstWrite?: boolean) => void;
   /** The subscription has ended. Called at most once. */
   readonly lost: () => void;
 }

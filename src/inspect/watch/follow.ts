@@ -131,9 +131,9 @@ class Pursuit {
     const max = Math.min(options.rereadsPerSecond ?? Infinity, follower?.maxPerSecond ?? 1);
     this.#locks = new FollowedLocks({ ...options, rereadsPerSecond: max });
     this.#listener = new ChangeListener(follower, {
-      touched: (ref, isCreation = false) => {
+      touched: (ref, isFirstWrite = false) => {
         // If there is no room for the name, the next listing finds it.
-        if (this.#notified(ref, isCreation || this.#listener.told !== 'nothing')) this.#wake.up();
+        if (this.#notified(ref, isFirstWrite || this.#listener.told !== 'nothing')) this.#wake.up();
       },
       written: (ref) => {
         if (this.#notified(ref, true)) this.#writes.add(ref.name);

@@ -26,6 +26,7 @@ const maxHolds = 10_000;
 interface ReadLock {
   readonly name: string;
   readonly readMs: number;
+  readonly isFree?: boolean;
   readonly holds: readonly SummarizedHold[];
 }
 
@@ -62,12 +63,16 @@ export class Summarizer {
     const read = { fromMs: Math.floor(toMs - (poll.endedMs - poll.startedMs)), toMs };
     const rewritten = new Set(changes.flatMap((one) => (one.kind === 'rewritten' ? one.lock : [])));
     const gone = new Set(poll.complete ? this.#locks.keys() : poll.gone);
+    const freeMs = this.#lastFreeMs(gone);
     for (const lock of poll.locks) {
       const key = lockKey(lock);
       const { name } = lock.ref;
+      const sawStart = this.#seesStart(lock, freeMs.get(name), poll, read);
       // After a rewrite, the hold has lasted at least since then.
-      const holds = rewritten.has(name) ? holdsIn(lock, read, false) : this.#read(lock, poll, read);
-      this.#locks.set(key, { name, readMs: read.fromMs, holds });
+      const holds = rewritten.has(name)
+        ? holdsIn(lock, read, false)
+        : this.#read(lock, read, sawStart);
+      this.#locks.set(key, { name, readMs: read.fromMs, holds, isFree: lock.state === 'free' });
       gone.delete(key);
     }
     for (const key of gone) {
@@ -119,10 +124,20 @@ export class Summarizer {
     this.#cluster = cluster ?? this.#cluster;
   }
 
-  #read(lock: LockSnapshot, poll: Observation, read: ReadTime): readonly SummarizedHold[] {
+  /** By name, because a free ZooKeeper path gets another convention and key once it has a holder. */
+  #lastFreeMs(keys: Iterable<string>): ReadonlyMap<string, number> {
+    const freeMs = new Map<string, number>();
+    for (const key of keys) {
+      const lock = this.#locks.get(key);
+      if (lock?.isFree === true) freeMs.set(lock.name, lock.readMs);
+    }
+    return freeMs;
+  }
+
+  #read(lock: LockSnapshot, read: ReadTime, sawStart: boolean): readonly SummarizedHold[] {
     const before = this.#locks.get(lockKey(lock));
     const old = before?.holds ?? this.#inherited.get(shortKey(lock.ref.name)) ?? [];
-    const found = holdsIn(lock, read, this.#seesStart(lock, before, poll, read));
+    const found = holdsIn(lock, read, sawStart);
     if (lock.holders.kind === 'known') this.#countEnded(before, found, read.toMs);
     return found.map((now) => {
       const alike = old.find((one) => looksAlike(one, now));
@@ -138,14 +153,15 @@ export class Summarizer {
   }
 
   #seesStart(
-    { ref }: LockSnapshot,
-    before: ReadLock | undefined,
+    lock: LockSnapshot,
+    freeMs: number | undefined,
     { appeared }: Observation,
     { fromMs, toMs }: ReadTime,
   ): boolean {
     if (this.#isInterrupted) return false;
-    const unchangedMs = fromMs - (appeared?.get(ref.name) ?? Infinity);
-    return toMs - Math.max(unchangedMs, before?.readMs ?? -Infinity) < precisionMs;
+    const unchangedMs = fromMs - (appeared?.get(lock.ref.name) ?? Infinity);
+    const lastReadMs = this.#locks.get(lockKey(lock))?.readMs ?? freeMs ?? -Infinity;
+    return toMs - Math.max(unchangedMs, lastReadMs) < precisionMs;
   }
 
   #countEnded(

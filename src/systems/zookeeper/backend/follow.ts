@@ -37,7 +37,8 @@ export function followLocks(
     async listen(on, signal) {
       const event = (one: WatchEvent): void => {
         const ref = lockAt(one, refs);
-        if (ref !== undefined) on.touched(ref, one.type === 'created');
+        // Every creation is reported, and so is every change among the children of a known lock.
+        if (ref !== undefined) on.touched(ref, true);
       };
       try {
         await watchTree(target, requestTimeoutMs, { event, lost: on.lost }, signal);

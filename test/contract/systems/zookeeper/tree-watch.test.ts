@@ -1,7 +1,8 @@
 /** A ZooKeeper watch reports changes before the next poll. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { LockChange } from '../../../../src/inspect/watch/changes.ts';
-import { followDefaults } from '../../../../src/inspect/watch/follow.ts';
+import { follow, followDefaults } from '../../../../src/inspect/watch/follow.ts';
+import type { Observation } from '../../../../src/inspect/watch/observation.ts';
 import { watchLocks } from '../../../../src/inspect/watch/watch-locks.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
@@ -46,4 +47,32 @@ test('reports when a lock is acquired, handed over and freed', async () => {
     await backend.close();
     await raw.close();
   }
+});
+
+test('dates a handover by its notification, not by the last listing', async () => {
+  const raw = await RawZooKeeper.open(lab.target);
+  await raw.makePath('/locks/payout');
+  const backend = await openTarget(lab.target);
+  const end = new AbortController();
+  const options = { ...followDefaults, everyMs: 600_000, query: everyLock };
+  const polls = follow(backend, options, end.signal);
+  onTestFinished(async () => {
+    end.abort('done');
+    await polls.return(undefined);
+    await backend.close();
+    await raw.close();
+  });
+  const nextPoll = async (): Promise<Observation> => (await polls.next()).value as Observation;
+  await nextPoll();
+  const first = await raw.create('/locks/payout/lock-', 'A', 'ephemeral-sequential');
+  await nextPoll();
+  await raw.create('/locks/payout/lock-', 'B', 'ephemeral-sequential');
+  await nextPoll();
+
+  const releasedMs = performance.now();
+  await raw.remove(first);
+  const { locks, appeared, startedMs } = await nextPoll();
+
+  expect(locks).toMatchObject([{ holders: { value: [{ owner: 'B' }] } }]);
+  expect([...(appeared?.values() ?? [])][0]).toBeLessThanOrEqual(startedMs - releasedMs);
 });

@@ -80,6 +80,19 @@ describe('the current grant', () => {
       });
   });
 
+  test.each([
+    ['free', 9, 'known'],
+    ['free', 5, 'partial'],
+    ['held', 9, 'partial'],
+  ] as const)('after a %s record of another convention at second %i, is %s', (state, at, kind) => {
+    const recognition = { ...live(0).recognition, convention: 'empty-parent' };
+    const earlier = { ...live(0), recognition, state, holders: known([]) };
+    const recorder = started()
+      .poll(0, at, () => earlier)
+      .poll(10, 15, live, { appeared: new Map() });
+    expect(recorder.read(16, live(16))?.grant?.heldForMs).toMatchObject({ kind, value: 6000 });
+  });
+
   test('is not silent after a renewal that the recorder did not see', () => {
     expect(started().poll(0, 39, live).read(41, live(41))?.grant?.renewals).toMatchObject({
       silentMs: 0,
