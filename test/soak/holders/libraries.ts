@@ -1,6 +1,6 @@
 /** Starts holders of eight libraries, and logs what each one sends to its server. */
 import { once } from 'node:events';
-import { connect, createServer, type AddressInfo } from 'node:net';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import type { Lab } from '../../../src/lab/lab.ts';
 import {
   redissonCommand,
@@ -38,6 +38,20 @@ export interface LoggedClient extends Jvm {
   sentMs(name: string): readonly number[];
 }
 
+interface SentRequest {
+  readonly atMs: number;
+  readonly text: string;
+  readonly connection: Socket;
+}
+
+/** Redis renews a lock by its name. ZooKeeper renews a session, and a client may have one for each lock. */
+function requestsFor(name: string, system: Library['system'], sent: readonly SentRequest[]) {
+  if (system === 'etcd') return sent;
+  const named = sent.filter(({ text }) => text.includes(name));
+  if (system === 'redis') return named;
+  return sent.filter(({ connection }) => named.some((one) => one.connection === connection));
+}
+
 const installed = new Map<Library['driver'], Promise<ClientCommand>>();
 
 export async function startClient(
@@ -45,11 +59,11 @@ export async function startClient(
   lab: Lab,
   leaseMs: number,
 ): Promise<LoggedClient> {
-  const sent: { readonly atMs: number; readonly text: string }[] = [];
+  const sent: SentRequest[] = [];
   const relay = createServer((client) => {
     const server = connect(lab.servers[0]?.port ?? 0, '127.0.0.1');
     client.on('data', (bytes) => {
-      sent.push({ atMs: Date.now(), text: bytes.toString() });
+      sent.push({ atMs: Date.now(), text: bytes.toString(), connection: client });
     });
     client.on('error', () => server.destroy()).pipe(server);
     server.on('error', () => client.destroy()).pipe(client);
@@ -63,9 +77,7 @@ export async function startClient(
   const client = await startJvm({ ...command, args: command.args.with(-1, `127.0.0.1:${port}`) });
   return {
     ...client,
-    // Only Redis renews a lock by its name.
-    sentMs: (name) =>
-      sent.filter(({ text }) => system !== 'redis' || text.includes(name)).map(({ atMs }) => atMs),
+    sentMs: (name) => requestsFor(name, system, sent).map(({ atMs }) => atMs),
     async kill() {
       await client.kill();
       relay.close();
