@@ -19,7 +19,7 @@ import {
 } from './result.ts';
 import type { Circumstance } from '../faults/traits.ts';
 import { traitsOf } from '../faults/table.ts';
-import { isAcceptable } from './trial.ts';
+import { isAcceptable, upholds } from './trial.ts';
 import { amount } from '../amount.ts';
 import type { RunOutcome } from '../run/run-report.ts';
 import { judgeCombinations } from './combinations.ts';
@@ -203,24 +203,20 @@ function findingVerdict({
   };
 }
 
-/** In the oldest reports, every trial checked every invariant. */
 function heldVerdicts(
   { invariants, verdicts }: TestFacts,
   trials: readonly TrialReport[],
   findings: readonly Finding[],
 ): readonly CaseVerdict[] {
-  const exercised = new Set(
-    trials.filter(isAcceptable).flatMap((one) => one.exercised ?? invariants),
-  );
   const all =
     verdicts ??
     invariants.map((invariant) => ({
       invariant,
       builtIn: builtInInvariants.some((one) => one === invariant),
     }));
-  for (const { invariant } of findings) exercised.delete(invariant);
   return all
-    .filter(({ invariant }) => exercised.has(invariant))
+    .filter(({ invariant }) => !findings.some((one) => one.invariant === invariant))
+    .filter(({ invariant }) => trials.some((trial) => upholds(trial, invariant)))
     .map(({ invariant, builtIn }) => ({
       invariant,
       isDeclared: !builtIn,

@@ -2,7 +2,7 @@
 import { testTraitsOf } from '../faults/table.ts';
 import type { AppProblem, TrialReport, Unrepeated } from '../run/app-report.ts';
 import type { Violation } from '../run/violation.ts';
-import { proofProblem } from './proof.ts';
+import { isProven, proofProblem } from './proof.ts';
 
 /** Why the trial cannot count towards a pass. Its stored outcome is not trusted without its proof. */
 export function trialProblem(trial: TrialReport): AppProblem | undefined {
@@ -40,6 +40,18 @@ export function showsNotApplicable(
 export function isAcceptable({ outcome, violations, note }: TrialReport): boolean {
   if (outcome !== 'violated') return outcome === 'passed';
   return note === undefined && violations.every(({ tolerated }) => tolerated !== undefined);
+}
+
+/**
+ * Whether the trial checked the invariant and found it true, even if it violated another one.
+ * In the oldest reports, every acceptable trial checked every invariant.
+ */
+export function upholds(trial: TrialReport, invariant: string): boolean {
+  const { outcome, violations, exercised, note, problem, evidence } = trial;
+  if (violations.some((one) => one.invariant === invariant)) return false;
+  if (isAcceptable(trial)) return exercised?.includes(invariant) ?? true;
+  const ranToEnd = outcome === 'violated' && (note ?? problem) === undefined && isProven(evidence);
+  return ranToEnd && exercised?.includes(invariant) === true;
 }
 
 /** A shortened lease does not advance A's clock, so it can defeat a correct deadline check. */

@@ -5,7 +5,7 @@ import { resultOfTest } from '../result/of-test.ts';
 import { markOf, marks, type CoverageMark } from '../result/coverage.ts';
 import type { Case, CaseVerdict, ChaosResult } from '../result/result.ts';
 import { isAcceptedViolation } from '../result/outcome.ts';
-import { isAcceptable } from '../result/trial.ts';
+import { upholds } from '../result/trial.ts';
 import { namesOfFault } from './app-faults.ts';
 import type { AppReport, TrialReport } from './app-report.ts';
 import type { RunReport } from './run-report.ts';
@@ -44,13 +44,8 @@ export function countedTest(report: AppReport): CountedResult {
     builtIn ? [] : invariant,
   );
   const cases = result.cases.map((one): CountedCase => {
-    const trials = report.trials.filter(
-      (trial) => trial.fault === one.fault && isAcceptable(trial),
-    );
-    // In the oldest reports, every trial checked every invariant.
-    const countOf = (name: string): number =>
-      trials.filter((trial) => (trial.exercised?.includes(name) ?? true) && !violates(trial, name))
-        .length;
+    const trials = report.trials.filter((trial) => trial.fault === one.fault);
+    const countOf = (name: string): number => trials.filter((trial) => upholds(trial, name)).length;
     const verdicts = one.verdicts.flatMap((verdict): readonly CaseVerdict[] => {
       const { invariant, isDeclared } = verdict;
       if (!isAcceptedViolation(verdict) || !isOfOtherFault(invariant, one.fault, report))
