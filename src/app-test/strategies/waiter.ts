@@ -241,7 +241,7 @@ function* handOver(
   if (!hasWaited(end.B))
     return notReached(`instance B asked for the lock only once (${end.B.summary})`);
   if (!isLong) return end.evidence.length > 0 ? { ...passed, exercised: ['progress'] } : unaffected;
-  if (!stillWaits) return notReached('instance B stopped waiting before a lease had passed');
+  if (!stillWaits) return notReached('B stopped waiting within one lease (let it wait longer)');
   if (failedInQueue(end))
     return notReached(
       `instance B failed before its work, and may have timed out (${end.B.summary})`,

@@ -1,5 +1,6 @@
 /** One cause of violations with its evidence, as every format shows it. */
 import { amount } from '../../domain/amount.ts';
+import { groupBy } from '../../domain/group-by.ts';
 import { type Finding, type ScheduleStep } from '../../domain/run/app-report.ts';
 import type { AnomalyCode, CodeFrame, Violation } from '../../domain/run/violation.ts';
 import { pairName, raceOf } from '../../domain/run/operation-pairs.ts';
@@ -127,8 +128,10 @@ export function exhibitAdvice({ main, findings, others }: Exhibit): readonly str
     return [...new Set(others.flatMap(namesOf))].filter((one) => !shown.includes(one)).join(', ');
   };
   const [places, columns] = [further(placeOf), further(wrongColumns)];
+  // A repeated cause is shown once, so all of its advice must follow it.
+  const byCause = groupBy([main, ...findings], ({ cause }) => cause?.text ?? '');
   return [
-    ...new Set([main, ...findings].flatMap(adviceLines)),
+    ...new Set([...byCause.values()].flat().flatMap(adviceLines)),
     ...(findings.every(({ isFixGeneral }) => isFixGeneral) ? [noCauseText()] : []),
     ...(places === '' ? [] : [`The same cause also violates ${places}.`]),
     ...(columns === '' ? [] : [`In other schedules, it also leaves wrong data in ${columns}.`]),
@@ -214,5 +217,7 @@ function expiryNote({ expiry, confirmed, unrepeated }: Finding): readonly string
     ];
   if (expiry === 'session')
     return ['Ended session: fencepost ended the session that held the lock.'];
-  return expiry === 'natural' ? ['Confirmed: this does not depend on ending the lease early.'] : [];
+  return expiry === 'natural'
+    ? ['Confirmed: this also happens when the lease runs out by itself.']
+    : [];
 }

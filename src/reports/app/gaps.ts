@@ -1,5 +1,6 @@
 /** What a test left open, sorted for a reader. */
 import { amount } from '../../domain/amount.ts';
+import { appFaultNames, defaultAppFaults } from '../../domain/faults/table.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import type { AppReport } from '../../domain/run/app-report.ts';
 import { gapsIn } from '../../domain/run/test-gaps.ts';
@@ -11,7 +12,7 @@ export function gapLines(report: AppReport): readonly string[] {
     ...faultGaps(report),
     ...invariantGaps(report),
     ...gapsIn(report).flatMap(({ kind, text }) => (kind === 'limit' ? text : [])),
-    ...(report.outcome === 'passed' ? callerGaps(report) : []),
+    ...(report.outcome === 'passed' ? [...callerGaps(report), ...selectionGaps(report)] : []),
   ];
 }
 
@@ -49,6 +50,13 @@ function callerGaps({ scope }: AppReport): readonly string[] {
   return scope?.callers === 'one' && scope.operations.length > 0
     ? ['A race between two different callers. To test it, add app.b.vars.']
     : [];
+}
+
+/** A user who has chosen no fault may take the default ones for all. */
+function selectionGaps({ progress }: AppReport): readonly string[] {
+  if (progress?.isDefault !== true) return [];
+  const others = appFaultNames.filter((fault) => !defaultAppFaults.includes(fault));
+  return [`${amount(others.length, 'other fault')}, such as crash. To add them, use --fault all.`];
 }
 
 /** The notes that `gapLines` leaves out or shortens, for `--verbose` and the details of the page. */

@@ -13,6 +13,7 @@ import { tableLines } from '../writers/terminal.ts';
 import { invariantLines, invariantSentences } from '../invariant-table.ts';
 import { needGroups } from './findings.ts';
 import { gapDetails, gapLines } from './gaps.ts';
+import { recapLines } from './recap.ts';
 import { fittingParts, omissionLines, type ScreenPart } from './screen.ts';
 import { testInvariants } from './results.ts';
 import {
@@ -57,7 +58,10 @@ export function renderAppTerminal(
     return rowsOf([text.trimEnd()]) <= screen.rows;
   });
   const layout = layoutOf(paint, columns, false);
-  return briefText(briefParts(report, layout), shown, layout);
+  const parts = briefParts(report, layout);
+  const text = briefText(parts, shown, layout);
+  const scrolls = columns !== undefined && rowsOf([text.trimEnd()]) > screen.rows;
+  return scrolls ? briefText(parts, shown, layout, recapLines(report, layout)) : text;
 }
 
 /** A terminal breaks a word that is wider than its screen. */
@@ -95,6 +99,7 @@ function briefText(
   parts: readonly BriefPart[],
   shown: ReadonlySet<number>,
   { wrap }: TerminalLayout,
+  recap: Lines = [],
 ): string {
   const omissions = omissionLines(parts.filter((_, at) => !shown.has(at))).map((one) => wrap(one));
   return joined(
@@ -102,7 +107,7 @@ function briefText(
       const lines = parts.flatMap((one, at) =>
         one.block === block && shown.has(at) ? one.lines : [],
       );
-      if (block === 'closing') return lines.toSpliced(-1, 0, ...omissions);
+      if (block === 'closing') return lines.toSpliced(-1, 0, ...omissions, ...recap);
       return block === 'gaps' && lines.length > 0 ? ['Not covered:', ...lines] : lines;
     }),
   );

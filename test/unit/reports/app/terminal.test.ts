@@ -46,6 +46,20 @@ describe('an invariant under a fault', () => {
     expect(resultsOf(pass, 'mail')).toEqual({ overlap: 'not-tested', pause: 'not-tested' });
   });
 
+  test.each([
+    ['ran to its end', {}, 'held'],
+    ['did not check it', { exercised: ['sum'] }, 'not-tested'],
+    ['does not say what it checked', { exercised: undefined }, 'not-tested'],
+    ['has no proof of its fault', { evidence: [] }, 'not-tested'],
+    ['ended early', { note: 'B did not take over' }, 'not-tested'],
+    ['has a problem', { problem: problem('proxy-bypassed') }, 'not-tested'],
+  ])('after a trial that violated another one and %s', (_, change, result) => {
+    const report = reportOf({ pause: ['violated'] });
+    const trials = report.trials.map((one) => ({ ...one, exercised: ['sum', 'mail'], ...change }));
+    expect(resultsOf({ ...report, trials } as AppReport, 'mail')).toEqual({ pause: result });
+    expect(resultsOf({ ...report, trials } as AppReport, 'sum')).toEqual({ pause: 'violated' });
+  });
+
   test('has not held if a problem concerns the whole test', () => {
     const report = reportOf({ overlap: ['passed'] }, { problems: [problem('proxy-bypassed')] });
     expect(resultsOf(report, 'sum')).toEqual({ overlap: 'inconclusive' });
@@ -161,8 +175,23 @@ test('a failure shows the violated fault first, and the finding before the gaps'
   });
 });
 
+test('a failure that scrolls ends with the invariants and its first finding, only in a terminal', () => {
+  const report = reportOf({ overlap: ['violated'], pause: ['violated'], crash: ['violated'] });
+  const lastScreen = screenOf(report).split('\n').slice(-24).join('\n');
+  expect(lastScreen).toMatch(/sum: VIOLATED under overlap, pause, crash\n +mail: not tested/);
+  expect(lastScreen).toMatch(/--only overlap:\S+\nVIOLATED sum .*\n$/);
+  expect(renderAppTerminal(report, plainPaint, undefined)).not.toContain('Your invariants');
+  expect(screenOf(pass)).not.toContain('Your invariants');
+});
+
 describe('the gaps', () => {
   const base = reportOf({ overlap: ['passed'] });
+
+  test('of a pass include the other faults, unless the user chose the faults', () => {
+    const progress = base.progress && { ...base.progress, isDefault: true };
+    expect(gapLines({ ...base, progress })).toEqual([expect.stringContaining('--fault all')]);
+    expect(gapLines(base)).toEqual([]);
+  });
 
   test('give a reason once for all its faults', () => {
     const skippedFaults = ['waiter', 'slow-holder'].map((fault) => ({ fault, reason: 'too long' }));
