@@ -60,7 +60,10 @@ it.each([
     `node -e "const c = require('node-zookeeper-client').createClient(process.env.LOCK_HOSTS); c.connect(); c.create('/a', () => c.close())"`,
   ],
 ])('nothing is saved because of: %s', async (reason, system, type, step) => {
-  const { stdout, stderr } = await shop(system, type, step).run('fencepost test --lab --list');
+  // The mailer speaks only to Redis. Elsewhere its test ends early, and the short report has no hints.
+  const { stdout, stderr } = await shop(system, type, step).run(
+    'fencepost test --lab --list --verbose',
+  );
   expect(stdout.replaceAll(/\s+/g, ' '), stderr).toContain(reason);
 });
 
