@@ -60,7 +60,7 @@ it("labels the statements for data in the lock's database, and keeps their IDs",
     invariants: [],
   });
   const { points } = await expectExit(0, spec, '--list');
-  expect(points.map(channelText)).toEqual(['database', 'lock']);
+  expect(points.map(channelText)).toEqual(['database', 'lock server']);
   expect(points[0]).toMatchObject({ id: pointId(insert), channel: 'lock' });
 });
 
