@@ -1,6 +1,12 @@
 /** Replays the trial of each cause once, to read the stacks of its marked steps. A replay decides nothing. */
 import { amount } from '../../domain/amount.ts';
-import type { AppReport, Finding, ScheduleStep, TrialReport } from '../../domain/run/app-report.ts';
+import {
+  lockChannel,
+  type AppReport,
+  type Finding,
+  type ScheduleStep,
+  type TrialReport,
+} from '../../domain/run/app-report.ts';
 import { isFailure } from '../../domain/run/app-verdicts.ts';
 import { needGroups } from '../../reports/app/findings.ts';
 import { StackCollector, stepKey, type RuntimeSurvey } from '../locate/observers.ts';
@@ -27,10 +33,12 @@ const manual = `See "Where in the code" in ${packageFile('docs/reference/app-tes
 const lacksLine = (step: ScheduleStep): boolean =>
   step.point !== undefined && step.frames?.[0]?.line === undefined;
 
-function usesSql({ file: { lock, dependencies } }: PartResult['part']): boolean {
-  return [lock.system, ...Object.values(dependencies).map(({ type }) => type)].some(
-    (type) => type === 'postgres' || type === 'mysql',
-  );
+/** Whether the step is a marked request to an SQL server. Its point begins with the name of that server. */
+function isMarkedSql({ point = '' }: ScheduleStep, { part }: PartResult): boolean {
+  const { lock, dependencies } = part.file;
+  const [server = ''] = point.split(':');
+  const type = server === lockChannel ? lock.system : dependencies[server]?.type;
+  return type === 'postgres' || type === 'mysql';
 }
 
 /** @param endsAtMs the deadline, from `performance.now()` */
@@ -45,7 +53,9 @@ export async function locateFindings(
 
   if (!processes.some(({ tool }) => tool !== undefined)) {
     const [first] = processes;
-    const hasSql = runs.some(({ part }) => usesSql(part));
+    const hasSql = findings
+      .flatMap((one) => one.steps ?? [])
+      .some((step) => runs.some((run) => isMarkedSql(step, run)));
     if (first === undefined && !hasSql) return { steps, hint: undefined };
     const remedy = first ? readers[first.runtime].install : 'add sqlcommenter comments to the SQL';
     const isBare = findings.some((one) => !one.steps?.some(({ frames }) => frames));

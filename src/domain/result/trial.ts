@@ -42,13 +42,17 @@ export function isAcceptable({ outcome, violations, note }: TrialReport): boolea
   return note === undefined && violations.every(({ tolerated }) => tolerated !== undefined);
 }
 
+export function violates({ violations }: TrialReport, invariant: string): boolean {
+  return violations.some((one) => one.invariant === invariant);
+}
+
 /**
  * Whether the trial checked the invariant and found it true, even if it violated another one.
  * In the oldest reports, every acceptable trial checked every invariant.
  */
 export function upholds(trial: TrialReport, invariant: string): boolean {
-  const { outcome, violations, exercised, note, problem, evidence } = trial;
-  if (violations.some((one) => one.invariant === invariant)) return false;
+  const { outcome, exercised, note, problem, evidence } = trial;
+  if (violates(trial, invariant)) return false;
   if (isAcceptable(trial)) return exercised?.includes(invariant) ?? true;
   const ranToEnd = outcome === 'violated' && (note ?? problem) === undefined && isProven(evidence);
   return ranToEnd && exercised?.includes(invariant) === true;

@@ -13,10 +13,15 @@ export function namesOfFault(fault: AppFaultName): readonly string[] {
   return [fault, testTraitsOf(fault).formOf ?? []].flat();
 }
 
-/** The line of the application file that accepts a violation. */
-export function tolerateLine(invariant: string, fault: AppFaultName): string {
-  const name = /^[\w.-]+$/.test(invariant) ? invariant : JSON.stringify(invariant);
-  return `tolerate: [{ invariant: ${name}, fault: ${fault}, reason: WHY }]`;
+/** The line of the application file that accepts these violations. A file can have that key only once. */
+export function tolerateLine(
+  risks: readonly { readonly invariant: string; readonly fault: AppFaultName }[],
+): string {
+  const entries = risks.map(({ invariant, fault }) => {
+    const name = /^[\w.-]+$/.test(invariant) ? invariant : JSON.stringify(invariant);
+    return `{ invariant: ${name}, fault: ${fault}, reason: WHY }`;
+  });
+  return `tolerate: [${[...new Set(entries)].join(', ')}]`;
 }
 
 /** Whether a `serial` invariant is checked under this fault. */

@@ -5,9 +5,9 @@ import { resultOfTest } from '../result/of-test.ts';
 import { markOf, marks, type CoverageMark } from '../result/coverage.ts';
 import type { Case, CaseVerdict, ChaosResult } from '../result/result.ts';
 import { isAcceptedViolation } from '../result/outcome.ts';
-import { upholds } from '../result/trial.ts';
+import { upholds, violates } from '../result/trial.ts';
 import { namesOfFault } from './app-faults.ts';
-import type { AppReport, TrialReport } from './app-report.ts';
+import type { AppReport } from './app-report.ts';
 import type { RunReport } from './run-report.ts';
 
 export type InvariantMark = CoverageMark;
@@ -59,10 +59,6 @@ export function countedTest(report: AppReport): CountedResult {
     return { ...one, verdicts, unit: 'trial', counts };
   });
   return { ...result, cases };
-}
-
-function violates({ violations }: TrialReport, invariant: string): boolean {
-  return violations.some((one) => one.invariant === invariant);
 }
 
 /** Its trials violated the invariant only when they had another fault, under which the report shows that too. */

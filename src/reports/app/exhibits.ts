@@ -76,7 +76,7 @@ function haveOneCause(a: Finding, b: Finding): boolean {
 /** Such as `Lost update on account`. */
 export function exhibitTitle({ main: { anomaly } }: Exhibit): string | undefined {
   return (
-    anomaly && [anomalyNames[anomaly.code], anomaly.objects.join(', ')].filter(Boolean).join(': ')
+    anomaly && [anomalyNames[anomaly.code], anomaly.objects.join(', ')].filter(Boolean).join(' on ')
   );
 }
 
@@ -131,7 +131,7 @@ export function exhibitAdvice({ main, findings, others }: Exhibit): readonly str
   // A repeated cause is shown once, so all of its advice must follow it.
   const byCause = groupBy([main, ...findings], ({ cause }) => cause?.text ?? '');
   return [
-    ...new Set([...byCause.values()].flat().flatMap(adviceLines)),
+    ...new Set([...byCause.values()].flatMap(adviceLines)),
     ...(findings.every(({ isFixGeneral }) => isFixGeneral) ? [noCauseText()] : []),
     ...(places === '' ? [] : [`The same cause also violates ${places}.`]),
     ...(columns === '' ? [] : [`In other schedules, it also leaves wrong data in ${columns}.`]),
@@ -154,15 +154,21 @@ export function isAccepted({ findings }: Exhibit): boolean {
   return findings.every(({ tolerated }) => tolerated !== undefined);
 }
 
-export function diagnosisLines({ cause, fix, isFixGeneral }: Finding): readonly string[] {
+export function diagnosisLines(finding: Finding): readonly string[] {
+  const { cause, isFixGeneral } = finding;
   if (isFixGeneral === true) return [];
-  return [
-    ...(cause === undefined ? [] : [`Cause: ${cause.text}`]),
-    `Fix: ${withInstalledPages(fix)}`,
-  ];
+  return [...(cause === undefined ? [] : [`Cause: ${cause.text}`]), fixLine(finding)];
 }
 
-export function adviceLines(finding: Finding): readonly string[] {
+export function fixLine({ fix }: Finding): string {
+  return `Fix: ${withInstalledPages(fix)}`;
+}
+
+export function adviceLines(findings: readonly Finding[]): readonly string[] {
+  return [...findings.flatMap(ownAdvice), ...tolerateAdvice(findings)];
+}
+
+function ownAdvice(finding: Finding): readonly string[] {
   const { tolerated, ignore, invariant, heldMs } = finding;
   return [
     ...diagnosisLines(finding),
@@ -171,9 +177,7 @@ export function adviceLines(finding: Finding): readonly string[] {
       ? []
       : [`Long delay: fencepost delayed A for ${formatDuration(heldMs)}.`]),
     ...(ignore === undefined || wouldHideBug(finding) ? [] : [ignoreAdvice(invariant, ignore)]),
-    ...(tolerated === undefined
-      ? [...expiryNote(finding), ...tolerateAdvice(finding)]
-      : [`Accepted risk: ${tolerated}`]),
+    ...(tolerated === undefined ? expiryNote(finding) : [`Accepted risk: ${tolerated}`]),
   ];
 }
 
@@ -194,13 +198,16 @@ function actualFaultNote({ fault, actualFault }: Finding): readonly string[] {
   ];
 }
 
-function tolerateAdvice(finding: Finding): readonly string[] {
-  const { cause, invariant } = finding;
-  const fault = finding.actualFault ?? finding.fault;
-  if (cause?.code !== 'write-after-lease' || fault === 'overlap') return [];
-  const { testsClient, formOf = fault } = testTraitsOf(fault);
-  const line = tolerateLine(invariant, testsClient ? 'pause' : formOf);
-  return [`To accept this risk, add to the file: ${line}`];
+function tolerateAdvice(findings: readonly Finding[]): readonly string[] {
+  const risks = findings.flatMap((finding) => {
+    const { cause, invariant, tolerated } = finding;
+    const fault = finding.actualFault ?? finding.fault;
+    if (tolerated !== undefined || cause?.code !== 'write-after-lease' || fault === 'overlap')
+      return [];
+    const { testsClient, formOf = fault } = testTraitsOf(fault);
+    return { invariant, fault: testsClient ? 'pause' : formOf };
+  });
+  return risks.length === 0 ? [] : [`To accept this risk, add to the file: ${tolerateLine(risks)}`];
 }
 
 function ignoreAdvice(invariant: string, names: readonly string[]): string {

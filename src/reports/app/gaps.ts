@@ -1,6 +1,5 @@
 /** What a test left open, sorted for a reader. */
 import { amount } from '../../domain/amount.ts';
-import { appFaultNames, defaultAppFaults } from '../../domain/faults/table.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import type { AppReport } from '../../domain/run/app-report.ts';
 import { gapsIn } from '../../domain/run/test-gaps.ts';
@@ -39,7 +38,7 @@ function invariantGaps({ verdicts = [], scope, faults, outcome }: AppReport): re
   const hasFault = faults.some((fault) => fault !== 'overlap');
   return verdicts.flatMap(({ invariant, builtIn, verdict }) => {
     if (errorInvariants.includes(invariant) && hasFault)
-      return `${invariant} is not checked after a fault, when an error can be correct.`;
+      return `${invariant} is not checked after a fault other than a short delay, because an error can then be correct.`;
     // Any other outcome has a reason of its own for the missing trials.
     const isUnexplained = outcome === 'passed' && !builtIn && verdict === 'not-exercised';
     return isUnexplained ? `No trial exercised ${invariant}.` : [];
@@ -54,9 +53,9 @@ function callerGaps({ scope }: AppReport): readonly string[] {
 
 /** A user who has chosen no fault may take the default ones for all. */
 function selectionGaps({ progress }: AppReport): readonly string[] {
-  if (progress?.isDefault !== true) return [];
-  const others = appFaultNames.filter((fault) => !defaultAppFaults.includes(fault));
-  return [`${amount(others.length, 'other fault')}, such as crash. To add them, use --fault all.`];
+  return progress?.isDefault === true
+    ? ['Other faults, such as crash. To add those that apply, use --fault all.']
+    : [];
 }
 
 /** The notes that `gapLines` leaves out or shortens, for `--verbose` and the details of the page. */

@@ -1,8 +1,8 @@
-/** The end of a report whose beginning has scrolled off the screen. */
+/** What a long report of `test` repeats at its end. */
 import type { AppReport } from '../../domain/run/app-report.ts';
 import { isFailure } from '../../domain/run/app-verdicts.ts';
 import { printable } from '../../platform/terminal/escape.ts';
-import { invariantSentences } from '../invariant-table.ts';
+import { invariantRecap } from '../recap.ts';
 import { diagnosisLines } from './exhibits.ts';
 import { needGroups } from './findings.ts';
 import { testInvariants } from './results.ts';
@@ -10,11 +10,9 @@ import type { TerminalLayout } from './terminal-exhibit.ts';
 
 /** Repeats the results of the team's invariants, and the first of several failures. */
 export function recapLines(report: AppReport, layout: TerminalLayout): readonly string[] {
-  const { paint, wrap } = layout;
-  const declared = testInvariants(report).leading.filter(({ isDeclared }) => isDeclared);
+  const { paint, columns } = layout;
   const lines = [
-    ...(declared.length === 0 ? [] : [paint.heading('Your invariants:')]),
-    ...invariantSentences(declared).map(({ text, tone }) => paint[tone](wrap(`  ${text}`, 4))),
+    ...invariantRecap('Your invariants:', testInvariants(report).leading, paint, columns),
     ...firstFailureLines(report, layout),
   ];
   return lines.length === 0 ? [] : ['', ...lines];

@@ -15,7 +15,7 @@ import {
   scheduleText,
   valueTable,
   type Exhibit,
-  diagnosisLines,
+  fixLine,
   isAccepted,
 } from './exhibits.ts';
 import { pairSentence } from './operations.ts';
@@ -64,7 +64,7 @@ export function exhibitLines(exhibit: Exhibit, layout: TerminalLayout): readonly
 
 /**
  * Without its values and its schedule. An accepted risk needs no advice either.
- * @param earlier those above it, whose cause and fix it does not repeat
+ * @param earlier those above it, whose fixes it does not repeat
  */
 export function briefExhibitLines(
   exhibit: Exhibit,
@@ -79,21 +79,18 @@ export function briefExhibitLines(
   const lines = [
     title,
     ...(operations ? [pairSentence(operations)] : []),
-    ...newAdvice(
-      exhibit,
-      earlier.findLast((one) => !isAccepted(one)),
-    ),
+    ...newAdvice(exhibit, earlier),
   ];
   return [...lines.map((line) => wrap(`  ${line}`, 4)), `  Replay: ${printable(replay)}`];
 }
 
-function newAdvice(exhibit: Exhibit, previous: Exhibit | undefined): readonly string[] {
-  const advice = exhibitAdvice(exhibit);
-  const diagnosis = exhibit.findings.flatMap(diagnosisLines);
-  const said = previous?.findings.flatMap(diagnosisLines);
-  return diagnosis.length > 0 && isDeepStrictEqual(new Set(diagnosis), new Set(said))
-    ? ['Cause and fix: as above.', ...advice.filter((line) => !diagnosis.includes(line))]
-    : advice;
+function newAdvice(exhibit: Exhibit, earlier: readonly Exhibit[]): readonly string[] {
+  const givenFixes = new Set(
+    earlier.filter((one) => !isAccepted(one)).flatMap(({ findings }) => findings.map(fixLine)),
+  );
+  return exhibitAdvice(exhibit).map((line) =>
+    givenFixes.has(line) ? 'Fix: as for the same cause above.' : line,
+  );
 }
 
 function evidenceLines(

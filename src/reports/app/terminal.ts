@@ -9,6 +9,7 @@ import { plainPaint, type Paint } from '../../platform/terminal/paint.ts';
 import { displayWidth, fitCells, hang, padCells } from '../../platform/terminal/width.ts';
 import type { TonedText } from '../model.ts';
 import { problemText } from '../problem-text.ts';
+import { rowsOf, screen, scrolls } from '../recap.ts';
 import { tableLines } from '../writers/terminal.ts';
 import { invariantLines, invariantSentences } from '../invariant-table.ts';
 import { needGroups } from './findings.ts';
@@ -31,8 +32,6 @@ import { type Exhibit, isAccepted } from './exhibits.ts';
 /** The width of the table when the output is not a terminal. */
 const defaultColumns = 100;
 const minRequestCells = 36;
-/** A pass fits on this screen, unless `--verbose` is set. */
-const screen = { rows: 24, columns: 80 } as const;
 /** The table of a pass leaves the other rows to its warnings and gaps. */
 const maxTableRows = 14;
 const maxLockNames = 3;
@@ -60,15 +59,9 @@ export function renderAppTerminal(
   const layout = layoutOf(paint, columns, false);
   const parts = briefParts(report, layout);
   const text = briefText(parts, shown, layout);
-  const scrolls = columns !== undefined && rowsOf([text.trimEnd()]) > screen.rows;
-  return scrolls ? briefText(parts, shown, layout, recapLines(report, layout)) : text;
-}
-
-/** A terminal breaks a word that is wider than its screen. */
-function rowsOf(lines: Lines): number {
-  return lines
-    .flatMap((line) => line.split('\n'))
-    .reduce((sum, line) => sum + Math.max(1, Math.ceil(displayWidth(line) / screen.columns)), 0);
+  return scrolls([text.trimEnd()], columns)
+    ? briefText(parts, shown, layout, recapLines(report, layout))
+    : text;
 }
 
 function layoutOf(paint: Paint, columns: number | undefined, hasHashes: boolean): TerminalLayout {

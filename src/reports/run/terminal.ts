@@ -4,6 +4,7 @@ import type { CellReport, RunReport, TimelineEntry } from '../../domain/run/run-
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { oneLine, tableLines } from '../writers/terminal.ts';
 import { invariantLines } from '../invariant-table.ts';
+import { invariantRecap, scrolls } from '../recap.ts';
 import { faultsHeading, matrixNotes, survivalTable, verdictMatrix } from './tables.ts';
 import {
   byScenario,
@@ -38,18 +39,19 @@ export function renderRun(whole: RunReport, paint: Paint, columns?: number): rea
   const report = withoutReplays(whole);
   const { text, tone } = summarySpan(report);
   const written = withoutSituations(report);
-  const lines = [
-    ...[...situationGroups(report)].flatMap(([heading, cells]) => [
+  const groups = [...situationGroups(report)].map(([heading, cells]) => ({
+    heading,
+    cells,
+    results: situationResults(cells, whole),
+  }));
+  const width = columns ?? defaultColumns;
+  const wrapped = (lines: readonly string[]): readonly string[] =>
+    lines.flatMap((line) => hang(line, continuationIndent(line), columns));
+  const body = wrapped([
+    ...groups.flatMap(({ heading, cells, results }) => [
       paint.heading(oneLine(heading)),
       '',
-      ...withGap(
-        invariantLines(
-          situationResults(cells, whole),
-          paint,
-          columns ?? defaultColumns,
-          describeSituation(cells),
-        ),
-      ),
+      ...withGap(invariantLines(results, paint, width, describeSituation(cells))),
       ...workLines(cells, paint),
       ...withGap(orderNotes(cells).map((note) => `  ${note}`)),
     ]),
@@ -59,9 +61,13 @@ export function renderRun(whole: RunReport, paint: Paint, columns?: number): rea
     ...problemLines(report, paint),
     ...warningLines(report).map((line) => paint.warn(oneLine(line))),
     ...deploymentLines(report).map(oneLine),
-    paint[tone](text),
-  ];
-  return lines.flatMap((line) => hang(line, continuationIndent(line), columns));
+  ]);
+  const verdict = wrapped([paint[tone](text)]);
+  if (!scrolls([...body, ...verdict], columns)) return [...body, ...verdict];
+  const recap = groups.flatMap(({ heading, results }) =>
+    invariantRecap(`Invariants of ${heading}:`, results, paint, width),
+  );
+  return [...body, ...recap, ...verdict];
 }
 
 /** A wrapped line continues under the start of its last column. Without columns, it is indented further. */

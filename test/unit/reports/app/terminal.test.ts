@@ -1,8 +1,9 @@
 /** The screen of `test`: the invariants, then the finding, then each gap once. */
+import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import type { AppReport } from '../../../../src/domain/run/app-report.ts';
 import { gapFields } from '../../../../src/domain/run/test-gaps.ts';
-import { plainPaint } from '../../../../src/platform/terminal/paint.ts';
+import { colorPaint, plainPaint } from '../../../../src/platform/terminal/paint.ts';
 import { appDocument } from '../../../../src/reports/app/document.ts';
 import { gapDetails, gapLines } from '../../../../src/reports/app/gaps.ts';
 import { appTestResults } from '../../../../src/reports/app/junit.ts';
@@ -182,6 +183,15 @@ test('a failure that scrolls ends with the invariants and its first finding, onl
   expect(lastScreen).toMatch(/--only overlap:\S+\nVIOLATED sum .*\n$/);
   expect(renderAppTerminal(report, plainPaint, undefined)).not.toContain('Your invariants');
   expect(screenOf(pass)).not.toContain('Your invariants');
+});
+
+test('colors do not change what a pass that fills the screen shows', async () => {
+  const verdicts = pass.verdicts?.map((one) => ({ ...one, invariant: one.invariant.repeat(4) }));
+  const notCovered = Array.from({ length: 30 }, (_, at) => `Gap ${at}.`);
+  const report = { ...pass, verdicts, notCovered, name: 'job'.repeat(19) };
+  const colored = renderAppTerminal(report, await colorPaint(), 80);
+  expect(stripVTControlCharacters(colored)).toBe(screenOf(report));
+  expect(colored.trimEnd().split('\n')).toHaveLength(24);
 });
 
 describe('the gaps', () => {

@@ -68,6 +68,19 @@ test('the terminal and the page begin with each invariant under the fault, viola
   expect(writeMarkdown(runDocument(report, () => undefined))).toMatch(order);
 });
 
+test('a run of statements that scrolls ends with its invariants, only in a terminal', () => {
+  const whole = reportOf('failed', violation('paid-once', 5));
+  const problems = Array.from({ length: 24 }, (_, at) => `problem ${at}`);
+  const situation = { scenario: 'wallet', fault: 'pause' };
+  const cells = whole.cells.map((cell) => ({ ...cell, situation, problems }));
+  const endOf = (columns?: number): string =>
+    renderRun({ ...whole, cells } as RunReport, plainPaint, columns)
+      .slice(-8)
+      .join('\n');
+  expect(endOf(80)).toContain('paid-once: VIOLATED under pause');
+  expect(endOf()).not.toContain('under pause');
+});
+
 test.each([
   [[], 'held'],
   [['pause is not proven'], 'inconclusive'],

@@ -1,0 +1,38 @@
+/** The advice under a finding: each fix once, next to its cause, and ready to be pasted. */
+import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import type { Finding } from '../../../../src/domain/run/app-report.ts';
+import { plainPaint } from '../../../../src/platform/terminal/paint.ts';
+import { exhibitAdvice, exhibitsOf } from '../../../../src/reports/app/exhibits.ts';
+import { renderAppTerminal } from '../../../../src/reports/app/terminal.ts';
+import { wholeTest } from '../../domain/result/test-sketch.ts';
+
+const report = wholeTest({ parts: [{ pause: ['violated'] }] });
+
+function finding(invariant: string, code: string, more: Partial<Finding> = {}): Finding {
+  const diagnosis = { cause: { code, text: code }, fix: `mend ${code}`, isFixGeneral: false };
+  return { ...report.findings[0], invariant, ...diagnosis, ...more } as Finding;
+}
+
+test('one line accepts the risk for all invariants, and stands with its cause', () => {
+  const advice = exhibitsOf([
+    finding('sum', 'write-after-lease'),
+    finding('no-foreign-release', 'unchecked-release'),
+    finding('mail: once', 'write-after-lease'),
+  ]).flatMap(exhibitAdvice);
+  const pasted = advice.flatMap((line) => /tolerate:.*/.exec(line) ?? []).join('\n');
+  expect(parse(pasted).tolerate).toEqual([
+    { invariant: 'sum', fault: 'pause', reason: 'WHY' },
+    { invariant: 'mail: once', fault: 'pause', reason: 'WHY' },
+  ]);
+  expect(advice.join('\n')).toMatch(/write-after-lease.*tolerate.*Cause: unchecked-release/s);
+});
+
+test('a fix is given once, even if another finding stands between its two findings', () => {
+  const findings = ['write-after-lease', 'unchecked-release', 'write-after-lease'].map((code, at) =>
+    finding('sum', code, { trial: `pause:db:${at}` }),
+  );
+  const text = renderAppTerminal({ ...report, findings }, plainPaint, undefined);
+  expect(text.match(/mend \S+/g)).toEqual(['mend write-after-lease', 'mend unchecked-release']);
+  expect(text.match(/Cause: /g)).toHaveLength(3);
+});
