@@ -13,12 +13,13 @@ import { judgeTrial, type TrialVerdict } from '../verdict/judge.ts';
 
 type TrialResult = Pick<
   TrialReport,
-  'outcome' | 'note' | 'problem' | 'violations' | 'need' | 'actualFault' | 'steps'
+  'outcome' | 'note' | 'problem' | 'violations' | 'need' | 'steps'
 >;
 
 export interface TrialJudgement {
   readonly record: TrialRecord;
-  readonly result: TrialResult & Pick<TrialReport, 'breaches' | 'exercised' | 'warnings'>;
+  readonly result: TrialResult &
+    Pick<TrialReport, 'actualFault' | 'breaches' | 'exercised' | 'warnings'>;
 }
 
 export function judgeAgainst(
@@ -27,13 +28,14 @@ export function judgeAgainst(
   trial: TrialExecutor,
 ): TrialJudgement {
   const verdict = judgeTrial(facts, basis.reference, (cell) => trial.reveal(cell));
-  const { violations, breaches, exercised, warnings } = verdict;
+  const { fault, violations, breaches, exercised, warnings } = verdict;
   const requests = violations.length > 0 ? withRows(trial, facts.requests) : facts.requests;
   const record = { ...facts, baseline: basis.file, requests, violations };
   return {
     record,
     result: {
       ...resultOf(record, verdict, basis, trial.testbed.file),
+      actualFault: fault === facts.fault ? undefined : fault,
       breaches,
       exercised,
       warnings: warnings.length > 0 ? warnings : undefined,
@@ -81,7 +83,6 @@ function resultOf(
     ...(isAccepted && { note: note ?? problem?.message, problem }),
     violations: reported,
     need: need ?? testTraitsOf(fault).need,
-    actualFault: fault === record.fault ? undefined : fault,
     steps,
   };
 }

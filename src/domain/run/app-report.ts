@@ -233,7 +233,7 @@ export interface TrialReport extends TrialSpec {
   /** Set if there are violations: what they needed, and the schedule that led to them. */
   readonly need?: FaultNeed | undefined;
   readonly steps?: readonly ScheduleStep[] | undefined;
-  /** Set if there are violations, and the trial was judged under another fault than the planned one. */
+  /** Set if the trial was judged under another fault than the planned one. */
   readonly actualFault?: AppFaultName | undefined;
   /** The file with all actions and requests of the trial, relative to the run folder. */
   readonly record?: string;

@@ -38,7 +38,7 @@ function invariantGaps({ verdicts = [], scope, faults, outcome }: AppReport): re
   const hasFault = faults.some((fault) => fault !== 'overlap');
   return verdicts.flatMap(({ invariant, builtIn, verdict }) => {
     if (errorInvariants.includes(invariant) && hasFault)
-      return `${invariant} is not checked after a fault other than a short delay, because an error can then be correct.`;
+      return `${invariant} is not checked after a fault, when an error can be correct.`;
     // Any other outcome has a reason of its own for the missing trials.
     const isUnexplained = outcome === 'passed' && !builtIn && verdict === 'not-exercised';
     return isUnexplained ? `No trial exercised ${invariant}.` : [];

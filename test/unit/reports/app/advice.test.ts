@@ -21,7 +21,7 @@ test('one line accepts the risk for all invariants, and stands with its cause', 
     finding('mail: once', 'write-after-lease'),
   ]).flatMap(exhibitAdvice);
   const pasted = advice.flatMap((line) => /tolerate:.*/.exec(line) ?? []).join('\n');
-  expect(parse(pasted).tolerate).toEqual([
+  expect(parse(pasted)).toHaveProperty('tolerate', [
     { invariant: 'sum', fault: 'pause', reason: 'WHY' },
     { invariant: 'mail: once', fault: 'pause', reason: 'WHY' },
   ]);

@@ -61,6 +61,16 @@ describe('an invariant under a fault', () => {
     expect(resultsOf({ ...report, trials } as AppReport, 'sum')).toEqual({ pause: 'violated' });
   });
 
+  test('has not held in a trial that did not inject the fault', () => {
+    const report = reportOf({ 'lock-request': ['passed', 'passed'] });
+    const [plain, faulted] = report.trials;
+    const trials = [{ ...plain, actualFault: 'overlap', exercised: ['sum', 'mail'] }, faulted];
+    expect(testInvariants({ ...report, trials } as AppReport).leading).toMatchObject([
+      { invariant: 'sum', result: 'held', count: 1 },
+      { invariant: 'mail', result: 'not-tested' },
+    ]);
+  });
+
   test('has not held if a problem concerns the whole test', () => {
     const report = reportOf({ overlap: ['passed'] }, { problems: [problem('proxy-bypassed')] });
     expect(resultsOf(report, 'sum')).toEqual({ overlap: 'inconclusive' });

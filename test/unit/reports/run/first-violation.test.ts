@@ -74,7 +74,7 @@ test('a run of statements that scrolls ends with its invariants, only in a termi
   const situation = { scenario: 'wallet', fault: 'pause' };
   const cells = whole.cells.map((cell) => ({ ...cell, situation, problems }));
   const endOf = (columns?: number): string =>
-    renderRun({ ...whole, cells } as RunReport, plainPaint, columns)
+    renderRun({ ...whole, cells }, plainPaint, columns)
       .slice(-8)
       .join('\n');
   expect(endOf(80)).toContain('paid-once: VIOLATED under pause');
