@@ -44,7 +44,8 @@ function outcomesOf({ result }: TrialRecord): string | undefined {
   });
   const [a, b] = told;
   if (a === undefined) return undefined;
-  if (a.text === b?.text) return `Both ${a.isCaller ? 'callers got' : 'ended with'} ${a.text}`;
+  if (a.text === b?.text)
+    return `Both ${a.isCaller ? 'callers got' : 'instances ended with'} ${a.text}`;
   return told
     .map(({ name, isCaller, text }) => `${name} ${isCaller ? 'got' : 'ended with'} ${text}`)
     .join(', ');

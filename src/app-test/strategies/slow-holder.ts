@@ -29,7 +29,7 @@ export const slowHolder: Strategy = {
   },
   followUps: targetTrials,
   run,
-  fix: 'Renew the lease while the work runs, or limit the work to less than the lease. A paused process cannot renew, so also make the data store reject writes that carry an old fencing token',
+  fix: 'Renew the lease while the work runs, or limit the work to less than the lease. A paused process cannot renew, so also make the data store reject a stale write, with a conditional write or a fencing token',
 };
 
 /** The last write is still to come, if possible. A slow reply of the lock's own server could hold up the renewals. */

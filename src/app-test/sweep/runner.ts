@@ -152,7 +152,7 @@ function problemOf(
     const hint =
       earlyEnd.outcome === 'interrupted'
         ? 'Run it again. For a shorter test, add --max-pairs 0.'
-        : 'Raise --deadline, or shorten the test with --max-pairs, --max-points or --shard.';
+        : 'Raise --deadline. "fencepost test" can also run less, with --max-pairs, --max-points or --shard.';
     return { code: 'not-finished', message: `the test ${cause}`, hint };
   }
   if (error instanceof Inconclusive) return error.problem;

@@ -8,7 +8,7 @@ import { needGroups } from './findings.ts';
 import { testInvariants } from './results.ts';
 import type { TerminalLayout } from './terminal-exhibit.ts';
 
-/** Repeats the results of the team's invariants, and the first of several failures. */
+/** Repeats the results of the team's invariants, and the first failure. */
 export function recapLines(report: AppReport, layout: TerminalLayout): readonly string[] {
   const { paint, columns } = layout;
   const lines = [
@@ -21,7 +21,7 @@ export function recapLines(report: AppReport, layout: TerminalLayout): readonly 
 function firstFailureLines(report: AppReport, { paint, wrap }: TerminalLayout): readonly string[] {
   const exhibits = needGroups(report).flatMap((group) => group.exhibits);
   const first = exhibits.flatMap(({ main, findings }) => [main, ...findings]).find(isFailure);
-  if (first === undefined || exhibits.length === 1) return [];
+  if (first === undefined) return [];
   return [
     paint.heading('Start with this finding:'),
     ...diagnosisLines(first).map((line) => wrap(`  ${line}`, 4)),

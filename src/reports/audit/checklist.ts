@@ -14,6 +14,7 @@ import type { Paint } from '../../platform/terminal/paint.ts';
 import { hang } from '../../platform/terminal/width.ts';
 import type { TestCase, TestResults, Tone, TonedText } from '../model.ts';
 import type { InvariantResult } from '../../domain/run/invariant-results.ts';
+import { invariantRecap, scrolls } from '../recap.ts';
 import { invariantCases, invariantLines, violationText } from '../invariant-table.ts';
 import { testsDecision } from './tests-decision.ts';
 import { oneLine } from '../writers/terminal.ts';
@@ -51,8 +52,9 @@ interface TextOptions {
 export function renderChecklist(
   report: ChecklistReport,
   paint: Paint,
-  { columns = defaultColumns, verbose = false }: TextOptions = {},
+  options: TextOptions = {},
 ): readonly string[] {
+  const { columns = defaultColumns, verbose = false } = options;
   const details = ({ id, sources }: PointResult): readonly string[] => [
     ...sources.map(sourceText),
     ...(id === 'alternatives' ? report.decisions.flatMap(decisionLines) : []),
@@ -62,9 +64,10 @@ export function renderChecklist(
       ? []
       : ['', title, ...items.flatMap((text) => hang(`  - ${oneLine(text)}`, 4, columns))];
   const decision = decisionSpan(report);
-  return [
+  const subjects = [...resultsBySubject(report)];
+  const opening = [
     paint.heading(`Checklist of ${oneLine(report.service)} at ${report.at}`),
-    ...[...resultsBySubject(report)].flatMap(([subject, results], at) => [
+    ...subjects.flatMap(([subject, results], at) => [
       ...(at === 0 ? [''] : []),
       `Invariants of ${oneLine(subject)}:`,
       ...invariantLines(results, paint, columns),
@@ -80,17 +83,30 @@ export function renderChecklist(
           ]
       ).flatMap((text) => hang(' '.repeat(10) + text, 12, columns)),
     ]),
-    ...listed('Missing:', missingLines(report)),
+  ];
+  const caveats = [
     ...listed('Risks:', verbose ? openRisks(report) : briefRisks(report)),
     ...acceptanceLines(report).flatMap((text) => hang(text, 0, columns)),
     ...listed('Accepted risks:', verbose ? report.acceptedRisks : []),
     ...listed('Not tested:', untestedLines(report)),
     ...listed('Not counted:', report.notCounted),
+  ];
+  const closing = [
+    ...listed('Missing:', missingLines(report)),
     ...nextLines(report),
     '',
     ...hang(oneLine(decision.text), 2, columns).map((line) => paint[decision.tone](line)),
     countsText(report) + (verbose ? '' : ' · use --verbose for details'),
   ];
+  const whole = [...opening, ...caveats, ...closing];
+  const recap = subjects.flatMap(([subject, results]) =>
+    invariantRecap(`Invariants of ${subject}:`, results, paint, columns),
+  );
+  if (recap.length === 0 || !scrolls(whole, options.columns)) return whole;
+  // "Ship" asks the reader to accept the risks, so they must stay on the screen.
+  return report.verdict === 'passed'
+    ? [...opening, '', ...recap, ...caveats, ...closing]
+    : [...opening, ...caveats, '', ...recap, ...closing];
 }
 
 export function resultsBySubject({

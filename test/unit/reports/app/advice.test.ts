@@ -28,6 +28,13 @@ test('one line accepts the risk for all invariants, and stands with its cause', 
   expect(advice.join('\n')).toMatch(/write-after-lease.*tolerate.*Cause: unchecked-release/s);
 });
 
+test('the fix of a single finding is on the last screen', () => {
+  const findings = [finding('sum', 'write-after-lease')];
+  const notCovered = ['A long gap. '.repeat(200)];
+  const text = renderAppTerminal({ ...report, findings, notCovered }, plainPaint, 80);
+  expect(text.split('\n').slice(-24)).toContain('  Fix: mend write-after-lease');
+});
+
 test('a fix is given once, even if another finding stands between its two findings', () => {
   const findings = ['write-after-lease', 'unchecked-release', 'write-after-lease'].map((code, at) =>
     finding('sum', code, { trial: `pause:db:${at}` }),

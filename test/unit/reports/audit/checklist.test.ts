@@ -182,6 +182,18 @@ describe('a checklist', () => {
     });
 
     test.each([
+      ['unanswered', /risk 29.*stock-adds-up: held under overlap.*Missing:.*Do not ship/s],
+      ['passed', /stock-adds-up: held under overlap.*risk 29.*Ship/s],
+    ] as const)('that scrolls and is %s ends with what the reader must do', (verdict, order) => {
+      const risks = Array.from({ length: 30 }, (_, at) => `risk ${at}`);
+      const sources = [{ source: 'a test', state: 'missing', text: '', absent: true } as const];
+      const points = verdict === 'passed' ? [] : report.points.map((one) => ({ ...one, sources }));
+      const long = { ...report, invariantResults: [held], verdict, risks, points };
+      expect(renderChecklist(long, plainPaint, { columns: 80 }).join('\n')).toMatch(order);
+      expect(renderChecklist(long, plainPaint).join('\n')).not.toContain('held under');
+    });
+
+    test.each([
       [{}, false],
       [{ isOfEarlierBuild: true }, true],
     ])('says whether the code has changed since the violation: %o', (build, hasChanged) => {
