@@ -171,7 +171,7 @@ export function missingWork(
       (one.request.http !== undefined && one.reply?.status === 'accepted'),
   );
   const hint =
-    'Declare the servers that it writes to under "dependencies", and give it work to do in "prepare" or "setup".';
+    'Declare the servers that it writes to under "dependencies", and give it work to do in "prepare" or "setup". Writes to local files, as with SQLite, cannot be tested.';
   const idle = invariants.find(
     ({ sql }) => sql !== undefined && !writes.some(({ channel }) => channel === sql.on),
   )?.sql;

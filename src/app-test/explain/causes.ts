@@ -87,7 +87,7 @@ function afterLease(write: Write, { record, renewals }: Case): Diagnosis | undef
   }
   const text = replacesPrimary(record.fault)
     ? `${instance} wrote after it had lost ${lost.name} in the failover.`
-    : `${instance} wrote after its lease on ${lost.name} had ended.`;
+    : `${instance} lost its lease on ${lost.name} before its work was done, and still wrote.`;
   return found('write-after-lease', text, expiry?.atMs, committedMs);
 }
 

@@ -48,7 +48,7 @@ export const fixes: Readonly<Record<CauseCode, Fix>> = {
   ],
   'acquire-not-atomic': [
     'acquire-that-is-not-atomic',
-    'Check and take the lock in one exclusive request, such as SET with NX',
+    'Take an exclusive lock, not a shared one, and in the same request that checks that it is free',
   ],
   'write-after-lease': [
     'write-after-the-lease',
@@ -68,7 +68,7 @@ export const fixes: Readonly<Record<CauseCode, Fix>> = {
   ],
   'wait-ended-without-grant': [
     'faulty-waiter',
-    'After every wait, the client must check that its own entry exists and is the first. Upgrade or correct the lock client',
+    'After every wait, check that the acquire succeeded. If your code already does, the lock client reported a grant that it did not have: upgrade or correct it',
   ],
   'failed-after-wait': [
     'faulty-waiter',

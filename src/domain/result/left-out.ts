@@ -10,7 +10,7 @@ export function withoutUnusedFaults(test: TestFacts): TestFacts {
   const unused = test.faults.filter((fault) => isUnused(test, fault));
   const skipped = unused.map((fault) => {
     const first = test.trials.find((trial) => trial.fault === fault);
-    const reason = first?.note ?? whyNoTrial(fault);
+    const reason = first?.note ?? whyNoTrial(fault, test.lock);
     return { fault, reason, lacksPermission: false };
   });
   // A program that never waits has no gap in `waiter`. One without a lock has none in its client.

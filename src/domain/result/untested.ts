@@ -1,5 +1,5 @@
 /** Explains why the trials of a fault tested nothing. */
-import type { AppProblem, TrialReport } from '../run/app-report.ts';
+import type { AppProblem, AppReport, TrialReport } from '../run/app-report.ts';
 import { isAcceptable } from './trial.ts';
 import { testTraitsOf } from '../faults/table.ts';
 
@@ -23,11 +23,13 @@ function whyUntested(fault: string, trials: readonly TrialReport[]): AppProblem 
 }
 
 /** For a fault that applies only to some programs. */
-export function whyNoTrial(fault: string): string {
+export function whyNoTrial(fault: string, lock?: AppReport['lock']): string {
   const { need } = testTraitsOf(fault);
   if (need === 'wait') return 'the program was not seen to wait for its lock';
-  return need === 'failed-request'
-    ? 'it requires a job, or a request, that works under the lock (for other programs, use --fault error)'
+  if (need === 'failed-request')
+    return 'it requires a job, or a request, that works under the lock (for other programs, use --fault error)';
+  return lock?.leaseMs === undefined && lock?.ends === 'with-session'
+    ? 'a session lock has no lease that slow work could outlast'
     : 'it requires a job, or a request, that works under a lease and then releases it';
 }
 

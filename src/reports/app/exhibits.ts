@@ -107,8 +107,14 @@ export function frameText({ file, line, function: name }: CodeFrame): string {
   return [place, name].filter(Boolean).join(' in ');
 }
 
+/** As in `DEL lock:order:*`, which could be read as a wildcard. */
+const maskedKey = /\w[:/_-]\*/;
+
 export function conflictLegend({ steps = [], summary, kind }: Finding): string | undefined {
-  if (steps.some(({ conflict }) => conflict)) return '! marks the steps that conflict.';
+  const keyLegend = steps.some(({ text }) => maskedKey.test(text))
+    ? ' In a key, * stands for an ID.'
+    : '';
+  if (steps.some(({ conflict }) => conflict)) return `! marks the steps that conflict.${keyLegend}`;
   return summary === undefined || kind === 'lock'
     ? undefined
     : 'The order of these requests does not explain the violation. The cause may be the fault itself, or data outside the servers, such as a file.';

@@ -3,7 +3,7 @@ import type { AppReport } from '../../domain/run/app-report.ts';
 import { isFailure } from '../../domain/run/app-verdicts.ts';
 import { printable } from '../../platform/terminal/escape.ts';
 import { invariantRecap } from '../recap.ts';
-import { diagnosisLines } from './exhibits.ts';
+import { diagnosisLines, isAccepted } from './exhibits.ts';
 import { needGroups } from './findings.ts';
 import { testInvariants } from './results.ts';
 import type { TerminalLayout } from './terminal-exhibit.ts';
@@ -22,9 +22,13 @@ function firstFailureLines(report: AppReport, { paint, wrap }: TerminalLayout): 
   const exhibits = needGroups(report).flatMap((group) => group.exhibits);
   const first = exhibits.flatMap(({ main, findings }) => [main, ...findings]).find(isFailure);
   if (first === undefined) return [];
+  const { invariant, kind, fault, summary } = first;
+  const count = exhibits.filter((exhibit) => !isAccepted(exhibit)).length;
+  const name = kind === 'lock' ? `the built-in check ${invariant}` : invariant;
+  const rank = count > 1 ? `, the first of ${count} findings` : '';
   return [
-    paint.heading('Start with this finding:'),
-    ...diagnosisLines(first).map((line) => wrap(`  ${line}`, 4)),
+    paint.heading(wrap(`Start with ${name} under ${fault}${rank}:`, 4)),
+    ...[summary ?? [], diagnosisLines(first)].flat().map((line) => wrap(`  ${line}`, 4)),
     `  Replay: ${printable(first.replay)}`,
   ];
 }

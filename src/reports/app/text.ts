@@ -15,6 +15,7 @@ import {
 import type { Violation } from '../../domain/run/violation.ts';
 import { type AppFaultName, variantTexts } from '../../domain/run/app-faults.ts';
 import { isFailure, warningsOf } from '../../domain/run/app-verdicts.ts';
+import { upholds } from '../../domain/result/trial.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { shardSummary } from '../../domain/run/shard.ts';
 import type { Tone, TonedText } from '../model.ts';
@@ -80,23 +81,29 @@ export function summary(report: AppReport, isDetailed = false): string {
     ...(warned > 0 ? [amount(warned, 'warning')] : []),
     ...shardSummary(report),
     ...operationsSummary(report),
-    amount(trials.filter(hasResult).length, 'trial'),
+    amount(countedTrials(report), 'trial'),
     ...(isDetailed ? methodSummary(report) : []),
     ...(outcome === 'passed' ? notChecked.map((text) => `not checked: ${text}`) : []),
     formatDuration(tookMs),
   ].join(' · ');
 }
 
-function hasResult({ outcome }: TrialReport): boolean {
-  return outcome === 'passed' || outcome === 'violated';
+/** Only those that the table of invariants rests on, so that the last line agrees with it. */
+function countedTrials({ trials, invariants, verdicts = [] }: AppReport): number {
+  const declared = verdicts.flatMap(({ invariant, builtIn }) => (builtIn ? [] : invariant));
+  const names = declared.length > 0 ? declared : invariants;
+  return trials.filter(
+    (trial) => trial.outcome === 'violated' || names.some((name) => upholds(trial, name)),
+  ).length;
 }
 
-function methodSummary({ trials, equivalent }: AppReport): readonly string[] {
-  const withoutResult = trials.filter((trial) => !hasResult(trial)).length;
+function methodSummary(report: AppReport): readonly string[] {
+  const { trials, equivalent } = report;
+  const withoutResult = trials.length - countedTrials(report);
   const skipped = equivalent?.count ?? 0;
   const expiries = new Set(trials.map(({ expiry }) => expiry));
   return [
-    ...(withoutResult > 0 ? [`${withoutResult} more without a result`] : []),
+    ...(withoutResult > 0 ? [`${withoutResult} more without a result for your invariants`] : []),
     ...(skipped > 0 ? [`${amount(skipped, 'equivalent schedule')} skipped`] : []),
     ...expirySummary(expiries.has('shortened'), expiries.has('natural')),
   ];

@@ -96,7 +96,7 @@ export function renderChecklist(
     ...nextLines(report),
     '',
     ...hang(oneLine(decision.text), 2, columns).map((line) => paint[decision.tone](line)),
-    countsText(report) + (verbose ? '' : ' · use --verbose for details'),
+    ...hang(countsText(report) + (verbose ? '' : ' · use --verbose for details'), 2, columns),
   ];
   const whole = [...opening, ...caveats, ...closing];
   const recap = subjects.flatMap(([subject, results]) =>
@@ -232,9 +232,13 @@ function questionLines(
 
 /** Tells a point that rests on a signature from one that a test or an audit supports. */
 function basisOf({ state, sources }: PointResult): string {
+  if (state !== 'answered') return '';
+  const unknown = sources.filter((one) => one.state === 'unknown').map(({ source }) => source);
+  if (unknown.length > 0)
+    return oneLine(` (the signature accepts an unknown result: ${unknown.join(', ')})`);
   const supporting = sources.filter((one) => one.state === 'ok');
   const isOnlySigned = supporting.length > 0 && supporting.every(({ isAnswer }) => isAnswer);
-  return state === 'answered' && isOnlySigned ? ' (signed, not measured)' : '';
+  return isOnlySigned ? ' (signed, not measured)' : '';
 }
 
 function wordOf(point: PointResult): string {

@@ -78,7 +78,13 @@ export function passNotes(cells: readonly CellReport[]): readonly string[] {
     .map(({ statement }) => statement)
     .concat(cells.flatMap(({ orders }) => orders?.guards ?? []));
   const assumption = `A worker rolled back and stopped when statement ${[...new Set(guards)].sort().join(' or ')} found no row or returned false. Check that your program does the same. If it continues, mark that statement /* optional */.`;
-  return [control?.note ?? [], guards.length > 0 ? assumption : [], errorNotes(cells)].flat();
+  const scope = 'Only these statements ran. To test your program, use "fencepost test".';
+  return [
+    control?.note ?? [],
+    guards.length > 0 ? assumption : [],
+    errorNotes(cells),
+    scope,
+  ].flat();
 }
 
 interface Cause {

@@ -97,10 +97,35 @@ function staleHolder(
   log: readonly Ran[],
   isTimed: boolean,
 ): string | undefined {
+  const ignored = ignoredCheck(log);
+  if (ignored !== undefined) return ignored;
   if (log.some(usesFence)) return uncheckedToken(work, log);
   if (isTimed && doneTwice(log).length > 1)
     return 'The old holder still wrote after the lease in your own table had run out. Store a new token with each claim, and require it in the transaction that finishes the work.';
   return log.map((read) => staleRead(read, log)).find((advice) => advice !== undefined);
+}
+
+/** A conditional write refused the old holder, which then repeated a write of the new holder. */
+function ignoredCheck(log: readonly Ran[]): string | undefined {
+  const oldHolder = log[0]?.worker;
+  const at = log.findIndex(
+    (one, index) =>
+      one.worker === oldHolder &&
+      one.rowCount === 0 &&
+      /^\s*(?:update|delete)\b/i.test(one.code) &&
+      log
+        .slice(0, index)
+        .some(
+          (other) => other.label === one.label && other.worker !== oldHolder && tookEffect(other),
+        ),
+  );
+  const [check, ...later] = at === -1 ? [] : log.slice(at);
+  const repeated = doneTwice(log).find((one) => one.worker === oldHolder && later.includes(one));
+  return (
+    check &&
+    repeated &&
+    `Statement ${check.label} changed no row for ${check.worker}, but ${check.worker} continued with statement ${repeated.label}. Make your program roll back and stop there, and mark statement ${check.label} /* required */.`
+  );
 }
 
 function uncheckedToken({ operations }: CompiledWork, log: readonly Ran[]): string | undefined {

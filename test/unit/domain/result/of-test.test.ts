@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { withoutUnusedFaults } from '../../../../src/domain/result/left-out.ts';
 import { resultOfTest, withTestOutcome } from '../../../../src/domain/result/of-test.ts';
 import { testInvariants } from '../../../../src/reports/app/results.ts';
 import { codeSources } from '../../../helpers/checklist.ts';
@@ -27,6 +28,15 @@ test.each([
     }
   },
 );
+
+test('slow-holder is left out for a session lock, because that has no lease', () => {
+  const whole = wholeTest({ parts: [{ overlap: ['passed'], 'slow-holder': [] }] });
+  const lock = { system: 'postgres', names: ['7'], ends: 'with-session' } as const;
+  const facts = { ...whole, lock, faults: ['overlap', 'slow-holder'], skippedFaults: [] };
+  expect(withoutUnusedFaults(facts).skippedFaults).toMatchObject([
+    { fault: 'slow-holder', reason: expect.stringContaining('session lock') as string },
+  ]);
+});
 
 test('an unproven server fault that ends the test leaves the finished pause to the checklist', () => {
   const report = wholeTest({

@@ -35,6 +35,18 @@ test('the fix of a single finding is on the last screen', () => {
   expect(text.split('\n').slice(-24)).toContain('  Fix: mend write-after-lease');
 });
 
+test('the last screen says what the first of several findings broke, and under which fault', () => {
+  const findings = [
+    finding('no-foreign-release', 'unchecked-release', { kind: 'lock', summary: 'A deleted it.' }),
+    finding('sum', 'write-after-lease', { trial: 'pause:db:9' }),
+  ];
+  const notCovered = ['A long gap. '.repeat(200)];
+  const text = renderAppTerminal({ ...report, findings, notCovered }, plainPaint, 80);
+  expect(text.split('\n').slice(-24).join(' ').replace(/ +/g, ' ')).toContain(
+    'built-in check no-foreign-release under pause, the first of 2 findings: A deleted it.',
+  );
+});
+
 test('a fix is given once, even if another finding stands between its two findings', () => {
   const findings = ['write-after-lease', 'unchecked-release', 'write-after-lease'].map((code, at) =>
     finding('sum', code, { trial: `pause:db:${at}` }),

@@ -96,6 +96,14 @@ describe('a pass', () => {
     expect(lines.at(-1)).toMatch(/^PASSED · 3 trials · /);
   });
 
+  test.each([{ exercised: ['no-deadlock'] }, { actualFault: 'overlap' }])(
+    'leaves a trial with %j out of the last line, as the table does',
+    (change) => {
+      const trials = pass.trials.map((one, at) => (at === 0 ? { ...one, ...change } : one));
+      expect(screenOf({ ...pass, trials } as AppReport)).toMatch(/^PASSED · 2 trials · /m);
+    },
+  );
+
   test('fits 24 lines, and leaves the other gaps to --verbose', () => {
     const notCovered = Array.from({ length: 30 }, (_, at) => `Gap ${at} is open.`);
     const report = { ...pass, notCovered };

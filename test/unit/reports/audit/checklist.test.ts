@@ -90,7 +90,10 @@ describe('a checklist', () => {
     (state) => {
       const sources = [{ source: 'test', state, text: 'the reason' }];
       const points = report.points.slice(0, 1).map((point) => ({ ...point, sources }));
-      expect(renderChecklist({ ...report, points }, plainPaint)[1]).toBe('RISK  1  Which one?');
+      const basis = state === 'unknown' ? ' (the signature accepts an unknown result: test)' : '';
+      expect(renderChecklist({ ...report, points }, plainPaint)[1]).toBe(
+        `RISK  1  Which one?${basis}`,
+      );
     },
   );
 
