@@ -133,7 +133,9 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
     .untestedPairs.filter((one) => one.fault === fault)
     .reduce((sum, { count }) => sum + count, 0);
   const limit =
-    untestedPairs === 0 ? '' : ` (${amount(untestedPairs, 'more pair')} not run or not reached)`;
+    untestedPairs === 0
+      ? ''
+      : ` (${amount(untestedPairs, 'more schedule')} not run or not reached)`;
   const circumstances = circumstancesOf(test, fault, trials);
   return {
     subject: name,

@@ -100,7 +100,7 @@ describe('a pass', () => {
     'leaves a trial with %j out of the last line, as the table does',
     (change) => {
       const trials = pass.trials.map((one, at) => (at === 0 ? { ...one, ...change } : one));
-      expect(screenOf({ ...pass, trials } as AppReport)).toMatch(/^PASSED · 2 trials · /m);
+      expect(screenOf({ ...pass, trials })).toMatch(/^PASSED · 2 trials · /m);
     },
   );
 
