@@ -22,13 +22,13 @@ async function gateOn(kind: NsKind) {
   // The gate adds the server faults.
   if (!isFull) appendFileSync(join(service.folder, 'fencepost.app.yaml'), 'faults: [pause]\n');
   const expires = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
-  const waivers = ['Z13', 'Z06', 'E04'].map((id) => ({
-    id,
-    scope: '*',
-    reason: 'The members share one machine and its disk.',
-    owner: 'Payments',
-    expires,
-  }));
+  const waive = (reason: string, ids: readonly string[]) =>
+    ids.map((id) => ({ id, scope: '*', reason, owner: 'Payments', expires }));
+  const waivers = [
+    ...waive('The members share one machine and its disk.', ['Z13', 'Z06', 'E04']),
+    // Only an audit after the first trial finds the path of the lock.
+    ...waive('The job creates the path of its lock with an open ACL.', ['Z09']),
+  ];
   service.write('fencepost.waivers.yaml', JSON.stringify({ version: 1, waivers }));
   const allowed = [
     'lose-replica',
