@@ -48,7 +48,7 @@ export const fixes: Readonly<Record<CauseCode, Fix>> = {
   ],
   'acquire-not-atomic': [
     'acquire-that-is-not-atomic',
-    'Take an exclusive lock, not a shared one, and in the same request that checks that it is free',
+    'Check and take the lock in one request, such as SET with NX on Redis. The lock must be exclusive, not shared',
   ],
   'write-after-lease': [
     'write-after-the-lease',

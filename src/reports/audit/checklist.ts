@@ -233,9 +233,13 @@ function questionLines(
 /** Tells a point that rests on a signature from one that a test or an audit supports. */
 function basisOf({ state, sources }: PointResult): string {
   if (state !== 'answered') return '';
-  const unknown = sources.filter((one) => one.state === 'unknown').map(({ source }) => source);
+  const unknown = sources.flatMap((one) =>
+    one.state === 'unknown' ? (one.title ?? one.source) : [],
+  );
   if (unknown.length > 0)
-    return oneLine(` (the signature accepts an unknown result: ${unknown.join(', ')})`);
+    return oneLine(
+      ` (the signature accepts an unknown result: ${[...new Set(unknown)].join(', ')})`,
+    );
   const supporting = sources.filter((one) => one.state === 'ok');
   const isOnlySigned = supporting.length > 0 && supporting.every(({ isAnswer }) => isAnswer);
   return isOnlySigned ? ' (signed, not measured)' : '';

@@ -108,16 +108,14 @@ function staleHolder(
 /** A conditional write refused the old holder, which then repeated a write of the new holder. */
 function ignoredCheck(log: readonly Ran[]): string | undefined {
   const oldHolder = log[0]?.worker;
+  const workedForOther = ({ label }: Ran, before: readonly Ran[]): boolean =>
+    before.some((one) => one.label === label && one.worker !== oldHolder && tookEffect(one));
   const at = log.findIndex(
     (one, index) =>
       one.worker === oldHolder &&
       one.rowCount === 0 &&
       /^\s*(?:update|delete)\b/i.test(one.code) &&
-      log
-        .slice(0, index)
-        .some(
-          (other) => other.label === one.label && other.worker !== oldHolder && tookEffect(other),
-        ),
+      workedForOther(one, log.slice(0, index)),
   );
   const [check, ...later] = at === -1 ? [] : log.slice(at);
   const repeated = doneTwice(log).find((one) => one.worker === oldHolder && later.includes(one));
