@@ -21,6 +21,7 @@ const subfolders = {
     'explain',
     'locate',
     'strategies',
+    'unit',
     'instance',
     'lock',
     'traffic',

@@ -49,7 +49,23 @@ export interface ExpiryLog {
   read(): Promise<readonly string[]>;
 }
 
+/** A key as it was when it was read. */
+export interface SavedKey extends DataTable {
+  readonly record: string;
+  /** It is a list or a set, from which a client can take one row. */
+  readonly isQueue: boolean;
+  restore(): Promise<void>;
+  remove(): Promise<void>;
+}
+
+/** Reads the keys that have one of these names, or begin with one. */
+export type SaveKeys = (
+  names: readonly string[],
+  match: 'exact' | 'prefix',
+) => Promise<readonly SavedKey[]>;
+
 export interface ServerData {
+  readonly saveKeys?: SaveKeys;
   readonly expiries?: ExpiryLog;
   readonly counters?: Counters;
   /**

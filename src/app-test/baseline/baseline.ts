@@ -20,14 +20,14 @@ import { workOf } from '../traffic/transactions.ts';
 import type { UsualBehavior } from '../engine/trial-executor.ts';
 import { idempotencyKeyOf } from '../engine/data-state.ts';
 import { SerialRuns } from '../engine/serial-runs.ts';
-import { isOtherProgram, serialRules, isLooping } from '../file/schema.ts';
+import { isOtherProgram, serialRules } from '../file/schema.ts';
 import { renamedNames, serialGaps, serialProblem } from '../verdict/serial-coverage.ts';
 import type { AppProblem, InstanceName } from '../../domain/run/app-report.ts';
 import { requireDetectable, type UsualRequests } from '../engine/at-most-once.ts';
 import { missingWork, requireRepeatable } from './checks.ts';
 import { requireNoneInSequence } from './serial-violation.ts';
 import { failoverFacts } from './failover-facts.ts';
-import { limitsOf } from './limits.ts';
+import { limitsOf, missingTask } from './limits.ts';
 import {
   idleSignatures,
   pointsOf,
@@ -56,6 +56,9 @@ import {
 import { waiterFacts } from './waiter-facts.ts';
 import { testTraitsOf } from '../../domain/faults/table.ts';
 import { withLeftLock } from './left-lock.ts';
+import { CycleRefuted, requireCycle, sameCycles } from './cycle-check.ts';
+import { withCycle, withoutCycle } from './find-cycle.ts';
+import { unitTraitsOf } from '../unit/kinds.ts';
 
 export interface Baseline
   extends UsualBehavior, ColdBehavior, Points, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
@@ -70,6 +73,8 @@ export interface Baseline
   /** The columns and fields in which `serial` accepts other generated values. */
   readonly renamed: readonly string[];
   readonly notCovered: readonly string[];
+  /** Set if B has no work of its own. It says what the trials then wait for. */
+  readonly lacksWork: string | undefined;
   /** They prevent a pass, but trials can still find a violation. */
   readonly problems: readonly AppProblem[];
 }
@@ -97,7 +102,7 @@ export interface SurveyedPair {
 export class BaselineRuns {
   readonly #testbed: Testbed;
   readonly #pool: KeptProcesses;
-  readonly #runs: PlainRuns;
+  #runs: PlainRuns;
 
   /** @param pool keeps the processes of a service for the later runs, and for the trials */
   constructor(pool: KeptProcesses) {
@@ -108,10 +113,27 @@ export class BaselineRuns {
 
   /** @throws {Inconclusive} */
   async run(selection: FaultSelection, surveyed?: SurveyedPair): Promise<Baseline> {
+    if (surveyed) return this.#study(selection, { ...surveyed, ...selection }, true);
+    const first = await this.#firstRuns(selection);
+    const asTerms = { ...first, a: withoutCycle(first.a), b: first.b && withoutCycle(first.b) };
+    if (selection.includesStartup === true || !sameCycles(first.a, first.b))
+      return this.#study(selection, asTerms, false);
+    return this.#study(selection, first, false).catch(async (error: unknown) => {
+      if (!(error instanceof CycleRefuted)) throw error;
+      await this.#pool.clear();
+      this.#runs = new PlainRuns(this.#pool);
+      return this.#study(selection, asTerms, false, error.note);
+    });
+  }
+
+  /** @param whyNoCopy why the second worker cannot be given a copy of the task @throws {Inconclusive} */
+  async #study(
+    selection: FaultSelection,
+    { a, b, faults, skippedFaults, problem }: SurveyedPair & RunnableFaults,
+    surveyed: boolean,
+    whyNoCopy?: string,
+  ): Promise<Baseline> {
     const { file, direct, redact } = this.#testbed;
-    const { a, b, faults, skippedFaults, problem }: SurveyedPair & RunnableFaults = surveyed
-      ? { ...surveyed, ...selection }
-      : await this.#firstRuns(selection);
     const both = b === undefined ? [a] : [a, b];
     const { model, sequence, slow, usual, settings } = await this.#withNewProcesses(a, b);
     const { first, instance, faultFree } = sequence;
@@ -134,6 +156,8 @@ export class BaselineRuns {
       ...points,
       ...replyPoints(first, instance),
       ...this.#facts(),
+      unit: unitTraitsOf(file, model.profile),
+      lacksWork: missingTask(this.#testbed, model, sequence, whyNoCopy),
       ...failoverFacts(this.#testbed, first),
       ...waiterFacts(this.#testbed, model, faultFree),
       namedFaults: selection.namedFaults,
@@ -147,7 +171,7 @@ export class BaselineRuns {
 
       renamed: renamedNames(reference).map(redact),
       notCovered: [
-        ...limitsOf(this.#testbed, a, both, periodic),
+        ...[...limitsOf(this.#testbed, a, both, periodic)].map(redact),
         ...notCovered,
         ...serialGaps(reference, faults, hasKeys).map(redact),
       ],
@@ -162,8 +186,10 @@ export class BaselineRuns {
   /** @throws {Inconclusive} */
   async #firstRuns(selection: FaultSelection): Promise<SurveyedPair & RunnableFaults> {
     const { file } = this.#testbed;
-    const a = await withLeftLock(this.#testbed, await warmUpWithinLease(this.#testbed, 'A'));
-    const b = file.app.b && (await warmUpWithinLease(this.#testbed, 'B'));
+    const firstRun = async (name: InstanceName): Promise<SurveyRun> =>
+      withCycle(this.#testbed, await warmUpWithinLease(this.#testbed, name));
+    const a = await withLeftLock(this.#testbed, await firstRun('A'));
+    const b = file.app.b && (await firstRun('B'));
     if (b !== undefined && file.pair !== undefined)
       requireBothCallers([[a.instance, b.instance]], this.#testbed);
     const runnable = missingLock(this.#testbed, selection, a, b ?? a);
@@ -194,12 +220,17 @@ export class BaselineRuns {
         both,
         background.recurring,
       );
-    const sequence = await this.#runs.inSequence(early, 'A');
+    const sequence = await requireCycle(this.#testbed, a, this.#runs.inSequence(early, 'A'));
     const profile = await this.#profileOf('A', a, background, [triggeredRun(sequence.instance)]);
     const model = { ...early, profile: { ...lock.profile, ...profile } };
     // Only the first pair of an operation needs the slow run.
     if (a.studied !== undefined) this.#addColdRun('A', a, model);
-    const { slow } = (a.studied ??= { profile, slow: await this.#runs.slowRun(model, a.section) });
+    // A further run would wait for another tick.
+    const slowRun = async (): Promise<readonly Exchange[]> =>
+      unitTraitsOf(this.#testbed.file, profile).isScheduled
+        ? sequence.first
+        : this.#runs.slowRun(model, a.section);
+    const { slow } = (a.studied ??= { profile, slow: await slowRun() });
     if (b !== undefined) this.#addColdRun('B', b, model);
     const usual = await this.#compareRuns(model, { ...a, profile }, sequence, slow, background);
     return { model, sequence, slow, usual, settings };
@@ -253,7 +284,7 @@ export class BaselineRuns {
     slow: readonly Exchange[],
     { untriggered, housekeeping, recurring: timers }: Background,
   ): Promise<Usual> {
-    const loops = isLooping(this.#testbed.file);
+    const loops = unitTraitsOf(this.#testbed.file).isUnprompted;
     const foundNoWork = loops && profile.takesLock && !second.some((one) => one.lockEffect);
     const workless = foundNoWork ? second : profile.consumesQueue === true ? untriggered : [];
     const idle = new Set([
@@ -278,7 +309,6 @@ export class BaselineRuns {
 
   #facts(): Pick<
     Baseline,
-    | 'kind'
     | 'canShareProcess'
     | 'mustShareProcess'
     | 'checksMemory'
@@ -288,11 +318,10 @@ export class BaselineRuns {
     | 'maxLeaseMs'
     | 'needsQuorum'
   > {
-    const { mode, trigger, after, replicas, timeout } = this.#testbed.file.app;
+    const { trigger, after, replicas, timeout } = this.#testbed.file.app;
     const { chaos, lock } = this.#testbed;
     return {
       needsQuorum: chaos.supportOf(lock?.target.kind ?? '').members !== undefined,
-      kind: mode === 'job' ? 'job' : trigger === undefined ? 'looping' : 'triggered',
       canShareProcess: trigger !== undefined && !isOtherProgram(this.#testbed.file.app),
       mustShareProcess: replicas === 1,
       checksMemory: replicas === 1 || after !== undefined,

@@ -4,6 +4,11 @@ import { displayEndpoint } from '../../domain/target.ts';
 import { unobservedNames } from '../file/dependencies.ts';
 import type { AppFile } from '../file/read.ts';
 import type { TimingProfile } from '../instance/profile.ts';
+import { formatDuration } from '../../domain/duration.ts';
+import type { LockModel } from '../engine/lock-model.ts';
+import { defaultTakeoverMs } from '../testbed/timing.ts';
+import { unitTraitsOf } from '../unit/kinds.ts';
+import type { Sequence } from './plain-runs.ts';
 import type { WarmUp } from './warm-up.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 
@@ -33,6 +38,26 @@ export function* limitsOf(
   yield* app.mode === 'service' ? serviceLimits(a.profile, app) : jobLimits(a);
 }
 
+/** @param reason why B cannot be given a copy of the task */
+export function missingTask(
+  { file }: Testbed,
+  { profile }: LockModel,
+  { second }: Sequence,
+  reason?: string,
+): string | undefined {
+  const isWorker = unitTraitsOf(file, profile).kind === 'term' && profile.releases.length > 0;
+  if (!isWorker || second.some(({ lockEffect }) => lockEffect === 'acquire')) return undefined;
+  const wait = formatDuration(file.app.takeover ?? defaultTakeoverMs);
+  return `B has no task of its own${reason === undefined ? '' : `, because ${reason}`}. After a fault, it waits up to ${wait} (app.takeover) for the queue to deliver the task of A again. If the queue does not do that, enqueue two tasks.`;
+}
+
+function shortList(names: readonly string[]): string {
+  const maxNames = 6;
+  const rest = names.length > maxNames + 1 ? names.slice(maxNames) : [];
+  const shown = names.slice(0, names.length - rest.length).join(', ');
+  return rest.length > 0 ? `${shown} and ${rest.length} more` : shown;
+}
+
 function* jobLimits({
   profile: { keepsLock, outwaitsLock, leaseMs },
   lockNames,
@@ -56,10 +81,16 @@ function* lockLimits(a: WarmUp, both: readonly WarmUp[]): Iterable<string> {
 }
 
 function* serviceLimits(
-  { routine, keepsLock, takesLock }: TimingProfile,
+  { routine, keepsLock, takesLock, cycle, leftOut = [] }: TimingProfile,
   { trigger, rounds }: AppFile['app'],
 ): Iterable<string> {
-  if (routine !== undefined)
+  if (leftOut.length > 0)
+    yield `Only the ${cycle?.kind === 'tick' ? 'start-up' : 'queue or the start-up'} uses ${shortList(leftOut)}, so these were not compared.`;
+  if (cycle?.kind === 'task')
+    yield `Each worker ran one task${cycle.needsCopy ? ', and B got a copy of the task of A' : ''}. No fault was injected into the start-up or the queue's own requests. To test the queue's recovery instead, set app.takeover.`;
+  else if (cycle !== undefined)
+    yield `Each instance ran ${amount(rounds, 'critical section')} (app.rounds).${cycle.startupCounts.size > 0 ? ' No fault was injected into the start-up.' : ''}`;
+  else if (routine !== undefined)
     yield 'The service released no lock within app.timeout. Each run ended once it had repeated the writes of that time, and later writes were not seen.';
   else if (keepsLock)
     yield 'The service did not release its lock within app.timeout. Later requests were not seen.';

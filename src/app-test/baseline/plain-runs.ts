@@ -36,6 +36,8 @@ export interface Sequence {
   readonly instance: Instance;
   readonly faultFree: readonly Exchange[];
   readonly violations: readonly Violation[];
+  /** Both instances held the same record of the lock. */
+  readonly sharesLock: boolean;
 }
 
 export class PlainRuns {
@@ -89,7 +91,7 @@ export class PlainRuns {
 
         // A job may exit with an error because it found no work.
         const looked =
-          this.#testbed.file.app.mode === 'job' && second.gate.trace.exchanges.length > 0;
+          executor.completion.traits.endsWithExit && second.gate.trace.exchanges.length > 0;
         if (second.program.hasCrashed && !looked && executor.tracker.grantsOf(other).length === 0)
           throw crashed(second);
       }
@@ -105,7 +107,9 @@ export class PlainRuns {
       const second = faultFree.filter((one) => one.actor === other);
       for (const one of executor.instances[1]?.isReused === false ? this.#alike(other) : [])
         this.cold.coldSeconds[one].push({ exchanges: second, result });
-      return { first, second, instance, faultFree, violations };
+      const [own, others] = [name, other].map((one) => executor.tracker.grantsOf(one));
+      const sharesLock = own?.some(({ record }) => others?.some((one) => one.record === record));
+      return { first, second, instance, faultFree, violations, sharesLock: sharesLock === true };
     });
   }
 

@@ -20,13 +20,14 @@ import { checkInvariants } from '../engine/invariants.ts';
 import { LockDiscovery } from '../lock/discovery.ts';
 import type { InstanceGrant, LockScope } from '../lock/grant.ts';
 import { baselineRun } from './serial-sequences.ts';
-import { isLooping } from '../file/schema.ts';
+import { watchTakes, type Take } from './takes.ts';
+import { awaitNextTick, awaitSchedule, watchSleep } from './first-tick.ts';
 
 export interface WarmUp {
   readonly instance: Instance;
   readonly scope: LockScope;
   readonly profile: TimingProfile;
-  /** The requests of a service before its trigger. */
+  /** The requests of a service before its unit of work. */
   readonly startup: readonly Exchange[];
   /** Its grants of the lock. */
   readonly grants: readonly InstanceGrant[];
@@ -39,6 +40,12 @@ export interface WarmUp {
   readonly noLock: Inconclusive | undefined;
   /** The requests that were sent under the lock or, without one, all of its work. */
   readonly section: readonly Exchange[];
+  /** The requests of a service without a trigger that took something from a queue. */
+  readonly takes: readonly Take[];
+  /** For how long such a service slept in one piece before its first grant. */
+  readonly sleptMs: number;
+  /** Set if a cycle was found: the first run as it was before. */
+  readonly asTerm?: WarmUp;
 }
 
 /** The first run of one of several operations. It may be refused, or only read. */
@@ -78,7 +85,14 @@ export async function warmUp(
     const { instance, startup, startupLeavesData } = await begin(executor, name);
     const { exchanges } = instance.gate.trace;
     const service = watchForService(testbed, instance);
-    const isInTime = await untilFinished(executor, instance, service.poll);
+    const { isUnprompted } = executor.completion.traits;
+    const takes = isUnprompted ? watchTakes(testbed, instance) : [];
+    const sleep = watchSleep(executor, instance);
+    const isInTime = await untilFinished(executor, instance, async () => {
+      sleep.poll();
+      await service.poll();
+    });
+    if (isUnprompted && takes.length === 0) await awaitNextTick(executor, instance, sleep);
     await requireProxies(testbed, [...testbed.direct, ...directConnections(instance)]);
     const { scope, grants, otherNames } = discovery.identify(executor.tracker.grants);
     const work = exchanges.filter(({ ordinal }) => ordinal > 0);
@@ -90,7 +104,7 @@ export async function warmUp(
     if (!isInTime) throw service.explain(executor.timeoutOf(instance));
     return {
       profile: { ...profileOf(instance, grants), startupLeavesData },
-      ...{ instance, scope, grants, startup },
+      ...{ instance, scope, grants, startup, takes, sleptMs: sleep.longestMs },
       result: wantsReuse(file) ? await executor.readResult(false) : undefined,
       lockNames: discovery.namesOf(grants),
       otherLockNames: otherNames,
@@ -124,15 +138,17 @@ async function untilFinished(
   instance: Instance,
   poll: () => Promise<void>,
 ): Promise<boolean> {
-  const loops = isLooping(executor.testbed.file);
+  const loops = executor.completion.traits.isUnprompted;
+  const isFinished = async (): Promise<boolean> => {
+    await poll();
+    return (
+      executor.completion.isFinished(instance) ||
+      (loops && instance.gate.trace.exchanges.length > maxRequests)
+    );
+  };
   const finished = await executor
-    .waitFor(async () => {
-      await poll();
-      return (
-        executor.completion.isFinished(instance) ||
-        (loops && instance.gate.trace.exchanges.length > maxRequests)
-      );
-    })
+    .waitFor(isFinished)
+    .then((isInTime) => isInTime || (loops && awaitSchedule(executor, instance, isFinished)))
     .finally(watchDirectConnections(instance));
   // If this run has had the full wait, the next one on its path needs none.
   if (finished && !loops) executor.completion.isOver([instance]);
@@ -146,7 +162,7 @@ function requireCaptures({ triggered }: Instance, { redact }: Testbed): void {
   throw new Inconclusive('no-work', message, 'Correct the capture, or the login under "before".');
 }
 
-function isLocked({ arrivedMs }: Exchange, grants: readonly InstanceGrant[]): boolean {
+export function isLocked({ arrivedMs }: Exchange, grants: readonly InstanceGrant[]): boolean {
   return grants.some(({ fromMs, toMs = Infinity }) => arrivedMs >= fromMs && arrivedMs <= toMs);
 }
 
@@ -156,11 +172,12 @@ async function begin(
   name: InstanceName,
 ): Promise<Pick<WarmUp, 'instance' | 'startup'> & { readonly startupLeavesData: boolean }> {
   const { file, services, temporary } = executor.testbed;
+  const { hasCaller } = executor.completion.traits;
   // A process that has served `before` has already started up.
   const before =
-    wantsReuse(file) && !executor.callers.needLogin && (await executor.readData(false));
+    hasCaller && wantsReuse(file) && !executor.callers.needLogin && (await executor.readData(false));
   const instance = await startWatched(executor, name, { untriggered: true });
-  if (instance.process.testbed.file.app.trigger === undefined)
+  if (!hasCaller)
     return { instance, startup: [], startupLeavesData: true };
   const { trace } = instance.gate;
   await untilSettled(executor, instance);

@@ -44,14 +44,19 @@ interface RunSoFar {
   readonly exchanges: readonly Exchange[];
   /** Whether a record of the lock service is a lock. */
   readonly isLock: (record: string) => boolean;
+  /** Globs for the tables and keys that are no data. */
+  readonly leftOut?: readonly string[];
 }
 
 /** @throws {Inconclusive} too much data has changed */
-export async function readDataState({ testbed, exchanges, isLock }: RunSoFar): Promise<DataState> {
+export async function readDataState(run: RunSoFar): Promise<DataState> {
+  const { testbed, exchanges, isLock, leftOut = [] } = run;
+  const isLeftOut = ignoreMatcher(leftOut);
   const { services, temporary, store, leaseChannel = lockChannel } = testbed;
   const ignores = serialRules(testbed.file).map(({ ignore }) => ignoreMatcher(ignore));
   const isIgnored = (channel: string, name: string): boolean =>
-    ignores.length > 0 && ignores.every((matches) => matches(channel, name));
+    (leftOut.length > 0 && isLeftOut(channel, name)) ||
+    (ignores.length > 0 && ignores.every((matches) => matches(channel, name)));
   const belongsToLock = lockMatcher(store, exchanges, isLock);
   const tables = httpWrites(testbed, exchanges).filter(
     ({ channel, name }) => !isIgnored(channel, name),
@@ -65,7 +70,7 @@ export async function readDataState({ testbed, exchanges, isLock }: RunSoFar): P
       tables.push({ ...table, channel, isLock: channel === leaseChannel && belongsToLock(table) });
   }
   requireBounded(tables);
-  const expired = await readExpired({ testbed, exchanges, isLock });
+  const expired = await readExpired(run);
   return Object.assign(merged(tables), { prepared, expired });
 }
 
@@ -74,6 +79,7 @@ export async function readExpired({
   testbed,
   exchanges,
   isLock,
+  leftOut = [],
 }: RunSoFar): Promise<RunResult['expired']> {
   const { services, temporary, store } = testbed;
   const expired: TableName[] = [];
@@ -84,7 +90,10 @@ export async function readExpired({
       exchanges.flatMap((one) => (one.channel === channel ? (one.request.records ?? []) : [])),
     );
     const locks = new Set([...records].filter(isLock).map((record) => store.nameOf(record)));
-    const names = keys.filter((key) => !locks.has(key)).map((key) => maskName(key));
+    const isLeftOut = ignoreMatcher(leftOut);
+    const names = keys
+      .filter((key) => !locks.has(key) && !isLeftOut(channel, key))
+      .map((key) => maskName(key));
     for (const name of new Set(names)) expired.push({ channel, name });
   }
   return expired.length > 0 ? expired : undefined;

@@ -16,7 +16,9 @@ import { runPath, type Testbed } from '../testbed/testbed.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { resetServers, restartExpiryLogs } from './reset.ts';
 import { readDataState, type DataState } from './data-state.ts';
-import { Completion, type ProgramKnowledge } from './completion.ts';
+import { Completion } from './completion.ts';
+import { awaitLeaseEnd } from './lease-end.ts';
+import type { ProgramKnowledge } from '../unit/work-watch.ts';
 import type { Breakpoint, Suspension, Trap } from '../record/action.ts';
 import { InstanceGate } from '../instance/gate.ts';
 import { startProcess, type AppProcess } from '../instance/app-process.ts';
@@ -25,7 +27,7 @@ import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import type { LockScope } from '../lock/grant.ts';
 import { LockTracker } from '../lock/tracker.ts';
-import { lateTimerMs, lockPollMs, tickMs } from '../testbed/timing.ts';
+import { tickMs } from '../testbed/timing.ts';
 import type { RunData } from './serial-runs.ts';
 import type { SideOf } from '../../chaos/server-faults/fault.ts';
 import { RequestTrap } from '../instance/request-trap.ts';
@@ -50,6 +52,7 @@ export interface InstanceOptions {
 export interface ProcessPool {
   /** Resets the servers for the processes that it has. @throws {Inconclusive} */
   reset(names: readonly InstanceName[]): Promise<void>;
+  has(name: InstanceName): boolean;
   take(name: InstanceName): AppProcess | undefined;
   /** @returns whether it keeps the process of an instance that has finished */
   offer(instance: Instance, executor: Executor): Promise<boolean>;
@@ -90,17 +93,22 @@ export class Executor {
     this.#scope = scope;
     this.#pool = pool;
     this.#profile = profile;
-    const readsCatalog = [profile, profile?.b].some((one) => one?.changesSchema);
-    // A worker that is triggered through a queue could take the task of the other instance.
-    const startsWork =
-      testbed.file.app.trigger === undefined ? readsCatalog : profile?.consumesQueue;
-    this.#standbySuspends = startsWork === true ? 'requests' : 'work';
     this.tracker = new LockTracker(store, scope, live);
     this.completion = new Completion(testbed, this.tracker, this.wakeups, model);
+    const readsCatalog = [profile, profile?.b].some((one) => one?.changesSchema);
+    // A worker that is triggered through a queue could take the task of the other instance.
+    const startsWork = this.completion.traits.hasCaller
+      ? profile?.consumesQueue
+      : readsCatalog && profile?.cycle === undefined;
+    this.#standbySuspends = startsWork === true ? 'requests' : 'work';
   }
 
   get exchanges(): readonly Exchange[] {
     return this.instances.flatMap(({ gate }) => gate.trace.exchanges);
+  }
+
+  get leftOut(): readonly string[] {
+    return [this.#profile, this.#profile?.b].flatMap((one) => one?.leftOut ?? []);
   }
 
   readonly isLock = (record: string): boolean =>
@@ -121,6 +129,8 @@ export class Executor {
     await (this.#pool?.reset(names) ?? resetServers(this.testbed));
     await restartExpiryLogs(this.testbed);
     await this.testbed.store.tables?.discover();
+    await this.completion.unit.prepare?.();
+    await this.#catchTicks(names);
     const [name, other] = names;
     if (name === undefined || !this.callers.needLogin) return;
     const first = await this.#launchEarly(name);
@@ -128,6 +138,20 @@ export class Executor {
     if (other !== undefined && this.callers.areLocal) await this.#launchEarly(other);
     await this.callers.logIn((one) => this.#waiting.get(one) ?? first);
     for (const { gate } of this.#waiting.values()) gate.suspend(this.#standbySuspends);
+  }
+
+  /** A timer does not wait for its turn, so the tick of a running or scheduled process is held from the beginning. */
+  async #catchTicks(names: readonly InstanceName[]): Promise<void> {
+    const { isScheduled, canStandBy } = this.completion.traits;
+    for (const name of canStandBy ? [] : names) {
+      if (!isScheduled && this.#pool?.has(name) !== true) continue;
+      const [earlier] = this.#waiting.values();
+      if (earlier && this.#profile?.writesAtStartup === true) await this.untilReady(earlier);
+      const arm = (gate: InstanceGate): void => {
+        gate.suspend(this.#standbySuspends);
+      };
+      this.#waiting.set(name, await this.#launch(name, arm));
+    }
   }
 
   /** Starts the processes of a service side by side. Each waits for `start`. @throws {Inconclusive} */
@@ -212,11 +236,6 @@ export class Executor {
     if (!instance.isReady) throw this.timeoutOf(instance);
   }
 
-  /** Whether an instance may take more jobs than `app.rounds`. */
-  protected needsMoreRounds(_name: InstanceName): boolean {
-    return false;
-  }
-
   /** A new process knows nothing of a login that was kept in memory. */
   async #logInForRerun(name: InstanceName): Promise<void> {
     if (this.testbed.logins?.isLocal === true && this.instances.some((one) => one.name === name))
@@ -240,6 +259,7 @@ export class Executor {
       this.callers.of(actor),
     );
     this.tracker.sessions.push(...process.sessions);
+    this.completion.unit.attach?.(instance);
     gate.on('admitted', (exchange) => {
       this.#observe(exchange, instance);
     });
@@ -252,15 +272,12 @@ export class Executor {
     const usual = this.#profile && profileFor(this.#profile, name);
     const gate = new InstanceGate(name, this.tracker, { channel, tables: store.tables, usual });
     if (usual?.housekeeping !== undefined) gate.trace.housekeeping = usual.housekeeping;
-    this.completion.traces.push(gate.trace);
+    const { traces } = this.completion.watch;
+    traces.push(gate.trace);
     // The first run is not judged.
     if (this.#profile !== undefined && this.testbed.file.invariants.length > 0)
-      watchWrites(gate, this.testbed.services, this.#profile, this.completion.traces);
+      watchWrites(gate, this.testbed.services, this.#profile, traces);
     return gate
-      .on('arrived', (exchange) => {
-        if (this.completion.exceedsBound(exchange, gate.trace, this.needsMoreRounds(name)))
-          gate.park(exchange);
-      })
       .on('changed', () => {
         this.wakeups.up();
       })
@@ -328,37 +345,19 @@ export class Executor {
   }
 
   timeoutOf({ name, summary, gate }: Instance): Inconclusive {
-    const { timeout, mode } = this.testbed.file.app;
+    const { timeout } = this.testbed.file.app;
     const last = gate.trace.exchanges.at(-1)?.request.text;
     const place = last === undefined ? '' : `; last request: ${shortRequest(last)}`;
     return new Inconclusive(
       'timeout',
       `program instance ${name} did not finish within ${formatDuration(timeout)} (${summary}${place})`,
-      `Raise app.timeout, such as "timeout: ${exactDuration(4 * timeout)}"${mode === 'job' ? ', or set "mode: service" if the program does not exit' : ''}.`,
+      `Raise app.timeout, such as "timeout: ${exactDuration(4 * timeout)}"${this.completion.traits.endsWithExit ? ', or set "mode: service" if the program does not exit' : ''}.`,
     );
   }
 
   /** Waits until a read shows that `owner` no longer holds these records. @throws {Inconclusive} */
-  async waitForExpiry(owner: InstanceName, records: readonly string[]): Promise<void> {
-    const { tracker } = this;
-    const entries = () => records.flatMap((record) => tracker.entriesOf(owner, record));
-    const leasesMs = [
-      ...tracker.grantsOf(owner).map(({ leaseMs }) => leaseMs),
-      ...entries().map(({ ttlMs }) => ttlMs),
-    ];
-    const timeoutMs = Math.max(0, ...leasesMs.map((ms) => ms ?? 0)) + lateTimerMs;
-    const isGone = async (): Promise<boolean> => {
-      await tracker.refresh();
-      return entries().length === 0;
-    };
-    // A lease that was shortened ends at once, so the first reads follow each other closely.
-    if (await this.waitFor(isGone, lockPollMs)) return;
-    if (await this.waitFor(isGone, timeoutMs, lockPollMs)) return;
-    throw new Inconclusive(
-      'lease-not-ended',
-      `the lock held by instance ${owner} had not expired after ${formatDuration(timeoutMs)}`,
-      'Stop any other process that renews it, or use --lab.',
-    );
+  waitForExpiry(owner: InstanceName, records: readonly string[]): Promise<void> {
+    return awaitLeaseEnd(this, owner, records);
   }
 
   /** Kills the instances. Idempotent. @param haveFinished the pool may keep them instead */

@@ -8,7 +8,7 @@ import { stringToText } from '../../domain/text.ts';
 import { checkAtMostOnce, type UsualRequests } from './at-most-once.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { Executor } from './executor.ts';
-import { type Invariant, isLooping } from '../file/schema.ts';
+import type { Invariant } from '../file/schema.ts';
 import { expand } from '../file/templates.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import {
@@ -34,7 +34,7 @@ export async function checkFinalState(
   await executor.stop(true);
   await tracker.refresh();
   // A service that loops was stopped wherever it was.
-  for (const { name } of isLooping(testbed.file) ? [] : instances)
+  for (const { name } of executor.completion.traits.isUnprompted ? [] : instances)
     if (!tracker.isAbandonedBy(name)) tracker.checkExpiry(name, 'had finished');
   return [...(await checkInvariants(testbed, 'after')), ...checkDuplicates(executor, usual)];
 }

@@ -116,11 +116,13 @@ async function hasStoppedWaiting(trial: TrialExecutor, name: InstanceName): Prom
   const { triggerWaits } = profileFor(trial.baseline.profile, name);
   const isPastWait = ({ signature, lockEffect }: Exchange): boolean =>
     trial.guarded.has(signature) || lockEffect === 'release';
-  return (
-    program.closed ||
-    (triggerWaits && triggered !== undefined) ||
-    trial.exchangesOf(name).some(isPastWait)
-  );
+  if (program.closed || trial.exchangesOf(name).some(isPastWait)) return true;
+  const { hasCaller, isBounded, endsWithExit } = trial.completion.traits;
+  if (hasCaller) return triggerWaits && triggered !== undefined;
+  // While the other instance holds the lock, a silent tick or task may still be waiting.
+  const isFree = trial.heldBy(otherInstance(name)).length === 0;
+  const mayHaveEnded = isFree || trial.completion.unit.awaitsNext?.(trial.instance(name)) === true;
+  return isBounded && !endsWithExit && mayHaveEnded && trial.isFinished(name);
 }
 
 function hasStopped(trial: TrialExecutor, name: InstanceName): boolean {

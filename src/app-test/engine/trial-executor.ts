@@ -133,7 +133,10 @@ export class TrialExecutor extends Executor {
     this.encoder = baseline.serialRuns.newEncoder();
     this.guarded = baseline.guarded ?? new Set();
     this.completion.waitsInFull = settings.isFresh === true;
-    this.completion.isFaultFree = settings.fault === 'overlap';
+    this.completion.watch.isFaultFree = settings.fault === 'overlap';
+    // A worker may first run other jobs, such as the one that recovers stalled jobs.
+    this.completion.watch.needsMoreRounds = (name) =>
+      name === 'B' && this.isQueue && this.vacancy?.owner === 'A' && !this.takeover;
   }
 
   /** The servers come first, because one that returns can bring a lock back. Their driver keeps a failure, which ends the test. */
@@ -141,11 +144,6 @@ export class TrialExecutor extends Executor {
     if (this.fault === 'partition') await this.serverFault?.end().catch(() => undefined);
     await this.testbed.servers?.restore().catch(expectedError);
     await super.close();
-  }
-
-  /** A worker may first run other jobs, such as the one that recovers stalled jobs. */
-  protected override needsMoreRounds(name: InstanceName): boolean {
-    return name === 'B' && this.isQueue && this.vacancy?.owner === 'A' && !this.takeover;
   }
 
   /** The program polls without work, or its requests do not name the record that they take. */

@@ -77,11 +77,11 @@ function locksOf(trial: TrialExecutor, name: InstanceName): InstanceState['locks
 }
 
 function isRecovering(trial: TrialExecutor, blockedBy: BlockedBy | undefined): boolean {
-  const { vacancy, baseline, testbed, actors } = trial;
+  const { vacancy, testbed, actors } = trial;
   if (vacancy?.owner !== 'A' || trial.takeover !== undefined || trial.isHeld('B')) return false;
   if (actors.get('B')?.program.closed !== false || blockedBy?.kind === 'database') return false;
   if (testbed.file.app.takeover !== undefined) return true;
-  return baseline.kind === 'looping' && asksForWork(trial);
+  return trial.completion.traits.triesAgain && asksForWork(trial);
 }
 
 /** The poll of a queue names no job, but it may write. A program that only reads has found the work done. */

@@ -1,15 +1,19 @@
 /** Connects the proxies of a process to the gate of its current run. Between runs, its requests wait. */
 import type { Socket } from 'node:net';
-import type { CompleteRequest, RequestGate } from '../../proxy/wire.ts';
+import type { CompleteRequest, RequestGate, WireRequest } from '../../proxy/wire.ts';
 import { deferred, type Deferred } from '../../domain/deferred.ts';
 import type { Inconclusive } from '../../services/inconclusive.ts';
 import type { InstanceGate } from './gate.ts';
+import type { Trace } from '../traffic/trace.ts';
 
 const ignoreReply: CompleteRequest = () => Promise.resolve(undefined);
 
 export class GateSwitch {
   #gate: InstanceGate;
   #next: Deferred<undefined> | undefined;
+  /** While it is set, it receives the requests, and no gate does. */
+  #unobserved: Trace | undefined;
+  #waiting = 0;
   readonly #connections = new Set<Socket>();
 
   constructor(gate: InstanceGate) {
@@ -19,14 +23,7 @@ export class GateSwitch {
   forChannel(channel: string): Required<RequestGate> {
     const current = (): RequestGate => this.#gate.forChannel(channel);
     return {
-      admit: (request, ...rest) => {
-        const admit = (): Promise<CompleteRequest | undefined> => current().admit(request, ...rest);
-        if (this.#next === undefined) return admit();
-        // A session must not expire between two trials.
-        return request.keepalive === true
-          ? Promise.resolve(ignoreReply)
-          : this.#next.promise.then(admit);
-      },
+      admit: (request, ...rest) => this.#admit(channel, request, ...rest),
       queueBehind: (request) => current().queueBehind?.(request),
       fails: (request) => current().fails?.(request) === true,
       untilReachable: async () => current().untilReachable?.(),
@@ -47,6 +44,32 @@ export class GateSwitch {
     };
   }
 
+  #admit(
+    channel: string,
+    request: WireRequest,
+    connection?: Socket,
+    isPipelined?: boolean,
+  ): Promise<CompleteRequest | undefined> {
+    if (this.#unobserved) return Promise.resolve(this.#unobserved.record('A', channel, request));
+    // A session must not expire between two trials.
+    if (this.#next !== undefined && request.keepalive === true) return Promise.resolve(ignoreReply);
+    const wait = this.#next?.promise ?? this.#gate.deferrals.of(channel, request);
+    if (wait === undefined)
+      return this.#gate.forChannel(channel).admit(request, connection, isPipelined);
+    this.#waiting += 1;
+    return wait.then(() => {
+      this.#waiting -= 1;
+      // A blocking read that its client has given up would lose the task that it takes.
+      const isAbandoned = request.blocking === true && connection?.readable === false;
+      return isAbandoned ? undefined : this.#admit(channel, request, connection, isPipelined);
+    });
+  }
+
+  /** Whether a request waits for the next run. */
+  get hasWaitingRequests(): boolean {
+    return this.#waiting > 0;
+  }
+
   get openConnections(): number {
     return [...this.#connections].filter(({ destroyed }) => !destroyed).length;
   }
@@ -57,7 +80,14 @@ export class GateSwitch {
 
   /** Holds requests until `attach`. */
   detach(): void {
+    this.#unobserved = undefined;
     this.#next ??= deferred<undefined>();
+  }
+
+  /** Forwards all requests at once, until `detach`. */
+  bypass(trace: Trace): void {
+    this.attach();
+    this.#unobserved = trace;
   }
 
   /** Without a new gate, the held requests go to the old one, which is closed and drops them. */

@@ -3,6 +3,7 @@
  * It asks the engine nothing. It emits events, and the engine sends it rules and commands.
  */
 import { EventEmitter } from 'node:events';
+import { Deferrals } from './deferrals.ts';
 import { OpenSubscriptions } from './open-subscriptions.ts';
 import { ParkedRequests } from './parked-requests.ts';
 import type { Socket } from 'node:net';
@@ -49,6 +50,7 @@ export class InstanceGate extends EventEmitter<GateEvents> {
   /** The control requests of the lock client: leases, keepalives and subscriptions. */
   readonly controls = new Trace();
   readonly parkedRequests = new ParkedRequests(this.trace);
+  readonly deferrals = new Deferrals();
   readonly partition = new Partition();
   /** The signatures of the writes that may keep a lease which fencepost does not follow. */
   readonly #heartbeats = new Set<string>();
@@ -91,6 +93,9 @@ export class InstanceGate extends EventEmitter<GateEvents> {
     this.actor = name;
     this.#tracker = tracker;
     this.#rules = rules;
+    this.on('changed', () => {
+      this.deferrals.review();
+    });
   }
 
   forChannel(channel: string): RequestGate {
@@ -138,6 +143,10 @@ export class InstanceGate extends EventEmitter<GateEvents> {
 
   get isHolding(): boolean {
     return this.#endHold !== undefined;
+  }
+
+  get isSuspending(): boolean {
+    return this.#suspension !== undefined;
   }
 
   get hasSuspendedRequests(): boolean {
@@ -203,6 +212,8 @@ export class InstanceGate extends EventEmitter<GateEvents> {
   /** Drops the held requests and all later ones. */
   close(): void {
     this.#open = false;
+    // They wait for the gate of the next run.
+    this.deferrals.review();
     this.breakpoint = undefined;
     this.partition.heal();
     this.trap?.release();

@@ -37,8 +37,10 @@ export class Instance {
   readiness: ActionResult | undefined;
   /** It was sent SIGTERM. */
   isStopping = false;
-  /** The service can be triggered. */
+  /** The service has started up, and could begin its unit of work. */
   isReady = false;
+  /** It may begin that unit. */
+  mayBegin = false;
   /** Its trigger waits for its companions to start up. */
   isStarting = false;
   onAnswer: (() => void) | undefined;
@@ -87,8 +89,10 @@ export class Instance {
     return !isNamed && app.replicas > 1 && firstRequest(app) === undefined;
   }
 
-  /** Lets a service be triggered as soon as it is ready. Idempotent. */
+  /** Lets a service begin its unit as soon as it is ready. Idempotent. */
   allowTrigger(): void {
+    this.mayBegin = true;
+    this.gate.deferrals.review();
     this.#allowed.resolve(undefined);
   }
 
@@ -125,7 +129,7 @@ export class Instance {
     if (keep) process.gates.detach();
     this.gate.close();
     this.#stop.abort();
-    this.allowTrigger();
+    this.#allowed.resolve(undefined);
     try {
       if (!keep) await process.end();
     } finally {

@@ -2,6 +2,7 @@
 import { requestedLeaseMs } from '../record/requested-lease.ts';
 import type { AppReport, InstanceName } from '../../domain/run/app-report.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
+import type { TaskCycle, TickCycle } from './cycle.ts';
 import type { Instance } from './instance.ts';
 import { routineOf, type Routine } from './routine.ts';
 import { housekeepingMatcher, isQueued } from '../traffic/housekeeping.ts';
@@ -39,7 +40,7 @@ export interface TimingProfile {
   /** It takes a task from a queue, and locks that task only with its next request. */
   readonly claimsBeforeLock?: boolean;
   readonly takesLock: boolean;
-  /** It never releases that lock, and so shuts out the other instance. */
+  /** The program never releases its lock, so the other instance cannot acquire it. */
   readonly keepsLock: boolean;
   /** It never releases that lock, but the next instance was seen to wait until the lease had ended. */
   readonly outwaitsLock?: boolean;
@@ -61,6 +62,10 @@ export interface TimingProfile {
   readonly blocksWhenIdle?: boolean;
   /** Set for a service without a trigger that releases no lock. */
   readonly routine?: Routine | undefined;
+  /** Set for a service that works in ticks or tasks. */
+  readonly cycle?: TickCycle | TaskCycle | undefined;
+  /** Globs for the tables and keys of its queue and its start-up. They are not compared. */
+  readonly leftOut?: readonly string[] | undefined;
   /** How often its work has each request, by signature. */
   readonly requests: ReadonlyMap<string, number>;
   /** Set if B has its own command, environment or trigger. */
@@ -71,13 +76,14 @@ export function profileFor(profile: TimingProfile, name: InstanceName): TimingPr
   return (name === 'B' ? profile.b : undefined) ?? profile;
 }
 
-/** @param grants in order */
+/** @param grants in order @param isOutsideUnit selects requests that are no part of its work */
 export function profileOf(
   instance: Instance,
   grants: readonly InstanceGrant[],
   housekeeping?: Housekeeping,
+  isOutsideUnit: (exchange: Exchange) => boolean = () => false,
 ): TimingProfile {
-  const all = instance.gate.trace.exchanges;
+  const all = instance.gate.trace.exchanges.filter((one) => !isOutsideUnit(one));
   const isIdle = housekeepingMatcher(all, housekeeping);
   const exchanges = all.filter((one) => one.lockEffect !== undefined || !isIdle(one));
   const work = exchanges.filter(({ ordinal }) => ordinal > 0);

@@ -12,7 +12,7 @@ const moveToPrepare =
   'If it changes only the temporary servers, move it from "setup" to "prepare".';
 
 export function wantsReuse({ app }: AppFile): boolean {
-  return app.reuse && app.trigger !== undefined;
+  return app.reuse && app.mode === 'service';
 }
 
 export function writesAtStartup(profile: TimingProfile): boolean {
@@ -25,13 +25,17 @@ export function leavesStartupData(profile: TimingProfile): boolean {
   );
 }
 
-/** Why a service with a trigger must be started for every trial. */
+/** Why a service must be started for every trial. */
 export function reuseObstacle(file: AppFile, profile: TimingProfile): string | undefined {
   const [restarted] =
     Object.entries(file.dependencies).find(
       ([, one]) => one.type === 'process' && !('reset' in one),
     ) ?? [];
   if (profile.keepsLock) return 'it keeps its lock.';
+  if (file.app.trigger === undefined && profile.cycle === undefined)
+    return 'no request marks the end of its work.';
+  const ofCycle = profile.cycle?.restartReason ?? profile.b?.cycle?.restartReason;
+  if (ofCycle !== undefined) return ofCycle;
   if (restarted !== undefined) return `"${restarted}" is restarted too. Give it a "reset" command.`;
   if (startsCompanionsLate(file))
     return 'a companion that kept running could take the task of the other instance.';

@@ -8,6 +8,7 @@ import { renewProcessServers, resetServers, takeSnapshot } from '../engine/reset
 import type { Testbed } from '../testbed/testbed.ts';
 import type { AppProcess } from '../instance/app-process.ts';
 import type { Instance } from '../instance/instance.ts';
+import { profileFor } from '../instance/profile.ts';
 import { instanceTestbed } from '../instance/settings.ts';
 import {
   reuseObstacle,
@@ -18,6 +19,7 @@ import {
 import type { RestoreData } from '../../services/server-data.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { codePathOf, type ColdBehavior } from './kept-state.ts';
+import { finishTicks } from './pending-ticks.ts';
 import { bringToRest, isIntact, onlyBlocks } from './rest.ts';
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import { probe } from './probe.ts';
@@ -157,24 +159,33 @@ export class KeptProcesses implements ProcessPool {
 
   async reset([first]: readonly InstanceName[]): Promise<void> {
     if (this.testbed.file.app.replicas === 1 && first !== 'A') await this.clear();
+    for (const [name, { process }] of this.#spares) {
+      if (await finishTicks(process, this.#cold && profileFor(this.#cold.profile, name))) continue;
+      this.evidence.noteRestart('did not finish its pending ticks');
+      await (this.#startsAsPair ? this.clear() : this.#discard(name));
+    }
     if (this.#restoreStarted !== undefined && (await this.#restoreStarted()))
       return renewProcessServers(this.testbed);
     if (this.#startsAsPair) await this.clear();
     await resetServers(this.testbed);
   }
 
+  has(name: InstanceName): boolean {
+    return this.#spares.has(name) && (this.#isProbing || this.#isUsable(name));
+  }
+
   take(name: InstanceName): AppProcess | undefined {
+    if (!this.has(name)) return undefined;
     const spare = this.#spares.get(name);
-    if (spare === undefined || (!this.#isProbing && !this.#isUsable(name))) return undefined;
     this.#spares.delete(name);
-    return spare.process;
+    return spare?.process;
   }
 
   async offer(instance: Instance, executor: Executor): Promise<boolean> {
     const { name, gate, triggered } = instance;
     const cold = this.#cold;
-    if (cold === undefined || triggered === undefined || !isIntact(instance, executor))
-      return false;
+    const isPending = executor.completion.traits.hasCaller && triggered === undefined;
+    if (cold === undefined || isPending || !isIntact(instance, executor)) return false;
     if (this.#startsAsPair && (this.#restoreStarted === undefined || !instance.isReused))
       return false;
     const path = [
@@ -235,7 +246,8 @@ export class KeptProcesses implements ProcessPool {
       isIntact(instance, executor) &&
       (await bringToRest(instance, executor)) === undefined &&
       this.#keep(instance, executor, undefined);
-    const pool = { reset: () => resetServers(this.testbed), take: () => undefined, offer };
+    const reset = (): Promise<void> => resetServers(this.testbed);
+    const pool = { reset, has: () => false, take: () => undefined, offer };
     await new Executor(this.testbed, cold, 'baselines/reuse', pool).run([], async (executor) => {
       for (const name of this.#names) {
         const instance = await executor.start(name, { untriggered: true });

@@ -264,8 +264,9 @@ export function hasKeptState({ instances, events }: TrialExecutor, cold: ColdBeh
   if (reused.length === 0) return false;
   const work = cold.coldRuns.A.flatMap(({ exchanges }) => workOf(exchanges));
   const writes = new Set(signaturesOf(work, isDataWrite));
-  const isLate = ({ signature, ordinal, original, reply, occurrence }: Exchange): boolean =>
+  const isLate = ({ signature, ordinal, original, reply, occurrence, idle }: Exchange): boolean =>
     ordinal === 0 &&
+    idle !== true &&
     occurrence === 0 &&
     !original &&
     reply?.status === 'accepted' &&

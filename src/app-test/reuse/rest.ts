@@ -3,7 +3,7 @@ import { shortRequest } from '../../domain/run/short-request.ts';
 import type { Executor } from '../engine/executor.ts';
 import { idleMs, reactionMs } from '../testbed/timing.ts';
 import type { Instance } from '../instance/instance.ts';
-import { connectionOf, type Exchange } from '../traffic/trace.ts';
+import { connectionOf, type Exchange, type Trace } from '../traffic/trace.ts';
 import type { RestoreData } from '../../services/server-data.ts';
 
 /** Whether it is running, and no fault has left it in the middle of something. */
@@ -15,13 +15,14 @@ export function isIntact(
     program.ended === undefined &&
     !isStopping &&
     !gate.isHolding &&
+    gate.parked === undefined &&
     !gate.hasSuspendedRequests &&
     tracker.heldBy(name).length === 0
   );
 }
 
 /** Its requests that are unanswered, or have left a transaction open. */
-function unfinishedRequests({ gate: { trace } }: Instance): readonly Exchange[] {
+export function unfinishedRequests(trace: Trace): readonly Exchange[] {
   const lastByConnection = new Map(trace.exchanges.map((one) => [connectionOf(one), one]));
   const open = [...lastByConnection.values()].filter(({ reply }) => reply?.uncommitted === true);
   return [...trace.inFlight, ...open];
@@ -29,7 +30,7 @@ function unfinishedRequests({ gate: { trace } }: Instance): readonly Exchange[] 
 
 /** Whether it waits for nothing but tasks. */
 export function onlyBlocks(instance: Instance): boolean {
-  return unfinishedRequests(instance).every(({ request }) => request.blocking === true);
+  return unfinishedRequests(instance.gate.trace).every(({ request }) => request.blocking === true);
 }
 
 /**
@@ -41,11 +42,11 @@ export async function bringToRest(
   executor: Executor,
 ): Promise<string | undefined> {
   const { gate, process } = instance;
-  if (gate.trace.housekeeping.size > 0)
+  if (gate.trace.housekeeping.size > 0 || executor.completion.traits.isUnprompted)
     await executor.waitFor(() => onlyBlocks(instance), reactionMs);
   process.gates.detach();
   await executor.waitFor(() => !gate.awaitsTimeout, idleMs);
-  const [open] = unfinishedRequests(instance);
+  const [open] = unfinishedRequests(gate.trace);
   if (open === undefined) return undefined;
   const state = open.reply === undefined ? 'still waited for' : 'kept a transaction open after';
   return `${state} ${open.channel} ${shortRequest(open.request.text)}`;

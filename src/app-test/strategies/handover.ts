@@ -23,19 +23,14 @@ export function lastWrite(program: ProgramFacts): PausePoint | undefined {
   return work.findLast(({ writes }) => writes) ?? work[0];
 }
 
-/** A job exits, and a service answers its trigger. A worker ends its work, or gives up, without a sign. */
-export function showsItsEnd({ kind, profile }: ProgramFacts): boolean {
-  return kind === 'job' || profile.triggerWaits;
-}
-
 export function whyNotOutwait(
   { fault }: TrialSpec,
-  { profile: { leaseMs = 0 }, namedFaults = [], kind, timeoutMs }: ProgramFacts,
+  { profile: { leaseMs = 0 }, namedFaults = [], unit, timeoutMs }: ProgramFacts,
 ): string | undefined {
   const reason = `the lease of ${formatDuration(leaseMs)} is too long to wait for`;
   if (leaseMs > maxOutwaitedLeaseMs.named)
     return `${reason}. Give the program a shorter lease for the test`;
-  if (kind === 'triggered' && 2 * leaseMs > timeoutMs) return `${reason} within app.timeout`;
+  if (unit.hasCaller && 2 * leaseMs > timeoutMs) return `${reason} within app.timeout`;
   return leaseMs > maxOutwaitedLeaseMs.implied && !namedFaults.includes(fault)
     ? `${reason} by default. To wait, run another test that names the fault in --fault`
     : undefined;
@@ -56,7 +51,7 @@ export function* awaitProgress(
   if (state.deadlocked) return { outcome: 'violated' };
   const other = otherInstance(name);
   const detail = `${name} had neither begun its work nor given up after ${formatDuration(withinMs)}`;
-  if (state[other].locks.length > 0 || withinMs < timeoutMs + leaseMs || !showsItsEnd(program))
+  if (state[other].locks.length > 0 || withinMs < timeoutMs + leaseMs || !program.unit.showsEnd)
     return notReached(detail);
   const observation = { kind: 'endless-wait', instance: name, forMs: withinMs } as const;
   return { ...notReached(detail), observation };

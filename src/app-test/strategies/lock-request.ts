@@ -4,7 +4,7 @@
  */
 import type { InstanceName, TrialSpec } from '../../domain/run/app-report.ts';
 import { reactionMs, waiterReactionMs } from '../testbed/timing.ts';
-import { awaitProgress, lastWrite, showsItsEnd, vacate } from './handover.ts';
+import { awaitProgress, lastWrite, vacate } from './handover.ts';
 import { notReached, passed, pointNotReached } from './outcomes.ts';
 import type { TrialState } from './state.ts';
 import { beginB, conclude, start, wait } from './steps.ts';
@@ -22,7 +22,7 @@ export const lockRequest: Strategy = {
 /** A program that keeps its lock hands nothing over, but its acquire can still fail. */
 function places(program: ProgramFacts): readonly Place[] {
   const point = lastWrite(program);
-  if (point === undefined || !showsItsEnd(program)) return [];
+  if (point === undefined || !program.unit.isBounded) return [];
   if (passesLockOn(program)) return [{ point }];
   const acquire = program.anyPoints.find(({ lockEffect }) => lockEffect === 'acquire');
   return acquire === undefined ? [] : [{ point, variant: 'holder-error', target: acquire }];

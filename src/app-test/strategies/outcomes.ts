@@ -25,7 +25,7 @@ export function notReached(note: string): StrategyResult {
 /** @throws {Inconclusive} every baseline sent the request, or a leader may still send it */
 export function pointNotReached(
   { point }: TrialSpec,
-  { stable, kind }: ProgramFacts,
+  { stable, unit }: ProgramFacts,
   { A }: TrialState,
 ): StrategyResult {
   const isStable = stable.some((one) => isSamePoint(one, point));
@@ -38,7 +38,7 @@ export function pointNotReached(
   }
   // Work may end before its first renewal, but then it releases the lock.
   const hasEnded = A.exited || A.requests.some((one) => one.point?.lockEffect === 'release');
-  if (point.lockEffect === 'renew' && kind === 'looping' && !hasEnded) {
+  if (point.lockEffect === 'renew' && unit.isUnprompted && !hasEnded) {
     throw new Inconclusive(
       'point-not-reached',
       `the fault was not injected, because the program neither released its lock nor sent ${pointText(point)} (${A.summary})`,

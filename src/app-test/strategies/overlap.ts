@@ -46,9 +46,9 @@ export const overlap: Strategy = {
 /** A queue hands out a task again if it stays without a lock. A short delay would meet that timer only by chance. */
 function delayAt(
   { lockEffect }: PausePoint,
-  { kind, profile, timeoutMs }: ProgramFacts,
+  { unit, profile, timeoutMs }: ProgramFacts,
 ): number | undefined {
-  if (lockEffect !== 'acquire' || kind !== 'looping' || profile.claimsBeforeLock !== true)
+  if (lockEffect !== 'acquire' || !unit.isUnprompted || profile.claimsBeforeLock !== true)
     return undefined;
   // In whole seconds, because the lease is measured and the delay is part of the trial's ID.
   const delayMs = 3 * Math.ceil((profile.leaseMs ?? Infinity) / 1000) * 1000;

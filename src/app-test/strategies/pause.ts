@@ -32,8 +32,8 @@ function pastBegin(point: PausePoint, points: readonly PausePoint[]): PausePoint
 
 /** A held request can time out and warn a leader. One that is paused between requests has no warning.
  * The last write comes first, because a leader is most settled after it. */
-function idlePlaces({ kind, profile, acquirePoints, points }: ProgramFacts): readonly Place[] {
-  if (kind === 'job' || !profile.keepsLock) return [];
+function idlePlaces({ unit, profile, acquirePoints, points }: ProgramFacts): readonly Place[] {
+  if (unit.endsWithExit || !profile.keepsLock) return [];
   return [...acquirePoints, ...points]
     .filter(({ writes, occurrence }) => writes && occurrence <= 1)
     .map((point): Place => ({ point, timing: 'after' }))

@@ -11,7 +11,7 @@ import {
   slowHolderLeases,
   waiterReactionMs,
 } from '../testbed/timing.ts';
-import { guardedPoints, lastWrite, showsItsEnd, vacate, whyNotOutwait } from './handover.ts';
+import { guardedPoints, lastWrite, vacate, whyNotOutwait } from './handover.ts';
 import { lateRenewal, lateRenewalsOf } from './late-renewal.ts';
 import { notReached, passed, pointNotReached } from './outcomes.ts';
 import type { InstanceState, LockRequest, TrialState } from './state.ts';
@@ -25,7 +25,7 @@ export const slowHolder: Strategy = {
   plan(program) {
     const point = slowStep(program);
     const { leaseMs, releases } = program.profile;
-    return point && leaseMs && showsItsEnd(program) && releases.length > 0 ? [{ point }] : [];
+    return point && leaseMs && program.unit.isBounded && releases.length > 0 ? [{ point }] : [];
   },
   followUps: targetTrials,
   run,

@@ -79,14 +79,14 @@ export function* conclude(program: ProgramFacts): Script {
 }
 
 /** Waits while A recovers from a failed request. It may be about to retry, so its lease is left alone. */
-export function* recover({ kind, timeoutMs }: ProgramFacts): Script {
+export function* recover({ unit, timeoutMs }: ProgramFacts): Script {
   // A service counts as busy while it holds a lock.
-  return yield wait('A', 'finished', kind === 'job' ? undefined : timeoutMs);
+  return yield wait('A', 'finished', unit.endsWithExit ? undefined : timeoutMs);
 }
 
 /** The baseline did not run B after a program that keeps its lock either. */
-export function stillLeads({ A }: TrialState, { kind, profile }: ProgramFacts): boolean {
-  const hasQuit = A.exited && (A.failed || kind !== 'job');
+export function stillLeads({ A }: TrialState, { unit, profile }: ProgramFacts): boolean {
+  const hasQuit = A.exited && (A.failed || !unit.endsWithExit);
   return profile.keepsLock && A.locks.length > 0 && !hasQuit;
 }
 

@@ -8,6 +8,7 @@ import type { TrialObservation } from '../record/observation.ts';
 import type { Action } from '../record/action.ts';
 import type { TrialState } from './state.ts';
 import type { TimingProfile } from '../instance/profile.ts';
+import type { UnitTraits } from '../unit/unit.ts';
 
 export type Script<Result = TrialState> = Generator<Action, Result, TrialState>;
 
@@ -28,7 +29,7 @@ export interface ProgramFacts {
   readonly acquirePoints: readonly PausePoint[];
   /** The first renewal of an etcd lease or a ZooKeeper session. */
   readonly keepalivePoints: readonly PausePoint[];
-  readonly kind: 'job' | 'triggered' | 'looping';
+  readonly unit: UnitTraits;
   /** One process can do the work of both instances. */
   readonly canShareProcess: boolean;
   /** It must, because the service has one replica. */

@@ -11,10 +11,10 @@ import type { TrialVariant } from '../../domain/run/app-faults.ts';
 /** Lets B start up first if it can, so that its start does not use up the lease of A. */
 export function* startBoth(
   breakpoint: Breakpoint,
-  { kind, profile }: ProgramFacts,
+  { unit, profile }: ProgramFacts,
   trap?: Trap,
 ): Script {
-  if (kind !== 'triggered' && profile.workMs >= Math.max(maxStandbyMs, profile.startupMs))
+  if (!unit.canStandBy && profile.workMs >= Math.max(maxStandbyMs, profile.startupMs))
     return yield { ...start('A', trap), breakpoint };
   yield { ...start('A', trap), standby: true };
   if (profile.writesAtStartup) yield wait('A', 'ready');

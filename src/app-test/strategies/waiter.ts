@@ -11,7 +11,6 @@ import {
   awaitProgress,
   hasWaited,
   lastWrite,
-  showsItsEnd,
   vacate,
   whyNotOutwait,
 } from './handover.ts';
@@ -72,9 +71,9 @@ function whyNotRun(plan: TrialSpec, program: ProgramFacts): string | undefined {
 }
 
 function whyNotTimeWait(program: ProgramFacts): string | undefined {
-  if (!showsItsEnd(program)) return 'the program does not show when it gives up a wait';
+  if (!program.unit.showsEnd) return 'the program does not show when it gives up a wait';
   const neededMs = longestWaitMs(program.waitTimeoutMs) + idleMs;
-  return program.kind === 'triggered' && neededMs > program.timeoutMs
+  return program.unit.hasCaller && neededMs > program.timeoutMs
     ? `lock.waitTimeout requires an app.timeout of more than ${formatDuration(neededMs)}`
     : undefined;
 }

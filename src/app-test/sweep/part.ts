@@ -71,6 +71,22 @@ export async function runPart(
   label: string,
 ): Promise<void> {
   const { part } = result;
+  await runOnce(result, part, options, servers, label);
+  if (result.failure?.code !== 'unknown-trial' || result.baseline?.profile.cycle === undefined)
+    return;
+  // The ID may name a request of the start-up or of the queue, for which no trial is planned.
+  Object.assign(result, { failure: undefined, pool: undefined, isFinished: false });
+  const selection = { ...part.selection, includesStartup: true };
+  await runOnce(result, { ...part, selection }, options, servers, label);
+}
+
+async function runOnce(
+  result: PartResult,
+  part: TestPart,
+  options: PartOptions,
+  servers: TestServers,
+  label: string,
+): Promise<void> {
   const { carryOver } = servers;
   const pools: KeptProcesses[] = [];
   const openPool = async (index: number): Promise<KeptProcesses> => {

@@ -77,7 +77,7 @@ export class Scheduler {
     this.#options = options;
     this.#notes = new LiveNotes(testbed);
     // The trials of a worker or a leader are slow, and its bugs usually need a lost lease.
-    this.#queue = new TrialQueue(baseline.faults, options.failFast && baseline.kind === 'looping');
+    this.#queue = new TrialQueue(baseline.faults, options.failFast && baseline.unit.isUnprompted);
     this.#progress = new TrialProgress(
       (fault) => limitsFor(fault, options, baseline).maxPairs,
       performance.now(),
@@ -132,6 +132,7 @@ export class Scheduler {
     const { faults } = this.#baseline;
     this.#queue.openSpare = openSpare;
     this.#jobs = pools.length;
+    this.#notes.add('no work', this.#baseline.lacksWork);
     const ticker = setInterval(() => {
       this.#show();
     }, progressEveryMs);
@@ -306,7 +307,7 @@ export class Scheduler {
     if (failFast && this.results.some(isExplainedFailure)) return '--fail-fast';
     // Operations have many combinations, and each trial of a worker or a leader waits for its timers.
     const isOneOfMany = this.#testbed.file.pair !== undefined && fault === 'overlap';
-    const isSlow = isOneOfMany || this.#baseline.kind === 'looping';
+    const isSlow = isOneOfMany || this.#baseline.unit.isUnprompted;
     return isSlow && (maxPairs ?? only) === undefined ? this.#causes.reasonToStop : undefined;
   }
 }

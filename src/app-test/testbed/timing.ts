@@ -19,6 +19,8 @@ export const reactionMs = 1000;
 export const defaultTakeoverMs = 180_000;
 /** A timer of a server or a queue is late. After that, the expiry or the takeover counts as missing. */
 export const lateTimerMs = 10_000;
+/** A cron schedule has its next tick, in addition to `app.timeout`. Its shortest period is a minute. */
+export const cronPeriodMs = 60_000;
 /** A reused process needs more than twice its usual time. After that, it is replaced. */
 export const probeMarginMs = 5000;
 

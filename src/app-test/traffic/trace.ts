@@ -27,6 +27,8 @@ export interface Exchange {
   ordinal: number;
   /** The service also sends it without a trigger, and its reply shows no work that a trigger made. */
   idle?: boolean;
+  /** It belongs to the start-up, the queue or another tick, and not to the unit of work. */
+  readonly isOutsideUnit?: true;
   sentMs?: number;
   repliedMs?: number;
   reply?: WireReply | undefined;
@@ -58,6 +60,18 @@ export interface Exchange {
 /** What a service sends without a trigger: the replies that it then gets, by signature. */
 export type Housekeeping = ReadonlyMap<string, ReadonlySet<string>>;
 
+export type Sent = Pick<Exchange, 'channel' | 'request' | 'signature'>;
+
+/** Separates a tick or a task from the other requests of its process. */
+export interface UnitBounds {
+  /** Whether the request begins the unit. */
+  opens(sent: Sent): boolean;
+  /** Unlike `background`, `bookkeeping` is a step that the unit causes, such as its acknowledgement. */
+  roleOf(sent: Sent): 'work' | 'bookkeeping' | 'background';
+  /** By signature. The ordinals of the unit continue from them, also in a kept process. */
+  readonly startupCounts: ReadonlyMap<string, number>;
+}
+
 /** Further repetitions of a request are polling or retries, and do not show progress. */
 const novelRepetitions = 2;
 
@@ -69,6 +83,22 @@ export function connectionOf({ channel, request }: Exchange): string {
 /** The distinct signatures of the requests that pass the test. */
 export function signaturesOf(all: readonly Exchange[], test: (one: Exchange) => unknown): string[] {
   return [...new Set(all.filter(test).map(({ signature }) => signature))];
+}
+
+export function signatureFor(channel: string, { text }: WireRequest): string {
+  return `${channel}:${createHash('sha256').update(text).digest('hex').slice(0, 6)}`;
+}
+
+/** How often each signature occurs. */
+export function countsOf(exchanges: readonly Exchange[]): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>();
+  for (const { signature } of exchanges) count(counts, signature, 1);
+  return counts;
+}
+
+/** The tables and the masked keys that a request names. */
+export function namesOf({ access }: WireRequest): readonly string[] {
+  return access === undefined ? [] : [...access.reads, ...access.writes.map(({ name }) => name)];
 }
 
 export function isNovel({ repetition }: Exchange): boolean {
@@ -121,7 +151,7 @@ export function signatureOf({ id }: PausePoint): string {
 }
 
 export class Trace {
-  /** A service that has not been triggered yet is starting up. */
+  /** The service has not begun its unit of work yet. */
   startingUp = false;
   housekeeping: Housekeeping = new Map();
   /** In order of arrival, without control requests. */
@@ -133,7 +163,7 @@ export class Trace {
   /** The same for any write. */
   writeMs = performance.now();
   readonly #occurrences = new Map<string, number>();
-  readonly #digests = new Map<string, string>();
+  readonly #signatures = new Map<string, string>();
   readonly #ordinals = new Map<string, number>();
   readonly #repetitions = new Map<string, number>();
   readonly #finds = new Map<string, number>();
@@ -141,15 +171,24 @@ export class Trace {
   readonly #latest = new Map<string, Exchange>();
   /** Acquires since the last release. A timer that takes a key again whenever it has expired makes no progress. */
   #unreleased = 0;
+  #bounds: UnitBounds | undefined;
+
+  /** The process starts up until the request that opens its unit. */
+  bound(bounds: UnitBounds): void {
+    this.#bounds = bounds;
+    this.startingUp = true;
+  }
 
   add(instance: InstanceName, channel: string, request: WireRequest, holdsLock: boolean): Exchange {
-    const digest = getOrInsert(this.#digests, request.text, () =>
-      createHash('sha256').update(request.text).digest('hex').slice(0, 6),
+    const signature = getOrInsert(this.#signatures, `${channel} ${request.text}`, () =>
+      signatureFor(channel, request),
     );
-    const signature = `${channel}:${digest}`;
+    const role = this.#roleOf({ channel, request, signature });
     const original =
       request.copyOf && this.exchanges.findLast((one) => one.request === request.copyOf);
-    const isWork = original === undefined && !this.startingUp && request.setup !== true;
+    const isCounted = original === undefined && role === 'work';
+    const isWork = isCounted && !this.startingUp && request.setup !== true;
+    const earlier = this.#bounds?.startupCounts.get(signature) ?? 0;
     const exchange = {
       original,
       instance,
@@ -159,13 +198,21 @@ export class Trace {
       signature,
       arrivedMs: performance.now(),
       repetition: original?.repetition ?? count(this.#repetitions, signature, 1),
-      occurrence: holdsLock && original === undefined ? count(this.#occurrences, signature, 1) : 0,
-      ordinal: isWork ? count(this.#ordinals, signature, 1) : 0,
+      occurrence: holdsLock && isCounted ? count(this.#occurrences, signature, 1) : 0,
+      ordinal: isWork ? earlier + count(this.#ordinals, signature, 1) : 0,
+      ...(role !== 'work' && { isOutsideUnit: true as const }),
+      ...(role === 'background' && { idle: true }),
     };
     this.exchanges.push(exchange);
     if (this.housekeeping.size > 0) this.#noteHousekeeping(exchange);
     this.#touch(exchange);
     return exchange;
+  }
+
+  #roleOf(sent: Sent): ReturnType<UnitBounds['roleOf']> {
+    if (this.#bounds === undefined) return 'work';
+    this.startingUp &&= !this.#bounds.opens(sent);
+    return this.startingUp ? 'bookkeeping' : this.#bounds.roleOf(sent);
   }
 
   /** Adds a request that is forwarded at once. @returns the function that takes its reply */

@@ -3,12 +3,13 @@ import {
   maxPreparedRows,
   type DataChanges,
   type DataTable,
+  type SavedKey,
   type TrackedData,
 } from '../../../services/server-data.ts';
 import type { WatchWrites } from '../../../services/services.ts';
 import { without } from '../../../domain/multiset.ts';
 import type { TargetConnection } from '../client/outcomes.ts';
-import { readAllKeys, rowsOf, send, type KeyValue } from './key-values.ts';
+import { deleteKey, readAllKeys, readKeys, rowsOf, send, writeKey, type KeyValue } from './key-values.ts';
 import { RedisSnapshots, type KeyChange } from './snapshots.ts';
 
 /** @param connections one for each independent server */
@@ -50,6 +51,13 @@ export function redisData(
       note(compared);
       return compared.map(tableOf);
     },
+    async saveKeys(names, match) {
+      const saved = connections.map(async (connection) => {
+        const reads = (await connection.primaries()).map((one) => readKeys(one, names, match));
+        return (await Promise.all(reads)).flat().map((key) => savedKey(connection, key));
+      });
+      return (await Promise.all(saved)).flat();
+    },
     async changes(_maxRows, isIgnored) {
       if (servers === undefined) return undefined;
       const changes = (await Promise.all(servers.map((one) => one.changes()))).flat();
@@ -73,7 +81,17 @@ function uncomparedParts([, , ttlMs, kind]: KeyValue): readonly string[] {
   ];
 }
 
-function tableOf(key: KeyValue): DataTable {
+function savedKey(connection: Pick<TargetConnection, 'send'>, key: KeyValue): SavedKey {
+  const [, , , kind] = key;
+  return {
+    ...tableOf(key),
+    isQueue: ['list', 'set', 'zset'].includes(kind),
+    restore: () => writeKey(connection, key),
+    remove: () => deleteKey(connection, key),
+  };
+}
+
+function tableOf(key: KeyValue): DataTable & Pick<SavedKey, 'record'> {
   const [name, database, ttlMs] = key;
   return { name, record: `${database}:${name}`, rows: rowsOf(key), persists: ttlMs === 0 };
 }

@@ -1,0 +1,144 @@
+/** Recognizes a worker that takes a task from a Redis queue before it takes a lock of its own. */
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import { maskName } from '../../proxy/mask.ts';
+import type { TaskCycle } from '../instance/cycle.ts';
+import type { Instance } from '../instance/instance.ts';
+import type { InstanceGrant } from '../lock/grant.ts';
+import type { Testbed } from '../testbed/testbed.ts';
+import { firstDrainMs } from '../testbed/timing.ts';
+import { countsOf, namesOf, signaturesOf, type Exchange } from '../traffic/trace.ts';
+import { asksForTask } from '../unit/task.ts';
+import { baselineRun } from './serial-sequences.ts';
+import { generatedIds, type Take } from './takes.ts';
+import { isLocked, startWatched, type WarmUp } from './warm-up.ts';
+
+/** A run in which the worker first had to wait for its task. */
+export interface FoundTask {
+  readonly cycle: TaskCycle;
+  readonly instance: Instance;
+  readonly grants: readonly InstanceGrant[];
+  readonly startup: readonly Exchange[];
+}
+
+/** @returns the request that took the task, unless the lock is the queue's own claim on that task */
+export function takeBeforeLock({ takes, grants, scope }: WarmUp): Take | undefined {
+  const [{ acquiredBy, releasedBy, record = '' } = {}] = grants;
+  const take = takes.findLast(({ exchange }) => exchange.arrivedMs < (acquiredBy?.arrivedMs ?? 0));
+  if (take === undefined || releasedBy === undefined || scope.guessed === true) return undefined;
+  const ofLock = [record, ...[acquiredBy, releasedBy].flatMap((one) => one?.request.records ?? [])];
+  return take.exchange.request.records?.some((one) => ofLock.includes(one)) ? undefined : take;
+}
+
+/**
+ * Runs the worker without a task until it is silent, and then with one. What it uses without a task
+ * belongs to the queue.
+ * @throws {Inconclusive}
+ */
+export function studyTask(
+  testbed: Testbed,
+  name: InstanceName,
+  first: WarmUp,
+  take: Take,
+): Promise<FoundTask> {
+  const cycle = provisionalCycle(first, take);
+  const model = { scope: first.scope, profile: { ...first.profile, cycle } };
+  const executor = baselineRun(testbed, model, name === 'A' ? 'task' : 'task-b');
+  return executor.run([name], async () => {
+    const instance = await startWatched(executor, name, { untriggered: true });
+    const { trace, deferrals } = instance.gate;
+    await executor.untilReady(instance);
+    await executor.waitFor(() => performance.now() - trace.progressMs > firstDrainMs);
+    const startup = [...trace.exchanges];
+    const { rule } = deferrals;
+    const blockedMs: number[] = [];
+    deferrals.rule = (channel, request) => {
+      const isDeferred = rule?.(channel, request) === true;
+      const isNew = isDeferred && request.blocking === true && instance.mayBegin;
+      if (isNew) blockedMs.push(performance.now());
+      return isDeferred;
+    };
+    instance.allowTrigger();
+    await executor.finish();
+    const grants = executor.tracker.grantsOf(name);
+    const unit = trace.exchanges.slice(startup.length);
+    const keys = queueKeys(startup, unit, grants, take);
+    const work = unit.filter((one) => isWork(one, { ...cycle, keys }, startup, grants));
+    const blocksWhenDone = (blockedMs[0] ?? 0) > (work.at(-1)?.arrivedMs ?? Infinity);
+    const signatures = new Set(signaturesOf(work, () => true));
+    for (const one of signatures) cycle.background.delete(one);
+    const found = { ...cycle, keys, work: signatures, blocksWhenDone };
+    return { cycle: found, instance, grants, startup };
+  });
+}
+
+function provisionalCycle({ instance, section }: WarmUp, take: Take): TaskCycle {
+  const { exchange, source, rowsLeft } = take;
+  const { exchanges } = instance.gate.trace;
+  const startup = exchanges.slice(0, exchanges.indexOf(exchange));
+  return {
+    kind: 'task',
+    opener: exchange.signature,
+    startupCounts: countsOf(startup.filter(({ ordinal }) => ordinal > 0)),
+    channel: exchange.channel,
+    source: { name: source.name, record: source.record },
+    records: exchange.request.records ?? [],
+    keys: new Set(namesOf(exchange.request)),
+    work: new Set(signaturesOf(section, () => true)),
+    background: new Set(),
+    needsCopy: rowsLeft === 0,
+    blocksWhenDone: false,
+  };
+}
+
+/**
+ * The keys that the worker uses without a task, those named after the task's ID, and those that share
+ * a request with any of these. A key that the task uses under its lock is never among them.
+ */
+function queueKeys(
+  startup: readonly Exchange[],
+  unit: readonly Exchange[],
+  grants: readonly InstanceGrant[],
+  take: Take,
+): ReadonlySet<string> {
+  const ofTake = namesOf(take.exchange.request);
+  const keysOf = ({ request }: Exchange): readonly string[] =>
+    request.sql === undefined ? namesOf(request) : [];
+  const isOfTask = (one: Exchange): boolean =>
+    (one.lockEffect !== undefined || isLocked(one, grants)) &&
+    !repeatsWithoutTask(one, startup) &&
+    !keysOf(one).some((name) => ofTake.includes(name));
+  const used = new Set(unit.filter(isOfTask).flatMap(keysOf));
+  const keys = new Set([...ofTake, ...startup.flatMap(keysOf)].filter((one) => !used.has(one)));
+  const others = unit.filter((one) => !isOfTask(one));
+  for (const record of others.flatMap(({ request }) => request.records ?? [])) {
+    const name = maskName(record.replace(/^\d+:/, ''));
+    const isOfId = generatedIds(record).some((id) => take.ids.includes(id));
+    if (isOfId && !used.has(name)) keys.add(name);
+  }
+  for (let size = 0; size < keys.size; ) {
+    size = keys.size;
+    const linked = others.map(keysOf).filter((names) => names.some((name) => keys.has(name)));
+    for (const name of linked.flat()) if (!used.has(name)) keys.add(name);
+  }
+  return keys;
+}
+
+function repeatsWithoutTask({ signature }: Exchange, startup: readonly Exchange[]): boolean {
+  return startup.filter((one) => one.signature === signature).length > 1;
+}
+
+/** Under the lock, the task may use the queue too, as when it enqueues another task. */
+function isWork(
+  exchange: Exchange,
+  cycle: TaskCycle,
+  startup: readonly Exchange[],
+  grants: readonly InstanceGrant[],
+): boolean {
+  const { request, signature } = exchange;
+  if (request.setup === true || asksForTask(cycle, exchange)) return false;
+  const names = namesOf(request);
+  const usesOnlyQueue = request.usesNoData === true || names.every((one) => cycle.keys.has(one));
+  if (request.sql !== undefined || request.http !== undefined || !usesOnlyQueue) return true;
+  const wasSentIdle = startup.some((one) => one.signature === signature);
+  return !wasSentIdle && (isLocked(exchange, grants) || names.length === 0);
+}

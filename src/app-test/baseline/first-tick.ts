@@ -1,0 +1,70 @@
+/** The waits of a first run for a service that may work on a timer. */
+import { processTable } from '../../platform/processes/system-table.ts';
+import type { Executor } from '../engine/executor.ts';
+import type { Instance } from '../instance/instance.ts';
+import { cronPeriodMs, idleMs } from '../testbed/timing.ts';
+
+/** Between two checks of whether the process sleeps. */
+const sleepPollMs = 100;
+/** A timer or a garbage collector makes a process runnable for a moment, but a start keeps it so. */
+const maxBusyPolls = 2;
+/** A kept process is worth a wait of at most this long for its next tick. */
+const maxRestMs = 5000;
+/** With a shorter `app.timeout`, the user expects no cron schedule. */
+const minTimeoutMs = 30_000;
+
+interface SleepWatch {
+  poll(): void;
+  /** The longest time without a request in which the process slept, before its first grant. */
+  readonly longestMs: number;
+}
+
+export function watchSleep({ completion }: Executor, instance: Instance): SleepWatch {
+  const { name, program, gate } = instance;
+  let [polledMs, busyMs, busyPolls, longestMs] = [0, performance.now(), 0, 0];
+  return {
+    poll() {
+      const nowMs = performance.now();
+      if (!completion.traits.isUnprompted || nowMs - polledMs < sleepPollMs) return;
+      if (completion.watch.grantsOf(name).length > 0) return;
+      polledMs = nowMs;
+      busyPolls = processTable().isRunnable(program.family()) === true ? busyPolls + 1 : 0;
+      if (busyPolls > maxBusyPolls) busyMs = nowMs;
+      const sinceMs = Math.max(busyMs, gate.trace.exchanges.at(-1)?.arrivedMs ?? 0);
+      longestMs = Math.max(longestMs, nowMs - sinceMs);
+    },
+    get longestMs() {
+      return longestMs;
+    },
+  };
+}
+
+/** Gives a service that has been silent for most of `app.timeout` the time for a cron schedule. */
+export async function awaitSchedule(
+  executor: Executor,
+  { name, gate, program }: Instance,
+  isFinished: () => Promise<boolean>,
+): Promise<boolean> {
+  const { file, onProgress } = executor.testbed;
+  const { timeout } = file.app;
+  const lastMs = gate.trace.exchanges.findLast(({ ordinal }) => ordinal > 0)?.arrivedMs ?? 0;
+  const hasLocked = executor.completion.watch.grantsOf(name).length > 0;
+  const isSilent = !hasLocked && performance.now() - lastMs > timeout / 2;
+  if (!isSilent || program.closed || timeout < minTimeoutMs || timeout > cronPeriodMs) return false;
+  onProgress('the service is silent; waiting one more minute for a tick of its schedule');
+  return executor.waitFor(isFinished, cronPeriodMs);
+}
+
+/** Watches for a second tick, for as long as a kept process could wait for one. */
+export async function awaitNextTick(
+  executor: Executor,
+  { name, gate, program, startedMs }: Instance,
+  { longestMs }: SleepWatch,
+): Promise<void> {
+  const [grant] = executor.completion.watch.released(name);
+  if (grant === undefined) return;
+  const startMs = grant.fromMs - startedMs - longestMs;
+  const untilMs = (grant.toMs ?? 0) + Math.min(maxRestMs, idleMs + startMs);
+  const hasTicked = (): boolean => gate.parked !== undefined || program.closed;
+  await executor.waitFor(hasTicked, untilMs - performance.now());
+}

@@ -1,0 +1,39 @@
+/** The timer of a kept process goes on between two runs, and its ticks wait in the proxies. */
+import { untilTrue } from '../../platform/until-true.ts';
+import type { AppProcess } from '../instance/app-process.ts';
+import type { TimingProfile } from '../instance/profile.ts';
+import { drainMs, probeMarginMs, tickMs } from '../testbed/timing.ts';
+import { Trace } from '../traffic/trace.ts';
+import { unfinishedRequests } from './rest.ts';
+
+/**
+ * Lets those ticks run on the data of the last run, so that the next run begins with a single one.
+ * @returns whether the process is at rest
+ */
+export async function finishTicks(
+  { gates, testbed }: AppProcess,
+  profile: TimingProfile | undefined,
+): Promise<boolean> {
+  if (profile?.cycle?.kind !== 'tick' || !gates.hasWaitingRequests) return true;
+  const { cycle, acquires, releases, requests, workMs } = profile;
+  const trace = new Trace();
+  const startedMs = performance.now();
+  const successes = (signatures: readonly string[], text: string | undefined): number =>
+    trace.exchanges.filter(
+      ({ signature, reply }) => signatures.includes(signature) && reply?.text === text,
+    ).length;
+  const isAtRest = (): boolean => {
+    const last = trace.exchanges.findLast(({ signature }) => requests.has(signature));
+    return (
+      performance.now() - (last?.repliedMs ?? startedMs) > drainMs + 2 * cycle.longestGapMs &&
+      unfinishedRequests(trace).length === 0 &&
+      successes(acquires, cycle.replies.acquire) <= successes(releases, cycle.replies.release)
+    );
+  };
+  gates.bypass(trace);
+  try {
+    return await untilTrue(isAtRest, 2 * workMs + probeMarginMs, testbed.signal, tickMs);
+  } finally {
+    gates.detach();
+  }
+}
