@@ -70,6 +70,8 @@ export interface Baseline
   readonly channels: ChannelFacts | undefined;
   /** It is a service with a trigger, whose process cannot do the work of A twice. */
   readonly restartsService: boolean;
+  /** A process has been shown to do the work of A twice. */
+  readonly keepsProcesses: boolean;
   /** The columns and fields in which `serial` accepts other generated values. */
   readonly renamed: readonly string[];
   readonly notCovered: readonly string[];
@@ -168,7 +170,7 @@ export class BaselineRuns {
       ...this.#runs.cold,
       channels: await readChannelFacts(this.#testbed, model.profile),
       restartsService: this.#restartsService(warm),
-
+      keepsProcesses: warm !== undefined,
       renamed: renamedNames(reference).map(redact),
       notCovered: [
         ...[...limitsOf(this.#testbed, a, both, periodic)].map(redact),

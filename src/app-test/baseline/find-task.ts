@@ -115,7 +115,7 @@ function queueKeys(
     const isOfId = generatedIds(record).some((id) => take.ids.includes(id));
     if (isOfId && !used.has(name)) keys.add(name);
   }
-  for (let size = 0; size < keys.size; ) {
+  for (let size = 0; size < keys.size;) {
     size = keys.size;
     const linked = others.map(keysOf).filter((names) => names.some((name) => keys.has(name)));
     for (const name of linked.flat()) if (!used.has(name)) keys.add(name);

@@ -175,10 +175,12 @@ async function begin(
   const { hasCaller } = executor.completion.traits;
   // A process that has served `before` has already started up.
   const before =
-    hasCaller && wantsReuse(file) && !executor.callers.needLogin && (await executor.readData(false));
+    hasCaller &&
+    wantsReuse(file) &&
+    !executor.callers.needLogin &&
+    (await executor.readData(false));
   const instance = await startWatched(executor, name, { untriggered: true });
-  if (!hasCaller)
-    return { instance, startup: [], startupLeavesData: true };
+  if (!hasCaller) return { instance, startup: [], startupLeavesData: true };
   const { trace } = instance.gate;
   await untilSettled(executor, instance);
   const after = before && (await executor.readData(false));

@@ -201,6 +201,8 @@ export class Executor {
       gate.suspend(standby ? this.#standbySuspends : undefined);
     };
     const waiting = this.#waiting.get(name);
+    if (waiting?.gate.hasSuspendedRequests === true)
+      waiting.gate.activeMs = waiting.gate.trace.progressMs = performance.now();
     if (waiting !== undefined) arm(waiting.gate);
     const instance = waiting ?? (await this.#launch(name, arm));
     instance.gate.on('admitted', (exchange) => {

@@ -48,6 +48,8 @@ export interface TrialSettings {
   readonly takeovers: TakeoverTimes;
   /** It has new processes, and even a known path gets the full wait. */
   readonly isFresh?: boolean;
+  /** It gets the full wait, whatever its processes. */
+  readonly waitsInFull?: boolean;
   /** No trial can wait for it. The invariants are then also checked between the delivery of A's request and A's next step. */
   readonly isLeaseTooLong?: boolean;
 }
@@ -132,7 +134,7 @@ export class TrialExecutor extends Executor {
     this.basis = baseline.serialRuns.basis;
     this.encoder = baseline.serialRuns.newEncoder();
     this.guarded = baseline.guarded ?? new Set();
-    this.completion.waitsInFull = settings.isFresh === true;
+    this.completion.waitsInFull = settings.isFresh === true || settings.waitsInFull === true;
     this.completion.watch.isFaultFree = settings.fault === 'overlap';
     // A worker may first run other jobs, such as the one that recovers stalled jobs.
     this.completion.watch.needsMoreRounds = (name) =>

@@ -262,6 +262,8 @@ export class InstanceGate extends EventEmitter<GateEvents> {
   #noteControl(channel: string, request: WireRequest): Promise<undefined> | undefined {
     if (channel !== this.#rules.channel || !(request.opens ?? request.keepalive)) return undefined;
     if (this.controls.exchanges.length >= maxRequests) return undefined;
+    // A worker's own subscriptions are no requests of its lock client.
+    if (request.opens === 'subscription' && this.trace.isBeforeUnit) return undefined;
     const exchange = this.controls.add(this.#name, channel, request, false);
     this.emit('changed');
     return this.trap?.admit(exchange);

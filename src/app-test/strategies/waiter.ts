@@ -7,13 +7,7 @@ import type { TrialState } from './state.ts';
 import { beginB, conclude, wait } from './steps.ts';
 import type { Place, ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
 import { ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
-import {
-  awaitProgress,
-  hasWaited,
-  lastWrite,
-  vacate,
-  whyNotOutwait,
-} from './handover.ts';
+import { awaitProgress, hasWaited, lastWrite, vacate, whyNotOutwait } from './handover.ts';
 import { longestWaitMs } from '../verdict/wait-timeout.ts';
 
 const didNotWait = 'the program does not wait for a busy lock';

@@ -104,6 +104,7 @@ async function replay(
   const { trials, pool, baseline } = runs.find((run) => run.trials.some(isOwn)) ?? {};
   const trial = trials?.find(isOwn);
   if (!trial || !pool || !baseline) return 'its trial cannot be replayed';
+  if (baseline.unit.isScheduled) return 'a replay would wait for another tick';
   const steps = (finding.steps ?? []).filter(lacksLine);
   if (performance.now() + 2 * trial.tookMs + steps.length * readMs > endsAtMs)
     return 'there was no time for a replay before --deadline';

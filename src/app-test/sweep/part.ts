@@ -9,6 +9,7 @@ import { KeptProcesses } from '../reuse/kept-processes.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { maskedWorkProblem } from '../verdict/masked-work.ts';
 import { serialProblem } from '../verdict/serial-coverage.ts';
+import { defaultJobs } from './default-jobs.ts';
 import { lateRequestHints, sharingOf } from './speed-hints.ts';
 import { Scheduler, type SchedulerOptions } from './scheduler.ts';
 import type { RenewalWait } from './renewal-wait.ts';
@@ -19,8 +20,8 @@ import { baselineAfter, keepForNextPart, type CarryOver } from './carry-over.ts'
 export interface PartOptions extends SchedulerOptions {
   /** Find the points and run no trial. */
   readonly listOnly: boolean;
-  /** How many trials may run side by side. */
-  readonly jobs?: number;
+  /** How many trials may run side by side. By default, a long test uses the idle cores. */
+  readonly jobs?: number | undefined;
   /** The user did not ask for `jobs`, so no hint names that option. */
   readonly areJobsOptional?: boolean;
 }
@@ -106,11 +107,16 @@ async function runOnce(
     Object.assign(result, { baseline, pool });
     result.speedHints.push(...lateRequestHints(baseline));
     if (!options.listOnly) {
-      const { jobs, hasSpare, hints } = sharingOf(pool.testbed, baseline, options);
+      const { testbed } = pool;
+      const wanted =
+        options.jobs === undefined
+          ? { jobs: await defaultJobs(testbed, baseline, options), areJobsOptional: true }
+          : options;
+      const { jobs, hasSpare, hints } = sharingOf(testbed, baseline, wanted);
       const only = options.only && idsOf(options.only, part.file.pair).join();
       result.speedHints.unshift(...hints);
       const facts = servers.renewalWait.offerTo(baseline);
-      result.scheduler = new Scheduler(pool.testbed, facts, { ...options, ...servers, only });
+      result.scheduler = new Scheduler(testbed, facts, { ...options, ...servers, only });
       await result.scheduler.run(
         Array.from({ length: jobs }, async (_, index) => (index === 0 ? pool : openPool(index))),
         hasSpare ? () => openPool(jobs) : undefined,

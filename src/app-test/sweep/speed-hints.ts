@@ -20,7 +20,7 @@ interface TrialSharing {
 export function sharingOf(
   { file, live, direct, prepared }: Testbed,
   { profile }: Baseline,
-  { jobs = 1, areJobsOptional = false }: { jobs?: number; areJobsOptional?: boolean },
+  { jobs = 1, areJobsOptional = false }: { jobs?: number | undefined; areJobsOptional?: boolean },
 ): TrialSharing {
   const restarts = wantsReuse(file) ? reuseObstacle(file, profile) : undefined;
   const obstacle = parallelObstacle(file, { live, hasDirectConnections: direct.length > 0 });

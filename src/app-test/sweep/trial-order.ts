@@ -32,7 +32,7 @@ export class TrialOrder {
   ) {
     this.#program = program;
     this.#usualRankOf = usualRankOf;
-    this.#likeliestFirst = likeliestFirst;
+    this.#likeliestFirst = likeliestFirst || program.unit.isScheduled;
     this.#idleStage = failFast ? stages.last : stages.first;
   }
 

@@ -9,6 +9,7 @@ import type { TimelineBudget } from '../explain/timeline.ts';
 import type { RequestObserver } from '../instance/instance.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
+import { maxOutwaitedLeaseMs } from '../testbed/timing.ts';
 import { whyNotRepeat } from './confirmations.ts';
 import { allowingForExpiry } from './expiry-check.ts';
 import type { LiveNotes } from './progress.ts';
@@ -46,6 +47,15 @@ interface RunSettings {
   /** Unless it is set, the trial has new processes, the user's own JVM options and the full wait, and counts as evidence. */
   readonly sharing?: { readonly hadCompany: () => boolean };
   readonly naturalExpiry?: boolean;
+  /** It runs alone and with the full wait, like evidence, but may reuse processes. */
+  readonly isRepeat?: boolean;
+}
+
+/** A kept process may be the cause of a failure, so only new ones can confirm it. */
+function needsNewProcesses({ report, keptState }: FinishedTrial): boolean {
+  const { outcome, violations, problem } = report;
+  const hasFailed = outcome === 'inconclusive' || problem !== undefined || violations.length > 0;
+  return keptState === true || hasFailed;
 }
 
 /** The rank of a repetition or a confirmation. */
@@ -92,6 +102,14 @@ export class TrialRunner {
     });
   }
 
+  /** A short lease ends sooner than the next tick of a schedule, which a confirmation would need. */
+  get #waitsForExpiry(): boolean {
+    const { options, baseline } = this.#context;
+    const { leaseMs = Infinity } = baseline.profile;
+    const isShort = baseline.unit.isScheduled && leaseMs <= maxOutwaitedLeaseMs.implied;
+    return options.naturalExpiry || isShort;
+  }
+
   async #repeatIfDoubtful(plan: TrialSpec, result: FinishedTrial): Promise<FinishedTrial> {
     const { queue, baseline, finished, show } = this.#context;
     const needsSerialRun = ({ report }: FinishedTrial): boolean =>
@@ -104,7 +122,12 @@ export class TrialRunner {
       const variesMore = async (trial: FinishedTrial): Promise<boolean> =>
         needsSerialRun(trial) && baseline.furtherRuns.repeat(pool, baseline);
       if (await variesMore(result)) return afterRepeat(withoutSerial(result), await repeat());
-      const second = isOpen() ? afterRepeat(result, await repeat()) : result;
+      const again = async (): Promise<FinishedTrial> => {
+        if (needsNewProcesses(result)) return repeat();
+        const kept = await this.#execute(pool, plan, { isRepeat: true });
+        return kept.report.shared === true && needsNewProcesses(kept) ? repeat() : kept;
+      };
+      const second = isOpen() ? afterRepeat(result, await again()) : result;
       const isChecked = needsSerialRun(result) && result.keptState !== true;
       if (isChecked || !(await variesMore(second))) return second;
       return afterRepeat(withoutSerial(second), await repeat());
@@ -114,7 +137,7 @@ export class TrialRunner {
   async #execute(
     pool: KeptProcesses,
     plan: TrialSpec,
-    { sharing, naturalExpiry = this.#context.options.naturalExpiry }: RunSettings = {},
+    { sharing, isRepeat = false, naturalExpiry = this.#waitsForExpiry }: RunSettings = {},
   ): Promise<FinishedTrial> {
     const { baseline, options, finished } = this.#context;
     const { jvm, file } = pool.testbed;
@@ -123,7 +146,8 @@ export class TrialRunner {
     );
     const leftMs = options.endsAtMs - performance.now();
     const settings = {
-      isFresh: sharing === undefined,
+      isFresh: sharing === undefined && !isRepeat,
+      waitsInFull: isRepeat,
       isStrict: failsOnBreach(plan.fault, baseline.namedFaults, finished()),
       observer: options.observer,
       naturalExpiry,
@@ -136,7 +160,7 @@ export class TrialRunner {
     const result = await allowingForExpiry(pool, baseline, executed);
     const report = options.timelines.limit(result.report);
     const isReused = report.instances.some(({ reused }) => reused);
-    const isShared = sharing && (sharing.hadCompany() || isReused || jvm !== undefined);
+    const isShared = isReused || (sharing && (sharing.hadCompany() || jvm !== undefined));
     return { ...result, report: isShared === true ? { ...report, shared: true } : report };
   }
 }

@@ -73,8 +73,7 @@ export async function runTrial(
       execute(ready, baseline, plan, options),
     );
   }
-  const needsNewProcesses =
-    pool.beginsFault(plan.fault) || options.isFresh === true || plan.fault === 'waiter';
+  const needsNewProcesses = pool.beginsFault(plan.fault) || options.isFresh === true;
   await (needsNewProcesses ? pool.clear() : pool.prepare());
   return execute(pool.testbed, baseline, plan, { ...options, pool });
 }

@@ -173,6 +173,11 @@ export class Trace {
   #unreleased = 0;
   #bounds: UnitBounds | undefined;
 
+  /** Its tick or task has not begun. */
+  get isBeforeUnit(): boolean {
+    return this.#bounds !== undefined && this.startingUp;
+  }
+
   /** The process starts up until the request that opens its unit. */
   bound(bounds: UnitBounds): void {
     this.#bounds = bounds;

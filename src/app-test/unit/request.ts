@@ -78,7 +78,9 @@ function idleMsOf(watch: WorkWatch, instance: Instance): number {
   if (patienceMs !== undefined) return patienceMs;
   const { file, lock } = watch.testbed;
   if (usualMs < Infinity || (name === 'A' && lock !== undefined)) return usualMs;
-  if (gate.trace.exchanges.some(({ ordinal, request }) => ordinal > 0 && request.effect === 'write'))
+  if (
+    gate.trace.exchanges.some(({ ordinal, request }) => ordinal > 0 && request.effect === 'write')
+  )
     return firstIdleMs;
   // An operation may only read, if the other one writes.
   if (file.app.b?.trigger === undefined) return Infinity;

@@ -3,13 +3,20 @@ import { availableParallelism, cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const sampleMs = 200;
+/** Each job of a test has its own servers, and two instances of the program. */
+const maxJobs = 4;
+
+/** How many trials to run side by side, unless the user says. */
+export async function idleJobs(): Promise<number> {
+  return Math.min(maxJobs, await idleCores());
+}
 
 function idleMs(): number {
   return cpus().reduce((sum, { times }) => sum + times.idle, 0);
 }
 
 /** At least 1. The load average would still count a build that has just ended. */
-export async function idleCores(): Promise<number> {
+async function idleCores(): Promise<number> {
   const [idleBeforeMs, startedMs] = [idleMs(), performance.now()];
   await sleep(sampleMs);
   const idle = Math.round((idleMs() - idleBeforeMs) / (performance.now() - startedMs));

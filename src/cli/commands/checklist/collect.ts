@@ -7,7 +7,7 @@ import {
 import type { Checklist } from '../../../domain/audit/checklist.ts';
 import { exitCodes, TargetError, type ExitCode } from '../../../domain/errors.ts';
 import { traitsOf } from '../../../domain/faults/table.ts';
-import { idleCores } from '../../../platform/processes/idle-cores.ts';
+import { idleJobs } from '../../../platform/processes/idle-cores.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { reportError } from '../../exit.ts';
 import type { Io } from '../../io.ts';
@@ -37,8 +37,6 @@ interface RunningCollection extends Collection {
 const verdictCodes: readonly ExitCode[] = [exitCodes.ok, exitCodes.violated];
 /** Of a trial whose fault is not proven. */
 const maxAttempts = { lab: 3, chosen: 2 } as const;
-/** Each job has its own servers, and two instances of the program. */
-const maxDefaultJobs = 4;
 
 /** @returns the exit code of a step that gave no verdict, if any */
 export async function collect(
@@ -49,7 +47,7 @@ export async function collect(
 ): Promise<ExitCode | undefined> {
   const endsAtMs = performance.now() + (options.deadline ?? Infinity);
   // It is read before the audit and the tests add to the load.
-  const labJobs = options.jobs ?? Math.min(maxDefaultJobs, await idleCores());
+  const labJobs = options.jobs ?? (await idleJobs());
   const auditOptions = withFilesBeside(checklist.file, options, io);
   const servers = await auditChosenServers(auditOptions, withServices(checklist, await read()), io);
   const collection = {

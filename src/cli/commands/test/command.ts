@@ -184,9 +184,8 @@ function addRunOptions(command: Command): void {
     )
     .option(
       '--jobs <n>',
-      'run this many trials side by side, each with its own temporary servers',
+      'run this many trials side by side, each with its own temporary servers (default: for a long test, one for each idle core, up to 4)',
       jobsValue,
-      1,
     )
     .option('--refresh-data', 'run the "prepare" steps even if their data was saved')
     .option('--verbose', 'also show every point, invariant and schedule')

@@ -29,7 +29,7 @@ export async function withTestCopy<T>(
   test: (chosen: ChosenServers) => Promise<T>,
 ): Promise<T> {
   refuseLiveServerOptions(options);
-  if (options.jobs > 1)
+  if ((options.jobs ?? 1) > 1)
     throw usage(
       'bad-option',
       '--jobs cannot be used with --compose',

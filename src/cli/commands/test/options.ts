@@ -38,7 +38,7 @@ export interface TestOptions
   readonly allowWrites?: readonly string[];
   readonly maxPoints?: number;
   readonly maxPairs?: number;
-  readonly jobs: number;
+  readonly jobs?: number;
   /** Set by `checklist --collect`. A selected fault that does not apply is then skipped. */
   readonly collecting?: Pick<
     TestRequest,

@@ -91,7 +91,7 @@ async function runRequest(
   const savedData = new SavedData({
     env: io.env,
     ownPaths: [path, folder],
-    use: options.jobs > 1 ? 'jobs' : 'test',
+    use: (options.jobs ?? 1) > 1 ? 'jobs' : 'test',
     refresh: options.refreshData,
   });
   const deployment = provenanceOf(request.target && displayTarget(request.target), io.env, compose);
@@ -114,7 +114,7 @@ async function runRequest(
       failFast: options.failFast === true,
       maxPoints: options.maxPoints,
       maxPairs: options.maxPairs,
-      jobs: options.jobs,
+      jobs: compose === undefined ? options.jobs : 1,
       targetPath: options.primaryName,
       ...options.collecting,
       deadlineMs: options.deadline,

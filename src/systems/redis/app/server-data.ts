@@ -9,7 +9,15 @@ import {
 import type { WatchWrites } from '../../../services/services.ts';
 import { without } from '../../../domain/multiset.ts';
 import type { TargetConnection } from '../client/outcomes.ts';
-import { deleteKey, readAllKeys, readKeys, rowsOf, send, writeKey, type KeyValue } from './key-values.ts';
+import {
+  deleteKey,
+  readAllKeys,
+  readKeys,
+  rowsOf,
+  send,
+  writeKey,
+  type KeyValue,
+} from './key-values.ts';
 import { RedisSnapshots, type KeyChange } from './snapshots.ts';
 
 /** @param connections one for each independent server */

@@ -1,0 +1,31 @@
+/** Decides whether a test is long enough to gain from further sets of servers. */
+import { idleJobs } from '../../platform/processes/idle-cores.ts';
+import type { Baseline } from '../baseline/baseline.ts';
+import { planTrials } from '../strategies/registry.ts';
+import type { Testbed } from '../testbed/testbed.ts';
+import { cronPeriodMs } from '../testbed/timing.ts';
+import { limitsFor, type TrialLimits } from './selection.ts';
+
+/** Further servers take seconds to start, and did not speed up tests of less than this. */
+const minLongTestMs = 30_000;
+/** The reset and the checks of a trial. */
+const trialOverheadMs = 500;
+
+export async function defaultJobs(
+  { prepared, logins }: Testbed,
+  baseline: Baseline,
+  limits: TrialLimits,
+): Promise<number> {
+  // Other servers would lack the sessions that the serial runs had.
+  if (limits.only !== undefined || (prepared.callers ?? logins) !== undefined) return 1;
+  const { faults, profile, unit, keepsProcesses } = baseline;
+  const trials = faults.map((fault) => {
+    const { maxPoints, maxPairs } = limitsFor(fault, limits, baseline);
+    const singles = Math.min(maxPoints, planTrials([fault], baseline).length);
+    return singles + Math.min(maxPairs, (singles * singles) / 4);
+  });
+  const startMs = unit.isScheduled ? cronPeriodMs : 2 * profile.startupMs;
+  const trialMs = trialOverheadMs + 2 * profile.workMs + (keepsProcesses ? 0 : startMs);
+  const totalMs = trials.reduce((sum, count) => sum + count * trialMs, 0);
+  return totalMs > minLongTestMs + 2 * startMs ? idleJobs() : 1;
+}
