@@ -2,8 +2,12 @@
 import { Secret, type ClientOption, type ClientSetting, type UrlScheme } from './target.ts';
 
 /** Clients write one option as `socket_timeout`, `socketTimeout` or `socket-timeout`. */
+export function plainOptionName(name: string): string {
+  return name.toLowerCase().replace(/[\s_.-]/g, '');
+}
+
 export function findClientOption(scheme: UrlScheme, name: string): ClientOption | undefined {
-  const plain = name.toLowerCase().replace(/[\s_.-]/g, '');
+  const plain = plainOptionName(name);
   return scheme.clientOptions?.find(({ names }) => names.test(plain));
 }
 

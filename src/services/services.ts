@@ -76,6 +76,8 @@ export interface SqlAccess {
   /** The connections that hold a database lock for which one of `backendIds` is waiting. */
   blockers(backendIds: readonly number[]): Promise<readonly number[]>;
   readLinks(): Promise<SchemaLinks>;
+  /** The database and schema that the server reports for a new session, as text for a notice. */
+  describeLocation(): Promise<string>;
 }
 
 /** One holder or waiter in a lock record. */

@@ -1,7 +1,7 @@
 /** What the user's own statements require of a database. `systems/sql/` implements it. */
 import type { WorkRejection } from '../domain/run/sql-work.ts';
 import type { RestoreData } from './server-data.ts';
-import type { ServerDescription, SqlRow } from './services.ts';
+import type { ServerDescription, SqlAccess, SqlRow } from './services.ts';
 
 /** A column of a result, in a form that can be bound again without loss. */
 export interface WorkValue {
@@ -39,7 +39,9 @@ export interface WorkSession {
   close(): Promise<void>;
 }
 
-export interface WorkDatabase {
+export interface WorkDatabase extends Pick<SqlAccess, 'describeLocation'> {
+  /** The URL for other clients. It selects the same schema. */
+  url(): string;
   /** The message of a failed statement begins with `line N: `. */
   execute(script: string, signal: AbortSignal): Promise<void>;
   /** Runs one statement in a read-only transaction. */

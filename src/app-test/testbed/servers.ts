@@ -30,6 +30,7 @@ import type {
   AppSystems,
   DirectConnection,
 } from '../../services/services.ts';
+import { printable } from '../../platform/terminal/escape.ts';
 import { loadFeature } from '../../domain/feature.ts';
 import type { ServerDriver } from '../../chaos/drivers/server-driver.ts';
 import type { ServerSource } from '../../chaos/drivers/server-source.ts';
@@ -144,6 +145,10 @@ export async function openServers(request: RunRequest, undoing: Undoing): Promis
   if (copiedLock) undoing.push('the address of the copy', () => copiedLock.close());
   const servers = await connect({ ...request, processes, copiedLock }, labs, undoing);
   const { prepared, services } = servers;
+  for (const [name, service] of services) {
+    if (service.sql === undefined || servers.temporary.includes(service)) continue;
+    request.onNote?.(printable(`"${name}" is ${await service.sql.describeLocation()}`));
+  }
   prepared.first = (steps) =>
     request.savedData?.prepare({ ...steps, request, labs: [...labs.values()], services }) ??
     steps.run();

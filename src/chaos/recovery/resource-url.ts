@@ -1,5 +1,6 @@
 /** The URL of the user's business database. Display it with `redactUrl`. */
 import { UsageError } from '../../domain/errors.ts';
+import { checkLocation, withoutOptions } from '../../domain/postgres-location.ts';
 import { redactUrl } from '../../domain/redact.ts';
 import type { WorkDatabaseKind } from '../../domain/run/sql-work.ts';
 
@@ -15,6 +16,7 @@ export function databaseOfUrl(url: string): WorkDatabaseKind | undefined {
  */
 export function checkResourceUrl(url: string, allowsMysql = false): void {
   const database = databaseOfUrl(url);
+  if (database === 'postgres') checkLocation(new URL(url));
   if (database === 'postgres' || (database === 'mysql' && allowsMysql)) return;
   const products = allowsMysql ? 'PostgreSQL or MySQL' : 'PostgreSQL';
   throw new UsageError(`"${redactUrl(url)}" is not the URL of a ${products} database`, {
@@ -30,8 +32,7 @@ const secretParameters = ['password', 'sslpassword'];
  * ~/.pgpass.
  */
 export function withoutPassword(url: string): string {
-  const parsed = new URL(url);
+  const parsed = withoutOptions(new URL(url), (name) => secretParameters.includes(name));
   parsed.password = '';
-  for (const name of secretParameters) parsed.searchParams.delete(name);
   return parsed.href;
 }

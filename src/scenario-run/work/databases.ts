@@ -5,6 +5,7 @@ import { GuardRefused } from '../../domain/errors.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
 import type { WorkDatabaseKind } from '../../domain/run/sql-work.ts';
 import type { Lab } from '../../lab/lab.ts';
+import { printable } from '../../platform/terminal/escape.ts';
 import { compileWork, type CompiledWork } from './compile.ts';
 import type { WorkSession, WorkSystem, WorkDatabase } from '../../services/work-database.ts';
 import { prepareWork, type PreparedWork } from './prepare.ts';
@@ -79,11 +80,14 @@ export async function withPreparedWork<T>(
         byUrl.get(url) ??
         (await openDatabase(system, url, temporary, labs.get(labKey(work)), host.onNote));
       byUrl.set(url, database);
-      if (!temporary) reservation ??= await reserve(database, system, host.addressOf(url));
+      if (!temporary && reservation === undefined) {
+        reservation = await reserve(database, system, host.addressOf(url));
+        host.onNote(printable(`setup runs in ${await database.describeLocation()}`));
+      }
       host.onNote(`${scenario.name}: checking the setup and the statements`);
       await prepareWork(
         scenario,
-        { work, database, url, temporary },
+        { work, database, url: temporary ? url : database.url(), temporary },
         { signal, inTurn, onNote: host.onNote },
       ).then(
         (ready) => prepared.set(scenario.name, ready),

@@ -5,7 +5,7 @@ import type { ClientOption, ClientSetting, UrlScheme } from '../../domain/target
 const sslMode = (sslmode: string): ClientSetting => ({ options: { sslmode } });
 
 /** Stores a client's option under libpq's name for it. */
-function renamedOption(names: RegExp, name: string): ClientOption {
+export function renamedOption(names: RegExp, name: string): ClientOption {
   return { names, read: (value) => ({ options: { [name]: value } }) };
 }
 

@@ -55,13 +55,15 @@ export function databaseSupport({ system, loadDialect, ...dependency }: Database
   };
 }
 
+const clientOption = /^ssl.|^(?:allowPublicKeyRetrieval|schema|search_path|options)$/;
+
 function clientUrl({ kind, username = '', password, endpoints, path, options }: Target): string {
   const account = [username, ...(password ? [password.reveal()] : [])].map(encodeURIComponent);
   const url = new URL(
     `${kind}://${account.join(':')}@${displayEndpoint(endpoints[0])}/${encodeURIComponent(path)}`,
   );
   url.search = Object.entries({ ...options, sslmode: sslModeOf(options) })
-    .filter(([name, value]) => /^ssl.|^allowPublicKeyRetrieval$/.test(name) && value !== 'prefer')
+    .filter(([name, value]) => clientOption.test(name) && value !== 'prefer')
     .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
     .join('&');
   return url.href;

@@ -1,6 +1,7 @@
 import { ignoredOptions } from '../../../domain/client-options.ts';
+import { searchPathOption } from '../../../domain/postgres-location.ts';
 import type { UrlScheme } from '../../../domain/target.ts';
-import { sqlScheme } from '../target.ts';
+import { renamedOption, sqlScheme } from '../target.ts';
 
 export const postgresScheme: UrlScheme = sqlScheme({
   kind: 'postgres',
@@ -13,10 +14,13 @@ export const postgresScheme: UrlScheme = sqlScheme({
   ],
   addressVariables: ['DATABASE_URL'],
   passwordVariable: 'PGPASSWORD',
-  // Every schema is searched, so the client's default schema does not matter.
   clientOptions: [
+    // Locks are searched in every schema. These say where the steps and the program of a test write.
+    renamedOption(/^schema$/, 'schema'),
+    renamedOption(searchPathOption, 'search_path'),
+    renamedOption(/^options$/, 'options'),
     ignoredOptions(
-      /schema$|encoding$|cache|^(?:searchpath|options|pgbouncer|connectionlimit|targetsessionattrs|targetservertype|channelbinding|preparethreshold|rewritebatchedinserts|stringtype|timezone)$/,
+      /encoding$|cache|^(?:pgbouncer|connectionlimit|targetsessionattrs|targetservertype|channelbinding|preparethreshold|rewritebatchedinserts|stringtype|timezone)$/,
     ),
   ],
 });

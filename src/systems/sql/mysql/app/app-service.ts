@@ -86,6 +86,10 @@ export async function openMysqlService(
           }),
         ),
       query,
+      async describeLocation() {
+        const name = (await query('SELECT DATABASE() AS name'))[0]?.['name'];
+        return typeof name === 'string' ? `database ${JSON.stringify(name)}` : 'no database';
+      },
       readLinks: () => readMysqlLinks(query),
       blockers: blockersFrom(() => query(waits)),
     },

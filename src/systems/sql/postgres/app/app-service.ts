@@ -14,12 +14,14 @@ import {
   type DirectConnection,
 } from '../../../../services/services.ts';
 import { systemCode, TargetError } from '../../../../domain/errors.ts';
+import { checkLocation, checkServerOptions } from '../../../../domain/postgres-location.ts';
 import type { Endpoint } from '../../../../domain/target.ts';
 import { neverAborted, untilAborted } from '../../../../domain/waiting.ts';
 import { cannotConnect, statementFailed } from '../../client/failures.ts';
 import { PostgresPool, type PostgresConnection, type PostgresWork } from '../client/connection.ts';
-import { withDatabase, type UseDatabase } from './databases.ts';
+import { rowsOf, withDatabase, type UseDatabase } from './databases.ts';
 import { erasePostgres } from './erase.ts';
+import { describeLocation, urlInSchema } from './location.ts';
 import { postgresData } from './server-data.ts';
 import { runScript } from './run-script.ts';
 import { loginOf, requiresTls, sslModeOf, tlsOptionsOf, withEndpoint, withoutTls } from './url.ts';
@@ -39,6 +41,7 @@ export async function openPostgresService(
   address: string,
   origin: ServerOrigin = 'user',
 ): Promise<PostgresDatabase & FunctionCatalog> {
+  checkServerOptions(new URL(address), { isProxied: true });
   const database = await openPostgresDatabase(address, origin);
   return { ...database, ...(await database.readFunctions()) };
 }
@@ -47,8 +50,16 @@ export async function openPostgresDatabase(
   address: string,
   origin: ServerOrigin,
 ): Promise<PostgresDatabase> {
-  const url = new URL(address);
-  const endpoint = endpointOf(url, 5432);
+  const given = new URL(address);
+  checkLocation(given);
+  checkServerOptions(given, { isProxied: false });
+  const endpoint = endpointOf(given, 5432);
+  const url = await urlInSchema(given, async (candidate, statement) => {
+    const { pool } = await connect(candidate, endpoint, origin);
+    return withTargetErrors(pool, endpoint, (client) => rowsOf(client, statement)).finally(() =>
+      pool.end(),
+    );
+  });
   const { pool, tls } = await connect(url, endpoint, origin);
   const use = <T>(work: PostgresWork<T>): Promise<T> => withTargetErrors(pool, endpoint, work);
   const useDatabase: UseDatabase = async (database, work) => {
@@ -78,8 +89,8 @@ export async function openPostgresDatabase(
     sql: {
       login: (proxy) => loginOf(urlOf(proxy), { isProxy: proxy !== undefined }),
       async execute(script, signal = neverAborted()) {
-        const given = origin === 'temporary' ? loginOf(url).database : undefined;
-        await runScript(scriptSessions(url, tls, signal), script, given);
+        const database = origin === 'temporary' ? loginOf(url).database : undefined;
+        await runScript(scriptSessions(url, tls, signal), script, database);
         // A script may change the settings of every new session.
         await use((client) => client.end());
       },
@@ -91,6 +102,7 @@ export async function openPostgresDatabase(
           await client.query('ROLLBACK');
           return rows;
         }),
+      describeLocation: () => use(describeLocation),
       readLinks: () => readPostgresLinks(useDatabase),
       async blockers(backendIds) {
         const { rows } = await use((client) => client.query<SqlRow>(blockersQuery, [backendIds]));

@@ -4,6 +4,7 @@ import { unescape } from 'node:querystring';
 import type { ConnectionOptions } from 'node:tls';
 import type { SqlLogin } from '../../../../services/services.ts';
 import { systemReason, UsageError } from '../../../../domain/errors.ts';
+import { searchPathOf, withoutOptions } from '../../../../domain/postgres-location.ts';
 import { displayEndpoint, type Endpoint } from '../../../../domain/target.ts';
 import { stringToText } from '../../../../domain/text.ts';
 import { readTextSync, writtenByHand } from '../../../../platform/files/bounded-text.ts';
@@ -61,15 +62,8 @@ function readPem({ searchParams }: URL, parameter: string): string | undefined {
   }
 }
 
-/** Edits the query as text: URLSearchParams writes a space as `+`, which libpq does not decode. */
 export function withoutTls(url: URL): URL {
-  const copy = new URL(url);
-  copy.search = url.search
-    .slice(1)
-    .split('&')
-    .filter((parameter) => !/^(?:ssl\w*|channel_binding|require_auth)=/.test(parameter))
-    .join('&');
-  return copy;
+  return withoutOptions(url, (name) => /^(?:ssl\w*|channel_binding|require_auth)$/.test(name));
 }
 
 export function withEndpoint(url: URL, endpoint: Endpoint): URL {
@@ -84,6 +78,8 @@ export function loginOf(url: URL, { isProxy = false } = {}): SqlLogin {
   const database = unescape(url.pathname.slice(1)) || user;
   if (user !== '') parameters.set('user', user);
   if (password !== '') parameters.set('password', password);
+  const searchPath = searchPathOf(url);
+  if (searchPath !== undefined) parameters.set('currentSchema', searchPath);
   // The driver prefers TLS, which is a quarter of a short job's processor time. A later sslmode overrides this one.
   if (isProxy && !parameters.has('sslmode')) parameters.set('sslmode', 'disable');
   const jdbcUrl = `jdbc:postgresql://${url.host}/${encodeURIComponent(database)}?${parameters.toString()}`;

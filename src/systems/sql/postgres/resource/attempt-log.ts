@@ -5,6 +5,7 @@
 import { errorMessage, Interrupted, TargetError, UsageError } from '../../../../domain/errors.ts';
 import { redactUrl } from '../../../../domain/redact.ts';
 import { checkResourceUrl } from '../../../../chaos/recovery/resource-url.ts';
+import { searchPathOf } from '../../../../domain/postgres-location.ts';
 import { DatabaseError, PostgresConnection, type PostgresWork } from '../client/connection.ts';
 
 /** One attempt, accepted or refused. */
@@ -111,6 +112,9 @@ async function reading<T>(
   try {
     await client.connect();
     await client.query('BEGIN READ ONLY');
+    const searchPath = searchPathOf(new URL(url));
+    if (searchPath !== undefined)
+      await client.query("SELECT set_config('search_path', $1, true)", [searchPath]);
     return await use(client);
   } catch (error) {
     if (signal.aborted) throw new Interrupted({ definite: true, cause: error });

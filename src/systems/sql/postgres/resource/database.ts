@@ -11,7 +11,13 @@ import {
   type SqlSession,
   type SqlValue,
 } from '../../../../services/resource/database.ts';
-import { DatabaseError, PostgresPool, type PostgresConnection } from '../client/connection.ts';
+import { searchPathOf } from '../../../../domain/postgres-location.ts';
+import {
+  DatabaseError,
+  escapeLiteral,
+  PostgresPool,
+  type PostgresConnection,
+} from '../client/connection.ts';
 
 const connections = 4;
 const bigintType = 20;
@@ -20,6 +26,9 @@ const bigintType = 20;
 export async function openPostgres(url: string, run: string): Promise<ResourceDatabase> {
   const schema = runSchema(run);
   const pool = openPool(url);
+  const requested = searchPathOf(new URL(url));
+  const userPath =
+    requested === undefined ? "current_setting('search_path')" : escapeLiteral(requested);
   await pool.query(`CREATE SCHEMA IF NOT EXISTS ${schema}`);
   return {
     forUpdate: ' FOR UPDATE',
@@ -39,7 +48,7 @@ export async function openPostgres(url: string, run: string): Promise<ResourceDa
         const { resolveTableNames } = await import('./table-names.ts');
         // The run's schema comes last, so that the user's functions find the user's tables.
         await client.query(`BEGIN READ ONLY; SELECT set_config('search_path',
-          concat_ws(',', nullif(current_setting('search_path'), ''), '${schema}'), true)`);
+          concat_ws(',', nullif(${userPath}, ''), '${schema}'), true)`);
         const { rows } = await client.queryOne(
           await resolveTableNames(client, asSubquery(sql), schema),
         );

@@ -32,7 +32,7 @@ export const workSystem: WorkSystem = {
     const service = await openPostgresDatabase(url, origin);
     const { sql, data, tls, endpoint } = service;
     const settings = origin === 'temporary' ? temporarySettings : {};
-    const config = { ...clientConfig(new URL(url), tls, 0), ...settings };
+    const config = { ...clientConfig(new URL(service.url()), tls, 0), ...settings };
     const deadlocks = new DeadlockDetector(sql);
     const sessions = new WorkSessions(config, statementTimeoutMs, sql, deadlocks);
     const openSession = (): Promise<WorkSession> =>
@@ -40,6 +40,8 @@ export const workSystem: WorkSystem = {
         throw cannotConnect('PostgreSQL', endpoint, cause);
       });
     return {
+      url: () => service.url(),
+      describeLocation: () => sql.describeLocation(),
       async execute(script, signal) {
         // A script may change the settings of new sessions.
         await sessions.closeIdle();
