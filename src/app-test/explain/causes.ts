@@ -70,15 +70,11 @@ function eitherWrite(rule: WriteRule): Rule {
   return (one) => rule(one.race.own, one) ?? rule(one.race.theirs, one);
 }
 
-function afterLease(write: Write, { record, renewals }: Case): Diagnosis | undefined {
-  const { instance, sentMs, committedMs } = write;
-  const sections = sectionsOf(record, instance);
-  const lost = sections.findLast((one) => wasLost(one, record) && (one.toMs ?? 0) < committedMs);
-  if (
-    lost === undefined ||
-    heldAt(sections, sentMs).some((one) => one !== lost && one.name === lost.name)
-  )
-    return undefined;
+function afterLease(write: Write, inRace: Case): Diagnosis | undefined {
+  const { record, renewals } = inRace;
+  const { instance, committedMs } = write;
+  const lost = lostHoldOf(write, inRace);
+  if (lost === undefined) return undefined;
   const expiry = record.events.find((one) => one.instance === instance && one.kind === 'expire');
   const [renewal, next] = ignoredRenewal(lost, record, renewals);
   if (renewal !== undefined) {
@@ -89,6 +85,24 @@ function afterLease(write: Write, { record, renewals }: Case): Diagnosis | undef
     ? `${instance} wrote after it had lost ${lost.name} in the failover.`
     : `${instance} lost its lease on ${lost.name} before its work was done, and still wrote.`;
   return found('write-after-lease', text, expiry?.atMs, committedMs);
+}
+
+/**
+ * The hold that a write belongs to, if it was lost before the write. That is the hold under which its
+ * data was read, even if the instance has the lock again, as when its next tick has begun.
+ */
+function lostHoldOf(write: Write, { record, race }: Case): Section | undefined {
+  const sections = sectionsOf(record, write.instance);
+  const lost = sections.filter(
+    (one) => wasLost(one, record) && (one.toMs ?? 0) < write.committedMs,
+  );
+  const readMs = write === race.own ? readMsOf(race) : undefined;
+  const [ofRead] = readMs === undefined ? [] : heldAt(lost, readMs);
+  const latest = lost.at(-1);
+  const isHeldAgain = heldAt(sections, write.sentMs).some(
+    (one) => one !== latest && one.name === latest?.name,
+  );
+  return isHeldAgain ? ofRead : latest;
 }
 
 /** The lock did not exclude anyone, because a request replaced or removed it. */

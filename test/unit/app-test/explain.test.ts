@@ -89,6 +89,8 @@ test.each([
   ['acquire-not-atomic', 'A check, B check, B lock, A lock'],
   [undefined, 'A check, B check, B lock, B unlock, A lock'],
   ['write-after-lease', `A acquire, A read, A expire, ${wholeB}, A write`],
+  ['write-after-lease', `A acquire, A read, A expire, ${wholeB}, A acquire, A write, A release`],
+  ['read-before-acquire', `A acquire, A expire, A read, ${wholeB}, A acquire, A write, A release`],
   ['different-locks', 'A lock, A read, B lock longer, B read, B write, B unlock, A write'],
   ['ignored-failed-acquire', 'A try 1, A read, B try 2, B read, B write, A write'],
   ['not-excluded', 'A lock, A read, B lock, B read, B write, B unlock, A write, A unlock'],
