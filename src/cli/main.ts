@@ -1,4 +1,5 @@
 /** The command line: loads the command that was named, runs it, maps errors to exit codes. */
+import { fstatSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { CommanderError } from 'commander';
 import { exitCodes, type ExitCode } from '../domain/errors.ts';
@@ -17,6 +18,9 @@ export async function main(argv: readonly string[]): Promise<void> {
     process.exit(reportError(error, io));
   });
   const code = await run(argv, io);
+  // A report that the shell saves in the project must not count as a change of the code.
+  if ([1, 2].some((descriptor) => fstatSync(descriptor).isFile()))
+    process.on('exit', (await import('../chaos/store/own-files.ts')).noteOwnOutput);
   await io.out('');
   await nextTurn();
   // Setting exitCode is not enough: a client library's leftover timer would delay the exit.

@@ -1,11 +1,12 @@
 /** Lists the files on disk that a program may run from, whether or not Git knows them. */
 import { existsSync, realpathSync, statSync, type Stats } from 'node:fs';
-import { basename, relative } from 'node:path';
+import { relative } from 'node:path';
 import { systemCode } from '../../domain/errors.ts';
 import { cacheFolder, stateFolder } from '../../lab/folders.ts';
 import { entriesIn } from '../../platform/files/project-files.ts';
+import { holdsRuns } from './own-folders.ts';
 
-/** The one list of what does not count as code. The path of a folder ends with a slash. */
+/** The kinds of files that do not count as code, besides fencepost's own. The path of a folder ends with a slash. */
 const exclusions = {
   readmes: [/(?:^|\/)(?:README|LICENSE|CHANGELOG)(?:\.(?:txt|md|rst|adoc))?$/],
   documents: [/\.(?:md|rst|adoc|png|jpe?g|gif|svg|ico|webp)$/i],
@@ -14,13 +15,9 @@ const exclusions = {
     // A folder with this name can also be a package.
     /(?:^|\/)logs?\/(?:[^/]+\/)*[^/]+\.(?:txt|out|err|jsonl|ndjson|gz|\d+)$/,
   ],
-  fencepost: [
-    /(?:(?:checklist|waivers)[^/]*|fencepost\.profile)\.ya?ml$|checklist\.html$|\.sarif$/,
-    /(?:^|\/)(?:fencepost-runs|\d{8}-\d{6}-[\da-f]{4})\//,
-  ],
   tools: [
     /(?:^|\/)(?:\.git|\.idea|\.vscode|\.\w*cache|__pycache__|\.gradle|\.npm|\.terraform)(?:\/|$)/,
-    /\.sw[op]$|\.DS_Store$|\.tsbuildinfo$|(?:^|\/)(?:\.coverage|\.modules\.yaml)$/,
+    /\.sarif$|\.sw[op]$|\.DS_Store$|\.tsbuildinfo$|(?:^|\/)(?:\.coverage|\.modules\.yaml)$/,
   ],
   /** They differ between two builds of the same code. */
   buildRecords: [
@@ -89,7 +86,9 @@ function readFolder(
   root: string,
   found: { readonly files: Set<string>; readonly links: Map<string, string> },
 ): readonly Folder[] {
-  return entriesIn(parent).flatMap((entry) => {
+  const entries = entriesIn(parent);
+  if (prefix !== '' && holdsRuns(parent, entries)) return [];
+  return entries.flatMap((entry) => {
     const [path, name] = [`${parent}/${entry.name}`, prefix + entry.name];
     const type = entry.isSymbolicLink() ? statsOf(path) : entry;
     if (type?.isFile() === true && !isExcluded(name, kinds)) found.files.add(path);
@@ -97,7 +96,7 @@ function readFolder(
     if (!entry.isSymbolicLink()) return { path, prefix: `${name}/`, kinds };
     const target = realpathSync(path);
     // It is `latest` in a folder of runs, or it leads to the folders around the project.
-    if (isExcluded(`${basename(target)}/`, ['fencepost']) || isInside(root, target)) return [];
+    if (isInside(root, target) || holdsRuns(target, entriesIn(target))) return [];
     found.links.set(path, target);
     return { path: target, prefix: `${name}/`, kinds };
   });

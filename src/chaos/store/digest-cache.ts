@@ -2,15 +2,15 @@
 import { readFileSync, type Stats } from 'node:fs';
 import { dirname, join } from 'node:path';
 import writeFileAtomic from 'write-file-atomic';
-import { systemCode } from '../../domain/errors.ts';
 import { parseJson } from '../../domain/json.ts';
 import { cacheFolder } from '../../lab/folders.ts';
 import { makeFolder } from '../../platform/files/make-folder.ts';
 import { fileDigest } from './file-digest.ts';
+import { unlessUnusable } from './own-files.ts';
 import { sha256 } from './run-seal.ts';
 
 /** Increase it if the digest of a file changes. */
-const formatVersion = 1;
+const formatVersion = 2;
 /** Two writes that are closer than this can leave a file with the same times. */
 const timeResolutionMs = 2000;
 /** Less than this is read faster than the cache is written. */
@@ -54,14 +54,5 @@ export class DigestCache {
       const text = JSON.stringify(Object.fromEntries(this.#used));
       writeFileAtomic.sync(this.#file, text, { fsync: false, mode: 0o600 });
     });
-  }
-}
-
-function unlessUnusable(act: () => unknown): unknown {
-  try {
-    return act();
-  } catch (error) {
-    if (systemCode(error, '') === '') throw error;
-    return undefined;
   }
 }

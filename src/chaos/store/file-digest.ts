@@ -4,13 +4,6 @@ import { closeSync, openSync, readFileSync, readSync, type Stats } from 'node:fs
 import { systemCode } from '../../domain/errors.ts';
 import { archiveContents, isArchive } from './archive-contents.ts';
 
-/** In place of the digest of a file that holds the output of fencepost. Its content never counts. */
-export const outputMark = 'output';
-
-/** A saved audit or checklist can have any name. Its content tells it from the project's own data. */
-const reportStart =
-  /^(?:fencepost: |Checklist of |\{\s*"schemaVersion": ?1,\s*"(?:target|audits|service|kind|runId)")|<testsuites name="fencepost|<title>(?:fencepost|Checklist of) /;
-const reportStartBytes = 1024;
 const maxArchiveBytes = 256 * 1024 ** 2;
 const maxHashedBytes = 1024 ** 3;
 const chunk = Buffer.allocUnsafe(1024 ** 2);
@@ -41,11 +34,6 @@ function blobDigest(file: string, sizeBytes: number): string {
     for (let at = 0; at < sizeBytes;) {
       const length = readSync(descriptor, chunk, 0, Math.min(chunk.length, sizeBytes - at), at);
       if (length === 0) break;
-      if (
-        at === 0 &&
-        reportStart.test(chunk.toString('utf8', 0, Math.min(length, reportStartBytes)))
-      )
-        return outputMark;
       hash.update(chunk.subarray(0, length));
       at += length;
     }

@@ -1,7 +1,8 @@
 /** The files of a project that can change what its code does, each with a digest of its content. */
 import { spawnSync } from 'node:child_process';
-import { fstatSync, realpathSync } from 'node:fs';
+import { existsSync, fstatSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
+import { entriesIn } from '../../platform/files/project-files.ts';
 import { isArchive } from './archive-contents.ts';
 import {
   isExcluded,
@@ -12,10 +13,18 @@ import {
   type AddedCode,
 } from './code-files.ts';
 import { DigestCache } from './digest-cache.ts';
-import { outputMark } from './file-digest.ts';
+import { readOwnFiles } from './own-files.ts';
+import { holdsRuns } from './own-folders.ts';
 
-/** Only a plain file has a size, and none in older run folders. */
-export type FileDigest = readonly [path: string, digest: string, sizeBytes?: number];
+/** Only a plain file has a size, and none in older run folders. `isOwn` marks a file of fencepost. */
+export type FileDigest = readonly [path: string, digest: string, sizeBytes?: number, isOwn?: true];
+
+/** In place of the digest of a file that fencepost is still writing. Earlier releases gave it to any report. */
+const outputMark = 'output';
+
+export function isOwnFile([, digest, , isOwn]: FileDigest): boolean {
+  return isOwn ?? digest === outputMark;
+}
 
 export interface ProjectDigests {
   readonly root: string;
@@ -58,7 +67,7 @@ export function repositoryOf(folder: string): string | undefined {
 }
 
 export function hasUncommittedCode(root: string): boolean {
-  if (gitList(root, 'diff', '--name-only', 'HEAD').some((path) => !isExcluded(path))) return true;
+  const changed = gitList(root, 'diff', '--name-only', 'HEAD');
   const untracked = gitList(
     root,
     'ls-files',
@@ -67,11 +76,18 @@ export function hasUncommittedCode(root: string): boolean {
     '--exclude=node_modules',
   );
   const own = ownFolders();
-  const files = untracked
+  const checked = new Map<string, boolean>([[root, false]]);
+  const isInRuns = (folder: string): boolean => {
+    if (!checked.has(folder))
+      checked.set(folder, isInRuns(dirname(folder)) || holdsRuns(folder, entriesIn(folder)));
+    return checked.get(folder) === true;
+  };
+  const files = [...changed, ...untracked]
     .filter((path) => !isExcluded(path))
     .map((path) => join(root, path))
-    .filter((file) => !own.some((one) => isInside(file, one)));
-  return digestsOf(root, files, new DigestCache(root)).some(([, digest]) => digest !== outputMark);
+    .filter((file) => !own.some((one) => isInside(file, one)) && !isInRuns(dirname(file)));
+  if (files.some((file) => !existsSync(file))) return true;
+  return !digestsOf(root, files, new DigestCache(root)).every(isOwnFile);
 }
 
 /** Without those that are not readable files. */
@@ -81,6 +97,7 @@ function digestsOf(
   cache: DigestCache,
 ): readonly FileDigest[] {
   const outputs = [fstatSync(1), fstatSync(2)];
+  const isOwn = readOwnFiles();
   return files.flatMap((file): readonly FileDigest[] => {
     const stats = statsOf(file);
     if (stats?.isFile() !== true) return [];
@@ -89,6 +106,7 @@ function digestsOf(
     if (digest === undefined) return [];
     // `relative` takes most of the time in a large project.
     const path = file.startsWith(`${root}/`) ? file.slice(root.length + 1) : relative(root, file);
+    if (isOwn(stats)) return [[path, digest, stats.size, true]];
     return [isArchive(file) ? [path, digest] : [path, digest, stats.size]];
   });
 }

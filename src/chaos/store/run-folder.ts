@@ -18,6 +18,7 @@ import type { History } from '../../domain/run/event.ts';
 import { failedPath, systemReason, UsageError } from '../../domain/errors.ts';
 import type { RunReport } from '../../domain/run/run-report.ts';
 import type { ServerLog } from '../drivers/driver.ts';
+import { runMark } from './own-folders.ts';
 import { reportPieces } from './report-pieces.ts';
 import { runReportShape } from './run-report-schema.ts';
 import { checkSeal, unsealAppReport, type SealedAppReport } from './run-seal.ts';
@@ -35,7 +36,7 @@ export function newRunId(now: Date): string {
 export function makeRunFolder(out: string, runId: string): string {
   const folder = join(out, runId);
   try {
-    makeFolder(folder);
+    writeRunFile(folder, runMark.name, runMark.text);
   } catch (cause) {
     throw new UsageError(`cannot write the run's folder "${folder}": ${systemReason(cause)}`, {
       code: 'bad-out',

@@ -5,9 +5,9 @@ import { amount } from '../../domain/amount.ts';
 import { globMatcher } from '../../domain/glob.ts';
 import type { CodeScope, SourceChange, TestedSource } from '../../domain/run/provenance.ts';
 import { statsOf } from './code-files.ts';
-import { outputMark } from './file-digest.ts';
 import { scriptDigest } from './fingerprint.ts';
 import {
+  isOwnFile,
   projectDigests,
   projectRoot,
   type FileDigest,
@@ -64,8 +64,7 @@ export class SourceChanges {
     if (project === undefined)
       return { known: false, text: 'the project has too many files to compare them' };
     const { root, files } = project;
-    if (sha256(JSON.stringify(files.filter(([, digest]) => digest !== outputMark))) === tree)
-      return undefined;
+    if (sha256(JSON.stringify(files)) === tree) return undefined;
     const saved = readManifest(this.#runs, tree);
     if (saved === undefined) return { known: true, text: 'the code has changed since the test' };
     const globs = exclude.map((glob) => relative(root, glob));
@@ -97,12 +96,13 @@ function changedPaths(
   { root, files }: ProjectDigests,
   outputs: Readonly<Record<'own' | 'all', ReadonlySet<string>>>,
 ): readonly string[] {
-  const digestsOf = (list: readonly FileDigest[]): ReadonlyMap<string, string> =>
-    new Map(list.map(([path, digest]) => [path, digest]));
-  const [before, after] = [digestsOf(saved), digestsOf(files)];
+  const byPath = (list: readonly FileDigest[]): ReadonlyMap<string, FileDigest> =>
+    new Map(list.map((file) => [file[0], file]));
+  const [before, after] = [byPath(saved), byPath(files)];
   return [...new Set([...before.keys(), ...after.keys()])].filter((path) => {
     const [then, now] = [before.get(path), after.get(path)];
-    if (then === now || [then, now].includes(outputMark)) return false;
+    const latest = now ?? then;
+    if (then?.[1] === now?.[1] || (latest !== undefined && isOwnFile(latest))) return false;
     if ((then === undefined ? outputs.all : outputs.own).has(path)) return false;
     // A file that exists but is not listed counted only for another checklist, or an older release.
     return now !== undefined || statsOf(join(root, path)) === undefined;

@@ -1,4 +1,5 @@
 /** Loads an audit profile. It has no default path, because it can lower a finding's severity. */
+import { noteOwnFile } from '../../chaos/store/own-files.ts';
 import type { AuditProfile } from '../../domain/audit/profile.ts';
 import { readUserFile, type NamedFile } from './user-file.ts';
 import type { Environment } from '../../domain/env.ts';
@@ -24,5 +25,7 @@ export async function loadProfile(
   const found = await readUserFile(profileFile, named, env);
   if (found === undefined) return undefined;
   const { parseProfile } = await import('./profile-schema.ts');
-  return parseProfile(found.text, found.file, suites);
+  const profile = parseProfile(found.text, found.file, suites);
+  noteOwnFile(found.file);
+  return profile;
 }

@@ -1,5 +1,6 @@
 /** Reads audits saved with `fencepost audit -o json`, for the checklist. */
 import { z } from 'zod';
+import { noteOwnFile } from '../../chaos/store/own-files.ts';
 import { parseJson } from '../../domain/json.ts';
 import { severities } from '../../domain/audit/audit-report.ts';
 import type { SavedAudit } from '../../domain/audit/checklist.ts';
@@ -45,6 +46,7 @@ export async function readSavedAudits(file: string): Promise<readonly SavedAudit
   });
   const parsed = fileShape.safeParse(parseJson(text));
   if (!parsed.success) throw wrong(`"${file}" is not a JSON audit report`, parsed.error);
+  noteOwnFile(file);
   return parsed.data.map(({ checks, profileChecks = checks, ...audit }) => ({
     ...audit,
     checks: profileChecks.map((check) => ({ ...check, text: words(check) })),

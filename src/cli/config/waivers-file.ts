@@ -1,4 +1,5 @@
 /** Loads the waiver file. It has no default path. */
+import { noteOwnFile } from '../../chaos/store/own-files.ts';
 import type { CheckDescription } from '../../domain/audit/audit-report.ts';
 import type { Waiver } from '../../domain/audit/waiver.ts';
 import { readUserFile, type NamedFile } from './user-file.ts';
@@ -24,5 +25,7 @@ export async function loadWaivers(
   const found = await readUserFile(waiverFile, named, env);
   if (found === undefined) return [];
   const { parseWaivers } = await import('./waivers-schema.ts');
-  return parseWaivers(found.text, found.file, checks, Date.now());
+  const waivers = parseWaivers(found.text, found.file, checks, Date.now());
+  noteOwnFile(found.file);
+  return waivers;
 }

@@ -12,6 +12,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { pathWords } from '../../../src/chaos/store/added-code.ts';
+import { noteOwnFile } from '../../../src/chaos/store/own-files.ts';
+import { makeRunFolder } from '../../../src/chaos/store/run-folder.ts';
 import { saveOutputs } from '../../../src/chaos/store/program-outputs.ts';
 import { SourceChanges } from '../../../src/chaos/store/source-changes.ts';
 import { testedSource } from '../../../src/chaos/store/tested-source.ts';
@@ -35,7 +37,7 @@ function testedProject(
   for (const name of ['pay/app.yaml', 'pay/lib/pay.js', 'shared/lock.js']) write(name, 'old');
   for (const [name, text] of Object.entries(files)) write(name, text);
   if (hasGit) git('init');
-  const runFolder = join(root, 'pay/results/20261210-120000-abcd');
+  const runFolder = makeRunFolder(join(root, 'pay/results'), '20261210-120000-abcd');
   const start = () => testedSource(join(root, 'pay/app.yaml'), [], runFolder, pathWords(command));
   const source = start();
   if (hasGit) git('add', '.');
@@ -54,14 +56,12 @@ test.each([true, false])('only code makes a result stale (with Git: %s)', (hasGi
   for (const name of [
     'README.md',
     'logo.png',
-    'fencepost.waivers.yaml',
     'app.log',
     'app.log.1',
     'logs/monday.txt',
     'target/maven-status/files.lst',
   ])
     write(`pay/${name}`);
-  write('pay/saved.json', '{\n  "schemaVersion": 1,\n  "target": ""\n}');
   expect(change()).toBeUndefined();
   for (const name of ['migrations/2.sql', 'audit-rules.json', 'lib/pay.js']) {
     write(`pay/${name}`);
@@ -70,6 +70,42 @@ test.each([true, false])('only code makes a result stale (with Git: %s)', (hasGi
   }
   expect(change()).toContain('lib/pay.js');
   write('pay/lib/pay.js', 'old');
+  expect(change()).toBeUndefined();
+});
+
+test.each([
+  ['pay/config.json', '{ "schemaVersion": 1, "service": "pay", "atomic": true }'],
+  ['pay/banner.txt', 'fencepost: true'],
+  ['deploy/checklist-worker.yaml', 'atomic: true'],
+  ['pay/waivers.yaml', 'atomic: true'],
+  ['pay/migrations/20240101-120000-abcd/up.sql', 'SELECT true'],
+  ['pay/fencepost-runs/index.js', 'true'],
+])('%s counts, although it resembles a file of fencepost', (name, text) => {
+  const { write, change } = testedProject(true, { [name]: text });
+  expect(change()).toBeUndefined();
+  write(name, text.replace('true', 'false'));
+  expect(change()).toContain(name);
+});
+
+test('a file is left out while it is as fencepost wrote or read it', () => {
+  const { root, write, change, start } = testedProject(true);
+  write('pay/saved', 'a report');
+  noteOwnFile(join(root, 'pay/saved'));
+  expect(change()).toBeUndefined();
+  const later = start();
+  write('pay/saved', 'the configuration');
+  expect(change()).toContain('pay/saved');
+  expect(change(undefined, later)).toContain('pay/saved');
+  rmSync(join(root, 'pay/saved'));
+  expect(change(undefined, later)).toBeUndefined();
+});
+
+test('a run folder is left out under any name, and so is that of an earlier release', () => {
+  const { root, write, change } = testedProject(true);
+  makeRunFolder(join(root, 'download'), 'latest');
+  write('download/latest/junit.xml');
+  write('fencepost-runs/20250101-120000-abcd/run.json', '{"runId":"20250101-120000-abcd"}');
+  write('fencepost-runs/audit.json');
   expect(change()).toBeUndefined();
 });
 

@@ -1,6 +1,7 @@
 /** `checklist init`: prompts for answers, reads the target if there is one, and writes the file. */
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
+import { noteOwnFile } from '../../../chaos/store/own-files.ts';
 import { draftChecklist, seenOf } from '../../../audit/checklist/draft.ts';
 import { points } from '../../../audit/checklist/points.ts';
 import { sampleLocks } from '../../../audit/run-audit.ts';
@@ -218,6 +219,7 @@ async function summarizeTarget(options: ChecklistInitOptions, io: Io): Promise<T
 async function write(file: string, text: string, force: boolean): Promise<void> {
   try {
     await writeFile(file, text, { flag: force ? 'w' : 'wx' });
+    noteOwnFile(file);
   } catch (cause) {
     throw unwritable(file, cause);
   }

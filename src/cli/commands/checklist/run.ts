@@ -1,4 +1,5 @@
 /** Implements `checklist`: reads the saved evidence, evaluates the points and prints them. */
+import { noteOwnFile } from '../../../chaos/store/own-files.ts';
 import { judgeChecklist } from '../../../audit/checklist/judge.ts';
 import { testsVerdict } from '../../../audit/checklist/tests-verdict.ts';
 import { combineChecks } from '../../../audit/registry.ts';
@@ -48,6 +49,7 @@ export async function checklist(
   const nowMs = Date.now();
   const suites = await auditSuites();
   const given = parseChecklist(await readChecklist(file), file, combineChecks(suites), nowMs);
+  noteOwnFile(file);
   const { files, examples } = folderFiles(file);
   const read = async (): Promise<SavedEvidence> => ({
     ...(await readEvidence(options.runs, options.audit ?? [], files, given.code)),

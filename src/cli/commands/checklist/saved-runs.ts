@@ -1,6 +1,7 @@
 /** The checklist's folder of evidence: its audits, runs and tests. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join, dirname } from 'node:path';
+import { noteOwnFile } from '../../../chaos/store/own-files.ts';
 import type { SavedEvidence } from '../../../audit/checklist/evidence.ts';
 import { readPlanSources, type PlanSource } from '../../../scenario-run/plan/plan-file.ts';
 import { readMergedRuns } from '../../../chaos/shards/saved.ts';
@@ -76,6 +77,7 @@ export function saveInRuns(file: string, text: string, io: Io): void {
   try {
     makeFolder(dirname(file));
     writeFileSync(file, io.redact?.(text) ?? text);
+    noteOwnFile(file);
   } catch (cause) {
     throw usage(
       'bad-out',

@@ -4,6 +4,7 @@
  */
 import { accessSync, constants, existsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { noteOwnFile } from '../../../chaos/store/own-files.ts';
 import { saveOutputs } from '../../../chaos/store/program-outputs.ts';
 import {
   pointLatest,
@@ -64,6 +65,7 @@ export async function publishReport(
       ? []
       : whyLost(`${file} could not be written`, () => {
           writeFileSync(file, reportText(run, format));
+          noteOwnFile(file);
         });
   const sarif =
     !('cells' in report) && hasLocation(report) ? join(folder, 'report.sarif') : undefined;
