@@ -4,7 +4,8 @@ import { globMatcher } from '../../domain/glob.ts';
 import { lockChannel, type AppProblem } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import { maskName } from '../../proxy/mask.ts';
-import { checkAtMostOnce, type AtMostOnce } from '../engine/at-most-once.ts';
+import { countRequests, type AtMostOnce } from '../engine/at-most-once.ts';
+import { repeatedRequests } from '../verdict/observations.ts';
 import { type Baseline, BaselineRuns } from '../baseline/baseline.ts';
 import { prepareLogins } from '../baseline/logins.ts';
 import { workOf } from '../traffic/transactions.ts';
@@ -253,7 +254,8 @@ function singleWrites({ faultFree }: Baseline): readonly AtMostOnce[] {
       .join('-')
       .toLowerCase();
     const spec = { name, on: channel, request: `${http.method} ${path}`, idempotencyHeader };
-    const holds = checkAtMostOnce(spec, faultFree, { faultFree, periodic: [] }) === undefined;
+    const counted = countRequests(spec, faultFree, { faultFree, periodic: [] });
+    const holds = repeatedRequests(counted) === undefined;
     if (!isRepeated && holds && matches(stringToText(http.path))) found.set(name, spec);
   }
   return [...found.values()];

@@ -1,8 +1,7 @@
-/** The `at-most-once` invariant: a fault must not repeat an HTTP request or an e-mail. */
-import { amount } from '../../domain/amount.ts';
+/** Counts the HTTP requests and e-mails that an `at-most-once` invariant names. */
 import { globMatcher } from '../../domain/glob.ts';
 import { stringToText } from '../../domain/text.ts';
-import type { RecordedViolation } from '../record/trial.ts';
+import type { RequestCount } from '../record/observation.ts';
 import type { Invariant } from '../file/schema.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import type { Exchange } from '../traffic/trace.ts';
@@ -24,7 +23,7 @@ function matching(
   if (request === undefined) return exchanges.filter(({ channel }) => channel === on);
   const [method = '', path = ''] = request.split(/ +/);
   const matchesPath = globMatcher([path], 'exact');
-  /** An instance and the path that it was sent to. */
+  /** Each entry is an instance, and a path to which a reply redirected it. */
   const moved = new Set<string>();
   return exchanges.filter(({ channel, instance, request: { http }, reply }) => {
     if (channel !== on || http?.method !== method.toUpperCase()) return false;
@@ -51,34 +50,22 @@ export function isSentBy(spec: AtMostOnce, exchanges: readonly Exchange[]): bool
   return effects(spec, exchanges).length > 0;
 }
 
-/**
- * A duplicate may differ from the original, for example by a timestamp. So there must also be no
- * more requests than without a fault, unless the work is periodic.
- */
-export function checkAtMostOnce(
+export function countRequests(
   spec: AtMostOnce,
   exchanges: readonly Exchange[],
   { faultFree, periodic }: UsualRequests,
-): RecordedViolation | undefined {
+): RequestCount {
   const digests = effects(spec, exchanges);
-  const duplicates = digests.length - new Set(digests).size;
-  const allowed = periodic.includes(spec.name) ? Infinity : effects(spec, faultFree).length;
-  if (duplicates === 0 && digests.length <= allowed) return undefined;
-  const excess =
-    duplicates > 0
-      ? `including ${amount(duplicates, 'duplicate')}`
-      : `but only ${allowed} without a fault`;
-  const received =
-    spec.request === undefined
-      ? amount(digests.length, 'message')
-      : `${spec.request} ${amount(digests.length, 'time')}`;
   return {
     invariant: spec.name,
-    kind: 'at-most-once',
+    channel: spec.on,
+    request: spec.request,
+    count: digests.length,
+    duplicates: digests.length - new Set(digests).size,
+    usualCount: periodic.includes(spec.name) ? undefined : effects(spec, faultFree).length,
     requestsMs: matching(spec, exchanges)
       .filter(({ reply }) => reply?.status === 'accepted')
       .map(({ repliedMs }) => repliedMs),
-    detail: `"${spec.on}" received ${received}, ${excess}`,
   };
 }
 

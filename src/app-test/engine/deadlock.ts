@@ -1,12 +1,9 @@
-/** The `no-deadlock` invariant: the instances must not wait for each other's locks, or in a queue that cannot move. */
-import { shortRequest } from '../../domain/run/short-request.ts';
+/** Watches for instances that wait for each other's locks, or in a queue that cannot move. */
 import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { RecordedViolation } from '../record/trial.ts';
+import type { LockObservation } from '../record/observation.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import { blockedStatement, keepsWaiting, lockAwaitedBy } from './waiting.ts';
 import { mutualWaitMs } from '../testbed/timing.ts';
-import type { ViolationCause } from '../../domain/run/violation.ts';
-import { formatDuration } from '../../domain/duration.ts';
 import { queueText } from './waiter-faults.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 
@@ -16,12 +13,13 @@ const deadlocking = new WeakSet<TrialExecutor['baseline']>();
 /**
  * Call it repeatedly while both instances run. A client may give up and begin again, so a mutual
  * wait is watched until it costs a lease, or half of `app.timeout`.
- * @returns whether they are deadlocked
+ * @returns whether the wait has lasted, so that the trial cannot continue
  */
 export async function isDeadlocked(trial: TrialExecutor): Promise<boolean> {
   const { baseline, wakeups, testbed } = trial;
   const wait = await mutualWaitOf(trial);
-  if (wait !== undefined) trial.endedMutualWait = violation(wait.detail, undefined);
+  if (wait !== undefined)
+    trial.endedMutualWait = { kind: 'mutual-wait', awaited: wait.awaited, hasLasted: false };
   const hasLasted =
     wait !== undefined &&
     (deadlocking.has(baseline) ||
@@ -29,7 +27,7 @@ export async function isDeadlocked(trial: TrialExecutor): Promise<boolean> {
       (await isInDatabase(trial)));
   if (trial.endedMutualWait === undefined || !(hasLasted || hasLostLease(trial))) return false;
   deadlocking.add(baseline);
-  trial.deadlock = trial.endedMutualWait;
+  trial.deadlock = { ...trial.endedMutualWait, hasLasted: true };
   trial.endedMutualWait = undefined;
   return true;
 }
@@ -40,9 +38,8 @@ async function mutualWaitOf(trial: TrialExecutor): Promise<TrialExecutor['mutual
     trial.mutualWait = undefined;
     return undefined;
   }
-  const detail = `A waits for ${a}, which B holds, and B waits for ${b}, which A holds`;
-  if (trial.mutualWait?.detail !== detail)
-    trial.mutualWait = { detail, sinceMs: performance.now() };
+  if (trial.mutualWait?.awaited.A !== a || trial.mutualWait.awaited.B !== b)
+    trial.mutualWait = { awaited: { A: a, B: b }, sinceMs: performance.now() };
   const { sinceMs } = trial.mutualWait;
   if (!trial.wakeups.hasPassed(sinceMs, mutualWaitMs)) return undefined;
   for (const name of ['A', 'B'] as const) {
@@ -51,7 +48,7 @@ async function mutualWaitOf(trial: TrialExecutor): Promise<TrialExecutor['mutual
   return trial.mutualWait;
 }
 
-/** The database can end such a wait only by rejecting a statement. */
+/** Both wait in one database, which can end that only by rejecting a statement. */
 async function isInDatabase(trial: TrialExecutor): Promise<boolean> {
   const [a, b] = [await blockedStatement(trial, 'A'), await blockedStatement(trial, 'B')];
   return a !== undefined && a.channel === b?.channel;
@@ -79,31 +76,22 @@ export async function noteStuckQueue(trial: TrialExecutor): Promise<void> {
   const hasQueue = live.some(waits) || acquiredBy?.busyRecord === record;
   if (!hasQueue || !live.every((name) => waits(name) || name === owner)) return;
   const lock = trial.testbed.store.nameOf(record);
-  const fact = `the queue of ${lock} is ${queueText(trial, record)}`;
-  const cause: ViolationCause = waits(owner)
-    ? {
-        code: 'waits-for-itself',
-        text: `${owner} joined the queue of ${lock} twice, and waits behind its own entry.`,
-      }
-    : {
-        code: 'missed-wakeup',
-        text: `${owner} reached the head of the queue of ${lock}, but did not begin its work.`,
-      };
+  const queue = queueText(trial, record);
   trial.evidence.push({
     source: 'lock service',
-    fact,
+    fact: `the queue of ${lock} is ${queue}`,
     proves: 'no waiter can proceed',
     holds: true,
   });
-  const detail = `${fact}, and no instance has proceeded for ${formatDuration(performance.now() - grant.fromMs)}`;
-  trial.deadlock ??= { ...violation(detail, undefined), cause };
+  const forMs = performance.now() - grant.fromMs;
+  trial.deadlock ??= { kind: 'stuck-queue', owner, lock, queue, forMs, ownerWaits: waits(owner) };
 }
 
-/** Its owner is alive, and has sent none of its work in half of `app.timeout`. */
+/** Whether the owner of a grant is alive, and has sent none of its work in half of `app.timeout`. */
 function isUnused(trial: TrialExecutor, { owner, fromMs, entry }: InstanceGrant): boolean {
   const { timeoutMs, profile } = trial.baseline;
   if (entry.sessionId === undefined || trial.instance(owner).program.closed) return false;
-  // Without known work, only a second entry shows that it does not use the first.
+  // Without known work, only a second entry in the queue shows that the owner does not use its first.
   if (trial.guarded.size === 0 && trial.tracker.queuesOf(owner).length === 0) return false;
   return (
     performance.now() - fromMs > timeoutMs / 2 + profile.sectionMs &&
@@ -113,14 +101,13 @@ function isUnused(trial: TrialExecutor, { owner, fromMs, entry }: InstanceGrant)
   );
 }
 
-/** The deadlock that was watched, or one that a database reported. */
-export function deadlockViolations(trial: TrialExecutor): readonly RecordedViolation[] {
-  if (trial.deadlock !== undefined) return [trial.deadlock];
+/** The waits that were watched, and a deadlock that a database reported. */
+export function waitObservations(trial: TrialExecutor): readonly LockObservation[] {
+  const watched = [trial.deadlock ?? [], trial.endedMutualWait ?? []].flat();
   const victim = trial.exchanges.find(({ reply }) => reply?.refusal === 'deadlock');
-  if (victim === undefined) return [];
-  const { channel, request, actor, repliedMs } = victim;
-  const detail = `"${channel}" ended a deadlock by rejecting ${actor}'s ${shortRequest(request.text)}`;
-  return [violation(detail, repliedMs)];
+  if (victim === undefined || trial.deadlock !== undefined) return watched;
+  const { channel, request, actor, repliedMs: atMs } = victim;
+  return [...watched, { kind: 'database-deadlock', channel, actor, request: request.text, atMs }];
 }
 
 async function awaitedBy(trial: TrialExecutor, name: InstanceName): Promise<string | undefined> {
@@ -128,14 +115,4 @@ async function awaitedBy(trial: TrialExecutor, name: InstanceName): Promise<stri
   if (record !== undefined) return trial.testbed.store.nameOf(record);
   const statement = await blockedStatement(trial, name);
   return statement && `a lock in "${statement.channel}"`;
-}
-
-function violation(detail: string, atMs: number | undefined): RecordedViolation {
-  return {
-    invariant: 'no-deadlock',
-    kind: 'lock',
-    detail,
-    atMs,
-    cause: { code: 'lock-order', text: 'A and B took their locks in different orders.' },
-  };
 }

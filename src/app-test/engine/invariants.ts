@@ -5,7 +5,9 @@ import { amount } from '../../domain/amount.ts';
 import type { Violation } from '../../domain/run/violation.ts';
 import type { CustomCheckTime } from '../../domain/run/scenario.ts';
 import { stringToText } from '../../domain/text.ts';
-import { checkAtMostOnce, type UsualRequests } from './at-most-once.ts';
+import { countRequests, type UsualRequests } from './at-most-once.ts';
+import type { RequestCount } from '../record/observation.ts';
+import { repeatedRequests } from '../verdict/observations.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { Executor } from './executor.ts';
 import { type Invariant, isLooping } from '../file/schema.ts';
@@ -25,27 +27,36 @@ import { runCommand } from '../instance/actions.ts';
 
 type Spec<Kind extends keyof Invariant> = NonNullable<Invariant[Kind]>;
 
-/** Stops the instances, which must have finished, and checks every invariant. @throws {Inconclusive} */
+/** For a run without a fault: `checkFinishedWork`, and the `at-most-once` invariants. @throws {Inconclusive} */
 export async function checkFinalState(
   executor: Executor,
   usual: UsualRequests,
 ): Promise<readonly Violation[]> {
+  const failed = await checkFinishedWork(executor);
+  return [
+    ...failed,
+    ...requestCounts(executor, usual).flatMap((one) => repeatedRequests(one) ?? []),
+  ];
+}
+
+/** Stops the instances, which must have finished, and runs the `after` checks. @throws {Inconclusive} */
+export async function checkFinishedWork(executor: Executor): Promise<readonly Violation[]> {
   const { testbed, tracker, instances } = executor;
   await executor.stop(true);
   await tracker.refresh();
   // A service that loops was stopped wherever it was.
   for (const { name } of isLooping(testbed.file) ? [] : instances)
     if (!tracker.isAbandonedBy(name)) tracker.checkExpiry(name, 'had finished');
-  return [...(await checkInvariants(testbed, 'after')), ...checkDuplicates(executor, usual)];
+  return checkInvariants(testbed, 'after');
 }
 
-/** Checks the `at-most-once` invariants. */
-export function checkDuplicates(
+/** One for each `at-most-once` invariant. */
+export function requestCounts(
   { testbed, exchanges }: Executor,
   usual: UsualRequests,
-): readonly Violation[] {
+): readonly RequestCount[] {
   return testbed.file.invariants.flatMap(({ 'at-most-once': spec }) =>
-    spec === undefined ? [] : (checkAtMostOnce(spec, exchanges, usual) ?? []),
+    spec === undefined ? [] : countRequests(spec, exchanges, usual),
   );
 }
 

@@ -60,7 +60,7 @@ async function endLeases(
   return undefined;
 }
 
-/** Call it when B has had its chance. A lock without expiry that B asked for in vain is a violation. */
+/** Call it when B has had its chance. Records a lock without expiry that B asked for in vain. */
 export function judgeVacancy(trial: TrialExecutor, blockedBy?: BlockedBy): TrialState['unexpired'] {
   const { vacancy, takeover } = trial;
   if (vacancy === undefined) return undefined;

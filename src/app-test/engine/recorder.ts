@@ -21,8 +21,9 @@ import type {
   TrialFacts,
 } from '../record/trial.ts';
 import type { TrialExecutor } from './trial-executor.ts';
-import { deadlockViolations } from './deadlock.ts';
-import { secondTriggerViolations } from './same-process.ts';
+import { requestCounts } from './invariants.ts';
+import { waitObservations } from './deadlock.ts';
+import { secondTriggerReleases } from './same-process.ts';
 import { getOrInsert } from '../../domain/get-or-insert.ts';
 import { sha256 } from '../../chaos/store/run-seal.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
@@ -54,10 +55,15 @@ export function recordTrial(trial: TrialExecutor): Omit<TrialFacts, 'ending'> {
     evidence: trial.evidence,
     disturbance: trial.disturbance,
     instances: trial.instanceEnds ?? instanceEnds(trial),
-    mutualWait: trial.endedMutualWait,
+    lockObservations: [
+      ...trial.tracker.observations,
+      ...secondTriggerReleases(trial),
+      ...waitObservations(trial),
+    ],
+    requestCounts: requestCounts(trial, trial.baseline),
     result: trial.result,
     reruns: trial.reruns,
-    observed: allViolations(trial),
+    observed: failedChecks(trial),
     checked: [...trial.checked],
   };
 }
@@ -79,15 +85,12 @@ function instanceEnd(instance: Instance, name: InstanceName): InstanceEnd {
   };
 }
 
-function allViolations(trial: TrialExecutor): readonly RecordedViolation[] {
+function failedChecks(trial: TrialExecutor): readonly RecordedViolation[] {
   const { during, after, beforeResume } = trial.violations;
   const early = beforeResume.map(({ invariant }) => invariant);
   return [
     ...during,
     ...after.map((one) => ({ ...one, beforeResume: early.includes(one.invariant) })),
-    ...trial.tracker.violations,
-    ...secondTriggerViolations(trial),
-    ...deadlockViolations(trial),
   ];
 }
 

@@ -6,7 +6,7 @@ import { connectionOf, type Exchange } from '../traffic/trace.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import { profileFor } from '../instance/profile.ts';
 import { foreignWrite } from '../lock/foreign-write.ts';
-import type { RecordedViolation } from '../record/trial.ts';
+import type { LockObservation } from '../record/observation.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 
 /** If B was still waiting when A resumed, its requests begin with the next acquire or A's answer. */
@@ -45,20 +45,19 @@ function followTransactions(exchanges: readonly Exchange[], fromMs: number): voi
 }
 
 /**
- * The tracker sees one owner. But A was held, so a release in that time came from B. A worker may have
- * gone on beside its held request, so there the release is B's only if A's own follows it.
+ * The releases of A's lock while A's request was held, which the tracker attributes to the one process.
+ * A worker may continue beside its held request, so its release is certainly B's only if A's own follows.
  */
-export function secondTriggerViolations(trial: TrialExecutor): readonly RecordedViolation[] {
+export function secondTriggerReleases(trial: TrialExecutor): readonly LockObservation[] {
   if (!trial.sharesProcess) return [];
   const resumedMs = trial.instance('A').gate.hold?.toMs ?? Infinity;
   const { triggerWaits } = trial.baseline.profile;
   return trial.tracker.grantsToActor('A').flatMap(({ releasedBy: request, record }) => {
     if (request?.actor !== 'B' || request.arrivedMs > resumedMs) return [];
-    if (!triggerWaits && !releasesInVain(trial, request, record)) return [];
+    const isCertain = triggerWaits || releasesInVain(trial, request, record);
     const lock = trial.testbed.store.nameOf(record);
-    const text = `The second request to the process could release ${lock} for the first, because the lock does not tell them apart.`;
     const write = { request, owner: 'A', lock, effect: 'release', hasEntry: false } as const;
-    return { ...foreignWrite(write), cause: { code: 'shared-owner', text } } as const;
+    return { ...foreignWrite(write), bySecondTrigger: isCertain ? 'certain' : 'likely' };
   });
 }
 

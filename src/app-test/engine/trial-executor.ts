@@ -15,8 +15,9 @@ import { Executor, type ProcessPool } from './executor.ts';
 import type { Violation } from '../../domain/run/violation.ts';
 import type { Action } from '../record/action.ts';
 import type { CellEncoder } from '../record/cells.ts';
+import type { LockObservation } from '../record/observation.ts';
 import type { RunResult } from '../record/result.ts';
-import type { RecordedViolation, TrialFacts } from '../record/trial.ts';
+import type { TrialFacts } from '../record/trial.ts';
 import type { BlockedBy, TrialState } from '../strategies/state.ts';
 import type { TakeoverTimes } from './takeover.ts';
 import type { ActiveFault } from '../../chaos/server-faults/fault.ts';
@@ -96,10 +97,12 @@ export class TrialExecutor extends Executor {
   /** An instance has waited for something that no server reports, or its turn was cut short. */
   hasUnexplainedWait = false;
   /** Both instances wait for each other. If that lasts, it is a deadlock. */
-  mutualWait: { readonly detail: string; readonly sinceMs: number } | undefined;
+  mutualWait:
+    | { readonly awaited: Record<InstanceName, string>; readonly sinceMs: number }
+    | undefined;
   /** One that was real, but that has not lasted. */
-  endedMutualWait: RecordedViolation | undefined;
-  deadlock: RecordedViolation | undefined;
+  endedMutualWait: LockObservation<'mutual-wait'> | undefined;
+  deadlock: LockObservation<'mutual-wait' | 'stuck-queue'> | undefined;
   instanceEnds: TrialFacts['instances'];
 
   // Set by `check` and `rerun`.

@@ -1,7 +1,7 @@
 /** The `check` action: it checks the invariants, and records what a trial left behind and told its callers. */
 import { appInvariantName, customCheckOf } from '../file/schema.ts';
 import { mayRunAgain } from '../verdict/participation.ts';
-import { checkDuplicates, checkFinalState, checkInvariants } from './invariants.ts';
+import { checkFinishedWork, checkInvariants } from './invariants.ts';
 import { disturbanceOf } from './disturbance.ts';
 import { judgeVacancy } from './leases.ts';
 import { recordOperation } from './operations.ts';
@@ -27,16 +27,15 @@ export async function checkBeforeResume(trial: TrialExecutor): Promise<void> {
 
 export async function checkAfter(trial: TrialExecutor): Promise<void> {
   const result = trial.reruns.length === 0 ? await recordOperations(trial) : undefined;
-  trial.violations.after = await checkFinalState(trial, trial.baseline);
+  trial.violations.after = await checkFinishedWork(trial);
   trial.hasFinalCheck = true;
   if (result !== undefined) await recordData(trial, result);
   markChecked(trial, 'after');
 }
 
-/** The other invariants may require work that is still missing. */
+/** The user's checks do not run, because they may require work that is still missing. */
 export function checkUnfinished(trial: TrialExecutor): void {
   trial.disturbance ??= disturbanceOf(trial);
-  trial.violations.after = checkDuplicates(trial, trial.baseline);
 }
 
 function markChecked(trial: TrialExecutor, time: 'during' | 'after'): void {
@@ -64,7 +63,7 @@ async function recordOperations(trial: TrialExecutor): Promise<RunResult> {
 /** @throws {Inconclusive} */
 async function recordData(trial: TrialExecutor, told: RunResult): Promise<void> {
   const { actors, sharesProcess, basis, violations } = trial;
-  const mayRerun = violations.after.some(({ kind }) => kind !== 'at-most-once');
+  const mayRerun = violations.after.length > 0;
   if (!isCompared(trial) && !mayRerun) return;
   const state = await trial.readData(isCompared(trial));
   const changes = state && basis.changesOf(state, trial.encoder);

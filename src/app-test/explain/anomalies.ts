@@ -95,9 +95,9 @@ function diagnoseRefusal(cycles: readonly Cycle[], trial: TrialConflicts): Diagn
   return diagnoseCycle({ out: check, back, rank: 0 }, trial);
 }
 
-/** Or it has repeated a check on its way to the write, and did not expect another answer. */
+/** An instance sent the same read twice, and a write of the other instance changed the answer in between. */
 function diagnoseRepeatedCheck({ graph }: TrialConflicts): Diagnosis | undefined {
-  // The first write has changed the answer.
+  // The earliest write is the one that changed the answer.
   const conflicts = graph.conflicts.toSorted(
     (a, b) => a.second.request.atMs - b.second.request.atMs,
   );

@@ -1,7 +1,6 @@
 /** Describes a request that changed the lock of another instance. */
-import { shortRequest } from '../../domain/run/short-request.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { RecordedViolation } from '../record/trial.ts';
+import type { LockObservation } from '../record/observation.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import type { InstanceGrant } from './grant.ts';
 
@@ -12,29 +11,23 @@ export interface ForeignWrite {
   readonly effect: 'release' | 'renew';
   /** The sender has its own entry in the lock afterwards. */
   readonly hasEntry: boolean;
-  /** Those of both instances on this lock, in order. */
+  /** The grants of both instances on this lock, in order. */
   readonly grants?: readonly InstanceGrant[];
   /** The requests that found this lock held by someone else. */
   readonly attempts?: readonly Exchange[];
 }
 
-export function foreignWrite(write: ForeignWrite): RecordedViolation {
+export function foreignWrite(write: ForeignWrite): LockObservation<'foreign-write'> {
   const { owner, lock, effect, hasEntry } = write;
   const { actor, request, repliedMs } = write.request;
-  const verb = effect === 'renew' ? 'extended' : hasEntry ? 'overwrote' : 'deleted';
-  const act = `${shortRequest(request.text)} ${verb} ${lock}`;
-  const renews = request.onlyReplaces === true || (hasEntry && continuesLostGrant(write));
-  // Overwriting a lock with the same value looks like a renewal.
-  const acquires = (hasEntry || request.unconditional === true) && !renews;
-  const code = effect === 'renew' || renews ? 'unchecked-renewal' : 'unchecked-release';
-  const notAtomic = `The acquire is not atomic: ${act} without checking, in the same step, that it was free.`;
-  const notOwned = `${act}, which ${actor} did not own. Either it does not check the owner in the same step, or A and B use the same owner token.`;
   return {
-    invariant: effect === 'renew' ? 'no-foreign-renewal' : 'no-foreign-release',
-    kind: 'lock',
-    detail: `${actor} ${verb} ${lock} with ${shortRequest(request.text)} while ${owner} held it`,
+    kind: 'foreign-write',
+    ...{ actor, owner, lock, effect, hasEntry },
+    request: request.text,
     atMs: repliedMs,
-    cause: acquires ? { code: 'acquire-not-atomic', text: notAtomic } : { code, text: notOwned },
+    onlyReplaces: request.onlyReplaces === true,
+    isUnconditional: request.unconditional === true,
+    continuesLostGrant: continuesLostGrant(write),
   };
 }
 

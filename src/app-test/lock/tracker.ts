@@ -5,7 +5,7 @@
  */
 import pLimit from 'p-limit';
 import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { RecordedViolation } from '../record/trial.ts';
+import type { LockObservation } from '../record/observation.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import type { LockStore } from '../../services/services.ts';
 import {
@@ -32,7 +32,7 @@ const maxFollowedRecords = 32;
 
 export class LockTracker {
   /** With times from `performance.now()`. */
-  readonly violations: RecordedViolation[] = [];
+  readonly observations: LockObservation[] = [];
   readonly sessions: OwnedSession[] = [];
   readonly #store: LockStore;
   readonly #scope: LockScope;
@@ -49,9 +49,9 @@ export class LockTracker {
   readonly #commits: CommitLog | undefined;
   /** The records of the lock in which an instance has an entry. */
   readonly #followed = new Set<string>();
-  /** Those of them that have had a waiter. */
+  /** The followed records that have had a waiter. */
   readonly #queues = new Set<string>();
-  /** Their locks have no expiry, so another instance may reclaim them by a rule of its own. */
+  /** The stopped instances whose locks have no expiry. */
   readonly #abandoned = new Set<InstanceName>();
 
   constructor(store: LockStore, scope: LockScope, live: boolean) {
@@ -82,7 +82,7 @@ export class LockTracker {
     return this.#grants.heldBy(owner);
   }
 
-  /** The records that it holds. */
+  /** The records that `owner` holds. */
   recordsOf(owner: InstanceName): readonly string[] {
     return this.heldBy(owner).map(({ record }) => record);
   }
@@ -92,19 +92,19 @@ export class LockTracker {
     return [...this.grantsOf('A'), ...this.grantsOf('B')].filter((one) => actorOf(one) === actor);
   }
 
-  /** Its entries as holder or waiter, at the last read. */
+  /** The entries of `owner` as holder or waiter, at the last read. */
   entriesOf(owner: InstanceName, record?: string): readonly OwnedEntry[] {
     const records =
       record === undefined ? [...this.#records.values()] : [this.#records.get(record)];
     return records.flatMap((one) => one?.entries ?? []).filter((entry) => entry.owner === owner);
   }
 
-  /** The records of the lock in which it has a waiting entry. */
+  /** The records of the lock in which `owner` has a waiting entry. */
   queuesOf(owner: InstanceName): readonly string[] {
     return [...this.#queues].filter((record) => this.entriesOf(owner, record).some(isQueued));
   }
 
-  /** Its holders and waiters in order, at the last read. */
+  /** The holders and waiters of `record` in order, at the last read. */
   entriesIn(record: string): readonly OwnedEntry[] {
     return this.#records.get(record)?.entries ?? [];
   }
@@ -185,15 +185,12 @@ export class LockTracker {
     return this.#abandoned.has(owner);
   }
 
-  /** Records a violation if a lock of `owner` has no expiry. @returns whether it did */
+  /** Records it if a recognized lock of `owner` has no expiry. @returns whether there is one */
   checkExpiry(owner: InstanceName, situation: string): boolean {
     const grant = this.#withoutExpiry(owner);
     if (grant === undefined || this.#scope.guessed === true) return false;
-    const name = this.#store.nameOf(grant.record);
-    const detail = `${name} had no expiry when ${owner} ${situation}`;
-    const text = `Instance ${owner} held ${name} without an expiry, so the lock remains if ${owner} dies.`;
-    const cause = { code: 'no-expiry', text } as const;
-    this.violations.push({ invariant: 'lock-expires', kind: 'lock', detail, cause });
+    const lock = this.#store.nameOf(grant.record);
+    this.observations.push({ kind: 'no-expiry', instance: owner, lock, situation });
     return true;
   }
 
@@ -332,7 +329,7 @@ export class LockTracker {
       const isNew = !last.entries.some((entry) => entry.owner === owner);
       if (isNew && creator?.instance === owner) this.#creators.set(owner + record, creator);
       this.#updateGrant(owner, change);
-      this.#checkOwnership(owner, change);
+      this.#noteForeignWrite(owner, change);
     }
   }
 
@@ -382,19 +379,17 @@ export class LockTracker {
     return this.sessions.find(({ id }) => id === sessionId)?.timeoutMs ?? ttlMs;
   }
 
-  #checkOwnership(owner: InstanceName, change: RecordChange): void {
+  #noteForeignWrite(owner: InstanceName, change: RecordChange): void {
     const { cause, record } = change;
-    if (cause === undefined || cause.instance === owner) return;
-    if (this.#scope.guessed === true || this.#abandoned.has(owner)) return;
+    if (cause === undefined || cause.instance === owner || this.#scope.guessed === true) return;
     const effect = effectOn(owner, change);
+    if (effect === undefined) return;
     const hasEntry = this.entriesOf(cause.instance, record).length > 0;
-    // The holders of a shared lock share its TTL.
-    if (effect === undefined || (effect === 'renew' && hasEntry)) return;
     const request = leaseWriteOf(cause) ?? cause;
     const lock = this.#store.nameOf(record);
     const grants = this.grants.filter((one) => one.record === record);
     const attempts = this.#busyRequests.filter(({ busyRecord }) => busyRecord === record);
     const write = { request, owner, lock, effect, hasEntry, grants, attempts };
-    this.violations.push(foreignWrite(write));
+    this.observations.push({ ...foreignWrite(write), isAbandoned: this.#abandoned.has(owner) });
   }
 }

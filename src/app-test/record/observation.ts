@@ -1,4 +1,4 @@
-/** What a strategy watched while the lock changed hands. `verdict/` decides what it means. */
+/** What the strategies and the engine watched in a trial. `verdict/` decides what it means. */
 import type { InstanceName } from '../../domain/run/app-report.ts';
 
 interface Observations {
@@ -66,4 +66,73 @@ export interface TrialTiming {
   readonly lagMs: number;
   /** The share of the trial, from 0 to 1, that all such stalls took. */
   readonly stalledShare?: number | undefined;
+}
+
+interface LockObservations {
+  /** The instance held a lock without an expiry. `situation` completes "when A". */
+  readonly 'no-expiry': {
+    readonly instance: InstanceName;
+    readonly lock: string;
+    readonly situation: string;
+  };
+  /** A request of `actor` changed the entry of `owner` in the lock. */
+  readonly 'foreign-write': {
+    readonly actor: InstanceName;
+    readonly owner: InstanceName;
+    readonly lock: string;
+    readonly request: string;
+    readonly atMs: number | undefined;
+    readonly effect: 'release' | 'renew';
+    /** The sender has its own entry in the lock afterwards. */
+    readonly hasEntry: boolean;
+    /** The request writes only if the record exists. */
+    readonly onlyReplaces: boolean;
+    readonly isUnconditional: boolean;
+    /** The sender has lost the lock, and this request is no new attempt to acquire it. */
+    readonly continuesLostGrant: boolean;
+    /** The lock has no expiry, and fencepost has stopped its owner. */
+    readonly isAbandoned?: boolean;
+    /** Set if both instances are triggers to one process. `likely`: the release may be the first trigger's own. */
+    readonly bySecondTrigger?: 'certain' | 'likely';
+  };
+  /** Each instance waited for a lock of the other. `hasLasted`: the wait did not end while it was watched. */
+  readonly 'mutual-wait': {
+    readonly awaited: Readonly<Record<InstanceName, string>>;
+    readonly hasLasted: boolean;
+  };
+  /** `owner` was at the head of the queue and did no work. Every other live instance waited behind it. */
+  readonly 'stuck-queue': {
+    readonly owner: InstanceName;
+    readonly lock: string;
+    readonly queue: string;
+    readonly forMs: number;
+    /** The owner has a second entry, which waits. */
+    readonly ownerWaits: boolean;
+  };
+  /** A database rejected this request to end a deadlock. */
+  readonly 'database-deadlock': {
+    readonly channel: string;
+    readonly actor: InstanceName;
+    readonly request: string;
+    readonly atMs: number | undefined;
+  };
+}
+
+/** What the engine saw of the locks, whatever the strategy. */
+export type LockObservation<Kind extends keyof LockObservations = keyof LockObservations> = {
+  [One in Kind]: { readonly kind: One } & LockObservations[One];
+}[Kind];
+
+/** The accepted requests that match an `at-most-once` invariant. Retries with one idempotency key count once. */
+export interface RequestCount {
+  readonly invariant: string;
+  readonly channel: string;
+  /** The method and path. Absent for e-mail. */
+  readonly request: string | undefined;
+  readonly count: number;
+  /** How many of them equal an earlier one. */
+  readonly duplicates: number;
+  /** The count without a fault. Absent for periodic work, whose count depends on the time. */
+  readonly usualCount: number | undefined;
+  readonly requestsMs: readonly (number | undefined)[];
 }

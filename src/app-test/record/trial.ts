@@ -4,7 +4,13 @@
  */
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import type { RowScope, SessionLockCall, SqlRequestFacts, WriteEffect } from '../../proxy/facts.ts';
-import type { InstanceEnd, TrialObservation, TrialTiming } from './observation.ts';
+import type {
+  InstanceEnd,
+  LockObservation,
+  RequestCount,
+  TrialObservation,
+  TrialTiming,
+} from './observation.ts';
 import type { RunResult } from './result.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import type {
@@ -122,8 +128,13 @@ export interface RecordedViolation extends Violation {
 export const testedLock = 'the lock';
 export const databaseLock = "the other instance's database lock";
 
-/** How the schedule ended. `passed` means only that it took place. */
-export interface ScheduleEnding extends Pick<TrialReport, 'outcome' | 'note' | 'problem'> {
+/** How the schedule ended. */
+export interface ScheduleEnding extends Pick<TrialReport, 'note' | 'problem'> {
+  /**
+   * - `passed`: the schedule took place
+   * - `stuck`: a deadlock, or a lock without an expiry, ended it. Older records have `violated` for that
+   */
+  readonly outcome: TrialReport['outcome'] | 'stuck';
   /** If it is not the usual one of the fault. */
   readonly need?: FaultNeed | undefined;
   /** The fault that the schedule amounts to, if it is not the planned one. */
@@ -173,7 +184,9 @@ export interface TrialFacts {
   readonly observation?: TrialObservation | undefined;
   readonly instances?: Readonly<Partial<Record<InstanceName, InstanceEnd>>> | undefined;
   readonly timing?: TrialTiming | undefined;
-  /** Each instance waited for a lock of the other, until one of them gave up. */
+  /** Older records have their conclusions in `observed` and `mutualWait`, in place of these two. */
+  readonly lockObservations?: readonly LockObservation[] | undefined;
+  readonly requestCounts?: readonly RequestCount[] | undefined;
   readonly mutualWait?: RecordedViolation | undefined;
   /** In the order of `atMs`. */
   readonly requests: readonly RecordedRequest[];
@@ -188,9 +201,9 @@ export interface TrialFacts {
     readonly instance: InstanceName;
     readonly violated: readonly string[];
   }[];
-  /** What the user's own invariants and the reads of the lock showed. */
+  /** The checks in the user's file that failed: `sql`, `command` and `http`. */
   readonly observed: readonly RecordedViolation[];
-  /** The invariants that those could have shown to be violated. */
+  /** The invariants that the trial has checked. */
   readonly checked: readonly string[];
 }
 

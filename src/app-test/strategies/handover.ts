@@ -7,7 +7,7 @@ import {
   type TrialSpec,
 } from '../../domain/run/app-report.ts';
 import { maxOutwaitedLeaseMs, sessionGraceMs, waiterReactionMs } from '../testbed/timing.ts';
-import { neverExpires, notReached } from './outcomes.ts';
+import { deadlocked, neverExpires, notReached } from './outcomes.ts';
 import type { InstanceState } from './state.ts';
 import { wait } from './steps.ts';
 import type { ProgramFacts, Script, StrategyResult } from './strategy.ts';
@@ -17,7 +17,7 @@ export function guardedPoints({ points, guarded }: ProgramFacts): readonly Pause
   return points.filter(({ lockEffect, id }) => !lockEffect && guarded?.has(id));
 }
 
-/** While A is held there, the data shows a B that does not wait. Work that only reads is held at its first request. */
+/** If B does not wait while A is held at this write, the data shows it. For work that only reads, the first request. */
 export function lastWrite(program: ProgramFacts): PausePoint | undefined {
   const work = guardedPoints(program);
   return work.findLast(({ writes }) => writes) ?? work[0];
@@ -53,7 +53,7 @@ export function* awaitProgress(
   const withinMs = timeoutMs + Math.min(leaseMs, maxOutwaitedLeaseMs.named);
   const state = yield wait(name, 'stops-waiting', withinMs);
   if (!state.timedOut) return undefined;
-  if (state.deadlocked) return { outcome: 'violated' };
+  if (state.deadlocked) return deadlocked;
   const other = otherInstance(name);
   const detail = `${name} had neither begun its work nor given up after ${formatDuration(withinMs)}`;
   if (state[other].locks.length > 0 || withinMs < timeoutMs + leaseMs || !showsItsEnd(program))
@@ -62,7 +62,7 @@ export function* awaitProgress(
   return { ...notReached(detail), observation };
 }
 
-/** A program that is slow to give up is silent too. */
+/** Whether the requests show a wait for the lock. Silence does not: the program may only be slow to give up. */
 export function hasWaited({ requests }: InstanceState): boolean {
   const attempts = requests.filter(({ contests }) => contests);
   return (

@@ -5,7 +5,7 @@
 import type { InstanceName, TrialSpec } from '../../domain/run/app-report.ts';
 import { reactionMs, waiterReactionMs } from '../testbed/timing.ts';
 import { awaitProgress, lastWrite, showsItsEnd, vacate } from './handover.ts';
-import { notReached, passed, pointNotReached } from './outcomes.ts';
+import { deadlocked, notReached, passed, pointNotReached } from './outcomes.ts';
 import type { TrialState } from './state.ts';
 import { beginB, conclude, start, wait } from './steps.ts';
 import type { Place, ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
@@ -99,7 +99,7 @@ function* untilWork(name: InstanceName, program: ProgramFacts): Obstacle {
 
 /** @param turn the state before A resumed */
 function outcomeOf(turn: TrialState, end: TrialState, plan: TrialSpec): StrategyResult {
-  if (end.deadlocked) return { outcome: 'violated' };
+  if (end.deadlocked) return deadlocked;
   if (end.A.lastHeld?.timedOut === true && trapOf(plan)?.instance !== 'A')
     return { ...notReached('A stopped waiting for its delayed request'), disturbed: true };
   const isPlain = plan.target === undefined;

@@ -12,9 +12,10 @@ import type { StrategyResult, ProgramFacts } from './strategy.ts';
 
 export const passed: StrategyResult = { outcome: 'passed' };
 
-/** A lock without expiry is a violation, and nothing can follow it. */
+export const deadlocked: StrategyResult = { outcome: 'stuck' };
+
 export const neverExpires: StrategyResult = {
-  outcome: 'violated',
+  outcome: 'stuck',
   note: 'the trial ended early, because the lock never expires',
 };
 

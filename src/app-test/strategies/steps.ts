@@ -71,7 +71,7 @@ export function* conclude(program: ProgramFacts): Script {
   // A lock that is kept on purpose shuts out the second run.
   const isKept = started.some((name) => state[name].locks.length > 0 && !idle.includes(name));
   for (const instance of program.profile.keepsLock && isKept ? [] : idle) {
-    if (state.violated.every(({ kind }) => kind === 'at-most-once')) break;
+    if (state.violated.length === 0) break;
     yield { type: 'rerun', instance };
     state = yield { type: 'check', instance, when: 'after' };
   }

@@ -2,7 +2,7 @@
 import { amount } from '../../domain/amount.ts';
 import type { Breakpoint, Trap } from '../record/action.ts';
 import type { TrialState } from './state.ts';
-import { notReached, undelivered } from './outcomes.ts';
+import { deadlocked, notReached, undelivered } from './outcomes.ts';
 import { conclude, wait, start } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script } from './strategy.ts';
 import { maxStandbyMs } from '../testbed/timing.ts';
@@ -48,7 +48,7 @@ export function* takeTurns({ B }: TrialState, program: ProgramFacts): Script {
 }
 
 /**
- * The outcome, if the trial was more or less than an interleaving.
+ * The outcome, unless both instances took their turns and kept their leases.
  * @param turn the state at the end of B's turn
  */
 export function notInterleaved(
@@ -57,7 +57,7 @@ export function notInterleaved(
   { profile }: ProgramFacts,
   variant?: TrialVariant,
 ): StrategyResult | undefined {
-  if (end.deadlocked) return { outcome: 'violated' };
+  if (end.deadlocked) return deadlocked;
   if (end.disturbance !== undefined) {
     if (!profile.outlivesLease) return { ...notReached(end.disturbance), disturbed: true };
     return { outcome: 'passed', need: 'lost-lease', evidence: ranMeanwhile(turn) };

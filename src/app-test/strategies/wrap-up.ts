@@ -46,7 +46,7 @@ function mayFinish(
   { A, deadlocked }: TrialState,
   schedule: readonly Action[],
 ): boolean {
-  const isStuck = outcome === 'violated' || observation !== undefined || deadlocked;
+  const isStuck = outcome === 'stuck' || observation !== undefined || deadlocked;
   const lacksServers = schedule.some(({ type }) => type === 'server');
   return A.started && !isStuck && !lacksServers && !waitsWithoutLease(A);
 }

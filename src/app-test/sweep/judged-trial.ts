@@ -1,6 +1,6 @@
 /** The parts of a trial's record and report that depend on the serial runs. */
 import { testTraitsOf } from '../../domain/faults/table.ts';
-import type { AppProblem, TrialReport } from '../../domain/run/app-report.ts';
+import type { TrialReport } from '../../domain/run/app-report.ts';
 import type { Violation } from '../../domain/run/violation.ts';
 import { withRows } from '../engine/recorder.ts';
 import type { Basis } from '../engine/serial-runs.ts';
@@ -43,18 +43,6 @@ export function judgeAgainst(
   };
 }
 
-/** Replaces the violations of `serial` by the reason to doubt them. One that the user has accepted needs no decision. */
-export function withSerialInDoubt(judgement: TrialJudgement, problem: AppProblem): TrialJudgement {
-  const { record, result } = judgement;
-  const violations = result.violations.filter(
-    ({ kind, tolerated }) => kind !== 'serial' || tolerated !== undefined,
-  );
-  if (violations.length === result.violations.length) return judgement;
-  const outcome = violations.length > 0 ? 'violated' : 'inconclusive';
-  const exercised = violations.map(({ invariant }) => invariant);
-  return { record, result: { ...result, outcome, violations, exercised, problem } };
-}
-
 function resultOf(
   record: TrialRecord,
   { outcome, note, problem, need, fault, accepted }: TrialVerdict,
@@ -79,7 +67,7 @@ function resultOf(
   // A risk that is accepted must not hide that the trial was incomplete.
   const isAccepted = reported.every(({ tolerated }) => tolerated !== undefined);
   return {
-    outcome: 'violated',
+    outcome,
     ...(isAccepted && { note: note ?? problem?.message, problem }),
     violations: reported,
     need: need ?? testTraitsOf(fault).need,

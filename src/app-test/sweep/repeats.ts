@@ -2,23 +2,27 @@
 import type { TrialReport } from '../../domain/run/app-report.ts';
 import { findingsOf } from '../explain/findings.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
+import { judgeRepeat, withSerialVoid } from '../verdict/revisions.ts';
 
 export function needsRepeat(
   { report, outcome, keptState, skippedWait, foundLateWork }: FinishedTrial,
   earlier: readonly TrialReport[],
 ): boolean {
-  // It had new processes, and a second wait would take as long.
+  // A repetition would wait just as long for the same result.
   if (report.fault === 'waiter' && report.outcome === 'not-reached') return false;
   if (keptState === true) return true;
   if (outcome.disturbed === true) return isWorthRepeating(report);
-  // A turn may have ended before that work.
+  // The schedule may have ended an instance's turn before its late work.
   if (report.outcome === 'passed') return foundLateWork === true;
   if (report.outcome === 'violated' && skippedWait === true && isBestEvidence(report, earlier))
     return true;
   return isDoubtful(report, earlier);
 }
 
-/** An accident may not recur, so its damage stands, even if it is undecided. A long delay would run into the same timeout. */
+/**
+ * Whether to repeat a trial in which a delay became a fault. Any damage stands, because a repetition
+ * may not show it again. A long delay would only cause the same timeout again.
+ */
 function isWorthRepeating({ fault, variant, violations, problem }: TrialReport): boolean {
   const isLong = fault === 'slow-holder' || variant === 'gives-up';
   return (
@@ -26,27 +30,14 @@ function isWorthRepeating({ fault, variant, violations, problem }: TrialReport):
   );
 }
 
-/** A violation that does not repeat prevents a pass, unless the first run is shown to be invalid. */
+/** An undecided trial must not stand in for the schedules that are equivalent to it. */
 export function afterRepeat(first: FinishedTrial, second: FinishedTrial): FinishedTrial {
-  const [lost, kept] = [first, second].map(({ report }) =>
-    report.violations.find(({ tolerated }) => tolerated === undefined),
-  );
-  const wasCutShort = first.skippedWait === true && second.foundLateWork === true;
-  if (lost === undefined || kept !== undefined || first.keptState === true || wasCutShort)
-    return second;
-  const problem = {
-    code: 'not-repeated',
-    message: `${first.report.id} violated ${lost.invariant}, but not when it was repeated: ${lost.detail}`,
-    hint: 'A timer may race with the work. If the service keeps state in memory, set "reuse: false" under "app".',
-  } as const;
-  const report = { ...second.report, outcome: 'inconclusive', problem } as const;
-  return { ...second, report, interleaving: undefined };
+  const report = judgeRepeat(first, second);
+  return report === second.report ? second : { ...second, report, interleaving: undefined };
 }
 
-/** Once more values are known to vary, the comparison with the serial runs is void. The other violations stand. */
 export function withoutSerial(trial: FinishedTrial): FinishedTrial {
-  const violations = trial.report.violations.filter(({ kind }) => kind !== 'serial');
-  return { ...trial, report: { ...trial.report, violations } };
+  return { ...trial, report: withSerialVoid(trial.report) };
 }
 
 /** Whether the report would show one of its violations, in place of those of the earlier trials. */
@@ -63,7 +54,13 @@ export function isDoubtful(trial: TrialReport, earlier: readonly TrialReport[]):
   if (trial.outcome === 'violated') return isBestEvidence(trial, earlier);
   // B often takes another path than a follow-up expects, or never gives up.
   if (trial.variant === 'gives-up' || (trial.pair ?? trial.target) !== undefined) return false;
-  return !earlier.some(({ shared, note }) => shared !== true && note === trial.note);
+  return !earlier.some((one) => one.shared !== true && endsAlike(one, trial));
+}
+
+/** Whether two untested trials got equally far. */
+function endsAlike(a: TrialReport, b: TrialReport): boolean {
+  const facts = ['outcome', 'actualFault', 'dropped', 'expiry', 'takeover', 'delivered'] as const;
+  return facts.every((fact) => a[fact] === b[fact]);
 }
 
 /** Repeats a trial whose fault did not take effect. One that showed a violation is never repeated. */

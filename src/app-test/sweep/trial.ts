@@ -2,7 +2,7 @@
 import type { Exchange } from '../traffic/trace.ts';
 import { mirroredPoint } from '../strategies/overlap.ts';
 import { interleavingOf } from '../engine/interleaving-of.ts';
-import { judgeAgainst, withSerialInDoubt, type TrialJudgement } from './judged-trial.ts';
+import { judgeAgainst, type TrialJudgement } from './judged-trial.ts';
 import type { Basis } from '../engine/serial-runs.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import {
@@ -25,6 +25,7 @@ import type { FinishedTrial, StrategyResult } from '../strategies/strategy.ts';
 import { withWholeCluster } from './server-trials.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { refusedRenewals } from '../verdict/renewals.ts';
+import { withSerialInDoubt } from '../verdict/revisions.ts';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
@@ -127,7 +128,7 @@ function execute(
       result: facts.result,
       judgeAgain(basis, doubt) {
         const again = basis === trial.basis ? judged : judgeAgainst(basis, facts, trial);
-        return saveReport(doubt === undefined ? again : withSerialInDoubt(again, doubt));
+        return saveReport({ ...again, result: withSerialInDoubt(again.result, doubt) });
       },
     };
   });

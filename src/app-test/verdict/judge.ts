@@ -19,6 +19,7 @@ import {
   leaseViolations,
   takesLiveLock,
 } from './lock-invariants.ts';
+import { observedViolations } from './observations.ts';
 import { judgeErrors } from './errors.ts';
 import { mayRunAgain } from './participation.ts';
 import type { Reference } from './reference.ts';
@@ -46,7 +47,7 @@ export interface TrialVerdict extends Pick<
   readonly warnings: readonly string[];
 }
 
-/** They say nothing about a record that may be no lock. */
+/** These invariants are not judged if the lock is only guessed, because its record may be plain data. */
 const lockInvariants: readonly string[] = [
   ...reservedInvariants,
   ...clientInvariants,
@@ -126,7 +127,7 @@ function judgeFacts(
   const violations = all.filter(
     (one) => all.find(({ invariant }) => invariant === one.invariant) === one,
   );
-  const ending = endingOf(facts, judgements);
+  const ending = endingOf(facts, judgements, violations);
   const tested = ['passed', 'violated'].includes(ending.outcome)
     ? [
         ...judgements.flatMap(({ checked }) => checked ?? []),
@@ -157,9 +158,12 @@ function judgeFacts(
 }
 
 function endingOf(
-  { ending: { outcome, note, problem } }: TrialFacts,
+  { ending }: TrialFacts,
   judgements: readonly InvariantJudgement[],
+  violations: readonly RecordedViolation[],
 ): Pick<TrialVerdict, 'outcome' | 'note' | 'problem'> {
+  const { problem } = ending;
+  const { outcome, note } = scheduleOutcome(ending, violations);
   const open = judgements.find((one) => one.problem !== undefined)?.problem;
   if (problem !== undefined) return { outcome, note, problem };
   if (open !== undefined) return { outcome: 'inconclusive', problem: open };
@@ -167,12 +171,23 @@ function endingOf(
   return unreached === undefined ? { outcome, note } : { outcome: 'not-reached', note: unreached };
 }
 
+/** A schedule that got stuck says nothing about the program, unless an observation shows a violation. */
+function scheduleOutcome(
+  { outcome, note }: TrialFacts['ending'],
+  violations: readonly RecordedViolation[],
+): Pick<TrialVerdict, 'outcome' | 'note'> {
+  if (outcome !== 'stuck') return { outcome, note };
+  if (violations.length > 0) return { outcome: 'violated', note };
+  const unproven = 'the instances waited for each other, but no deadlock was observed';
+  return { outcome: 'not-reached', note: note ?? unproven };
+}
+
 function judgementsOf(
   facts: TrialFacts,
   reference: Reference,
   reveal: Reveal,
 ): readonly InvariantJudgement[] {
-  const observed = facts.observed
+  const observed = observedViolations(facts)
     .filter((one) => !isLackOfProgress(one))
     .map((violation) => judgeObserved(violation, facts));
   const breaches = breachesOf(facts, reference);

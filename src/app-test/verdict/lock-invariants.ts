@@ -10,6 +10,7 @@ import {
 import { requestedLeaseMs } from '../record/requested-lease.ts';
 import { lagGuess } from './guess.ts';
 import type { InvariantJudgement } from './invariant-judgement.ts';
+import { endedMutualWait } from './observations.ts';
 import { refusedRenewals } from './renewals.ts';
 
 /** A deadline in the value of a lock is rounded up. */
@@ -78,7 +79,8 @@ export function judgeObserved(violation: RecordedViolation, facts: TrialFacts): 
 }
 
 /** A mutual wait that ends is no deadlock if both instances then succeed, as after a back-off. */
-export function judgeMutualWait({ mutualWait, instances = {} }: TrialFacts): InvariantJudgement {
+export function judgeMutualWait(facts: TrialFacts): InvariantJudgement {
+  const [mutualWait, instances] = [endedMutualWait(facts), facts.instances ?? {}];
   if (mutualWait === undefined) return {};
   return Object.values(instances).some(({ failed }) => failed)
     ? { violation: mutualWait }

@@ -25,7 +25,11 @@ export function isGrantedAt(
   );
 }
 
-/** @param renewals the known signatures. Work that is shorter than the period of its timer renews in no baseline. */
+/**
+ * The renewals that the server answered, and that did not extend a lease.
+ * @param renewals the signatures of the renewals in the baselines. Short work ends before its first
+ * renewal, so an unknown write to the lock that changed nothing counts too.
+ */
 export function refusedRenewals(
   requests: readonly RecordedRequest[],
   renewals: readonly string[],

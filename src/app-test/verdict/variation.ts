@@ -57,7 +57,7 @@ export class Variation {
   readonly #noisy = new Set<string>();
   /** Slots with values that look like times, and do not move with the run. */
   readonly #untimed = new Set<string>();
-  /** Whether every run of an order had it, by slot and token. */
+  /** By slot and token: whether the token was in both runs of every pair that was compared. */
   readonly #recurs = new Map<string, boolean>();
 
   /** Grows with everything that is learned. */

@@ -4,7 +4,8 @@ import * as https from 'node:https';
 import type { Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
-import { checkAtMostOnce } from '../../../src/app-test/engine/at-most-once.ts';
+import { repeatedRequests } from '../../../src/app-test/verdict/observations.ts';
+import { countRequests } from '../../../src/app-test/engine/at-most-once.ts';
 import { Trace } from '../../../src/app-test/traffic/trace.ts';
 import { hostFor } from '../../../src/proxy/http-addresses.ts';
 import { startHttpProxy } from '../../../src/proxy/http-proxy.ts';
@@ -120,8 +121,8 @@ it.each(['POST /charges', 'POST /v2', 'POST /*'])(
     const [first, both] = [await charge(), await charge()];
     const spec = { name: 'once', on: 'api', request };
     const usual = { faultFree: first, periodic: [] };
-    expect(checkAtMostOnce(spec, first, usual)).toBeUndefined();
-    expect(checkAtMostOnce(spec, both, usual)?.detail).toContain('2 times');
+    expect(repeatedRequests(countRequests(spec, first, usual))).toBeUndefined();
+    expect(repeatedRequests(countRequests(spec, both, usual))?.detail).toContain('2 times');
   },
 );
 

@@ -119,7 +119,7 @@ describe('overlap', () => {
     const { outcome, schedule } = play(at('overlap'), program(), {
       'wait A end': { deadlocked: true },
     });
-    expect([outcome, schedule.at(-1)]).toEqual(['violated', 'wait A end']);
+    expect([outcome, schedule.at(-1)]).toEqual(['stuck', 'wait A end']);
   });
 
   test.each([
@@ -256,7 +256,7 @@ describe('the faults that end a lease', () => {
     const { outcome, schedule } = play(at('pause'), program(), {
       'check B during': { unexpired: 'no-expiry' },
     });
-    expect([outcome, schedule.at(-1)]).toEqual(['violated', 'check B during']);
+    expect([outcome, schedule.at(-1)]).toEqual(['stuck', 'check B during']);
   });
 
   test('a leader is also paused while it is idle', () => {

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { observedViolations } from '../../../src/app-test/verdict/observations.ts';
 import { Trace } from '../../../src/app-test/traffic/trace.ts';
 import { LockTracker } from '../../../src/app-test/lock/tracker.ts';
 import type { LockEntry } from '../../../src/services/services.ts';
@@ -34,6 +35,9 @@ function setUp() {
   return { state, tracker, write };
 }
 
+const violationsOf = ({ observations }: LockTracker) =>
+  observedViolations({ observed: [], lockObservations: observations });
+
 const entry = (id: string, more: Partial<LockEntry> = {}): LockEntry => ({
   id,
   waiting: false,
@@ -49,7 +53,7 @@ it('makes a waiter the holder without a request from it', async () => {
   expect(tracker.heldBy('B')).toEqual([]);
   await write('A', [entry('B')]);
   expect(tracker.heldBy('B')).toMatchObject([{ acquiredBy: { instance: 'B' } }]);
-  expect(tracker.violations).toEqual([]);
+  expect(violationsOf(tracker)).toEqual([]);
 });
 
 it.each([
@@ -59,7 +63,7 @@ it.each([
   const { tracker, write } = setUp();
   await write('A', [entry('A', { ttlMs })]);
   await write('B', [entry('B')]);
-  expect(tracker.violations).toHaveLength(count);
+  expect(violationsOf(tracker)).toHaveLength(count);
 });
 
 it.each([
@@ -98,7 +102,7 @@ it.each([
   state.entries = [];
   await write('B', [entry('B')], ['lock'], takeover);
   await write('A', [entry('A')], ['lock'], 'GETSET');
-  expect(tracker.violations).toMatchObject([{ cause: { code } }]);
+  expect(violationsOf(tracker)).toMatchObject([{ cause: { code } }]);
 });
 
 it.each([
@@ -111,5 +115,5 @@ it.each([
   await write('B', [entry('B')], ['lock'], 'SETNX');
   await write('A', [entry('B')], ['lock'], attempt);
   await write('A', [entry('A')], ['lock'], 'GETSET');
-  expect(tracker.violations).toMatchObject([{ cause: { code } }]);
+  expect(violationsOf(tracker)).toMatchObject([{ cause: { code } }]);
 });

@@ -1,5 +1,9 @@
 /** When two instances that wait for each other violate `no-deadlock`. */
 import { expect, it } from 'vitest';
+import {
+  endedMutualWait,
+  observedViolations,
+} from '../../../../src/app-test/verdict/observations.ts';
 import type { FakeProgram } from './fake-program.ts';
 import { sleep } from './virtual-clock.ts';
 import { VirtualTrial, write, type ProgramScript, type TrialSetup } from './virtual-trial.ts';
@@ -25,7 +29,10 @@ async function run(setup: TrialSetup) {
   await trial.start('A');
   await trial.start('B');
   const { atMs } = await trial.wait('A', 'end');
-  const { observed, mutualWait } = trial.record();
+  const [observed, mutualWait] = [
+    observedViolations(trial.record()),
+    endedMutualWait(trial.record()),
+  ];
   return { atMs, details: observed.map(({ detail }) => detail), ended: mutualWait?.detail };
 }
 

@@ -1,5 +1,6 @@
 /** How leases end, and when holding an instance becomes a fault. A acquires at 1 ms, and is held at 5 ms. */
 import { expect, it } from 'vitest';
+import { observedViolations } from '../../../../src/app-test/verdict/observations.ts';
 import { disturbanceOf } from '../../../../src/app-test/engine/disturbance.ts';
 import { sleep } from './virtual-clock.ts';
 import {
@@ -67,7 +68,7 @@ it.each<[string, ProgramScript, string[]]>([
   await trial.start('B');
   await trial.wait('B', 'stuck', 250);
   await trial.apply(check);
-  expect(trial.record().observed.map(({ invariant }) => invariant)).toEqual(violated);
+  expect(observedViolations(trial.record()).map(({ invariant }) => invariant)).toEqual(violated);
 });
 
 it.each([

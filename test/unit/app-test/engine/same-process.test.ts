@@ -1,5 +1,6 @@
 /** A second trigger to the process of A, at 5 ms. A resumes at 500 ms. */
 import { expect, it } from 'vitest';
+import { observedViolations } from '../../../../src/app-test/verdict/observations.ts';
 import { separateTriggers } from '../../../../src/app-test/engine/same-process.ts';
 import { acquire, release, signature, type FakeProgram } from './fake-program.ts';
 import { advanceUntil, sleep } from './virtual-clock.ts';
@@ -24,7 +25,7 @@ async function overlap(setup: TrialSetup, held: string): Promise<VirtualTrial> {
 }
 
 function causes(trial: VirtualTrial): readonly (string | undefined)[] {
-  return trial.record().observed.map(({ cause }) => cause?.code);
+  return observedViolations(trial.record()).map(({ cause }) => cause?.code);
 }
 
 /**
