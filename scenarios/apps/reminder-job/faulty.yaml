@@ -5,7 +5,7 @@ app:
   env:
     REDIS_URL: ${lock.url}
     MAIL_URL: ${mail.url}
-lock: { system: redis }
+lock: { system: redis, releaseWithin: 1m }
 faults: [error]
 dependencies:
   mail: { type: http }

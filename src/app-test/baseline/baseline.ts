@@ -285,7 +285,7 @@ export class BaselineRuns {
     | 'operations'
     | 'timeoutMs'
     | 'waitTimeoutMs'
-    | 'maxLeaseMs'
+    | 'maxLeftBehindMs'
     | 'needsQuorum'
   > {
     const { mode, trigger, after, replicas, timeout } = this.#testbed.file.app;
@@ -299,7 +299,7 @@ export class BaselineRuns {
       operations: this.#testbed.file.pair,
       timeoutMs: timeout,
       waitTimeoutMs: this.#testbed.file.lock.waitTimeout,
-      maxLeaseMs: this.#testbed.file.lock.maxLease,
+      maxLeftBehindMs: this.#testbed.file.lock.releaseWithin ?? this.#testbed.file.lock.maxLease,
     };
   }
 

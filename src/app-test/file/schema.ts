@@ -236,6 +236,11 @@ const baseShape = z.strictObject({
           'A lock name or glob. By default, fencepost detects the lock in a run without faults.',
         ),
       maxLease: durationShape.optional().describe('A longer lease violates lock-expires.'),
+      releaseWithin: durationShape
+        .optional()
+        .describe(
+          'A lock that an error leaves behind for longer violates lock-released. Default: maxLease.',
+        ),
       waitTimeout: waitShape
         .optional()
         .describe('How long the program waits for a busy lock. The fault waiter checks that.'),

@@ -60,8 +60,8 @@ export interface TrialTiming {
   readonly timeoutMs?: number | undefined;
   /** `lock.waitTimeout`. */
   readonly waitTimeoutMs?: number | undefined;
-  /** How long a lock may stay behind after an error. */
-  readonly maxLeftBehindMs: number;
+  /** How long the file lets a lock stay behind after an error. Earlier releases recorded a default. */
+  readonly maxLeftBehindMs?: number | undefined;
   /** The longest time for which the machine did not run fencepost. */
   readonly lagMs: number;
   /** The share of the trial, from 0 to 1, that all such stalls took. */

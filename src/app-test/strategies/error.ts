@@ -17,7 +17,7 @@ import {
 } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
 import { notInterleaved, ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
-import { defaultLeftBehindMs } from '../testbed/timing.ts';
+import { maxWatchedLeaseMs } from '../testbed/timing.ts';
 
 export const error: Strategy = {
   plan: ({ anyPoints }) => anyPoints.map((point) => ({ point })),
@@ -74,11 +74,12 @@ function* watchLock(
   mustRelease: boolean,
   program: ProgramFacts,
 ): Script<{ state: TrialState; left?: HeldLock | undefined }> {
-  const limitMs = maxLeftBehindMs(program);
   let state = yield wait('A', 'stuck');
-  const isLongLived = state.A.locks.some((lock) => outlastsLimit(lock, program));
+  const isLongLived = state.A.locks.some(
+    ({ leftMs = Infinity }) => leftMs > (program.maxLeftBehindMs ?? maxWatchedLeaseMs),
+  );
   if (mustRelease && !(state.A.finished && isLongLived)) {
-    state = yield wait('A', 'unlocked', limitMs);
+    state = yield wait('A', 'unlocked', watchMs(program));
     if (state.timedOut) return { state, left: state.A.locks[0] };
   }
   if (!state.A.finished) state = yield* recover(program);
@@ -86,12 +87,15 @@ function* watchLock(
   return { state, left: mustRelease ? longest[0] : undefined };
 }
 
-export function maxLeftBehindMs({ maxLeaseMs = defaultLeftBehindMs }: ProgramFacts): number {
-  return maxLeaseMs;
+function watchMs({ maxLeftBehindMs, timeoutMs, profile }: ProgramFacts): number {
+  return maxLeftBehindMs ?? timeoutMs + Math.min(profile.leaseMs ?? Infinity, maxWatchedLeaseMs);
 }
 
-function outlastsLimit({ leftMs = Infinity }: HeldLock, program: ProgramFacts): boolean {
-  return leftMs > maxLeftBehindMs(program);
+function outlastsLimit(
+  { leftMs }: HeldLock,
+  { maxLeftBehindMs = Infinity }: ProgramFacts,
+): boolean {
+  return leftMs === undefined || leftMs > maxLeftBehindMs;
 }
 
 function skippedRelease(
@@ -100,7 +104,7 @@ function skippedRelease(
   { timedOut }: TrialState,
   program: ProgramFacts,
 ): StrategyResult['observation'] {
-  const heldMs = timedOut ? maxLeftBehindMs(program) : undefined;
+  const heldMs = timedOut ? watchMs(program) : undefined;
   return { kind: 'skipped-release', lock: name, after: pointText(point), leftMs, heldMs };
 }
 

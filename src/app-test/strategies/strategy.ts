@@ -53,8 +53,8 @@ export interface ProgramFacts {
   readonly timeoutMs: number;
   /** `lock.waitTimeout`. */
   readonly waitTimeoutMs?: number | undefined;
-  /** `lock.maxLease`. */
-  readonly maxLeaseMs?: number | undefined;
+  /** `lock.releaseWithin`, or else `lock.maxLease`. */
+  readonly maxLeftBehindMs?: number | undefined;
   /** The longest lease that the first `slow-holder` trial outwaits by default, if that is more than usual. */
   readonly maxRenewalLeaseMs?: number | undefined;
 }

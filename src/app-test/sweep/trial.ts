@@ -33,7 +33,6 @@ import { withCommentFrames } from '../locate/comments.ts';
 import { testTraitsOf, isServerFault } from '../../domain/faults/table.ts';
 import { EventLoopLag } from '../../platform/event-loop-lag.ts';
 import type { TrialTiming } from '../record/observation.ts';
-import { maxLeftBehindMs } from '../strategies/error.ts';
 import { play } from './play.ts';
 import { lockIntervals } from './lock-timing.ts';
 import { rulesUnder } from '../record/result.ts';
@@ -158,7 +157,7 @@ function timingOf(baseline: Baseline, lag: EventLoopLag): TrialTiming {
   const limits = {
     timeoutMs: baseline.timeoutMs,
     waitTimeoutMs: baseline.waitTimeoutMs,
-    maxLeftBehindMs: maxLeftBehindMs(baseline),
+    maxLeftBehindMs: baseline.maxLeftBehindMs,
   };
   return {
     leaseMs,

@@ -79,8 +79,8 @@ export const maxSlowdownMs = 400;
 
 /** `overlap`, `error`: the longest work of A during which B may stand by. A longer wait could trigger B's timeouts, so B then starts late. */
 export const maxStandbyMs = 3000;
-/** `error`: a lock stays behind, unless `lock.maxLease` is set. After that, `lock-released` is violated. */
-export const defaultLeftBehindMs = 60_000;
+/** `error`: without a limit in the file, the longest lease that is waited out to see whether a program keeps renewing it. */
+export const maxWatchedLeaseMs = 60_000;
 /** `pause`: a leader is paused once it has sent nothing for a third of its longest silence, within these bounds. */
 export const leaderIdleMs = { min: 15, max: 700 };
 /** `stop`: silence after SIGTERM. The handler has then done what it can do without the reply. */

@@ -39,16 +39,25 @@ export function leaseViolations({
   ];
 }
 
-/** A lock that stays behind after an error is a violation if it outlasts the limit, and otherwise advice. */
+/**
+ * A lock that stays behind after an error is a violation if it outlasts the limit in the file, has no
+ * expiry, or is kept alive for longer than its lease. Otherwise it is a warning.
+ */
 export function judgeSkippedRelease(facts: TrialFacts): InvariantJudgement {
   const { observation, timing } = facts;
   if (observation?.kind !== 'skipped-release') return {};
   const { lock, after, leftMs, heldMs } = observation;
   const text = `A did not release the lock after ${after} failed.`;
-  if (heldMs === undefined && (leftMs ?? Infinity) <= (timing?.maxLeftBehindMs ?? 0))
+  const { maxLeftBehindMs: limitMs, leaseMs = Infinity } = timing ?? {};
+  const isTooLong =
+    heldMs === undefined ? (leftMs ?? 0) > (limitMs ?? Infinity) : heldMs >= (limitMs ?? leaseMs);
+  if (leftMs !== undefined && !isTooLong) {
+    const remedy =
+      limitMs === undefined ? '. To make that a violation, set lock.releaseWithin' : '';
     return {
-      warning: `A did not release ${lock} after an error, so others must wait for its lease`,
+      warning: `A did not release ${lock} after an error, so others must wait for its lease${remedy}`,
     };
+  }
   const left = leftMs === undefined ? 'without an expiry' : `for ${formatDuration(leftMs)}`;
   const detail =
     heldMs === undefined

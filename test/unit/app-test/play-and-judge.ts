@@ -1,5 +1,4 @@
 /** Plays a strategy against the fake executor, and judges what it recorded. */
-import { maxLeftBehindMs } from '../../../src/app-test/strategies/error.ts';
 import type { ProgramFacts } from '../../../src/app-test/strategies/strategy.ts';
 import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
 import type { TrialSpec } from '../../../src/domain/run/app-report.ts';
@@ -17,7 +16,12 @@ export function playAndJudge(
   const { outcome, note, observation, exercised = [] } = played;
   const facts = trialFacts({
     ...{ fault: plan.fault, ending: { outcome, note }, observation, checked: exercised },
-    timing: { workMs: 0, maxLeftBehindMs: maxLeftBehindMs(program), lagMs: 0 },
+    timing: {
+      workMs: 0,
+      maxLeftBehindMs: program.maxLeftBehindMs,
+      leaseMs: program.profile.leaseMs,
+      lagMs: 0,
+    },
   });
   return { ...played, verdict: judgeTrial(facts, reference) };
 }

@@ -174,22 +174,25 @@ describe('error', () => {
   });
 
   test.each([
-    [600_000, undefined, 'violated'],
+    [600_000, undefined, 'passed'],
     [undefined, undefined, 'violated'],
     [30_000, undefined, 'passed'],
     [600_000, 600_000, 'passed'],
     [30_000, 10_000, 'violated'],
-  ])('a lock that is left with %s ms, and a maxLease of %s: %s', (leftMs, maxLeaseMs, outcome) => {
-    const facts = program({ maxLeaseMs });
-    const reactions = { 'wait A stuck': leaves(leftMs), 'wait A unlocked': leaves(leftMs) };
-    const { schedule, verdict } = playAndJudge(at('error'), facts, reactions);
-    expect(verdict.outcome).toBe(outcome);
-    expect(verdict.exercised).toContain('lock-released');
-    expect(verdict.warnings).toHaveLength(outcome === 'passed' ? 1 : 0);
-    expect(schedule.includes('expire A')).toBe(outcome === 'passed');
-  });
+  ])(
+    'a lock that is left with %s ms, and a limit of %s: %s',
+    (leftMs, maxLeftBehindMs, outcome) => {
+      const facts = program({ maxLeftBehindMs });
+      const reactions = { 'wait A stuck': leaves(leftMs), 'wait A unlocked': leaves(leftMs) };
+      const { schedule, verdict } = playAndJudge(at('error'), facts, reactions);
+      expect(verdict.outcome).toBe(outcome);
+      expect(verdict.exercised).toContain('lock-released');
+      expect(verdict.warnings).toHaveLength(outcome === 'passed' ? 1 : 0);
+      expect(schedule.includes('expire A')).toBe(outcome === 'passed');
+    },
+  );
 
-  test('a running program that renews a short lease for a minute violates lock-released', () => {
+  test('a running program that keeps renewing its lease violates lock-released', () => {
     const { verdict } = playAndJudge(at('error'), program({ kind: 'triggered' }), {
       'wait A stuck': leaves(30_000, false),
       'wait A unlocked': { timedOut: true },
