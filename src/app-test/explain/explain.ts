@@ -191,6 +191,7 @@ function lockStepsMs(
     .map(({ fromMs }) => fromMs);
   const eventsMs = (kind: string): number[] =>
     events.filter((event) => event.kind === kind).map((event) => event.atMs);
+  if (cause?.code === 'not-renewed') return [...heldMs, ...eventsMs('expire')];
   if (cause?.code === 'lock-order') return [...heldMs, ...eventsMs('blocked'), atMs];
   if (causesAfterFault.includes(cause?.code)) return [...heldMs, ...eventsMs('fault')];
   const index = requests.findIndex(

@@ -66,6 +66,10 @@ export const fixes: Readonly<Record<CauseCode, Fix>> = {
     'faulty-renewal',
     'A renewal must leave the lock in place, even after an error. Also check the lease that it sets: an expiry of 0, or one in the past, deletes the lock',
   ],
+  'not-renewed': [
+    'faulty-renewal',
+    'Renew the lease from a timer until the release. Check that the renewal starts with the lock, and that nothing cancels or blocks it',
+  ],
   'wait-ended-without-grant': [
     'faulty-waiter',
     'After every wait, check that the acquire succeeded. If your code already does, the lock client reported a grant that it did not have: upgrade or correct it',

@@ -6,7 +6,11 @@ import type { SerialRule } from '../record/result.ts';
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { allFaults } from '../../domain/run/app-faults.ts';
-import { builtInInvariants, type InvariantVerdict } from '../../domain/run/app-report.ts';
+import {
+  builtInInvariants,
+  renewalInvariant,
+  type InvariantVerdict,
+} from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import { jsonSchemaOf, subschemaOf } from '../../platform/files/json-schema.ts';
 import { durationShape, waitShape } from '../../platform/files/shapes.ts';
@@ -236,6 +240,12 @@ const baseShape = z.strictObject({
           'A lock name or glob. By default, fencepost detects the lock in a run without faults.',
         ),
       maxLease: durationShape.optional().describe('A longer lease violates lock-expires.'),
+      mustRenew: z
+        .boolean()
+        .optional()
+        .describe(
+          'A lease that ends while its holder runs violates lock-renewed. The fault slow-holder checks that.',
+        ),
       releaseWithin: durationShape
         .optional()
         .describe(
@@ -336,9 +346,11 @@ export function hasOnlySerial({ invariants }: Pick<AppSpec, 'invariants'>): bool
 /** The declared invariants, then the built-in ones. */
 export function invariantsOf({
   invariants,
+  lock,
 }: AppSpec): readonly Pick<InvariantVerdict, 'invariant' | 'builtIn'>[] {
   const declared = invariants.map(appInvariantName);
-  return [...new Set([...declared, ...builtInInvariants])].map((invariant) => ({
+  const requested = lock.mustRenew === true ? [renewalInvariant] : [];
+  return [...new Set([...declared, ...requested, ...builtInInvariants])].map((invariant) => ({
     invariant,
     builtIn: !declared.includes(invariant),
   }));

@@ -74,6 +74,17 @@ export function* validate(
   yield* stepProblems(spec, databases);
   yield* invariantProblems(spec, databases);
   yield* toleranceProblems(spec);
+  yield* renewalProblems(spec);
+}
+
+function* renewalProblems({ lock, faults = [allFaults] }: AppSpec): Iterable<FileProblem> {
+  if (lock.mustRenew !== true || faults.includes(allFaults) || faults.includes('slow-holder'))
+    return;
+  yield {
+    path: ['lock', 'mustRenew'],
+    message: 'lock.mustRenew is checked by the fault slow-holder, which "faults" leaves out',
+    hint: 'add slow-holder to "faults"',
+  };
 }
 
 function* stepProblems(spec: AppSpec, databases: readonly string[]): Iterable<FileProblem> {

@@ -166,6 +166,10 @@ export interface TrialFacts {
   readonly oneProcess: boolean;
   /** `lock.maxLease`, unless an earlier trial has already violated it. */
   readonly maxLeaseMs?: number | undefined;
+  /** `lock.mustRenew`. */
+  readonly mustRenew?: boolean | undefined;
+  /** What the client did about its lease during a slow step, in a trial that hindered no renewal on purpose. */
+  readonly renewal?: TrialReport['renewal'];
   /** A breach of the lock client's contract is a violation even if this trial shows no damage. */
   readonly isStrict?: boolean | undefined;
   /** The test includes `pause`. No rule uses it, but the format has it. */

@@ -196,7 +196,9 @@ function unobservable(): readonly string[] | undefined {
 function testProgress(request: TestRequest, state: TestState): TestProgress {
   const { file, namedFaults, isDefault = false, lockSystem } = request;
   const schedulers = state.runs.flatMap(({ scheduler }) => scheduler ?? []);
+  const selected = [...request.faults, ...request.skippedFaults.map(({ fault }) => fault)];
   return {
+    ...(file.lock.mustRenew === true && selected.includes('slow-holder') && { mustRenew: true }),
     namedFaults,
     isDefault,
     hasLockService: lockSystem !== undefined,

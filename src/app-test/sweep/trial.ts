@@ -173,9 +173,10 @@ function demandsOn(
   fault: TrialSpec['fault'],
   { faults, namedFaults }: Baseline,
   file: Testbed['file'],
-): Pick<TrialFacts, 'testsPause' | 'tolerate' | 'needsSerialData'> {
+): Pick<TrialFacts, 'testsPause' | 'tolerate' | 'needsSerialData' | 'mustRenew'> {
   const isUnchecked = hasOnlySerial(file) && rulesUnder(serialRules(file), [fault]).length === 0;
   return {
+    mustRenew: file.lock.mustRenew,
     testsPause: faults.includes('pause'),
     tolerate: file.tolerate.map(({ invariant, fault }) => ({ invariant, fault })),
     needsSerialData: isUnchecked && namedFaults.includes(fault) && !!testTraitsOf(fault).aborts,
@@ -211,12 +212,13 @@ function isOrderly(
 /** Adds what the strategy established. */
 function completed(record: Omit<TrialFacts, 'ending'>, result: StrategyResult): TrialFacts {
   const { outcome, note, problem, need, countsAs, disturbed, unfinished } = result;
-  const { evidence = [], exercised = [], observation } = result;
+  const { evidence = [], exercised = [], observation, renewal } = result;
   return {
     ...record,
     ending: { outcome, note, problem, need, countsAs, disturbed, unfinished },
     evidence: [...record.evidence, ...evidence],
     observation,
+    renewal,
     checked: [...exercised, ...record.checked],
   };
 }

@@ -6,6 +6,7 @@ import type { ScheduleEnding, TrialFacts } from '../record/trial.ts';
 import { lagGuess, type Guess } from './guess.ts';
 import { isShutOut } from './interruptions.ts';
 import { isGrantedAt, wasLost } from './renewals.ts';
+import { unrenewedGrant } from './required-renewal.ts';
 
 /** The facts of a trial under the fault that it had. */
 export interface ActualFacts {
@@ -22,7 +23,7 @@ export function asItHappened(
 ): ActualFacts {
   const { ending, disturbance } = recorded;
   const planned = { ...recorded, fault: ending.countsAs ?? recorded.fault };
-  if (stoppedRenewing(planned)) return withoutToleratedPause(planned);
+  if (stoppedRenewing(planned) || unrenewedGrant(planned)) return withoutToleratedPause(planned);
   const mayLapse = ending.disturbed === true || testTraitsOf(recorded.fault).testsClient;
   const isStale = mayLapse && staleWorkers(recorded).length > 0;
   if (isStale) return asPause(planned, { disturbed: false, unfinished: false }, lock);
@@ -39,7 +40,7 @@ function stoppedRenewing({ observation, grants }: TrialFacts): boolean {
   );
 }
 
-/** A client that renews is meant to keep its lock unless it is paused, and only a stalled machine paused this one. */
+/** A client that renews, or must renew, keeps its lock while it runs. A tolerated `pause` applies only if the machine stalled. */
 function withoutToleratedPause(planned: TrialFacts): ActualFacts {
   const tolerate = planned.tolerate?.filter(({ fault }) => fault !== 'pause');
   const lag = lagGuess(planned, planned.timing?.leaseMs ?? Infinity);

@@ -1,6 +1,7 @@
 /** The verdict of a trial: a pure function of its record and of the record of the serial runs. */
 import type { Reveal } from './differences.ts';
 import {
+  renewalInvariant,
   reservedInvariants,
   type AppProblem,
   type InstanceName,
@@ -26,6 +27,7 @@ import type { Reference } from './reference.ts';
 import { acceptedRisk, undecidedBy, type Guess } from './guess.ts';
 import type { InvariantJudgement } from './invariant-judgement.ts';
 import { isLackOfProgress } from './progress.ts';
+import { judgeRenewal } from './required-renewal.ts';
 import { judgeTimedWait } from './wait-timeout.ts';
 import { judgeRule } from './serial-rule.ts';
 import { breachesOf, worksWithoutLock } from './contract.ts';
@@ -52,6 +54,7 @@ const lockInvariants: readonly string[] = [
   ...reservedInvariants,
   ...clientInvariants,
   'lock-released',
+  renewalInvariant,
 ];
 
 /** A guess can make a failure inconclusive, but never a pass. */
@@ -218,6 +221,7 @@ function judgementsOf(
     judgeTimedWait(facts),
     judgeSkippedRelease(facts),
     judgeOrphanedLock(facts),
+    judgeRenewal(facts),
     judgeMutualWait(facts),
     judgeReruns(facts, reference),
     facts.ending.outcome !== 'passed' ||

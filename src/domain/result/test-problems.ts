@@ -2,7 +2,7 @@
 import { listOf } from '../amount.ts';
 import { testTraitsOf } from '../faults/table.ts';
 import { groupBy } from '../group-by.ts';
-import type { AppProblem, ProblemCode } from '../run/app-report.ts';
+import { renewalInvariant, type AppProblem, type ProblemCode } from '../run/app-report.ts';
 import type { PartProgress } from '../run/test-progress.ts';
 import {
   isRequired,
@@ -32,7 +32,7 @@ const sharedCodes: readonly ProblemCode[] = [
 
 /** @param isListing `--list` ran no trial on purpose */
 export function problemsOfTest(test: TestFacts, isListing: boolean): TestProblems {
-  // Those that name their faults were derived here, and are derived again.
+  // A stored problem with `faults` came from this function, so it is computed again.
   const reported = test.problems.filter(({ faults }) => faults === undefined);
   if (isListing) return { all: reported, shown: distinct(reported) };
   const causes = [
@@ -47,7 +47,7 @@ export function problemsOfTest(test: TestFacts, isListing: boolean): TestProblem
       : gapsOfPart(test, part),
   );
   const lost = lostTrials(test);
-  const unchecked = uncheckedFaults(test);
+  const unchecked = [...uncheckedFaults(test), ...untestedRenewal(test)];
   const isComplete = !mayHaveEndedEarly(test);
   const shown = [...causes, ...(isComplete ? lost : []), ...unexplained];
   return {
@@ -159,6 +159,22 @@ function uncheckedFaults(test: TestFacts): readonly AppProblem[] {
       hint: `Add an invariant that must be satisfied after this fault, or set in ${rule.name}: under: [${[...rule.under, fault].join(', ')}]`,
       faults: [fault],
     }));
+}
+
+/** With `lock.mustRenew`, a pass needs a trial that showed whether the client keeps its lease. */
+function untestedRenewal(test: TestFacts): readonly AppProblem[] {
+  const fault = 'slow-holder';
+  const { trials, skippedFaults, origin } = test;
+  if (progressOf(test).mustRenew !== true || origin?.only !== undefined) return [];
+  const isTested = trials.some(({ exercised }) => exercised?.includes(renewalInvariant));
+  if (isTested || !hasAllTrials(test, fault)) return [];
+  const reason =
+    skippedFaults.find((one) => one.fault === fault)?.reason ??
+    trials.find((one) => one.fault === fault)?.note ??
+    'no trial showed a recognized lease while a slow step let its renewals through';
+  const message = `lock.mustRenew is set, but the renewal was not tested: ${reason}`;
+  const hint = `Make ${fault} apply, for example with a shorter lease or with lock.name. Otherwise remove lock.mustRenew.`;
+  return [{ code: 'invariant-unchecked', message, hint, faults: [fault] }];
 }
 
 /** A problem that only some combinations of operations have is preceded by their names. */

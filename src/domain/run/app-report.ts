@@ -43,6 +43,9 @@ export const builtInInvariants = [
 ] as const;
 export type BuiltInInvariant = (typeof builtInInvariants)[number];
 
+/** Built in, but checked and listed only with `lock.mustRenew`. */
+export const renewalInvariant = 'lock-renewed';
+
 export function otherInstance(name: InstanceName): InstanceName {
   return name === 'A' ? 'B' : 'A';
 }

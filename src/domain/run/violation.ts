@@ -63,6 +63,7 @@ export type CauseCode =
   | 'wait-ended-without-grant'
   | 'renewal-retakes-lock'
   | 'renewal-deletes-lock'
+  | 'not-renewed'
   | 'failed-after-wait'
   | 'wrong-wait-timeout'
   | 'waits-for-itself'

@@ -205,6 +205,8 @@ function actualFaultNote({ fault, actualFault }: Finding): readonly string[] {
 }
 
 function tolerateAdvice(findings: readonly Finding[]): readonly string[] {
+  // No tolerated pause covers a client that must renew.
+  if (findings.some(({ cause }) => cause?.code === 'not-renewed')) return [];
   const risks = findings.flatMap((finding) => {
     const { cause, invariant, tolerated } = finding;
     const fault = finding.actualFault ?? finding.fault;

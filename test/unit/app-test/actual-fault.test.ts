@@ -105,6 +105,35 @@ describe('a holder that renews, and loses its lock without a fault', () => {
   });
 });
 
+describe('with lock.mustRenew', () => {
+  const grant = { instance: 'A', name: 'lock:pay', fromMs: 0, toMs: 3000 } as const;
+  const slow = (facts: Parameters<typeof judged>[1], lagMs = 0) =>
+    judged(intact, {
+      ...{ fault: 'slow-holder', mustRenew: true, renewal: 'none' },
+      grants: [{ ...grant, end: 'expired' }],
+      timing: { leaseMs: 3000, workMs: 10, lagMs },
+      tolerate: ['paid-once', 'lock-renewed'].map((invariant) => ({ invariant, fault: 'pause' })),
+      ...facts,
+    });
+
+  it('a lease that lapses is a violation without any damage, and no tolerated pause covers it', () => {
+    const violations = [{ invariant: 'lock-renewed', cause: { code: 'not-renewed' } }];
+    expect(slow({})).toMatchObject({ outcome: 'violated', violations, accepted: [] });
+    expect(slow({ observed }).accepted).toEqual([]);
+    expect(slow({ observed, mustRenew: false }).accepted).toHaveLength(1);
+  });
+
+  it('a stalled machine leaves it undecided', () => {
+    expect(slow({}, 2000)).toMatchObject({ outcome: 'inconclusive', violations: [] });
+  });
+
+  it('only a lease that was kept satisfies it', () => {
+    const kept = slow({ renewal: 'renews', grants: [{ ...grant, end: 'released' }] });
+    expect([kept.outcome, kept.exercised.includes('lock-renewed')]).toEqual(['passed', true]);
+    expect(slow({ renewal: 'blocked' }).exercised).not.toContain('lock-renewed');
+  });
+});
+
 it('warns of a programming error after a fault', () => {
   const { operations, ...rest } = resultOf(intact, [usual, usual], trialMs);
   const crashed = Object.entries(operations).map(

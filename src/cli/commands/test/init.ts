@@ -95,6 +95,7 @@ lock: # Without this section, the faults that need no lock still run.
   system: redis # redis, etcd, zookeeper, postgres or mysql
   # name: lock:order:* # By default, fencepost finds the lock.
   # maxLease: 1m # A longer lease is a violation.
+  # mustRenew: true # A lease that ends while its holder runs is a violation.
   # waitTimeout: 5s # The program must give up after this wait for a busy lock.
 
 # Every other server that the program uses. Without a url, a temporary one is started.

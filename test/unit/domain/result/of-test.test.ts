@@ -106,6 +106,17 @@ test('a named fault needs a check of the data, unless it aborts the work', () =>
   });
 });
 
+test('lock.mustRenew prevents a pass if the renewal was not tested, also in merged shards', () => {
+  const parts = [{ pause: ['passed', 'passed'], 'slow-holder': ['unreached'] }] as const;
+  const untested = {
+    exitCode: 3,
+    problems: [{ code: 'invariant-unchecked', faults: ['slow-holder'] }],
+  };
+  expect(wholeTest({ parts }).exitCode).toBe(0);
+  expect(wholeTest({ parts, mustRenew: true })).toMatchObject(untested);
+  expect(mergedTest({ parts, mustRenew: true }, 2)).toMatchObject(untested);
+});
+
 test('each combination of operations needs a conclusive trial, also in merged shards', () => {
   expect(
     mergedTest({ parts: [{ overlap: ['passed'] }, { overlap: ['unreached'] }] }, 2),

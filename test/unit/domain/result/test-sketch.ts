@@ -36,7 +36,7 @@ export const trialKinds = {
 export type TrialKind = keyof typeof trialKinds;
 
 export interface TestSketch extends Partial<
-  Pick<TestProgress, 'namedFaults' | 'hasLockService' | 'serialOnly'>
+  Pick<TestProgress, 'namedFaults' | 'hasLockService' | 'serialOnly' | 'mustRenew'>
 > {
   /** For each combination of operations, the trials of each fault. */
   readonly parts: readonly Readonly<Record<string, readonly TrialKind[]>>[];
@@ -129,6 +129,7 @@ function factsOf(sketch: TestSketch, trials: readonly TrialReport[]): TestFacts 
       isDefault: false,
       hasLockService,
       serialOnly,
+      mustRenew: sketch.mustRenew,
       parts,
       expectedTrials: planned.map(({ id }) => id),
       untestedPairs: [],
