@@ -25,7 +25,9 @@ export interface Project {
   readonly settings: readonly Setting[];
   /** The file that provides its other variables. */
   readonly envFile: string | undefined;
-  /** Those of package.json. */
+  /** The example of `.env`, if there is one. */
+  readonly exampleEnvFile: string | undefined;
+  /** The scripts of package.json. */
   readonly scripts: Readonly<Record<string, string>>;
 }
 
@@ -64,9 +66,11 @@ export function readProject(folder: string, env: Variables): Project {
         : settingsOf(variablesInCode(path, text), path, 'code'),
     ),
   ];
-  const envFile = ['.env', ...exampleFiles].find((name) => files.some(({ path }) => path === name));
+  const exists = (name: string): boolean => files.some(({ path }) => path === name);
+  const exampleEnvFile = exampleFiles.find(exists);
+  const envFile = exists('.env') ? '.env' : exampleEnvFile;
   const scripts = leavesOf(memberOf(parseAll(texts.get('package.json') ?? '')[0], 'scripts'));
-  return { paths, texts, settings, envFile, scripts: Object.fromEntries(scripts) };
+  return { paths, texts, settings, envFile, exampleEnvFile, scripts: Object.fromEntries(scripts) };
 }
 
 /** `pip install --target` puts libraries into any folder, and lists their files. */

@@ -1,6 +1,6 @@
 /** Reads an application file and the SQL files and templates that it names. */
 import type { OperationPair } from '../../domain/run/operation-pairs.ts';
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { InternalError, systemReason, UsageError } from '../../domain/errors.ts';
 import { kindOfTestFile } from '../../domain/run/file-kinds.ts';
@@ -23,6 +23,8 @@ import { appShape, type AppSpec } from './schema.ts';
 import { withUsualSpellings } from './spellings.ts';
 import type { Variables } from './templates.ts';
 import { validate, type FileContext } from './validate.ts';
+
+export type EnvFile = NonNullable<AppSpec['app']['env_file']>[number];
 
 /** Every `sql` step and invariant has its `query`, and every entry of `app.files` its `content`. */
 export interface AppFile extends AppSpec {
@@ -98,6 +100,14 @@ function readText(file: string): string {
   }
 }
 
+/** The file that an entry of `app.env_file` selects here. Undefined if it is optional and missing. */
+export function envFilePath(entry: EnvFile, folder: string): string | undefined {
+  if (typeof entry === 'string') return entry;
+  const { path, fallback = path, required = true } = entry;
+  const found = [path, fallback].find((one) => existsSync(resolve(folder, one)));
+  return found ?? (required ? path : undefined);
+}
+
 function loadEnvFiles(
   { app }: AppSpec,
   folder: string,
@@ -105,7 +115,9 @@ function loadEnvFiles(
   problems: FileProblem[],
 ): Variables {
   const variables = {};
-  for (const [index, path] of (app.env_file ?? []).entries()) {
+  for (const [index, entry] of (app.env_file ?? []).entries()) {
+    const path = envFilePath(entry, folder);
+    if (path === undefined) continue;
     const report = (line: number, message: string): void => {
       problems.push({
         path: ['app', 'env_file', index],

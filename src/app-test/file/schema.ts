@@ -170,7 +170,16 @@ const baseShape = z.strictObject({
       .describe('A job exits. A service runs until it is stopped.'),
     env: z.record(text, scalar).default({}).describe('Added to the inherited environment.'),
     env_file: z
-      .array(text)
+      .array(
+        z.union([
+          text,
+          z.strictObject({
+            path: text,
+            fallback: text.optional().describe('The file to read if "path" does not exist.'),
+            required: z.boolean().optional().describe('With false, a missing file is skipped.'),
+          }),
+        ]),
+      )
       .optional()
       .describe('Files such as .env. They provide the variables that are not set otherwise.'),
     cwd: text.optional().describe('The working directory of every command, relative to this file.'),

@@ -196,6 +196,23 @@ it.each([
   );
 });
 
+it.each([
+  ['{ path: local, fallback: example }', 'local'],
+  ['{ path: missing, fallback: example }', 'example'],
+  ['example, { path: missing, required: false }', 'example'],
+  ['{ path: missing, fallback: absent }', undefined],
+])('with env_file: [%s], reads %s', (entries, name) => {
+  const folder = scratchFolder();
+  for (const one of ['local', 'example']) writeFileSync(join(folder, one), `FROM=${one}`);
+  writeFileSync(
+    join(folder, 'app.yaml'),
+    valid.replace('  env:', `  env_file: [${entries}]\n  env:`),
+  );
+  const read = () => readAppFile(join(folder, 'app.yaml'), { env: {}, systems }).envFromFiles;
+  if (name === undefined) expect(read).toThrow(expect.objectContaining({ code: 'bad-app-file' }));
+  else expect(read()).toEqual({ FROM: name });
+});
+
 it('reads env_file, cwd and a bare SQL file relative to the file', () => {
   const folder = scratchFolder();
   const text = valid.replace('  env:', '  env_file: vars\n  cwd: ..\n  env:');

@@ -23,6 +23,7 @@ import {
   redirected,
   type AppFileDraft,
 } from '../../../app-test/detect/draft.ts';
+import { envFileEntry, envFileText } from '../../../app-test/detect/env-file.ts';
 import { learnSession, type LearnedSession } from '../../../app-test/detect/har/learn.ts';
 import type { ProbeResult } from '../../../app-test/detect/probe.ts';
 import { likelyInputs } from '../../../app-test/detect/inputs.ts';
@@ -224,7 +225,7 @@ function firstDraft(
     name: nameOf(process.cwd()),
     command: commandLineOf(withOwnPort(words)),
     cwd: fromFile('.'),
-    envFile: project.envFile && fromFile(project.envFile),
+    envFile: envFileEntry(project, process.cwd(), fromFile),
     defaults: {
       ...defaultsOf(project, io),
       // Spring Boot would prefer the servers in the Compose file to all settings.
@@ -329,7 +330,7 @@ function findings({ draft, baseline }: Verified, seen: ProbeResult): readonly st
       'Unused',
       variablesOf((server) => !channels.has(server)).replace(/.$/, '$& (pointed at nothing)'),
     ],
-    ['Variables', draft.envFile === undefined ? '' : `all others come from ${draft.envFile}`],
+    ['Variables', draft.envFile === undefined ? '' : envFileText(draft.envFile)],
     [
       'Invariants',
       ['same-as-serial', 'no-new-errors', ...draft.atMostOnce.map(({ name }) => name)].join(', '),

@@ -1,5 +1,6 @@
 /** Records what a test ran, for the checklist and for merging shards. */
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { envFilePath } from '../../../app-test/file/read.ts';
 import { allSteps, type AppSpec } from '../../../app-test/file/schema.ts';
 import type { TestRequest } from '../../../app-test/sweep/test-state.ts';
 import { pathWords } from '../../../chaos/store/added-code.ts';
@@ -67,6 +68,7 @@ function namesIn(
   const searchPaths = Object.entries({ ...spec.app.env, ...b?.env }).flatMap(([name, value]) =>
     name.endsWith('PATH') ? value : [],
   );
-  const words = [cwd, ...envFiles, ...[...paths, ...pathWords(searchPaths)].map(fromFile)];
+  const envPaths = envFiles.flatMap((entry) => envFilePath(entry, dirname(resolve(path))) ?? []);
+  const words = [cwd, ...envPaths, ...[...paths, ...pathWords(searchPaths)].map(fromFile)];
   return { names, words };
 }
