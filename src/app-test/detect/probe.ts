@@ -1,5 +1,6 @@
 /** Runs a program once, to see which servers it uses, whether it exits, and whether it takes a lock. */
 import { ConnectionSampler, listeningPorts } from '../../platform/processes/connections.ts';
+import { formatDuration } from '../../domain/duration.ts';
 import { lockChannel } from '../../domain/run/app-report.ts';
 import { maskName } from '../../proxy/mask.ts';
 import { calledOperations, withTriggers } from '../baseline/survey.ts';
@@ -212,12 +213,25 @@ export function startFailure(instance: Instance): Inconclusive {
       'Check the command. If the program needs tables or data, add --setup. If it needs a variable, export it or add it to .env.';
     return new Inconclusive('program-crashed', `the program failed (${summary})`, hint);
   }
-  const ports = isReady ? '' : (listeningPorts(program.pids())?.join(', ') ?? '');
-  return new Inconclusive(
-    'no-work',
-    `the service ${ports === '' ? 'did not answer the request' : `listens on port ${ports}, not on the port that it was given`} (${summary})`,
-    "Each instance needs its own port. Make the program read PORT, or put '${port}' in its command. For a job, remove --trigger.",
-  );
+  const noAnswer = (problem: string, hint: string): Inconclusive =>
+    new Inconclusive('no-work', `the service ${problem} (${summary})`, hint);
+  if (program.closed)
+    return noAnswer('exited without an answer to the request', 'For a job, remove --trigger.');
+  const limit = formatDuration(instance.process.testbed.file.app.timeout);
+  const moreTime = 'If it only needs more time, give a longer --deadline.';
+  if (isReady)
+    return noAnswer(`did not answer the request within ${limit}`, `Check its output. ${moreTime}`);
+  const ports = listeningPorts(program.pids());
+  if (ports?.length === 0)
+    return noAnswer(
+      `had opened no port after ${limit}`,
+      `${moreTime} For a worker, remove --trigger.`,
+    );
+  const ownPort =
+    "Each instance needs its own port. Make the program read PORT, or put '${port}' in its command.";
+  return ports === undefined
+    ? noAnswer(`did not listen on the port that it was given`, `${ownPort} ${moreTime}`)
+    : noAnswer(`listens on port ${ports.join(', ')}, not on the port that it was given`, ownPort);
 }
 
 function hintForStatus(text: string): string {

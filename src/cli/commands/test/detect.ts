@@ -53,6 +53,8 @@ import { timeoutSignal } from '../../../domain/waiting.ts';
 import type { ProgressLine } from '../../output.ts';
 
 const sampledScriptBytes = 64 * 1024;
+/** A longer `--deadline` replaces it. */
+const minStartWaitMs = 3 * 60_000;
 
 export async function detectAppFile(
   words: readonly string[],
@@ -201,7 +203,7 @@ function firstDraft(
   words: readonly string[],
   input: DetectInput,
   project: Project,
-  { file }: InitOptions,
+  { file, deadline = 0 }: InitOptions,
   io: Io,
 ): AppFileDraft {
   const commands = [words.join(' '), ...input.steps.filter((step) => !isSqlFile(step))];
@@ -243,7 +245,7 @@ function firstDraft(
     before: [],
     operations: namedOperations(input.triggers.map((step) => [step])),
     mode: input.triggers.length === 0 && input.recorded === undefined ? 'job' : 'service',
-    timeout: '3m',
+    timeout: `${Math.ceil(Math.max(deadline, minStartWaitMs) / 1000)}s`,
     atMostOnce: [],
     idle: [],
     final: false,
