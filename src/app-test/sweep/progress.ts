@@ -18,6 +18,11 @@ interface FaultCounts {
   readonly maxPairs: number;
 }
 
+interface TrialTimes {
+  readonly ms: number;
+  readonly trials: number;
+}
+
 /** What the estimate assumes about a fault until one of its trials has run. */
 export interface ExpectedCosts {
   /** The time that the servers add to a trial. */
@@ -30,10 +35,8 @@ export interface ExpectedCosts {
 
 const noCosts: ExpectedCosts = { outageMs: () => 0, hasAllPairs: () => false, laterMs: 0 };
 
-/** The first trials include the start of the processes, so they say little about the rest. */
+/** Fewer trials say little about the rest. */
 const minTrialsForEstimate = 5;
-/** About this many trials start the program, or are repeated to confirm a violation. */
-const slowTrials = 2;
 
 export function roughDuration(ms: number): string {
   return formatDuration(Math.ceil(ms / 1000 || 1) * 1000);
@@ -45,9 +48,9 @@ export class TrialProgress {
   readonly #counts = new Map<AppFaultName, FaultCounts>();
   readonly #violated = new Set<string>();
   readonly #maxPairsOf: (fault: AppFaultName) => number;
-  readonly #gapsMs: number[] = [];
-  /** The total time of each fault that has outages. Its trials are not in `#gapsMs`. */
-  readonly #outages = new Map<AppFaultName, { readonly ms: number; readonly trials: number }>();
+  /** The time of the finished trials of each fault, with their repetitions. */
+  readonly #times = new Map<AppFaultName, TrialTimes>();
+  #hasTimedTrial = false;
   readonly #costs: ExpectedCosts;
   #finishedMs: number;
   /** The trials of earlier runs, which took no time. */
@@ -109,21 +112,21 @@ export class TrialProgress {
   #addTime(fault: AppFaultName, nowMs: number): void {
     const gapMs = nowMs - this.#finishedMs;
     this.#finishedMs = nowMs;
-    const { ms = 0, trials = 0 } = this.#outages.get(fault) ?? {};
-    if (this.#costs.outageMs(fault) === 0) this.#gapsMs.push(gapMs);
-    else this.#outages.set(fault, { ms: ms + gapMs, trials: trials + 1 });
+    const { ms = 0, trials = 0 } = this.#times.get(fault) ?? {};
+    // The time of the first trial includes the start of the program.
+    if (this.#hasTimedTrial) this.#times.set(fault, { ms: ms + gapMs, trials: trials + 1 });
+    this.#hasTimedTrial = true;
   }
 
+  /** The mean of the fault's own trials. Until it has one, the mean of the faults without outages. */
   #trialMsOf(fault: AppFaultName): number {
-    const outage = this.#outages.get(fault);
-    return outage ? outage.ms / outage.trials : this.#trialMs + this.#costs.outageMs(fault);
-  }
-
-  /** The mean time between two finished trials, without the slowest. */
-  get #trialMs(): number {
-    const sorted = this.#gapsMs.toSorted((a, b) => a - b);
-    const kept = sorted.slice(0, Math.max(1, sorted.length - slowTrials));
-    return kept.reduce((sum, ms) => sum + ms, 0) / Math.max(1, kept.length);
+    const own = this.#times.get(fault);
+    if (own !== undefined) return own.ms / own.trials;
+    const others = [...this.#times].flatMap(([one, times]) =>
+      this.#costs.outageMs(one) === 0 ? times : [],
+    );
+    const sumOf = (key: keyof TrialTimes): number => others.reduce((sum, one) => sum + one[key], 0);
+    return sumOf('ms') / Math.max(1, sumOf('trials')) + this.#costs.outageMs(fault);
   }
 
   #expectedPairs(

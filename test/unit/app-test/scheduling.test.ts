@@ -137,6 +137,17 @@ it('counts the trials of all faults, with the pairs that are likely to follow', 
   expect(progress.text()).toBe('5/14 trials, 1 violation, about 18s left');
 });
 
+it('estimates the time left from the trials of each fault, however slow they are', () => {
+  const progress = new TrialProgress(() => 0, 0);
+  const trial = (fault: string) =>
+    ({ report: { fault, violations: [] }, outcome: {} }) as unknown as FinishedTrial;
+  progress.plan('overlap', 5, false);
+  progress.plan('slow-holder', 10, false);
+  for (const done of [1, 2, 3, 4, 5]) progress.finish(trial('overlap'), 1000 * done, 5 - done);
+  for (const done of [1, 2]) progress.finish(trial('slow-holder'), 5000 + 30_000 * done, 10 - done);
+  expect(progress.text()).toBe('7/15 trials, 0 violations, about 4m left');
+});
+
 const file = (parts: object) =>
   ({
     app: { env: { PORT: '${port}' } },
