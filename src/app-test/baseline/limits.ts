@@ -1,6 +1,6 @@
 /** What the runs without a fault show that a test cannot cover. */
 import { amount } from '../../domain/amount.ts';
-import { displayEndpoint } from '../../domain/target.ts';
+import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
 import { unobservedNames } from '../file/dependencies.ts';
 import type { AppFile } from '../file/read.ts';
 import type { TimingProfile } from '../instance/profile.ts';
@@ -19,9 +19,7 @@ export function* limitsOf(
   yield* lockLimits(a, both);
   for (const name of periodic)
     yield `${name} checks periodic work, so it counts only identical requests as duplicates.`;
-  const direct = [...new Set(connections.map(displayEndpoint))].slice(0, 5);
-  if (direct.length > 0)
-    yield `The program also connects to ${direct.join(', ')}, without a proxy. To inject faults at those requests, declare the server under "dependencies".`;
+  yield* unproxiedLimits(connections);
   for (const name of unobservedNames(dependencies))
     yield `The dependency "${name}" was not observed. Its data is not compared, and its requests are not points, so a race on its data is not found.`;
   if (app.replicas === 1)
@@ -31,6 +29,12 @@ export function* limitsOf(
   if (app.container !== undefined)
     yield 'Connections from the container that bypass the proxies cannot be detected.';
   yield* app.mode === 'service' ? serviceLimits(a.profile, app) : jobLimits(a);
+}
+
+export function* unproxiedLimits(connections: readonly Endpoint[]): Iterable<string> {
+  const direct = [...new Set(connections.map(displayEndpoint))].slice(0, 5);
+  if (direct.length > 0)
+    yield `The program also connects to ${direct.join(', ')}, without a proxy. To inject faults at those requests, declare the server under "dependencies".`;
 }
 
 function* jobLimits({

@@ -2,6 +2,7 @@
 import { mailText } from '../../domain/run/mail-text.ts';
 import { globMatcher } from '../../domain/glob.ts';
 import { lockChannel, type AppProblem } from '../../domain/run/app-report.ts';
+import type { Endpoint } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
 import { maskName } from '../../proxy/mask.ts';
 import { countRequests, type AtMostOnce } from '../engine/at-most-once.ts';
@@ -179,6 +180,8 @@ const slowStartMs = 8000;
 export interface Verified {
   readonly draft: AppFileDraft;
   readonly baseline?: Baseline;
+  /** The servers to which the baselines connected without a proxy. */
+  readonly unproxied?: readonly Endpoint[];
   /** What would make a test inconclusive. */
   readonly problems: readonly AppProblem[];
 }
@@ -201,13 +204,14 @@ export async function verify(
   const request = requestFor(draft);
   const faults = await selectFaults(undefined, request);
   try {
-    const baseline = await withTestbed(request, async (testbed) => {
+    const [baseline, unproxied] = await withTestbed(request, async (testbed) => {
       const { logins } = await prepareLogins(testbed, undefined);
       const pool = new KeptProcesses({ ...testbed, logins });
-      return new BaselineRuns(pool).run(faults).finally(() => pool.clear());
+      const ran = await new BaselineRuns(pool).run(faults).finally(() => pool.clear());
+      return [ran, testbed.direct] as const;
     });
     const atMostOnce = singleWrites(baseline);
-    return { draft: { ...draft, atMostOnce }, baseline, problems: baseline.problems };
+    return { draft: { ...draft, atMostOnce }, baseline, unproxied, problems: baseline.problems };
   } catch (error) {
     if (!(error instanceof Inconclusive) || error.problem.code === 'proxy-bypassed') throw error;
     return { draft, problems: [error.problem] };

@@ -50,11 +50,10 @@ function watchStrays(testbed: Testbed, onStray: (error: Inconclusive) => void): 
       // The search for a listener can stall the proxies for longer than a short lease.
       if (isOwnListener(remote)) continue;
       seen.add(displayEndpoint(remote));
-      const problem = unproxiedDatabase([remote], testbed);
+      const problem = unproxiedDatabase([remote], testbed, 'it was stopped');
       if (problem === undefined) continue;
-      const message = problem.message.replace(/ without a proxy.*/, ', so it was stopped');
       const hint = `It may have changed data there. ${remedyFor(remote, testbed)}`;
-      onStray(new Inconclusive(problem.code, message, hint));
+      onStray(new Inconclusive(problem.code, problem.message, hint));
     }
   });
 }

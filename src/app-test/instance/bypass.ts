@@ -84,6 +84,7 @@ const databaseProcess =
 export function unproxiedDatabase(
   connections: readonly Endpoint[],
   { file, env }: Pick<Testbed, 'file' | 'env'>,
+  consequence = 'those requests were not tested',
 ): AppProblem | undefined {
   if (connections.length === 0) return undefined;
   const known = outsideDatabases(file, env);
@@ -97,7 +98,7 @@ export function unproxiedDatabase(
     const origin = address === undefined ? '' : `, from ${address.variable} in ${address.source}`;
     return {
       code: 'proxy-bypassed',
-      message: `the program connects to the database at ${text} (${type}${origin}) without a proxy, so those requests were not tested`,
+      message: `the program connects to the database at ${text} (${type}${origin}) without a proxy, so ${consequence}`,
       hint: 'The test may have changed its data. Declare it under "dependencies", and pass its address in app.env.',
     };
   }

@@ -16,16 +16,9 @@ import {
   type Verified,
   observeRecorded,
 } from '../../../app-test/detect/detect.ts';
-import {
-  channelsOf,
-  draftText,
-  namedOperations,
-  redirected,
-  type AppFileDraft,
-} from '../../../app-test/detect/draft.ts';
-import { envFileEntry, envFileText } from '../../../app-test/detect/env-file.ts';
+import { draftText, namedOperations, type AppFileDraft } from '../../../app-test/detect/draft.ts';
+import { envFileEntry } from '../../../app-test/detect/env-file.ts';
 import { learnSession, type LearnedSession } from '../../../app-test/detect/har/learn.ts';
-import type { ProbeResult } from '../../../app-test/detect/probe.ts';
 import { likelyInputs } from '../../../app-test/detect/inputs.ts';
 import { readProject, type Project } from '../../../app-test/detect/project.ts';
 import { parseAppFile } from '../../../app-test/file/read.ts';
@@ -36,13 +29,13 @@ import type { TestbedRequest } from '../../../app-test/testbed/servers.ts';
 import { Inconclusive } from '../../../services/inconclusive.ts';
 import { requireCleanJournals } from '../../../chaos/dirty-journals.ts';
 import { newRunId } from '../../../chaos/store/run-folder.ts';
-import { formatDuration } from '../../../domain/duration.ts';
 import { exitCodes, Interrupted, type ExitCode } from '../../../domain/errors.ts';
 import type { AppProblem } from '../../../domain/run/app-report.ts';
 import { printable, shellQuote } from '../../../platform/terminal/escape.ts';
 import { appSystems, chaosSystems, labRecipe, parseTarget } from '../../../systems/registry.ts';
 import type { Io } from '../../io.ts';
 import { askForInput, type DetectInput } from './detect-input.ts';
+import { summaryLines } from './detect-summary.ts';
 import { commandLineOf, nameOf, nextTestCommand, requireWritable, writeAppFile } from './init.ts';
 import type { InitOptions } from './options.ts';
 import { timedProgress } from '../../progress.ts';
@@ -116,7 +109,7 @@ async function detect(
     const isSaved = await savedData.handOver(() => requestFor(verified.draft));
     const lines = [
       ...(learned?.lines ?? []),
-      ...findings(verified, seen),
+      ...summaryLines(verified, seen),
       ...(isSaved ? ['Setup:      its data was saved for the test'] : savedData.speedHints),
       '',
       ...nextSteps(verified, learned, options),
@@ -301,55 +294,6 @@ async function requester(
       ...{ ...shared, target: undefined, permissions: undefined, runId: newRunId(new Date()) },
     };
   };
-}
-
-function findings({ draft, baseline }: Verified, seen: ProbeResult): readonly string[] {
-  const channels = channelsOf(draft);
-  const { leaseMs } = baseline?.profile ?? {};
-  const lease = leaseMs === undefined ? '' : `, with a lease of ${formatDuration(leaseMs)}`;
-  const variablesOf = (isWanted: (server: string) => boolean): string =>
-    redirected(draft)
-      .flatMap(({ server, variable }) => (isWanted(server) ? variable : []))
-      .join(', ');
-  const rows: readonly (readonly [string, string])[] = [
-    ['Program', kindOf(seen)],
-    ...[...(seen.operations ?? [])].map(([name, { failure, answer = '', fullAnswer = '' }]) =>
-      failure === undefined
-        ? (['Operation', `${name} got ${answer}`] as const)
-        : (['Warning', `${name} fails when it runs alone: ${fullAnswer}`] as const),
-    ),
-    [
-      'Lock',
-      seen.lockNames.length === 0
-        ? 'none was recognized, so only overlapping requests are tested'
-        : `${seen.lockNames.join(', ')} on ${draft.lockSystem ?? ''}${lease}`,
-    ],
-    ...[...channels].map(([server, channel]) => {
-      const what = server.startsWith('http:') ? `HTTP stub "${channel}"` : `temporary ${server}`;
-      return ['Server', `${what}, through ${variablesOf((one) => one === server)}`] as const;
-    }),
-    [
-      'Unused',
-      variablesOf((server) => !channels.has(server)).replace(/.$/, '$& (pointed at nothing)'),
-    ],
-    ['Variables', draft.envFile === undefined ? '' : envFileText(draft.envFile)],
-    [
-      'Invariants',
-      ['same-as-serial', 'no-new-errors', ...draft.atMostOnce.map(({ name }) => name)].join(', '),
-    ],
-    ...(baseline?.notCovered ?? [])
-      .filter((text) => text.includes('without a proxy'))
-      .map((text) => ['Warning', text] as const),
-  ];
-  return rows
-    .filter(([, text]) => text !== '')
-    .map(([label, text]) => `${`${label}:`.padEnd(12)}${text}`);
-}
-
-function kindOf({ isJob, answer, operations }: ProbeResult): string {
-  if (isJob) return 'a job';
-  if (answer === undefined) return 'a service that works on its own';
-  return operations === undefined ? `a service; the request got ${answer}` : 'a service';
 }
 
 function portlessHosts({ addresses }: AppFileDraft): readonly AppProblem[] {
