@@ -82,7 +82,8 @@ export async function observeProgram(
 ): Promise<{ draft: AppFileDraft; seen: ProbeResult }> {
   const [draft, probed] = await withTables(
     given,
-    async (one) => [one, await withTestbed(requestFor(one), probe)] as const,
+    async (one) =>
+      [one, await withTestbed(requestFor(one), (testbed) => probe(testbed, one.schedule))] as const,
   );
   // Only the first run shows how long the setup takes. The others load its saved data.
   const seen = { ...probed, setupMs: Math.max(probed.setupMs, earlierSetupMs) };
@@ -165,7 +166,7 @@ function finalDraft(draft: AppFileDraft, seen: ProbeResult): AppFileDraft {
   const hasLock =
     seen.lockNames.length > 0 || (onlyLock.test(lockSystem) && servers.includes(lockSystem));
   // Two instances start at once, perhaps on a busy machine.
-  const timeoutS = Math.ceil((5 * seen.startMs) / 30_000) * 30;
+  const timeoutS = Math.ceil((5 * seen.startMs + 2 * (seen.periodMs ?? 0)) / 30_000) * 30;
   return {
     ...{ ...draft, servers, idle, final: true, lockName: seen.lockName },
     mode: seen.isJob ? 'job' : 'service',
@@ -199,7 +200,9 @@ export async function verify(
   }
   if (seen.operations !== undefined) return verifyOperations(draft, seen.operations, requestFor);
   // The test repeats these runs, so a slow program gets them only if they can add an invariant.
-  const isSlow = Math.max(seen.setupMs, seen.startMs) > slowStartMs || draft.before.length > 0;
+  const isSlow =
+    Math.max(seen.setupMs, seen.startMs, seen.periodMs ?? 0) > slowStartMs ||
+    draft.before.length > 0;
   if (isSlow && stubsUsed(draft, seen).length === 0) return { draft, problems: [] };
   const request = requestFor(draft);
   const faults = await selectFaults(undefined, request);

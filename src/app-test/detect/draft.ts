@@ -8,6 +8,7 @@ import type { CommandLine } from '../file/shapes.ts';
 import { isSqlFile } from '../file/spellings.ts';
 import { databases, type Address, type Addresses } from './addresses.ts';
 import { literal } from './commands.ts';
+import type { ScheduleHints } from './timer.ts';
 import { ownPortOf, templateFor } from './values.ts';
 import { allFaults } from '../../domain/run/app-faults.ts';
 
@@ -44,9 +45,10 @@ export interface AppFileDraft extends Omit<Addresses, 'candidates'> {
   /** A single one is written as `trigger`. A job or a worker has none. */
   readonly operations: Readonly<Record<string, readonly WrittenStep[]>>;
   readonly mode: 'job' | 'service';
+  readonly schedule: ScheduleHints;
   /** The servers to start, as in `Address.server`. */
   readonly servers: readonly string[];
-  /** Those of them that only its start or the setup needs. */
+  /** The servers that only the program's start or the setup needs. */
   readonly idle: readonly string[];
   readonly lockSystem: string | undefined;
   readonly lockName?: string | undefined;

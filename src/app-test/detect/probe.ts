@@ -12,6 +12,7 @@ import type { Instance } from '../instance/instance.ts';
 import { isNovel, type Exchange } from '../traffic/trace.ts';
 import { LockDiscovery } from '../lock/discovery.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
+import { maxTickWaitMs, periodOf, type ScheduleHints } from './timer.ts';
 
 export interface ProbeResult {
   /** Its requests, without those of a service's start. */
@@ -28,8 +29,10 @@ export interface ProbeResult {
   /** Set if the lock must be named, because the program takes another while it starts. */
   readonly lockName: string | undefined;
   readonly setupMs: number;
-  /** From its start until its first work, or until its answer. */
+  /** From its start until its first work or its answer, without the wait for a tick. */
   readonly startMs: number;
+  /** For a service without a trigger: the time between its ticks, if it repeated its work. */
+  readonly periodMs: number | undefined;
   /** The answer to the trigger, such as `status 201`. */
   readonly answer: string | undefined;
   /** The same with the start of its body. */
@@ -44,14 +47,19 @@ export interface ProbeResult {
 const quietMs = { answered: 1000, listening: 3000, released: 8000, other: 20_000 };
 /** A service that listens for this long on other ports will not open its own. */
 export const wrongPortMs = 8000;
+/** The longest time between the request with which a tick finds its work, and its acquire. */
+const tickStepMs = 500;
 /** A service opens its port about when it begins its work. */
 const startupMarginMs = 300;
 
 /** Runs each of several operations alone. @throws {Inconclusive} */
-export async function probe(testbed: Testbed): Promise<ProbeResult> {
+export async function probe(testbed: Testbed, schedule: ScheduleHints): Promise<ProbeResult> {
   const operations = new Map<string, ProbeResult>();
   for (const one of calledOperations(testbed.file)) {
-    const seen = await probeOnce({ ...testbed, file: withTriggers(testbed.file, one, one) });
+    const seen = await probeOnce(
+      { ...testbed, file: withTriggers(testbed.file, one, one) },
+      schedule,
+    );
     if (seen.failure !== undefined && seen.answer === undefined) return seen;
     operations.set(one.name, seen);
   }
@@ -61,7 +69,7 @@ export async function probe(testbed: Testbed): Promise<ProbeResult> {
     all.find(({ failure }) => failure?.problem.code === 'program-crashed') ??
     all.find(({ failure }) => failure === undefined) ??
     all[0];
-  if (first === undefined) return probeOnce(testbed);
+  if (first === undefined) return probeOnce(testbed, schedule);
   const union = (key: 'used' | 'connected' | 'lockNames'): string[] => [
     ...new Set(all.flatMap((one) => one[key])),
   ];
@@ -74,7 +82,7 @@ export async function probe(testbed: Testbed): Promise<ProbeResult> {
   };
 }
 
-async function probeOnce(testbed: Testbed): Promise<ProbeResult> {
+async function probeOnce(testbed: Testbed, { usesScheduler }: ScheduleHints): Promise<ProbeResult> {
   const discovery = new LockDiscovery(testbed.store, undefined);
   const scope = await discovery.initialScope();
   const executor = new Executor(testbed, { scope, profile: undefined }, 'detect');
@@ -83,7 +91,7 @@ async function probeOnce(testbed: Testbed): Promise<ProbeResult> {
   return executor.run(['A'], async () => {
     const filled = await filledChannels(testbed);
     testbed.onProgress('running the program');
-    const run = new Run(await executor.start('A'));
+    const run = new Run(await executor.start('A'), usesScheduler);
     const ofWork = (): readonly InstanceGrant[] =>
       executor.tracker.grants.filter((one) => run.isWork(one));
     await executor.waitFor(() => run.isDone(discovery.choose(ofWork()).grants), undefined, 200);
@@ -93,11 +101,13 @@ async function probeOnce(testbed: Testbed): Promise<ProbeResult> {
     const [name] = all.every((one) => lockNames.includes(one)) ? [] : lockNames;
     const { instance, work } = run;
     const workMs = grants[0]?.fromMs ?? work[0]?.arrivedMs ?? 0;
+    const periodMs = run.periodMs(grants);
+    const firstMs = Math.max(workMs, instance.triggered?.atMs ?? 0) - instance.startedMs;
     return {
-      ...{ work, lockNames, filled, ...run.facts, failure: run.failure() },
+      ...{ work, lockNames, filled, periodMs, ...run.facts, failure: run.failure() },
       lockName: name && maskName(name),
       setupMs: instance.startedMs - beganMs,
-      startMs: Math.max(workMs, instance.triggered?.atMs ?? 0) - instance.startedMs,
+      startMs: Math.max(0, firstMs - (periodMs ?? 0)),
     };
   });
 }
@@ -112,11 +122,13 @@ async function filledChannels({ services }: Testbed): Promise<readonly string[]>
 class Run {
   readonly instance: Instance;
   readonly #hasTrigger: boolean;
+  readonly #usesScheduler: boolean;
   readonly #sampler = new ConnectionSampler();
   readonly #remotePorts = new Set<number>();
   #listenedMs: number | undefined;
 
-  constructor(instance: Instance) {
+  constructor(instance: Instance, usesScheduler: boolean) {
+    this.#usesScheduler = usesScheduler;
     this.#hasTrigger = instance.process.testbed.file.app.trigger !== undefined;
     this.instance = instance;
   }
@@ -130,7 +142,7 @@ class Run {
 
   get facts(): Omit<
     ProbeResult,
-    'filled' | 'work' | 'lockNames' | 'lockName' | 'setupMs' | 'startMs' | 'failure'
+    'filled' | 'work' | 'lockNames' | 'lockName' | 'setupMs' | 'startMs' | 'periodMs' | 'failure'
   > {
     const { gate, process, program, triggered, summary } = this.instance;
     // The lock service can have several proxies. Each dependency has one.
@@ -170,7 +182,43 @@ class Run {
       this.#listenedMs ?? 0,
       this.instance.triggered?.atMs ?? 0,
     );
-    return lastMs > 0 && performance.now() - lastMs > this.#patienceMs(grants);
+    const isQuiet = lastMs > 0 && performance.now() - lastMs > this.#patienceMs(grants);
+    return isQuiet && !this.#awaitsTick(grants, lastMs);
+  }
+
+  /** From the acquires of its first lock. If it locks only items that are due, from the request that looks for them. */
+  periodMs(grants: readonly InstanceGrant[]): number | undefined {
+    const [first] = grants;
+    if (this.#hasTrigger || this.instance.program.closed) return undefined;
+    const acquiresMs = grants.flatMap(({ record, fromMs }) =>
+      record === first?.record ? fromMs : [],
+    );
+    if (!this.#usesScheduler) return periodOf(acquiresMs, 2);
+    const work = this.work.filter(
+      ({ request }) => request.setup !== true && request.blocking !== true,
+    );
+    const actedMs =
+      first?.acquiredBy?.arrivedMs ??
+      work.find(({ request }) => request.effect === 'write')?.arrivedMs;
+    const { signature } =
+      work.findLast(
+        ({ arrivedMs }) => arrivedMs < (actedMs ?? 0) && arrivedMs > (actedMs ?? 0) - tickStepMs,
+      ) ??
+      work.find(({ arrivedMs }) => arrivedMs === actedMs) ??
+      {};
+    const searchesMs = work.flatMap((one) => (one.signature === signature ? one.arrivedMs : []));
+    return periodOf(acquiresMs, 1) ?? periodOf(searchesMs, 1);
+  }
+
+  /** A schedule of once a minute is silent for longer than any other program that has finished. */
+  #awaitsTick(grants: readonly InstanceGrant[], lastMs: number): boolean {
+    if (!this.#usesScheduler || this.#hasTrigger || this.periodMs(grants) !== undefined)
+      return false;
+    this.instance.process.testbed.onProgress(
+      'waiting for a scheduled run. For an HTTP service, give --trigger',
+    );
+    const fromMs = grants[0]?.fromMs ?? lastMs;
+    return performance.now() - fromMs < maxTickWaitMs;
   }
 
   #readSockets(pids: readonly number[]): void {

@@ -4,6 +4,7 @@ import type { Verified } from '../../../app-test/detect/detect.ts';
 import { channelsOf, redirected } from '../../../app-test/detect/draft.ts';
 import { envFileText } from '../../../app-test/detect/env-file.ts';
 import type { ProbeResult } from '../../../app-test/detect/probe.ts';
+import { timerText } from '../../../app-test/detect/timer.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 
 export function summaryLines(
@@ -19,6 +20,7 @@ export function summaryLines(
       .join(', ');
   const rows: readonly (readonly [string, string])[] = [
     ['Program', kindOf(seen)],
+    ['Timer', seen.periodMs === undefined ? '' : timerText(seen.periodMs, draft.schedule)],
     ...[...(seen.operations ?? [])].map(([name, { failure, answer = '', fullAnswer = '' }]) =>
       failure === undefined
         ? (['Operation', `${name} got ${answer}`] as const)

@@ -21,6 +21,7 @@ import { envFileEntry } from '../../../app-test/detect/env-file.ts';
 import { learnSession, type LearnedSession } from '../../../app-test/detect/har/learn.ts';
 import { likelyInputs } from '../../../app-test/detect/inputs.ts';
 import { readProject, type Project } from '../../../app-test/detect/project.ts';
+import { scheduleHints } from '../../../app-test/detect/timer.ts';
 import { parseAppFile } from '../../../app-test/file/read.ts';
 import { isSqlFile } from '../../../app-test/file/spellings.ts';
 import { isSecretName } from '../../../app-test/testbed/redactor.ts';
@@ -238,6 +239,7 @@ function firstDraft(
     before: [],
     operations: namedOperations(input.triggers.map((step) => [step])),
     mode: input.triggers.length === 0 && input.recorded === undefined ? 'job' : 'service',
+    schedule: scheduleHints(project),
     timeout: `${Math.ceil(Math.max(deadline, minStartWaitMs) / 1000)}s`,
     atMostOnce: [],
     idle: [],

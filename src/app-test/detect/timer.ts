@@ -1,0 +1,57 @@
+/** The period of a service that works on a timer, and what that period costs a test. */
+import { formatDuration } from '../../domain/duration.ts';
+import type { Project } from './project.ts';
+
+/** What the files of a project suggest. It decides only how long detection waits, and its advice. */
+export interface ScheduleHints {
+  readonly usesScheduler: boolean;
+  /** The variables that may set the schedule. */
+  readonly variables: readonly string[];
+}
+
+/** A cron schedule of once a minute, with a margin. */
+export const maxTickWaitMs = 70_000;
+/** Closer acquires belong to one tick. */
+const minPeriodMs = 500;
+const maxJitter = 0.25;
+/** With a longer period, the schedule takes most of the time of a test. */
+const slowPeriodMs = 2000;
+const typicalRuns = 100;
+
+const scheduler =
+  /@(?:Cron|Interval|Scheduled)\b|\bCronJob\(|node-cron|node-schedule|\bcroner\b|robfig\/cron|gocron|apscheduler|\bschedule\.every\b|rufus.scheduler|org\.quartz/i;
+
+export function scheduleHints({ texts, settings }: Project): ScheduleHints {
+  const names = settings
+    .map(({ name }) => name)
+    .filter((name) => /(?:^|_)(?:CRON(?:TAB)?|SCHEDULE|INTERVAL|PERIOD)(?:_|$)/.test(name));
+  const ofCron = names.filter((name) => /CRON|SCHEDULE/.test(name));
+  return {
+    usesScheduler: [...texts.values()].some((text) => scheduler.test(text)),
+    variables: [...new Set(ofCron.length > 0 ? ofCron : names)].slice(0, 3),
+  };
+}
+
+/**
+ * The time between ticks, if these times are evenly spaced.
+ * @param timesMs when a step of the work occurred, in order
+ * @param minGaps one gap may be chance, as between two tasks of a queue
+ */
+export function periodOf(timesMs: readonly number[], minGaps: number): number | undefined {
+  const startsMs = timesMs.filter((ms, at) => ms - (timesMs[at - 1] ?? -Infinity) >= minPeriodMs);
+  const gapsMs = startsMs.slice(1).map((ms, at) => ms - (startsMs[at] ?? 0));
+  const medianMs = gapsMs.toSorted((a, b) => a - b)[Math.floor(gapsMs.length / 2)] ?? 0;
+  const even = gapsMs.filter((ms) => Math.abs(ms - medianMs) <= maxJitter * medianMs);
+  // The first tick may be late, because the program is still starting.
+  if (even.length < Math.max(minGaps, gapsMs.length - 1)) return undefined;
+  const stepMs = medianMs < 5000 ? 100 : 1000;
+  return Math.round(medianMs / stepMs) * stepMs;
+}
+
+export function timerText(periodMs: number, { variables }: ScheduleHints): string {
+  const cost = `every ${formatDuration(periodMs)}. Each baseline and each trial waits about one period, so ${typicalRuns} of them take ${formatDuration(typicalRuns * periodMs)}`;
+  if (periodMs <= slowPeriodMs) return cost;
+  return variables.length === 0
+    ? `${cost}. To shorten that, make the program read its schedule from a variable, and set it to one second in app.env`
+    : `${cost}. To shorten that, set the schedule to one second in app.env, probably with ${variables.join(' or ')}`;
+}

@@ -1,0 +1,25 @@
+/** What detection concludes about a service that works on a timer. */
+import { expect, it } from 'vitest';
+import type { Project } from '../../../src/app-test/detect/project.ts';
+import { periodOf, scheduleHints, timerText } from '../../../src/app-test/detect/timer.ts';
+
+it.each([
+  ['even ticks', [0, 1010, 1990, 3005], 2, 1000],
+  ['a late first tick', [700, 2000, 4000, 6000], 2, 2000],
+  ['two ticks of a scheduler, each with two acquires', [0, 30, 60_020, 60_050], 1, 60_000],
+  ['two tasks', [0, 3000], 2, undefined],
+  ['uneven tasks', [0, 600, 3000, 9000], 2, undefined],
+  ['one acquire', [0], 1, undefined],
+])('the period of %s', (_, timesMs, minGaps, periodMs) => {
+  expect(periodOf(timesMs, minGaps)).toBe(periodMs);
+});
+
+it('names the period, its cost, and the variable that may shorten it', () => {
+  const hints = scheduleHints({
+    texts: new Map([['job.ts', '@Cron(process.env.INVOICE_CRON)']]),
+    settings: ['DB_HOST', 'RETRY_INTERVAL', 'INVOICE_CRON'].map((name) => ({ name })),
+  } as unknown as Project);
+  expect(hints).toEqual({ usesScheduler: true, variables: ['INVOICE_CRON'] });
+  expect(timerText(60_000, hints)).toMatch(/every (?:1m|60s).*1h40m.*INVOICE_CRON/);
+  expect(timerText(1000, hints)).not.toContain('INVOICE_CRON');
+});
