@@ -317,7 +317,7 @@ export class BaselineRuns {
     | 'operations'
     | 'timeoutMs'
     | 'waitTimeoutMs'
-    | 'maxLeaseMs'
+    | 'maxLeftBehindMs'
     | 'needsQuorum'
   > {
     const { trigger, after, replicas, timeout } = this.#testbed.file.app;
@@ -330,7 +330,7 @@ export class BaselineRuns {
       operations: this.#testbed.file.pair,
       timeoutMs: timeout,
       waitTimeoutMs: this.#testbed.file.lock.waitTimeout,
-      maxLeaseMs: this.#testbed.file.lock.maxLease,
+      maxLeftBehindMs: this.#testbed.file.lock.releaseWithin ?? this.#testbed.file.lock.maxLease,
     };
   }
 

@@ -1,6 +1,6 @@
 /** What the runs without a fault show that a test cannot cover. */
 import { amount } from '../../domain/amount.ts';
-import { displayEndpoint } from '../../domain/target.ts';
+import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
 import { unobservedNames } from '../file/dependencies.ts';
 import type { AppFile } from '../file/read.ts';
 import type { TimingProfile } from '../instance/profile.ts';
@@ -24,9 +24,7 @@ export function* limitsOf(
   yield* lockLimits(a, both);
   for (const name of periodic)
     yield `${name} checks periodic work, so it counts only identical requests as duplicates.`;
-  const direct = [...new Set(connections.map(displayEndpoint))].slice(0, 5);
-  if (direct.length > 0)
-    yield `The program also connects to ${direct.join(', ')}, without a proxy. To inject faults at those requests, declare the server under "dependencies".`;
+  yield* unproxiedLimits(connections);
   for (const name of unobservedNames(dependencies))
     yield `The dependency "${name}" was not observed. Its data is not compared, and its requests are not points, so a race on its data is not found.`;
   if (app.replicas === 1)
@@ -56,6 +54,12 @@ function shortList(names: readonly string[]): string {
   const rest = names.length > maxNames + 1 ? names.slice(maxNames) : [];
   const shown = names.slice(0, names.length - rest.length).join(', ');
   return rest.length > 0 ? `${shown} and ${rest.length} more` : shown;
+}
+
+export function* unproxiedLimits(connections: readonly Endpoint[]): Iterable<string> {
+  const direct = [...new Set(connections.map(displayEndpoint))].slice(0, 5);
+  if (direct.length > 0)
+    yield `The program also connects to ${direct.join(', ')}, without a proxy. To inject faults at those requests, declare the server under "dependencies".`;
 }
 
 function* jobLimits({

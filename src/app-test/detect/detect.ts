@@ -2,9 +2,11 @@
 import { mailText } from '../../domain/run/mail-text.ts';
 import { globMatcher } from '../../domain/glob.ts';
 import { lockChannel, type AppProblem } from '../../domain/run/app-report.ts';
+import type { Endpoint } from '../../domain/target.ts';
 import { stringToText } from '../../domain/text.ts';
 import { maskName } from '../../proxy/mask.ts';
-import { checkAtMostOnce, type AtMostOnce } from '../engine/at-most-once.ts';
+import { countRequests, type AtMostOnce } from '../engine/at-most-once.ts';
+import { repeatedRequests } from '../verdict/observations.ts';
 import { type Baseline, BaselineRuns } from '../baseline/baseline.ts';
 import { prepareLogins } from '../baseline/logins.ts';
 import { workOf } from '../traffic/transactions.ts';
@@ -80,7 +82,8 @@ export async function observeProgram(
 ): Promise<{ draft: AppFileDraft; seen: ProbeResult }> {
   const [draft, probed] = await withTables(
     given,
-    async (one) => [one, await withTestbed(requestFor(one), probe)] as const,
+    async (one) =>
+      [one, await withTestbed(requestFor(one), (testbed) => probe(testbed, one.schedule))] as const,
   );
   // Only the first run shows how long the setup takes. The others load its saved data.
   const seen = { ...probed, setupMs: Math.max(probed.setupMs, earlierSetupMs) };
@@ -163,7 +166,7 @@ function finalDraft(draft: AppFileDraft, seen: ProbeResult): AppFileDraft {
   const hasLock =
     seen.lockNames.length > 0 || (onlyLock.test(lockSystem) && servers.includes(lockSystem));
   // Two instances start at once, perhaps on a busy machine.
-  const timeoutS = Math.ceil((5 * seen.startMs) / 30_000) * 30;
+  const timeoutS = Math.ceil((5 * seen.startMs + 2 * (seen.periodMs ?? 0)) / 30_000) * 30;
   return {
     ...{ ...draft, servers, idle, final: true, lockName: seen.lockName },
     mode: seen.isJob ? 'job' : 'service',
@@ -178,6 +181,8 @@ const slowStartMs = 8000;
 export interface Verified {
   readonly draft: AppFileDraft;
   readonly baseline?: Baseline;
+  /** The servers to which the baselines connected without a proxy. */
+  readonly unproxied?: readonly Endpoint[];
   /** What would make a test inconclusive. */
   readonly problems: readonly AppProblem[];
 }
@@ -195,18 +200,21 @@ export async function verify(
   }
   if (seen.operations !== undefined) return verifyOperations(draft, seen.operations, requestFor);
   // The test repeats these runs, so a slow program gets them only if they can add an invariant.
-  const isSlow = Math.max(seen.setupMs, seen.startMs) > slowStartMs || draft.before.length > 0;
+  const isSlow =
+    Math.max(seen.setupMs, seen.startMs, seen.periodMs ?? 0) > slowStartMs ||
+    draft.before.length > 0;
   if (isSlow && stubsUsed(draft, seen).length === 0) return { draft, problems: [] };
   const request = requestFor(draft);
   const faults = await selectFaults(undefined, request);
   try {
-    const baseline = await withTestbed(request, async (testbed) => {
+    const [baseline, unproxied] = await withTestbed(request, async (testbed) => {
       const { logins } = await prepareLogins(testbed, undefined);
       const pool = new KeptProcesses({ ...testbed, logins });
-      return new BaselineRuns(pool).run(faults).finally(() => pool.clear());
+      const ran = await new BaselineRuns(pool).run(faults).finally(() => pool.clear());
+      return [ran, testbed.direct] as const;
     });
     const atMostOnce = singleWrites(baseline);
-    return { draft: { ...draft, atMostOnce }, baseline, problems: baseline.problems };
+    return { draft: { ...draft, atMostOnce }, baseline, unproxied, problems: baseline.problems };
   } catch (error) {
     if (!(error instanceof Inconclusive) || error.problem.code === 'proxy-bypassed') throw error;
     return { draft, problems: [error.problem] };
@@ -253,7 +261,8 @@ function singleWrites({ faultFree }: Baseline): readonly AtMostOnce[] {
       .join('-')
       .toLowerCase();
     const spec = { name, on: channel, request: `${http.method} ${path}`, idempotencyHeader };
-    const holds = checkAtMostOnce(spec, faultFree, { faultFree, periodic: [] }) === undefined;
+    const counted = countRequests(spec, faultFree, { faultFree, periodic: [] });
+    const holds = repeatedRequests(counted) === undefined;
     if (!isRepeated && holds && matches(stringToText(http.path))) found.set(name, spec);
   }
   return [...found.values()];

@@ -3,10 +3,12 @@ import { Document, isMap, isScalar, isSeq, visit, type YAMLMap } from 'yaml';
 import { lockChannel } from '../../domain/run/app-report.ts';
 import type { AtMostOnce } from '../engine/at-most-once.ts';
 import type { CaptureRule } from '../file/actions.ts';
+import type { EnvFile } from '../file/read.ts';
 import type { CommandLine } from '../file/shapes.ts';
 import { isSqlFile } from '../file/spellings.ts';
 import { databases, type Address, type Addresses } from './addresses.ts';
 import { literal } from './commands.ts';
+import type { ScheduleHints } from './timer.ts';
 import { ownPortOf, templateFor } from './values.ts';
 import { allFaults } from '../../domain/run/app-faults.ts';
 
@@ -26,7 +28,7 @@ export interface AppFileDraft extends Omit<Addresses, 'candidates'> {
   readonly command: CommandLine;
   /** The project's folder, and its `.env` file, relative to the application file. */
   readonly cwd: string;
-  readonly envFile: string | undefined;
+  readonly envFile: EnvFile | undefined;
   /** Other variables that the program needs. */
   readonly defaults: Readonly<Record<string, string>>;
   readonly steps: readonly string[];
@@ -43,9 +45,10 @@ export interface AppFileDraft extends Omit<Addresses, 'candidates'> {
   /** A single one is written as `trigger`. A job or a worker has none. */
   readonly operations: Readonly<Record<string, readonly WrittenStep[]>>;
   readonly mode: 'job' | 'service';
+  readonly schedule: ScheduleHints;
   /** The servers to start, as in `Address.server`. */
   readonly servers: readonly string[];
-  /** Those of them that only its start or the setup needs. */
+  /** The servers that only the program's start or the setup needs. */
   readonly idle: readonly string[];
   readonly lockSystem: string | undefined;
   readonly lockName?: string | undefined;

@@ -6,7 +6,11 @@ import type { SerialRule } from '../record/result.ts';
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { allFaults } from '../../domain/run/app-faults.ts';
-import { builtInInvariants, type InvariantVerdict } from '../../domain/run/app-report.ts';
+import {
+  builtInInvariants,
+  renewalInvariant,
+  type InvariantVerdict,
+} from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import { jsonSchemaOf, subschemaOf } from '../../platform/files/json-schema.ts';
 import { durationShape, waitShape } from '../../platform/files/shapes.ts';
@@ -166,7 +170,16 @@ const baseShape = z.strictObject({
       .describe('A job exits. A service runs until it is stopped.'),
     env: z.record(text, scalar).default({}).describe('Added to the inherited environment.'),
     env_file: z
-      .array(text)
+      .array(
+        z.union([
+          text,
+          z.strictObject({
+            path: text,
+            fallback: text.optional().describe('The file to read if "path" does not exist.'),
+            required: z.boolean().optional().describe('With false, a missing file is skipped.'),
+          }),
+        ]),
+      )
       .optional()
       .describe('Files such as .env. They provide the variables that are not set otherwise.'),
     cwd: text.optional().describe('The working directory of every command, relative to this file.'),
@@ -236,6 +249,17 @@ const baseShape = z.strictObject({
           'A lock name or glob. By default, fencepost detects the lock in a run without faults.',
         ),
       maxLease: durationShape.optional().describe('A longer lease violates lock-expires.'),
+      mustRenew: z
+        .boolean()
+        .optional()
+        .describe(
+          'A lease that ends while its holder runs violates lock-renewed. The fault slow-holder checks that.',
+        ),
+      releaseWithin: durationShape
+        .optional()
+        .describe(
+          'A lock that an error leaves behind for longer violates lock-released. Default: maxLease.',
+        ),
       waitTimeout: waitShape
         .optional()
         .describe('How long the program waits for a busy lock. The fault waiter checks that.'),
@@ -331,9 +355,11 @@ export function hasOnlySerial({ invariants }: Pick<AppSpec, 'invariants'>): bool
 /** The declared invariants, then the built-in ones. */
 export function invariantsOf({
   invariants,
+  lock,
 }: AppSpec): readonly Pick<InvariantVerdict, 'invariant' | 'builtIn'>[] {
   const declared = invariants.map(appInvariantName);
-  return [...new Set([...declared, ...builtInInvariants])].map((invariant) => ({
+  const requested = lock.mustRenew === true ? [renewalInvariant] : [];
+  return [...new Set([...declared, ...requested, ...builtInInvariants])].map((invariant) => ({
     invariant,
     builtIn: !declared.includes(invariant),
   }));

@@ -54,8 +54,8 @@ export interface ProgramFacts {
   readonly timeoutMs: number;
   /** `lock.waitTimeout`. */
   readonly waitTimeoutMs?: number | undefined;
-  /** `lock.maxLease`. */
-  readonly maxLeaseMs?: number | undefined;
+  /** `lock.releaseWithin`, or else `lock.maxLease`. */
+  readonly maxLeftBehindMs?: number | undefined;
   /** The longest lease that the first `slow-holder` trial outwaits by default, if that is more than usual. */
   readonly maxRenewalLeaseMs?: number | undefined;
 }
@@ -63,6 +63,8 @@ export interface ProgramFacts {
 export type Place = Omit<TrialSpec, 'fault'>;
 
 export interface StrategyResult extends ScheduleEnding {
+  /** Only `verdict/` finds a violation. */
+  readonly outcome: Exclude<ScheduleEnding['outcome'], 'violated'>;
   /** In addition to that of the actions. A trial passes only with evidence, all of which holds. */
   readonly evidence?: readonly Evidence[];
   readonly observation?: TrialObservation | undefined;

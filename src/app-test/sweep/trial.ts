@@ -2,7 +2,7 @@
 import type { Exchange } from '../traffic/trace.ts';
 import { mirroredPoint } from '../strategies/overlap.ts';
 import { interleavingOf } from '../engine/interleaving-of.ts';
-import { judgeAgainst, withSerialInDoubt, type TrialJudgement } from './judged-trial.ts';
+import { judgeAgainst, type TrialJudgement } from './judged-trial.ts';
 import type { Basis } from '../engine/serial-runs.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import {
@@ -25,6 +25,7 @@ import type { FinishedTrial, StrategyResult } from '../strategies/strategy.ts';
 import { withWholeCluster } from './server-trials.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { refusedRenewals } from '../verdict/renewals.ts';
+import { withSerialInDoubt } from '../verdict/revisions.ts';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
@@ -32,7 +33,6 @@ import { withCommentFrames } from '../locate/comments.ts';
 import { testTraitsOf, isServerFault } from '../../domain/faults/table.ts';
 import { EventLoopLag } from '../../platform/event-loop-lag.ts';
 import type { TrialTiming } from '../record/observation.ts';
-import { maxLeftBehindMs } from '../strategies/error.ts';
 import { play } from './play.ts';
 import { lockIntervals } from './lock-timing.ts';
 import { rulesUnder } from '../record/result.ts';
@@ -126,7 +126,7 @@ function execute(
       result: facts.result,
       judgeAgain(basis, doubt) {
         const again = basis === trial.basis ? judged : judgeAgainst(basis, facts, trial);
-        return saveReport(doubt === undefined ? again : withSerialInDoubt(again, doubt));
+        return saveReport({ ...again, result: withSerialInDoubt(again.result, doubt) });
       },
     };
   });
@@ -156,7 +156,7 @@ function timingOf(baseline: Baseline, lag: EventLoopLag): TrialTiming {
   const limits = {
     timeoutMs: baseline.timeoutMs,
     waitTimeoutMs: baseline.waitTimeoutMs,
-    maxLeftBehindMs: maxLeftBehindMs(baseline),
+    maxLeftBehindMs: baseline.maxLeftBehindMs,
   };
   return {
     leaseMs,
@@ -172,9 +172,10 @@ function demandsOn(
   fault: TrialSpec['fault'],
   { faults, namedFaults }: Baseline,
   file: Testbed['file'],
-): Pick<TrialFacts, 'testsPause' | 'tolerate' | 'needsSerialData'> {
+): Pick<TrialFacts, 'testsPause' | 'tolerate' | 'needsSerialData' | 'mustRenew'> {
   const isUnchecked = hasOnlySerial(file) && rulesUnder(serialRules(file), [fault]).length === 0;
   return {
+    mustRenew: file.lock.mustRenew,
     testsPause: faults.includes('pause'),
     tolerate: file.tolerate.map(({ invariant, fault }) => ({ invariant, fault })),
     needsSerialData: isUnchecked && namedFaults.includes(fault) && !!testTraitsOf(fault).aborts,
@@ -210,12 +211,13 @@ function isOrderly(
 /** Adds what the strategy established. */
 function completed(record: Omit<TrialFacts, 'ending'>, result: StrategyResult): TrialFacts {
   const { outcome, note, problem, need, countsAs, disturbed, unfinished } = result;
-  const { evidence = [], exercised = [], observation } = result;
+  const { evidence = [], exercised = [], observation, renewal } = result;
   return {
     ...record,
     ending: { outcome, note, problem, need, countsAs, disturbed, unfinished },
     evidence: [...record.evidence, ...evidence],
     observation,
+    renewal,
     checked: [...exercised, ...record.checked],
   };
 }

@@ -10,6 +10,7 @@ import {
 import { requestedLeaseMs } from '../record/requested-lease.ts';
 import { lagGuess } from './guess.ts';
 import type { InvariantJudgement } from './invariant-judgement.ts';
+import { endedMutualWait } from './observations.ts';
 import { refusedRenewals } from './renewals.ts';
 
 /** A deadline in the value of a lock is rounded up. */
@@ -38,16 +39,25 @@ export function leaseViolations({
   ];
 }
 
-/** A lock that stays behind after an error is a violation if it outlasts the limit, and otherwise advice. */
+/**
+ * A lock that stays behind after an error is a violation if it outlasts the limit in the file, has no
+ * expiry, or is kept alive for longer than its lease. Otherwise it is a warning.
+ */
 export function judgeSkippedRelease(facts: TrialFacts): InvariantJudgement {
   const { observation, timing } = facts;
   if (observation?.kind !== 'skipped-release') return {};
   const { lock, after, leftMs, heldMs } = observation;
   const text = `A did not release the lock after ${after} failed.`;
-  if (heldMs === undefined && (leftMs ?? Infinity) <= (timing?.maxLeftBehindMs ?? 0))
+  const { maxLeftBehindMs: limitMs, leaseMs = Infinity } = timing ?? {};
+  const isTooLong =
+    heldMs === undefined ? (leftMs ?? 0) > (limitMs ?? Infinity) : heldMs >= (limitMs ?? leaseMs);
+  if (leftMs !== undefined && !isTooLong) {
+    const remedy =
+      limitMs === undefined ? '. To make that a violation, set lock.releaseWithin' : '';
     return {
-      warning: `A did not release ${lock} after an error, so others must wait for its lease`,
+      warning: `A did not release ${lock} after an error, so others must wait for its lease${remedy}`,
     };
+  }
   const left = leftMs === undefined ? 'without an expiry' : `for ${formatDuration(leftMs)}`;
   const detail =
     heldMs === undefined
@@ -78,7 +88,8 @@ export function judgeObserved(violation: RecordedViolation, facts: TrialFacts): 
 }
 
 /** A mutual wait that ends is no deadlock if both instances then succeed, as after a back-off. */
-export function judgeMutualWait({ mutualWait, instances = {} }: TrialFacts): InvariantJudgement {
+export function judgeMutualWait(facts: TrialFacts): InvariantJudgement {
+  const [mutualWait, instances] = [endedMutualWait(facts), facts.instances ?? {}];
   if (mutualWait === undefined) return {};
   return Object.values(instances).some(({ failed }) => failed)
     ? { violation: mutualWait }
