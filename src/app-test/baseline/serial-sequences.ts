@@ -9,6 +9,7 @@ import type { ObservedRun, SerialRuns } from '../engine/serial-runs.ts';
 import { serialRules } from '../file/schema.ts';
 import { instancesOf, type SerialOrder, type OperationRecord } from '../record/result.ts';
 import { wantsReuse } from '../instance/sharing.ts';
+import { unitTraitsOf } from '../unit/kinds.ts';
 import { workWrites } from '../verdict/masked-work.ts';
 import { codeText } from '../verdict/outcomes.ts';
 import { formatDuration } from '../../domain/duration.ts';
@@ -26,7 +27,9 @@ export function baselineRun(
   pool?: ProcessPool,
 ): Executor {
   const { startupMs = 0 } = model.profile ?? {};
-  const cost = startupMs > slowStartMs ? ` (each start takes ${formatDuration(startupMs)})` : '';
+  const start = startupMs > slowStartMs ? ` (each start takes ${formatDuration(startupMs)})` : '';
+  const { isScheduled } = unitTraitsOf(testbed.file, model.profile);
+  const cost = isScheduled ? ' (each run waits for a tick; a shorter schedule is faster)' : start;
   testbed.onProgress(`observing the program before the trials (run "${name}")${cost}`);
   return new Executor(testbed, model, `baselines/${name}`, pool);
 }

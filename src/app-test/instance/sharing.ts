@@ -1,6 +1,7 @@
 /** What the trials of a test may share: a process, or the time in which they run. */
 import { startsCompanionsLate } from './companions.ts';
 import type { AppFile } from '../file/read.ts';
+import { isLooping } from '../file/schema.ts';
 import type { CommandLine } from '../file/shapes.ts';
 import { variablesUnder } from '../file/templates.ts';
 import type { TimingProfile } from './profile.ts';
@@ -13,10 +14,6 @@ const moveToPrepare =
 
 export function wantsReuse({ app }: AppFile): boolean {
   return app.reuse && app.mode === 'service';
-}
-
-export function writesAtStartup(profile: TimingProfile): boolean {
-  return profile.writesAtStartup || profile.b?.writesAtStartup === true;
 }
 
 export function leavesStartupData(profile: TimingProfile): boolean {
@@ -32,7 +29,7 @@ export function reuseObstacle(file: AppFile, profile: TimingProfile): string | u
       ([, one]) => one.type === 'process' && !('reset' in one),
     ) ?? [];
   if (profile.keepsLock) return 'it keeps its lock.';
-  if (file.app.trigger === undefined && profile.cycle === undefined)
+  if (isLooping(file) && profile.cycle === undefined)
     return 'no request marks the end of its work.';
   const ofCycle = profile.cycle?.restartReason ?? profile.b?.cycle?.restartReason;
   if (ofCycle !== undefined) return ofCycle;

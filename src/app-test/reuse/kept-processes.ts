@@ -10,16 +10,12 @@ import type { AppProcess } from '../instance/app-process.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor } from '../instance/profile.ts';
 import { instanceTestbed } from '../instance/settings.ts';
-import {
-  reuseObstacle,
-  wantsReuse,
-  writesAtStartup,
-  leavesStartupData,
-} from '../instance/sharing.ts';
+import { reuseObstacle, wantsReuse, leavesStartupData } from '../instance/sharing.ts';
 import type { RestoreData } from '../../services/server-data.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { codePathOf, type ColdBehavior } from './kept-state.ts';
 import { finishTicks } from './pending-ticks.ts';
+import { mayInterfereAtStartup } from './startup-writes.ts';
 import { bringToRest, isIntact, onlyBlocks } from './rest.ts';
 import type { AppFaultName } from '../../domain/run/app-faults.ts';
 import { probe } from './probe.ts';
@@ -135,7 +131,7 @@ export class KeptProcesses implements ProcessPool {
   beginsFault(fault: AppFaultName): boolean {
     const isFirst = !this.#faults.has(fault);
     this.#faults.add(fault);
-    return isFirst && this.#cold !== undefined && writesAtStartup(this.#cold.profile);
+    return isFirst && this.#cold !== undefined && mayInterfereAtStartup(this.#cold);
   }
 
   /** Call it before a run that may reuse processes. */

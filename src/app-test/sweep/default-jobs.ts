@@ -8,6 +8,8 @@ import { limitsFor, type TrialLimits } from './selection.ts';
 
 /** Further servers take seconds to start, and did not speed up tests of less than this. */
 const minLongTestMs = 30_000;
+/** A program that takes longer to start, such as a JVM, loses more by further starts than it gains. */
+const maxStartMs = 5000;
 /** The reset and the checks of a trial. */
 const trialOverheadMs = 500;
 
@@ -19,6 +21,7 @@ export async function defaultJobs(
   // Other servers would lack the sessions that the serial runs had.
   if (limits.only !== undefined || (prepared.callers ?? logins) !== undefined) return 1;
   const { faults, profile, unit, keepsProcesses } = baseline;
+  if (profile.startupMs > maxStartMs && !unit.isScheduled) return 1;
   const trials = faults.map((fault) => {
     const { maxPoints, maxPairs } = limitsFor(fault, limits, baseline);
     const singles = Math.min(maxPoints, planTrials([fault], baseline).length);

@@ -113,7 +113,10 @@ export class TrialRunner {
   async #repeatIfDoubtful(plan: TrialSpec, result: FinishedTrial): Promise<FinishedTrial> {
     const { queue, baseline, finished, show } = this.#context;
     const needsSerialRun = ({ report }: FinishedTrial): boolean =>
-      report.violations.some(({ kind }) => kind === 'serial') && isBestEvidence(report, finished());
+      // The serial runs of a schedule were far enough apart to show the values that follow the clock.
+      !baseline.unit.isScheduled &&
+      report.violations.some(({ kind }) => kind === 'serial') &&
+      isBestEvidence(report, finished());
     const isOpen = (): boolean => needsRepeat(result, finished());
     if (!isOpen() && !needsSerialRun(result)) return result;
     return queue.submit({ fault: plan.fault, rank: urgent, alone: true }, async (pool) => {
@@ -147,7 +150,7 @@ export class TrialRunner {
     const leftMs = options.endsAtMs - performance.now();
     const settings = {
       isFresh: sharing === undefined && !isRepeat,
-      waitsInFull: isRepeat,
+      waitsInFull: isRepeat || baseline.unit.isScheduled,
       isStrict: failsOnBreach(plan.fault, baseline.namedFaults, finished()),
       observer: options.observer,
       naturalExpiry,

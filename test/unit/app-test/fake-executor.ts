@@ -1,4 +1,5 @@
 /** An executor without processes. A test states how the instances react, and gets the schedule. */
+import { processKind } from '../../../src/app-test/unit/process.ts';
 import type { Action } from '../../../src/app-test/record/action.ts';
 import type { RecordedRequest, TrialFacts } from '../../../src/app-test/record/trial.ts';
 import type { InstanceState, TrialState } from '../../../src/app-test/strategies/state.ts';
@@ -40,7 +41,7 @@ export function program({
     stable: [...underLock, ...anywhere],
     acquirePoints: [{ ...acquire, occurrence: 0 }],
     keepalivePoints: [],
-    kind: 'job',
+    unit: processKind.traits(undefined),
     canShareProcess: false,
     leaderWork: [],
     recoveryMs: 30_000,

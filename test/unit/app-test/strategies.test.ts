@@ -1,3 +1,5 @@
+import { requestKind } from '../../../src/app-test/unit/request.ts';
+import { termKind } from '../../../src/app-test/unit/term.ts';
 import { describe, expect, test } from 'vitest';
 import { Inconclusive } from '../../../src/services/inconclusive.ts';
 import { planTrials, strategyOf } from '../../../src/app-test/strategies/registry.ts';
@@ -193,10 +195,14 @@ describe('error', () => {
   );
 
   test('a running program that keeps renewing its lease violates lock-released', () => {
-    const { verdict } = playAndJudge(at('error'), program({ kind: 'triggered' }), {
-      'wait A stuck': leaves(30_000, false),
-      'wait A unlocked': { timedOut: true },
-    });
+    const { verdict } = playAndJudge(
+      at('error'),
+      program({ unit: requestKind.traits(undefined) }),
+      {
+        'wait A stuck': leaves(30_000, false),
+        'wait A unlocked': { timedOut: true },
+      },
+    );
     expect(verdict.violations).toMatchObject([{ invariant: 'lock-released' }]);
   });
 
@@ -263,7 +269,7 @@ describe('the faults that end a lease', () => {
   });
 
   test('a leader is also paused while it is idle', () => {
-    const leader = program({ kind: 'looping', profile: { keepsLock: true } });
+    const leader = program({ unit: termKind.traits(undefined), profile: { keepsLock: true } });
     expect(ids('pause', leader)).toContain('pause:db:UPDATE:after');
     expect(ids('pause')).not.toContain('pause:db:UPDATE:after');
     expect(play(at('pause', { timing: 'after' }), leader).schedule.slice(2, 6)).toEqual([
@@ -324,7 +330,9 @@ describe('waiter', () => {
 test('a renewal that a leader has not sent yet prevents a pass', () => {
   const plan = at('pause', { point: point('PEXPIRE', { lockEffect: 'renew' }) });
   const playWith = (A: object) =>
-    play(plan, program({ kind: 'looping' }), { 'wait A point': { A: { finished: true, ...A } } });
+    play(plan, program({ unit: termKind.traits(undefined) }), {
+      'wait A point': { A: { finished: true, ...A } },
+    });
   expect(problemOf(() => playWith({}))).toBe('point-not-reached');
   const release = request('DEL', { point: point('DEL', { lockEffect: 'release' }) });
   expect(playWith({ requests: [release] }).outcome).toBe('not-reached');

@@ -105,7 +105,7 @@ it.each([
       A: repeating((one) => one.send(acquire, { effect: 'read' }), 50),
       app: looping,
     });
-    trial.executor.completion.isFaultFree = isFaultFree;
+    trial.executor.completion.watch.isFaultFree = isFaultFree;
     await trial.start('A');
     await trial.decide('A', 'finished', atMs);
   },

@@ -88,7 +88,6 @@ export class VirtualTrial {
         profile: isFirst ? undefined : profile,
         lockNames: ['lock'],
         points: [],
-        kind: 'job',
       },
       ...{ idle: new Set(), background: new Map(), faultFree: [] },
       serialRuns: { basis: { file: '' }, newEncoder: () => undefined },

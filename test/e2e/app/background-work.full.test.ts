@@ -1,0 +1,27 @@
+/** Ticks and tasks as units of work. `soak/program-shapes/background-work` has more programs. */
+import { expect, it } from 'vitest';
+import { bonus, causesOf, keptTrials } from './background-work.ts';
+import { expectExit } from './harness.ts';
+
+const singles = ['--max-pairs', '0', '--jobs', '1'];
+
+it('gives B a copy of the only task, and confirms the violation in new processes', async () => {
+  const report = await expectExit(1, bonus('task', 1), '--fault', 'pause', '--fail-fast');
+  expect(causesOf(report)).toEqual(['write-after-lease']);
+  const shown = report.trials.find(({ id }) => id === report.findings[0]?.trial);
+  expect(shown).toMatchObject({ takeover: true });
+  expect(shown?.instances.map(({ reused }) => reused)).toEqual([undefined, undefined]);
+});
+
+it.each([
+  ['task', 1],
+  ['tick', 0],
+])('passes a correct %s in kept processes, without its queue and start-up', async (kind, tasks) => {
+  const spec = bonus(`${kind} fixed`, tasks);
+  const report = await expectExit(0, spec, '--fault', 'overlap,pause', ...singles);
+  const requests = report.trials.map(({ point }) => point.request);
+  expect(requests).toContain('INCRBY balance');
+  expect(requests.filter((text) => /mq:|replicas/.test(text))).toEqual([]);
+  expect(report.notCovered.join()).toContain('replicas');
+  expect(keptTrials(report).length).toBeGreaterThan(report.trials.length / 2);
+});

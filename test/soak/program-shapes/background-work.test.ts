@@ -1,0 +1,94 @@
+/** Ticks and tasks: other queues, every default fault, caches, and a schedule with a long period. */
+import { describe, expect, it } from 'vitest';
+import { bonus, causesOf, keptTrials } from '../../e2e/app/background-work.ts';
+import { expectExit, pointId } from '../../e2e/app/harness.ts';
+
+const singles = ['--max-pairs', '0', '--jobs', '1'];
+const findsFirst = ['--fault', 'pause', '--fail-fast'];
+
+describe.each([
+  ['task poll', 1, undefined],
+  ['task threads', 2, undefined],
+  ['', 1, 'bullmq-own-lock.js'],
+  ['concurrent', 2, 'bullmq-own-lock.js'],
+])('the worker "%s" with %i tasks (%s)', (variants, tasks, program) => {
+  it('is violated by a pause', async () => {
+    const report = await expectExit(1, bonus(variants, tasks, program), ...findsFirst);
+    expect(causesOf(report)).toEqual(['write-after-lease']);
+  });
+
+  it('passes once it is fixed, and its queue has no points', async () => {
+    const spec = bonus(`${variants} fixed`, tasks, program);
+    const report = await expectExit(0, spec, '--fault', 'overlap,pause', ...singles);
+    expect(report.trials.filter(({ point }) => /mq:|bull:/.test(point.request))).toEqual([]);
+    expect(keptTrials(report)).not.toEqual([]);
+  });
+});
+
+describe.each([
+  ['task', 1],
+  ['tick', 0],
+])('a %s', (kind, tasks) => {
+  it('gets lock-request and slow-holder by default', async () => {
+    const report = await expectExit(0, bonus(`${kind} fixed renew`, tasks), ...singles);
+    const passed = report.trials.filter(({ outcome }) => outcome === 'passed');
+    expect(passed.map(({ fault }) => fault)).toEqual(
+      expect.arrayContaining(['overlap', 'pause', 'lock-request', 'slow-holder']),
+    );
+    expect(passed.map(({ renewal }) => renewal)).toContain('renews');
+  });
+
+  it('violates lock-renewed if it must renew, whatever pause it tolerates', async () => {
+    const spec = {
+      ...bonus(`${kind} fixed`, tasks),
+      lock: { system: 'redis', mustRenew: true },
+      tolerate: [{ invariant: 'same-as-serial', fault: 'pause', reason: 'pauses are rare' }],
+    };
+    const report = await expectExit(1, spec, '--fault', 'slow-holder');
+    expect(causesOf(report)).toContain('not-renewed');
+  });
+
+  it('has its bug found although a kept process would skip the work', async () => {
+    const report = await expectExit(
+      1,
+      bonus(`${kind} cache`, tasks),
+      '--fault',
+      'pause',
+      ...singles,
+    );
+    expect(causesOf(report)).toEqual(['write-after-lease']);
+    expect(keptTrials(report)).toEqual([]);
+  });
+
+  it('keeps the writes after its release as data and as points', async () => {
+    const spec = bonus(`${kind} fixed late`, tasks);
+    const report = await expectExit(1, spec, '--fault', 'overlap', ...singles);
+    const violated = report.trials.filter(({ outcome }) => outcome === 'violated');
+    expect(violated.map(({ point }) => point.request)).toEqual(['SET runs']);
+  });
+
+  it('still runs a trial at its start-up with --only', async () => {
+    const id = `overlap:${pointId('SADD replicas', 'db')}`;
+    const spec = bonus(`${kind} fixed`, 2 * tasks);
+    const invariants = spec.invariants.slice(1);
+    const report = await expectExit(0, { ...spec, invariants }, '--only', id);
+    expect(report.trials).toMatchObject([{ id, outcome: 'passed' }]);
+  });
+});
+
+it('says before the first trial that a copy of the task cannot be used', async () => {
+  const spec = bonus('task repeat', 1);
+  const invariants = spec.invariants.slice(1);
+  const args = ['--fault', 'overlap', '--max-points', '1', ...singles];
+  const { stderr } = await expectExit(0, { ...spec, invariants }, ...args);
+  expect(stderr).toMatch(/B has no task of its own, because a copy .* violates granted-once/);
+});
+
+it('uses one tick of both instances if the period is long', async () => {
+  const periodMs = 12_000;
+  const spec = bonus('tick');
+  Object.assign(spec.app.env, { PERIOD_MS: periodMs });
+  const report = await expectExit(1, spec, '--fail-fast', '--jobs', '1');
+  expect(report.trials).toMatchObject([{ fault: 'pause', expiry: 'natural', takeover: true }]);
+  expect(causesOf(report)).toEqual(['write-after-lease']);
+});
