@@ -1,5 +1,4 @@
 /** The options of a PostgreSQL URL that say where data lives. Each one is obeyed or refused. */
-import { unescape } from 'node:querystring';
 import { plainOptionName } from './client-options.ts';
 import { UsageError } from './errors.ts';
 import { stringToText } from './text.ts';
@@ -18,7 +17,7 @@ export function checkLocation(url: URL): void {
   searchPathOf(url);
   for (const [name, value] of url.searchParams) {
     const plain = plainOptionName(name);
-    if (databaseOption.test(plain) && value !== unescape(url.pathname.slice(1)))
+    if (databaseOption.test(plain) && url.pathname !== `/${encodeURIComponent(value)}`)
       throw unsupported(name, 'Name the database in the path: postgres://USER@HOST:PORT/DATABASE.');
     if (ignoredServerOption.test(plain)) throw unsupported(name, serverHint);
   }

@@ -3,7 +3,7 @@ import { Document, isMap, isScalar, isSeq, visit, type YAMLMap } from 'yaml';
 import { lockChannel } from '../../domain/run/app-report.ts';
 import type { AtMostOnce } from '../engine/at-most-once.ts';
 import type { CaptureRule } from '../file/actions.ts';
-import type { EnvFile } from '../file/read.ts';
+import type { EnvFileEntry } from '../file/read.ts';
 import type { CommandLine } from '../file/shapes.ts';
 import { isSqlFile } from '../file/spellings.ts';
 import { databases, type Address, type Addresses } from './addresses.ts';
@@ -28,7 +28,7 @@ export interface AppFileDraft extends Omit<Addresses, 'candidates'> {
   readonly command: CommandLine;
   /** The project's folder, and its `.env` file, relative to the application file. */
   readonly cwd: string;
-  readonly envFile: EnvFile | undefined;
+  readonly envFile: EnvFileEntry | undefined;
   /** Other variables that the program needs. */
   readonly defaults: Readonly<Record<string, string>>;
   readonly steps: readonly string[];

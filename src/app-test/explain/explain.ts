@@ -184,16 +184,17 @@ function lockStepsMs(
   { cause, atMs }: RecordedViolation,
   { grants, events, requests }: TrialRecord,
 ): readonly (number | undefined)[] {
-  if (cause?.code === 'lease-too-long') return [atMs];
+  const { code } = cause ?? {};
+  if (code === 'lease-too-long') return [atMs];
   const endMs = atMs ?? Infinity;
   const heldMs = grants
     .filter(({ fromMs, toMs = Infinity }) => fromMs < endMs && toMs >= endMs)
     .map(({ fromMs }) => fromMs);
   const eventsMs = (kind: string): number[] =>
     events.filter((event) => event.kind === kind).map((event) => event.atMs);
-  if (cause?.code === 'not-renewed') return [...heldMs, ...eventsMs('expire')];
-  if (cause?.code === 'lock-order') return [...heldMs, ...eventsMs('blocked'), atMs];
-  if (causesAfterFault.includes(cause?.code)) return [...heldMs, ...eventsMs('fault')];
+  if (code === 'not-renewed') return [...heldMs, ...eventsMs('expire')];
+  if (code === 'lock-order') return [...heldMs, ...eventsMs('blocked'), atMs];
+  if (causesAfterFault.includes(code)) return [...heldMs, ...eventsMs('fault')];
   const index = requests.findIndex(
     (one) => atMs !== undefined && [one.atMs, one.repliedMs].includes(atMs),
   );

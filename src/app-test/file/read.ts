@@ -24,7 +24,7 @@ import { withUsualSpellings } from './spellings.ts';
 import type { Variables } from './templates.ts';
 import { validate, type FileContext } from './validate.ts';
 
-export type EnvFile = NonNullable<AppSpec['app']['env_file']>[number];
+export type EnvFileEntry = NonNullable<AppSpec['app']['env_file']>[number];
 
 /** Every `sql` step and invariant has its `query`, and every entry of `app.files` its `content`. */
 export interface AppFile extends AppSpec {
@@ -101,7 +101,7 @@ function readText(file: string): string {
 }
 
 /** The file that an entry of `app.env_file` selects here. Undefined if it is optional and missing. */
-export function envFilePath(entry: EnvFile, folder: string): string | undefined {
+export function envFilePath(entry: EnvFileEntry, folder: string): string | undefined {
   if (typeof entry === 'string') return entry;
   const { path, fallback = path, required = true } = entry;
   const found = [path, fallback].find((one) => existsSync(resolve(folder, one)));

@@ -23,7 +23,7 @@ export function asItHappened(
 ): ActualFacts {
   const { ending, disturbance } = recorded;
   const planned = { ...recorded, fault: ending.countsAs ?? recorded.fault };
-  if (stoppedRenewing(planned) || unrenewedGrant(planned)) return withoutToleratedPause(planned);
+  if (failedToRenew(planned)) return withoutToleratedPause(planned);
   const mayLapse = ending.disturbed === true || testTraitsOf(recorded.fault).testsClient;
   const isStale = mayLapse && staleWorkers(recorded).length > 0;
   if (isStale) return asPause(planned, { disturbed: false, unfinished: false }, lock);
@@ -33,7 +33,9 @@ export function asItHappened(
   return isShutOut(planned) && hasDamage(planned) ? asShutOut(planned) : { facts: planned };
 }
 
-function stoppedRenewing({ observation, grants }: TrialFacts): boolean {
+function failedToRenew(facts: TrialFacts): boolean {
+  const { observation, grants } = facts;
+  if (unrenewedGrant(facts) !== undefined) return true;
   return (
     observation?.kind === 'stopped-renewing' &&
     grants.some(({ instance, end }) => instance === 'A' && end === 'expired')

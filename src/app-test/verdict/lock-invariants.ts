@@ -7,6 +7,7 @@ import {
   type RecordedViolation,
   type TrialFacts,
 } from '../record/trial.ts';
+import type { TrialObservation } from '../record/observation.ts';
 import { requestedLeaseMs } from '../record/requested-lease.ts';
 import { lagGuess } from './guess.ts';
 import type { InvariantJudgement } from './invariant-judgement.ts';
@@ -48,12 +49,11 @@ export function judgeSkippedRelease(facts: TrialFacts): InvariantJudgement {
   if (observation?.kind !== 'skipped-release') return {};
   const { lock, after, leftMs, heldMs } = observation;
   const text = `A did not release the lock after ${after} failed.`;
-  const { maxLeftBehindMs: limitMs, leaseMs = Infinity } = timing ?? {};
-  const isTooLong =
-    heldMs === undefined ? (leftMs ?? 0) > (limitMs ?? Infinity) : heldMs >= (limitMs ?? leaseMs);
-  if (leftMs !== undefined && !isTooLong) {
+  if (!staysTooLong(observation, timing)) {
     const remedy =
-      limitMs === undefined ? '. To make that a violation, set lock.releaseWithin' : '';
+      timing?.maxLeftBehindMs === undefined
+        ? '. To make that a violation, set lock.releaseWithin'
+        : '';
     return {
       warning: `A did not release ${lock} after an error, so others must wait for its lease${remedy}`,
     };
@@ -68,6 +68,15 @@ export function judgeSkippedRelease(facts: TrialFacts): InvariantJudgement {
     violation: { invariant: 'lock-released', kind: 'lock', detail, cause },
     guess: lagGuess(facts, heldMs ?? Infinity),
   };
+}
+
+function staysTooLong(
+  { leftMs, heldMs }: TrialObservation<'skipped-release'>,
+  timing: TrialFacts['timing'],
+): boolean {
+  const { maxLeftBehindMs: limitMs, leaseMs = Infinity } = timing ?? {};
+  if (leftMs === undefined) return true;
+  return heldMs === undefined ? leftMs > (limitMs ?? Infinity) : heldMs >= (limitMs ?? leaseMs);
 }
 
 export function judgeOrphanedLock(facts: TrialFacts): InvariantJudgement {

@@ -15,9 +15,7 @@ import {
 import { DigestCache } from './digest-cache.ts';
 import { readOwnFiles } from './own-files.ts';
 import { holdsRuns } from './own-folders.ts';
-
-/** Only a plain file has a size, and none in older run folders. `isOwn` marks a file of fencepost. */
-export type FileDigest = readonly [path: string, digest: string, sizeBytes?: number, isOwn?: true];
+import type { FileDigest } from './saved-projects.ts';
 
 /** In place of the digest of a file that fencepost is still writing. Earlier releases gave it to any report. */
 const outputMark = 'output';

@@ -4,8 +4,10 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { parseJson } from '../../domain/json.ts';
 import { entriesIn } from '../../platform/files/project-files.ts';
-import type { FileDigest } from './project-digests.ts';
 import { sha256 } from './run-seal.ts';
+
+/** Only a plain file has a size, and none in older run folders. `isOwn` marks a file of fencepost. */
+export type FileDigest = readonly [path: string, digest: string, sizeBytes?: number, isOwn?: true];
 
 /** Downloaded shards are nested as deeply as ARTIFACT/fencepost-runs/RUN. */
 const maxRunDepth = 3;

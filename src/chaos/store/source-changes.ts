@@ -6,15 +6,9 @@ import { globMatcher } from '../../domain/glob.ts';
 import type { CodeScope, SourceChange, TestedSource } from '../../domain/run/provenance.ts';
 import { statsOf } from './code-files.ts';
 import { scriptDigest } from './fingerprint.ts';
-import {
-  isOwnFile,
-  projectDigests,
-  projectRoot,
-  type FileDigest,
-  type ProjectDigests,
-} from './project-digests.ts';
+import { isOwnFile, projectDigests, projectRoot, type ProjectDigests } from './project-digests.ts';
 import { sha256 } from './run-seal.ts';
-import { readManifest, readOutputs, runFoldersIn } from './saved-projects.ts';
+import { readManifest, readOutputs, runFoldersIn, type FileDigest } from './saved-projects.ts';
 import { namedBy } from './tested-source.ts';
 
 /** It reads each project once, so a later comparison needs a new object. */

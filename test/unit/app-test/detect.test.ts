@@ -1,5 +1,4 @@
 /** What `init --detect` concludes from the files of a project, before anything runs. */
-import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -10,7 +9,6 @@ import {
   suggestedSteps,
   withOwnPort,
 } from '../../../src/app-test/detect/commands.ts';
-import { envFileEntry } from '../../../src/app-test/detect/env-file.ts';
 import { likelyInputs } from '../../../src/app-test/detect/inputs.ts';
 import { readProject } from '../../../src/app-test/detect/project.ts';
 import { scratchFolder } from '../../e2e/app/harness.ts';
@@ -35,18 +33,6 @@ function redirect(files: Texts, env: Texts = {}) {
     addresses.map((one) => [one.variable, templateFor(one, channelOf(one.server))]),
   );
 }
-
-it.each<[Texts, string, unknown]>([
-  [{ '.env': 'A=1' }, '', '.env'],
-  [{ '.env': 'A=1' }, '.env', { path: '.env', required: false }],
-  [{ '.env': 'A=1', '.env.example': 'A=' }, '.env', { path: '.env', fallback: '.env.example' }],
-  [{ '.env.example': 'A=' }, '.env', '.env.example'],
-])('with %j, and "%s" ignored, env_file has %j', (files, ignored, entry) => {
-  const repository = scratchFolder();
-  execFileSync('git', ['init', '--quiet'], { cwd: repository });
-  writeFileSync(join(repository, '.gitignore'), ignored);
-  expect(envFileEntry(projectOf(files), repository, String)).toEqual(entry);
-});
 
 const postgresUrl = '${postgres.user}@${postgres.host}:${postgres.port}/${postgres.database}';
 

@@ -30,6 +30,8 @@ function recordingDatabase(orders: string[][]): WorkDatabase {
     close: done,
   };
   return {
+    url: () => '',
+    describeLocation: () => Promise.resolve(''),
     execute() {
       orders.push([]);
       return done();

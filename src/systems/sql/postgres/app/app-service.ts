@@ -50,16 +50,8 @@ export async function openPostgresDatabase(
   address: string,
   origin: ServerOrigin,
 ): Promise<PostgresDatabase> {
-  const given = new URL(address);
-  checkLocation(given);
-  checkServerOptions(given, { isProxied: false });
-  const endpoint = endpointOf(given, 5432);
-  const url = await urlInSchema(given, async (candidate, statement) => {
-    const { pool } = await connect(candidate, endpoint, origin);
-    return withTargetErrors(pool, endpoint, (client) => rowsOf(client, statement)).finally(() =>
-      pool.end(),
-    );
-  });
+  const url = await locatedUrl(new URL(address), origin);
+  const endpoint = endpointOf(url, 5432);
   const { pool, tls } = await connect(url, endpoint, origin);
   const use = <T>(work: PostgresWork<T>): Promise<T> => withTargetErrors(pool, endpoint, work);
   const useDatabase: UseDatabase = async (database, work) => {
@@ -110,6 +102,19 @@ export async function openPostgresDatabase(
       },
     },
   };
+}
+
+/** Obeys or refuses the options that say where data lives. @throws {UsageError} */
+function locatedUrl(given: URL, origin: ServerOrigin): Promise<URL> {
+  checkLocation(given);
+  checkServerOptions(given, { isProxied: false });
+  const endpoint = endpointOf(given, 5432);
+  return urlInSchema(given, async (url, statement) => {
+    const { pool } = await connect(url, endpoint, origin);
+    return withTargetErrors(pool, endpoint, (client) => rowsOf(client, statement)).finally(() =>
+      pool.end(),
+    );
+  });
 }
 
 /** A compatible server also begins its answer with its own name. */
