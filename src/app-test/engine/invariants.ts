@@ -10,7 +10,7 @@ import type { RequestCount } from '../record/observation.ts';
 import { repeatedRequests } from '../verdict/observations.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { Executor } from './executor.ts';
-import { type Invariant, isLooping } from '../file/schema.ts';
+import type { Invariant } from '../file/schema.ts';
 import { expand } from '../file/templates.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import {
@@ -45,7 +45,7 @@ export async function checkFinishedWork(executor: Executor): Promise<readonly Vi
   await executor.stop(true);
   await tracker.refresh();
   // A service that loops was stopped wherever it was.
-  for (const { name } of isLooping(testbed.file) ? [] : instances)
+  for (const { name } of executor.completion.traits.isUnprompted ? [] : instances)
     if (!tracker.isAbandonedBy(name)) tracker.checkExpiry(name, 'had finished');
   return checkInvariants(testbed, 'after');
 }

@@ -7,14 +7,7 @@ import type { TrialState } from './state.ts';
 import { beginB, conclude, wait } from './steps.ts';
 import type { Place, ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
 import { ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
-import {
-  awaitProgress,
-  hasWaited,
-  lastWrite,
-  showsItsEnd,
-  vacate,
-  whyNotOutwait,
-} from './handover.ts';
+import { awaitProgress, hasWaited, lastWrite, vacate, whyNotOutwait } from './handover.ts';
 import { longestWaitMs } from '../verdict/wait-timeout.ts';
 
 const didNotWait = 'the program does not wait for a busy lock';
@@ -72,9 +65,9 @@ function whyNotRun(plan: TrialSpec, program: ProgramFacts): string | undefined {
 }
 
 function whyNotTimeWait(program: ProgramFacts): string | undefined {
-  if (!showsItsEnd(program)) return 'the program does not show when it gives up a wait';
+  if (!program.unit.showsEnd) return 'the program does not show when it gives up a wait';
   const neededMs = longestWaitMs(program.waitTimeoutMs) + idleMs;
-  return program.kind === 'triggered' && neededMs > program.timeoutMs
+  return program.unit.hasCaller && neededMs > program.timeoutMs
     ? `lock.waitTimeout requires an app.timeout of more than ${formatDuration(neededMs)}`
     : undefined;
 }
