@@ -1,0 +1,39 @@
+/** `test` gives the known verdict for four services, each with a bug and its fix. */
+import { join } from 'node:path';
+import { describe, expect, it, vi } from 'vitest';
+import { expectExit } from '../../e2e/app/harness.ts';
+import { buildService, expectedResults, withSetting } from '../../programs/services/catalog.ts';
+
+// The suites lower this limit to save time. These verdicts are those of the default.
+vi.stubEnv('FENCEPOST_MAX_RENEWAL_LEASE', undefined);
+
+describe('service', { timeout: 45 * 60_000 }, () => {
+  for (const { project, file, options, exitCode, invariant } of expectedResults()) {
+    const result = invariant === undefined ? `exits ${exitCode}` : `violates ${invariant}`;
+
+    it(`${[`${project}/${file}`, ...options].join(' ')} ${result}`, async () => {
+      const path = join(await buildService(project), file);
+      if (invariant === undefined) {
+        const { findings } = await expectExit(exitCode, path, ...options);
+        expect(findings).toEqual([]);
+      } else {
+        const { findings, stdout } = await expectExit(exitCode, path, ...options, '--fail-fast');
+        const explained = findings.filter(({ cause }) => cause?.code !== undefined);
+        expect(
+          explained.map((finding) => finding.invariant),
+          stdout,
+        ).toContain(invariant);
+      }
+    });
+  }
+
+  it('ipam/faulty-tolerant.yaml violates lock-renewed with lock.mustRenew', async () => {
+    const tolerant = join(await buildService('ipam'), 'faulty-tolerant.yaml');
+    const path = withSetting(tolerant, ['lock', 'mustRenew'], true);
+    const { findings } = await expectExit(1, path, '--fail-fast');
+    expect(findings.find(({ invariant }) => invariant === 'lock-renewed')).toMatchObject({
+      fault: 'slow-holder',
+      cause: { code: 'not-renewed' },
+    });
+  });
+});
