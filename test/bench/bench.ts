@@ -45,6 +45,8 @@ export interface Sample {
   readonly cpuMs?: number | undefined;
   /** Peak resident memory in MiB, if measured. */
   readonly peakMib?: number | undefined;
+  /** Starts of the tested program, if counted. */
+  readonly starts?: number | undefined;
 }
 
 export interface Contestant {
@@ -60,6 +62,7 @@ export interface Goal {
   readonly ratio?: number;
   readonly peakMib?: number;
   readonly ms?: number;
+  readonly starts?: number;
   /** Overhead relative to the peer. */
   readonly addedMs?: number;
 }
@@ -87,6 +90,8 @@ export interface Row {
   /** The highest of all runs. */
   readonly peakMib: number | undefined;
   readonly peerPeakMib: number | undefined;
+  /** The highest of all runs, if counted. */
+  readonly starts?: number | undefined;
   readonly goal: Goal;
 }
 
@@ -192,6 +197,10 @@ function toRow(
     highestCpuRatio: ifAny(cpuRatios, highest),
     peakMib: peakOf(samples),
     peerPeakMib: peakOf(peerSamples),
+    starts: ifAny(
+      samples.flatMap(({ starts }) => starts ?? []),
+      highest,
+    ),
     goal: subject.goal ?? {},
   };
 }

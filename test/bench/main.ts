@@ -8,6 +8,7 @@ import { parseArgs } from 'node:util';
 import { UsageError } from '../../src/domain/errors.ts';
 import { appJobs, appLoad, appLoops, appReuse, appSpring } from './app-reuse.ts';
 import { appRequests } from './app-requests.ts';
+import { appBilling, appBillingMinute, appKeywords, appPublisher } from './app-services.ts';
 import { appOscar, appVendure } from './app-shops.ts';
 import { appSweep } from './app-sweep.ts';
 import { appUnusedData } from './app-unused-data.ts';
@@ -72,6 +73,10 @@ const benches: readonly Bench[] = [
   appLoops,
   appLoad,
   appOperations,
+  appBilling,
+  appBillingMinute,
+  appPublisher,
+  appKeywords,
   appOscar,
   appVendure,
   appDirectus,

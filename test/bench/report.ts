@@ -16,6 +16,7 @@ const wallRatio: readonly Column[] = [
 const cpu: Column = ['CPU', (row) => duration(row.cpuMs)];
 const cpuRatio: Column = ['CPU RATIO', (row) => row.cpuRatio?.toFixed(2) ?? ''];
 const peak: Column = ['PEAK', (row) => memory(row.peakMib)];
+const target: Column = ['TARGET', goalWords];
 
 const besidePeer: readonly Column[] = [
   ...leading,
@@ -26,10 +27,11 @@ const besidePeer: readonly Column[] = [
   cpu,
   cpuRatio,
   peak,
-  ['TARGET', goalWords],
+  target,
 ];
 
-function besideBuild({ name }: Build): readonly Column[] {
+function besideBuild({ name }: Build, rows: readonly Row[]): readonly Column[] {
+  const hasGoals = rows.some((row) => goalWords(row) !== '');
   return [
     ...leading,
     [name, (row) => duration(row.peerMs)],
@@ -40,12 +42,13 @@ function besideBuild({ name }: Build): readonly Column[] {
     ['SPREAD', (row) => spread(row.lowestCpuRatio, row.highestCpuRatio)],
     peak,
     [name, (row) => memory(row.peerPeakMib)],
+    ...(hasGoals ? [target] : []),
   ];
 }
 
 /** Formats a space-padded table. Ratios are medians, and the spread is their range. */
 export function toTable(rows: readonly Row[], against: Build | undefined): string {
-  const columns = against === undefined ? besidePeer : besideBuild(against);
+  const columns = against === undefined ? besidePeer : besideBuild(against, rows);
   const cells = [
     columns.map(([heading]) => heading),
     ...rows.map((row) => columns.map(([, cell]) => cell(row))),
@@ -71,6 +74,7 @@ function goalWords({ goal, ...measured }: Row): string {
     ['addedMs', (limit) => `${duration(limit)} more`],
     ['ratio', String],
     ['ms', duration],
+    ['starts', (limit) => `${limit} starts`],
     ['peakMib', memory],
   ];
   return limitWords
