@@ -9,7 +9,7 @@ import { firstDrainMs } from '../testbed/timing.ts';
 import { countsOf, namesOf, signaturesOf, type Exchange } from '../traffic/trace.ts';
 import { asksForTask } from '../unit/task.ts';
 import { baselineRun } from './serial-sequences.ts';
-import { generatedIds, type Take } from './takes.ts';
+import type { Take } from './takes.ts';
 import { isLocked, startWatched, type WarmUp } from './warm-up.ts';
 
 /** A run in which the worker first had to wait for its task. */
@@ -23,7 +23,9 @@ export interface FoundTask {
 /** @returns the request that took the task, unless the lock is the queue's own claim on that task */
 export function takeBeforeLock({ takes, grants, scope }: WarmUp): Take | undefined {
   const [{ acquiredBy, releasedBy, record = '' } = {}] = grants;
-  const take = takes.findLast(({ exchange }) => exchange.arrivedMs < (acquiredBy?.arrivedMs ?? 0));
+  const last = takes.findLast(({ exchange }) => exchange.arrivedMs < (acquiredBy?.arrivedMs ?? 0));
+  // Several threads may each have taken a task by then.
+  const take = takes.find(({ source }) => source.record === last?.source.record);
   if (take === undefined || releasedBy === undefined || scope.guessed === true) return undefined;
   const ofLock = [record, ...[acquiredBy, releasedBy].flatMap((one) => one?.request.records ?? [])];
   return take.exchange.request.records?.some((one) => ofLock.includes(one)) ? undefined : take;
@@ -49,6 +51,7 @@ export function studyTask(
     await executor.untilReady(instance);
     await executor.waitFor(() => performance.now() - trace.progressMs > firstDrainMs);
     const startup = [...trace.exchanges];
+    const ids = await queuedIds(testbed, cycle);
     const { rule } = deferrals;
     const blockedMs: number[] = [];
     deferrals.rule = (channel, request) => {
@@ -61,7 +64,7 @@ export function studyTask(
     await executor.finish();
     const grants = executor.tracker.grantsOf(name);
     const unit = trace.exchanges.slice(startup.length);
-    const keys = queueKeys(startup, unit, grants, take);
+    const keys = queueKeys(startup, unit, grants, { names: cycle.keys, ids });
     const work = unit.filter((one) => isWork(one, { ...cycle, keys }, startup, grants));
     const blocksWhenDone = (blockedMs[0] ?? 0) > (work.at(-1)?.arrivedMs ?? Infinity);
     const signatures = new Set(signaturesOf(work, () => true));
@@ -71,8 +74,19 @@ export function studyTask(
   });
 }
 
+/** The generated IDs in the queue. A `setup` step makes new ones for every run. */
+async function queuedIds({ services }: Testbed, { channel, source }: TaskCycle): Promise<string[]> {
+  const keys = await services.get(channel)?.data?.saveKeys?.([source.name], 'exact');
+  return generatedIds(JSON.stringify(keys?.map(({ rows }) => rows) ?? []));
+}
+
+function generatedIds(text: string): string[] {
+  const words = text.match(/[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|[a-z\d]{16,}/gi) ?? [];
+  return words.filter((word) => /\d/.test(word));
+}
+
 function provisionalCycle({ instance, section }: WarmUp, take: Take): TaskCycle {
-  const { exchange, source, rowsLeft } = take;
+  const { exchange, source } = take;
   const { exchanges } = instance.gate.trace;
   const startup = exchanges.slice(0, exchanges.indexOf(exchange));
   return {
@@ -85,7 +99,7 @@ function provisionalCycle({ instance, section }: WarmUp, take: Take): TaskCycle 
     keys: new Set(namesOf(exchange.request)),
     work: new Set(signaturesOf(section, () => true)),
     background: new Set(),
-    needsCopy: rowsLeft === 0,
+    needsCopy: source.rows.length === 1,
     blocksWhenDone: false,
   };
 }
@@ -98,9 +112,9 @@ function queueKeys(
   startup: readonly Exchange[],
   unit: readonly Exchange[],
   grants: readonly InstanceGrant[],
-  take: Take,
+  take: { readonly names: ReadonlySet<string>; readonly ids: readonly string[] },
 ): ReadonlySet<string> {
-  const ofTake = namesOf(take.exchange.request);
+  const ofTake = [...take.names];
   const keysOf = ({ request }: Exchange): readonly string[] =>
     request.sql === undefined ? namesOf(request) : [];
   const isOfTask = (one: Exchange): boolean =>

@@ -8,18 +8,10 @@ export interface Take {
   readonly exchange: Exchange;
   /** The list or set before the request. */
   readonly source: SavedKey;
-  readonly rowsLeft: number;
-  /** The generated IDs in the source. */
-  readonly ids: readonly string[];
 }
 
 /** A worker takes its first task within this many writes. */
 const maxWatchedWrites = 200;
-
-export function generatedIds(text: string): readonly string[] {
-  const words = text.match(/[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|[a-z\d]{16,}/gi) ?? [];
-  return words.filter((word) => /\d/.test(word));
-}
 
 /** Reads the keys of each write before and after it. @returns a list that grows during the run */
 export function watchTakes({ services, temporary }: Testbed, { gate }: Instance): readonly Take[] {
@@ -44,9 +36,7 @@ export function watchTakes({ services, temporary }: Testbed, { gate }: Instance)
     const source = keys.find(
       ({ record, rows }) => firstSizes.get(record) !== 0 && sizeOf(after, record) < rows.length,
     );
-    if (source === undefined) return;
-    const ids = generatedIds(JSON.stringify(source.rows));
-    takes.push({ exchange, source, rowsLeft: sizeOf(after, source.record), ids });
+    if (source !== undefined) takes.push({ exchange, source });
   };
   gate.on('sending', (exchange) => {
     const { effect, records = [] } = exchange.request;
