@@ -8,7 +8,7 @@ import { namesOf, type Exchange } from '../traffic/trace.ts';
 import { isDataWrite } from '../traffic/transactions.ts';
 import { unitTraitsOf } from '../unit/kinds.ts';
 import { ignoreMatcher } from '../verdict/tables.ts';
-import { studyTask, takeBeforeLock } from './find-task.ts';
+import { ownLockOf, studyTask } from './find-task.ts';
 import { findTick } from './find-tick.ts';
 import { isLocked, warmUpWithinLease, type WarmUp } from './warm-up.ts';
 
@@ -21,15 +21,15 @@ export async function withCycle(testbed: Testbed, first: WarmUp): Promise<WarmUp
   const { file } = testbed;
   const { name } = first.instance;
   if (!unitTraitsOf(file).isUnprompted || first.profile.releases.length === 0) return first;
-  const take = takeBeforeLock(first);
-  if (take === undefined)
-    return first.takes.length > 0 ? first : withTick(testbed, name, first, true);
+  if (first.takes.length === 0) return withTick(testbed, name, first, true);
+  const task = ownLockOf(first);
   // With `takeover`, the user tests the queue's own recovery.
-  if (file.app.takeover !== undefined || file.app.rounds > 1) return first;
-  const found = await studyTask(testbed, name, first, take).catch((error: unknown) => {
+  if (task === undefined || file.app.takeover !== undefined || file.app.rounds > 1) return first;
+  const found = await studyTask(testbed, name, task).catch((error: unknown) => {
     if (!(error instanceof Inconclusive) || testbed.signal.aborted) throw error;
   });
-  return found === undefined || found.grants.length === 0 ? first : bounded(first, found);
+  if (found === undefined || found.grants.length === 0) return first;
+  return { ...bounded(task.run, found), asTerm: first };
 }
 
 async function withTick(
@@ -42,7 +42,7 @@ async function withTick(
   if (found === undefined) return first;
   if (found.isDoubtful && mayRepeat)
     return withTick(testbed, name, await warmUpWithinLease(testbed, name), false);
-  return bounded(first, { ...first, ...found });
+  return { ...bounded(first, { ...first, ...found }), asTerm: first };
 }
 
 /** The first run as a term, for a cycle that a later run has refuted. Its queue is still no data. */
@@ -57,14 +57,14 @@ function bounded(first: WarmUp, { cycle, instance, grants, startup }: Found): Wa
   const isWork = (one: Exchange): boolean =>
     !startup.includes(one) && (cycle.kind === 'tick' || cycle.work.has(one.signature));
   const work = exchanges.filter((one) => one.ordinal > 0 && isWork(one));
-  const profile = profileOf(instance, grants, undefined, (one) => !isWork(one));
+  const profile = profileOf(instance, grants, undefined, exchanges.filter(isWork));
   const queueKeys = cycle.kind === 'task' ? [...cycle.keys] : [];
   const writes = startup.filter((one) => isDataWrite(one) && one.request.setup !== true);
   const leftOut = unusedNames([...queueKeys, ...writes.flatMap(writtenNames)], queueKeys, work);
   const isLeftOut = (one: Exchange): boolean =>
     one.request.sql === undefined && writtenNames(one).every((name) => leftOut.includes(name));
   return {
-    ...{ ...first, instance, grants, startup, asTerm: first },
+    ...{ ...first, instance, grants, startup },
     section: work.filter((one) => isLocked(one, grants)),
     profile: {
       ...{ ...profile, cycle, leftOut },

@@ -3,6 +3,7 @@ import type { InstanceName } from '../../domain/run/app-report.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type { TaskCycle } from '../instance/cycle.ts';
 import type { Instance } from '../instance/instance.ts';
+import { profileOf } from '../instance/profile.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { firstDrainMs } from '../testbed/timing.ts';
@@ -20,15 +21,28 @@ export interface FoundTask {
   readonly startup: readonly Exchange[];
 }
 
-/** @returns the request that took the task, unless the lock is the queue's own claim on that task */
-export function takeBeforeLock({ takes, grants, scope }: WarmUp): Take | undefined {
-  const [{ acquiredBy, releasedBy, record = '' } = {}] = grants;
-  const last = takes.findLast(({ exchange }) => exchange.arrivedMs < (acquiredBy?.arrivedMs ?? 0));
+/** A first run in which the worker took a task, and then a lock of its own. */
+export interface TaskRun {
+  readonly take: Take;
+  /** The run with that lock alone. */
+  readonly run: WarmUp;
+}
+
+/** @returns undefined if the only lock is the queue's own claim on the task */
+export function ownLockOf(first: WarmUp): TaskRun | undefined {
+  const { takes, instance } = first;
+  const ofQueue = new Set(takes.flatMap(({ exchange }) => exchange.request.records ?? []));
+  const isClaim = ({ record, acquiredBy, releasedBy }: InstanceGrant): boolean =>
+    [record, ...[acquiredBy, releasedBy].flatMap((one) => one?.request.records ?? [])].some((one) =>
+      ofQueue.has(one),
+    );
+  const lock = first.lockAmong((grant) => !isClaim(grant));
+  const [grant] = lock.grants;
+  if (grant?.releasedBy === undefined || lock.scope.guessed === true) return undefined;
+  const last = takes.findLast(({ exchange }) => exchange.arrivedMs < grant.fromMs);
   // Several threads may each have taken a task by then.
   const take = takes.find(({ source }) => source.record === last?.source.record);
-  if (take === undefined || releasedBy === undefined || scope.guessed === true) return undefined;
-  const ofLock = [record, ...[acquiredBy, releasedBy].flatMap((one) => one?.request.records ?? [])];
-  return take.exchange.request.records?.some((one) => ofLock.includes(one)) ? undefined : take;
+  return take && { take, run: { ...first, ...lock, profile: profileOf(instance, lock.grants) } };
 }
 
 /**
@@ -39,8 +53,7 @@ export function takeBeforeLock({ takes, grants, scope }: WarmUp): Take | undefin
 export function studyTask(
   testbed: Testbed,
   name: InstanceName,
-  first: WarmUp,
-  take: Take,
+  { run: first, take }: TaskRun,
 ): Promise<FoundTask> {
   const cycle = provisionalCycle(first, take);
   const model = { scope: first.scope, profile: { ...first.profile, cycle } };

@@ -25,43 +25,66 @@ export interface FoundTick {
 
 /** @returns undefined if the lock may be a queue's claim on a job */
 export function findTick(first: WarmUp): FoundTick | undefined {
-  const { instance, grants, scope, profile, sleptMs } = first;
+  const { instance, grants, sleptMs } = first;
   const phases = phasesOf(instance.gate.trace.exchanges, grants, instance.gate.parked);
-  if (phases === undefined || scope.undeclared === true || profile.claimsBeforeLock === true)
-    return undefined;
+  if (phases === undefined || mayClaimJob(first, phases)) return undefined;
   const { before, acquire, release, after, next } = phases;
-  if (acquire.tableUse?.business === true) return undefined;
-  const isScheduled = sleptMs >= idleMs;
-  const head = before.slice(headIndex(phases, isScheduled));
+  const hasSlept = sleptMs >= idleMs;
+  const head = before.slice(headIndex(phases, hasSlept));
   const inHead = new Set(signaturesOf(head, () => true));
   const polls = after.filter(({ signature }) => inHead.has(signature));
   // A write that recurs without leading to the lock has found no further job.
   if (next === undefined && polls.some(isDataWrite)) return undefined;
   const tail = after.filter(({ signature }) => !inHead.has(signature));
-  const startup = before.filter((one) => !head.includes(one));
-  const sharesChannel = tail.some(({ channel }) => channel === acquire.channel);
-  const gapMs = Math.max(
-    longestGapMs(head, acquire.arrivedMs),
-    longestGapMs([release, ...tail], tail.at(-1)?.arrivedMs ?? 0),
-  );
+  const opener = head.find((one) => !isTransactionControl(one)) ?? acquire;
   const following = polls.find((one) => !isTransactionControl(one)) ?? next;
-  const restMs = (following?.arrivedMs ?? Infinity) - (tail.at(-1) ?? release).arrivedMs;
   return {
-    startup,
-    isDoubtful: following === undefined && !isScheduled,
+    startup: before.filter((one) => !head.includes(one)),
+    isDoubtful: following === undefined && !hasSlept,
     cycle: {
       kind: 'tick',
-      opener: (head.find((one) => !isTransactionControl(one)) ?? acquire).signature,
-      startupCounts: countsOf(before.slice(0, openerIndex(before, head))),
-      isScheduled: isScheduled && following === undefined,
-      sharesChannel,
-      longestGapMs: gapMs,
+      opener: opener.signature,
+      // A BEGIN before the opener counts too, because it is sent before the tick can be recognized.
+      startupCounts: countsOf(before.filter(({ arrivedMs }) => arrivedMs < opener.arrivedMs)),
+      isScheduled: following === undefined && hasSlept,
       replies: { acquire: acquire.reply?.text, release: release.reply?.text },
-      restartReason: sharesChannel
-        ? 'its next tick could hold up other requests to the lock service.'
-        : whyNotKept(restMs - 2 * gapMs, phases),
+      ...restOf(phases, { head, tail }, following),
     },
   };
+}
+
+function mayClaimJob({ scope, profile }: WarmUp, { acquire }: Phases): boolean {
+  return [scope.undeclared, profile.claimsBeforeLock, acquire.tableUse?.business].includes(true);
+}
+
+/** Whether the service rests between two ticks, so that its process can be kept. @param following the first request of the next tick */
+function restOf(
+  { acquire, release, next }: Phases,
+  { head, tail }: Readonly<Record<'head' | 'tail', readonly Exchange[]>>,
+  following: Exchange | undefined,
+): Pick<TickCycle, 'sharesChannel' | 'longestGapMs' | 'restartReason'> {
+  const endMs = (tail.at(-1) ?? release).arrivedMs;
+  const gapMs = Math.max(
+    longestGapMs(head, acquire.arrivedMs),
+    longestGapMs([release, ...tail], endMs),
+  );
+  const sharesChannel = tail.some(({ channel }) => channel === acquire.channel);
+  const facts = { sharesChannel, longestGapMs: gapMs };
+  if (sharesChannel)
+    return {
+      ...facts,
+      restartReason: 'its next tick could hold up other requests to the lock service.',
+    };
+  if (following === undefined)
+    return {
+      ...facts,
+      restartReason: 'a new process begins its tick as soon as a kept one would.',
+    };
+  const isSameLock = String((next ?? acquire).request.records) === String(acquire.request.records);
+  const rests = isSameLock && following.arrivedMs - endMs >= 2 * (drainMs + gapMs);
+  return rests
+    ? facts
+    : { ...facts, restartReason: 'it does not rest between two critical sections.' };
 }
 
 function phasesOf(
@@ -93,19 +116,4 @@ function headIndex({ before, acquire, after, next }: Phases, isScheduled: boolea
     ({ arrivedMs }, at) => (before[at + 1] ?? acquire).arrivedMs - arrivedMs >= idleMs,
   );
   return isScheduled ? beforeSleep + 1 : 0;
-}
-
-/** A BEGIN before the opener counts as start-up, because it is sent before the tick can be recognized. */
-function openerIndex(before: readonly Exchange[], head: readonly Exchange[]): number {
-  const opener = head.find((one) => !isTransactionControl(one));
-  return opener === undefined ? before.length : before.indexOf(opener);
-}
-
-/** @param restMs the silence between two ticks, beyond what occurs within one */
-function whyNotKept(restMs: number, { acquire, next }: Phases): string | undefined {
-  if (restMs === Infinity) return 'a new process begins its tick as soon as a kept one would.';
-  const isSameLock = String(next?.request.records) === String(acquire.request.records);
-  return restMs < 2 * drainMs || (next !== undefined && !isSameLock)
-    ? 'it does not rest between two critical sections.'
-    : undefined;
 }

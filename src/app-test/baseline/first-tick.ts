@@ -25,8 +25,7 @@ export function watchSleep({ completion }: Executor, instance: Instance): SleepW
   return {
     poll() {
       const nowMs = performance.now();
-      if (!completion.traits.isUnprompted || nowMs - polledMs < sleepPollMs) return;
-      if (completion.watch.grantsOf(name).length > 0) return;
+      if (nowMs - polledMs < sleepPollMs || completion.watch.grantsOf(name).length > 0) return;
       polledMs = nowMs;
       busyPolls = processTable().isRunnable(program.family()) === true ? busyPolls + 1 : 0;
       if (busyPolls > maxBusyPolls) busyMs = nowMs;

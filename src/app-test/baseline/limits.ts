@@ -89,15 +89,19 @@ function* serviceLimits(
   { trigger, rounds }: AppFile['app'],
 ): Iterable<string> {
   if (leftOut.length > 0)
-    yield `Only the ${cycle?.kind === 'tick' ? 'start-up' : 'queue or the start-up'} uses ${shortList(leftOut)}, so these were not compared.`;
-  if (cycle?.kind === 'task')
-    yield `Each worker ran one task${cycle.needsCopy ? ', and B got a copy of the task of A' : ''}. No fault was injected into the start-up or the queue's own requests. To test the queue's recovery instead, set app.takeover.`;
-  else if (cycle !== undefined)
-    yield `Each instance ran ${amount(rounds, 'critical section')} (app.rounds).${cycle.startupCounts.size > 0 ? ' No fault was injected into the start-up.' : ''}`;
+    yield `Not compared, because only the queue or the start-up uses them: ${shortList(leftOut)}.`;
+  if (cycle !== undefined) yield cycleLimit(cycle, rounds);
   else if (routine !== undefined)
     yield 'The service released no lock within app.timeout. Each run ended once it had repeated the writes of that time, and later writes were not seen.';
   else if (keepsLock)
     yield 'The service did not release its lock within app.timeout. Later requests were not seen.';
   else if (trigger === undefined && takesLock)
     yield `fencepost stopped the service after ${amount(rounds, 'critical section')} (app.rounds).`;
+}
+
+function cycleLimit(cycle: NonNullable<TimingProfile['cycle']>, rounds: number): string {
+  if (cycle.kind === 'task')
+    return `Each worker ran one task${cycle.needsCopy ? ', and B got a copy of the task of A' : ''}. No fault was injected into the start-up or the queue's own requests. To test the queue's recovery instead, set app.takeover.`;
+  const startup = cycle.startupCounts.size > 0 ? ' No fault was injected into its start-up.' : '';
+  return `fencepost stopped the service after ${amount(rounds, 'critical section')} (app.rounds).${startup}`;
 }

@@ -40,10 +40,14 @@ export interface WarmUp {
   readonly noLock: Inconclusive | undefined;
   /** The requests that were sent under the lock or, without one, all of its work. */
   readonly section: readonly Exchange[];
-  /** The requests of a service without a trigger that took something from a queue. */
+  /** The requests of a service without a trigger that took something from a queue before its first grant. */
   readonly takes: readonly Take[];
   /** For how long such a service slept in one piece before its first grant. */
   readonly sleptMs: number;
+  /** The lock that the run would have shown with only some of its grants. */
+  readonly lockAmong: (
+    isCandidate: (grant: InstanceGrant) => boolean,
+  ) => Pick<WarmUp, 'scope' | 'grants' | 'section' | 'lockNames' | 'otherLockNames'>;
   /** Set if a cycle was found: the first run as it was before. */
   readonly asTerm?: WarmUp;
 }
@@ -83,33 +87,28 @@ export async function warmUp(
     await executor.setUp([name]);
     requireNone(await checkInvariants(testbed, 'before'), 'before the program started');
     const { instance, startup, startupLeavesData } = await begin(executor, name);
-    const { exchanges } = instance.gate.trace;
     const service = watchForService(testbed, instance);
-    const { isUnprompted } = executor.completion.traits;
-    const takes = isUnprompted ? watchTakes(testbed, instance) : [];
-    const sleep = watchSleep(executor, instance);
-    const isInTime = await untilFinished(executor, instance, async () => {
-      sleep.poll();
-      await service.poll();
-    });
-    if (isUnprompted && takes.length === 0) await awaitNextTick(executor, instance, sleep);
+    const { isInTime, takes, sleptMs } = await watchRun(executor, instance, service.poll);
     await requireProxies(testbed, [...testbed.direct, ...directConnections(instance)]);
-    const { scope, grants, otherNames } = discovery.identify(executor.tracker.grants);
-    const work = exchanges.filter(({ ordinal }) => ordinal > 0);
-    const noLock = grants.length > 0 ? undefined : lockNotTaken(instance, otherNames);
+    const work = instance.gate.trace.exchanges.filter(({ ordinal }) => ordinal > 0);
+    const lockAmong: WarmUp['lockAmong'] = (isCandidate) => {
+      const candidates = executor.tracker.grants.filter(isCandidate);
+      const { scope, grants, otherNames } = discovery.identify(candidates);
+      const section = work.filter((one) => grants.length === 0 || isLocked(one, grants));
+      const lockNames = discovery.namesOf(grants);
+      return { scope, grants, section, lockNames, otherLockNames: otherNames };
+    };
+    const lock = lockAmong(() => true);
+    const noLock = lock.grants.length > 0 ? undefined : lockNotTaken(instance, lock.otherLockNames);
     const mayBeIdle = operation !== undefined && instance.triggered !== undefined;
     if (!mayBeIdle) requireCaptures(instance, testbed);
     if (noLock && ((work.length === 0 && !mayBeIdle) || instance.program.hasCrashed))
       throw service.explain(noLock);
     if (!isInTime) throw service.explain(executor.timeoutOf(instance));
     return {
-      profile: { ...profileOf(instance, grants), startupLeavesData },
-      ...{ instance, scope, grants, startup, takes, sleptMs: sleep.longestMs },
+      profile: { ...profileOf(instance, lock.grants), startupLeavesData },
+      ...{ ...lock, lockAmong, noLock, instance, startup, takes, sleptMs },
       result: wantsReuse(file) ? await executor.readResult(false) : undefined,
-      lockNames: discovery.namesOf(grants),
-      otherLockNames: otherNames,
-      noLock,
-      section: work.filter((one) => grants.length === 0 || isLocked(one, grants)),
     };
   } finally {
     await executor.close(discovery.identify(executor.tracker.grants).scope);
@@ -130,6 +129,26 @@ export async function warmUpWithinLease(testbed: Testbed, name: InstanceName): P
         request.records?.includes(record),
     );
   return first.grants.slice(0, 1).some(hasLapsed) ? warmUp(testbed, name) : first;
+}
+
+/** For a service without a trigger, it also watches how the work begins. */
+async function watchRun(
+  executor: Executor,
+  instance: Instance,
+  poll: () => Promise<void>,
+): Promise<Pick<WarmUp, 'takes' | 'sleptMs'> & { readonly isInTime: boolean }> {
+  if (!executor.completion.traits.isUnprompted)
+    return { isInTime: await untilFinished(executor, instance, poll), takes: [], sleptMs: 0 };
+  const allTakes = watchTakes(executor.testbed, instance);
+  const sleep = watchSleep(executor, instance);
+  const isInTime = await untilFinished(executor, instance, () => {
+    sleep.poll();
+    return poll();
+  });
+  const [{ fromMs = 0 } = {}] = executor.completion.watch.grantsOf(instance.name);
+  const takes = allTakes.filter(({ exchange }) => exchange.arrivedMs < fromMs);
+  if (takes.length === 0) await awaitNextTick(executor, instance, sleep);
+  return { isInTime, takes, sleptMs: sleep.longestMs };
 }
 
 /** @returns false after a timeout */

@@ -15,8 +15,8 @@ export class Deferrals {
   }
 
   /** Call it when the rule may give another answer. */
-  review(): void {
+  readonly review = (): void => {
     this.#changed?.resolve(undefined);
     this.#changed = undefined;
-  }
+  };
 }

@@ -93,9 +93,7 @@ export class InstanceGate extends EventEmitter<GateEvents> {
     this.actor = name;
     this.#tracker = tracker;
     this.#rules = rules;
-    this.on('changed', () => {
-      this.deferrals.review();
-    });
+    this.on('changed', this.deferrals.review);
   }
 
   forChannel(channel: string): RequestGate {
@@ -212,7 +210,6 @@ export class InstanceGate extends EventEmitter<GateEvents> {
   /** Drops the held requests and all later ones. */
   close(): void {
     this.#open = false;
-    // They wait for the gate of the next run.
     this.deferrals.review();
     this.breakpoint = undefined;
     this.partition.heal();

@@ -76,19 +76,17 @@ export function profileFor(profile: TimingProfile, name: InstanceName): TimingPr
   return (name === 'B' ? profile.b : undefined) ?? profile;
 }
 
-/** @param grants in order @param isOutsideUnit selects requests that are no part of its work */
+/** @param grants in order @param all its requests, without those that belong to no tick or task */
 export function profileOf(
   instance: Instance,
   grants: readonly InstanceGrant[],
   housekeeping?: Housekeeping,
-  isOutsideUnit: (exchange: Exchange) => boolean = () => false,
+  all: readonly Exchange[] = instance.gate.trace.exchanges,
 ): TimingProfile {
-  const all = instance.gate.trace.exchanges.filter((one) => !isOutsideUnit(one));
   const isIdle = housekeepingMatcher(all, housekeeping);
   const exchanges = all.filter((one) => one.lockEffect !== undefined || !isIdle(one));
   const work = exchanges.filter(({ ordinal }) => ordinal > 0);
-  const firstMs = work[0]?.arrivedMs ?? instance.startedMs;
-  const acquiredMs = grants[0]?.fromMs ?? firstMs;
+  const { firstMs, acquiredMs } = beginningOf(instance, work, grants);
   const releasesMs = grants.flatMap(({ releasedBy }) => releasedBy?.arrivedMs ?? []);
   const releases = releasesMs.length > 0;
   const isEndless = goesOn(instance, grants);
@@ -126,6 +124,15 @@ export function profileOf(
     housekeeping,
     blocksWhenIdle: blocksWhenIdle(all, housekeeping),
   };
+}
+
+function beginningOf(
+  { startedMs }: Instance,
+  [first]: readonly Exchange[],
+  [grant]: readonly InstanceGrant[],
+): Record<'firstMs' | 'acquiredMs', number> {
+  const firstMs = first?.arrivedMs ?? startedMs;
+  return { firstMs, acquiredMs: grant?.fromMs ?? firstMs };
 }
 
 function claimsBeforeLock(work: readonly Exchange[], [grant]: readonly InstanceGrant[]): boolean {

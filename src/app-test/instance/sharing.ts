@@ -28,11 +28,8 @@ export function reuseObstacle(file: AppFile, profile: TimingProfile): string | u
     Object.entries(file.dependencies).find(
       ([, one]) => one.type === 'process' && !('reset' in one),
     ) ?? [];
-  if (profile.keepsLock) return 'it keeps its lock.';
-  if (isLooping(file) && profile.cycle === undefined)
-    return 'no request marks the end of its work.';
-  const ofCycle = profile.cycle?.restartReason ?? profile.b?.cycle?.restartReason;
-  if (ofCycle !== undefined) return ofCycle;
+  const ofUnit = unitObstacle(file, profile);
+  if (ofUnit !== undefined) return ofUnit;
   if (restarted !== undefined) return `"${restarted}" is restarted too. Give it a "reset" command.`;
   if (startsCompanionsLate(file))
     return 'a companion that kept running could take the task of the other instance.';
@@ -42,6 +39,12 @@ export function reuseObstacle(file: AppFile, profile: TimingProfile): string | u
   if (mayResetFiles(file) && mayCheckFiles(file))
     return `a command may reset a file that an invariant reads. ${moveToPrepare}`;
   return undefined;
+}
+
+function unitObstacle(file: AppFile, { keepsLock, cycle, b }: TimingProfile): string | undefined {
+  if (keepsLock) return 'it keeps its lock.';
+  if (isLooping(file) && cycle === undefined) return 'no request marks the end of its work.';
+  return cycle?.restartReason ?? b?.cycle?.restartReason;
 }
 
 /** Why trials must run one at a time. */

@@ -58,6 +58,12 @@ function needsNewProcesses({ report, keptState }: FinishedTrial): boolean {
   return keptState === true || hasFailed;
 }
 
+/** @param mayDiffer another trial ran beside it, or its JVM had other options */
+function withSharing(report: TrialReport, mayDiffer = false): TrialReport {
+  const isShared = mayDiffer || report.instances.some(({ reused }) => reused);
+  return isShared ? { ...report, shared: true } : report;
+}
+
 /** The rank of a repetition or a confirmation. */
 const urgent = -1;
 
@@ -162,8 +168,7 @@ export class TrialRunner {
     const executed = await (sharing && jvm ? jvm.withQuickStart(pool.testbed, run) : run());
     const result = await allowingForExpiry(pool, baseline, executed);
     const report = options.timelines.limit(result.report);
-    const isReused = report.instances.some(({ reused }) => reused);
-    const isShared = isReused || (sharing && (sharing.hadCompany() || jvm !== undefined));
-    return { ...result, report: isShared === true ? { ...report, shared: true } : report };
+    const mayDiffer = sharing && (sharing.hadCompany() || jvm !== undefined);
+    return { ...result, report: withSharing(report, mayDiffer) };
   }
 }

@@ -27,8 +27,6 @@ export interface Exchange {
   ordinal: number;
   /** The service also sends it without a trigger, and its reply shows no work that a trigger made. */
   idle?: boolean;
-  /** It belongs to the start-up, the queue or another tick, and not to the unit of work. */
-  readonly isOutsideUnit?: true;
   sentMs?: number;
   repliedMs?: number;
   reply?: WireReply | undefined;
@@ -193,7 +191,6 @@ export class Trace {
       request.copyOf && this.exchanges.findLast((one) => one.request === request.copyOf);
     const isCounted = original === undefined && role === 'work';
     const isWork = isCounted && !this.startingUp && request.setup !== true;
-    const earlier = this.#bounds?.startupCounts.get(signature) ?? 0;
     const exchange = {
       original,
       instance,
@@ -204,14 +201,17 @@ export class Trace {
       arrivedMs: performance.now(),
       repetition: original?.repetition ?? count(this.#repetitions, signature, 1),
       occurrence: holdsLock && isCounted ? count(this.#occurrences, signature, 1) : 0,
-      ordinal: isWork ? earlier + count(this.#ordinals, signature, 1) : 0,
-      ...(role !== 'work' && { isOutsideUnit: true as const }),
+      ordinal: isWork ? this.#nextOrdinal(signature) : 0,
       ...(role === 'background' && { idle: true }),
     };
     this.exchanges.push(exchange);
     if (this.housekeeping.size > 0) this.#noteHousekeeping(exchange);
     this.#touch(exchange);
     return exchange;
+  }
+
+  #nextOrdinal(signature: string): number {
+    return (this.#bounds?.startupCounts.get(signature) ?? 0) + count(this.#ordinals, signature, 1);
   }
 
   #roleOf(sent: Sent): ReturnType<UnitBounds['roleOf']> {

@@ -106,7 +106,7 @@ function tableOf(key: KeyValue): DataTable & Pick<SavedKey, 'record'> {
 
 function tablesOf({ name, before, now }: KeyChange): readonly DataTable[] {
   const [old, current] = [before.map(tableOf), now.map(tableOf)];
-  return [...new Set([...old, ...current].map(({ record = '' }) => record))].flatMap((record) => {
+  return [...new Set([...old, ...current].map(({ record }) => record))].flatMap((record) => {
     const [first = [], last = []] = [old, current].map(
       (tables) => tables.find((table) => table.record === record)?.rows,
     );
