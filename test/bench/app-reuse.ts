@@ -163,8 +163,7 @@ export const appLoad: Bench = {
 
 export const appLoops: Bench = {
   name: 'app-loops',
-  about:
-    'the default test of a service with three housekeeping loops, beside the same without them',
+  about: 'the default test of a service with three background loops, beside the same without them',
   run: (options) =>
     inFolder((folder) => {
       const subject = {

@@ -5,16 +5,16 @@ import type { ChannelFacts } from '../traffic/footprints.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { type ColdBehavior, ignoredWriteMatcher } from '../reuse/kept-state.ts';
 import type { TimingProfile } from '../instance/profile.ts';
-import type { TriggeredRun } from '../traffic/housekeeping.ts';
+import type { TriggeredRun } from '../traffic/background.ts';
 import {
   doubtfulTimers,
-  findBackground,
+  findIdleRun,
   profileWith,
   triggeredRun,
-  type Background,
+  type IdleRun,
   type SurveyRun,
   confirmTimers,
-} from './background.ts';
+} from './idle-run.ts';
 import { recordOperation } from '../engine/operations.ts';
 import { workOf } from '../traffic/transactions.ts';
 import type { UsualBehavior } from '../engine/trial-executor.ts';
@@ -29,7 +29,7 @@ import { requireNoneInSequence } from './serial-violation.ts';
 import { failoverFacts } from './failover-facts.ts';
 import { limitsOf, missingTask } from './limits.ts';
 import {
-  idleSignatures,
+  backgroundSignatures,
   pointsOf,
   replyPoints,
   startupSignatures,
@@ -89,7 +89,7 @@ interface FirstRuns {
   readonly settings: ReturnType<typeof serialSettings>;
 }
 
-type Usual = Pick<Baseline, 'idle' | 'timers' | 'periodic'> & {
+type Usual = Pick<Baseline, 'background' | 'timers' | 'periodic'> & {
   readonly recurring: readonly string[] | undefined;
   /** The signatures that the handler sends as well as a timer. */
   readonly shared: readonly string[];
@@ -139,13 +139,13 @@ export class BaselineRuns {
     const both = b === undefined ? [a] : [a, b];
     const { model, sequence, slow, usual, settings } = await this.#withNewProcesses(a, b);
     const { first, instance, faultFree } = sequence;
-    const { idle, timers, recurring, periodic } = usual;
-    const cold = pointsOf([first, slow], idle, recurring, usual.shared);
-    this.#shareEvidence({ ...model, idle, background: cold.background });
+    const { background, timers, recurring, periodic } = usual;
+    const cold = pointsOf([first, slow], background, recurring, usual.shared);
+    this.#shareEvidence({ ...model, background, backgroundReads: cold.backgroundReads });
     await this.#inOtherOrders(model, faults, { faultFree, periodic }, settings.symmetric);
     const warm = await this.#warmRun();
     const optionalWrites = first.filter(ignoredWriteMatcher(model));
-    const { notCovered, ...points } = warmPoints(cold, warm, idle, optionalWrites);
+    const { notCovered, ...points } = warmPoints(cold, warm, background, optionalWrites);
 
     const { reference } = model.serialRuns.basis;
     if (faults.includes('pause')) await this.#checkPause(model, points);
@@ -153,7 +153,7 @@ export class BaselineRuns {
     const needsLock = faults.some((fault) => testTraitsOf(fault).needsLock);
     const noWork = missingWork(file, faultFree, instance, model, needsLock);
     return {
-      ...{ faults, skippedFaults, faultFree, periodic, idle, timers },
+      ...{ faults, skippedFaults, faultFree, periodic, background, timers },
       ...model,
       ...points,
       ...replyPoints(first, instance),
@@ -203,27 +203,27 @@ export class BaselineRuns {
   async #withNewProcesses(a: SurveyRun, b: SurveyRun | undefined): Promise<FirstRuns> {
     const both = b === undefined ? [a] : [a, b];
     const scope = joinScopes(both.map((one) => one.scope));
-    const background = (a.background ??= await findBackground(this.#testbed, a, scope));
+    const idleRun = (a.idleRun ??= await findIdleRun(this.#testbed, a, scope));
     const lock = {
       scope,
       lockNames: [...new Set(both.flatMap((one) => one.lockNames))],
       profile: {
-        ...profileWith(background, a),
-        ...(b && { b: await this.#profileOf('B', b, background, []) }),
+        ...profileWith(idleRun, a),
+        ...(b && { b: await this.#profileOf('B', b, idleRun, []) }),
       },
     };
     const settings = serialSettings(this.#testbed.file, lock, both);
     const early = { ...lock, serialRuns: new SerialRuns(this.#testbed, settings) };
-    this.#shareEvidence({ ...early, idle: new Set(), background: new Map() });
+    this.#shareEvidence({ ...early, background: new Set(), backgroundReads: new Map() });
     if (!this.#pool.isOnProbation)
       this.#runs.further.secondStart = await chooseSecondStart(
         this.#testbed,
         lock.profile,
         both,
-        background.recurring,
+        idleRun.recurring,
       );
     const sequence = await requireCycle(this.#testbed, a, this.#runs.inSequence(early, 'A'));
-    const profile = await this.#profileOf('A', a, background, [triggeredRun(sequence.instance)]);
+    const profile = await this.#profileOf('A', a, idleRun, [triggeredRun(sequence.instance)]);
     const model = { ...early, profile: { ...lock.profile, ...profile } };
     // Only the first pair of an operation needs the slow run.
     if (a.studied !== undefined) this.#addColdRun('A', a, model);
@@ -234,7 +234,7 @@ export class BaselineRuns {
         : this.#runs.slowRun(model, a.section);
     const { slow } = (a.studied ??= { profile, slow: await slowRun() });
     if (b !== undefined) this.#addColdRun('B', b, model);
-    const usual = await this.#compareRuns(model, { ...a, profile }, sequence, slow, background);
+    const usual = await this.#compareRuns(model, { ...a, profile }, sequence, slow, idleRun);
     return { model, sequence, slow, usual, settings };
   }
 
@@ -242,14 +242,14 @@ export class BaselineRuns {
   async #profileOf(
     name: InstanceName,
     first: SurveyRun,
-    background: Background,
+    idleRun: IdleRun,
     runs: readonly TriggeredRun[],
   ): Promise<TimingProfile> {
     if (first.studied !== undefined) return first.studied.profile;
-    const doubtful = doubtfulTimers(background, first, runs);
+    const doubtful = doubtfulTimers(idleRun, first, runs);
     if (doubtful.length > 0 && this.#testbed.file.app.replicas === 1) await this.#pool.clear();
     const timers = await confirmTimers(this.#testbed, name, first, doubtful);
-    return profileWith(background, first, runs, timers);
+    return profileWith(idleRun, first, runs, timers);
   }
 
   #addColdRun(name: InstanceName, { instance, result }: SurveyRun, model: SerialModel): void {
@@ -284,20 +284,20 @@ export class BaselineRuns {
     { profile, section, scope }: SurveyRun,
     { first, second, faultFree, violations }: Sequence,
     slow: readonly Exchange[],
-    { untriggered, housekeeping, recurring: timers }: Background,
+    { untriggered, background: possible, recurring: timers }: IdleRun,
   ): Promise<Usual> {
     const loops = unitTraitsOf(this.#testbed.file).isUnprompted;
     const foundNoWork = loops && profile.takesLock && !second.some((one) => one.lockEffect);
     const workless = foundNoWork ? second : profile.consumesQueue === true ? untriggered : [];
-    const idle = new Set([
-      ...idleSignatures(workless, [...first, ...slow]),
+    const background = new Set([
+      ...backgroundSignatures(workless, [...first, ...slow]),
       ...startupSignatures(loops ? [] : workless, [...first, ...slow]),
-      ...(profile.housekeeping?.keys() ?? []),
+      ...(profile.background?.keys() ?? []),
     ]);
     // A timer may fire in the first run only, which is the slowest.
     const work = section.filter(
       ({ signature, renewing }) =>
-        !renewing && !idle.has(signature) && !profile.renewals.includes(signature),
+        !renewing && !background.has(signature) && !profile.renewals.includes(signature),
     );
     requireRepeatable(work, [...first, ...slow], scope);
     await requireNoneInSequence(this.#pool, model, 'A', violations);
@@ -305,8 +305,8 @@ export class BaselineRuns {
     const periodic = this.#testbed.file.invariants.flatMap(({ 'at-most-once': spec }) =>
       spec !== undefined && requireDetectable(spec, faultFree, slow, recurring) ? spec.name : [],
     );
-    const shared = [...timers].filter((one) => housekeeping?.has(one) && !idle.has(one));
-    return { idle, timers, recurring, periodic, shared };
+    const shared = [...timers].filter((one) => possible?.has(one) && !background.has(one));
+    return { background, timers, recurring, periodic, shared };
   }
 
   #facts(): Pick<

@@ -15,7 +15,7 @@ import type { WarmUp } from './warm-up.ts';
 import { signaturesOf } from '../traffic/trace.ts';
 import { mayCheckFiles, wantsReuse } from '../instance/sharing.ts';
 import { contestedObjects } from '../traffic/footprints.ts';
-import { housekeepingMatcher } from '../traffic/housekeeping.ts';
+import { backgroundMatcher } from '../traffic/background.ts';
 import { workOf } from '../traffic/transactions.ts';
 import { readChannels } from './channel-facts.ts';
 import { admitsSecond } from './left-lock.ts';
@@ -203,8 +203,8 @@ export async function chooseSecondStart(
   const startup = warmUps.flatMap((one) => one.startup);
   const work = warmUps.flatMap(({ instance }) => {
     const { exchanges } = instance.gate.trace;
-    const isIdle = housekeepingMatcher(exchanges, profile.housekeeping);
-    return workOf(exchanges).filter((one) => !isIdle(one));
+    const isBackground = backgroundMatcher(exchanges, profile.background);
+    return workOf(exchanges).filter((one) => !isBackground(one));
   });
   const loads = startup.filter(
     ({ request, signature }) => request.effect === 'read' && !recurring.has(signature),

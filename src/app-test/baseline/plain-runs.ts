@@ -146,9 +146,9 @@ export class PlainRuns {
     delayMs?: (exchange: Exchange) => number,
   ): Promise<readonly [Instance, ObservedRun]> {
     const instance = await startWatched(executor, name, { delayMs, untriggered: true });
-    const { housekeeping, triggerWaits, takesLock } = profileFor(model.profile, name);
-    if (housekeeping?.size && triggerWaits && !instance.isReused)
-      await untilSettled(executor, instance, [...housekeeping.keys()]);
+    const { background, triggerWaits, takesLock } = profileFor(model.profile, name);
+    if (background?.size && triggerWaits && !instance.isReused)
+      await untilSettled(executor, instance, [...background.keys()]);
     instance.allowTrigger();
     const { file, env } = this.#testbed;
     // The warm-up may have missed a brief connection.

@@ -14,19 +14,19 @@ export const maxSimilarNotes = 3;
 
 export interface Points extends Pick<ProgramFacts, 'points' | 'anyPoints' | 'stable'> {
   /**
-   * Session setup, idle requests, background traffic, and reads that only a new process sends. They are tested only if
+   * Session setup, background traffic, and reads that only a new process sends. They are tested only if
    * `--only` names them.
    */
   readonly otherPoints: readonly PausePoint[];
   /** Reads that follow a timer: their descriptions, by signature. */
-  readonly background: ReadonlyMap<string, string>;
+  readonly backgroundReads: ReadonlyMap<string, string>;
 }
 
 /**
  * The requests to the lock service that a queue or a scheduler sends whether or not there is work.
  * @param workless the requests of an instance that had none
  */
-export function idleSignatures(
+export function backgroundSignatures(
   workless: readonly Exchange[],
   working: readonly Exchange[],
 ): readonly string[] {
@@ -57,7 +57,7 @@ export function startupSignatures(
  */
 export function pointsOf(
   runs: readonly (readonly Exchange[])[],
-  idle: ReadonlySet<string>,
+  background: ReadonlySet<string>,
   recurring: readonly string[] = [],
   shared: readonly string[] = [],
 ): Points & { readonly notCovered: readonly string[] } {
@@ -67,12 +67,14 @@ export function pointsOf(
       shared,
     );
   const [underLock, anywhere] = [select(pointOf), select(anyPointOf)];
-  const work = new Set(signaturesOf(runs.flat(), (one) => one.ordinal && !idle.has(one.signature)));
+  const work = new Set(
+    signaturesOf(runs.flat(), (one) => one.ordinal && !background.has(one.signature)),
+  );
   const isWork = (point: PausePoint): boolean => work.has(signatureOf(point));
   const isTested = (point: PausePoint): boolean =>
-    isWork(point) && !underLock.background.has(signatureOf(point));
+    isWork(point) && !underLock.backgroundReads.has(signatureOf(point));
   const workIds = new Set(runs.flatMap(workOf).map((one) => anyPointOf(one).id));
-  const background = new Map([...underLock.background, ...anywhere.background]);
+  const backgroundReads = new Map([...underLock.backgroundReads, ...anywhere.backgroundReads]);
   const repeated = [...new Map([...anywhere.skipped, ...underLock.skipped])].flatMap(
     ([signature, note]) => (work.has(signature) ? note : []),
   );
@@ -88,7 +90,7 @@ export function pointsOf(
     stable: [...underLock.stable, ...anywhere.stable].filter(
       (point) => point.occurrence <= 2 || !recurring.includes(signatureOf(point)),
     ),
-    background,
+    backgroundReads,
     notCovered:
       repeated.length > maxSimilarNotes
         ? [
@@ -102,11 +104,11 @@ export function pointsOf(
 export function warmPoints(
   cold: ReturnType<typeof pointsOf>,
   warm: readonly Exchange[] | undefined,
-  idle: ReadonlySet<string>,
+  background: ReadonlySet<string>,
   optionalWrites: readonly Exchange[],
 ): ReturnType<typeof pointsOf> {
   if (warm === undefined) return cold;
-  const own = pointsOf([warm], idle);
+  const own = pointsOf([warm], background);
   const sent = [...warm.map(pointOf), ...warm.map(anyPointOf)];
   const isSaved = (point: PausePoint): boolean =>
     (!point.writes || optionalWrites.some(({ signature }) => signature === signatureOf(point))) &&

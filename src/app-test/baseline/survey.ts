@@ -9,8 +9,8 @@ import type { AppFile } from '../file/read.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { workOf } from '../traffic/transactions.ts';
-import { findBackground, profileWith, type SurveyRun, type Background } from './background.ts';
-import { withoutTimers } from '../traffic/housekeeping.ts';
+import { findIdleRun, profileWith, type SurveyRun, type IdleRun } from './idle-run.ts';
+import { withoutTimers } from '../traffic/background.ts';
 import { warmUp } from './warm-up.ts';
 import { getOrInsert } from '../../domain/get-or-insert.ts';
 
@@ -54,7 +54,7 @@ export class Survey {
   readonly testbed: Testbed;
   /** A run that has failed is not repeated either. */
   readonly #runs = new Map<string, Promise<SurveyedOperation>>();
-  readonly #backgrounds: Background[] = [];
+  readonly #idleRuns: IdleRun[] = [];
   /** The service has sent nothing on its own, so no poll can pick up work long after an answer. */
   #isPassive = false;
 
@@ -84,14 +84,14 @@ export class Survey {
     const isUnprompted = ({ arrivedMs, request }: Exchange): boolean =>
       arrivedMs > (triggered?.atMs ?? 0) || request.blocking === true;
     this.#isPassive =
-      (this.#isPassive || this.#backgrounds.length === 0) &&
+      (this.#isPassive || this.#idleRuns.length === 0) &&
       testbed.file.app.companions === undefined &&
       !exchanges.some(isUnprompted);
-    const earlier = isOtherProgram(file.app) ? [] : this.#backgrounds;
-    const background = await findBackground(testbed, run, run.scope, earlier);
-    this.#backgrounds.push(background);
-    const { housekeeping = new Map() } = profileWith(background, run, []);
-    const work = withoutTimers(workOf(exchanges), background.recurring, housekeeping);
-    return { ...operation, run: { ...run, background }, work };
+    const earlier = isOtherProgram(file.app) ? [] : this.#idleRuns;
+    const idleRun = await findIdleRun(testbed, run, run.scope, earlier);
+    this.#idleRuns.push(idleRun);
+    const { background = new Map() } = profileWith(idleRun, run, []);
+    const work = withoutTimers(workOf(exchanges), idleRun.recurring, background);
+    return { ...operation, run: { ...run, idleRun }, work };
   }
 }

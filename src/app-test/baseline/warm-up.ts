@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { resultText } from '../instance/actions.ts';
 import type { RunData } from '../engine/serial-runs.ts';
 import { wantsReuse } from '../instance/sharing.ts';
-import { housekeepingIn } from '../traffic/housekeeping.ts';
+import { backgroundIn } from '../traffic/background.ts';
 import { drainMs, firstDrainMs, lateTimerMs } from '../testbed/timing.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import { ConnectionSampler } from '../../platform/processes/connections.ts';
@@ -213,8 +213,8 @@ async function begin(
       temporary.some((one) => one === services.get(channel) && one.data?.read));
   const isUnchanged =
     Boolean(before) && startup.every(isVisible) && isDeepStrictEqual(before, after);
-  // Until the housekeeping is known, no repetition of a request without effect prolongs the run.
-  instance.onAnswer = () => (trace.housekeeping = housekeepingIn(trace.exchanges));
+  // Until the background traffic is known, no repetition of a request without effect prolongs the run.
+  instance.onAnswer = () => (trace.background = backgroundIn(trace.exchanges));
   instance.allowTrigger();
   return { instance, startup, startupLeavesData: !isUnchanged };
 }

@@ -95,7 +95,8 @@ export class Completion {
   /** Whether a timer has just sent a write. Its reply may be all that keeps the instance from having finished. */
   awaitsTimer(instance: Instance): boolean {
     return pendingWrites(instance).some(
-      ({ idle, arrivedMs }) => idle === true && !this.#wakeups.hasPassed(arrivedMs, idleMs),
+      ({ isBackground, arrivedMs }) =>
+        isBackground === true && !this.#wakeups.hasPassed(arrivedMs, idleMs),
     );
   }
 }

@@ -124,8 +124,8 @@ function failedAt(trial: TrialExecutor, { actor, arrivedMs }: Exchange): boolean
 function hasLapsed(trial: TrialExecutor, name: InstanceName): boolean {
   const work = trial
     .exchangesOf(name)
-    .filter((one) => one.ordinal > 0 && one.idle !== true)
-    .filter((one) => !trial.baseline.background.has(one.signature));
+    .filter((one) => one.ordinal > 0 && one.isBackground !== true)
+    .filter((one) => !trial.baseline.backgroundReads.has(one.signature));
   return trial.tracker
     .grantsToActor(name)
     .filter(({ releasedBy, taken }) => releasedBy === undefined && taken === undefined)
@@ -160,7 +160,7 @@ export function hasTimedOut(trial: TrialExecutor, name: InstanceName, hold: Held
   const isInTask =
     !profileFor(trial.baseline.profile, name).triggerWaits &&
     sent.some(
-      (one) => takesTask(one, gate.trace.housekeeping) && (one.repliedMs ?? Infinity) < fromMs,
+      (one) => takesTask(one, gate.trace.background) && (one.repliedMs ?? Infinity) < fromMs,
     );
   const { ok, atMs: answeredMs } = triggers.get(name) ?? { ok: false, atMs: 0 };
   const endsMs = [...movesMs, closedMs, isInTask && ok ? 0 : answeredMs, program.endedMs ?? 0];

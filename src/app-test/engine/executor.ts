@@ -273,7 +273,7 @@ export class Executor {
     const { store, leaseChannel: channel = lockChannel } = this.testbed;
     const usual = this.#profile && profileFor(this.#profile, name);
     const gate = new InstanceGate(name, this.tracker, { channel, tables: store.tables, usual });
-    if (usual?.housekeeping !== undefined) gate.trace.housekeeping = usual.housekeeping;
+    if (usual?.background !== undefined) gate.trace.background = usual.background;
     const { traces } = this.completion.watch;
     traces.push(gate.trace);
     // The first run is not judged.

@@ -40,7 +40,8 @@ export function guardedSignatures(
   model: LockModel,
 ): ReadonlySet<string> {
   const work = exchanges.filter(
-    (one) => one.ordinal > 0 && !one.idle && !isTransactionControl(one) && isData(one, model),
+    (one) =>
+      one.ordinal > 0 && !one.isBackground && !isTransactionControl(one) && isData(one, model),
   );
   const outside = new Set(signaturesOf(work, ({ occurrence }) => occurrence === 0));
   return new Set(signaturesOf(work, ({ signature }) => !outside.has(signature)));

@@ -122,7 +122,7 @@ function writesOf(
       objects: objectsOf(exchange),
       role: roleOf(exchange, model, arrivedMs < askedMs),
       afterAnswer: arrivedMs > answeredMs,
-      recurs: exchange.idle ?? routine?.recurring.includes(signature),
+      recurs: exchange.isBackground ?? routine?.recurring.includes(signature),
     } as const;
     const id = JSON.stringify(write);
     const earlier = { count: 0, ...writes.get(id) };

@@ -215,7 +215,7 @@ function recorded(trial: TrialExecutor, exchange: Exchange): RecordedRequest {
     inTransaction: reply?.uncommitted,
     busyLock: busyRecord && trial.testbed.store.nameOf(busyRecord),
     contests: trial.contests(exchange),
-    idle: trial.baseline.idle.has(signature),
+    idle: trial.baseline.background.has(signature),
     awaitsReplicas: request.awaitsReplicas,
     usesNoData: request.usesNoData,
   };
@@ -253,7 +253,7 @@ function effectMs(exchange: Exchange): number {
 function roleOf(trial: TrialExecutor, exchange: Exchange): RequestRole {
   const { ordinal, signature } = exchange;
   if (ordinal === 0) return 'setup';
-  if (trial.baseline.background.has(signature)) return 'timer';
+  if (trial.baseline.backgroundReads.has(signature)) return 'timer';
   if (isTransactionControl(exchange)) return 'transaction';
   return isData(exchange, trial.baseline) ? 'data' : 'lock';
 }

@@ -26,12 +26,12 @@ import type { HeldMessage } from '../instance/held-message.ts';
 /** What the engine needs from the runs without a fault. */
 export interface UsualBehavior extends ProgramFacts, UsualRequests {
   readonly scope: LockScope;
-  /** The signatures of what a service sends even without work: its start-up, polls and heartbeats. */
-  readonly idle: ReadonlySet<string>;
-  /** Those of them that recur. */
+  /** The signatures of background traffic, which a service sends even without work: start-up, polls and heartbeats. */
+  readonly background: ReadonlySet<string>;
+  /** The signatures of the background traffic that recurs. */
   readonly timers: ReadonlySet<string>;
   /** Reads that follow a timer: their descriptions, by signature. */
-  readonly background: ReadonlyMap<string, string>;
+  readonly backgroundReads: ReadonlyMap<string, string>;
   readonly serialRuns: SerialRuns;
 }
 
@@ -153,8 +153,10 @@ export class TrialExecutor extends Executor {
 
   /** The program polls without work, or its requests do not name the record that they take. */
   get isQueue(): boolean {
-    const { idle, scope } = this.baseline;
-    return idle.size > 0 || scope.undeclared === true || this.testbed.store.tables !== undefined;
+    const { background, scope } = this.baseline;
+    return (
+      background.size > 0 || scope.undeclared === true || this.testbed.store.tables !== undefined
+    );
   }
 
   /** The text of a cell of this trial or of a serial run, without credentials. */

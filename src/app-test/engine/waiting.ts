@@ -118,7 +118,7 @@ function latestAttempts(trial: TrialExecutor, name: InstanceName): readonly Exch
     const isAttempt = one.busyRecord !== undefined || acquires.includes(one.signature);
     if (one.lockEffect !== undefined) break;
     // Some libraries send a release after every failed attempt, and a worker goes on polling.
-    if (releases.includes(one.signature) || trial.baseline.idle.has(one.signature)) continue;
+    if (releases.includes(one.signature) || trial.baseline.background.has(one.signature)) continue;
     if (isAttempt) attempts.push(one);
     else if (!reachedLockServer(one) || isData(one, trial.baseline)) break;
     if (attempts.length > attemptsOfWaiter) break;
@@ -163,7 +163,7 @@ function isPolling(trial: TrialExecutor, name: InstanceName): boolean {
   const { requests } = profileFor(trial.baseline.profile, name);
   // The timers of a holder fire beside its work, above all just after a long delay.
   const isTimer = ({ signature }: Exchange): boolean =>
-    trial.baseline.idle.has(signature) && trial.tracker.heldBy(name).length > 0;
+    trial.baseline.background.has(signature) && trial.tracker.heldBy(name).length > 0;
   const latest = possibleRetries(latestWork(trial, name).filter((one) => !isTimer(one)));
   // The ordinals of a second trigger to one process include the requests of the first.
   const own = trial.exchangesOf(name).filter(({ ordinal }) => ordinal > 0);
@@ -180,12 +180,12 @@ function isPolling(trial: TrialExecutor, name: InstanceName): boolean {
 
 /** Its latest requests, newest first, without those of its timers. */
 function latestWork(trial: TrialExecutor, name: InstanceName): readonly Exchange[] {
-  const { background } = trial.baseline;
+  const { backgroundReads } = trial.baseline;
   return trial
     .exchangesOf(name)
     .slice(-200)
-    .filter((one) => one.ordinal > 0 && one.sentMs !== undefined && one.idle !== true)
-    .filter((one) => one.lockEffect !== 'renew' && !background.has(one.signature))
+    .filter((one) => one.ordinal > 0 && one.sentMs !== undefined && one.isBackground !== true)
+    .filter((one) => one.lockEffect !== 'renew' && !backgroundReads.has(one.signature))
     .reverse();
 }
 

@@ -29,7 +29,7 @@ export async function performAside(
   const { testbed, variables, program } = process;
   const { timeout } = testbed.file.app;
   const signal = AbortSignal.any([testbed.signal, timeoutSignal(timeout * steps.length)]);
-  const trace = Object.assign(new Trace(), { housekeeping: gate.trace.housekeeping });
+  const trace = Object.assign(new Trace(), { background: gate.trace.background });
   gate.aside = trace;
   try {
     const result = await caller.perform({ ...testbed, signal }, steps, variables);

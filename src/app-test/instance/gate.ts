@@ -153,9 +153,9 @@ export class InstanceGate extends EventEmitter<GateEvents> {
 
   /** Whether a blocking read from before the hold may yet take a task, and will soon time out. */
   get awaitsTimeout(): boolean {
-    const { inFlight, housekeeping } = this.trace;
+    const { inFlight, background } = this.trace;
     return [...inFlight].some(
-      ({ request, signature }) => request.blocking === true && housekeeping.get(signature)?.size,
+      ({ request, signature }) => request.blocking === true && background.get(signature)?.size,
     );
   }
 
@@ -336,7 +336,7 @@ export class InstanceGate extends EventEmitter<GateEvents> {
 
   #isSuspended(exchange: Exchange): boolean {
     // A held worker must not take the task of the other instance.
-    const asksForTask = exchange.idle === true && exchange.request.blocking === true;
+    const asksForTask = exchange.isBackground === true && exchange.request.blocking === true;
     if (asksForTask && this.isHolding && this.actor === this.#name) return true;
     if (this.#suspension !== 'work') return this.#suspension !== undefined;
     if (this.#heartbeats.has(exchange.signature)) return false;

@@ -5,13 +5,13 @@ import type { InstanceGrant } from '../lock/grant.ts';
 import type { TaskCycle, TickCycle } from './cycle.ts';
 import type { Instance } from './instance.ts';
 import { routineOf, type Routine } from './routine.ts';
-import { housekeepingMatcher, isQueued } from '../traffic/housekeeping.ts';
+import { backgroundMatcher, isQueued } from '../traffic/background.ts';
 import {
   takesTask,
   isNovel,
   longestGapMs,
   type Exchange,
-  type Housekeeping,
+  type BackgroundTraffic,
   signaturesOf,
 } from '../traffic/trace.ts';
 import { idleMs } from '../testbed/timing.ts';
@@ -57,7 +57,7 @@ export interface TimingProfile {
   /** Its trigger does not wait, and it polls a server, where the trigger may leave a task for any instance. */
   readonly consumesQueue?: boolean;
   /** Set for a service with a trigger. */
-  readonly housekeeping?: Housekeeping | undefined;
+  readonly background?: BackgroundTraffic | undefined;
   /** It sends a blocking read only when it has finished a task. */
   readonly blocksWhenIdle?: boolean;
   /** Set for a service without a trigger that releases no lock. */
@@ -80,11 +80,11 @@ export function profileFor(profile: TimingProfile, name: InstanceName): TimingPr
 export function profileOf(
   instance: Instance,
   grants: readonly InstanceGrant[],
-  housekeeping?: Housekeeping,
+  background?: BackgroundTraffic,
   all: readonly Exchange[] = instance.gate.trace.exchanges,
 ): TimingProfile {
-  const isIdle = housekeepingMatcher(all, housekeeping);
-  const exchanges = all.filter((one) => one.lockEffect !== undefined || !isIdle(one));
+  const isBackground = backgroundMatcher(all, background);
+  const exchanges = all.filter((one) => one.lockEffect !== undefined || !isBackground(one));
   const work = exchanges.filter(({ ordinal }) => ordinal > 0);
   const { firstMs, acquiredMs } = beginningOf(instance, work, grants);
   const releasesMs = grants.flatMap(({ releasedBy }) => releasedBy?.arrivedMs ?? []);
@@ -100,7 +100,7 @@ export function profileOf(
   const effectsMs = novel
     .filter(({ request }) => request.effect === 'write' || request.http !== undefined)
     .map(({ arrivedMs }) => arrivedMs);
-  const isWorker = isQueued({ exchanges: all, hasNoAddress: instance.hasNoAddress }, housekeeping);
+  const isWorker = isQueued({ exchanges: all, hasNoAddress: instance.hasNoAddress }, background);
   const answeredMs = instance.triggered?.atMs ?? 0;
   const doneMs = Math.max(Math.min(...releasesMs), answeredMs);
   return {
@@ -121,8 +121,8 @@ export function profileOf(
     triggerWaits: !isWorker && answeredMs > (releases ? Math.max(...releasesMs) : lastMs),
     routine: isEndless ? routineOf(work, acquiredMs) : undefined,
     requests: new Map(work.map(({ signature, ordinal }) => [signature, ordinal])),
-    housekeeping,
-    blocksWhenIdle: blocksWhenIdle(all, housekeeping),
+    background,
+    blocksWhenIdle: blocksWhenIdle(all, background),
   };
 }
 
@@ -152,15 +152,15 @@ function lateRequestIn(
   return last && afterMs > idleMs ? { text: last.request.text, afterMs } : undefined;
 }
 
-function blocksWhenIdle(exchanges: readonly Exchange[], housekeeping?: Housekeeping): boolean {
-  if (housekeeping === undefined) return false;
-  const isIdle = housekeepingMatcher(exchanges, housekeeping);
-  const taken = exchanges.findIndex((one) => takesTask(one, housekeeping));
+function blocksWhenIdle(exchanges: readonly Exchange[], background?: BackgroundTraffic): boolean {
+  if (background === undefined) return false;
+  const isBackground = backgroundMatcher(exchanges, background);
+  const taken = exchanges.findIndex((one) => takesTask(one, background));
   const next = exchanges.findIndex(({ request }, at) => at > taken && request.blocking === true);
   return (
     taken !== -1 &&
     next !== -1 &&
-    exchanges.slice(next).every((one) => one.ordinal === 0 || isIdle(one))
+    exchanges.slice(next).every((one) => one.ordinal === 0 || isBackground(one))
   );
 }
 

@@ -88,7 +88,7 @@ export interface RecordedRequest {
   readonly busyLock?: string | undefined;
   /** It names the record of a lock that A held when the fault began, or a lease table. */
   readonly contests?: boolean;
-  /** An instance without work sends it too. */
+  /** The request is background traffic: an instance without work sends it too. */
   readonly idle?: boolean;
   readonly awaitsReplicas?: boolean | undefined;
   /** It neither reads nor changes stored data, although it may publish a message. */

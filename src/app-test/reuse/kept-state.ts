@@ -28,7 +28,7 @@ export interface ColdRun {
 
 /** What a process that has run before is compared with. */
 export interface ColdBehavior
-  extends LockModel, Pick<UsualBehavior, 'idle' | 'background' | 'serialRuns'> {
+  extends LockModel, Pick<UsualBehavior, 'background' | 'backgroundReads' | 'serialRuns'> {
   readonly coldRuns: Readonly<Record<InstanceName, readonly ColdRun[]>>;
   /** The runs in which a new process began when the other instance had done its work. */
   readonly coldSeconds: Readonly<Record<InstanceName, readonly ColdRun[]>>;
@@ -43,13 +43,13 @@ export interface ColdBehavior
 /** Without the requests of timers. */
 function stepsOf(
   exchanges: readonly Exchange[],
-  { background, idle, profile }: ColdBehavior,
+  { backgroundReads, background, profile }: ColdBehavior,
 ): readonly Exchange[] {
   return workOf(exchanges).filter(
     ({ signature, lockEffect }) =>
       lockEffect !== 'renew' &&
+      !backgroundReads.has(signature) &&
       !background.has(signature) &&
-      !idle.has(signature) &&
       !profile.renewals.includes(signature),
   );
 }
@@ -201,7 +201,7 @@ function changedDataMatcher(cold: ColdBehavior): (exchange: Exchange) => boolean
     ) === true;
 }
 
-/** Whether only the start-up and the housekeeping write a table, as they do a list of workers. */
+/** Whether only the start-up and the background traffic write a table, as they do a list of workers. */
 function startupDataMatcher(cold: ColdBehavior): (table: TableName) => boolean {
   const ofWork = namesWrittenBy(allWork(cold));
   const ofAll = namesWrittenBy(cold.coldRuns.A.flatMap(({ exchanges }) => exchanges));
@@ -264,14 +264,21 @@ export function hasKeptState({ instances, events }: TrialExecutor, cold: ColdBeh
   if (reused.length === 0) return false;
   const work = cold.coldRuns.A.flatMap(({ exchanges }) => workOf(exchanges));
   const writes = new Set(signaturesOf(work, isDataWrite));
-  const isLate = ({ signature, ordinal, original, reply, occurrence, idle }: Exchange): boolean =>
+  const isLate = ({
+    signature,
+    ordinal,
+    original,
+    reply,
+    occurrence,
+    isBackground,
+  }: Exchange): boolean =>
     ordinal === 0 &&
-    idle !== true &&
+    isBackground !== true &&
     occurrence === 0 &&
     !original &&
     reply?.status === 'accepted' &&
     writes.has(signature) &&
-    !cold.idle.has(signature);
+    !cold.background.has(signature);
   if (reused.some(({ gate }) => gate.trace.exchanges.some(isLate))) return true;
   const [a] = instances;
   if (a?.isReused !== true) return false;

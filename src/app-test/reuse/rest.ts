@@ -34,7 +34,7 @@ export function onlyBlocks(instance: Instance): boolean {
 }
 
 /**
- * Lets the housekeeping of an instance finish its current requests, and holds the later ones.
+ * Lets the background traffic of an instance finish its current requests, and holds the later ones.
  * @returns why it is not at rest, completing "a process that had run before"
  */
 export async function bringToRest(
@@ -42,7 +42,7 @@ export async function bringToRest(
   executor: Executor,
 ): Promise<string | undefined> {
   const { gate, process } = instance;
-  if (gate.trace.housekeeping.size > 0 || executor.completion.traits.isUnprompted)
+  if (gate.trace.background.size > 0 || executor.completion.traits.isUnprompted)
     await executor.waitFor(() => onlyBlocks(instance), reactionMs);
   process.gates.detach();
   await executor.waitFor(() => !gate.awaitsTimeout, idleMs);

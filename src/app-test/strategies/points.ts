@@ -8,7 +8,7 @@ export interface PointSelection {
   /** The points that every run reached alike. A trial must reach them too. */
   readonly stable: readonly PausePoint[];
   /** Descriptions by signature. */
-  readonly background: ReadonlyMap<string, string>;
+  readonly backgroundReads: ReadonlyMap<string, string>;
   /** The occurrences of those requests. Earlier versions took some reads for writes, and gave them trials. */
   readonly backgroundPoints: readonly PausePoint[];
   /** A note for each request of which some occurrences are left out, by signature. */
@@ -35,7 +35,7 @@ export function selectPoints(
   );
   const points = new Map<string, PausePoint>();
   const stable: PausePoint[] = [];
-  const background = new Map<string, string>();
+  const backgroundReads = new Map<string, string>();
   const skipped = new Map<string, string>();
   const mayBeTimer = (point: PausePoint): boolean =>
     !point.writes && !shared.includes(signatureOf(point));
@@ -49,7 +49,7 @@ export function selectPoints(
     const [min, max] = [Math.min(...perRun), Math.max(...perRun)];
     const kept = lockEffect === 'renew' ? [1] : [1, Math.min(2, min), min];
     if (min < max && max > 1 && mayBeTimer(point))
-      background.set(signature, `${point.channel} ${request}`);
+      backgroundReads.set(signature, `${point.channel} ${request}`);
     else if (!kept.includes(occurrence)) {
       const tested = [...new Set(kept)]
         .filter(Boolean)
@@ -64,8 +64,8 @@ export function selectPoints(
       if (min === max && !dependsOnTime(point)) stable.push(point);
     }
   }
-  const backgroundPoints = sections.flat().filter((one) => background.has(signatureOf(one)));
-  return { points: [...points.values()], stable, background, backgroundPoints, skipped };
+  const backgroundPoints = sections.flat().filter((one) => backgroundReads.has(signatureOf(one)));
+  return { points: [...points.values()], stable, backgroundReads, backgroundPoints, skipped };
 }
 
 export function isSamePoint(a: PausePoint, b: PausePoint): boolean {

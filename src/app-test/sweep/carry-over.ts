@@ -1,6 +1,6 @@
 /** Passes the processes of one pair of operations on to the next, which saves three starts for each pair. */
 import { type Baseline, BaselineRuns } from '../baseline/baseline.ts';
-import { profileWith, type SurveyRun } from '../baseline/background.ts';
+import { profileWith, type SurveyRun } from '../baseline/idle-run.ts';
 import { isOtherProgram } from '../file/schema.ts';
 import { leavesStartupData } from '../instance/sharing.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
@@ -62,7 +62,7 @@ function canCarryOver(part: TestPart): boolean {
   const isPlain =
     (app.after ?? app.companions) === undefined && app.replicas > 1 && !isOtherProgram(app);
   const isQuiet = (one: SurveyRun): boolean => {
-    const profile = one.background && profileWith(one.background, one, []);
+    const profile = one.idleRun && profileWith(one.idleRun, one, []);
     return profile !== undefined && profile.consumesQueue !== true && !leavesStartupData(profile);
   };
   return part.surveyed !== undefined && isPlain && operationsOf(part).every(isQuiet);

@@ -98,7 +98,7 @@ function unreachedWrites(
   const tried = new Set([...points, ...targets].map(signatureOf));
   const writes = baseline.work
     .filter((one) => one.request.effect === 'write' && !isTransactionControl(one))
-    .filter(({ signature }) => !tried.has(signature) && !baseline.idle.has(signature))
+    .filter(({ signature }) => !tried.has(signature) && !baseline.background.has(signature))
     .map((one) => `${channelText({ channel: labelOf(one) })} ${shortRequest(one.request.text)}`);
   const texts = [...new Set(writes)];
   return texts.length > maxSimilarNotes

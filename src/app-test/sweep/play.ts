@@ -67,12 +67,12 @@ function interferenceIn(
   { outcome }: StrategyResult,
 ): StrategyResult | undefined {
   const { instances, exchanges: requests, events } = trial;
-  const { leaderWork, faultFree, idle, profile } = trial.baseline;
+  const { leaderWork, faultFree, background, profile } = trial.baseline;
   const steps = faultFree.filter(
-    (one) => one.ordinal > 0 && !one.lockEffect && !idle.has(one.signature),
+    (one) => one.ordinal > 0 && !one.lockEffect && !background.has(one.signature),
   );
   const stopped = instances.find(({ gate }) =>
-    gate.parkedRequests.holdsUp(steps, [...idle, ...profile.acquires]),
+    gate.parkedRequests.holdsUp(steps, [...background, ...profile.acquires]),
   );
   if (stopped !== undefined) {
     const note = `fencepost stopped the loop of ${stopped.name} on a connection that its other work was using`;

@@ -184,7 +184,9 @@ function scopeOf(
       ...new Map(baselines.flatMap(({ points }) => points).map((one) => [one.id, one])).values(),
     ],
     planned: baselines.flatMap((baseline) => planTrials(baseline.faults, baseline)),
-    background: [...new Set(baselines.flatMap(({ background }) => [...background.values()]))],
+    background: [
+      ...new Set(baselines.flatMap(({ backgroundReads }) => [...backgroundReads.values()])),
+    ],
   };
 }
 

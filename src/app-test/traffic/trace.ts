@@ -26,7 +26,7 @@ export interface Exchange {
   /** Counted from 1 since the start or the trigger. It is 0 for start-up and session setup. */
   ordinal: number;
   /** The service also sends it without a trigger, and its reply shows no work that a trigger made. */
-  idle?: boolean;
+  isBackground?: boolean;
   sentMs?: number;
   repliedMs?: number;
   reply?: WireReply | undefined;
@@ -56,7 +56,7 @@ export interface Exchange {
 }
 
 /** What a service sends without a trigger: the replies that it then gets, by signature. */
-export type Housekeeping = ReadonlyMap<string, ReadonlySet<string>>;
+export type BackgroundTraffic = ReadonlyMap<string, ReadonlySet<string>>;
 
 export type Sent = Pick<Exchange, 'channel' | 'request' | 'signature'>;
 
@@ -151,7 +151,7 @@ export function signatureOf({ id }: PausePoint): string {
 export class Trace {
   /** The service has not begun its unit of work yet. */
   startingUp = false;
-  housekeeping: Housekeeping = new Map();
+  background: BackgroundTraffic = new Map();
   /** In order of arrival, without control requests. */
   readonly exchanges: Exchange[] = [];
   /** Forwarded and not yet answered. */
@@ -202,10 +202,10 @@ export class Trace {
       repetition: original?.repetition ?? count(this.#repetitions, signature, 1),
       occurrence: holdsLock && isCounted ? count(this.#occurrences, signature, 1) : 0,
       ordinal: isWork ? this.#nextOrdinal(signature) : 0,
-      ...(role === 'background' && { idle: true }),
+      ...(role === 'background' && { isBackground: true }),
     };
     this.exchanges.push(exchange);
-    if (this.housekeeping.size > 0) this.#noteHousekeeping(exchange);
+    if (this.background.size > 0) this.#noteBackground(exchange);
     this.#touch(exchange);
     return exchange;
   }
@@ -239,8 +239,8 @@ export class Trace {
     this.inFlight.delete(exchange);
     if (exchange.lockEffect === 'acquire') this.#unreleased += Number(!exchange.original);
     if (exchange.lockEffect === 'release') this.#unreleased = 0;
-    if (exchange.idle === true && findsWork(exchange, this.housekeeping)) {
-      exchange.idle = false;
+    if (exchange.isBackground === true && findsWork(exchange, this.background)) {
+      exchange.isBackground = false;
       // The reply to a heartbeat may be a counter.
       if (count(this.#finds, exchange.signature, 1) <= novelRepetitions)
         this.progressMs = performance.now();
@@ -250,19 +250,19 @@ export class Trace {
   }
 
   /** BEGIN and COMMIT have the same signature in every transaction, so they follow their statements. */
-  #noteHousekeeping(exchange: Exchange): void {
+  #noteBackground(exchange: Exchange): void {
     const { signature, request } = exchange;
-    exchange.idle = this.housekeeping.has(signature);
+    exchange.isBackground = this.background.has(signature);
     if (request.backendId === undefined) return;
     const previous = this.#latest.get(connectionOf(exchange));
     this.#latest.set(connectionOf(exchange), exchange);
     if (previous?.reply?.uncommitted !== true) return;
     const control =
-      request.sql?.control !== undefined && previous.idle === true
+      request.sql?.control !== undefined && previous.isBackground === true
         ? exchange
-        : exchange.idle && previous.request.sql?.control === 'begin' && previous;
+        : exchange.isBackground && previous.request.sql?.control === 'begin' && previous;
     if (control === false) return;
-    control.idle = true;
+    control.isBackground = true;
     this.#uncount(control);
   }
 
@@ -293,16 +293,17 @@ export class Trace {
     const { lockEffect } = exchange;
     const changesLock =
       lockEffect === 'acquire' ? this.#unreleased <= novelRepetitions : lockEffect === 'release';
-    const mayBeIdle = exchange.idle !== undefined && exchange.request.sql?.control === 'begin';
-    if (!changesLock && (exchange.idle === true || mayBeIdle)) return;
+    const mayBeBackground =
+      exchange.isBackground !== undefined && exchange.request.sql?.control === 'begin';
+    if (!changesLock && (exchange.isBackground === true || mayBeBackground)) return;
     if (isNovel(exchange) || changesLock) this.progressMs = performance.now();
     if (exchange.request.effect === 'write') this.writeMs = performance.now();
   }
 }
 
-/** Whether a request of the housekeeping got a reply that it does not get without a trigger. */
-export function findsWork({ signature, reply }: Exchange, housekeeping: Housekeeping): boolean {
-  const usual = housekeeping.get(signature);
+/** Whether a request of the background traffic got a reply that it does not get without a trigger. */
+export function findsWork({ signature, reply }: Exchange, background: BackgroundTraffic): boolean {
+  const usual = background.get(signature);
   return (
     usual !== undefined &&
     reply !== undefined &&
@@ -312,8 +313,8 @@ export function findsWork({ signature, reply }: Exchange, housekeeping: Housekee
 }
 
 /** Whether a blocking read has received a task. */
-export function takesTask(exchange: Exchange, housekeeping: Housekeeping): boolean {
-  return exchange.request.blocking === true && findsWork(exchange, housekeeping);
+export function takesTask(exchange: Exchange, background: BackgroundTraffic): boolean {
+  return exchange.request.blocking === true && findsWork(exchange, background);
 }
 
 function count(counts: Map<string, number>, key: string, change: number): number {

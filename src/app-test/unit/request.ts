@@ -95,7 +95,8 @@ export function answeredWork({ gate, triggers }: Instance, actor?: InstanceName)
   const isSelected = (name: InstanceName): boolean => name === (actor ?? name);
   return {
     steps: gate.trace.exchanges.filter(
-      (one) => isSelected(one.actor) && one.ordinal > 0 && !one.idle && one.lockEffect !== 'renew',
+      (one) =>
+        isSelected(one.actor) && one.ordinal > 0 && !one.isBackground && one.lockEffect !== 'renew',
     ),
     answers: [...triggers].flatMap(([name, answer]) =>
       answer && isSelected(name) ? { text: maskedAnswer(answer), atMs: answer.atMs } : [],
@@ -104,12 +105,12 @@ export function answeredWork({ gate, triggers }: Instance, actor?: InstanceName)
 }
 
 /** Whether the service has taken that many tasks, and then sent another blocking read. */
-function awaitsNextTask({ exchanges, housekeeping }: Trace, tasks: number): boolean {
-  const taken = exchanges.filter((one) => takesTask(one, housekeeping));
+function awaitsNextTask({ exchanges, background }: Trace, tasks: number): boolean {
+  const taken = exchanges.filter((one) => takesTask(one, background));
   const latest = exchanges.findLast(({ request }) => request.blocking === true);
   return (
     taken.length >= tasks &&
-    latest?.idle === true &&
+    latest?.isBackground === true &&
     latest.arrivedMs > (taken.at(-1)?.arrivedMs ?? 0)
   );
 }

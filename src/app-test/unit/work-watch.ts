@@ -171,6 +171,8 @@ export class WorkWatch {
 function awaitsReply({ program, gate }: Instance): boolean {
   return (
     !program.closed &&
-    [...gate.trace.inFlight].some(({ request, idle }) => request.blocking !== true && !idle)
+    [...gate.trace.inFlight].some(
+      ({ request, isBackground }) => request.blocking !== true && !isBackground,
+    )
   );
 }

@@ -76,7 +76,7 @@ function isAmount(cell: EncodedCell | undefined): cell is string {
   return /^\S+ w[^\s:]*:[nN][^\s:]+$/.test(cell ?? '');
 }
 
-/** The writes that changed data, other than those of the housekeeping. */
+/** The writes that changed data, other than those of the background traffic. */
 export function workWrites({ operations }: SerialRun): readonly RecordedWrite[] {
   return Object.values(operations)
     .flatMap(({ writes }) => writes)

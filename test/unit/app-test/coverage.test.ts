@@ -31,7 +31,7 @@ function gapsOf(unlocked: readonly string[], maxTrials = Infinity) {
     points,
     acquirePoints: [],
     work: trace.exchanges,
-    idle: new Set(),
+    background: new Set(),
     notCovered: [],
   };
   const baseline = facts as unknown as Baseline;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { idleSignatures } from '../../../src/app-test/baseline/points.ts';
+import { backgroundSignatures } from '../../../src/app-test/baseline/points.ts';
 import { whyNotRepeat } from '../../../src/app-test/sweep/confirmations.ts';
 import type { RecordedViolation, TrialRecord } from '../../../src/app-test/record/trial.ts';
 import { TakeoverTimes } from '../../../src/app-test/engine/takeover.ts';
@@ -56,7 +56,7 @@ describe('the routine of a leader', () => {
 
 it('takes what a worker sends without work for idle, except its requests for the lock', () => {
   const working = run('REGISTER RENEW JOB');
-  const idle = idleSignatures(run('REGISTER RENEW').exchanges, working.exchanges);
+  const idle = backgroundSignatures(run('REGISTER RENEW').exchanges, working.exchanges);
   expect(working.textsOf(idle)).toEqual(['REGISTER']);
 });
 

@@ -89,7 +89,7 @@ export class VirtualTrial {
         lockNames: ['lock'],
         points: [],
       },
-      ...{ idle: new Set(), background: new Map(), faultFree: [] },
+      ...{ background: new Set(), backgroundReads: new Map(), faultFree: [] },
       serialRuns: { basis: { file: '' }, newEncoder: () => undefined },
       ...setup.baseline,
     } as unknown as UsualBehavior;

@@ -108,8 +108,8 @@ it.each([
       await program.send('SELECT stock');
       void sleep(1900).then(() => program.send('UPDATE heartbeat', { execute }));
     };
-    const housekeeping = new Map([[signature('UPDATE heartbeat'), new Set(['ok'])]]);
-    await expectObstacle('turn', { B, app: triggered, profile: { housekeeping } }, end);
+    const background = new Map([[signature('UPDATE heartbeat'), new Set(['ok'])]]);
+    await expectObstacle('turn', { B, app: triggered, profile: { background } }, end);
   },
 );
 

@@ -1,5 +1,11 @@
 /** Separates what a service sends on its own, such as polls and heartbeats, from the work of a trigger. */
-import { connectionOf, findsWork, type Exchange, type Housekeeping, takesTask } from './trace.ts';
+import {
+  connectionOf,
+  findsWork,
+  type Exchange,
+  type BackgroundTraffic,
+  takesTask,
+} from './trace.ts';
 import { effectOf, isTransactionControl, transactionsOf } from './transactions.ts';
 
 /** A run in which one trigger was sent to a new process. */
@@ -13,12 +19,15 @@ export interface TriggeredRun {
 const periodTolerance = 0.4;
 
 /** Whether the trigger has only queued a task for a worker. It then does not matter when it exits. */
-export function isQueued(run: Omit<TriggeredRun, 'answeredMs'>, usual?: Housekeeping): boolean {
+export function isQueued(
+  run: Omit<TriggeredRun, 'answeredMs'>,
+  usual?: BackgroundTraffic,
+): boolean {
   return run.hasNoAddress === true && run.exchanges.some((one) => usual && takesTask(one, usual));
 }
 
 /** A write counts only if it recurs. One from the start-up may also be part of the work. */
-export function housekeepingIn(untriggered: readonly Exchange[]): Housekeeping {
+export function backgroundIn(untriggered: readonly Exchange[]): BackgroundTraffic {
   const replies = new Map<string, Set<string>>();
   for (const exchange of untriggered) {
     const { signature, request, reply, repetition } = exchange;
@@ -30,23 +39,23 @@ export function housekeepingIn(untriggered: readonly Exchange[]): Housekeeping {
   return replies;
 }
 
-/** Whether a request belongs to the housekeeping, or only begins or ends one of its transactions. */
-export function housekeepingMatcher(
+/** Whether a request belongs to the background traffic, or only begins or ends one of its transactions. */
+export function backgroundMatcher(
   exchanges: readonly Exchange[],
-  housekeeping: Housekeeping = new Map(),
+  background: BackgroundTraffic = new Map(),
 ): (exchange: Exchange) => boolean {
-  const isIdle = (one: Exchange | undefined): boolean =>
-    one !== undefined && housekeeping.has(one.signature) && !findsWork(one, housekeeping);
+  const isBackground = (one: Exchange | undefined): boolean =>
+    one !== undefined && background.has(one.signature) && !findsWork(one, background);
   const controls = new Set<Exchange>();
   const latest = new Map<string, Exchange>();
   for (const exchange of exchanges) {
     const previous = latest.get(connectionOf(exchange));
     latest.set(connectionOf(exchange), exchange);
     if (previous?.reply?.uncommitted !== true) continue;
-    if (isTransactionControl(previous) && isIdle(exchange)) controls.add(previous);
-    if (isTransactionControl(exchange) && isIdle(previous)) controls.add(exchange);
+    if (isTransactionControl(previous) && isBackground(exchange)) controls.add(previous);
+    if (isTransactionControl(exchange) && isBackground(previous)) controls.add(exchange);
   }
-  return (exchange) => isIdle(exchange) || controls.has(exchange);
+  return (exchange) => isBackground(exchange) || controls.has(exchange);
 }
 
 /**
@@ -57,26 +66,26 @@ export function housekeepingMatcher(
  * @param confirmed those of them that the handler is known not to send
  */
 export function withoutWork(
-  housekeeping: Housekeeping,
+  background: BackgroundTraffic,
   recurring: ReadonlySet<string>,
   runs: readonly TriggeredRun[],
   untriggered: readonly Exchange[],
   confirmed: readonly string[] = [],
-): Housekeeping {
+): BackgroundTraffic {
   const timed = new Set(
     [...recurring].filter((one) => confirmed.includes(one) || isOnlyTimed(one, runs, untriggered)),
   );
   const [first = new Set<string>(), ...others] = runs.map((run) => {
     const { exchanges, answeredMs } = run;
-    const isIdle = housekeepingMatcher(exchanges, housekeeping);
+    const isBackground = backgroundMatcher(exchanges, background);
     const sent = exchanges.filter((one) => one.ordinal > 0 && !isTransactionControl(one));
-    const handledMs = isQueued(run, housekeeping) ? 0 : answeredMs;
-    const endMs = Math.max(answeredMs, sent.findLast((one) => !isIdle(one))?.arrivedMs ?? 0);
+    const handledMs = isQueued(run, background) ? 0 : answeredMs;
+    const endMs = Math.max(answeredMs, sent.findLast((one) => !isBackground(one))?.arrivedMs ?? 0);
     const places = new Set<string>();
     let after = '';
     for (const exchange of sent.filter(({ arrivedMs }) => arrivedMs <= endMs)) {
       const { signature, ordinal, request, lockEffect } = exchange;
-      if (!housekeeping.has(signature)) after = `${signature}.${ordinal}`;
+      if (!background.has(signature)) after = `${signature}.${ordinal}`;
       else if (lockEffect !== undefined || (request.blocking !== true && !recurring.has(signature)))
         places.add(signature);
       else if (
@@ -93,7 +102,7 @@ export function withoutWork(
       others.every((run) => run.has(place)) ? place.split(' ', 1) : [],
     ),
   );
-  return new Map([...housekeeping].filter(([signature]) => !work.has(signature)));
+  return new Map([...background].filter(([signature]) => !work.has(signature)));
 }
 
 /**
@@ -156,19 +165,20 @@ function firstDelayMs(
  * The requests that a trigger may have caused. On the path of a race, a handler may send a read that
  * otherwise only the start-up sends, so only whole transactions of recurring requests are left out.
  * @param timers the signatures that recur without a trigger
- * @param housekeeping for a run that did not know it yet
+ * @param background for a run that did not know it yet
  */
 export function withoutTimers(
   exchanges: readonly Exchange[],
   timers: ReadonlySet<string>,
-  housekeeping?: Housekeeping,
+  background?: BackgroundTraffic,
 ): readonly Exchange[] {
-  const isIdle = housekeeping
-    ? housekeepingMatcher(exchanges, housekeeping)
-    : ({ idle }: Exchange) => idle === true;
+  const isBackground = background
+    ? backgroundMatcher(exchanges, background)
+    : (one: Exchange) => one.isBackground === true;
   const isWork = (one: Exchange): boolean =>
     one.request.setup === true ||
-    (one.ordinal > 0 && !(isIdle(one) && (timers.has(one.signature) || isTransactionControl(one))));
+    (one.ordinal > 0 &&
+      !(isBackground(one) && (timers.has(one.signature) || isTransactionControl(one))));
   const work = new Set(
     transactionsOf(exchanges)
       .filter((all) => all.some(isWork))

@@ -1,11 +1,11 @@
 /** Telling what a service sends on its own from the work of its trigger. */
 import { expect, it } from 'vitest';
 import {
-  housekeepingIn,
+  backgroundIn,
   withoutTimers,
   withoutWork,
-} from '../../../src/app-test/traffic/housekeeping.ts';
-import { Trace, type Housekeeping } from '../../../src/app-test/traffic/trace.ts';
+} from '../../../src/app-test/traffic/background.ts';
+import { Trace, type BackgroundTraffic } from '../../../src/app-test/traffic/trace.ts';
 import { workOf } from '../../../src/app-test/traffic/transactions.ts';
 import { describeStatements } from '../../../src/systems/sql/request.ts';
 import { parseStatements } from '../../../src/systems/sql/postgres/app/parse.ts';
@@ -18,8 +18,8 @@ const [poll, beat, check, take] = [
 ];
 
 /** One request each millisecond. A poll finds a task if it ends in `!`. */
-function run(statements: readonly string[], housekeeping: Housekeeping = new Map()) {
-  const trace = Object.assign(new Trace(), { housekeeping });
+function run(statements: readonly string[], background: BackgroundTraffic = new Map()) {
+  const trace = Object.assign(new Trace(), { background });
   let uncommitted = false;
   statements.forEach((statement, at) => {
     const text = statement.replace(/!$/, '');
@@ -39,19 +39,19 @@ function run(statements: readonly string[], housekeeping: Housekeeping = new Map
   return trace.exchanges;
 }
 
-const textsOf = (housekeeping: Housekeeping) =>
+const textsOf = (background: BackgroundTraffic) =>
   run([poll, beat, check, take]).flatMap(({ signature, request }) =>
-    housekeeping.has(signature) ? request.text : [],
+    background.has(signature) ? request.text : [],
   );
 
-it('takes a write for housekeeping only if it recurs', () => {
-  expect(textsOf(housekeepingIn(run([poll, take, beat, beat])))).toEqual([poll, beat]);
+it('takes a write for background traffic only if it recurs', () => {
+  expect(textsOf(backgroundIn(run([poll, take, beat, beat])))).toEqual([poll, beat]);
 });
 
 it('counts a poll as work once it finds a task, and skips the transactions of the others', () => {
   const statements = ['BEGIN', poll, 'COMMIT', 'BEGIN', `${poll}!`, 'COMMIT'];
-  const exchanges = run(statements, housekeepingIn(run([poll])));
-  expect(exchanges.map(({ idle }) => idle)).toEqual([true, true, true, true, false, false]);
+  const exchanges = run(statements, backgroundIn(run([poll])));
+  expect(exchanges.map((one) => one.isBackground)).toEqual([true, true, true, true, false, false]);
   expect(exchanges.at(-1)?.ordinal).toBe(1);
 });
 
@@ -81,12 +81,12 @@ it.each([
   const untriggered = run([poll, check, poll, check]);
   const recurring = new Set(untriggered.map(({ signature }) => signature));
   const runs = [first, second].map((texts) => ({ exchanges: run(texts), answeredMs }));
-  expect(textsOf(withoutWork(housekeepingIn(untriggered), recurring, runs, untriggered))).toEqual(
+  expect(textsOf(withoutWork(backgroundIn(untriggered), recurring, runs, untriggered))).toEqual(
     expected,
   );
 });
 
-it('keeps a confirmed timer as housekeeping wherever it fires, unless it takes the lock', () => {
+it('keeps a confirmed timer as background traffic wherever it fires, unless it takes the lock', () => {
   const untriggered = run([poll, check, poll, check]);
   const timers = [...new Set(untriggered.map(({ signature }) => signature))];
   const exchanges = run([poll, check, take]).map((one, at) =>
@@ -94,9 +94,7 @@ it('keeps a confirmed timer as housekeeping wherever it fires, unless it takes t
   );
   const runs = [{ exchanges, answeredMs: 9 }];
   const idleWith = (confirmed: readonly string[]) =>
-    textsOf(
-      withoutWork(housekeepingIn(untriggered), new Set(timers), runs, untriggered, confirmed),
-    );
+    textsOf(withoutWork(backgroundIn(untriggered), new Set(timers), runs, untriggered, confirmed));
   expect(idleWith([])).toEqual([]);
   expect(idleWith(timers)).toEqual([poll]);
 });
@@ -129,8 +127,8 @@ it.each([
     const untriggered = slowRun([300, 600], false).exchanges;
     const recurring = new Set(run([beat]).map(({ signature }) => signature));
     const runs = [slowRun(first), slowRun(second)];
-    const housekeeping = withoutWork(housekeepingIn(untriggered), recurring, runs, untriggered);
-    expect(textsOf(housekeeping).includes(beat)).toBe(isIdle);
+    const background = withoutWork(backgroundIn(untriggered), recurring, runs, untriggered);
+    expect(textsOf(background).includes(beat)).toBe(isIdle);
   },
 );
 
@@ -139,7 +137,7 @@ it.each([
   ['a transaction of a timer', [take, 'BEGIN', poll, 'COMMIT'], [take]],
   ['a commit after a poll', ['BEGIN', take, poll, 'COMMIT'], ['BEGIN', take, poll, 'COMMIT']],
 ])('keeps all that a trigger may have caused: %s', (_, statements, expected) => {
-  const exchanges = run(statements, housekeepingIn(run([poll, check])));
+  const exchanges = run(statements, backgroundIn(run([poll, check])));
   const timers = new Set(run([poll]).map(({ signature }) => signature));
   const kept = withoutTimers(exchanges, timers).map((one) => statements[exchanges.indexOf(one)]);
   expect(kept).toEqual(expected);
@@ -158,7 +156,7 @@ it.each([
       at === 0 ? { ...one, ordinal: 1, request: { ...one.request, blocking } } : one,
     );
     const runs = [{ exchanges: early, answeredMs }];
-    const housekeeping = withoutWork(housekeepingIn(untriggered), recurring, runs, untriggered);
-    expect(textsOf(housekeeping).filter((text) => text === beat)).toEqual(expected);
+    const background = withoutWork(backgroundIn(untriggered), recurring, runs, untriggered);
+    expect(textsOf(background).filter((text) => text === beat)).toEqual(expected);
   },
 );

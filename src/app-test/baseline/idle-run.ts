@@ -1,13 +1,13 @@
-/** Finds out what a service with a trigger sends on its own. */
+/** Finds the background traffic of a service with a trigger, from a run in which it gets no trigger. */
 import type { Testbed } from '../testbed/testbed.ts';
 import { drainMs, idleMs } from '../testbed/timing.ts';
 import { profileOf, type TimingProfile } from '../instance/profile.ts';
-import { housekeepingIn, withoutWork, type TriggeredRun } from '../traffic/housekeeping.ts';
+import { backgroundIn, withoutWork, type TriggeredRun } from '../traffic/background.ts';
 import {
   findsWork,
   isNovel,
   type Exchange,
-  type Housekeeping,
+  type BackgroundTraffic,
   connectionOf,
   signaturesOf,
 } from '../traffic/trace.ts';
@@ -20,19 +20,19 @@ import { runWithHeldTimers } from './held-timers.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { Instance } from '../instance/instance.ts';
 
-export interface Background {
+export interface IdleRun {
   /** The requests of a run without a trigger. Empty if none was needed. */
   readonly untriggered: readonly Exchange[];
   /** How long that run lasted, if it went on until the service was silent. */
   readonly watchedMs?: number | undefined;
-  readonly housekeeping: Housekeeping | undefined;
+  readonly background: BackgroundTraffic | undefined;
   /** The signatures that were repeated without a trigger. */
   readonly recurring: ReadonlySet<string>;
 }
 
 /** The first run of an operation, with what later runs have shown. All its pairs share it. */
 export interface SurveyRun extends WarmUp {
-  background?: Background;
+  idleRun?: IdleRun;
   /** By signature: whether only a timer sends the request. */
   timers?: Map<string, boolean>;
   studied?: { readonly profile: TimingProfile; readonly slow: readonly Exchange[] };
@@ -40,7 +40,7 @@ export interface SurveyRun extends WarmUp {
   isChecked?: boolean;
 }
 
-type UntriggeredRun = Pick<Background, 'untriggered' | 'watchedMs'>;
+type UntriggeredRun = Pick<IdleRun, 'untriggered' | 'watchedMs'>;
 
 export function triggeredRun({ gate, triggered, hasNoAddress }: Instance): TriggeredRun {
   const answeredMs = triggered?.atMs ?? Infinity;
@@ -52,19 +52,19 @@ export function triggeredRun({ gate, triggered, hasNoAddress }: Instance): Trigg
  * @param earlier those of its other operations, whose runs may be enough
  * @throws {Inconclusive}
  */
-export async function findBackground(
+export async function findIdleRun(
   testbed: Testbed,
   { instance, profile, startup }: WarmUp,
   scope: LockScope,
-  earlier: readonly Background[] = [],
-): Promise<Background> {
+  earlier: readonly IdleRun[] = [],
+): Promise<IdleRun> {
   if (testbed.file.app.trigger === undefined)
-    return { untriggered: [], housekeeping: undefined, recurring: new Set() };
+    return { untriggered: [], background: undefined, recurring: new Set() };
   const { exchanges, answeredMs } = triggeredRun(instance);
   const late = exchanges.filter(
     (one) => one.arrivedMs > answeredMs && one.ordinal > 0 && !isTransactionControl(one),
   );
-  const atStartup = housekeepingIn(startup);
+  const atStartup = backgroundIn(startup);
   const suspects = late.length > 0 ? [...late, ...possibleLoops(exchanges)] : [];
   const unexplained = new Set(signaturesOf(suspects, ({ signature }) => !atStartup.has(signature)));
   // Until a blocking read has timed out, each of its replies looks like a task.
@@ -78,7 +78,7 @@ export async function findBackground(
   );
   // Whether a run without a trigger has sent these requests too, and the blocking ones have timed out.
   const explains = (run: readonly Exchange[]): boolean => {
-    const sent = housekeepingIn(run);
+    const sent = backgroundIn(run);
     const hasAll = [...unexplained].every((signature) => sent.has(signature));
     return (
       hasAll &&
@@ -107,13 +107,13 @@ export async function findBackground(
   return {
     untriggered,
     watchedMs,
-    housekeeping: new Map([...atStartup, ...housekeepingIn(untriggered)]),
+    background: new Map([...atStartup, ...backgroundIn(untriggered)]),
     recurring: new Set(signaturesOf([...untriggered, ...late], ({ repetition }) => repetition > 1)),
   };
 }
 
 /** A timer is known by its reply. Without one, each later reply would look like work that it has found. */
-function hasReplies(run: readonly Exchange[], sent: Housekeeping): boolean {
+function hasReplies(run: readonly Exchange[], sent: BackgroundTraffic): boolean {
   return run.every(
     ({ signature, request }) => request.blocking === true || sent.get(signature)?.size !== 0,
   );
@@ -142,37 +142,37 @@ function possibleLoops(exchanges: readonly Exchange[]): readonly Exchange[] {
  * work is not among them, because the handler may have woken it.
  */
 export function doubtfulTimers(
-  { untriggered, housekeeping, recurring }: Background,
+  { untriggered, background, recurring }: IdleRun,
   { instance }: WarmUp,
   runs: readonly TriggeredRun[],
 ): readonly string[] {
-  if (housekeeping === undefined || recurring.size === 0) return [];
+  if (background === undefined || recurring.size === 0) return [];
   const all = [triggeredRun(instance), ...runs];
-  const least = withoutWork(housekeeping, recurring, all, untriggered);
-  const most = withoutWork(housekeeping, recurring, all, untriggered, [...recurring]);
+  const least = withoutWork(background, recurring, all, untriggered);
+  const most = withoutWork(background, recurring, all, untriggered, [...recurring]);
   const working = all.flatMap((run) => signaturesOf(run.exchanges, (one) => findsWork(one, most)));
   return [...recurring].filter((one) => most.has(one) && !least.has(one) && !working.includes(one));
 }
 
 /**
- * @param runs of this instance. Each further one tells more housekeeping from work.
+ * @param runs of this instance. Each further one tells more background traffic from work.
  * @param timers the signatures that its handler is known not to send
  */
 export function profileWith(
-  { untriggered, housekeeping: possible, recurring }: Background,
+  { untriggered, background: possible, recurring }: IdleRun,
   { instance, grants, profile: first }: WarmUp,
   runs?: readonly TriggeredRun[],
   timers?: readonly string[],
 ): TimingProfile {
   if (possible === undefined) return first;
   const own = triggeredRun(instance);
-  const housekeeping = runs
+  const background = runs
     ? withoutWork(possible, recurring, [own, ...runs], untriggered, timers)
     : possible;
-  const profile = profileOf(instance, grants, housekeeping);
+  const profile = profileOf(instance, grants, background);
   const polls = profile.takesLock
     ? untriggered.some(({ repetition, request }) => repetition > 1 || request.blocking)
-    : own.exchanges.some((one) => findsWork(one, housekeeping));
+    : own.exchanges.some((one) => findsWork(one, background));
   return { ...first, ...profile, consumesQueue: polls && !profile.triggerWaits };
 }
 
@@ -189,12 +189,12 @@ export async function confirmTimers(
   operation: SurveyRun,
   doubtful: readonly string[],
 ): Promise<readonly string[]> {
-  const { scope, profile, instance, background } = operation;
+  const { scope, profile, instance, idleRun } = operation;
   const known = (operation.timers ??= new Map<string, boolean>());
   if (doubtful.some((signature) => !known.has(signature))) {
     const executor = baselineRun(testbed, { scope, profile }, name === 'A' ? 'timers' : 'timers-b');
     const timers = await executor.run([name], () =>
-      runWithHeldTimers(doubtful, executor, name, instance, background?.untriggered ?? []),
+      runWithHeldTimers(doubtful, executor, name, instance, idleRun?.untriggered ?? []),
     );
     for (const signature of doubtful) known.set(signature, timers.includes(signature));
   }
