@@ -7,6 +7,7 @@ import { TargetError } from '../domain/errors.ts';
 import { known, unknown, valueOf, type Known } from '../domain/known.ts';
 import type { LeaseObservation, RenewalSample, ObservationWindow } from '../domain/lock/lease.ts';
 import { ObservationFailed } from '../domain/lock/liveness.ts';
+import { deadlineMove, tighterReading, type TtlReading } from '../domain/lock/renewal.ts';
 import { sleep } from '../domain/waiting.ts';
 
 /** The longest window that `auto` chooses. */
@@ -49,8 +50,8 @@ export interface LeaseSource {
   readonly inspected: { readonly ttlMs: number; readonly epoch: string | undefined };
   /** The server rounds a TTL down by up to this much. */
   readonly resolutionMs?: number;
-  /** Allowance for rounding and clock slew. */
-  readonly toleranceMs: number;
+  /** The stored value shows each renewal exactly, as `rewritten`, so TTLs are not compared. */
+  readonly isRewrittenByRenewal?: true;
   /** A record can expire on a replica while it is still renewed on the primary. */
   readonly isReplica?: boolean;
   /** See `RenewalSample.mayBeFixedLease`. */
@@ -125,8 +126,8 @@ class Readings {
   readonly #source: LeaseSource;
   readonly #observations: LeaseObservation[] = [];
   #epoch: string | undefined;
-  /** The latest deadline consistent with every reading since the last renewal. */
-  #deadlineMs: number;
+  /** The reading since the last renewal that bounds the deadline best. */
+  #baseline: TtlReading;
   #renewals = 0;
   /** The first reading after the last renewal. */
   #renewed: LeaseObservation | undefined;
@@ -137,15 +138,17 @@ class Readings {
   #end: Ending | undefined;
 
   constructor(source: LeaseSource) {
-    const { inspected, resolutionMs = 0 } = source;
+    const { inspected, resolutionMs } = source;
+    const toMs = performance.now();
     this.#source = source;
     this.#epoch = inspected.epoch;
-    this.#deadlineMs = performance.now() + inspected.ttlMs + resolutionMs;
+    this.#baseline = { fromMs: toMs, toMs, ttlMs: inspected.ttlMs, resolutionMs };
   }
 
   add(next: LeaseReading): void {
     const { ttlMs, incarnation, epoch, sentMs = performance.now(), receivedMs = sentMs } = next;
-    const observation = { atMs: (sentMs + receivedMs) / 2, ttlMs, incarnation, epoch };
+    // With an earlier time, the deadline would look too early, and a later read like a renewal.
+    const observation = { atMs: receivedMs, ttlMs, incarnation, epoch };
     this.#observations.push(observation);
     this.#epoch ??= epoch;
     if (epoch !== this.#epoch) {
@@ -164,21 +167,22 @@ class Readings {
     next: LeaseReading & Record<'sentMs' | 'receivedMs', number>,
   ): void {
     const { ttlMs = 0, sentMs, receivedMs } = next;
-    const { toleranceMs, resolutionMs = 0 } = this.#source;
-    const latestDeadlineMs = receivedMs + ttlMs + resolutionMs;
-    // etcd keeps reporting a TTL of 0 between the expiry of a lease and its revocation.
-    const moved = ttlMs > 0 && sentMs + ttlMs > this.#deadlineMs + toleranceMs;
+    const { isRewrittenByRenewal, resolutionMs = 0 } = this.#source;
+    const before = this.#baseline;
+    const reading = { fromMs: sentMs, toMs: receivedMs, ttlMs, resolutionMs };
+    const moved = !isRewrittenByRenewal && deadlineMove(before, reading).kind === 'renewed';
+    const leftMs = before.toMs + before.ttlMs + resolutionMs - receivedMs;
     if (moved || next.rewritten === true) {
       this.#renewals += 1;
       // A holder that keeps its lock moves the deadline by the time between two of its renewals.
-      const intervalMs = moved ? latestDeadlineMs - this.#deadlineMs + resolutionMs : undefined;
+      const intervalMs = moved ? ttlMs - leftMs + 2 * resolutionMs : undefined;
       this.#lastRenewal = { afterMs: this.#previousSentMs, beforeMs: receivedMs, intervalMs };
       // A reentrant acquire also extends a lease that is never renewed.
       this.#renewed = next.rewritten === true ? undefined : observation;
-      this.#lowestTtlMs = Math.min(this.#lowestTtlMs, this.#deadlineMs - observation.atMs);
-      this.#deadlineMs = latestDeadlineMs;
+      this.#lowestTtlMs = Math.min(this.#lowestTtlMs, leftMs);
+      this.#baseline = reading;
     } else {
-      this.#deadlineMs = Math.min(this.#deadlineMs, latestDeadlineMs);
+      this.#baseline = tighterReading(before, reading);
     }
     this.#previousSentMs = sentMs;
   }

@@ -12,6 +12,8 @@ export interface LockFacts {
   readonly owners?: readonly string[] | undefined;
   readonly ttlMs?: number | 'never' | 'session';
   readonly grantedMs?: number;
+  /** Makes the lease one of etcd. */
+  readonly epoch?: string;
   readonly fence?: bigint;
   readonly waiters?: readonly string[] | number;
   readonly state?: LockSnapshot['state'];
@@ -57,7 +59,7 @@ export function lockOf(facts: LockFacts): LockSnapshot {
   };
 }
 
-function leaseOf({ ttlMs = 30_123, grantedMs }: LockFacts): Lease {
+function leaseOf({ ttlMs = 30_123, grantedMs, epoch }: LockFacts): Lease {
   if (ttlMs === 'never') return { kind: 'never' };
   if (ttlMs === 'session') {
     return { kind: 'session', sessionId: stringToText('0x1'), timeoutMs: known(4000) };
@@ -66,6 +68,7 @@ function leaseOf({ ttlMs = 30_123, grantedMs }: LockFacts): Lease {
     kind: 'ttl',
     ttlMs,
     grantedMs: grantedMs === undefined ? unknown('not told') : known(grantedMs),
+    ...(epoch && { epoch }),
   };
 }
 

@@ -172,6 +172,8 @@ export interface LockSnapshot {
   readonly hasEstimatedAge?: boolean | undefined;
   /** The library has no timer that renews, so a holder may extend its lease between steps of its work. */
   readonly mayRenewIrregularly?: boolean | undefined;
+  /** After which fractions of its lease the libraries that fit the record renew. Set by `inspect`. */
+  readonly renewalFractions?: readonly number[] | undefined;
   /** The latest renewal of this grant that this command or an earlier one saw. */
   readonly seenRenewal?: SeenRenewal | undefined;
   /** Keys or nodes that belong to this lock and are not locks themselves. */

@@ -6,6 +6,7 @@ import { formatDuration } from '../../domain/duration.ts';
 import { LockChanged, PermissionError, UsageError } from '../../domain/errors.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import { isOtherRecord, type LockSnapshot } from '../../domain/lock/lock.ts';
+import { minWindowMsOf } from '../../domain/lock/renewal.ts';
 import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import type { Text } from '../../domain/text.ts';
 import { sleep } from '../../domain/waiting.ts';
@@ -132,7 +133,10 @@ async function readCandidate(captured: LockSnapshot, context: BulkContext): Prom
     ttlMs !== undefined || grant.preview.row !== undefined || grant.preview.endsSession === true;
   if (!canChange && (await sampleOnce(grant, context)).outcome === 'not-applicable')
     return { captured, grant, windowMs: 0 };
-  const windowMs = windowLengthMs(windowOf(grant), usefulWindowMs(ttlMs));
+  const windowMs = Math.max(
+    minWindowMsOf(grant.read.lease),
+    windowLengthMs(windowOf(grant), usefulWindowMs(ttlMs)),
+  );
   return { captured, grant, windowMs };
 }
 

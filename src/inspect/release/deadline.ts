@@ -1,36 +1,38 @@
 /** Detects a renewal from two reads of a grant, without polling in between. */
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
-import { ttlMsOf, watchedLease } from '../../domain/lock/lock-now.ts';
+import { watchedLease } from '../../domain/lock/lock-now.ts';
 import type { Lease, RenewalSample } from '../../domain/lock/lease.ts';
-import { known, partial, unknown, valueOf } from '../../domain/known.ts';
+import {
+  deadlineMove,
+  resolutionMsOf,
+  ttlReading,
+  type DeadlineMove,
+  type ReadTime,
+} from '../../domain/lock/renewal.ts';
+import { known, partial, unknown } from '../../domain/known.ts';
 import { formatDuration } from '../../domain/duration.ts';
 
-/** etcd rounds TTLs down to whole seconds. The rest allows for clock slew. */
-const toleranceMs = 1_100;
+/** Two reads that leave more room for a renewal than this are no evidence of silence. */
+const maxHiddenMoveMs = 2200;
 
-/** The latest time at which the lease ends unless it is renewed, on the monotonic clock. */
-export function latestDeadlineMs(lock: LockSnapshot, receivedAtMs: number): number {
-  return receivedAtMs + (ttlMsOf(lock) ?? Infinity) + toleranceMs;
+/** Undefined if either read has no TTL. `before` is known to have been read by `readAtMs`. */
+export function leaseMove(
+  before: Lease,
+  readAtMs: number,
+  now: Lease,
+  read: ReadTime,
+): DeadlineMove | undefined {
+  if (before.kind !== 'ttl' || now.kind !== 'ttl') return undefined;
+  const first = ttlReading(before, { fromMs: readAtMs, toMs: readAtMs });
+  const second = ttlReading(now, read);
+  return first && second
+    ? deadlineMove(first, second)
+    : { kind: 'reset', minMs: -Infinity, maxMs: Infinity };
 }
 
-export function outlivesDeadline(
-  lock: LockSnapshot,
-  sentAtMs: number,
-  deadlineMs: number,
-): boolean {
-  const ttlMs = ttlMsOf(lock) ?? 0;
-  return ttlMs > 0 && sentAtMs + ttlMs > deadlineMs;
-}
-
-/**
- * An etcd election resets every lease, so the deadline then moves without a renewal. While the
- * leader changes, a TTL can exceed the granted length, even in the old term.
- */
+/** An etcd election resets every lease, so the deadline then moves without a renewal. */
 export function isAcrossElection(before: Lease, now: Lease): boolean {
-  if (before.kind !== 'ttl' || now.kind !== 'ttl') return false;
-  const exceedsGrant = ({ epoch, ttlMs, grantedMs }: typeof now): boolean =>
-    epoch !== undefined && ttlMs > (valueOf(grantedMs) ?? ttlMs);
-  return before.epoch !== now.epoch || exceedsGrant(before) || exceedsGrant(now);
+  return leaseMove(before, 0, now, { fromMs: 0, toMs: 0 })?.kind === 'reset';
 }
 
 /**
@@ -45,7 +47,8 @@ export function compareReads(
   receivedAtMs: number,
 ): RenewalSample | undefined {
   const [earlier, lease] = [watchedLease(before), watchedLease(now)];
-  if (earlier.kind !== 'ttl' || lease.kind !== 'ttl' || isAcrossElection(earlier, lease))
+  const move = leaseMove(earlier, readAtMs, lease, { fromMs: sentAtMs, toMs: receivedAtMs });
+  if (earlier.kind !== 'ttl' || lease.kind !== 'ttl' || move === undefined || move.kind === 'reset')
     return undefined;
   const windowMs = sentAtMs - readAtMs;
   const window = formatDuration(windowMs);
@@ -56,9 +59,8 @@ export function compareReads(
     neededMs: unknown(`${twice}, which is too few to detect a missed renewal`),
     observations: [{ atMs: sentAtMs, ttlMs, incarnation: now.identity?.expect, epoch }],
   };
-  const deadlineMs = latestDeadlineMs(before, readAtMs);
-  if (!outlivesDeadline(now, sentAtMs, deadlineMs)) {
-    return outlivesDeadline(now, receivedAtMs - toleranceMs, deadlineMs)
+  if (move.kind !== 'renewed') {
+    return ttlMs > 0 && move.maxMs > maxHiddenMoveMs + resolutionMsOf(lease)
       ? undefined
       : { ...base, renewals: known(0), outcome: 'not-renewed', note: `no renewal in ${window}` };
   }

@@ -27,7 +27,7 @@ import {
   type Operator,
 } from './act.ts';
 import type { AuditLog } from './audit-log.ts';
-import { isAcrossElection, outlivesDeadline } from './deadline.ts';
+import { leaseMove } from './deadline.ts';
 import { hasMaskedOwner, unplannedEffect } from './effects.ts';
 import { signsOfWork } from './guards/owner.ts';
 import { floorNotice, notify, type Notified } from './notify.ts';
@@ -226,19 +226,20 @@ function lateActivity(
 
 /** The time spent on the confirmation extends the observation. */
 function lateRenewal(
-  { sample, request, deadlineMs, detail }: ReleasePlan,
+  { sample, request, reading }: ReleasePlan,
   now: LockDetail,
   sentAtMs: number,
 ): ReleaseResult | undefined {
   if (sample?.outcome !== 'not-renewed' || request.overrides.has('no-renewal')) return undefined;
-  if (!outlivesDeadline(now, sentAtMs, deadlineMs)) return undefined;
-  if (isAcrossElection(watchedLease(detail), watchedLease(now))) {
+  const read = { fromMs: sentAtMs, toMs: performance.now() };
+  const move = leaseMove(watchedLease(reading.read), reading.readAtMs, watchedLease(now), read);
+  if (move?.kind === 'reset') {
     return refusedRelease(
       'a leader election reset the lease after the plan was made, which can hide a renewal',
       'run the release again',
     );
   }
-  return leaseChanged(noRequestSent);
+  return move?.kind === 'renewed' ? leaseChanged(noRequestSent) : undefined;
 }
 
 /**

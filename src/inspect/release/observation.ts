@@ -6,6 +6,7 @@ import type { ObservationWindow, RenewalSample } from '../../domain/lock/lease.t
 import { watchedLease } from '../../domain/lock/lock-now.ts';
 import type { LockDetail, LockSnapshot } from '../../domain/lock/lock.ts';
 import type { Backend } from '../../locks/backend.ts';
+import { everyThird } from '../../locks/conventions/renewal.ts';
 import type { Sightings } from '../sightings/sightings.ts';
 import { changed, grantWords, type GrantRequest } from './expected-grant.ts';
 import type { ReleaseRequest } from './guard.ts';
@@ -34,9 +35,10 @@ const maxDueInMs = 45_000;
 const maxDelayMs = 2000;
 
 /**
- * For how much longer to watch, until a holder that renews at a third of its lease has done so.
- * Zero if that is too far off. If the server does not store the lease, it is at least the TTL plus
- * the silence. That gives the latest possible renewal, because a longer lease is due sooner.
+ * For how much longer to watch, until the holder has renewed by the schedule of its library. Of
+ * several libraries, the latest one counts that is not too far off. Zero if there is none.
+ * If the server does not store the lease, it is at least the TTL plus the silence.
+ * That gives the latest possible renewal, because a longer lease is due sooner.
  * @param silentMs for how long the lease has been seen not to be renewed
  */
 export function untilRenewalMs(lock: LockSnapshot, silentMs: number): number {
@@ -49,7 +51,9 @@ export function untilRenewalMs(lock: LockSnapshot, silentMs: number): number {
   }
   if (lease.kind !== 'ttl' || lease.ttlMs <= 0) return 0;
   const leaseMs = Math.max(valueOf(lease.grantedMs) ?? 0, lease.ttlMs + silentMs);
-  return windowMs(leaseMs, lease.ttlMs - (2 * leaseMs) / 3);
+  const { renewalFractions = [everyThird.afterFraction] } = lock;
+  const dueInMs = (fraction: number): number => Math.round(lease.ttlMs - (1 - fraction) * leaseMs);
+  return Math.max(...renewalFractions.map((fraction) => windowMs(leaseMs, dueInMs(fraction))));
 }
 
 /** For `show`, which does not wait so long: a period that includes a renewal, whenever it begins. */

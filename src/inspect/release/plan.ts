@@ -14,7 +14,6 @@ import type {
   ReleasePreview,
   Preflight,
 } from '../../domain/lock/release.ts';
-import { latestDeadlineMs } from './deadline.ts';
 import { observedEffects, permittedUndo, undoAbility } from './effects.ts';
 import type { Guard, ReleaseRequest } from './guard.ts';
 import { judgeGuards } from './guards/all.ts';
@@ -79,8 +78,6 @@ export interface ReleasePlan extends GuardedPlan {
   readonly unverified: readonly Guard[];
   /** Those of them that still need the answer that the holder has stopped. */
   readonly unanswered: readonly Guard[];
-  /** A lease that ends later than this monotonic time was renewed after it was read. */
-  readonly deadlineMs: number;
   /** The monotonic time that `detail` describes. */
   readonly evaluatedAtMs: number;
   /** With `watchesWhileAsking`: for how long `finishWatch` must still watch. */
@@ -266,7 +263,6 @@ export function evaluatePlan(
     },
     guards,
     ...settle(standing(guards, request.overrides), request),
-    deadlineMs: latestDeadlineMs(read, readAtMs),
     evaluatedAtMs,
     watchLeftMs: watchLeftMs(request, detail, sample),
     reading,

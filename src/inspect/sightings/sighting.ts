@@ -2,8 +2,14 @@
 import { formatDuration } from '../../domain/duration.ts';
 import { known, unknown, valueOf } from '../../domain/known.ts';
 import type { RenewalSample, SeenRenewal } from '../../domain/lock/lease.ts';
-import { serverToken, ttlMsOf } from '../../domain/lock/lock-now.ts';
+import { serverToken, ttlMsOf, watchedLease } from '../../domain/lock/lock-now.ts';
 import type { LockDetail, LockSnapshot } from '../../domain/lock/lock.ts';
+import {
+  deadlineMove,
+  resolutionMsOf,
+  type DeadlineMove,
+  type TtlReading,
+} from '../../domain/lock/renewal.ts';
 import { atLeast, narrowed } from '../../domain/lock/times.ts';
 
 /** Instants are epoch milliseconds. */
@@ -23,9 +29,9 @@ export interface Sighting {
   readonly neededMs?: number | undefined;
 }
 
-/** Covers TTLs and idle times in whole seconds. */
-export const toleranceMs = 1500;
-/** After this much silence, a renewal moves the deadline by more than the tolerance. */
+/** Covers the time since a read, and TTLs and idle times in whole seconds. */
+export const readErrorMs = 1500;
+/** After this much silence, a renewal moves the deadline by more than that error. */
 const minWindowMs = 3000;
 /** After a longer time, a moved deadline says too little about when the renewal was. */
 const maxComparedAgeMs = 120_000;
@@ -63,18 +69,23 @@ export function withWatch(
   };
 }
 
-/** By how much the deadline has moved. Undefined if the lock has no running lease. */
-function extensionMs(
-  { deadlineMs }: Sighting,
+/** Undefined if the lock has no running lease. Neither read is timed, so either may be older than it seems. */
+function moveSince(
+  { atMs, deadlineMs }: Sighting,
   lock: LockSnapshot,
   nowMs: number,
-): number | undefined {
-  const ttlMs = ttlMsOf(lock) ?? 0;
-  return deadlineMs === undefined || ttlMs <= 0 ? undefined : nowMs + ttlMs - deadlineMs;
+): DeadlineMove | undefined {
+  const lease = watchedLease(lock);
+  if (deadlineMs === undefined || lease.kind !== 'ttl' || lease.ttlMs <= 0) return undefined;
+  const resolutionMs = resolutionMsOf(lease);
+  const reading = (ttlMs: number, toMs: number): TtlReading => {
+    return { ttlMs, resolutionMs, fromMs: toMs + resolutionMs - readErrorMs, toMs };
+  };
+  return deadlineMove(reading(deadlineMs - atMs, atMs), reading(lease.ttlMs, nowMs));
 }
 
 function isUnmoved(sighting: Sighting, lock: LockSnapshot, nowMs: number): boolean {
-  return Math.abs(extensionMs(sighting, lock, nowMs) ?? Infinity) <= toleranceMs;
+  return moveSince(sighting, lock, nowMs)?.kind === 'unmoved';
 }
 
 /** An equal owner value does not show one long hold, because the owner may have taken the lock again. */
@@ -83,7 +94,7 @@ function isSameHold(sighting: Sighting, lock: LockSnapshot, nowMs: number): bool
   if (lock.lease.kind !== 'never') return isUnmoved(sighting, lock, nowMs);
   // Nobody has accessed the record since our own read. Within seconds of it, no idle time shows that.
   const idleMs = lock.bounds?.held?.minMs ?? (hasRandomOwner(lock) ? 0 : -Infinity);
-  return idleMs >= nowMs - sighting.atMs - 2 * toleranceMs;
+  return idleMs >= nowMs - sighting.atMs - 2 * readErrorMs;
 }
 
 function hasRandomOwner({ holders }: LockSnapshot): boolean {
@@ -118,9 +129,10 @@ function lastRenewal(
   nowMs: number,
 ): SeenRenewal | undefined {
   const { atMs, renewedAtMs, intervalMs } = sighting;
-  const movedMs = extensionMs(sighting, lock, nowMs) ?? 0;
-  if (movedMs <= toleranceMs || nowMs - atMs > maxComparedAgeMs)
+  const move = moveSince(sighting, lock, nowMs);
+  if (move?.kind !== 'renewed' || nowMs - atMs > maxComparedAgeMs)
     return renewedAtMs === undefined ? undefined : { agoMs: nowMs - renewedAtMs, intervalMs };
+  const movedMs = Math.round((move.minMs + move.maxMs) / 2);
   const agoMs = nowMs - (newRenewalAtMs(sighting, movedMs) ?? nowMs);
   return {
     agoMs: Math.max(agoMs, lock.bounds?.sinceRenewal?.minMs ?? 0),
@@ -134,7 +146,7 @@ function lastRenewal(
  */
 function newRenewalAtMs(sighting: Sighting, movedMs: number): number | undefined {
   const atMs = (sighting.renewedAtMs ?? sighting.silentSinceMs) + movedMs;
-  return atMs < sighting.atMs - toleranceMs ? undefined : atMs;
+  return atMs < sighting.atMs - readErrorMs ? undefined : atMs;
 }
 
 /** An unmoved deadline extends the earlier observation up to now. */

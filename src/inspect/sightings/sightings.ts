@@ -12,7 +12,7 @@ import type { LockDetail, LockSnapshot } from '../../domain/lock/lock.ts';
 import {
   continuedSample,
   sightingOf,
-  toleranceMs,
+  readErrorMs,
   withSighting,
   withWatch,
   type Sighting,
@@ -46,7 +46,7 @@ export class Sightings {
     const { minMs, maxMs } = lock.bounds?.held ?? {};
     if (minMs === undefined || maxMs !== undefined) return lock;
     const knownSinceMs = this.#find(lock)?.heldSinceMs ?? Infinity;
-    const isNew = Math.abs(Date.now() - minMs - knownSinceMs) > toleranceMs;
+    const isNew = Math.abs(Date.now() - minMs - knownSinceMs) > readErrorMs;
     // Without a deadline, the next command needs the time of this read.
     if (isNew || lock.lease.kind === 'never') this.note(lock);
     return lock;

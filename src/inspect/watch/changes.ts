@@ -2,6 +2,7 @@
  * Computes the changes between two polls of a target. A hold between them is reported as missed if
  * it left a trace: a reported write, or a step of the counter.
  */
+import { ttlReading } from '../../domain/lock/renewal.ts';
 import type { FencingToken } from '../../domain/lock/fence.ts';
 import type { Waiter, Waiters } from '../../domain/lock/holder.ts';
 import { valueOf } from '../../domain/known.ts';
@@ -250,12 +251,10 @@ function leaseOf(
   if (lock.lease.kind !== 'ttl' || holdersOf(lock).length === 0) {
     return { track: undefined, news: [] };
   }
-  const { ttlMs, epoch = lock.server.endpoint } = lock.lease;
+  const read = ttlReading(lock.lease, { fromMs: poll.startedMs, toMs: poll.endedMs });
+  if (read === undefined) return { track: undefined, news: [] };
   const grantedMs = valueOf(lock.lease.grantedMs);
-  // Only an etcd election raises a TTL above the granted length.
-  if (lock.lease.epoch !== undefined && ttlMs > (grantedMs ?? ttlMs))
-    return { track: undefined, news: [] };
-  const reading = { startedMs: poll.startedMs, endedMs: poll.endedMs, ttlMs, grantedMs, epoch };
+  const reading = { ...read, grantedMs, epoch: read.epoch ?? lock.server.endpoint };
   return before === undefined ? firstReading(reading) : nextReading(before, reading);
 }
 

@@ -3,22 +3,16 @@
  * time plus TTL): a renewal moves the deadline by the time since the previous renewal, regardless
  * of the poll interval.
  */
+import { deadlineMove, tighterReading, type TtlReading } from '../../domain/lock/renewal.ts';
 
-export interface TtlReading {
-  readonly startedMs: number;
-  readonly endedMs: number;
-  /** The remaining time, as reported by the server. */
-  readonly ttlMs: number;
+export interface PolledTtl extends TtlReading {
   /** The granted lease length, if the server reports it. */
   readonly grantedMs: number | undefined;
-  /** Identifies the server or raft term that counted it. TTLs are comparable only within one. */
-  readonly epoch: string;
 }
 
 export interface LeaseTrack {
-  readonly epoch: string;
-  /** The earliest deadline from any poll since the last renewal. */
-  readonly deadlineMs: number;
+  /** The poll since the last renewal that bounds the deadline best. */
+  readonly baseline: TtlReading;
   /** The longest TTL seen or granted, which approximates the lease length. */
   readonly fullMs: number;
   /** Lowest time to live seen since the last renewal. */
@@ -59,10 +53,9 @@ export interface LeaseUpdate<Track = LeaseTrack> {
 }
 
 /** Starts tracking a lease. Reports immediately if it is already near expiry. */
-export function firstReading(reading: TtlReading): LeaseUpdate {
+export function firstReading(reading: PolledTtl): LeaseUpdate {
   const track: LeaseTrack = {
-    epoch: reading.epoch,
-    deadlineMs: reading.endedMs + reading.ttlMs,
+    baseline: reading,
     fullMs: Math.max(reading.ttlMs, reading.grantedMs ?? 0),
     lowMs: reading.ttlMs,
     lowestBeforeRenewalMs: undefined,
@@ -75,25 +68,25 @@ export function firstReading(reading: TtlReading): LeaseUpdate {
 }
 
 /** Processes another reading of the same grant. */
-export function nextReading(before: LeaseTrack, reading: TtlReading): LeaseUpdate {
-  if (reading.epoch !== before.epoch) return firstReading(reading);
-  const deadlineMs = reading.endedMs + reading.ttlMs;
+export function nextReading(before: LeaseTrack, reading: PolledTtl): LeaseUpdate {
+  const { baseline } = before;
+  const move = deadlineMove(baseline, reading);
   const fullMs = Math.max(before.fullMs, reading.ttlMs, reading.grantedMs ?? 0);
-  const movedMs = deadlineMs - before.deadlineMs;
   // A lease that was shortened has a new length. Redisson does this to a reentered write lock.
-  if (-movedMs > fullMs * shortenedShare + jitterMs(reading)) return firstReading(reading);
-  // etcd keeps reporting a TTL of 0 between the expiry of a lease and its revocation.
-  if (reading.ttlMs <= 0 || movedMs <= jitterMs(reading)) {
+  if (move.kind === 'reset' || -move.maxMs > fullMs * shortenedShare) return firstReading(reading);
+  if (move.kind !== 'renewed') {
     const lowMs = Math.min(before.lowMs, reading.ttlMs);
-    const earliest = Math.min(before.deadlineMs, deadlineMs);
-    return warned({ ...before, deadlineMs: earliest, fullMs, lowMs }, reading);
+    const tighter = tighterReading(baseline, reading);
+    return warned({ ...before, baseline: tighter, fullMs, lowMs }, reading);
   }
   const lowestTtlMs = before.lowMs;
   // The first renewal gives no interval, because the initial lease may have had another length.
-  const everyMs = before.renewals === 0 ? undefined : movedMs;
+  const everyMs =
+    before.renewals === 0
+      ? undefined
+      : reading.toMs + reading.ttlMs - baseline.toMs - baseline.ttlMs;
   const track: LeaseTrack = {
-    epoch: reading.epoch,
-    deadlineMs,
+    baseline: reading,
     fullMs,
     lowMs: reading.ttlMs,
     lowestBeforeRenewalMs: Math.min(before.lowestBeforeRenewalMs ?? Infinity, lowestTtlMs),
@@ -124,13 +117,14 @@ const shortenedShare = 1 / 4;
 const overdueFactor = 1.5;
 const cadenceNeeds = 2;
 
-function warned(track: LeaseTrack, reading: TtlReading): LeaseUpdate {
+function warned(track: LeaseTrack, reading: PolledTtl): LeaseUpdate {
   const { ttlMs } = reading;
   const news: LeaseNews[] = [];
   const everyMs = Math.max(...track.everyMs);
   const sinceMs = track.fullMs - ttlMs;
   const missed =
-    track.everyMs.length >= cadenceNeeds && sinceMs > everyMs * overdueFactor + jitterMs(reading);
+    track.everyMs.length >= cadenceNeeds &&
+    sinceMs > everyMs * overdueFactor + pollErrorMs(reading);
   if (missed && !track.saidMissed) news.push({ kind: 'renewal-missed', ttlMs, sinceMs, everyMs });
   const nearEnd = ttlMs < track.fullMs * nearEndShare;
   if (nearEnd && !track.saidNearEnd) {
@@ -147,14 +141,9 @@ function warned(track: LeaseTrack, reading: TtlReading): LeaseUpdate {
   };
 }
 
-const wholeSecond = 1000;
 const networkMs = 50;
 
-/**
- * The apparent deadline movement that is possible without a renewal, from poll duration, network
- * jitter and rounding to whole seconds (etcd).
- */
-function jitterMs({ startedMs, endedMs, ttlMs }: TtlReading): number {
-  const rounding = ttlMs % wholeSecond === 0 ? wholeSecond : 0;
-  return endedMs - startedMs + networkMs + rounding;
+/** By how much a poll may misjudge the time since a renewal. */
+function pollErrorMs({ fromMs, toMs, resolutionMs = 0 }: TtlReading): number {
+  return toMs - fromMs + networkMs + resolutionMs;
 }

@@ -114,7 +114,9 @@ export type SortOrder = (typeof sortOrders)[number];
 /** Estimates the remaining TTL from the last poll. Returns Infinity if there is no TTL. */
 export function leftMs({ track }: LiveLock, nowMs: number): number {
   const { lease } = track;
-  return lease === undefined ? Infinity : Math.max(0, lease.deadlineMs - nowMs);
+  return lease === undefined
+    ? Infinity
+    : Math.max(0, lease.baseline.toMs + lease.baseline.ttlMs - nowMs);
 }
 
 export function waitersOf({ track }: LiveLock): number {

@@ -3,7 +3,7 @@ import { formatDuration } from '../../domain/duration.ts';
 import { known, partial, unknown, type Known } from '../../domain/known.ts';
 import type { Recognition } from '../../domain/lock/lock.ts';
 
-/** Declared only for libraries that renew automatically by default. */
+/** Declared only for libraries that have a timer which renews. */
 export interface RenewalSchedule {
   /** The library renews when this fraction of the lease has elapsed. */
   readonly afterFraction: number;
@@ -48,4 +48,11 @@ export function overdueAfterMs(
   return grantedMs === undefined
     ? partial(waitMs, 'the lease length is not stored: it is at least the observed TTL')
     : known(waitMs);
+}
+
+/** The points at which the libraries that fit a record renew. Most clients renew after a third. */
+export function renewalFractionsOf(
+  libraries: readonly { readonly renewal?: RenewalSchedule }[],
+): readonly number[] {
+  return [...new Set(libraries.map(({ renewal = everyThird }) => renewal.afterFraction))];
 }

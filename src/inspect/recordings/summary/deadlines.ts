@@ -1,12 +1,13 @@
 /** Compares readings of a lease that may be far apart, and made by different processes. */
 import { valueOf } from '../../../domain/known.ts';
 import type { Lease } from '../../../domain/lock/lease.ts';
-
-/** The server answered at some time in this interval. */
-export interface ReadTime {
-  readonly fromMs: number;
-  readonly toMs: number;
-}
+import {
+  deadlineMove,
+  resolutionMsOf,
+  ttlReading,
+  type ReadTime,
+  type TtlReading,
+} from '../../../domain/lock/renewal.ts';
 
 /** The first reading of a lease since its deadline last moved. */
 export type Deadline = TtlDeadline | StampDeadline;
@@ -34,11 +35,9 @@ export function deadlineOf(
   { fromMs, toMs }: ReadTime,
 ): Deadline | undefined {
   if (lease.kind !== 'ttl') return stamp === undefined ? undefined : { fromMs, toMs, stamp };
+  if (ttlReading(lease, { fromMs, toMs }) === undefined) return undefined;
   const { ttlMs, epoch } = lease;
-  const grantedMs = valueOf(lease.grantedMs) ?? ttlMs;
-  // Only an etcd election raises a TTL above the granted length.
-  if (epoch !== undefined && ttlMs > grantedMs) return undefined;
-  return { fromMs, toMs, ttlMs, fullMs: Math.max(ttlMs, grantedMs), epoch };
+  return { fromMs, toMs, ttlMs, fullMs: Math.max(ttlMs, valueOf(lease.grantedMs) ?? 0), epoch };
 }
 
 /** @param unmovedAtMs the last time at which `before` was confirmed */
@@ -71,23 +70,26 @@ export function mayHaveExpired(deadline: Deadline | undefined, atMs: number): bo
   return deadline !== undefined && 'ttlMs' in deadline && atMs >= deadline.fromMs + deadline.ttlMs;
 }
 
-const jitterMs = 50;
-/** The most by which the server's clock may run faster or slower than ours. */
-const driftRate = 0.0005;
+/** A line is stamped up to this long after its poll has ended. */
+const stampDelayMs = 50;
+
+function toReading(deadline: TtlDeadline): TtlReading {
+  const fromMs = deadline.fromMs - stampDelayMs;
+  return { ...deadline, fromMs, resolutionMs: resolutionMsOf(deadline) };
+}
 
 function compareTtls(before: TtlDeadline, now: TtlDeadline, unmovedAtMs: number): DeadlineChange {
-  if (before.epoch !== now.epoch) return { kind: 'unknown' };
-  const roundingMs = before.ttlMs % 1000 === 0 && now.ttlMs % 1000 === 0 ? 1000 : 0;
-  const slackMs = roundingMs + jitterMs + Math.abs(now.toMs - before.fromMs) * driftRate;
+  const move = deadlineMove(toReading(before), toReading(now));
+  if (move.kind === 'reset' || move.kind === 'shortened') return { kind: 'unknown' };
   const fallMs = before.ttlMs - now.ttlMs;
-  if (fallMs > now.toMs - before.fromMs + slackMs) return { kind: 'unknown' };
   // The server's clock measures the silence, so that a wrong local clock cannot lengthen it.
-  const silentMs = Math.max(0, fallMs - roundingMs);
-  if (now.ttlMs <= 0) return { kind: 'lapsed', silentMs };
-  if (fallMs >= now.fromMs - before.toMs - slackMs) return { kind: 'unmoved', silentMs };
+  const silentMs = Math.max(0, fallMs - resolutionMsOf(now));
+  if (move.kind === 'unmoved') return { kind: now.ttlMs <= 0 ? 'lapsed' : 'unmoved', silentMs };
   const usedMs = Math.max(before.fullMs, now.fullMs) - now.ttlMs;
-  const hasRisen = fallMs < unmovedAtMs - before.toMs - slackMs;
+  const atLastPoll = { ...now, fromMs: unmovedAtMs };
+  const hasRisen = deadlineMove(toReading(before), toReading(atLastPoll)).kind === 'renewed';
+  const isRefilled = usedMs <= now.toMs - unmovedAtMs + resolutionMsOf(now) + stampDelayMs;
   // A step of the local clock also moves the deadline, but it neither raises nor refills the TTL.
-  if (!hasRisen && usedMs > now.toMs - unmovedAtMs + slackMs) return { kind: 'unknown' };
+  if (!hasRisen && !isRefilled) return { kind: 'unknown' };
   return { kind: 'renewed', atMs: Math.max(unmovedAtMs, now.fromMs - usedMs) };
 }

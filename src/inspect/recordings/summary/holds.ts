@@ -12,8 +12,8 @@ import {
   nextDeadline,
   type Deadline,
   type DeadlineChange,
-  type ReadTime,
 } from './deadlines.ts';
+import type { ReadTime } from '../../../domain/lock/renewal.ts';
 import { shortKey } from './keys.ts';
 
 export interface SummarizedHold {

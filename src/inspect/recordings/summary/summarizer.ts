@@ -4,7 +4,8 @@ import { isSameLineage, type ClusterIdentity } from '../../../locks/lineage.ts';
 import { compacted } from '../../watch/compacted.ts';
 import { lockKey, type Observation } from '../../watch/observation.ts';
 import type { Watched } from '../../watch/watch-locks.ts';
-import { mayHaveExpired, type ReadTime } from './deadlines.ts';
+import type { ReadTime } from '../../../domain/lock/renewal.ts';
+import { mayHaveExpired } from './deadlines.ts';
 import { EarlierHoldCounts } from './earlier-holds.ts';
 import {
   continued,

@@ -10,7 +10,7 @@ import type {
   RecordedRenewals,
 } from '../../../domain/lock/recorded.ts';
 import { withoutIds } from '../../metrics/lock-groups.ts';
-import type { ReadTime } from './deadlines.ts';
+import type { ReadTime } from '../../../domain/lock/renewal.ts';
 import { earlierHoldsOf, type EndedHolds, type ReleaseMoment } from './earlier-holds.ts';
 import {
   continued,

@@ -6,6 +6,7 @@ import { mapKnown, valueOf } from '../../../domain/known.ts';
 import type { RenewalSample } from '../../../domain/lock/lease.ts';
 import { noSample } from '../../../domain/lock/liveness.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { minWindowMsOf, resolutionMsOf } from '../../../domain/lock/renewal.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { overdueAfterMs } from '../../../locks/conventions/renewal.ts';
 import {
@@ -23,10 +24,6 @@ import { readKey } from './range.ts';
 import { holderOf } from './snapshot.ts';
 import type { EtcdContext } from './context.ts';
 
-/** A shorter window shows nothing at a resolution of one second. */
-const minWindowMs = 3000;
-const resolutionMs = 1000;
-
 export async function sampleLease(
   context: EtcdContext,
   seen: LockSnapshot,
@@ -41,10 +38,11 @@ export async function sampleLease(
   const grant = readIdentity(seen.identity.record);
   const { renewal } = context.conventions.byId(grant.convention);
   const grantedMs = valueOf(seen.lease.grantedMs);
+  const resolutionMs = resolutionMsOf(seen.lease);
+  const minWindowMs = minWindowMsOf(seen.lease);
   const source: LeaseSource = {
     inspected: { ttlMs: seen.lease.ttlMs, epoch: seen.lease.epoch },
     resolutionMs,
-    toleranceMs: 50,
     mayBeFixedLease: renewal?.mayBeFixedLease,
     minWindowMs,
     minIntervalMs: 250,

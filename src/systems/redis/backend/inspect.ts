@@ -1,4 +1,5 @@
 /** Inspects one lock: resolves its name, reads its record and auxiliary keys, and adds evidence. */
+import { renewalFractionsOf } from '../../../locks/conventions/renewal.ts';
 import { UsageError } from '../../../domain/errors.ts';
 import type { LockDetail, LockNote, LockRef } from '../../../domain/lock/lock.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
@@ -72,6 +73,12 @@ export async function toDetail(
   return {
     ...snapshot,
     key: record.key,
+    renewalFractions:
+      recognized &&
+      renewalFractionsOf([
+        recognized.convention,
+        ...recognized.candidates.map((id) => backendContext.conventions.byId(id)),
+      ]),
     ...(recognized === undefined && { content: contentOf(record) }),
     evidence: await gatherEvidence(backendContext, snapshot, idle),
     ...leftoversIn(backendContext.context, record, recognized?.convention),

@@ -1,4 +1,5 @@
 /** Compares two readings of a key's TTL. PTTL does not count as an access, so it can be polled. */
+import { deadlineMove, type TtlReading } from '../../../domain/lock/renewal.ts';
 
 export interface PttlReading {
   /** As PTTL returns it: -1 without a TTL, and -2 without a key. */
@@ -8,12 +9,11 @@ export interface PttlReading {
   readonly receivedMs: number;
 }
 
-/** Allows for rounding and clock slew. */
-export const deadlineToleranceMs = 5;
-
 export function hasSameDeadline(first: PttlReading, second: PttlReading): boolean {
   if (first.pttlMs < 0 || second.pttlMs < 0) return first.pttlMs === second.pttlMs;
-  const endsAfter = (one: PttlReading, other: PttlReading): boolean =>
-    one.sentMs + one.pttlMs > other.receivedMs + other.pttlMs + deadlineToleranceMs;
-  return !endsAfter(first, second) && !endsAfter(second, first);
+  return deadlineMove(toReading(first), toReading(second)).kind === 'unmoved';
+}
+
+function toReading({ pttlMs, sentMs, receivedMs }: PttlReading): TtlReading {
+  return { ttlMs: pttlMs, fromMs: sentMs, toMs: receivedMs };
 }

@@ -17,7 +17,7 @@ import type { RedisConnection } from '../client/connection.ts';
 import { unreadable } from '../client/errors.ts';
 import { ttlLease } from '../conventions/parts.ts';
 import { readField } from './field-locks.ts';
-import { deadlineToleranceMs, hasSameDeadline, type PttlReading } from './key-deadline.ts';
+import { hasSameDeadline, type PttlReading } from './key-deadline.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { grantBytes } from './release/grant.ts';
 import { readIdentity, type StoredRecord } from './release/identity.ts';
@@ -62,7 +62,6 @@ export async function sampleLease(
       ttlMs: inspectedTtlMs,
       epoch: 'copies' in seen ? undefined : epochOf(stored.runId, role),
     },
-    toleranceMs: deadlineToleranceMs,
     mayBeFixedLease: stored.convention.renewal?.mayBeFixedLease,
     isReplica: role === 'replica',
     minIntervalMs: 50,

@@ -18,6 +18,8 @@ const base = stringLock({
   id: 'python-redis-lock',
   title: 'python-redis-lock',
   recognises: 'lock:<name> → 24 base64 characters',
+  // Only with auto_renewal.
+  renewal: { afterFraction: 2 / 3, mayBeFixedLease: true },
   wakes: 'LPUSH lock-signal:<name> 1',
   waiters: { hidden: 'waiters block in BLPOP, and Redis does not report on which list' },
   matches(value, key) {

@@ -73,6 +73,8 @@ const redlockRb = stringLock({
 const aioredlock = stringLock({
   id: 'aioredlock',
   title: 'aioredlock lock',
+  // Only without a lock_timeout.
+  renewal: { afterFraction: 0.6, mayBeFixedLease: true },
   recognises: '<name> → uuid',
   matches: shaped('uuid', 'low'),
   warnings: [recreates, oneOfSeveral],

@@ -91,8 +91,7 @@ export async function sampleClaim(
 function rowSource({ database }: SqlContext, read: LeaseSource['read']): LeaseSource {
   return {
     inspected: { ttlMs: 0, epoch: undefined },
-    // The stored value is compared exactly, so deadlines on the local clock play no part.
-    toleranceMs: Infinity,
+    isRewrittenByRenewal: true,
     isReplica: database.readOnly,
     minIntervalMs: 250,
     neededMs: () => unknown('only the application knows how often it renews this lock'),

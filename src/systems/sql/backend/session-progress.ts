@@ -59,7 +59,7 @@ export async function sampleSession(
   const sample = await sampleTtl(
     {
       inspected: { ttlMs: 0, epoch: undefined },
-      toleranceMs: Infinity,
+      isRewrittenByRenewal: true,
       minIntervalMs: 500,
       neededMs: () => unknown('a client can work without sending statements'),
       read,

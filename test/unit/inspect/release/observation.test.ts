@@ -35,6 +35,20 @@ test.each([
 });
 
 test.each([
+  [[2 / 3], 60, 42],
+  [[1 / 2], 30, 17],
+  [[1 / 3, 2 / 3], 60, 42],
+  [[1 / 3, 2 / 3], 90, 32],
+  [[2 / 3], 90, 0],
+])(
+  'libraries that renew after %j of a %i s lease are awaited for %i s',
+  (fractions, leftS, waitS) => {
+    const lock = { ...lockWith(ttl(leftS)), renewalFractions: fractions };
+    expect(untilRenewalMs(lock, 0)).toBe(waitS * 1000);
+  },
+);
+
+test.each([
   [{}, { atLeastMs: 32_000 }],
   [{ holderStopped: 'checked' }, { atLeastMs: 32_000 }],
   [{ observe: 1000 }, 1000],

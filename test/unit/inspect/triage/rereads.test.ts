@@ -27,6 +27,10 @@ test.each([
   expect(sample?.outcome).toBe(outcome);
 });
 
+test('two reads 700 ms apart show the renewals between them', () => {
+  expect(compareReads(withTtl(29_950), 0, withTtl(29_940), 700, 702)?.outcome).toBe('renewed');
+});
+
 test.each([
   [0, true],
   [60_000, false],

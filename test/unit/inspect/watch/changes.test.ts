@@ -147,7 +147,8 @@ describe('renewals', () => {
   });
 
   test('does not mistake whole-second TTL rounding for a renewal', () => {
-    expect(saidOf({ ttlMs: 10_000 }, { ttlMs: 10_000 }, { ttlMs: 8_000 })).toEqual([]);
+    const etcd = (ttlMs: number) => ({ ttlMs, epoch: 'raft term 2' });
+    expect(saidOf(etcd(10_000), etcd(10_000), etcd(8_000))).toEqual([]);
   });
 
   test('reports a missed renewal once, after 1.5 times the usual interval', () => {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { acrossGap, firstReading, nextReading } from '../../../../src/inspect/watch/lease-track.ts';
 
 function reading(atMs: number, ttlMs = 29_900) {
-  return { startedMs: atMs, endedMs: atMs, ttlMs, grantedMs: 30_000, epoch: '' };
+  return { fromMs: atMs, toMs: atMs, ttlMs, grantedMs: 30_000, epoch: '' };
 }
 
 test('an outage does not count as a renewal interval', () => {
