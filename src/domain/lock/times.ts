@@ -64,6 +64,25 @@ export function timesOf(lock: LockSnapshot): LockTimes {
   };
 }
 
+/**
+ * The hold that reports show: the greatest proven bound. The lock has been held throughout a wait,
+ * though perhaps by several holders in turn, so a verdict about one holder uses `timesOf`.
+ */
+export function shownHold(
+  lock: LockSnapshot,
+): (TimeBounds & { readonly isWait?: true }) | undefined {
+  const { held, sinceRenewal } = timesOf(lock);
+  if (held?.maxMs !== undefined || lock.state === 'orphan-waiters') return held;
+  // A lease with an ID, or a session, can be older than the hold.
+  const hasOwnLease = lock.lease.kind === 'ttl' && lock.lease.id === undefined;
+  const silentMs = hasOwnLease ? (sinceRenewal?.minMs ?? 0) : 0;
+  const waitedMs = lock.blockedBy === undefined ? (longestWaitOf(lock)?.minMs ?? 0) : 0;
+  const heldMs = Math.max(held?.minMs ?? 0, held?.likelyMs ?? 0);
+  if (waitedMs > Math.max(heldMs, silentMs) + resolutionMs)
+    return { minMs: waitedMs, isWait: true };
+  return silentMs > heldMs ? { minMs: silentMs } : held;
+}
+
 /** An estimate narrows nothing, and is shown only without a better source. Undefined if `bound` is no estimate. */
 function preferred(
   better: TimeBounds | undefined,

@@ -1,5 +1,6 @@
 /** Decides whether a lock with a symptom is stuck. Most symptoms also fit a healthy holder. Pure. */
 import { formatDuration } from '../../domain/duration.ts';
+import { blockingKeyNote } from '../../domain/lock/effect.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import { type StuckDiagnosis, noEvidence } from '../../reports/locks/stuck.ts';
@@ -73,7 +74,7 @@ function warningIn({ notes }: LockSnapshot, codes: ReadonlySet<string>): string 
 /** A semaphore that only counts its permits has waiters and no known holder whenever it is full. */
 function queueFault(lock: LockSnapshot): string | undefined {
   if (lock.state === 'orphan-waiters' && lock.mode !== 'semaphore')
-    return 'clients wait for a free lock';
+    return warningIn(lock, new Set([blockingKeyNote])) ?? 'clients wait for a free lock';
   const [root, ...blocked] = lock.chain ?? [];
   const waitsForIdle =
     /^(?:idle|sleep)/i.test(root?.state ?? '') &&

@@ -91,6 +91,7 @@ function renewalFact(detail: LockDetail, sample: RenewalSample | undefined): str
 const timeEvidence: readonly string[] = ['idle-time', 'lease'];
 
 function holderFacts({ detail, sample, refusedBy, unverified = [] }: BriefPlan): readonly string[] {
+  if (valueOf(detail.holders)?.length === 0) return [];
   if (seemsAlive(detail, sample) || refusedBy.some(({ name }) => name === 'owner-connection'))
     return [];
   const findings = evidenceAfter(detail, sample)

@@ -5,7 +5,7 @@ import { valueOf } from '../../domain/known.ts';
 import { earlierHoldsSentence, waiterCount } from '../../domain/lock/diagnosis.ts';
 import type { LockSnapshot, LockTimes, TimeBounds } from '../../domain/lock/lock.ts';
 import type { RecordedRenewals } from '../../domain/lock/recorded.ts';
-import { exactMs, timesOf, rangeWord } from '../../domain/lock/times.ts';
+import { exactMs, shownHold, timesOf, rangeWord } from '../../domain/lock/times.ts';
 
 function rangeWords(range: TimeBounds): string {
   const { minMs = 0, maxMs } = range;
@@ -19,7 +19,7 @@ function isUnheld({ holders }: LockSnapshot): boolean {
 }
 
 export function heldForWord(lock: LockSnapshot): string {
-  return isUnheld(lock) ? '–' : rangeWord(timesOf(lock).held);
+  return isUnheld(lock) ? '–' : rangeWord(shownHold(lock));
 }
 
 export function renewedWord(lock: LockSnapshot): string {
@@ -35,10 +35,12 @@ export function waitedWord(lock: LockSnapshot): string {
 
 /** Continues "held", as in "for 14m; the longest of 212 earlier holds was 3s". */
 export function heldSentence(lock: LockSnapshot): string | undefined {
-  const { held } = timesOf(lock);
+  const held = shownHold(lock);
   const earlier = lock.recorded?.earlier;
-  if (earlier === undefined) return held && `for ${rangeWords(held)}`;
-  return `for ${held ? rangeWords(held) : 'an unknown time'}; ${earlierHoldsSentence(earlier)}`;
+  const time =
+    held && `${rangeWords(held)}${held.isWait ? ', by this holder or earlier ones' : ''}`;
+  if (earlier === undefined) return time && `for ${time}`;
+  return `for ${time ?? 'an unknown time'}; ${earlierHoldsSentence(earlier)}`;
 }
 
 /** Continues "renewed", as in "every 30s until 02:41:07Z, 14m ago". */
@@ -76,6 +78,6 @@ export function timeSentences(lock: LockSnapshot): readonly string[] {
 export function timesJson(
   lock: LockSnapshot,
 ): Readonly<Record<keyof LockTimes, TimeBounds | null>> {
-  const { held = null, sinceRenewal = null, longestWait = null } = timesOf(lock);
-  return { held, sinceRenewal, longestWait };
+  const { sinceRenewal = null, longestWait = null } = timesOf(lock);
+  return { held: shownHold(lock) ?? null, sinceRenewal, longestWait };
 }

@@ -9,7 +9,7 @@ import { valueOf, type Known } from '../../domain/known.ts';
 import type { Lease } from '../../domain/lock/lease.ts';
 import type { LockSnapshot, LockState } from '../../domain/lock/lock.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
-import { exactMs, timesOf } from '../../domain/lock/times.ts';
+import { exactMs, shownHold } from '../../domain/lock/times.ts';
 import { textToBytes } from '../../domain/text.ts';
 
 const unknownWord = '?';
@@ -112,7 +112,7 @@ export function untilWord(lock: LockSnapshot, nowMs: number): string {
 
 /** When the lock was acquired. `≤` marks an upper bound. */
 export function sinceWord(lock: LockSnapshot, nowMs: number): string {
-  const { held } = timesOf(lock);
+  const held = shownHold(lock);
   if (isNobody(lock)) return notApplicable;
   if (held?.minMs === undefined) return unknownWord;
   return (exactMs(held) === undefined ? '≤' : '') + instant(nowMs - held.minMs);

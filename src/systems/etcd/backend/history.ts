@@ -10,7 +10,6 @@ import type { LockRef } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import { replayEvents } from '../client/watch.ts';
 import type { EtcdConnection } from '../client/connection.ts';
-import { queueOf } from '../conventions/queue.ts';
 import type { LockHistory } from '../../../locks/backend.ts';
 import { findLock } from './find.ts';
 import { readLeases } from './leases.ts';
@@ -79,10 +78,7 @@ class HistoryReader {
       const base = await this.#base(range, compacted);
       if (base === undefined) continue;
       const meanwhile = start > 1n || !replay.isEmpty;
-      replay.restart(
-        layout === 'key' ? base : base.filter((key) => queueOf(key) === name),
-        compacted,
-      );
+      replay.restart(base, compacted);
       this.complete = known(
         meanwhile
           ? `since revision ${compacted}: the cluster compacted its history while it was read`

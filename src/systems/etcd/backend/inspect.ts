@@ -12,7 +12,8 @@ import { sharedOwnerNote } from '../../../locks/conventions/owner-shape.ts';
 import { findLock, type Found } from './find.ts';
 import { readLeases, type LeaseState } from './leases.ts';
 import { readServerView } from './server-view.ts';
-import { holderOf, toSnapshot } from './snapshot.ts';
+import { holderOf } from './other-keys.ts';
+import { toSnapshot } from './snapshot.ts';
 import type { EtcdContext } from './context.ts';
 import { withNamedHolder } from '../../../locks/named-holder.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
@@ -32,10 +33,10 @@ export async function inspectLock(
   const leases = record.keys.map((key) => detachedLease(key) ?? key.lease);
   const states = await readLeases(connection, leases, { keys: true, signal });
   const snapshot = toSnapshot(view, record, recognized, states, [...notes, ...ownerNotes(found)]);
-  const holder = holderOf(record);
+  const holder = holderOf(record, recognized);
   return {
     ...withNamedHolder(snapshot, ref.holder),
-    evidence: evidenceOf(snapshot, record, states),
+    evidence: evidenceOf(snapshot, holder, record, states),
     facts: factsOf(found, holder),
   };
 }
@@ -48,10 +49,10 @@ function ownerNotes({ record, recognized }: Found): readonly LockNote[] {
 
 function evidenceOf(
   snapshot: LockSnapshot,
+  holder: EtcdKey | undefined,
   record: EtcdRecord,
   states: ReadonlyMap<bigint, LeaseState>,
 ): readonly OwnerEvidence[] {
-  const holder = holderOf(record);
   if (holder === undefined || snapshot.identity === undefined) return [];
   const connection: OwnerEvidence = {
     name: 'owner-connection',

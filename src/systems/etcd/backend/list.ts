@@ -27,7 +27,8 @@ import { readRange, type RangePage } from './range.ts';
 import { isLock, recognize, type EtcdConventions, type Recognized } from './recognize.ts';
 import { explainRefusal, readableRanges, toPattern } from './refusal.ts';
 import { readServerView } from './server-view.ts';
-import { holderOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
+import { firstInQueue } from '../conventions/queue.ts';
+import { toSnapshot, type SnapshotContext } from './snapshot.ts';
 import type { EtcdContext } from './context.ts';
 import type { EtcdRecord } from '../conventions/types.ts';
 import { countOther } from '../../../locks/tally.ts';
@@ -273,7 +274,9 @@ async function* described(
   for (let at = 0; at < candidates.length; at += batchSize) {
     const batch = candidates.slice(at, at + batchSize);
     const ids = batch.flatMap(({ record }) =>
-      withWaiterSessions ? record.keys.map(({ lease }) => lease) : (holderOf(record)?.lease ?? []),
+      withWaiterSessions
+        ? record.keys.map(({ lease }) => lease)
+        : (firstInQueue(record.keys)?.lease ?? []),
     );
     const states = (await leases?.read(ids)) ?? noStates;
     yield batch.map(({ record, recognized, maybeData }) => {

@@ -2,7 +2,8 @@
 import { warning } from '../../../domain/lock/diagnosis.ts';
 import { blockingKeyNote } from '../../../domain/lock/effect.ts';
 import type { LockNote } from '../../../domain/lock/lock.ts';
-import type { EtcdRecord } from '../conventions/types.ts';
+import { firstInQueue } from '../conventions/queue.ts';
+import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 import type { Recognized } from './recognize.ts';
 
 /** The code of the note for a key that is between the holder and the first waiter. */
@@ -12,6 +13,14 @@ export interface OtherKeyFinding {
   /** No contender holds the lock. */
   readonly blocksAll: boolean;
   readonly note: LockNote;
+}
+
+/** The key that holds the lock: the oldest contender, unless it waits for another key. */
+export function holderOf(
+  record: EtcdRecord,
+  recognized: Recognized | undefined,
+): EtcdKey | undefined {
+  return otherKeyFinding(record, recognized)?.blocksAll ? undefined : firstInQueue(record.keys);
 }
 
 export function otherKeyFinding(

@@ -5,8 +5,9 @@ import { valueOf } from '../../../domain/known.ts';
 import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
 import type { KeyEvent } from '../client/watch.ts';
 import { plainEtcd } from '../conventions/single-key.ts';
-import { queueOf, firstInQueue } from '../conventions/queue.ts';
+import { inQueueOrder, queueOf } from '../conventions/queue.ts';
 import { toKey } from '../client/reads.ts';
+import { holderOf } from './other-keys.ts';
 import { recognize, type EtcdConventions } from './recognize.ts';
 import type { EtcdConvention, EtcdKey } from '../conventions/types.ts';
 
@@ -24,6 +25,8 @@ export class Replay {
   readonly #name: Text;
   readonly #layout: EtcdConvention['layout'];
   readonly #keys = new Map<Text, EtcdKey>();
+  /** The keys under the prefix that are no contenders, oldest first. */
+  readonly #otherKeys = new Map<Text, EtcdKey>();
   readonly #past: PastHold[] = [];
   #holder: EtcdKey | undefined;
 
@@ -52,8 +55,9 @@ export class Replay {
   restart(keys: readonly EtcdKey[], revision: bigint): void {
     const before = this.#holder;
     this.#keys.clear();
-    for (const key of keys) this.#keys.set(key.key, key);
-    const now = firstInQueue([...this.#keys.values()]);
+    this.#otherKeys.clear();
+    for (const key of inQueueOrder(keys)) this.#put(key);
+    const now = this.#holderNow();
     if (before !== undefined && (now === undefined || !isSameHold(before, now))) {
       const reason = `this holder lost or released the lock before revision ${revision}, and etcd has compacted that part of its history`;
       this.#past.push(this.#toHold(before, { how: 'unknown', reason }));
@@ -70,17 +74,31 @@ export class Replay {
   }
 
   #change(event: KeyEvent): void {
-    if (event.type === 'Delete') {
-      this.#keys.delete(bytesToText(event.kv.key));
+    if (event.type !== 'Delete') {
+      this.#put(toKey(event.kv));
       return;
     }
-    const key = toKey(event.kv);
-    if (this.#layout === 'key' || queueOf(key) === this.#name) this.#keys.set(key.key, key);
+    const name = bytesToText(event.kv.key);
+    this.#keys.delete(name);
+    this.#otherKeys.delete(name);
+  }
+
+  #put(key: EtcdKey): void {
+    const contends = this.#layout === 'key' || queueOf(key) === this.#name;
+    (contends ? this.#keys : this.#otherKeys).set(key.key, key);
+  }
+
+  #holderNow(): EtcdKey | undefined {
+    const [otherKey] = this.#otherKeys.values();
+    const keys = [...this.#keys.values()];
+    const record = { system: 'etcd', name: this.#name, keys, otherKey } as const;
+    // Without another key, the convention makes no difference.
+    return holderOf(record, otherKey && recognize(record, () => false, this.#conventions));
   }
 
   #settle(revision: bigint): void {
     const before = this.#holder;
-    const now = firstInQueue([...this.#keys.values()]);
+    const now = this.#holderNow();
     this.#holder = now;
     if (before === undefined || (now !== undefined && isSameHold(before, now))) return;
     const there = this.#keys.get(before.key);

@@ -21,7 +21,7 @@ import { findLock } from './find.ts';
 import { readIdentity, type StoredGrant } from './identity.ts';
 import { epochOf, readLease, type LeaseState } from './leases.ts';
 import { readKey } from './range.ts';
-import { holderOf } from './snapshot.ts';
+import { holderOf } from './other-keys.ts';
 import type { EtcdContext } from './context.ts';
 
 export async function sampleLease(
@@ -71,7 +71,7 @@ async function readGrant(
   if (!same) {
     const ref = { name: grant.name, convention: grant.convention };
     const found = await findLock(context, ref, signal);
-    const next = found && holderOf(found.record);
+    const next = found && holderOf(found.record, found.recognized);
     const epoch = epochOf(found?.raftTerm ?? raftTerm);
     if (next === undefined) return { sentMs, epoch, end: gone };
     return { sentMs, incarnation: incarnationOf(next), epoch, end: changedHands };

@@ -4,10 +4,10 @@ import type { LockNote, LockSnapshot, ServerView } from '../../../domain/lock/lo
 import type { Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { toRecognition, undecoded } from '../../../locks/conventions/recognition.ts';
-import { decodeBlockedQueue, firstInQueue, leaseHex } from '../conventions/queue.ts';
+import { decodeBlockedQueue, leaseHex } from '../conventions/queue.ts';
 import { toIdentity } from './identity.ts';
 import { toLease, type LeaseState } from './leases.ts';
-import { otherKeyFinding } from './other-keys.ts';
+import { holderOf, otherKeyFinding } from './other-keys.ts';
 import type { Recognized } from './recognize.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 import { withMaskedOwners } from '../../../locks/owner-secrets.ts';
@@ -17,11 +17,6 @@ import type { Lease } from '../../../domain/lock/lease.ts';
 export interface SnapshotContext {
   readonly clusterId: string;
   readonly server: ServerView;
-}
-
-/** The key that holds the lock. */
-export function holderOf(record: EtcdRecord): EtcdKey | undefined {
-  return firstInQueue(record.keys);
 }
 
 /** `recognized` is undefined for a record that matches no convention. */
@@ -34,7 +29,7 @@ export function toSnapshot(
 ): LockSnapshot {
   const decoded = withMaskedOwners(decodeRecord(record, recognized));
   const isFree = decoded.state === 'free' || decoded.state === 'orphan-waiters';
-  const holder = isFree ? undefined : holderOf(record);
+  const holder = isFree ? undefined : holderOf(record, recognized);
   const lease: Lease =
     holder === undefined
       ? { kind: 'unknown', reason: 'the lock is free' }

@@ -50,10 +50,10 @@ test('two distant reads do not replace a measured renewal interval', () => {
 
 test.each([
   [29_000, true],
-  [19_000, false],
+  [18_000, false],
 ])('a TTL of 20 s that is %i ms after --max-hold was renewed: %s', async (ttlMs, isRenewed) => {
   const subject = subjectOf(withTtl(20_000), 1000);
-  const reads = [withTtl(19_000), withTtl(ttlMs)];
+  const reads = [withTtl(18_900), withTtl(ttlMs)];
   const backend: Pick<Backend, 'inspect' | 'follow'> = {
     inspect: () => Promise.resolve(reads.shift()),
     follow: { unsupported: 'it has no notifications' },

@@ -94,3 +94,12 @@ describe('a replay', () => {
     expect(told(one)).toEqual(['a 5 holding']);
   });
 });
+
+test('a contender that waits for an older key under the prefix holds only once that key is gone', () => {
+  const data = { key: '/jobs/build/state', lease: 0n };
+  const blocked = replay();
+  blocked.apply([put(data, 'idle', 2), put(first, '', 3), put(second, '', 4), del(first, 5)]);
+  expect(blocked.result()).toEqual({ past: [], holding: undefined });
+  blocked.apply([del(data, 6)]);
+  expect(blocked.result()).toMatchObject({ past: [], holding: { key: second.key } });
+});
