@@ -13,6 +13,7 @@ import type { Target, TargetKind } from '../domain/target.ts';
 import type { ReleaseEffect } from '../domain/lock/effect.ts';
 import type { FenceRecord } from '../domain/lock/fence.ts';
 import type { Waiters } from '../domain/lock/holder.ts';
+import type { JobSearchOptions, LockJob } from '../domain/lock/job.ts';
 import type { Known } from '../domain/known.ts';
 import type { Cleaning } from '../domain/lock/leftovers.ts';
 import type { RenewalSample, ObservationWindow } from '../domain/lock/lease.ts';
@@ -240,6 +241,15 @@ export interface Backend {
     forMs: number,
     signal: AbortSignal,
   ): Promise<readonly Waiters[]>;
+  /**
+   * Looks up the background jobs that own these locks. Returns the job of each lock, in order, or
+   * undefined if its convention declares none. A refused or failed search gives `unknown`.
+   */
+  findJobs?(
+    locks: readonly LockSnapshot[],
+    options: JobSearchOptions,
+    signal: AbortSignal,
+  ): Promise<readonly (LockJob | undefined)[]>;
   /** Describes what `release` would do, without any I/O. */
   preview(seen: LockSnapshot, how: PreviewOptions): ReleasePreview;
   /** Checks, without changing anything, that the server would accept a possible `release`. */

@@ -1,0 +1,50 @@
+/** The background job that owns a lock, as found in its framework's queues. */
+import type { Text } from '../text.ts';
+
+/** What the lock and the job's record say about the job. */
+export interface JobFacts {
+  /** The job framework, such as `Sidekiq`. */
+  readonly framework: string;
+  readonly id?: Text | undefined;
+  readonly className?: Text | undefined;
+  /** Already shortened. Arguments may hold personal data, so keep them out of metrics and logs. */
+  readonly shortArguments?: Text | undefined;
+  /** The key in which the job was found. */
+  readonly foundIn?: Text | undefined;
+}
+
+export type JobStatus =
+  | { readonly state: 'queued' | 'scheduled' | 'finished' | 'gone' }
+  | { readonly state: 'running'; readonly host?: Text | undefined }
+  | {
+      readonly state: 'unknown';
+      readonly reason: string;
+      readonly remedy?: string | undefined;
+      /** A complete search did not find the job, but it may be running without a record. */
+      readonly isMissing?: boolean | undefined;
+    };
+
+export type JobState = JobStatus['state'];
+
+/** Of a lock with several holders: a live job if there is one, and an ended job only if all have ended. */
+export type LockJob = JobFacts & JobStatus;
+
+export interface JobSearchOptions {
+  /**
+   * How long to wait for workers to report what they run. The search waits only while a job is
+   * missing. If the time runs out, that job is `unknown` instead of `gone`.
+   */
+  readonly maxWaitMs: number;
+  /** Called once, before the search starts to wait. */
+  readonly onWait?: (() => void) | undefined;
+}
+
+/** The job still needs its lock. */
+export function isJobLive(job: LockJob | undefined): boolean {
+  return job?.state === 'queued' || job?.state === 'scheduled' || job?.state === 'running';
+}
+
+/** The job will never release its lock. */
+export function hasJobEnded(job: LockJob | undefined): boolean {
+  return job?.state === 'finished' || job?.state === 'gone';
+}
