@@ -7,9 +7,12 @@ import { namesAccount, namesData, namesWork } from './conventions/lock-names.ts'
 
 const maxFamilies = 5000;
 const maxNamed = 10;
+const maxSpare = 100;
 
 export class MarkerFamilies {
   readonly #families = new Map<string, Marker>();
+  /** Of each family, the oldest member that has just been accessed. */
+  readonly #accessed = new Map<string, Omit<Marker, 'count'>>();
   /** Includes the markers that are not named. */
   count = 0;
 
@@ -21,6 +24,21 @@ export class MarkerFamilies {
     if (family === undefined && this.#families.size >= maxFamilies) return;
     const oldest = family === undefined || isOlder(marker, family) ? marker : family;
     this.#families.set(pattern, { ...oldest, count: (family?.count ?? 0) + 1 });
+    const accessed = this.#accessed.get(pattern);
+    if (marker.idleMs === undefined && (accessed === undefined || isOlder(marker, accessed)))
+      this.#accessed.set(pattern, marker);
+  }
+
+  /** The markers whose waiters are worth a search. A session or a cache entry is read without any. */
+  candidates(): readonly Marker[] {
+    const likeliest = this.likeliest();
+    const spare = [...this.#accessed]
+      .filter(([, { name }]) => !namesData(name) && !likeliest.some((one) => one.name === name))
+      .slice(0, maxSpare)
+      .map(([pattern, marker]): Marker => {
+        return { ...marker, count: this.#families.get(pattern)?.count ?? 1, isSpare: true };
+      });
+    return [...likeliest.filter(({ name }) => !namesData(name)), ...spare];
   }
 
   /** One marker of each family, the most likely lock first. */
@@ -40,6 +58,9 @@ export function doubtOf({ name, holds, count }: Marker): number {
 }
 
 /** A client that polls a key resets its idle time, but not its TTL. */
-function isOlder({ ttlMs, idleMs = 0 }: Omit<Marker, 'count'>, other: Marker): boolean {
+function isOlder(
+  { ttlMs, idleMs = 0 }: Omit<Marker, 'count'>,
+  other: Omit<Marker, 'count'>,
+): boolean {
   return ttlMs === undefined ? idleMs > (other.idleMs ?? 0) : ttlMs < (other.ttlMs ?? Infinity);
 }

@@ -98,7 +98,7 @@ test('undecided locks are in the table, and get no release command', async () =>
     '--observe=off',
     '--verbose',
   );
-  expect(stdout.match(/^[ab]:lock .* undecided /gm)).toHaveLength(2);
+  expect(stdout.match(/^[ab]:lock (?!.*STUCK)/gm)).toHaveLength(2);
   expect(stderr.match(/fencepost .*/g)?.sort()).toEqual([
     'fencepost show a:lock',
     'fencepost show b:lock',

@@ -1,6 +1,7 @@
 /** Decides whether a lock needs attention, why, and how to fix it. Shared by `ls` and `show`. */
 import { formatDuration } from '../duration.ts';
 import { valueOf } from '../known.ts';
+import { hasJobEnded, type LockJob } from './job.ts';
 import type { Lease, RenewalSample } from './lease.ts';
 import { recordedLapse, renewalIsOverdue, seemsDead } from './liveness.ts';
 import { isOtherRecord, type LockNote, type LockSnapshot, type OwnerEvidence } from './lock.ts';
@@ -54,6 +55,7 @@ const causes: readonly StuckCause[] = [
     action: 'release',
     advice: 'If no migration is running, release the lock.',
   },
+  { code: 'job-ended', action: 'release', advice: 'Release the lock, or no such job can run.' },
   { code: 'no-ttl', action: 'release', advice: checkHolder },
   {
     code: 'lease-overdue',
@@ -150,6 +152,13 @@ export function diagnoseHolder<L extends LockSnapshot>(
   ]);
 }
 
+/** The note leaves out the job's arguments, because captures store it. */
+export function withJobNote<L extends LockSnapshot>(lock: L, job: LockJob | undefined): L {
+  if (!hasJobEnded(job)) return lock;
+  const text = job?.state === 'gone' ? 'its job is gone' : 'its job has finished';
+  return withNotes(lock, [warning('job-ended', text)]);
+}
+
 const deadHolder = warning('dead-holder', 'the holder has probably stopped');
 
 function lapseNote(lock: LockSnapshot): LockNote | undefined {
@@ -216,7 +225,9 @@ export function isOverdue({ notes }: LockSnapshot): boolean {
 
 /** Whether the lock itself shows that its holder has lost it. A missing or long TTL does not. */
 export function isAbandoned(lock: LockSnapshot): boolean {
-  return isOverdue(lock) || lock.notes.some(({ code }) => code === 'dead-holder');
+  return (
+    isOverdue(lock) || lock.notes.some(({ code }) => code === 'dead-holder' || code === 'job-ended')
+  );
 }
 
 function minTtlMs(lease: Lease): number {

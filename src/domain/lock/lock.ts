@@ -84,9 +84,14 @@ export function markMaybeData(lock: LockSnapshot): LockSnapshot {
   return { ...lock, notes: [maybeDataNote, ...lock.notes] };
 }
 
-/** Only its name or the shape of its value makes the record a lock, and no session ends it. */
+const genericConventions = /plain|^claim$/;
+
+/** No library is recognized: only its name or a random value makes the record a lock, and no session ends it. */
 export function mayBeData({ recognition, lease }: LockSnapshot): boolean {
-  return recognition.confidence !== 'high' && !recognition.forced && lease.kind !== 'session';
+  const { confidence, convention, forced } = recognition;
+  const isGuess =
+    confidence === 'low' || (confidence === 'medium' && genericConventions.test(convention));
+  return isGuess && !forced && lease.kind !== 'session';
 }
 
 /** Whether a listed record is not counted as a lock. */
@@ -105,6 +110,8 @@ export interface Marker {
   /** No client has accessed it for at least this long. */
   readonly idleMs?: number | undefined;
   readonly ttlMs?: number | undefined;
+  /** Not among the likeliest markers, but a waiter may have just accessed it. */
+  readonly isSpare?: true;
 }
 
 /** The server that replied. Shown with every result. */

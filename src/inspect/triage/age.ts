@@ -21,12 +21,14 @@ export function statedAgeMs(lock: LockSnapshot, nowMs = Date.now()): number {
   return storedHoldMs(lock) ?? Math.max(0, nowMs - newestStoredTimeMs(lock));
 }
 
+const mayStateTime = /^\{|^"?(?:[\d.]+|\d{4}-[\d:.TZ +-]+)"?$/;
+
 /** A grant, a heartbeat or an expiry. A time inside a token is left out: it can be the start of a process. */
 function newestStoredTimeMs({ holders }: LockSnapshot): number {
-  const times = (valueOf(holders) ?? [])
-    .flatMap(({ owner, record = '' }) => [owner, record])
-    .filter((text) => /^\{|^"?(?:[\d.]+|\d{4}-[\d:.TZ +-]+)"?$/.test(text))
-    .flatMap(timesIn);
+  const times: number[] = [];
+  for (const { owner, record = '' } of valueOf(holders) ?? []) {
+    for (const text of [owner, record]) if (mayStateTime.test(text)) times.push(...timesIn(text));
+  }
   return times.length === 0 ? Infinity : times.reduce((newest, ms) => Math.max(newest, ms));
 }
 

@@ -9,6 +9,7 @@ import {
   warning,
   withNotes,
 } from '../../domain/lock/diagnosis.ts';
+import type { LockJob } from '../../domain/lock/job.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import type { LockDetail, LockSnapshot, Marker } from '../../domain/lock/lock.ts';
 import { sleep } from '../../domain/waiting.ts';
@@ -29,6 +30,7 @@ export interface Subject {
   /** Why the holder is not known to be healthy. */
   undecided: UndecidedCode | undefined;
   detail?: LockDetail;
+  job?: LockJob | undefined;
   isGone?: true;
   sample?: RenewalSample;
   /** The listed grant has ended. */

@@ -1,10 +1,9 @@
 /** The order of the rows of `ls --stuck`. Pure. */
 import { unrecognized, type Marker, type ServerView } from '../../domain/lock/lock.ts';
 import { atLeast } from '../../domain/lock/times.ts';
-import { namesData } from '../../locks/conventions/lock-names.ts';
 import { doubtOf } from '../../locks/markers.ts';
 import type { Subject } from './observe.ts';
-import { suspicionOf, suspicionOfMarker, tierOf } from './suspicion.ts';
+import { peerTtlsOf, suspicionOf, suspicionOfMarker, tierOf, tierOfMarker } from './suspicion.ts';
 import { verdictOf } from './verdict.ts';
 import { warning } from '../../domain/lock/diagnosis.ts';
 
@@ -12,12 +11,12 @@ import { warning } from '../../domain/lock/diagnosis.ts';
 const maxPeers = 200;
 
 /** Stuck locks keep their order, and come first. The others follow by tier, and then by suspicion. */
-export function ranked(subjects: readonly Subject[]): readonly Subject[] {
-  const peers = subjects.slice(-maxPeers);
+export function ranked<S extends Subject>(subjects: readonly S[]): readonly S[] {
+  const peers = peerTtlsOf(subjects.slice(-maxPeers));
   const markers = subjects.filter(({ marker }) => marker !== undefined);
   const placeOf = (subject: Subject): { tier: number; score: number } => {
     if (subject.marker !== undefined)
-      return { tier: 0, score: suspicionOfMarker(subject, markers) };
+      return { tier: tierOfMarker(subject), score: suspicionOfMarker(subject, markers) };
     if (verdictOf(subject).verdict === 'stuck') return { tier: Number.MAX_VALUE, score: 0 };
     // Locks that differ only by the moment of their read keep their order.
     return { tier: tierOf(subject), score: Math.round(20 * suspicionOf(subject, peers)) / 20 };
@@ -30,9 +29,14 @@ export function ranked(subjects: readonly Subject[]): readonly Subject[] {
 
 const maxSignsOfData = 2.5;
 
-/** Other markers are only named below the table. */
-export function deservesRow(marker: Marker): boolean {
-  return !namesData(marker.name) && doubtOf(marker) <= maxSignsOfData;
+/** Call it after the search for waiters. Other markers are only named below the table. */
+export function deservesRow(subject: Subject): boolean {
+  const { marker } = subject;
+  return (
+    marker === undefined ||
+    tierOfMarker(subject) > 0 ||
+    (!marker.isSpare && doubtOf(marker) <= maxSignsOfData)
+  );
 }
 
 /** The value of a marker may be a credential, so its row has no owner. */

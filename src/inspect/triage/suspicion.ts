@@ -1,14 +1,18 @@
 /** Orders the locks that cannot be decided, the likeliest to be stuck first. The order decides nothing. Pure. */
+import { groupBy } from '../../domain/group-by.ts';
 import { valueOf } from '../../domain/known.ts';
 import { compareHold, isElection, symptomsOf, waiterCount } from '../../domain/lock/diagnosis.ts';
 import { isWanted } from '../../domain/lock/demand.ts';
 import { demandOf, isPolled } from '../../domain/lock/holder.ts';
-import { standingRenewal, waiterMayRenew } from '../../domain/lock/liveness.ts';
+import { waiterMayRenew } from '../../domain/lock/liveness.ts';
 import { ttlMsOf } from '../../domain/lock/lock-now.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import { timesOf } from '../../domain/lock/times.ts';
+import { isJobLive } from '../../domain/lock/job.ts';
+import { namesWork } from '../../locks/conventions/lock-names.ts';
 import { doubtOf } from '../../locks/markers.ts';
 import { statedAgeMs } from './age.ts';
+import { explanationOf, isRenewed } from './explanation.ts';
 import { looksOld } from './verdict.ts';
 import type { Subject } from './observe.ts';
 
@@ -17,12 +21,14 @@ const points = {
   unusualHold: 10,
   missedRenewal: 5,
   symptom: 3,
+  missingJob: 3,
   waiters: 2,
   severalWaiters: 1,
   doubtfulWaiters: -1,
   signOfData: -2,
   election: -3,
   renewed: -2,
+  liveJob: -6,
   usualHold: -4,
   moved: -20,
 } as const;
@@ -39,9 +45,20 @@ const maxDoubtfulAgeMs = 30_000;
 /** A lock of a higher tier stands above every lock of a lower one, whatever its suspicion. */
 export function tierOf(subject: Subject): number {
   const { lock } = subject;
-  if (hasEnded(subject) || isElection(lock)) return 0;
+  if (explanationOf(subject) !== undefined) return -1;
+  if (hasEnded(subject) || isElection(lock) || isJobLive(subject.job)) return 0;
   if (isUnusualHold(lock)) return 2;
+  if (isJobMissing(subject)) return 1;
   return hasOwnDemand(lock) && !isRenewed(subject) && compareHold(lock) !== 'usual' ? 1 : 0;
+}
+
+/** Clients that ask for a key are evidence that it is a lock. A setting is read too, but holds no token. */
+export function tierOfMarker({ lock, marker }: Subject): number {
+  return hasOwnDemand(lock) && (marker?.holds === 'owner' || namesWork(lock.ref.name)) ? 1 : 0;
+}
+
+function isJobMissing({ job }: Subject): boolean {
+  return job?.state === 'unknown' && job.isMissing === true;
 }
 
 /** A sign that fits other locks equally well would raise them all. */
@@ -57,24 +74,29 @@ function isUnusualHold(lock: LockSnapshot): boolean {
   return compareHold(lock) === 'unusual' && !isElection(lock);
 }
 
-function isRenewed({ lock, sample }: Subject): boolean {
-  if (waiterMayRenew(lock)) return false;
-  return sample?.outcome === 'renewed' || standingRenewal(lock, sample) !== undefined;
+/** By convention: the TTLs of the other locks of the listing. */
+export type PeerTtls = ReadonlyMap<string, readonly number[]>;
+
+export function peerTtlsOf(peers: readonly Subject[]): PeerTtls {
+  const groups = groupBy(peers, ({ lock }) => lock.recognition.convention);
+  return new Map([...groups].map(([id, own]) => [id, own.map(({ lock }) => ttlMsOf(lock) ?? 0)]));
 }
 
-/** @param peers the other locks of the listing */
-export function suspicionOf(subject: Subject, peers: readonly Subject[] = []): number {
+export function suspicionOf(subject: Subject, peers?: PeerTtls): number {
   const { lock } = subject;
   const signs: Readonly<Record<keyof typeof points, boolean>> = {
     unusualHold: isUnusualHold(lock),
     missedRenewal: hasMissedRenewal(subject),
     symptom: symptomsOf(lock).some((code) => !queueSymptoms.includes(code)),
+    missingJob: isJobMissing(subject),
     waiters: isWanted(lock),
     severalWaiters: (demandOf(lock.waiters)?.count ?? waiterCount(lock)) > 1,
     doubtfulWaiters: !hasOwnDemand(lock) && isWanted(lock),
-    signOfData: lock.recognition.confidence === 'low',
+    signOfData:
+      lock.recognition.confidence === 'low' && !hasOwnDemand(lock) && subject.job === undefined,
     election: isElection(lock),
     renewed: isRenewed(subject),
+    liveJob: isJobLive(subject.job),
     usualHold: compareHold(lock) === 'usual',
     moved: hasEnded(subject),
   };
@@ -121,15 +143,12 @@ function knownAgeMs(lock: LockSnapshot): number {
 }
 
 /** Redis does not store the lease. A similar lock with more time left suggests how long it was. */
-function likelyLeaseMs(lock: LockSnapshot, peers: readonly Subject[]): number {
+function likelyLeaseMs(lock: LockSnapshot, peers: PeerTtls | undefined): number {
   const { lease, recognition } = lock;
   if (lease.kind !== 'ttl') return lease.kind === 'never' ? dayMs : usualSessionMs;
   const ttlMs = Math.max(0, ttlMsOf(lock) ?? 0);
   const ownMs = ttlMs + ((lock.bounds?.sinceRenewal ?? lock.bounds?.held)?.minMs ?? 0);
-  const similarMs = peers
-    .filter((peer) => peer.lock.recognition.convention === recognition.convention)
-    .map((peer) => ttlMsOf(peer.lock) ?? 0)
-    .filter((ms) => ms < 2 * ttlMs);
+  const similarMs = peers?.get(recognition.convention)?.filter((ms) => ms < 2 * ttlMs) ?? [];
   return valueOf(lease.grantedMs) ?? Math.max(ownMs, ...similarMs);
 }
 

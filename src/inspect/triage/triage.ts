@@ -10,6 +10,7 @@ import { isOtherRecord, type LockNote, type LockSnapshot } from '../../domain/lo
 import {
   maxObservedHoldMs,
   undecidedReasons,
+  type ExplainedCounts,
   type StuckSummary,
   type Undecided,
   type UndecidedCode,
@@ -17,13 +18,18 @@ import {
 import type { Backend } from '../../locks/backend.ts';
 import { hasObservableLease, Observer, type Subject } from './observe.ts';
 import { findWaitCycles } from './wait-cycles.ts';
+import { suspicionOf } from './suspicion.ts';
+import { timesOf } from '../../domain/lock/times.ts';
 import { looksOld } from './verdict.ts';
 import { isUntimed, observeHolds, withStoredExcess } from './max-hold.ts';
 import { observeWaiters, periodMsOf, type ObserveOption } from '../waiters.ts';
-import { isWanted, mayHideWaiters } from '../../domain/lock/demand.ts';
+import { isWanted } from '../../domain/lock/demand.ts';
 import type { Waiters } from '../../domain/lock/holder.ts';
 import { lookAgain } from './second-look.ts';
-import { suspicionOf } from './suspicion.ts';
+import { countExplained } from './explanation.ts';
+import { addJobs, noteJobs } from './jobs.ts';
+import { Shortlist } from './shortlist.ts';
+import { isJobLive } from '../../domain/lock/job.ts';
 import { sleep } from '../../domain/waiting.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import type { Sightings } from '../sightings/sightings.ts';
@@ -33,26 +39,55 @@ const maxObserved = 100;
 const maxReread = 1000;
 /** A waiter makes a lock look young, so many more locks are searched for waiters than observed. */
 const maxSpare = 10_000;
+const maxNotable = 2000;
 const maxNamed = 5;
+
+export interface TriageOptions {
+  readonly maxHoldMs?: number | undefined;
+  readonly sightings?: Sightings | undefined;
+  /** The caller prints only the first rows, so that some locks with a symptom may be only counted. */
+  readonly mayDropSymptoms?: boolean;
+}
+
+interface TriageResult {
+  readonly subjects: readonly Subject[];
+  /** Further locks with a symptom, too many to observe. */
+  readonly unranked: readonly Subject[];
+  readonly summary: StuckSummary;
+}
 
 export class Triage {
   readonly #observe: ObserveOption;
   readonly #maxHoldMs: number;
   readonly #sightings: Sightings | undefined;
-  readonly #subjects: Subject[] = [];
+  #subjects: Subject[] = [];
   readonly #undecided = new Map<UndecidedCode, Undecided>();
   #checked = 0;
   /** The locks that `--max-hold` applies to, but cannot be compared with. */
   #untimed = 0;
-  /** The most suspicious locks that have neither a symptom nor waiters. */
-  readonly #quiet: { readonly subject: Subject; readonly suspicion: number }[] = [];
-  /** Less suspicious locks, which are ranked only if they turn out to have waiters. */
+  readonly #explained: ExplainedCounts = {};
+  /** The locks that have a symptom or waiters. */
+  readonly #notable = new Shortlist(maxNotable, urgencyOf, (subject) => {
+    subject.undecided = 'too-many';
+    // A client that polls a lock makes it look the youngest of all, so some room is kept for those.
+    if (subject.lock.bounds?.held === undefined || this.#spare.length < maxSpare / 2)
+      this.#setAside(subject);
+    else this.#countUnobserved(subject);
+  });
+  readonly #keepsSymptoms: boolean;
+  readonly #unranked: Subject[] = [];
+  /** The most suspicious of the others. */
+  readonly #quiet = new Shortlist(maxObserved, suspicionOf, (subject) => {
+    this.#setAside(subject);
+  });
+  /** Less suspicious locks, which are ranked only if they turn out to have waiters or to lack their job. */
   readonly #spare: Subject[] = [];
 
-  constructor(observe: ObserveOption, maxHoldMs = Infinity, sightings?: Sightings) {
-    this.#sightings = sightings;
-    this.#maxHoldMs = maxHoldMs;
+  constructor(observe: ObserveOption, options: TriageOptions = {}) {
+    this.#sightings = options.sightings;
+    this.#maxHoldMs = options.maxHoldMs ?? Infinity;
     this.#observe = observe;
+    this.#keepsSymptoms = options.mayDropSymptoms !== true;
   }
 
   /** @param listed a result of `diagnose` */
@@ -70,22 +105,24 @@ export class Triage {
       isOld: looksOld(lock),
       undecided: this.#initialDoubt(lock),
     };
-    if (needsAttention(lock) || waiterCount(lock) > 0) this.#subjects.push(subject);
-    else if (lock.state !== 'free') this.#quiet.push({ subject, suspicion: suspicionOf(subject) });
-    if (this.#quiet.length >= 2 * maxObserved) this.#dropLeastSuspicious();
+    if (needsAttention(lock) || waiterCount(lock) > 0) this.#notable.add(subject);
+    else if (lock.state !== 'free') this.#quiet.add(subject);
   }
 
-  #dropLeastSuspicious(): void {
-    this.#quiet.sort((a, b) => b.suspicion - a.suspicion);
-    for (const { subject } of this.#quiet.splice(maxObserved)) {
-      if (this.#spare.length < maxSpare && mayHideWaiters(subject.lock)) this.#spare.push(subject);
-      else this.#countUnobserved(subject);
+  #setAside(subject: Subject): void {
+    if (this.#spare.length < maxSpare) this.#spare.push(subject);
+    else this.#countUnobserved(subject);
+  }
+
+  #countUnobserved(subject: Subject): void {
+    const { lock, undecided } = subject;
+    if (this.#keepsSymptoms && needsAttention(lock)) {
+      this.#unranked.push(subject);
+      return;
     }
-  }
-
-  #countUnobserved({ lock, undecided }: Subject): void {
     const isObservable = hasObservableLease(lock, this.#observe) || this.#needsTiming(lock);
     this.#count(lock, isObservable ? 'too-many' : undecided);
+    countExplained(this.#explained, subject);
   }
 
   /**
@@ -96,13 +133,13 @@ export class Triage {
     backends: readonly (Backend | undefined)[],
     markers: readonly Subject[],
     signal: AbortSignal,
-  ): Promise<{ readonly subjects: readonly Subject[]; readonly summary: StuckSummary }> {
-    this.#dropLeastSuspicious();
-    this.#subjects.push(...this.#quiet.map(({ subject }) => subject));
+  ): Promise<TriageResult> {
+    this.#subjects = [...this.#notable.take(), ...this.#quiet.take()];
     for (const [subject] of inCycles(this.#subjects)) subject.isInCycle = true;
     const sampledMs = await this.#watch(backends, markers, signal);
     const waitedMs = await this.#lookAgain(backends, sampledMs, signal);
     const observedMs = sampledMs + waitedMs + (await this.#timeHolds(backends, signal));
+    noteJobs(this.#subjects);
     // A listing is not atomic. A cycle counts only if none of its locks has changed hands since.
     const ended = this.#subjects.filter(({ hasMoved, seemsMoved }) => hasMoved ?? seemsMoved);
     for (const [subject, note] of inCycles(
@@ -111,8 +148,12 @@ export class Triage {
     ))
       subject.lock = withNotes(subject.lock, [note]);
     const ranked: { subject: Subject; rank: number; waiters: number }[] = [];
-    for (const subject of this.#subjects.filter(({ isGone }) => isGone !== true)) {
+    for (const subject of this.#subjects) {
       const { lock } = subject;
+      if (subject.isGone === true) {
+        this.#explained.ended = (this.#explained.ended ?? 0) + 1;
+        continue;
+      }
       ranked.push({ subject, rank: rankOf(causeOf(lock).code), waiters: waiterCount(lock) });
       if (!needsAttention(lock)) this.#count(lock, subject.undecided);
     }
@@ -124,10 +165,12 @@ export class Triage {
     );
     return {
       subjects: ranked.map(({ subject }) => subject),
+      unranked: this.#unranked,
       summary: {
         checked: this.#checked,
         observedMs,
         undecided: [...this.#undecided.values()],
+        explained: this.#explained,
         ...(this.#untimed > 0 && { untimed: this.#untimed }),
       },
     };
@@ -147,19 +190,22 @@ export class Triage {
     await observer.inspect(selected);
     const startedMs = performance.now();
     const held = [...this.#subjects, ...markers, ...this.#spare].filter((one) => !one.hasMoved);
-    const [found, sampledMs] = await Promise.all([
-      waitersOfEach(held, backends, this.#observe, signal),
-      observer.watch(selected),
+    const locks = held.filter(({ marker }) => marker === undefined);
+    const [[found, sampledMs, endedMs]] = await Promise.all([
+      Promise.all([
+        waitersOfEach(held, backends, this.#observe, signal),
+        observer.watch(selected),
+      ]).then((results) => [...results, performance.now()] as const),
+      addJobs(locks, backends, signal, this.#observe === 'off' ? { maxWaitMs: 0 } : {}),
     ]);
-    const spare = new Set(this.#spare.splice(0));
-    for (const [subject, waiters] of found) {
-      if (spare.has(subject) && !isWanted({ waiters })) continue;
-      subject.lock = { ...subject.lock, waiters };
-      if (spare.delete(subject)) this.#subjects.push(subject);
+    for (const [subject, waiters] of found) subject.lock = { ...subject.lock, waiters };
+    for (const subject of this.#spare.splice(0)) {
+      const lacksJob = subject.job !== undefined && !isJobLive(subject.job);
+      if (lacksJob || isWanted(subject.lock)) this.#subjects.push(subject);
+      else this.#countUnobserved(subject);
     }
-    for (const subject of spare) this.#countUnobserved(subject);
     const hasWatched = this.#observe !== 'off' && found.length > 0;
-    return hasWatched ? Math.round(performance.now() - startedMs) : sampledMs;
+    return hasWatched ? Math.round(endedMs - startedMs) : sampledMs;
   }
 
   /**
@@ -249,6 +295,12 @@ export class Triage {
     group.count += 1;
     if (group.names.length < maxNamed) group.names.push(ref.name);
   }
+}
+
+/** Cheaper than the ranking: waiters first, then the worst symptom, then the oldest. */
+function urgencyOf({ lock }: Subject): number {
+  const { minMs = 0, likelyMs = minMs } = timesOf(lock).held ?? {};
+  return 1000 * Math.sign(waiterCount(lock)) - rankOf(causeOf(lock).code) - 1 / (2 + likelyMs);
 }
 
 /** @returns the waiters of the subjects on those targets that need a search for them */

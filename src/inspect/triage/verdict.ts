@@ -4,8 +4,10 @@ import { blockingKeyNote } from '../../domain/lock/effect.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import { type StuckDiagnosis, noEvidence } from '../../reports/locks/stuck.ts';
+import { hasJobEnded, isJobLive } from '../../domain/lock/job.ts';
+import { jobLine } from '../../reports/locks/job.ts';
 import type { Subject } from './observe.ts';
-import { oldHoldMs } from '../../domain/lock/diagnosis.ts';
+import { causeOf, oldHoldMs } from '../../domain/lock/diagnosis.ts';
 import { statedAgeMs, storedHoldMs } from './age.ts';
 import {
   hasSignOfLife,
@@ -40,6 +42,7 @@ const faults: ReadonlySet<string> = new Set([
 /** These show that the holder has stopped, unless it is seen to work. */
 const lapses: ReadonlySet<string> = new Set([
   'dead-holder',
+  'job-ended',
   'lease-overdue',
   'failed-migration',
   'no-owner',
@@ -56,10 +59,23 @@ export function verdictOf(subject: Subject, nowMs = Date.now()): Verdict {
   const work = signOfWork(subject);
   if (work !== undefined) return { verdict: 'undecided', evidence: work };
   const evidence =
-    signOfDeath(subject) ?? warningIn(lock, lapses) ?? idleBlocker(lock) ?? oldAge(lock);
+    endedJob(subject) ??
+    signOfDeath(subject) ??
+    warningIn(lock, lapses) ??
+    idleBlocker(lock) ??
+    oldAge(lock);
   return evidence === undefined
-    ? { verdict: 'undecided', evidence: estimatedAge(lock, nowMs) }
+    ? {
+        verdict: 'undecided',
+        evidence: subject.job ? jobLine(subject.job) : estimatedAge(lock, nowMs),
+      }
     : { verdict: 'stuck', evidence };
+}
+
+/** The diagnosis of a lock, without a command. */
+export function diagnosisOf(subject: Subject): StuckDiagnosis {
+  const { code, text, advice } = causeOf(subject.lock);
+  return { cause: code, text, ...verdictOf(subject), advice, command: undefined };
 }
 
 function estimatedAge(lock: LockSnapshot, nowMs: number): string {
@@ -93,9 +109,15 @@ function supportOf(subject: Subject): string | undefined {
 }
 
 function signOfWork(subject: Subject): string | undefined {
-  if (waiterMayRenew(subject.lock)) return 'its TTL is reset constantly, perhaps by a waiter';
+  if (subject.job && isJobLive(subject.job)) return jobLine(subject.job);
+  if (waiterMayRenew(subject.lock) && !hasJobEnded(subject.job))
+    return 'its TTL is reset constantly, perhaps by a waiter';
   if (subject.sample?.outcome === 'renewed') return 'the holder was active during the observation';
   return hasSignOfLife(holderFacts(subject), subject.sample) ? supportOf(subject) : undefined;
+}
+
+function endedJob({ job }: Subject): string | undefined {
+  return job && hasJobEnded(job) ? jobLine(job) : undefined;
 }
 
 function signOfDeath(subject: Subject): string | undefined {

@@ -9,6 +9,7 @@ import type { Liveness } from '../../domain/lock/liveness.ts';
 import type { LockDetail, LockSnapshot } from '../../domain/lock/lock.ts';
 import { schemaVersion } from '../../platform/terminal/json.ts';
 import type { ListedLock, ListSummary } from './list.ts';
+import { jobJson } from './job.ts';
 import { timesJson } from './times.ts';
 import type { LikelyClient } from '../../domain/lock/likely-client.ts';
 import { expectValue } from '../../domain/lock/grant-marks.ts';
@@ -45,14 +46,20 @@ function lockJson(lock: LockSnapshot, target: string, context?: string): object 
  * `capturedAt` is set if the lock comes from a capture.
  */
 export function lockLine(
-  { lock, target, context, diagnosis }: ListedLock,
+  { lock, target, context, diagnosis, job }: ListedLock,
   capturedAt?: string,
 ): string {
   const fields = lockJson(lock, target, context);
   if ((capturedAt ?? diagnosis) === undefined) return JSON.stringify(fields);
   // The marks of a grant cost too much for every line of a plain listing.
   const expectGrant = diagnosis && lock.identity && expectValue(lock.identity);
-  return JSON.stringify({ ...fields, expectGrant, diagnosis, capturedAt });
+  return JSON.stringify({
+    ...fields,
+    expectGrant,
+    diagnosis,
+    job: job && jobJson(job),
+    capturedAt,
+  });
 }
 
 function fenceJson(fence: Fence): object {

@@ -1,6 +1,7 @@
 /** The listing of locks: its columns and its summary. */
 import { amount, countWord } from '../../domain/amount.ts';
 import { expectValue } from '../../domain/lock/grant-marks.ts';
+import type { LockJob } from '../../domain/lock/job.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { LockNote, LockSnapshot, ServerView } from '../../domain/lock/lock.ts';
 import { tablesOf, type ClaimSearch } from '../../domain/lock/row.ts';
@@ -26,6 +27,7 @@ import { worstFirst } from '../../domain/lock/diagnosis.ts';
 import {
   markerLines,
   stuckHeadline,
+  type Explanation,
   type StuckDiagnosis,
   type StuckSummary,
   unobservedLines,
@@ -42,6 +44,8 @@ export interface ListedLock {
   readonly lock: LockSnapshot;
   /** Only with `--stuck`. */
   readonly diagnosis?: StuckDiagnosis;
+  readonly job?: LockJob | undefined;
+  readonly explanation?: Explanation | undefined;
 }
 
 export type TargetWord = 'target' | 'context';

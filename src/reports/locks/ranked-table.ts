@@ -3,57 +3,66 @@ import { amount, countWord } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { isWanted } from '../../domain/lock/demand.ts';
 import { needsAttention } from '../../domain/lock/diagnosis.ts';
-import { demandOf } from '../../domain/lock/holder.ts';
 import { mayBeData } from '../../domain/lock/lock.ts';
 import type { Column } from '../../platform/terminal/table.ts';
-import { displayWidth, fitCells } from '../../platform/terminal/width.ts';
+import { displayWidth, fitCells, hang } from '../../platform/terminal/width.ts';
 import { claimLines } from './claims.ts';
+import { jobCell } from './job.ts';
 import type { ListedLock, ListLayout, ListSummary } from './list.ts';
 import {
   briefEvidence,
   evidenceOf,
+  isClearlyWanted,
   noEvidence,
   statusWord,
   unobservedLines,
   untimedLines,
   type DiagnosedLock,
+  type Explanation,
 } from './stuck.ts';
 
-/** A narrower terminal needs the room for the names. */
-const minWidthForEvidence = 110;
 const minNameCells = 16;
+const minEvidenceCells = 19;
 
 /** @param usual the columns of a plain listing */
 export function rankedColumns(
   usual: readonly Column<ListedLock>[],
-  { wide, brief, paint, width = Infinity }: ListLayout,
+  { wide, brief, paint }: ListLayout,
 ): readonly Column<ListedLock>[] {
   const kept = (...titles: string[]): Column<ListedLock>[] =>
     titles.flatMap((title) =>
       usual.filter((one) => one.title === title).map(({ dropRank: _, ...column }) => column),
     );
-  const status: Column<ListedLock> = {
-    title: 'STATUS',
-    cell: statusWord,
-    paint: (text, { diagnosis }) => (diagnosis?.verdict === 'stuck' ? paint.bad(text) : text),
-  };
+  const whole = (row: ListedLock, form: typeof evidenceOf): string =>
+    row.diagnosis === undefined ? '' : form({ ...row, diagnosis: row.diagnosis });
+  const painted = (text: string, { diagnosis }: ListedLock): string =>
+    diagnosis?.verdict === 'stuck' ? paint.bad(text) : text;
   const evidence: Column<ListedLock> = {
     title: 'EVIDENCE',
-    cell: ({ lock, diagnosis }) =>
-      diagnosis === undefined
-        ? ''
-        : (brief && !wide ? briefEvidence : evidenceOf)({ lock, diagnosis }),
-    shrinkTo: 16,
+    cell: (row) =>
+      (row.diagnosis?.verdict === 'stuck' ? 'STUCK: ' : '') +
+      whole(row, brief ? briefEvidence : evidenceOf),
+    shrinkTo: minEvidenceCells,
+    paint: painted,
   };
-  if (wide) return [...usual.filter(({ title }) => title !== 'NOTE'), status, evidence];
+  if (wide) {
+    return [
+      ...usual.filter(({ title }) => title !== 'NOTE'),
+      { title: 'STATUS', cell: statusWord, paint: painted },
+      { title: 'EVIDENCE', cell: (row) => whole(row, evidenceOf) },
+    ];
+  }
   return [
     ...kept('CONTEXT', 'TARGET'),
     ...kept('NAME').map((column) => ({ ...column, shrinkTo: minNameCells })),
-    ...kept('OWNER', 'WAITERS', 'HELD'),
+    ...kept('OWNER').map((column) => ({
+      ...column,
+      cell: (row: ListedLock) => (row.job && jobCell(row.job)) ?? column.cell(row),
+    })),
+    ...kept('WAITERS', 'HELD'),
     usualHold,
     ...kept('TTL').map((column) => ({ ...column, title: 'EXPIRES' })),
-    status,
-    ...(width < minWidthForEvidence ? [] : [evidence]),
+    evidence,
   ];
 }
 
@@ -67,12 +76,17 @@ const usualHold: Column<ListedLock> = {
   dropRank: 1,
 };
 
-/** The first row of the table. */
-export interface RankedLead extends ListedLock {
-  readonly hasMoreRows: boolean;
+export interface RankedTable {
+  readonly first: ListedLock | undefined;
+  readonly rows: number;
+  /** Rows of records that are not recognized as locks. */
+  readonly markerRows: number;
+  /** False for a capture. */
+  readonly isLive: boolean;
 }
 
-const maxLines = 3;
+/** The screen of 24 lines also has the heading and two prompts. */
+const screenLines = 21;
 
 /**
  * What to do next, and the totals. A line is added only for something that was not read or checked.
@@ -80,17 +94,17 @@ const maxLines = 3;
  */
 export function linesBelowTable(
   summary: ListSummary,
-  lead: RankedLead,
+  table: RankedTable,
   width: number | undefined,
 ): readonly string[] {
-  const [reason = '', ...command] = nextStep(summary, lead);
-  const rest = [...command, totalsLine(summary, lead)];
-  const rows = rest.reduce(
+  const [reason, ...command] = nextStep(summary, table.first);
+  const rest = [...command, ...otherLocksLines(summary, table), totalsLine(summary, table)];
+  const usedLines = rest.reduce(
     (sum, line) => sum + (width === undefined ? 1 : Math.ceil(displayWidth(line) / width)),
-    0,
+    table.rows,
   );
   return [
-    ...(rows < maxLines ? [width === undefined ? reason : fitCells(reason, width)] : []),
+    ...(reason === undefined ? [] : fitted(reason, width, screenLines - usedLines)),
     ...rest,
     ...untimedLines(summary.stuck),
     ...summary.holes.map((gap) => `incomplete: ${gap}`),
@@ -98,12 +112,48 @@ export function linesBelowTable(
   ];
 }
 
+function fitted(line: string, width: number | undefined, freeLines: number): readonly string[] {
+  if (width === undefined) return [line];
+  const wrapped = hang(line, 2, width);
+  return wrapped.length <= freeLines ? wrapped : [fitCells(line, width)];
+}
+
+/** Singular and plural. */
+const explanationWords: Readonly<Record<Explanation, readonly [string, string]>> = {
+  'live-job': ['has a live job', 'have a live job'],
+  renewed: ['renews', 'renew'],
+  'expires-soon': ['expires within a minute', 'expire within a minute'],
+  ended: ['changed hands', 'changed hands'],
+};
+
+function otherLocksLines({ stuck }: ListSummary, table: RankedTable): readonly string[] {
+  const { checked = 0, explained = {} } = stuck ?? {};
+  const parts = Object.entries(explanationWords).flatMap(([code, [one, many]]) => {
+    const count = explained[code as Explanation] ?? 0;
+    return count === 0 ? [] : `${countWord(count)} ${count === 1 ? one : many}`;
+  });
+  if (parts.length === 0) return [];
+  const lockRows = table.rows - table.markerRows;
+  const hidden = unlistedCount(stuck, table);
+  const rest = hidden > 0 ? [`${countWord(hidden)} ranked lower`] : [];
+  const others = amount(checked - lockRows, lockRows === 0 ? 'lock' : 'other lock');
+  return [`${others}: ${[...parts, ...rest].join(', ')}.`];
+}
+
+/** The locks that have neither a row nor an explanation. */
+function unlistedCount(stuck: ListSummary['stuck'], { rows, markerRows }: RankedTable): number {
+  const explained = Object.values(stuck?.explained ?? {}).reduce((sum, count) => sum + count, 0);
+  return (stuck?.checked ?? 0) - (rows - markerRows) - explained;
+}
+
 /** A sentence and a command. An old claim in a table has no row, and can be the better lead. */
 function nextStep(
   { claims, targetFlags }: ListSummary,
-  { lock, diagnosis }: RankedLead,
+  first: ListedLock | undefined,
 ): readonly string[] {
   const [claim] = claims?.possible ?? [];
+  if (first === undefined) return claimLines(claims, targetFlags).slice(0, 2);
+  const { lock, diagnosis } = first;
   const standsOut = needsAttention(lock) || isWanted(lock);
   const isBetter = claim?.isUndecided === true ? !standsOut : diagnosis?.verdict !== 'stuck';
   if (claim !== undefined && isBetter) return claimLines(claims, targetFlags).slice(0, 2);
@@ -117,19 +167,18 @@ function nextStep(
 
 function reasonFor({ lock, diagnosis: { evidence, text } }: DiagnosedLock): string {
   if (evidence !== noEvidence) return evidence;
-  const isCertain = demandOf(lock.waiters)?.isAmbiguous !== true;
   const signs = [
     ...(needsAttention(lock) ? [text] : []),
-    ...(isWanted(lock) && isCertain ? ['clients want it'] : []),
+    ...(isClearlyWanted(lock) ? ['clients want it'] : []),
   ];
-  const data = mayBeData(lock) ? ['may be application data'] : [];
+  const data = mayBeData(lock) && !isClearlyWanted(lock) ? ['may be application data'] : [];
   return [
     ...(signs.length === 0 ? ['no symptom, but it may still be stuck'] : signs),
     ...data,
   ].join('; ');
 }
 
-function totalsLine(summary: ListSummary, lead: RankedLead): string {
+function totalsLine(summary: ListSummary, table: RankedTable): string {
   const { stuck, claims, hidden, listsClaims } = summary;
   const { checked = 0, confirmed = 0 } = stuck ?? {};
   const possible = (claims?.possible ?? []).reduce((sum, { count }) => sum + count, 0);
@@ -139,20 +188,14 @@ function totalsLine(summary: ListSummary, lead: RankedLead): string {
     ...(possible > 0 ? [amount(possible, 'possible claim')] : []),
     ...(hidden > 0 ? [`${amount(hidden, 'record')} not readable`] : []),
   ];
-  return `${parts.join(', ')}. More: ${usefulOptions(summary, lead).join(', ')}`;
+  return `${parts.join(', ')}. More: ${usefulOptions(summary, table).join(', ')}`;
 }
 
-/** Finds the waiters that retry only every few seconds. */
-const longObservationMs = 30_000;
-
-function usefulOptions({ stuck }: ListSummary, { hasMoreRows }: RankedLead): readonly string[] {
-  const { observedMs = 0, ranking = [] } = stuck ?? {};
-  const mayMissWaiters =
-    observedMs < longObservationMs &&
-    ranking.some(({ waiters }) => demandOf(waiters)?.seen === 'nothing');
+/** `watch` keeps observing, and so finds the waiters that retry only now and then. */
+function usefulOptions({ stuck }: ListSummary, table: RankedTable): readonly string[] {
   return [
-    ...(mayMissWaiters ? [`--observe ${formatDuration(longObservationMs)}`] : []),
-    ...(hasMoreRows ? ['--limit N'] : []),
+    ...(stuck?.confirmed === 0 && table.isLive ? ['`fencepost watch`'] : []),
+    ...(unlistedCount(stuck, table) > 0 ? ['--limit N'] : []),
     '--verbose',
   ];
 }

@@ -1,7 +1,7 @@
 /** Text about stuck locks: cures, undecided locks, and the clients that may be renewing a lock. */
 import { amount, countWord } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
-import type { Waiters } from '../../domain/lock/holder.ts';
+import { demandOf, type Waiters } from '../../domain/lock/holder.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import {
   mayBeData,
@@ -14,6 +14,10 @@ import { standingRenewal, waiterMayRenew } from '../../domain/lock/liveness.ts';
 import { chainLines } from './chain.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import { needsAttention } from '../../domain/lock/diagnosis.ts';
+import { isWanted } from '../../domain/lock/demand.ts';
+import { hasJobEnded, type LockJob } from '../../domain/lock/job.ts';
+import { timesOf } from '../../domain/lock/times.ts';
+import { jobJson, jobLine, jobStateCell } from './job.ts';
 import { timesJson } from './times.ts';
 
 export const undecidedReasons = {
@@ -39,6 +43,10 @@ export interface Undecided {
   readonly names: string[];
 }
 
+/** Why a lock has no row. `ended`: it became free or changed hands. */
+export type Explanation = 'live-job' | 'renewed' | 'expires-soon' | 'ended';
+export type ExplainedCounts = Partial<Record<Explanation, number>>;
+
 export interface StuckSummary {
   readonly checked: number;
   /** 0 if the observation was skipped. */
@@ -50,7 +58,8 @@ export interface StuckSummary {
   /** Rows that have been claimed for unusually long, in tables that were not listed. */
   readonly oldClaims?: number;
   readonly markers?: { readonly count: number; readonly likeliest: readonly Marker[] } | undefined;
-  /** The rows of the table. */
+  readonly explained?: ExplainedCounts;
+  /** The rows of the table, followed by the first of the locks that it only counts. */
   readonly ranking?: readonly RankedJson[];
   /** The locks without a symptom. */
   readonly undecided: readonly Undecided[];
@@ -70,6 +79,8 @@ export interface StuckDiagnosis {
 export interface DiagnosedLock {
   readonly lock: LockSnapshot;
   readonly diagnosis: StuckDiagnosis;
+  readonly job?: LockJob | undefined;
+  readonly explanation?: Explanation | undefined;
 }
 
 interface RankedJson extends Pick<StuckDiagnosis, 'verdict' | 'evidence' | 'command'> {
@@ -77,6 +88,8 @@ interface RankedJson extends Pick<StuckDiagnosis, 'verdict' | 'evidence' | 'comm
   readonly name: string;
   readonly times: ReturnType<typeof timesJson>;
   readonly waiters: Waiters;
+  readonly job: object | undefined;
+  readonly explained: Explanation | undefined;
 }
 
 export function rankedJson(row: DiagnosedLock & { readonly target: string }): RankedJson {
@@ -89,6 +102,8 @@ export function rankedJson(row: DiagnosedLock & { readonly target: string }): Ra
     evidence: evidenceOf(row),
     times: timesJson(lock),
     waiters: lock.waiters,
+    job: row.job && jobJson(row.job),
+    explained: row.explanation,
     command,
   };
 }
@@ -96,7 +111,12 @@ export function rankedJson(row: DiagnosedLock & { readonly target: string }): Ra
 export const noEvidence = 'nothing shows that the holder has stopped';
 
 /** The symptom, how the hold compares with earlier ones, and what is known about the holder. */
-export function evidenceOf({ lock, diagnosis: { text, evidence } }: DiagnosedLock): string {
+export function evidenceOf({
+  lock,
+  job,
+  diagnosis: { cause, text, evidence },
+}: DiagnosedLock): string {
+  if (cause === 'job-ended' && job !== undefined && evidence === jobLine(job)) return evidence;
   const unusual = lock.notes.find(({ code }) => code === 'unusual-hold')?.text;
   return [...new Set([needsAttention(lock) ? text : [], unusual ?? [], evidence].flat())].join(
     '; ',
@@ -104,13 +124,38 @@ export function evidenceOf({ lock, diagnosis: { text, evidence } }: DiagnosedLoc
 }
 
 /** A terminal has room only for the cause. The lines below the table have the rest. */
-export function briefEvidence({ lock, diagnosis: { cause, evidence } }: DiagnosedLock): string {
-  if (isOtherRecord(lock)) return 'may be data';
-  if (needsAttention(lock)) return cause;
-  return evidence === noEvidence ? 'none' : evidence.replace(/^the holder (?:was |has )?/, '');
+export function briefEvidence(row: DiagnosedLock): string {
+  const { lock, job, diagnosis } = row;
+  const { cause } = diagnosis;
+  if (diagnosis.verdict === 'stuck') return hasJobEnded(job) ? `job ${job?.state}` : cause;
+  const isRoutine = !needsAttention(lock) || cause === 'no-ttl';
+  if (job !== undefined && (isRoutine || cause === 'implausible-ttl'))
+    return jobStateCell(job)
+      .replace(/^its job (?:is |was |has )?/, 'job ')
+      .replace('an unknown state', 'unknown');
+  if (isOtherRecord(lock)) return demandWords(lock) ?? 'may be data';
+  if (!isRoutine) return cause;
+  if (cause === 'no-ttl') return isClearlyWanted(lock) ? 'wanted, no TTL' : 'never expires';
+  const status = statusWord(row);
+  if (status !== 'undecided') return status;
+  if (diagnosis.evidence !== noEvidence)
+    return diagnosis.evidence.replace(/^the holder (?:was |has )?/, '');
+  if (row.explanation === 'ended') return lock.state === 'free' ? 'free' : 'changed hands';
+  return demandWords(lock) ?? (row.explanation === 'expires-soon' ? 'expires soon' : 'none');
 }
 
-const maxPrinted = 10;
+export function isClearlyWanted(lock: LockSnapshot): boolean {
+  return isWanted(lock) && demandOf(lock.waiters)?.isAmbiguous !== true;
+}
+
+function demandWords(lock: LockSnapshot): string | undefined {
+  if (!isClearlyWanted(lock)) return undefined;
+  const isSilent =
+    demandOf(lock.waiters)?.seen === 'requests' || (timesOf(lock).sinceRenewal?.minMs ?? 0) > 0;
+  return isSilent && lock.lease.kind === 'ttl' ? 'wanted, not renewed' : 'wanted';
+}
+
+export const maxPrintedCures = 10;
 const maxChecked = 3;
 
 export function stuckHeadline(
@@ -166,7 +211,7 @@ export function markerLines(summary: StuckSummary | undefined): readonly string[
 
 /** Locks that share their advice are printed together, and the advice once. */
 export function cureLines(locks: readonly DiagnosedLock[]): readonly string[] {
-  const groups = groupBy(locks.slice(0, maxPrinted), ({ diagnosis }) => diagnosis.advice);
+  const groups = groupBy(locks.slice(0, maxPrintedCures), ({ diagnosis }) => diagnosis.advice);
   return [
     ...[...groups].flatMap(([advice, group]) => [
       ...group.flatMap((one) => [
@@ -176,7 +221,7 @@ export function cureLines(locks: readonly DiagnosedLock[]): readonly string[] {
       advice,
       ...new Set(group.flatMap(commandLines)),
     ]),
-    ...(locks.length > maxPrinted ? ['For the other diagnoses, use -o json.'] : []),
+    ...(locks.length > maxPrintedCures ? ['For the other diagnoses, use -o json.'] : []),
   ];
 }
 
@@ -187,7 +232,7 @@ export function doubtLines(locks: readonly DiagnosedLock[]): readonly string[] {
     .slice(0, maxChecked)
     .flatMap((one) => {
       const data =
-        mayBeData(one.lock) && one.diagnosis.evidence === noEvidence
+        mayBeData(one.lock) && !isWanted(one.lock) && one.diagnosis.evidence === noEvidence
           ? '; may be application data'
           : '';
       return [

@@ -1,5 +1,5 @@
 /** `ls --stuck`: buffers a listing, then ranks its locks and prints their fixes. */
-import { causeOf, type StuckCause, needsAttention } from '../../../domain/lock/diagnosis.ts';
+import { isAbandoned, type StuckCause, needsAttention } from '../../../domain/lock/diagnosis.ts';
 import { type LockSnapshot, isOtherRecord, type LockRef } from '../../../domain/lock/lock.ts';
 import { editFlags } from '../../../inspect/release/edit-flags.ts';
 import {
@@ -15,6 +15,7 @@ import { Triage } from '../../../inspect/triage/triage.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 import {
   cureLines,
+  maxPrintedCures,
   doubtLines,
   type DiagnosedLock,
   rankedJson,
@@ -30,10 +31,11 @@ import type { ListingSink } from './output.ts';
 import type { SavedListing } from './save.ts';
 import type { Totals } from './totals.ts';
 import { urlsOfEnvironment } from '../../chosen-targets.ts';
-import { verdictOf } from '../../../inspect/triage/verdict.ts';
+import { countExplained, explanationOf } from '../../../inspect/triage/explanation.ts';
+import { diagnosisOf, verdictOf } from '../../../inspect/triage/verdict.ts';
 import { hasHoldLimit, isTimed } from '../../../inspect/triage/max-hold.ts';
 import { summaryLines, type ListedLock, type ListSummary } from '../../../reports/locks/list.ts';
-import { linesBelowTable, type RankedLead } from '../../../reports/locks/ranked-table.ts';
+import { linesBelowTable, type RankedTable } from '../../../reports/locks/ranked-table.ts';
 import { lockNow } from '../../../domain/lock/lock-now.ts';
 import { deservesRow, markerSubject, ranked } from '../../../inspect/triage/ranking.ts';
 import { unknown } from '../../../domain/known.ts';
@@ -59,7 +61,8 @@ const maxInspected = 20;
 /** Without `--limit`, the table ends after this many undecided locks. */
 const maxUndecidedRows = 15;
 /** With the heading, the lines below the table and two prompts, they fill 24 lines. */
-const maxBriefRows = 18;
+const maxBriefRows = 17;
+const maxKeptRows = 1000;
 const maxRememberedNames = 50_000;
 
 export class StuckListing {
@@ -71,18 +74,20 @@ export class StuckListing {
   readonly #markers: Subject[] = [];
   /** By target and name: whether several locks have the name, so that it needs a convention. */
   readonly #isShared = new Map<string, boolean>();
-  #lead: RankedLead | undefined;
+  readonly #rows = new Map<Subject, Row>();
+  #table: RankedTable | undefined;
 
   constructor(sources: readonly Source[], options: ListOptions, io: Io, sightings?: Sightings) {
     this.#sightings = sightings;
     this.#sources = sources;
     this.#options = options;
     this.#io = io;
-    this.#triage = new Triage(
-      options.from === undefined ? (options.observe ?? 'auto') : 'off',
-      options.maxHold,
+    this.#triage = new Triage(options.from === undefined ? (options.observe ?? 'auto') : 'off', {
+      maxHoldMs: options.maxHold,
       sightings,
-    );
+      mayDropSymptoms:
+        this.#isTable && (options.save ?? options.state ?? options.limit) === undefined,
+    });
   }
 
   add(lock: LockSnapshot, target: number): void {
@@ -94,55 +99,74 @@ export class StuckListing {
 
   addMarkers({ markers, expiringMarkers, server }: ListTally, target: number): void {
     const origin = server ?? { endpoint: this.#origin(target).target, role: unknown('not read') };
-    for (const marker of [markers, expiringMarkers].flatMap(
-      (all) => all?.likeliest().filter(deservesRow) ?? [],
-    ))
+    for (const marker of [markers, expiringMarkers].flatMap((all) => all?.candidates() ?? []))
       this.#markers.push(markerSubject(marker, origin, target));
   }
 
   async print(output: Output): Promise<void> {
     const { sink, totals, save } = output;
     const backends = this.#sources.map(({ backend }) => backend);
-    const { subjects, summary } = await withProgress('observing the locks', this.#io, () =>
-      this.#triage.finish(backends, this.#markers, this.#io.signal),
+    const { subjects, unranked, summary } = await withProgress(
+      'observing the locks',
+      this.#io,
+      () => this.#triage.finish(backends, this.#markers, this.#io.signal),
     );
-    const wanted = [...subjects, ...this.#markers].filter(
-      ({ lock }) => this.#options.state?.includes(lock.state) !== false,
-    );
-    const ordered = ranked(await this.#withDetails(ranked(wanted)));
+    const isSelected = ({ lock }: Subject): boolean =>
+      this.#options.state?.includes(lock.state) !== false;
+    const wanted = [...subjects, ...this.#markers.filter(deservesRow)].filter(isSelected);
+    const first = ranked(await this.#withDetails(ranked(wanted)));
+    const ordered = first.concat(unranked.filter(isSelected));
     this.#remember(ordered);
     const listed = await this.#listSymptoms(ordered, output);
+    const stuck = listed.filter(isStuck);
     // A lock that has changed hands is not stuck.
     const held = ordered.filter(({ hasMoved }) => hasMoved !== true);
-    const rows = await this.#rowsOf(held, listed);
+    const ranking = await this.#rowsOf(held.slice(0, this.#rowCount(stuck.length)));
+    const rows = this.#isBrief ? ranking.filter((row) => row.explanation === undefined) : ranking;
     if (this.#isTable) for (const row of rows) await sink.lock(row);
-    const [first] = rows;
-    this.#lead = first && { ...first, hasMoreRows: summary.checked > rows.length };
-    const stuck = [...listed.values()].filter(isStuck);
-    const undecided = rows.filter((row) => !isStuck(row));
-    const allNeedRelease = [...listed].every(([subject, { cure }]) =>
-      fitsBulkRelease(subject, cure),
-    );
+    this.#table =
+      rows.length + summary.checked === 0
+        ? undefined
+        : {
+            first: rows[0],
+            rows: rows.length,
+            markerRows: rows.filter(({ lock }) => isOtherRecord(lock)).length,
+            isLive: this.#options.from === undefined,
+          };
+    const explained = { ...summary.explained };
+    for (const subject of ordered) countExplained(explained, subject);
+    const undecided = rows.filter(({ diagnosis }) => diagnosis.verdict !== 'stuck');
     const lacksVerdicts = save !== undefined || this.#options.output === 'name';
-    totals.setStuck({ ...summary, confirmed: stuck.length, ranking: rows.map(rankedJson) }, [
+    const counts = { ...summary, explained, confirmed: stuck.length };
+    totals.setStuck({ ...counts, ranking: ranking.map(rankedJson) }, [
       ...(this.#isTable && held.length > rows.length
         ? [`the table has the ${rows.length} most suspicious locks; --limit N shows more`]
         : []),
-      ...cureLines(stuck),
-      ...(allNeedRelease && listed.size > 1 ? this.#bulkCure() : []),
+      ...(this.#isBrief ? [] : await this.#cureLines(stuck, listed)),
       ...doubtLines(undecided),
       ...this.#maxHoldHint(undecided),
-      ...(lacksVerdicts && listed.size > stuck.length
+      ...(lacksVerdicts && listed.length > stuck.length
         ? ['--save and -o name include undecided locks; check each holder before a release']
         : []),
     ]);
   }
 
+  async #cureLines(
+    stuck: readonly Subject[],
+    listed: readonly Subject[],
+  ): Promise<readonly string[]> {
+    const lines = cureLines(await this.#rowsOf(stuck.slice(0, maxPrintedCures + 1)));
+    if (listed.length < 2 || !listed.every(({ lock }) => isAbandoned(lock))) return lines;
+    for (const subject of listed)
+      if (!fitsBulkRelease(subject, (await this.#diagnose(subject)).cure)) return lines;
+    return [...lines, ...this.#bulkCure()];
+  }
+
   /** The lines for stderr, after `print`. */
   notes(summary: ListSummary): readonly string[] {
     const { errIsTerminal, columns } = this.#io;
-    if (this.#lead === undefined || !this.#isBrief) return summaryLines(summary);
-    return linesBelowTable(summary, this.#lead, errIsTerminal ? columns : undefined);
+    if (this.#table === undefined || !this.#isBrief) return summaryLines(summary);
+    return linesBelowTable(summary, this.#table, errIsTerminal ? columns : undefined);
   }
 
   get #isBrief(): boolean {
@@ -157,28 +181,26 @@ export class StuckListing {
   async #listSymptoms(
     ordered: readonly Subject[],
     { sink, totals, save }: Output,
-  ): Promise<ReadonlyMap<Subject, Row>> {
-    const listed = new Map<Subject, Row>();
+  ): Promise<readonly Subject[]> {
+    const listed: Subject[] = [];
     for (const subject of ordered.filter(hasSymptom)) {
       if (totals.full()) break;
-      const row = await this.#diagnose(subject);
-      listed.set(subject, row);
-      totals.count(row.lock);
-      await save?.lock(row.lock, subject.target);
-      if (!this.#isTable) await sink.lock(row);
+      listed.push(subject);
+      totals.count(subject.lock);
+      await save?.lock(subject.lock, subject.target);
+      if (!this.#isTable) await sink.lock(await this.#diagnose(subject));
     }
     return listed;
   }
 
-  async #rowsOf(
-    ordered: readonly Subject[],
-    listed: ReadonlyMap<Subject, Row>,
-  ): Promise<readonly Row[]> {
-    const wanted = [...listed.values()].filter(isStuck).length + maxUndecidedRows;
-    const count = this.#options.limit ?? Math.min(wanted, this.#isBrief ? maxBriefRows : Infinity);
+  #rowCount(stuck: number): number {
+    const maxRows = this.#isBrief ? maxBriefRows : Infinity;
+    return this.#options.limit ?? Math.min(stuck + maxUndecidedRows, maxRows);
+  }
+
+  async #rowsOf(subjects: readonly Subject[]): Promise<readonly Row[]> {
     const rows: Row[] = [];
-    for (const subject of ordered.slice(0, count))
-      rows.push(listed.get(subject) ?? (await this.#diagnose(subject)));
+    for (const subject of subjects) rows.push(await this.#diagnose(subject));
     return rows;
   }
 
@@ -213,17 +235,25 @@ export class StuckListing {
     return [...detailed, ...subjects.slice(maxInspected)];
   }
 
+  /** Planning is costly and can send requests, so only the first rows are planned, and each once. */
   async #diagnose(subject: Subject): Promise<Row> {
+    const row = this.#rows.get(subject) ?? (await this.#plan(subject));
+    if (this.#rows.size < maxKeptRows) this.#rows.set(subject, row);
+    return row;
+  }
+
+  async #plan(subject: Subject): Promise<Row> {
     const { lock, target } = subject;
-    const { code, text, advice } = causeOf(lock);
-    const { verdict, evidence } = verdictOf(subject);
+    const diagnosis = diagnosisOf(subject);
     const usual = await this.#usualCure(subject);
-    const cure = verdict === 'stuck' ? usual : usual && withoutRelease(usual, subject);
+    const cure = diagnosis.verdict === 'stuck' ? usual : usual && withoutRelease(usual, subject);
     const command = cure && this.#command(subject, cure);
     return {
       ...this.#origin(target),
       lock,
-      diagnosis: { cause: code, text, verdict, evidence, advice: usual?.advice ?? advice, command },
+      diagnosis: { ...diagnosis, advice: usual?.advice ?? diagnosis.advice, command },
+      job: subject.job,
+      explanation: explanationOf(subject),
       cure,
     };
   }
@@ -295,6 +325,6 @@ function hasSymptom({ lock, marker }: Subject): boolean {
   return marker === undefined && needsAttention(lock);
 }
 
-function isStuck({ diagnosis }: Row): boolean {
-  return diagnosis.verdict === 'stuck';
+function isStuck(subject: Subject): boolean {
+  return verdictOf(subject).verdict === 'stuck';
 }

@@ -70,7 +70,7 @@ test.each([
 ] as const)(
   'with --observe %s and --max-hold %s, untimed is %s',
   async (observe, maxHoldMs, count) => {
-    const triage = new Triage(observe, maxHoldMs);
+    const triage = new Triage(observe, { maxHoldMs });
     triage.add(lockOf({}), 0);
     const { summary } = await triage.finish([], [], neverAborted());
     expect(summary.untimed).toBe(count);

@@ -25,6 +25,9 @@ interface WatchedKey extends KeyAccesses {
   deadline: PttlReading | undefined;
   /** An access up to this monotonic time may have been a renewal, or a read of our own. */
   explainedUntilMs: number;
+  /** The polls that could have shown an access. One alone misses an access in the previous second. */
+  fairPolls: number;
+  ownReads: number;
 }
 
 /** An idle time is in whole seconds, on a clock that the server advances ten times a second. */
@@ -34,6 +37,9 @@ const minIntervalMs = 750;
 /** Many keys are polled less often. */
 const maxPollsPerSecond = 3000;
 const batchSize = 200;
+const maxOvertimeMs = 10_000;
+/** A key that this process keeps reading will not be left alone later either. */
+const maxOwnReads = 2;
 
 /** A shorter period shows no access. */
 export const minPeriodMs = resolutionMs + clockLagMs;
@@ -48,8 +54,10 @@ export async function watchAccesses(
   const endMs = startMs + forMs;
   const watched = new Map(keys.map((key) => [key, newKey(key)]));
   const stopListening = onOwnRead(({ keys: read, hasEnded }) => {
-    for (const one of read.flatMap((key) => watched.get(key) ?? []))
+    for (const one of read.flatMap((key) => watched.get(key) ?? [])) {
       one.explainedUntilMs = hasEnded ? performance.now() : Infinity;
+      if (hasEnded) one.ownReads += 1;
+    }
   });
   try {
     let open = [...watched.values()];
@@ -58,8 +66,14 @@ export async function watchAccesses(
     for (const batch of batchesOf(open)) await start(sender, batch, signal);
     // The last poll should end with the period, and takes about as long as this first round.
     const lastPollMs = Math.max(endMs - (performance.now() - startMs), startMs + minPeriodMs);
-    while (open.length > 0 && performance.now() < lastPollMs) {
-      await sleep(Math.min(intervalMs, Math.ceil(lastPollMs - performance.now()) + 1), signal);
+    const neededPolls = forMs >= minPeriodMs + resolutionMs ? 2 : 0;
+    const lacksPolls = (one: WatchedKey): boolean =>
+      one.fairPolls < neededPolls && one.extensions === 0 && one.ownReads <= maxOwnReads;
+    while (open.length > 0) {
+      const leftMs = lastPollMs - performance.now();
+      // Slow replies must not use up the period.
+      if (leftMs <= 0 && (-leftMs > maxOvertimeMs || !open.some(lacksPolls))) break;
+      await sleep(Math.min(intervalMs, leftMs > 0 ? Math.ceil(leftMs) + 1 : minIntervalMs), signal);
       for (const batch of batchesOf(open)) await poll(sender, batch, signal);
       open = open.filter(({ isAccessed, problem }) => isAccessed !== true && problem === undefined);
     }
@@ -71,7 +85,15 @@ export async function watchAccesses(
 
 function newKey(key: Text): WatchedKey {
   const explainedUntilMs = performance.now();
-  return { key, isAccessed: undefined, extensions: 0, deadline: undefined, explainedUntilMs };
+  return {
+    key,
+    isAccessed: undefined,
+    extensions: 0,
+    deadline: undefined,
+    explainedUntilMs,
+    fairPolls: 0,
+    ownReads: 0,
+  };
 }
 
 function* batchesOf(keys: readonly WatchedKey[]): Generator<readonly WatchedKey[]> {
@@ -112,6 +134,7 @@ async function poll(
   const earliestAccessMs = new Map<WatchedKey, number>();
   for (const one of due) {
     const idle = idleTimes.get(one.key) ?? unknown('not read');
+    one.fairPolls += sentMs - one.explainedUntilMs >= minPeriodMs + resolutionMs ? 2 : 1;
     if (idle.kind === 'unknown') one.problem = idle;
     else if (sentMs - idle.value - minPeriodMs < one.explainedUntilMs) one.isAccessed = false;
     else earliestAccessMs.set(one, sentMs - idle.value - minPeriodMs);

@@ -31,3 +31,17 @@ test.each([0, 1])('an access is no extension, at an idle time of %i s', async (i
     isAccessed: true,
   });
 });
+
+test('a round trip of 700 ms does not use up the period', async () => {
+  const deadlineMs = performance.now() + 600_000;
+  const sender: Pick<Sender, 'sendAll'> = {
+    async sendAll(commands: readonly Command[]) {
+      const pttlMs = deadlineMs - performance.now() - 350;
+      if (commands.length > 0) await new Promise((resolve) => setTimeout(resolve, 700));
+      return commands.map(([name]) => (name === 'PTTL' ? pttlMs : 1));
+    },
+  };
+  const watched = watchAccesses(sender as Sender, [key], watchMs, new AbortController().signal);
+  await vi.runAllTimersAsync();
+  expect((await watched).get(key)?.isAccessed).toBe(true);
+});

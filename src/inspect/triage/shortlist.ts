@@ -1,0 +1,44 @@
+/** Keeps the most suspicious locks of a listing in bounded memory. */
+import type { Subject } from './observe.ts';
+
+interface Entry {
+  readonly subject: Subject;
+  readonly priority: number;
+}
+
+export class Shortlist {
+  readonly #size: number;
+  readonly #priorityOf: (subject: Subject) => number;
+  readonly #onDrop: (subject: Subject) => void;
+  readonly #entries: Entry[] = [];
+  #lowestKept = -Infinity;
+
+  constructor(
+    size: number,
+    priorityOf: (subject: Subject) => number,
+    onDrop: (subject: Subject) => void,
+  ) {
+    this.#size = size;
+    this.#priorityOf = priorityOf;
+    this.#onDrop = onDrop;
+  }
+
+  add(subject: Subject): void {
+    const priority = this.#priorityOf(subject);
+    if (priority <= this.#lowestKept) this.#onDrop(subject);
+    else this.#entries.push({ subject, priority });
+    if (this.#entries.length >= 2 * this.#size) this.#trim();
+  }
+
+  /** Empties the list. */
+  take(): readonly Subject[] {
+    this.#trim();
+    return this.#entries.splice(0).map(({ subject }) => subject);
+  }
+
+  #trim(): void {
+    this.#entries.sort((a, b) => b.priority - a.priority);
+    this.#lowestKept = this.#entries[this.#size - 1]?.priority ?? -Infinity;
+    for (const { subject } of this.#entries.splice(this.#size)) this.#onDrop(subject);
+  }
+}
