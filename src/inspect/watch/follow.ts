@@ -31,6 +31,8 @@ export interface FollowOptions {
   readonly rereadsPerSecond?: number;
   /** Keys (`lockKey`) of the locks on screen, which are read first. */
   readonly visible?: () => Iterable<string>;
+  /** For how long to leave a lock unread while the server reports its writes. Reads can hide its waiters. */
+  readonly restMs?: (key: string) => number;
   /** Called with the reason when the target fails, and with undefined when it recovers. */
   readonly onTrouble?: (reason: string | undefined) => void;
   /** Called when locks are ignored because of `limit`. */
@@ -103,6 +105,8 @@ const heartbeatMs = 500;
 const listShare = 20;
 /** With server notifications, listings are only a periodic safety check. */
 const auditMs = 60_000;
+/** A listing reads resting locks too. A client that retries at a round interval cannot always coincide with it. */
+const restingListMs = 23_000;
 
 /** Schedules reads. Errors propagate to the caller, which decides when to retry. */
 class Pursuit {
@@ -284,7 +288,8 @@ class Pursuit {
     const { everyMs } = this.#options;
     const tookMs = listed instanceof FencepostError ? everyMs : listed.endedMs - listed.startedMs;
     const minMs = this.#listener.told === 'nothing' && !this.#writes.isComplete ? everyMs : auditMs;
-    this.#listAtMs = now + Math.max(minMs, tookMs * listShare);
+    const restMs = this.#writes.isActive && this.#locks.isAnyResting ? restingListMs : 0;
+    this.#listAtMs = now + Math.max(minMs, restMs, tookMs * listShare);
   }
 
   async #reread(follower: LockFollower, refs: readonly LockRef[]): Promise<Observation> {

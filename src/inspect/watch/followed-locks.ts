@@ -8,6 +8,8 @@ import { compacted } from './compacted.ts';
 interface Followed {
   readonly ref: LockRef;
   readMs: number;
+  /** Set if `readMs` is only the time at which its turn was skipped. */
+  readonly restingSinceMs?: number;
 }
 
 interface Touched {
@@ -24,6 +26,7 @@ export class FollowedLocks {
   readonly #limit: number;
   readonly #everyMs: number;
   readonly #perSecond: number;
+  readonly #restMs: (key: string) => number;
   readonly #visible: () => Iterable<string>;
   /** By key, least recently read first. */
   #locks = new Map<string, Followed>();
@@ -39,15 +42,21 @@ export class FollowedLocks {
     readonly everyMs: number;
     readonly rereadsPerSecond: number;
     readonly visible?: () => Iterable<string>;
+    readonly restMs?: (key: string) => number;
   }) {
     this.#limit = options.limit;
     this.#everyMs = options.everyMs;
     this.#perSecond = options.rereadsPerSecond;
+    this.#restMs = options.restMs ?? (() => 0);
     this.#visible = options.visible ?? (() => []);
   }
 
   get full(): boolean {
     return this.#locks.size >= this.#limit;
+  }
+
+  get isAnyResting(): boolean {
+    return [...this.#locks.keys()].some((key) => this.#restMs(key) > this.#everyMs);
   }
 
   has(name: Text): boolean {
@@ -116,6 +125,7 @@ export class FollowedLocks {
     if (max === 0) return [];
     if (isTracking && isRoutineDue) this.#routineAtMs = nowMs + routine.everyMs;
     const dueMs = reported === 'everything' || !isRoutineDue ? -Infinity : nowMs - this.#everyMs;
+    if (isTracking) this.#skipResting(dueMs, nowMs);
     const chosen = new Map<Text, LockRef>();
     for (const ref of this.#wanted(dueMs)) {
       chosen.set(ref.name, ref);
@@ -124,6 +134,20 @@ export class FollowedLocks {
     for (const name of chosen.keys()) this.#touched.delete(name);
     this.#tokens -= chosen.size;
     return [...chosen.values()];
+  }
+
+  /** Moves the resting locks that are due to the end of the read order. */
+  #skipResting(dueMs: number, nowMs: number): void {
+    const skipped = new Map<string, Followed>();
+    for (const [key, { ref, readMs, restingSinceMs = readMs }] of this.#locks) {
+      if (readMs > dueMs) break;
+      if (nowMs - restingSinceMs < this.#restMs(key))
+        skipped.set(key, { ref, readMs: nowMs, restingSinceMs });
+    }
+    for (const [key, lock] of skipped) {
+      this.#locks.delete(key);
+      this.#locks.set(key, lock);
+    }
   }
 
   /** Yields locks by priority, possibly with duplicates. */

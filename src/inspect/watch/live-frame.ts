@@ -4,14 +4,11 @@
 import { amount, countWord } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { printable } from '../../platform/terminal/escape.ts';
-import {
-  fenceWord,
-  leaseWord,
-  ownerWord,
-  paintState,
-  stateWord,
-  waitersWord,
-} from '../../reports/locks/words.ts';
+import { fenceWord } from '../../reports/locks/words.ts';
+import { listColumns, type ListedLock } from '../../reports/locks/list.ts';
+import { rankedColumns } from '../../reports/locks/ranked-table.ts';
+import { explanationOf } from '../triage/explanation.ts';
+import { diagnosisOf, verdictOf } from '../triage/verdict.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import type { Column } from '../../platform/terminal/table.ts';
 import { fitCells } from '../../platform/terminal/width.ts';
@@ -19,15 +16,14 @@ import { changeSentence } from './change-words.ts';
 import {
   hottest,
   isSame,
-  leftMs,
   waitersOf,
   type Alarm,
   type LiveEvent,
   type LiveLock,
+  type LiveRow,
   type SortOrder,
   recentAlarm,
 } from './live-locks.ts';
-import { needsAttention } from '../../domain/lock/diagnosis.ts';
 import { fitTable } from '../../reports/locks/fitted-table.ts';
 
 export interface FrameInput {
@@ -41,7 +37,7 @@ export interface FrameInput {
   /** Additional notices, e.g. that not all locks are followed. */
   readonly notes: readonly string[];
   /** The locks that match the filter, sorted. */
-  readonly locks: readonly LiveLock[];
+  readonly locks: readonly LiveRow[];
   /** The unfiltered lock count. Undefined before the first poll. */
   readonly total: number | undefined;
   readonly events: readonly LiveEvent[];
@@ -58,8 +54,8 @@ export interface FrameInput {
 }
 
 const eventLines = 5;
-/** Narrower terminals omit the LAST column and show changes only as events. */
-const roomForLast = 78;
+/** Narrower terminals have only the columns of `ls --stuck`, and show changes only as events. */
+const roomForChanges = 120;
 /** Heading, hot locks, column titles, and the line of keys. */
 const fixedLines = 4;
 
@@ -94,14 +90,14 @@ function filled(lines: readonly string[], length: number): readonly string[] {
 
 function headLine(input: FrameInput): string {
   const { targets, locks, total, filter, order, from, help } = input;
-  const urgent = locks.filter(({ track }) => needsAttention(track.snapshot)).length;
+  const stuck = locks.filter((lock) => verdictOf(lock).verdict === 'stuck').length;
   const count =
     total === undefined
       ? 'loading…'
       : filter === ''
         ? amount(total, 'lock')
         : `${countWord(locks.length)} of ${amount(total, 'lock')} with "${printable(filter)}"`;
-  const attention = urgent === 0 ? '' : `, ${urgent} need${urgent === 1 ? 's' : ''} attention`;
+  const attention = stuck === 0 ? '' : `, ${countWord(stuck)} stuck`;
   const to = Math.min(locks.length, from + lockLinesOf(input));
   const hidden = help || (from === 0 && to === locks.length);
   const part = hidden ? '' : `  rows ${from + 1}–${to} of ${countWord(locks.length)}`;
@@ -121,9 +117,17 @@ function hotLine({ locks }: FrameInput): string {
     .join('  ·  ');
 }
 
+type ShownRow = LiveRow & { readonly listed: ListedLock };
+
+function withListing(row: LiveRow): ShownRow {
+  const { lock, job } = row;
+  const [diagnosis, explanation] = [diagnosisOf(row), explanationOf(row)];
+  return { ...row, listed: { target: '', context: undefined, lock, job, diagnosis, explanation } };
+}
+
 function tableLines(input: FrameInput): readonly string[] {
   const { locks, from, columns, selected, paint } = input;
-  const page = locks.slice(from, from + lockLinesOf(input));
+  const page = locks.slice(from, from + lockLinesOf(input)).map(withListing);
   const { layout } = fitTable(columnsFor(input), page, columns);
   return [
     paint.heading(layout.heading()),
@@ -134,7 +138,7 @@ function tableLines(input: FrameInput): readonly string[] {
   ];
 }
 
-function targetColumn(targets: readonly string[]): Column<LiveLock> {
+function targetColumn(targets: readonly string[]): Column<ShownRow> {
   return {
     title: 'TARGET',
     cell: (lock) => targets[lock.target] ?? '',
@@ -145,19 +149,52 @@ function targetColumn(targets: readonly string[]): Column<LiveLock> {
   };
 }
 
-function columnsFor(input: FrameInput): readonly Column<LiveLock>[] {
+/** A frame must fit any terminal, so each column but the name can be hidden. */
+const dropRanks: Readonly<Record<string, number>> = {
+  OWNER: 4,
+  HELD: 5,
+  WAITERS: 6,
+  EXPIRES: 7,
+  EVIDENCE: 8,
+};
+
+function sharedColumns({ paint, columns: width }: FrameInput): readonly Column<ShownRow>[] {
+  const layout = {
+    wide: false,
+    withTarget: false,
+    brief: true,
+    width,
+    nowMs: Date.now,
+    paint,
+  } as const;
+  return rankedColumns(listColumns(layout), layout).map((column) => {
+    const dropRank = dropRanks[column.title];
+    return {
+      ...column,
+      ...(dropRank !== undefined && { dropRank }),
+      cell: ({ listed }) => column.cell(listed),
+      paint: (text, { listed }) => column.paint?.(text, listed) ?? text,
+    };
+  });
+}
+
+function columnsFor(input: FrameInput): readonly Column<ShownRow>[] {
   const { targets, paint, nowMs, selected } = input;
   const painted = (text: string, lock: LiveLock): string => {
     const alarm = recentAlarm(lock, nowMs);
     return alarm === 'bad' ? paint.bad(text) : alarm === 'notable' ? paint.warn(text) : text;
   };
-  const last: Column<LiveLock> = {
-    title: 'LAST',
-    cell: (lock) => lastCell(lock, nowMs),
-    shrinkTo: 16,
-    dropRank: 1,
-    paint: painted,
-  };
+  const changes: readonly Column<ShownRow>[] = [
+    { title: 'FENCE', cell: ({ lock }) => fenceWord(lock.fence), dropRank: 3 },
+    { title: 'HANDOVERS', cell: ({ track }) => String(track.handOvers), dropRank: 2 },
+    {
+      title: 'LAST',
+      cell: (lock) => lastCell(lock, nowMs),
+      shrinkTo: 16,
+      dropRank: 1,
+      paint: painted,
+    },
+  ];
   return [
     {
       title: '  ',
@@ -165,47 +202,12 @@ function columnsFor(input: FrameInput): readonly Column<LiveLock>[] {
       paint: painted,
     },
     ...(targets.length > 1 ? [targetColumn(targets)] : []),
-    {
-      title: 'NAME',
-      cell: ({ track }) => track.snapshot.ref.name,
-      shrinkTo: Math.floor(input.columns / 2),
-      cutRank: 2,
-      cut: 'middle',
-      paint: painted,
-    },
-    {
-      title: 'STATE',
-      cell: ({ track }) => stateWord(track.snapshot.state),
-      dropRank: 8,
-      paint: (text, { track }) => paintState(text, track.snapshot.state, paint),
-    },
-    {
-      title: 'OWNER',
-      cell: ({ track }) => ownerWord(track.snapshot, true),
-      shrinkTo: 8,
-      cutRank: 1,
-      dropRank: 6,
-    },
-    {
-      title: 'TTL',
-      cell: (lock) => ttlCell(lock, nowMs),
-      dropRank: 7,
-      paint: (text, { track }) => (track.lease?.saidNearEnd === true ? paint.bad(text) : text),
-    },
-    { title: 'WAITERS', cell: ({ track }) => waitersWord(track.snapshot.waiters), dropRank: 4 },
-    { title: 'FENCE', cell: ({ track }) => fenceWord(track.snapshot.fence), dropRank: 3 },
-    { title: 'HANDOVERS', cell: ({ track }) => String(track.handOvers), dropRank: 2 },
-    ...(input.columns < roomForLast ? [] : [last]),
+    ...sharedColumns(input),
+    ...(input.columns < roomForChanges ? [] : changes),
   ];
 }
 
 const marks: Readonly<Record<Alarm, string>> = { bad: '!', notable: '*', quiet: ' ' };
-
-/** Whole seconds, counted down between polls. */
-function ttlCell(lock: LiveLock, nowMs: number): string {
-  if (lock.track.lease === undefined) return leaseWord(lock.track.snapshot);
-  return formatDuration(Math.round(leftMs(lock, nowMs) / 1000) * 1000).replace(/^0ms$/, '0s');
-}
 
 function lastCell({ last }: LiveLock, nowMs: number): string {
   if (last === undefined) return '';
@@ -251,6 +253,6 @@ const helpLines: readonly string[] = [
   '',
   '  !  recent warning: missed renewal, low or missing TTL, or bad fencing token',
   '  *  recent change: the holder changed or the queue grew',
-  '  HANDOVERS is the number of holder changes since this watch started',
-  '  TTL is estimated between polls',
+  '  WAITERS stays "polling" for 10 minutes after a client has asked for the lock',
+  '  EXPIRES is estimated between polls',
 ];

@@ -4,20 +4,25 @@
  */
 import { waiterCount, type Change, type ChangeKind, type LockChange } from './changes.ts';
 import { nothingSeen, type Memory, type Track } from './observation.ts';
-import { needsAttention } from '../../domain/lock/diagnosis.ts';
+import type { Subject } from '../triage/observe.ts';
+import { ranked } from '../triage/ranking.ts';
+import { restMsOf, type GrantEvidence, type SearchedLock } from './live-evidence.ts';
+import { liveSubject } from './live-subject.ts';
 
 /** The severity of a change. */
 export type Alarm = 'bad' | 'notable' | 'quiet';
 
 /** One lock on the screen. */
-export interface LiveLock {
+export interface LiveLock extends SearchedLock {
   /** The target's index. */
   readonly target: number;
   /** `lockKey`. */
   readonly key: string;
-  readonly track: Track;
   readonly last: LockChange | undefined;
 }
+
+/** A lock at the time of one frame. */
+export type LiveRow = LiveLock & Subject;
 
 export interface LiveEvent {
   /** The target's index. */
@@ -54,6 +59,7 @@ const untold: ReadonlySet<ChangeKind> = new Set<ChangeKind>(['seen', 'renewed'])
 interface TargetLocks {
   memory: Memory;
   readonly last: Map<string, LockChange>;
+  readonly evidence: Map<string, GrantEvidence>;
 }
 
 export class LiveLocks {
@@ -64,6 +70,7 @@ export class LiveLocks {
     this.#targets = Array.from({ length: targets }, () => ({
       memory: nothingSeen,
       last: new Map(),
+      evidence: new Map(),
     }));
   }
 
@@ -87,21 +94,49 @@ export class LiveLocks {
     if (locks === undefined) return;
     locks.memory = memory;
     for (const change of changes) {
+      // Only the first read has the idle time.
+      if (change.kind === 'seen') searchedLock(locks, keyOf(change));
       if (untold.has(change.kind)) continue;
       this.#events.push({ target, change, alarm: alarmOf(change) });
       if (change.kind !== 'gap') locks.last.set(keyOf(change), change);
     }
     if (this.#events.length > keptEvents) this.#events.splice(0, this.#events.length - keptEvents);
-    if (locks.last.size <= memory.tracks.size) return;
-    for (const key of locks.last.keys()) if (!memory.tracks.has(key)) locks.last.delete(key);
+    for (const byKey of [locks.last, locks.evidence]) {
+      if (byKey.size <= memory.tracks.size) continue;
+      for (const key of byKey.keys()) if (!memory.tracks.has(key)) byKey.delete(key);
+    }
+  }
+
+  restMs(target: number, key: string): number {
+    const locks = this.#targets[target];
+    const lock = locks && searchedLock(locks, key);
+    return lock === undefined ? 0 : restMsOf(lock);
   }
 
   /** The order is unspecified. */
   *all(): Generator<LiveLock> {
-    for (const [target, { memory, last }] of this.#targets.entries()) {
-      for (const [key, track] of memory.tracks) yield { target, key, track, last: last.get(key) };
+    for (const [target, locks] of this.#targets.entries()) {
+      for (const [key, track] of locks.memory.tracks) {
+        const evidence = currentEvidence(locks, key, track);
+        yield { target, key, track, evidence, last: locks.last.get(key) };
+      }
     }
   }
+}
+
+function searchedLock(locks: TargetLocks, key: string): SearchedLock | undefined {
+  const track = locks.memory.tracks.get(key);
+  return track && { track, evidence: currentEvidence(locks, key, track) };
+}
+
+/** A new grant starts without evidence. */
+function currentEvidence({ evidence }: TargetLocks, key: string, track: Track): GrantEvidence {
+  const { heldSinceMs, sawGrant, snapshot } = track;
+  const known = evidence.get(key);
+  if (known?.heldSinceMs === heldSinceMs) return known;
+  const fresh = { heldSinceMs, earlierHoldMs: sawGrant ? 0 : (snapshot.bounds?.held?.minMs ?? 0) };
+  evidence.set(key, fresh);
+  return fresh;
 }
 
 function keyOf(change: LockChange): string {
@@ -112,23 +147,15 @@ export const sortOrders = ['attention', 'name', 'ttl', 'waiters', 'hand-overs'] 
 export type SortOrder = (typeof sortOrders)[number];
 
 /** Estimates the remaining TTL from the last poll. Returns Infinity if there is no TTL. */
-export function leftMs({ track }: LiveLock, nowMs: number): number {
+function leftMs({ track }: LiveLock, nowMs: number): number {
   const { lease } = track;
   return lease === undefined
     ? Infinity
     : Math.max(0, lease.baseline.toMs + lease.baseline.ttlMs - nowMs);
 }
 
-export function waitersOf({ track }: LiveLock): number {
-  return waiterCount(track.snapshot.waiters) ?? 0;
-}
-
-/** Ranks recent warnings first, then locks that need attention, then notable changes. */
-function urgency(lock: LiveLock, nowMs: number): number {
-  const recent = recentAlarm(lock, nowMs);
-  if (recent === 'bad') return 3;
-  if (needsAttention(lock.track.snapshot)) return 2;
-  return recent === 'notable' ? 1 : 0;
+export function waitersOf({ lock }: LiveRow): number {
+  return waiterCount(lock.waiters) ?? 0;
 }
 
 export function recentAlarm({ last }: LiveLock, nowMs: number): Alarm {
@@ -139,21 +166,21 @@ export function recentAlarm({ last }: LiveLock, nowMs: number): Alarm {
 export function arranged(
   locks: Iterable<LiveLock>,
   { order, filter, nowMs }: { order: SortOrder; filter: string; nowMs: number },
-): LiveLock[] {
+): readonly LiveRow[] {
   const wanted = filter.toLowerCase();
-  const ranked: { readonly lock: LiveLock; readonly rank: number }[] = [];
-  for (const lock of locks) {
-    if (wanted !== '' && !lock.track.snapshot.ref.name.toLowerCase().includes(wanted)) continue;
-    ranked.push({ lock, rank: rankOf(lock, order, nowMs) });
-  }
-  ranked.sort((a, b) => a.rank - b.rank || byName(a.lock, b.lock));
-  return ranked.map(({ lock }) => lock);
+  const rows = [...locks]
+    .filter(({ track }) => track.snapshot.ref.name.toLowerCase().includes(wanted))
+    .sort(byName)
+    .map((lock) => Object.assign(liveSubject(lock, lock.target, nowMs), lock));
+  if (order === 'attention') return ranked(rows);
+  return rows
+    .map((row) => ({ row, rank: rankOf(row, order, nowMs) }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ row }) => row);
 }
 
-function rankOf(lock: LiveLock, order: SortOrder, nowMs: number): number {
+function rankOf(lock: LiveRow, order: Exclude<SortOrder, 'attention'>, nowMs: number): number {
   switch (order) {
-    case 'attention':
-      return -urgency(lock, nowMs);
     case 'name':
       return 0;
     case 'ttl':
@@ -173,10 +200,10 @@ function byName(a: LiveLock, b: LiveLock): number {
 
 /** Returns the locks with the most waiters and the most handovers. */
 export function hottest(
-  locks: readonly LiveLock[],
+  locks: readonly LiveRow[],
   max: number,
-): { readonly byWaiters: readonly LiveLock[]; readonly byHandOvers: readonly LiveLock[] } {
-  const top = (weight: (lock: LiveLock) => number): readonly LiveLock[] =>
+): { readonly byWaiters: readonly LiveRow[]; readonly byHandOvers: readonly LiveRow[] } {
+  const top = (weight: (lock: LiveRow) => number): readonly LiveRow[] =>
     locks
       .filter((lock) => weight(lock) > 0)
       .sort((a, b) => weight(b) - weight(a) || byName(a, b))

@@ -22,7 +22,7 @@ import {
 } from './stuck.ts';
 
 const minNameCells = 16;
-const minEvidenceCells = 19;
+const minEvidenceCells = 15;
 
 /** @param usual the columns of a plain listing */
 export function rankedColumns(

@@ -107,6 +107,9 @@ async function showAll(view: WatchView, work: Work): Promise<void> {
     limit: options.limit,
     ...(options.rate === undefined ? {} : { rereadsPerSecond: options.rate }),
     visible: () => view.visible?.(backend) ?? [],
+    // A recording and metrics rely on regular polls.
+    restMs: (key) =>
+      (options.record ?? options.metrics) === undefined ? (view.restMs?.(backend, key) ?? 0) : 0,
     onTrouble: (reason) => {
       sinks.trouble(backend, reason);
       view.trouble(backend, reason);

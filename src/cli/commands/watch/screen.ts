@@ -8,9 +8,11 @@ import {
   LiveLocks,
   sortOrders,
   type LiveLock,
+  type LiveRow,
   type SortOrder,
 } from '../../../inspect/watch/live-locks.ts';
 import { liveFrame, lockLines } from '../../../inspect/watch/live-frame.ts';
+import { gatherEvidence } from '../../../inspect/watch/live-evidence.ts';
 import { pollingSentence } from '../../../inspect/watch/change-words.ts';
 import type { Watched } from '../../../inspect/watch/watch-locks.ts';
 import { openFullScreen, type FullScreen, type Key } from '../../full-screen.ts';
@@ -21,6 +23,11 @@ import type { ViewPlace, WatchView } from './view.ts';
 
 /** Minimum and maximum interval between frames. */
 const framesMs = { min: 250, max: 1000 } as const;
+
+/** Sorting uses at most 1/sortShare of the time. */
+const sortShare = 10;
+/** The search for waiters sends about three requests a second for each lock. */
+const maxSearched = 1000;
 
 export async function screenView(place: ViewPlace): Promise<WatchView> {
   return new ScreenView(place, await paintFor(place.io));
@@ -35,11 +42,14 @@ class ScreenView implements WatchView {
   readonly #troubles = new Map<number, string>();
   readonly #limited = new Set<number>();
   readonly #polled = new Map<Backend, string>();
-  #locks: readonly LiveLock[] = [];
+  #locks: readonly LiveRow[] = [];
+  #arranged = { settings: '', nextMs: 0 };
+  readonly #ended = new AbortController();
   #selected: LiveLock | undefined;
   #from = 0;
   #order: SortOrder = 'attention';
   #filter = '';
+  #hasMoved = false;
   #typing = false;
   #help = false;
   #busy = false;
@@ -63,6 +73,31 @@ class ScreenView implements WatchView {
     this.#ticker = setInterval(() => {
       this.#draw();
     }, framesMs.max);
+    for (const [target, backend] of place.backends.entries()) {
+      gatherEvidence(backend, () => this.#searched(target), this.#ended.signal).catch(
+        (error: unknown) => {
+          if (!this.#ended.signal.aborted) this.#fail(error);
+        },
+      );
+    }
+  }
+
+  /** The locks on the screen come first. */
+  #searched(target: number): readonly LiveLock[] {
+    const visible = new Set(this.#page().map(({ key }) => key));
+    return [...this.#live.all()]
+      .filter((lock) => lock.target === target && lock.track.snapshot.state !== 'free')
+      .sort((a, b) => Number(visible.has(b.key)) - Number(visible.has(a.key)))
+      .slice(0, Math.min(maxSearched, Math.ceil((this.#place.options.rate ?? Infinity) / 3)));
+  }
+
+  restMs(backend: Backend, key: string): number {
+    return this.#live.restMs(this.#place.backends.indexOf(backend), key);
+  }
+
+  #fail(error: unknown): void {
+    this.#place.io.err(`fencepost: ${printable(String(error))}\n`);
+    this.#place.stop();
   }
 
   take({ backend, look: { tracking }, changes, memory }: Watched): Promise<void> {
@@ -97,6 +132,7 @@ class ScreenView implements WatchView {
   }
 
   end(): Promise<void> {
+    this.#ended.abort();
     clearInterval(this.#ticker);
     clearTimeout(this.#soon);
     this.#screen.close();
@@ -150,12 +186,14 @@ class ScreenView implements WatchView {
 
   /** Sorts the locks. The selection follows its lock while that is listed. */
   #arrange(): void {
-    this.#locks = arranged(this.#live.all(), {
-      order: this.#order,
-      filter: this.#filter,
-      nowMs: this.#drawnMs,
-    });
-    const at = this.#locks.findIndex((lock) => isSame(this.#selected, lock));
+    const [order, filter, nowMs] = [this.#order, this.#filter, this.#drawnMs];
+    const settings = `${order} ${filter} ${this.#live.begun}`;
+    if (settings !== this.#arranged.settings || nowMs >= this.#arranged.nextMs) {
+      this.#locks = arranged(this.#live.all(), { order, filter, nowMs });
+      this.#arranged = { settings, nextMs: nowMs + sortShare * (performance.now() - nowMs) };
+    }
+    // Until the user selects a lock, the screen stays at the top, where a suspect appears.
+    const at = this.#hasMoved ? this.#locks.findIndex((lock) => isSame(this.#selected, lock)) : -1;
     this.#select(at === -1 ? 0 : at, at === -1);
   }
 
@@ -196,6 +234,7 @@ class ScreenView implements WatchView {
       end: this.#locks.length - 1,
     };
     const next = to[key];
+    this.#hasMoved ||= next !== undefined;
     if (next !== undefined) this.#select(next);
     else if (key === 'enter') this.#open(showOne);
     else if (key === 'escape') [this.#help, this.#filter] = [false, ''];
@@ -239,13 +278,11 @@ class ScreenView implements WatchView {
   #open(work: typeof showOne): void {
     const lock = this.#selected;
     if (lock === undefined) return;
-    const { io, stop } = this.#place;
     this.#busy = true;
     this.#screen
       .away(() => work(lock.track.snapshot, lock.target, this.#place))
       .catch((error: unknown) => {
-        io.err(`fencepost: ${printable(String(error))}\n`);
-        stop();
+        this.#fail(error);
       })
       .finally(() => {
         this.#busy = false;

@@ -13,6 +13,8 @@ export interface WatchView {
   limited(backend: Backend): void;
   /** Returns the keys of the visible locks. */
   visible?(backend: Backend): Iterable<string>;
+  /** See `FollowOptions.restMs`. */
+  restMs?(backend: Backend, key: string): number;
   /** Called on both success and failure. */
   end(): Promise<void>;
 }

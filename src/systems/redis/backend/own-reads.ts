@@ -18,6 +18,12 @@ export function onOwnRead(listener: (read: OwnRead) => void): () => void {
   return () => listeners.delete(listener);
 }
 
+/** For a scan, whose keys are known only afterwards. */
+export function announceScanned(records: readonly { readonly key: Text }[]): void {
+  for (const listener of listeners)
+    listener({ keys: records.map(({ key }) => key), hasEnded: true });
+}
+
 export async function announced<T>(keys: readonly Text[], read: () => Promise<T>): Promise<T> {
   for (const listener of listeners) listener({ keys, hasEnded: false });
   try {

@@ -12,7 +12,7 @@ import {
   tolerated,
   unreadable,
 } from '../client/errors.ts';
-import { announced } from './own-reads.ts';
+import { announced, announceScanned } from './own-reads.ts';
 import { joined, parsePage, type Page } from './page.ts';
 import { pipelinedKeys, pipelinedPage } from './pipelined-reader.ts';
 import { keysScript, pageScript } from './scripts/read.ts';
@@ -72,12 +72,14 @@ export class RecordReader {
     const { cursor, count, filter, discardData, keepMarkers } = request;
     const discard = discardData ? 1 + Number(keepMarkers) : 0;
     const matching = filter === undefined ? ['*'] : [filter.match, ...filter.luaParts];
-    return this.#read(
+    const page = await this.#read(
       'page',
       [pageScript, 0, cursor, count, discard, ...matching],
       () => pipelinedPage(this.#sender, request, how),
       how,
     );
+    announceScanned(page.records);
+    return page;
   }
 
   /** Reads named keys, including list and sorted set members. Absent keys have type `none`. */

@@ -6,6 +6,7 @@ import { liveFrame, type FrameInput } from '../../../../src/inspect/watch/live-f
 import type { sortOrders } from '../../../../src/inspect/watch/live-locks.ts';
 import { arranged, LiveLocks } from '../../../../src/inspect/watch/live-locks.ts';
 import { nothingSeen, type Observation } from '../../../../src/inspect/watch/observation.ts';
+import { addWaiters } from '../../../../src/inspect/watch/live-evidence.ts';
 import { lockOf, inspect } from '../../../helpers/looks.ts';
 
 /** Returns the screen state after these polls. */
@@ -47,11 +48,11 @@ function frameOf(live: LiveLocks, nowMs: number, more: Partial<FrameInput> = {})
 const names = (live: LiveLocks, order: (typeof sortOrders)[number], nowMs = 0, filter = '') =>
   arranged(live.all(), { order, filter, nowMs }).map(({ track }) => track.snapshot.ref.name);
 
-test('at 80 columns, empty columns are hidden before a name is cut', () => {
-  const name = 'lock:tenant:4711:invoice-export:eu-west-1';
-  const frame = frameOf(after(inspect(0, [lockOf({ name })])), 0, { columns: 80 });
+test('at 80 columns, a frame has the columns of ls --stuck', () => {
+  const name = 'lock:tenant:4711:invoices';
+  const frame = frameOf(after(inspect(0, [lockOf({ name, waiters: 1 })])), 2000, { columns: 80 });
   expect(frame.find((line) => line.startsWith('>'))).toContain(name);
-  expect(frame.join('\n')).not.toContain('WAITERS');
+  expect(frame[2]?.trim().split(/ +/).join(' ')).toBe('NAME OWNER WAITERS HELD EXPIRES EVIDENCE');
 });
 
 describe('a frame', () => {
@@ -126,16 +127,16 @@ describe('a frame', () => {
     expect(lines[0]).toContain('2 locks');
     expect(lines[1]).toContain('most waiters: lock:日本語のとても長い名前 4');
     expect(lines[1]).toContain('most hand-overs: lock:b 1');
-    const row = lines.find((line) => line.includes('lock:b') && line.startsWith('>*'));
-    expect(row).toMatch(/held +B +28s +0 +9 +1 +2s ago: handed over from A to B/);
+    const row = lines.find((line) => line.startsWith(' *  lock:b'));
+    expect(row).toMatch(/B +0 +≥2s +28s +expires soon +9 +1 +2s ago: handed over/);
     expect(lines.some((line) => line.includes('2 → 4 waiting'))).toBe(true);
   });
 
   test('aligns columns when names contain wide characters', () => {
     const [title = '', ...rows] = frameOf(live, 3000).slice(2, 5);
-    const column = displayWidth(title.slice(0, title.indexOf('STATE')));
+    const column = displayWidth(title.slice(0, title.indexOf('OWNER')));
     for (const row of rows) {
-      const before = row.slice(0, row.indexOf('held'));
+      const before = row.slice(0, row.search(/\b[AB]\b/));
       expect(displayWidth(before)).toBe(column);
     }
   });
@@ -174,9 +175,8 @@ describe('the lock list', () => {
     expect(names(live, 'hand-overs')).toEqual(['d', 'B', 'a', 'c']);
   });
 
-  test('sorts recent changes and problem locks first in attention order', () => {
-    expect(names(live, 'attention', 2000)).toEqual(['a', 'd', 'B', 'c']);
-    expect(names(live, 'attention', 60_000)).toEqual(['a', 'B', 'c', 'd']);
+  test('sorts as ls --stuck does in attention order', () => {
+    expect(names(live, 'attention', 2000)).toEqual(['B', 'c', 'a', 'd']);
   });
 
   test('filters names case-insensitively', () => {
@@ -189,4 +189,23 @@ describe('the lock list', () => {
     );
     expect(after(...looks).events).toHaveLength(100);
   });
+});
+
+test('a client that asks only now and then stays a waiter until the holder changes', () => {
+  const demand = (seen: 'requests' | 'nothing') =>
+    ({ kind: 'unknown', reason: '', demand: { seen } }) as const;
+  const locks = (owner: string) =>
+    ['a', 'z'].map((name) => lockOf({ name, ttlMs: 3_600_000, owners: [owner] }));
+  const live = new LiveLocks(1);
+  const first = comparePolls(nothingSeen, inspect(0, locks('A')));
+  live.take(0, first.memory, first.changes);
+  for (const { evidence } of [...live.all()].slice(1)) {
+    addWaiters(evidence, demand('requests'), 4000);
+    addWaiters(evidence, demand('nothing'), 28_000);
+  }
+  expect(names(live, 'attention', 28_000)).toEqual(['z', 'a']);
+  expect(frameOf(live, 28_000)[3]).toContain('polling');
+  const second = comparePolls(first.memory, inspect(29_000, locks('B')));
+  live.take(0, second.memory, second.changes);
+  expect(names(live, 'attention', 29_000)).toEqual(['a', 'z']);
 });

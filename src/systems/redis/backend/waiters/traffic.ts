@@ -74,12 +74,18 @@ function readersOf(
     ({ command, commandBytes }) => command.startsWith('client') && commandBytes > 0,
   );
   const isOther = (one: ClientRow): boolean =>
-    one !== own &&
+    !isSameProcess(one, own) &&
     /^fencepost-\d+$/.test(one.name) &&
     one.database === database &&
     one.idleMs <= performance.now() - sinceMs + 1000;
   if (clients.some((one) => isOther(one) && touchesKeys(one))) return 'other';
   return own === undefined || touchesKeys(own) ? 'touching' : 'none';
+}
+
+/** `watch` has further connections, on which the server reports writes. */
+function isSameProcess(one: ClientRow, own: ClientRow | undefined): boolean {
+  const hostOf = ({ address }: ClientRow): string => address.replace(/:\d+$/, '');
+  return own !== undefined && one.name === own.name && hostOf(one) === hostOf(own);
 }
 
 function touchesKeys({ flags }: ClientRow): boolean {

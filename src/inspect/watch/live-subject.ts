@@ -1,0 +1,57 @@
+/** Describes a followed lock as `ls --stuck` describes an observed one, so that both rank it alike. Pure. */
+import { diagnose, warning, withJobNote, withNotes } from '../../domain/lock/diagnosis.ts';
+import { mayHideWaiters } from '../../domain/lock/demand.ts';
+import type { SeenRenewal } from '../../domain/lock/lease.ts';
+import { lockNow, serverToken } from '../../domain/lock/lock-now.ts';
+import type { LockSnapshot } from '../../domain/lock/lock.ts';
+import { atLeast, narrowed } from '../../domain/lock/times.ts';
+import type { Subject } from '../triage/observe.ts';
+import type { LeaseTrack } from './lease-track.ts';
+import type { SearchedLock } from './live-evidence.ts';
+
+const missed = warning('not-renewed', 'a renewal is late: the holder has stopped, or is slow');
+
+export function liveSubject(
+  { track, evidence }: SearchedLock,
+  target: number,
+  nowMs: number,
+): Subject {
+  const read = lockNow(track.snapshot, undefined, track.endedMs, nowMs);
+  const { lease, bounds } = read;
+  const seenRenewal = lease.kind === 'ttl' ? renewalOf(track.lease, lease.ttlMs) : undefined;
+  const heldMs = nowMs - track.heldSinceMs + evidence.earlierHoldMs;
+  const isSilent = track.lease !== undefined && seenRenewal === undefined;
+  const lock: LockSnapshot = {
+    ...read,
+    lease:
+      lease.kind === 'ttl' ? { ...lease, ttlMs: 1000 * Math.round(lease.ttlMs / 1000) } : lease,
+    waiters: (mayHideWaiters(read) ? evidence.waiters : undefined) ?? read.waiters,
+    bounds: {
+      held: narrowed(bounds?.held, atLeast(1000 * Math.floor(heldMs / 1000))),
+      sinceRenewal: narrowed(
+        bounds?.sinceRenewal,
+        isSilent ? atLeast(track.endedMs - track.heldSinceMs) : undefined,
+      ),
+    },
+    // Without a token, what looks like a renewal can also be a new grant to the same owner.
+    mayOverstate: read.mayOverstate === true || (seenRenewal && serverToken(read) === undefined),
+    seenRenewal,
+  };
+  const late = track.lease?.saidMissed === true ? missed : undefined;
+  return {
+    target,
+    lock: withJobNote(withNotes(diagnose(lock), [late]), evidence.job),
+    job: evidence.job,
+    readAtMs: nowMs,
+    undecided: undefined,
+  };
+}
+
+function renewalOf(track: LeaseTrack | undefined, ttlMs: number): SeenRenewal | undefined {
+  if (track?.lowestBeforeRenewalMs === undefined) return undefined;
+  const { fullMs, everyMs, lowestBeforeRenewalMs } = track;
+  return {
+    agoMs: fullMs - ttlMs,
+    intervalMs: Math.max(fullMs - lowestBeforeRenewalMs, ...everyMs),
+  };
+}
