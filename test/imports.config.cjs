@@ -59,7 +59,7 @@ const subfolderRules = Object.entries(subfolders).flatMap(([parent, names]) => {
 
 const conventions = '^src/(locks|systems/.+)/conventions/';
 /** These parse the conventions file, and so use its schema library. */
-const conventionSyntax = '/conventions/(catalog|custom/entry)[.]ts$';
+const conventionSyntax = '/conventions/(catalog|custom/entry|jobs/syntax)[.]ts$';
 
 module.exports = {
   forbidden: [

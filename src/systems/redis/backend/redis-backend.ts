@@ -37,6 +37,8 @@ import {
   type SentinelView,
 } from '../client/sentinel-view.ts';
 import type { RedisBackend } from './types.ts';
+import { findJobs } from '../jobs/find-jobs.ts';
+import { oneJobServer } from '../jobs/servers.ts';
 import { locate } from './locate.ts';
 import { findWaiters } from './waiters/find-waiters.ts';
 import { waitersLeftAsleep } from './waiters/left-asleep.ts';
@@ -111,6 +113,7 @@ function redisBackend(
     sample: (seen, forMs, signal, onProgress) =>
       sampleLease({ connection, reader, conventions }, seen, { forMs, signal, onProgress }),
     findWaiters: (locks, forMs, signal) => findWaiters(waiterContext(signal), locks, forMs),
+    findJobs: (...args) => findJobs({ ...oneJobServer(connection), conventions }, ...args),
     remainingBlocker: (seen, signal) => waitersLeftAsleep(waiterContext(signal), seen),
     preview: (seen, how) => previewRelease(conventions, seen, how),
     ...writesOn({ connection, conventions }, sentinels),

@@ -4,6 +4,7 @@ import { distributedLockMutex } from './distributed-lock-mutex.ts';
 import { distributedLockReadWrite } from './distributed-lock-read-write.ts';
 import { fencepostFenced } from './fencepost-fenced.ts';
 import { huey } from './huey.ts';
+import { redisJobLocks } from './job-locks.ts';
 import { laravel } from './laravel.ts';
 import { anyMember } from './member.ts';
 import { ownerSet } from './owner-set.ts';
@@ -35,6 +36,7 @@ export const redisConventions: readonly RedisConvention[] = [
   rueidislock,
   huey,
   bullmq,
+  ...redisJobLocks,
   shedlockRedis,
   distributedLockReadWrite,
   ...redisTokenSets,

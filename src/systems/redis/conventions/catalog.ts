@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { redisConventions } from './built-in.ts';
 import { customRedis } from './custom.ts';
+import { parseJob } from './jobs/syntax.ts';
 import type { Wake } from './types.ts';
 import { parseText } from '../../../domain/text.ts';
 import type { Template } from '../../../locks/conventions/custom/template.ts';
@@ -34,6 +35,7 @@ const entryShape = z.strictObject({
   grant: z.array(fieldName).min(1).max(20).optional(),
   fence: templateShape.optional(),
   wake: z.array(z.unknown()).max(10).optional(),
+  job: z.unknown().optional(),
 });
 
 export const catalog: ConventionCatalog = {
@@ -50,6 +52,7 @@ export const catalog: ConventionCatalog = {
       grantFields: file.grant,
       fence: file.fence,
       wake: (file.wake ?? []).flatMap((one, at) => parseWake(entry, file, one, ['wake', at]) ?? []),
+      job: file.job === undefined ? undefined : parseJob(entry, file, file.job),
     });
   },
 };

@@ -28,6 +28,7 @@ export function customRedis(description: CustomRedis): RedisConvention {
     ...(description.wake.length === 0 ? {} : { wakes: description.wake.map(wakeWords).join(', ') }),
     ...(description.neverRelease === undefined ? {} : { forbidden: description.neverRelease }),
     types: [description.type],
+    job: description.job,
     ...(description.grantFields === undefined ? {} : { grantFields: description.grantFields }),
     matches: (record) =>
       captures(record.key) !== undefined && mayHaveOwner(description, record)

@@ -8,12 +8,12 @@
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
+import { laravelJobs, uniqueJobPrefix } from './jobs/laravel.ts';
 import { stringLock } from './string-lock.ts';
 import { tokenShape } from '../../../locks/conventions/token-shapes.ts';
 import type { RedisConvention } from './types.ts';
 import { unwrapString } from '../../../locks/conventions/serialized-string.ts';
 
-const uniqueJob = 'laravel_unique_job:';
 const schedule = /framework\/schedule-[0-9a-f]{40}/;
 const cachePrefix = /(?:^|[-_:])cache[-_:]/;
 const slotKey = /\D\d{1,3}$/;
@@ -29,6 +29,7 @@ const base = stringLock({
 
 export const laravel: RedisConvention = {
   ...base,
+  job: laravelJobs,
   decode(record): Decoded {
     const decoded = base.decode(record);
     const { key, value } = record;
@@ -44,7 +45,7 @@ export const laravel: RedisConvention = {
 function matches(value: Text, key: Text): Confidence | undefined {
   if (isSlot(key, value)) return 'low';
   if (tokenShape(unwrapString(value)) !== 'alphanumeric-16') return undefined;
-  if (key.includes(uniqueJob) || schedule.test(key)) return 'high';
+  if (key.includes(uniqueJobPrefix) || schedule.test(key)) return 'high';
   return cachePrefix.test(key) ? 'medium' : undefined;
 }
 
@@ -53,7 +54,7 @@ function isSlot(key: Text, value: Text | undefined): boolean {
 }
 
 function titleOf(key: Text, value: Text | undefined): string {
-  if (key.includes(uniqueJob)) return 'Laravel unique job';
+  if (key.includes(uniqueJobPrefix)) return 'Laravel unique job';
   if (schedule.test(key)) return 'Laravel scheduler mutex';
   return isSlot(key, value) ? 'Laravel concurrency limiter slot' : 'Laravel lock';
 }

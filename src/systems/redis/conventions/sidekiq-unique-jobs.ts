@@ -8,6 +8,7 @@ import { known, unknown } from '../../../domain/known.ts';
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import { parseText, stringToText, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
+import { sidekiqJobs } from './jobs/sidekiq.ts';
 import { bareRelease, entryOf } from './parts.ts';
 import { heldSince } from './string-lock.ts';
 import type { RedisConvention, RedisGrant, RedisRecord } from './types.ts';
@@ -25,6 +26,7 @@ export const sidekiqUniqueJobs: RedisConvention = {
   recognises: '<digest>:LOCKED, hash of job ids',
   system: 'redis',
   types: ['hash'],
+  job: sidekiqJobs,
   matches({ key, fields }): Confidence | undefined {
     if (!key.endsWith(suffix) || fields === undefined || fields.size === 0) return undefined;
     return [...fields.keys()].every((name) => jobId.test(name)) ? 'high' : 'medium';

@@ -4,6 +4,7 @@
  */
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
+import { celeryOnceJobs } from './jobs/celery.ts';
 import { notifyingSpring, springIntegration } from './spring-integration.ts';
 import { oneOfSeveral, recreates, stringLock, type StringLayout } from './string-lock.ts';
 import { machineOf, madeAtMs } from '../../../locks/conventions/time-uuid.ts';
@@ -191,7 +192,7 @@ export const redisTokenLocks: readonly RedisConvention[] = [
   redlockNet,
   pottery,
   redbeat,
-  celeryOnce,
+  { ...celeryOnce, job: celeryOnceJobs },
   redisPy,
   redsync,
   nodeRedlock,

@@ -5,6 +5,7 @@ import type { Confidence } from '../../../domain/lock/lock.ts';
 import type { Convention, Decoded } from '../../../locks/conventions/convention.ts';
 import type { Template } from '../../../locks/conventions/custom/template.ts';
 import type { CustomDescription } from '../../../locks/conventions/custom/description.ts';
+import type { JobDeclaration } from './jobs/declaration.ts';
 
 /** A Redis key and the siblings that its conventions requested. */
 export interface RedisRecord extends RedisSibling {
@@ -186,6 +187,8 @@ export interface FieldLocks {
 export interface RedisConvention extends Convention<RedisRecord> {
   readonly shapeOnly?: ShapeOnly;
   readonly fieldLocks?: FieldLocks;
+  /** Where the background job that owns a lock is stored. */
+  readonly job?: JobDeclaration | undefined;
   /** Supported key types. Any other is `wrong-type`, even if the convention is forced. */
   readonly types: readonly RedisType[];
   /**
@@ -233,6 +236,7 @@ export interface CustomRedis extends CustomDescription {
   readonly fence: Template | undefined;
   /** The library's waiter notifications, in order. */
   readonly wake: readonly Wake[];
+  readonly job: JobDeclaration | undefined;
 }
 
 export type Wake =

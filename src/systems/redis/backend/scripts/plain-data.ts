@@ -5,9 +5,10 @@
  * test/contract/systems/redis/scan.test.ts compares listings with and without this filter.
  */
 import { activityStems, lockStems } from '../../../../locks/conventions/lock-names.ts';
+import { jobLockStems } from '../../conventions/job-locks.ts';
 
 /** The auxiliary keys of built-in conventions contain `lock` or `fence`. */
-const stems = [...lockStems, ...activityStems, 'fence'].map((stem) => `'${stem}'`);
+const stems = [...lockStems, ...activityStems, ...jobLockStems, 'fence'].map((stem) => `'${stem}'`);
 
 export const definePlainData = (maxBytes: number): string => String.raw`
 local find, byte, lower = string.find, string.byte, string.lower

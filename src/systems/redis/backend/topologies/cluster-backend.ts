@@ -48,6 +48,8 @@ import { grantOf } from '../release/grant.ts';
 import type { RedisRecord } from '../../conventions/types.ts';
 import type { RedisBackend } from '../types.ts';
 import { noteOtherDatabases } from '../databases.ts';
+import { findJobs } from '../../jobs/find-jobs.ts';
+import { clusterJobServers } from '../../jobs/servers.ts';
 import { findWaiters } from '../waiters/find-waiters.ts';
 import { waitersLeftAsleep } from '../waiters/left-asleep.ts';
 import { reachable, type WaiterContext } from '../waiters/sleepers.ts';
@@ -230,6 +232,9 @@ class ClusterBackend implements Backend {
   ): Promise<readonly Waiters[]> {
     return findWaiters(await this.#waiterContext(signal), locks, forMs);
   }
+
+  readonly findJobs: NonNullable<Backend['findJobs']> = (...args) =>
+    findJobs({ ...clusterJobServers(this.#cluster), conventions: this.#conventions }, ...args);
 
   async remainingBlocker(
     seen: LockSnapshot,

@@ -1,0 +1,45 @@
+/**
+ * BullMQ's jobs. `<prefix>:<queue>:de:<id>` holds the ID of the job `<prefix>:<queue>:<job>`.
+ * @see bullmq 6.7.0 commands/includes/deduplicateJob.lua, commands/moveToFinished-14.lua
+ */
+import { parseJson } from '../../../../domain/json.ts';
+import { parseText, type Text } from '../../../../domain/text.ts';
+import type { JobDeclaration } from './declaration.ts';
+
+const throttled = 'a deduplication key with a TTL outlives its job on purpose (throttle mode)';
+
+function queueOf(name: Text): string | undefined {
+  return /^([^:]+:.+?):de:./.exec(name)?.[1];
+}
+
+function keyIn(name: Text, suffix: string): Text {
+  return parseText(`${queueOf(name) ?? ''}:${suffix}`);
+}
+
+export const bullmqJobs: JobDeclaration = {
+  framework: 'BullMQ',
+  scopeOf: queueOf,
+  storeOf: (name) => ({ signs: [keyIn(name, 'meta'), keyIn(name, 'id')] }),
+  recordsOf: ({ name, owner, hasTtl }) => [
+    { key: keyIn(name, `${owner}:lock`), type: 'string', read: () => ({ state: 'running' }) },
+    {
+      key: keyIn(name, 'delayed'),
+      type: 'zset',
+      member: owner,
+      read: (score) => ({
+        state: score === undefined ? undefined : 'scheduled',
+        doubt: hasTtl ? throttled : undefined,
+      }),
+    },
+    {
+      key: keyIn(name, owner),
+      type: 'hash',
+      fields: ['name', 'data', 'finishedOn'],
+      read: ([className, data, finishedOn]) => ({
+        state: finishedOn === undefined ? 'queued' : 'finished',
+        className: className?.toString(),
+        arguments: data && parseJson(data.toString()),
+      }),
+    },
+  ],
+};

@@ -1,0 +1,45 @@
+/** One job that is looked for, and what the current pass has found out about it. */
+import type { LockJob } from '../../../domain/lock/job.ts';
+import { stringToText, type Text } from '../../../domain/text.ts';
+import type { JobHolder, JobReading, StoredState } from '../conventions/jobs/declaration.ts';
+import type { RedisConvention } from '../conventions/types.ts';
+import type { Gap } from './job-reader.ts';
+import { shortArguments } from './short-arguments.ts';
+
+export interface SoughtJob {
+  readonly holder: JobHolder;
+  readonly convention: RedisConvention;
+  /** The lock had been held for at least this long when the search began. */
+  readonly minHeldMs: number;
+  readonly facts: Partial<
+    Record<'className' | 'shortArguments' | 'host' | 'foundIn', Text | undefined>
+  >;
+  state?: StoredState | undefined;
+  /** Why the job cannot be said to have ended. */
+  gap?: Gap | undefined;
+  /** Set when the search for this job is over. */
+  result?: LockJob;
+}
+
+const maxNameCharacters = 100;
+
+/** A finished job may have been enqueued again, so a live state replaces that one. */
+export function noteReading(job: SoughtJob, reading: JobReading, key: Text): void {
+  const { state, doubt } = reading;
+  if (doubt !== undefined) job.gap ??= { reason: doubt };
+  const isNew = state !== undefined && (job.state === undefined || job.state === 'finished');
+  if (isNew) job.state = state;
+  const { facts } = job;
+  facts.className ??= nameOf(reading.className);
+  facts.shortArguments ??= shortArguments(reading.arguments);
+  facts.host ??= nameOf(reading.host);
+  if (isNew) facts.foundIn = key;
+}
+
+export function isAlive({ state }: SoughtJob): boolean {
+  return state !== undefined && state !== 'finished';
+}
+
+function nameOf(name: string | undefined): Text | undefined {
+  return name === undefined ? undefined : stringToText(name.slice(0, maxNameCharacters));
+}
