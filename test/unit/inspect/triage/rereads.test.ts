@@ -27,6 +27,10 @@ test.each([
   expect(sample?.outcome).toBe(outcome);
 });
 
+test('two reads 700 ms apart show the renewals between them', () => {
+  expect(compareReads(withTtl(29_950), 0, withTtl(29_940), 700, 702)?.outcome).toBe('renewed');
+});
+
 test.each([
   [0, true],
   [60_000, false],
@@ -46,10 +50,10 @@ test('two distant reads do not replace a measured renewal interval', () => {
 
 test.each([
   [29_000, true],
-  [19_000, false],
+  [18_000, false],
 ])('a TTL of 20 s that is %i ms after --max-hold was renewed: %s', async (ttlMs, isRenewed) => {
   const subject = subjectOf(withTtl(20_000), 1000);
-  const reads = [withTtl(19_000), withTtl(ttlMs)];
+  const reads = [withTtl(18_900), withTtl(ttlMs)];
   const backend: Pick<Backend, 'inspect' | 'follow'> = {
     inspect: () => Promise.resolve(reads.shift()),
     follow: { unsupported: 'it has no notifications' },
