@@ -85,7 +85,11 @@ describe('one lock', () => {
     });
     const session = operator().terminal('release', 'lock:job', '--execute');
     expect(await session.ended()).toBe(5);
-    expect(refusingGuards(session.shown())).toEqual(['no-renewal']);
+    const overridden = [...session.shown().matchAll(/--override ([\w-]+)=/g)].map(
+      ([, name]) => name,
+    );
+    expect(overridden).toEqual(['no-renewal', 'owner-connection']);
+    expect(refusingGuards(session.shown())).toEqual(overridden);
   });
 
   test('a renewal during the dialog refuses the release', async () => {

@@ -12,6 +12,7 @@ import type { Text } from '../../domain/text.ts';
 import { sleep } from '../../domain/waiting.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { usefulWindowMs, windowLengthMs } from '../../locks/lease-sampler.ts';
+import { lookUpJobs } from '../jobs/look-up-jobs.ts';
 import { compareReads } from './deadline.ts';
 import {
   evaluatePlan,
@@ -76,7 +77,14 @@ export async function planBulkRelease(
   }
   const observeMs = candidates.reduce((max, { windowMs = 0 }) => Math.max(max, windowMs), 0);
   if (observeMs > 0) onProgress(`observing the leases for ${formatDuration(observeMs)}…`);
-  await sleep(observeMs, signal);
+  const reads = candidates.map(({ grant }) => grant.read);
+  const onWait = (): void => {
+    onProgress('looking for the jobs…');
+  };
+  const [jobs] = await Promise.all([
+    lookUpJobs(backend, reads, signal, { onWait }),
+    sleep(observeMs, signal),
+  ]);
   const bulkMemory: ReleaseMemory = {
     problem: memory.problem,
     lastReleaseAgoMs: (lock, clusterId) => memory.lastReleaseAgoMs(lock, clusterId),
@@ -84,10 +92,10 @@ export async function planBulkRelease(
     releasesWithin: () => 0,
   };
   const plans: ReleasePlan[] = [];
-  for (const one of candidates) {
+  for (const [at, one] of candidates.entries()) {
     try {
       const sample = one.windowMs === undefined ? undefined : await sampleAfter(one, context);
-      plans.push(evaluatePlan(backend, one.grant, sample, bulkMemory));
+      plans.push(evaluatePlan(backend, { ...one.grant, job: jobs[at] }, sample, bulkMemory));
     } catch (error) {
       skipped.push(toSkipped(one.captured, error));
     }

@@ -3,6 +3,7 @@
  * soft guard requires a recorded reason. Info guards never block. An unknown result counts as a
  * soft refusal.
  */
+import type { LockJob } from '../../domain/lock/job.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import type { LockDetail } from '../../domain/lock/lock.ts';
 import type { RowEdit } from '../../domain/lock/row.ts';
@@ -65,6 +66,7 @@ export interface GuardInput {
   /** Why this may be a later grant than the one in `--expect`. */
   readonly grantDoubt?: string | undefined;
   readonly sample: RenewalSample | undefined;
+  readonly job?: LockJob | undefined;
   readonly preview: ReleasePreview;
   /** Whether `--hold` can replace the record with the operator's own. */
   readonly holdPossible: boolean;

@@ -3,6 +3,7 @@ import { toAbility } from '../../locks/ability.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { blockingKeyNote } from '../../domain/lock/effect.ts';
 import { judgeLiveness, standingRenewal, type Liveness } from '../../domain/lock/liveness.ts';
+import type { LockJob } from '../../domain/lock/job.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import type { LockDetail, LockSnapshot, ServerView } from '../../domain/lock/lock.ts';
 import { lockNow } from '../../domain/lock/lock-now.ts';
@@ -14,6 +15,8 @@ import type {
   ReleasePreview,
   Preflight,
 } from '../../domain/lock/release.ts';
+import { withJobEvidence } from '../jobs/job-evidence.ts';
+import { lookUpJobs } from '../jobs/look-up-jobs.ts';
 import { observedEffects, permittedUndo, undoAbility } from './effects.ts';
 import type { Guard, ReleaseRequest } from './guard.ts';
 import { judgeGuards } from './guards/all.ts';
@@ -45,6 +48,8 @@ export interface PlanRequest extends ReleaseRequest, ObservationRequest {
   readonly holdOwner: OwnerToken;
   /** If a lease expires within this time, waiting is better than releasing. */
   readonly soonMs: number;
+  /** Called if the lookup of the lock's job has to wait for its workers. */
+  readonly onJobWait?: () => void;
 }
 
 /** Queries on the release log. Locks are identified by their names on the server. */
@@ -94,6 +99,8 @@ export interface GrantReading extends Pick<ReleasePlan, 'request' | 'probe' | 'p
   readonly grantDoubt: string | undefined;
   /** False if the release would be refused whatever an observation shows. */
   readonly possible: boolean;
+  /** The background job that owns the lock. It is looked up during the observation. */
+  readonly job?: LockJob | undefined;
 }
 
 /**
@@ -111,14 +118,18 @@ export async function planRelease(
 ): Promise<ReleasePlan> {
   const grant = await readGrant(backend, request, await backend.probe(signal), signal);
   const isObserved = needsObservation(grant, memory);
-  const { sample, waiters } = await sampleWithWaiters(
+  const observed = sampleWithWaiters(
     backend,
     grant.read,
     isObserved ? waiterPeriodOf(request) : 'off',
     signal,
     async () => (isObserved ? observe(backend, grant, signal, onProgress) : undefined),
   );
-  const reading = { ...grant, read: { ...grant.read, waiters } };
+  const [{ sample, waiters }, [job]] = await Promise.all([
+    observed,
+    lookUpJobs(backend, [grant.read], signal, { onWait: request.onJobWait }),
+  ]);
+  const reading = { ...grant, job, read: { ...grant.read, waiters } };
   return remembered(evaluatePlan(backend, reading, sample, memory));
 }
 
@@ -222,7 +233,7 @@ export function evaluatePlan(
     hold: { owner: request.holdOwner, ttlMs: 1 },
   });
   const evaluatedAtMs = performance.now();
-  const detail = lockNow(read, sample, readAtMs, evaluatedAtMs);
+  const detail = withJobEvidence(lockNow(read, sample, readAtMs, evaluatedAtMs), reading.job);
   const liveness = judgeLiveness(detail, sample);
   const effects = [...(predicted.effects ?? []), ...observedEffects(detail, predicted, sample)];
   const preview = { ...predicted, effects };
@@ -238,6 +249,7 @@ export function evaluatePlan(
     probe,
     detail,
     sample,
+    job: reading.job,
     preview,
     holdPossible: held.possible.can && probe.capabilities.hold.can,
     request,

@@ -3,6 +3,7 @@ import { amount } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { Waiters } from '../../domain/lock/holder.ts';
+import { hasJobEnded } from '../../domain/lock/job.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import { evidenceAfter, seemsAlive, seemsDead } from '../../domain/lock/liveness.ts';
 import { watchedLease } from '../../domain/lock/lock-now.ts';
@@ -10,7 +11,13 @@ import { mayBeData, type LockDetail } from '../../domain/lock/lock.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { hang } from '../../platform/terminal/width.ts';
 import { chainLines } from './chain.ts';
-import { changeLines, effectLines, type ShownGuard, type ShownPlan } from './release-plan.ts';
+import {
+  changeLines,
+  effectLines,
+  jobLines,
+  type ShownGuard,
+  type ShownPlan,
+} from './release-plan.ts';
 import { briefVerdict } from './release-verdict.ts';
 import { heldSentence, renewedSentence } from './times.ts';
 import { waitersWord } from './words.ts';
@@ -30,6 +37,7 @@ export function briefPlanLines(plan: BriefPlan, paint: Paint): readonly string[]
   const warnings = plan.warnings.filter((text) => !routineWarnings.includes(text));
   const paragraph = (sentences: readonly string[]): string => sentences.map(sentence).join(' ');
   const body = [
+    ...jobLines(plan),
     paragraph(lockFacts(plan)),
     paragraph([...holderFacts(plan), ...doubts(plan), ...undoFacts(plan)]),
     ...changes(plan),
@@ -90,7 +98,14 @@ function renewalFact(detail: LockDetail, sample: RenewalSample | undefined): str
 /** The facts about the lock already have these times. */
 const timeEvidence: readonly string[] = ['idle-time', 'lease'];
 
-function holderFacts({ detail, sample, refusedBy, unverified = [] }: BriefPlan): readonly string[] {
+function holderFacts({
+  detail,
+  sample,
+  job,
+  refusedBy,
+  unverified = [],
+}: BriefPlan): readonly string[] {
+  if (hasJobEnded(job)) return [];
   if (valueOf(detail.holders)?.length === 0) return [];
   if (seemsAlive(detail, sample) || refusedBy.some(({ name }) => name === 'owner-connection'))
     return [];

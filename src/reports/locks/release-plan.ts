@@ -1,11 +1,13 @@
 /** Renders a release plan: the server, the deletions, the guards and the next step. */
 import type { ReleaseEffect } from '../../domain/lock/effect.ts';
 import type { ChainLink } from '../../domain/lock/holder.ts';
+import type { LockJob } from '../../domain/lock/job.ts';
 import type { RowPreview } from '../../domain/lock/row.ts';
 import type { Ability } from '../../domain/lock/server-info.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { hang, padCells } from '../../platform/terminal/width.ts';
 import { chainLines } from './chain.ts';
+import { jobLine } from './job.ts';
 
 export interface ShownGuard {
   readonly name: string;
@@ -30,6 +32,7 @@ export interface ShownPlan {
   /** The operator will be asked about each refusal. */
   readonly asks?: boolean;
   readonly holders: string;
+  readonly job?: LockJob | undefined;
   readonly deletes: readonly {
     readonly record: string;
     readonly condition: string;
@@ -62,6 +65,8 @@ export interface ShownPlan {
   /** Names and reasons of overridden guards. */
   readonly overrides: ReadonlyMap<string, string>;
   readonly refusedBy: readonly ShownGuard[];
+  /** Guards that do not refuse the plan, but that `next` overrides too. */
+  readonly alsoNeeded?: readonly ShownGuard[];
   /** Terminal width. Undefined disables wrapping. */
   readonly columns: number | undefined;
   /** The command that executes this plan, with a placeholder for each missing reason. */
@@ -80,6 +85,7 @@ export type ShownVerdict = Pick<
   | 'guards'
   | 'unverified'
   | 'refusedBy'
+  | 'alsoNeeded'
   | 'overrides'
   | 'asks'
   | 'needsStatement'
@@ -88,6 +94,10 @@ export type ShownVerdict = Pick<
   | 'columns'
   | 'next'
 >;
+
+export function jobLines({ job }: ShownPlan): readonly string[] {
+  return job === undefined ? [] : [`${jobLine(job)}.`];
+}
 
 function doubtLines({ doubt }: ShownPlan, paint: Paint): readonly string[] {
   return doubt === undefined ? [] : [paint.warn(doubt)];
@@ -153,6 +163,7 @@ export function planLines(plan: ShownPlan, paint: Paint): readonly string[] {
 
   return [
     ...[...doubtLines(plan, paint), heading(plan, paint)].flatMap(broken),
+    ...jobLines(plan).flatMap(broken),
     ...(plan.check === undefined ? [] : broken(paint.warn(`Check: ${plan.check}`))),
     ...(evidence === '' ? [] : broken(`Evidence: ${evidence}.`)),
     ...chainLines(plan.chain ?? []).flatMap((line) => hang(`    ${line}`, 8, plan.columns)),
@@ -202,7 +213,7 @@ export function withGuardName({ name, text }: Pick<ShownGuard, 'name' | 'text'>)
 }
 
 function verdict(plan: ShownVerdict, paint: Paint): readonly string[] {
-  const { refusedBy, columns } = plan;
+  const { refusedBy, alsoNeeded = [], columns } = plan;
   if (refusedBy.length === 0 || plan.asks === true) {
     if (plan.needsStatement === true) {
       return plan.executing
@@ -213,8 +224,9 @@ function verdict(plan: ShownVerdict, paint: Paint): readonly string[] {
     if (plan.executing) return hang(paint.good(`Ready to execute on ${plan.server}.`), 2, columns);
     return [`${paint.good('Ready to execute.')} Next:`, `  ${plan.next}`];
   }
-  const noun = refusedBy.length === 1 ? 'guard' : 'guards';
-  const refused = hang(paint.bad(`REFUSED by ${noun} ${namesOf(refusedBy)}.`), 2, columns);
+  const named = [...refusedBy, ...alsoNeeded];
+  const noun = named.length === 1 ? 'guard' : 'guards';
+  const refused = hang(paint.bad(`REFUSED by ${noun} ${namesOf(named)}.`), 2, columns);
   const final = finalRefusals(plan);
   if (final.length === 0) {
     return [

@@ -41,7 +41,7 @@ function notable({
 }
 
 /** These object if they see the holder at work. */
-export const lifeGuards: readonly string[] = ['no-renewal', 'owner-connection'];
+export const lifeGuards: readonly string[] = ['no-renewal', 'owner-connection', 'no-live-job'];
 
 export function isSignOfLife({ name, state }: Pick<ShownGuard, 'name' | 'state'>): boolean {
   return state === 'refused' && lifeGuards.includes(name);
@@ -52,12 +52,14 @@ function joinedDoubts(guards: readonly ShownGuard[], plan: ShownVerdict): readon
   const shown = guards.map((one) => plan.refusedBy.find(({ name }) => name === one.name) ?? one);
   const doubts = shown.filter(({ state, unverifiable }) => state === 'unknown' && unverifiable);
   const sign = plan.refusedBy.find(isSignOfLife);
-  const [first] = doubts;
-  if (first === undefined) return shown;
+  const { alsoNeeded = [] } = plan;
+  const line = sign ?? doubts[0];
+  if (line === undefined) return shown;
   const joined = shown.filter((one) => one === sign || doubts.includes(one));
-  const line = sign ?? { ...first, text: 'fencepost cannot tell whether the holder has stopped' };
+  const name = namesOf([...new Set([...joined, ...alsoNeeded])]);
+  const text = sign?.text ?? 'fencepost cannot tell whether the holder has stopped';
   return shown.flatMap((guard) => {
-    if (guard === joined[0]) return { ...line, name: namesOf(joined) };
+    if (guard === joined[0]) return { ...line, name, text };
     return joined.includes(guard) ? [] : guard;
   });
 }

@@ -1,6 +1,7 @@
 /** Prints the plan and the outcome of a bulk release. */
 import { amount } from '../../../domain/amount.ts';
 import { formatDuration } from '../../../domain/duration.ts';
+import type { LockJob } from '../../../domain/lock/job.ts';
 import type { ReleaseOutcome } from '../../../domain/lock/release.ts';
 import type { BulkReport } from '../../../inspect/release/bulk-execute.ts';
 import type { BulkPlan } from '../../../inspect/release/bulk-plan.ts';
@@ -9,6 +10,7 @@ import type { Guard } from '../../../inspect/release/guard.ts';
 import type { ReleasePlan } from '../../../inspect/release/plan.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
 import { hang } from '../../../platform/terminal/width.ts';
+import { jobJson, jobLine } from '../../../reports/locks/job.ts';
 import {
   effectLines,
   unverifiedHeading,
@@ -24,6 +26,7 @@ export interface BulkRow extends Partial<Pick<ReleaseReport, 'verification' | 'l
   readonly outcome: ReleaseOutcome | 'ready' | 'not-attempted';
   readonly reason: string;
   readonly refusedBy?: readonly string[];
+  readonly job?: LockJob | undefined;
 }
 
 interface BulkView extends Pick<ReleasePlan, 'request' | 'probe' | 'display'> {
@@ -36,13 +39,14 @@ export function bulkRows(
   report?: BulkReport,
 ): readonly BulkRow[] {
   return [
-    ...ready.map((plan) => readyRow(plan, report)),
+    ...ready.map((plan) => ({ ...readyRow(plan, report), job: plan.reading.job })),
     ...skipped,
-    ...refused.map(({ detail, refusedBy }): BulkRow => ({
+    ...refused.map(({ detail, refusedBy, reading }): BulkRow => ({
       lock: detail.ref.name,
       outcome: 'refused',
       reason: refusedBy.map(withGuardName).join('; '),
       refusedBy: refusedBy.map(({ name }) => name),
+      job: reading.job,
     })),
   ];
 }
@@ -161,7 +165,7 @@ function bulkJson(
     verifyMs,
     stoppedBy: report?.stoppedBy?.code,
     summary: countOutcomes(locks),
-    locks,
+    locks: locks.map((row) => ({ ...row, job: row.job && jobJson(row.job) })),
   };
   return `${toJsonText(document)}\n`;
 }
@@ -195,8 +199,9 @@ function summaryLine(rows: readonly BulkRow[]): string {
   return counts.map(([outcome, count]) => `${count} ${outcome}`).join(', ') || 'no locks';
 }
 
-function rowLine({ lock, outcome, reason }: BulkRow): string {
-  return `${outcome.padEnd(13)}  ${lock}${outcome === 'already-gone' ? '' : `  ${reason}`}`;
+function rowLine({ lock, outcome, reason, job }: BulkRow): string {
+  const details = job === undefined ? reason : `${jobLine(job)}; ${reason}`;
+  return `${outcome.padEnd(13)}  ${lock}${outcome === 'already-gone' ? '' : `  ${details}`}`;
 }
 
 function toText(lines: readonly string[], { columns }: Io): string {

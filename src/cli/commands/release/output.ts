@@ -11,6 +11,7 @@ import { releasedHolder } from '../../../inspect/release/released-holder.ts';
 import { successorRecords } from '../../../inspect/release/successors.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 import { schemaVersion } from '../../../platform/terminal/json.ts';
+import { jobJson } from '../../../reports/locks/job.ts';
 import { ownerWord } from '../../../reports/locks/words.ts';
 import { briefPlanLines, type BriefPlan } from '../../../reports/locks/release-brief.ts';
 import { planLines, type ShownGuard } from '../../../reports/locks/release-plan.ts';
@@ -41,6 +42,8 @@ export async function showPlan(
     detail: plan.detail,
     sample: plan.sample,
     additions: additions(plan),
+    job: plan.reading.job,
+    alsoNeeded: alsoNeeded(plan),
     lock: plan.detail.ref.name,
     executing: plan.request.execute,
     server: serverWord(plan, isBrief),
@@ -174,6 +177,15 @@ function nextToObject({ detail, guards, refusedBy, request }: ReleasePlan): read
   return guards.filter(({ name }) => lifeGuards.includes(name) && !request.overrides.has(name));
 }
 
+/** The guards that do not refuse this plan, but that the command for a working holder must override. */
+function alsoNeeded(plan: ReleasePlan): readonly Guard[] {
+  const { refusedBy, unanswered } = plan;
+  if (!refusedBy.some(isSignOfLife)) return [];
+  return [...new Set([...unanswered, ...nextToObject(plan)])].filter(
+    (one) => !refusedBy.includes(one),
+  );
+}
+
 /** Repeats the given reasons, with a `…` placeholder for each one that a refused plan lacks. */
 export function reasonFlags(
   { request, refusedBy }: Pick<ReleasePlan, 'request' | 'refusedBy'>,
@@ -276,6 +288,7 @@ export function planJson(plan: ReleasePlan): object {
     lease: plan.detail.lease,
     times: timesJson(plan.detail),
     recorded: plan.detail.recorded,
+    job: plan.reading.job && jobJson(plan.reading.job),
     liveness: plan.liveness,
     sample: plan.sample,
     preview: plan.preview,

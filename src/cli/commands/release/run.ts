@@ -152,9 +152,12 @@ function makePlan(
   return withProgress('reading the lock', io, (say, tell) => {
     // Before a question, the progress line is enough.
     const announce = request.watchesWhileAsking === true ? () => undefined : tell;
+    const onJobWait = (): void => {
+      say('looking for its job…');
+    };
     return planRelease(
       backend,
-      request,
+      { ...request, onJobWait },
       log,
       io.signal,
       leaseWatch(request.observe, say, announce),

@@ -1,5 +1,6 @@
 /** Every guard, in the order in which a plan shows them. */
 import type { Guard, GuardInput } from '../guard.ts';
+import { isAnsweredByJob, noLiveJob } from './job.ts';
 import {
   blastRadius,
   formatRecognized,
@@ -45,6 +46,7 @@ const guards: readonly ((input: GuardInput) => Guard | undefined)[] = [
   expiresSoon,
   noRenewal,
   ownerGone,
+  noLiveJob,
   noMigration,
   noDataLoss,
   stuckThread,
@@ -77,6 +79,7 @@ export const overridable: readonly string[] = [
   'expires-soon',
   'no-renewal',
   'owner-connection',
+  'no-live-job',
   'no-migration',
   'no-data-loss',
   'blast-radius',
@@ -88,5 +91,7 @@ export const overridable: readonly string[] = [
 ];
 
 export function judgeGuards(input: GuardInput): readonly Guard[] {
-  return guards.flatMap((guard) => guard(input) ?? []);
+  return guards
+    .flatMap((guard) => guard(input) ?? [])
+    .filter((guard) => !isAnsweredByJob(guard, input));
 }

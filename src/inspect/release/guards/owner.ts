@@ -167,10 +167,12 @@ function silenceGuard(detail: LockDetail, sample: RenewalSample): Guard {
   return { ...base, ...undecided, remedy: `${observe}, or ${undecided.remedy}` };
 }
 
-/** Covers all evidence of a live owner other than renewals. */
+/** Covers all evidence of a live owner other than renewals and its job, which have their own guards. */
 export function ownerGone({ detail, sample }: Pick<GuardInput, 'detail' | 'sample'>): Guard {
   const base = { name: 'owner-connection', level: 'soft' } as const;
-  const relevant = evidenceAfter(detail, sample).filter((item) => item.name !== 'idle-time');
+  const relevant = evidenceAfter(detail, sample).filter(
+    ({ name }) => name !== 'idle-time' && name !== 'job',
+  );
   const alive = relevant.find((item) => item.points === 'alive' || item.points === 'likely-alive');
   if (alive !== undefined) {
     return {

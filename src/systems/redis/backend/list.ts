@@ -216,12 +216,14 @@ class Chooser {
   readonly #orphans = new Recent<Text>();
   readonly #isLockName: (name: Text) => boolean;
   readonly #withFields: readonly RedisConvention[];
+  readonly #keepers: readonly RedisConvention[];
 
   constructor(conventions: RedisConventions, query: LockQuery, tally: ListTally) {
     this.#conventions = conventions;
     this.#query = query;
     this.#tally = tally;
     this.#withFields = conventions.all.filter(({ fieldLocks }) => fieldLocks !== undefined);
+    this.#keepers = conventions.all.filter((one) => 'isBookkeeping' in one);
     this.#isLockName = conventions.lockNames(query.lockPatterns);
   }
 
@@ -263,7 +265,8 @@ class Chooser {
     const isClaimed = recognized !== undefined;
     if (this.#isLock(record, recognized)) return this.#wanted({ record, recognized });
     if (this.#query.all) return this.#wanted({ record, recognized, maybeData: isClaimed });
-    this.#countOther(record, isClaimed);
+    if (this.#keepers.some((one) => one.isBookkeeping?.(record))) this.#tally.others += 1;
+    else this.#countOther(record, isClaimed);
     return undefined;
   }
 

@@ -16,6 +16,8 @@ import type { RedisConvention, RedisGrant, RedisRecord } from './types.ts';
 const suffix = ':LOCKED';
 const digests = stringToText('uniquejobs:digests');
 const jobId = /^[0-9a-f]{24}$/;
+/** Versions 7 and 8 also store the last job ID under the digest itself. It blocks nothing. */
+const digestKey = /uniquejobs:[0-9a-f]{32}(?::RUN)?$/;
 /** Key suffixes of older versions. */
 const olderParts = ['QUEUED', 'PRIMED', 'INFO'];
 
@@ -35,6 +37,7 @@ export const sidekiqUniqueJobs: RedisConvention = {
   keyOf: (name) => parseText(name + suffix),
   keysMatching: (pattern) => [parseText(pattern + suffix)],
   nameOf: (key) => (key.endsWith(suffix) ? digestOf(key) : undefined),
+  isBookkeeping: ({ key, value }) => digestKey.test(key) && jobId.test(value ?? ''),
   decode,
   grantOf,
   release(record) {
@@ -42,9 +45,6 @@ export const sidekiqUniqueJobs: RedisConvention = {
     return {
       ...bareRelease,
       tidy: [{ command: 'ZREM', key: digests, argument: digestOf(record.key), when: 'emptied' }],
-      warnings: [
-        'the job may still be queued or running; after the release, a duplicate job can start',
-      ],
       hold: {
         as: 'nothing',
         reason: '--hold cannot take over this lock: only a Sidekiq job can hold it',

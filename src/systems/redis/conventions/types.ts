@@ -213,6 +213,8 @@ export interface RedisConvention extends Convention<RedisRecord> {
   /** Maps a lock name to its key, if they differ. The inverse of `nameOf`. */
   keyOf?(name: Text): Text;
   nameOf?(key: Text): Text | undefined;
+  /** Whether the library writes this record beside a lock, so that it is no possible lock itself. */
+  isBookkeeping?(record: RedisSibling): boolean;
   /** Whether this record may be a counter that is stored under the name of a lock at `keyOf`. */
   isCounter?(record: RedisSibling): boolean;
   /**

@@ -51,10 +51,13 @@ describe('a job is not gone', () => {
     expect(statesOf(await stage.jobsOf(jobs))).toEqual(['unknown', 'unknown', 'gone']);
   });
 
-  test.each<Seed>([
-    ['LPUSH', 'queue:default', Buffer.from([0x78, 0x9c, 0xff])],
-    ['SET', 'schedule', 'other data'],
-  ])('if a queue cannot be read after %s %s', async (...seed) => {
+  test.each<{ problem: string; seed: Seed }>([
+    {
+      problem: 'an entry that is not JSON',
+      seed: ['LPUSH', 'queue:default', Buffer.from([0x78, 0x9c, 0xff])],
+    },
+    { problem: 'another type', seed: ['SET', 'schedule', 'other data'] },
+  ])('if a queue has $problem', async ({ seed }) => {
     const job = sidekiqJob(1);
     await stage.seed(...job.lock, seed);
     expect(statesOf(await stage.jobsOf([job]))).toEqual(['unknown']);

@@ -1,0 +1,97 @@
+/** `release` of a lock that belongs to a background job. */
+import { readFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { expect, test } from 'vitest';
+import {
+  asynqTask,
+  celeryTask,
+  sidekiqHeartbeat,
+  sidekiqJob,
+  type Seed,
+} from '../contract/systems/redis/jobs/job-seeds.ts';
+import { fencepost } from '../helpers/fencepost.ts';
+import { refusingGuards } from '../helpers/refusals.ts';
+import { briefly, useReleaseStage } from './release-stage.ts';
+
+const stage = useReleaseStage();
+const stopped = ['--holder-stopped', 'the pod is gone'];
+
+async function seed(...seeds: readonly Seed[]): Promise<void> {
+  for (const [command, ...args] of seeds) await stage.raw.call(command, args);
+}
+
+test('a running job refuses the release, and one override passes it', async () => {
+  const { name, lock, payload } = sidekiqJob(987_654);
+  await seed(...lock, ...sidekiqHeartbeat(payload));
+  const consent = [name, ...(await stage.consent(name)), ...briefly];
+  const refused = await stage.release(...consent, ...stopped, '-o', 'json');
+  expect(refused.code).toBe(5);
+  expect(JSON.parse(refused.stdout)).toMatchObject({
+    job: { state: 'running', class: 'SyncLedger', arguments: '987654', host: 'web-1' },
+    liveness: { verdict: 'likely-alive' },
+    refusedBy: ['no-live-job'],
+  });
+  const { stdout } = await stage.release(...consent);
+  expect(stdout).toContain('SyncLedger(987654)');
+  expect(refusingGuards(stdout)).toEqual(['no-live-job']);
+  expect(await stage.raw.exists(`${name}:LOCKED`)).toBe(1);
+
+  const overridden = await stage.release(...consent, '--override', 'no-live-job=it is idempotent');
+  expect(overridden.code).toBe(0);
+  expect(await stage.raw.exists(`${name}:LOCKED`)).toBe(0);
+  expect(await readFile(stage.auditFile, 'utf8')).not.toContain('987654');
+});
+
+test('a finished job shows that the holder has stopped, although its lease is not renewed', async () => {
+  const { name, lock, record } = asynqTask(1);
+  await seed(...lock, record('archived'));
+  const consent = await stage.consent(name);
+  const released = await stage.release(name, ...consent, '--observe', '200ms', ...briefly);
+  expect(released.code).toBe(0);
+  expect(await stage.raw.exists(name)).toBe(0);
+});
+
+test('an unknown job leaves the question to the operator', async () => {
+  const { name, lock } = celeryTask(1, 'singleton');
+  await seed(...lock, ['PERSIST', name]);
+  const consent = [name, ...(await stage.consent(name)), ...briefly];
+  expect(JSON.parse((await stage.release(...consent, '-o', 'json')).stdout)).toMatchObject({
+    job: { state: 'unknown', missing: true },
+    refusedBy: ['owner-connection'],
+  });
+  expect((await stage.release(...consent, ...stopped)).code).toBe(0);
+});
+
+test('a bulk release takes only the locks whose jobs are gone', async () => {
+  const [lost, queued] = [sidekiqJob(1), sidekiqJob(2)];
+  await seed(...lost.lock, ...queued.lock, ['LPUSH', 'queue:default', queued.payload]);
+  const file = join(dirname(dirname(stage.auditFile)), 'locks.jsonl');
+  await fencepost(['ls', '--save', file, '--target', stage.lab.target]);
+  const ran = await stage.release(
+    '--from',
+    file,
+    '--execute',
+    '--confirm',
+    '2',
+    ...briefly,
+    '-o',
+    'json',
+  );
+  expect(ran.code).toBe(5);
+  expect(JSON.parse(ran.stdout)).toMatchObject({
+    locks: [
+      { lock: lost.name, outcome: 'released', job: { state: 'gone' } },
+      { lock: queued.name, refusedBy: ['no-live-job'], job: { state: 'queued' } },
+    ],
+  });
+  expect(await stage.raw.keys('*:LOCKED')).toEqual([`${queued.name}:LOCKED`]);
+});
+
+test('a Sidekiq lock is one row, although its digest is a key too', async () => {
+  const { name, lock } = sidekiqJob(1);
+  await seed(...lock);
+  const args = ['ls', '--stuck', '--observe', 'off', '-o', 'json', '--target', stage.lab.target];
+  expect(JSON.parse((await fencepost(args)).stdout)).toMatchObject({
+    summary: { perhaps: { count: 0 }, stuck: { ranking: [{ name }] } },
+  });
+});
