@@ -34,7 +34,7 @@ describe('lock details', () => {
     expect(stdout).toMatch(/^lock:import {3}NO-TTL {3}plain string/);
     expect(stdout).toMatch(/lease +none: the lock never expires/);
     expect(stdout).toMatch(/note +.*to distinguish one holder from the next/);
-    expect(stdout).toMatch(/fence +none: without a fencing token, a stale holder can still write/);
+    expect(stdout).not.toMatch(/fence +none/);
   });
 
   test('reports the remaining TTL', async () => {

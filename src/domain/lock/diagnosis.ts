@@ -91,6 +91,7 @@ const causes: readonly StuckCause[] = [
   { code: 'over-max-hold', action: 'release', advice: 'Stop the holder, then release the lock.' },
   { code: 'unusual-hold', action: 'show', advice: findHolder },
   { code: 'holder-waits', action: 'show', advice: findHolder },
+  { code: 'same-session', action: 'show', advice: findHolder },
   { code: 'not-renewed', action: 'show', advice: 'Wait for the lock to expire.' },
   { code: 'split', action: 'show', advice: 'Select the owner to release.' },
   { code: 'partial', action: 'release', advice: checkHolder },
@@ -196,7 +197,7 @@ function holdNote(lock: LockSnapshot): LockNote | undefined {
   return warning('unusual-hold', `held for ${held}; ${earlierHoldsSentence(earlier)}`);
 }
 
-const noTtl = warning('no-ttl', 'never expires');
+export const noTtl = warning('no-ttl', 'never expires');
 
 function leaseNote(lock: LockSnapshot): LockNote | undefined {
   const { state, lease } = lock;
@@ -269,7 +270,7 @@ export function waiterCount({ waiters }: Pick<LockSnapshot, 'waiters'>): number 
   return waiters.kind === 'exact' ? waiters.list.length : waiters.count;
 }
 
-function isSymptom({ code, severity }: LockNote): boolean {
+export function isSymptom({ code, severity }: LockNote): boolean {
   return severity === 'warn' && !designNotes.has(code);
 }
 

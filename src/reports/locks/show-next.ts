@@ -3,6 +3,7 @@ import { formatDuration } from '../../domain/duration.ts';
 import type { Liveness } from '../../domain/lock/liveness.ts';
 import { mayBeData, unrecognized, type LockDetail } from '../../domain/lock/lock.ts';
 import { hang } from '../../platform/terminal/width.ts';
+import { isClearlyWanted } from './stuck.ts';
 
 export interface NextSteps {
   readonly lock: LockDetail;
@@ -106,7 +107,7 @@ function planning(lock: LockDetail, liveness: Liveness | undefined): readonly st
   const lives = liveness?.verdict === 'alive' || liveness?.verdict === 'likely-alive';
   // Every string fits the plain convention, so selecting it confirms nothing.
   const isAnyString = lock.recognition.forced && lock.recognition.convention === 'plain';
-  if (!lives && (mayBeData(lock) || isAnyString)) {
+  if (!lives && (mayBeData(lock) || isAnyString) && !isClearlyWanted(lock)) {
     return ['this record may be application data; if it is a lock, preview its release (dry run):'];
   }
   return lives

@@ -2,7 +2,8 @@
 import { amount } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { Waiter } from '../../domain/lock/holder.ts';
-import type { LockDetail } from '../../domain/lock/lock.ts';
+import { isSymptom, noTtl, worstFirst } from '../../domain/lock/diagnosis.ts';
+import type { LockDetail, LockNote } from '../../domain/lock/lock.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import type { Column } from '../../platform/terminal/table.ts';
 import { foldedTable } from './fitted-table.ts';
@@ -68,9 +69,17 @@ function waiterTable(waiters: readonly Waiter[], columns: number | undefined): r
   return foldedTable(requested, waiters, columns);
 }
 
+/** The symptoms, worst first, and the other notes. The lines of the job and the lease already have theirs. */
+export function splitNotes({
+  notes,
+}: LockDetail): readonly [readonly LockNote[], readonly LockNote[]] {
+  const news = notes.filter(({ code, text }) => code !== 'job-ended' && text !== noTtl.text);
+  return [worstFirst(news.filter(isSymptom)), news.filter((note) => !isSymptom(note))];
+}
+
 /** The limit applies to each code, so that a frequent note cannot hide another. */
 export function noteLines(
-  { notes }: LockDetail,
+  notes: readonly LockNote[],
   paint: Paint,
   verbose: boolean,
 ): readonly string[] {

@@ -1,11 +1,12 @@
 /** Renders one lock in detail: a heading, then labeled blocks. */
+import { amount } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { FenceRecord } from '../../domain/lock/fence.ts';
 import { hasLapsed } from '../../domain/lock/lock-now.ts';
 import type { Holder } from '../../domain/lock/holder.ts';
 import { valueOf, type Known } from '../../domain/known.ts';
 import type { Lease, RenewalSample } from '../../domain/lock/lease.ts';
-import { type LivenessVerdict, renewalReasons } from '../../domain/lock/liveness.ts';
+import type { LockJob } from '../../domain/lock/job.ts';
 import type { LockDetail, ServerCopy } from '../../domain/lock/lock.ts';
 import type { FilledLink } from '../../domain/lock/owner-link.ts';
 import { stringToText } from '../../domain/text.ts';
@@ -25,7 +26,10 @@ import type { Paint } from '../../platform/terminal/paint.ts';
 import { renderTable } from '../../platform/terminal/table.ts';
 import { hang, hangFields } from '../../platform/terminal/width.ts';
 import { suspectLines } from './stuck.ts';
-import { noteLines, waiterLines } from './show-queue.ts';
+import { jobLine } from './job.ts';
+import { fitSections, heightOf, type Room, type Section } from './show-fit.ts';
+import { livenessLines } from './show-liveness.ts';
+import { noteLines, splitNotes, waiterLines } from './show-queue.ts';
 import { foldedTable } from './fitted-table.ts';
 import { introduced, nextLines, type NextSteps } from './show-next.ts';
 import { contentLines, firstLines, rowLines } from './show-record.ts';
@@ -68,6 +72,7 @@ export interface ShownLock extends NextSteps {
   /** The context's owner links. */
   readonly links: readonly FilledLink[];
   readonly likelyClient?: LikelyClient | undefined;
+  readonly job: LockJob | undefined;
   readonly verbose: boolean;
 }
 
@@ -87,33 +92,33 @@ export async function showText(
       const text = `  ${(at === 0 ? label : '').padEnd(labelCells)}${line}`.trimEnd();
       return hang(text, blockCells, columns);
     });
-  return [
-    ...hangFields(heading(lock, ended, paint), 2, columns),
-    ...block(
-      'warning',
-      serverWarnings(lock.server).map((line) => paint.warn(line)),
-    ),
-    ...block('server', [serverSentence(lock)]),
-    ...block('servers', await renderTable((lock.copies ?? []).map(copyRow))),
-    ...sectionsOf(shown, paint, columns && columns - blockCells).flatMap(([label, lines]) =>
-      block(label, lines),
-    ),
-    ...(ended === undefined
-      ? [
-          ...block(
-            'expect',
-            lock.identity === undefined
-              ? []
-              : [expectValue(lock.identity, shown.sample?.outcome === 'renewed')],
-          ),
-          ...nextLines(shown, columns),
-        ]
-      : introduced([ended.next], columns)),
+  const head = (width: number | undefined): readonly string[] =>
+    hangFields(heading(shown, ended, paint), 2, width);
+  const expect =
+    ended === undefined && lock.identity
+      ? [expectValue(lock.identity, shown.sample?.outcome === 'renewed')]
+      : [];
+  const next = (width: number | undefined): readonly string[] =>
+    ended === undefined ? nextLines(shown, width) : introduced([ended.next], width);
+  const servers = await renderTable((lock.copies ?? []).map(copyRow));
+  const sections: readonly Section[] = [
+    ['warning', serverWarnings(lock.server).map((line) => paint.warn(line))],
+    ...sectionsOf(shown, paint, columns && columns - blockCells),
+    ['server', [serverSentence(lock)]],
+    ['servers', servers],
+    ['expect', expect],
   ];
+  const width = columns ?? screen.columns;
+  const lines = screen.lines - heightOf([...head(width), ...next(width)], width);
+  const fitting = shown.verbose
+    ? sections
+    : briefSections(sections, shown, { lines, width: Math.max(minTextCells, width - blockCells) });
+  return [...head(columns), ...fitting.flatMap((section) => block(...section)), ...next(columns)];
 }
 
-type Section = readonly [label: string, lines: readonly string[]];
-
+/** With the command, a progress line and the next prompt, the output fills a screen of 24 lines. */
+const screen = { columns: 80, lines: 21 };
+const minTextCells = 20;
 const briefLines = 3;
 const briefHolders = 6;
 const pipedRowWidth = 100;
@@ -124,15 +129,23 @@ function sectionsOf(shown: ShownLock, paint: Paint, width: number | undefined): 
   const ended = endedMeanwhile(shown);
   const lease: Section = [
     'lease',
-    [ended === undefined ? leaseLine(lock) : `ended: ${ended.note}`],
+    [ended === undefined ? leaseLine(lock, verbose) : `ended: ${ended.note}`],
   ];
-  const notes = noteLines(lock, paint, verbose);
+  const [symptoms, others] = splitNotes(lock);
+  const notes = noteLines(others, paint, verbose);
   if (lock.content !== undefined)
-    return [[lock.content.type, contentLines(lock.content, verbose)], lease, ['note', notes]];
+    return [
+      [lock.content.type, contentLines(lock.content, verbose)],
+      lease,
+      ['note', noteLines(lock.notes, paint, verbose)],
+    ];
   const cut = (lines: readonly string[], max = briefLines): readonly string[] =>
     verbose ? lines : firstLines(lines, max);
   const records = shown.history.records.slice(verbose ? 0 : -briefLines);
-  const sections: readonly Section[] = [
+  return [
+    ['job', shown.job === undefined ? [] : [jobLine(shown.job)]],
+    ['problem', noteLines(symptoms, paint, verbose)],
+    ['liveness', livenessLines(shown, paint)],
     ['address', addressLines(shown)],
     ['owner', cut(holderLines(lock, verbose), briefHolders)],
     ['row', cut(rowLines(lock, verbose ? 0 : (width ?? pipedRowWidth)))],
@@ -142,21 +155,21 @@ function sectionsOf(shown: ShownLock, paint: Paint, width: number | undefined): 
     ['renewed', [renewedSentence(lock) ?? []].flat()],
     ['waiters', [waiterLines(lock, width, verbose), waitSentence(lock) ?? []].flat()],
     ['chain', chainLines(lock.chain ?? [])],
-    ['fence', [fenceLine(lock)]],
+    ['fence', verbose || lock.fence.kind !== 'none' ? [fenceLine(lock)] : []],
     ['history', historyLines({ ...shown.history, records }, width)],
     ['recording', recordingLines(shown.recorded, paint)],
     ['helpers', lock.helpers],
     ['note', notes],
-    ['liveness', livenessLines(shown, paint)],
     ['clients', suspectLines(lock, shown.sample)],
   ];
-  return verbose ? sections : briefSections(sections, shown);
 }
 
 function briefSections(
   sections: readonly Section[],
   { lock, history }: ShownLock,
+  room: Room,
 ): readonly Section[] {
+  if (lock.content !== undefined) return sections;
   const { waiters, chain = [] } = lock;
   const unknowns = [
     ...(heldSentence(lock) === undefined ? ['held'] : []),
@@ -175,10 +188,11 @@ function briefSections(
     .filter(([label, lines]) => lines.length > 0 && [...unknowns, ...details].includes(label))
     .map(([label]) => label);
   const names = omitted.map((label) => (unknowns.includes(label) ? `${label} (unknown)` : label));
-  return [
-    ...sections.filter(([label]) => !omitted.includes(label)),
-    ['omitted', names.length === 0 ? [] : [`${names.join(', ')}; use --verbose`]],
-  ];
+  return fitSections(
+    sections.filter(([label]) => !omitted.includes(label)),
+    names,
+    room,
+  );
 }
 
 /** Describes how the grant ended during the observation. Undefined if it did not. */
@@ -202,20 +216,20 @@ function endedMeanwhile({
 type Block = (label: string, lines: readonly string[]) => readonly string[];
 
 function heading(
-  lock: LockDetail,
+  { lock, verbose }: ShownLock,
   ended: { readonly state: string } | undefined,
   paint: Paint,
 ): readonly string[] {
   const { recognition } = lock;
-  const named =
+  const mismatch =
     recognition.mismatch === true && lock.state !== 'free' ? ', but the record does not match' : '';
   const sure = recognition.forced
-    ? `set by --convention${named}`
+    ? `set by --convention${mismatch}`
     : `${recognition.confidence} confidence`;
-  const others =
-    recognition.candidates.length === 0
-      ? ''
-      : `, could also be ${recognition.candidates.join(', ')}`;
+  const { candidates } = recognition;
+  const named =
+    verbose || candidates.length <= 2 ? candidates.join(', ') : `${candidates.length} others`;
+  const others = candidates.length === 0 ? '' : `, could also be ${named}`;
   return [
     paint.heading(lock.ref.name),
     ended === undefined
@@ -280,7 +294,8 @@ function holderLine(holder: Holder, lock: LockDetail, verbose: boolean): string 
   if (hasLapsed(holder.lease, lock)) parts.push("holder's lease: expired");
   else if (holder.lease !== undefined && (verbose || !isOnlyLease(holder.lease, lock)))
     parts.push(`holder's lease: ${leaseSentence(holder.lease)}`);
-  if (holder.record !== undefined) parts.push(`record ${holder.record}`);
+  if (holder.record !== undefined && (verbose || holder.record !== holder.owner))
+    parts.push(`record ${holder.record}`);
   return parts.join('   ');
 }
 
@@ -300,7 +315,7 @@ function placeWords({ place }: Holder): string {
   return words.length === 0 ? `host unknown (${source})` : `${words.join(' ')} (${source})`;
 }
 
-function leaseLine(lock: LockDetail): string {
+function leaseLine(lock: LockDetail, verbose: boolean): string {
   const { lease } = lock;
   if (lock.state === 'free') return 'none: the lock is not held';
   const shared = lease.kind === 'ttl' || lease.kind === 'session' ? lease.shared : undefined;
@@ -310,7 +325,7 @@ function leaseLine(lock: LockDetail): string {
       ? `other locks on this lease: ${unknownSentence(shared)}`
       : shared.value.length === 0
         ? 'no other lock uses this lease'
-        : `also on this lease: ${shared.value.join(', ')}`;
+        : `also on this lease: ${verbose || shared.value.length <= briefLines ? shared.value.join(', ') : `${shared.value[0]} and ${amount(shared.value.length - 1, 'other')}`}`;
   return `${leaseSentence(lease)}; ${others}`;
 }
 
@@ -359,42 +374,4 @@ function recordingLines(recorded: ShownRecording | undefined, paint: Paint): rea
       ? 'no renewal of this grant is recorded'
       : `lowest TTL: ${lowest.late ? paint.warn(lowest.sentence) : lowest.sentence}`;
   return [renewal, ...flags.map((flag) => paint.bad(flag)), ...statements];
-}
-
-function livenessLines(
-  { lock, liveness, sample, verbose }: ShownLock,
-  paint: Paint,
-): readonly string[] {
-  if (liveness === undefined) return [];
-  const verdict = paintVerdict(liveness.verdict, paint);
-  const watched =
-    sample === undefined ? ['the lease was not watched for renewals (--observe off)'] : [];
-  if (verbose) return [verdict, ...liveness.reasons, ...watched];
-  const observed = renewalReasons(lock, sample);
-  const findings = lock.evidence
-    .filter(
-      ({ name, points }) => points !== 'none' || (name !== 'idle-time' && lock.chain === undefined),
-    )
-    .flatMap(({ finding }) =>
-      finding.kind !== 'unknown'
-        ? finding.value
-        : finding.remedy === undefined
-          ? []
-          : finding.reason,
-    );
-  return [`${verdict}: ${[...observed, ...findings, ...watched].join('; ')}`];
-}
-
-function paintVerdict(verdict: LivenessVerdict, paint: Paint): string {
-  const word = verdict.replace('-', ' ').toUpperCase();
-  switch (verdict) {
-    case 'alive':
-    case 'likely-alive':
-      return paint.good(word);
-    case 'undecided':
-      return paint.warn(word);
-    case 'likely-dead':
-    case 'dead':
-      return paint.bad(word);
-  }
 }

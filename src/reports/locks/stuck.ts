@@ -127,7 +127,10 @@ export function evidenceOf({
 export function briefEvidence(row: DiagnosedLock): string {
   const { lock, job, diagnosis } = row;
   const { cause } = diagnosis;
-  if (diagnosis.verdict === 'stuck') return hasJobEnded(job) ? `job ${job?.state}` : cause;
+  if (diagnosis.verdict === 'stuck') {
+    const proof = lock.notes.find(({ text }) => text === diagnosis.evidence)?.code;
+    return hasJobEnded(job) ? `job ${job?.state}` : (proof ?? cause);
+  }
   const isRoutine = !needsAttention(lock) || cause === 'no-ttl';
   if (job !== undefined && (isRoutine || cause === 'implausible-ttl'))
     return jobStateCell(job)
@@ -139,7 +142,7 @@ export function briefEvidence(row: DiagnosedLock): string {
   const status = statusWord(row);
   if (status !== 'undecided') return status;
   if (diagnosis.evidence !== noEvidence)
-    return diagnosis.evidence.replace(/^the holder (?:was |has )?/, '');
+    return diagnosis.evidence.replace(/^the holder (?:was |has )?|(?<=^connected) .*/, '');
   if (row.explanation === 'ended') return lock.state === 'free' ? 'free' : 'changed hands';
   return demandWords(lock) ?? (row.explanation === 'expires-soon' ? 'expires soon' : 'none');
 }

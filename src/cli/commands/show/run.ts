@@ -3,7 +3,7 @@ import type { Backend } from '../../../locks/backend.ts';
 import { exitCodes, FencepostError, LockChanged, type ExitCode } from '../../../domain/errors.ts';
 import type { FenceRecord } from '../../../domain/lock/fence.ts';
 import { unknown, valueOf } from '../../../domain/known.ts';
-import { judgeLiveness, sampleBefore, seemsAlive } from '../../../domain/lock/liveness.ts';
+import { judgeLiveness, seemsAlive } from '../../../domain/lock/liveness.ts';
 import { unrecognized, type LockDetail, type LockRef } from '../../../domain/lock/lock.ts';
 import { lockNow } from '../../../domain/lock/lock-now.ts';
 import { fillOwnerLink, type FilledLink, type OwnerLink } from '../../../domain/lock/owner-link.ts';
@@ -20,7 +20,6 @@ import {
 import { freesItselfIn, soonMs } from '../../../inspect/release/guards/owner.ts';
 import { changeSentence } from '../../../inspect/watch/change-words.ts';
 import type { Io } from '../../io.ts';
-import { leaseWatch } from '../../lease-watch.ts';
 import { namedLock } from '../../lock-name.ts';
 import { lockRef, refFlags, type LockRefOptions } from '../../lock-ref.ts';
 import { perhapsMeant } from '../../near-lock.ts';
@@ -41,12 +40,14 @@ import {
   type TargetOptions,
 } from '../../target-options.ts';
 import { namedRecording, recordedSentences } from '../history/recorded.ts';
-import { diagnose, diagnoseHolder } from '../../../domain/lock/diagnosis.ts';
+import { diagnose, diagnoseHolder, withJobNote } from '../../../domain/lock/diagnosis.ts';
 import { claimConvention } from '../../../domain/lock/row.ts';
 import { rowLines } from '../../../reports/locks/show-record.ts';
 import { maskOf } from '../../../domain/secret-values.ts';
 import { findRenewer } from './renewer.ts';
-import { sampleWithWaiters } from '../../../inspect/waiters.ts';
+import { watchLock } from './watch-lock.ts';
+import { withJobEvidence } from '../../../inspect/jobs/job-evidence.ts';
+import { jobJson } from '../../../reports/locks/job.ts';
 import { longerWatchMs } from '../../../inspect/release/observation.ts';
 import { Sightings } from '../../../inspect/sightings/sightings.ts';
 
@@ -80,7 +81,7 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
       await io.out(`${lock.ref.name}\n`);
       return exitCodes.ok;
     }
-    const { sample, waiters } = await watchLock(backend, lock, options, io);
+    const { sample, waiters, job: found } = await watchLock(backend, lock, options.observe, io);
     const { evidence, likelyClient } = await findRenewer(
       backend,
       { ...lock, ref },
@@ -97,8 +98,10 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
     if (!hasChanged) sightings.noteWatch(now, sample);
     await sightings.save();
     const diagnosed = diagnoseHolder(diagnose(now), lock.evidence, sample);
+    const job = hasChanged ? undefined : found;
     const shown = {
-      lock: withContent({ ...diagnosed, evidence }),
+      lock: withJobEvidence(withJobNote(withContent({ ...diagnosed, evidence }), job), job),
+      job,
       sample,
       history,
       recorded,
@@ -177,26 +180,6 @@ async function recordedHold(
   };
 }
 
-function watchLock(
-  backend: Backend,
-  lock: LockDetail,
-  { observe }: ShowOptions,
-  io: Io,
-): ReturnType<typeof sampleWithWaiters> {
-  return withProgress('watching the lease', io, (say, tell) =>
-    sampleWithWaiters(backend, lock, observe, io.signal, async () => {
-      if (observe === 'off' || lock.identity === undefined) return undefined;
-      try {
-        return await backend.sample(lock, observe, io.signal, leaseWatch(observe, say, tell));
-      } catch (error) {
-        if (!(error instanceof FencepostError) || error.exitCode !== exitCodes.target) throw error;
-        tell('fencepost: the target failed during the observation; showing the last state read');
-        return sampleBefore(error);
-      }
-    }),
-  );
-}
-
 /** Returns the latest fencing tokens. An unreadable history is reported as incomplete. */
 async function latestFences(
   backend: Backend,
@@ -270,7 +253,10 @@ function selectCommand({ ref, content }: LockDetail, options: ShowOptions): stri
 }
 
 async function render(
-  seen: Pick<ShownLock, 'lock' | 'sample' | 'history' | 'recorded' | 'links' | 'likelyClient'>,
+  seen: Pick<
+    ShownLock,
+    'lock' | 'sample' | 'history' | 'recorded' | 'links' | 'likelyClient' | 'job'
+  >,
   backend: Backend,
   options: ShowOptions,
   io: Io,
@@ -303,7 +289,12 @@ async function render(
     grants,
   );
   const links = seen.links.length === 0 ? undefined : seen.links;
-  const document = { ...detail, links, recording: seen.recorded };
+  const document = {
+    ...detail,
+    job: seen.job && jobJson(seen.job),
+    links,
+    recording: seen.recorded,
+  };
   const form = options.output === 'json' ? toJsonText : toJsonLine;
   await io.out(`${form(document)}\n`);
 }

@@ -4,7 +4,7 @@ import { known } from '../../../domain/known.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
 import type { SqlConnection } from '../client/connection.ts';
 import { sessionLockId } from '../conventions/built-in.ts';
-import type { Claims, DatabaseInfo, Dialect, Reader } from './dialect.ts';
+import type { Claims, DatabaseInfo, DatabaseSession, Dialect, Reader } from './dialect.ts';
 import { recognitionOf, type Origin } from './row-snapshot.ts';
 import type { SessionLock } from './session-snapshot.ts';
 import type { Catalogue } from './tables.ts';
@@ -53,4 +53,12 @@ export function sessionLocks(
       isMigration: tool !== undefined,
     };
   });
+}
+
+/** Behind a pooler, any of our statements can run in the holder's session, which then has our name. */
+export function showsOwnStatement(
+  { id, details }: DatabaseSession,
+  { sessionId }: DatabaseInfo,
+): boolean {
+  return id === sessionId || /^fencepost-\d+$/.test(details['application'] ?? '');
 }

@@ -13,7 +13,7 @@ import { orUnknown } from '../client/connection.ts';
 import { blockerConvention, sessionLockId } from '../conventions/built-in.ts';
 import { blockerIdIn, blockerLock, namingBlocker, readWaitGraph, withChain } from './blockers.ts';
 import { readRowView, withRowView } from './claims/row-view.ts';
-import { sessionLocks, type SqlContext } from './context.ts';
+import { showsOwnStatement, sessionLocks, type SqlContext } from './context.ts';
 import type { Claims, Gap, DatabaseSession } from './dialect.ts';
 import { GrantIdentity } from './grant.ts';
 import { migrationEvidence } from './migration-activity.ts';
@@ -246,8 +246,7 @@ function holderEvidence(
     const reason = `this account cannot see whether session ${session.id} is executing a statement`;
     return { ...base, finding: unknown(reason, dialect.activityRemedy) };
   }
-  // Behind a pooler, the statement can be our own.
-  return session.isExecuting && session.id !== database.sessionId
+  return session.isExecuting && !showsOwnStatement(session, database)
     ? {
         ...base,
         points: 'likely-alive',

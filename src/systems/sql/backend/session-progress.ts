@@ -15,7 +15,7 @@ import {
   type SampleRequest,
 } from '../../../locks/lease-sampler.ts';
 import { blockerName, readWaitGraph } from './blockers.ts';
-import type { SqlContext } from './context.ts';
+import { showsOwnStatement, type SqlContext } from './context.ts';
 import type { DatabaseSession } from './dialect.ts';
 import { GrantIdentity, type SessionGrant } from './grant.ts';
 import { inspectLock } from './inspect.ts';
@@ -51,8 +51,9 @@ export async function sampleSession(
     if (grant === undefined || 'row' in grant) return { end: gone };
     if (now?.identity?.expect !== seen.identity?.expect) return { end: changedHands };
     const minGrowthMs = elapsedMs - context.dialect.idleResolutionMs - clockToleranceMs;
-    const rewritten = hasWorked(previous.session, grant.session, minGrowthMs);
-    if (rewritten) previous = { session: grant.session, atMs: performance.now() };
+    const isActive = hasWorked(previous.session, grant.session, minGrowthMs);
+    const rewritten = isActive && !showsOwnStatement(grant.session, context.database);
+    if (isActive) previous = { session: grant.session, atMs: performance.now() };
     return { rewritten, end: undefined };
   };
   const isSilent = request.forMs === 'auto' && (session.idleMs ?? 0) > longSilenceMs;

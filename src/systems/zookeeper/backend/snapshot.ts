@@ -1,4 +1,5 @@
 /** Turns a decoded ZooKeeper record into a lock snapshot: leases are sessions, identity is czxid. */
+import { groupBy } from '../../../domain/group-by.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { sharedOwnerNote } from '../../../locks/conventions/owner-shape.ts';
 import type { Fence } from '../../../domain/lock/fence.ts';
@@ -286,24 +287,25 @@ function backendNotes(
   if (decoded.weakOwner && holders.length > 0) {
     notes.push(sharedOwnerNote('the node’s unique czxid'));
   }
-  return [...notes, ...sharedSessionNotes(input.record)];
+  return [...notes, ...sharedSessionNotes(input.record, holders)];
 }
 
-/** Contenders that share a session usually indicate self-deadlock. One note per session. */
-function sharedSessionNotes(record: ZooKeeperRecord): readonly LockNote[] {
-  const seen = new Map<bigint, Text>();
-  const notes = new Map<bigint, LockNote>();
-  for (const child of record.children) {
-    if (child.ephemeralOwner === 0n || child.ephemeralOwner === unreadSession) continue;
-    const other = seen.get(child.ephemeralOwner);
-    if (other !== undefined && !notes.has(child.ephemeralOwner)) {
-      notes.set(child.ephemeralOwner, {
-        code: 'same-session',
-        severity: 'warn',
-        text: `the nodes ${other} and ${child.name} belong to the same session, ${sessionText(child.ephemeralOwner)}`,
-      });
-    }
-    seen.set(child.ephemeralOwner, child.name);
-  }
-  return [...notes.values()];
+/** Contenders that share a session usually indicate self-deadlock. One note per session, the holder's first. */
+function sharedSessionNotes(
+  { children }: ZooKeeperRecord,
+  holders: readonly Holder[],
+): readonly LockNote[] {
+  const holding = new Set(holders.map(({ record }) => record?.split('/').at(-1)));
+  const nodes = children
+    .filter(({ ephemeralOwner }) => ephemeralOwner !== 0n && ephemeralOwner !== unreadSession)
+    .sort((a, b) => Number(holding.has(b.name)) - Number(holding.has(a.name)));
+  return [...groupBy(nodes, ({ ephemeralOwner }) => ephemeralOwner)].flatMap(([id, own]) => {
+    const [first, second] = own.map(({ name }) => name);
+    if (second === undefined) return [];
+    const text =
+      holding.has(first) && !holding.has(second)
+        ? `the holder's session ${sessionText(id)} also waits in this queue, as ${second}`
+        : `the nodes ${first} and ${second} belong to the same session, ${sessionText(id)}`;
+    return { code: 'same-session', severity: 'warn', text } as const;
+  });
 }

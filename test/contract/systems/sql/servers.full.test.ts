@@ -127,6 +127,20 @@ describe('PostgreSQL', () => {
     await Promise.all([client.close(), backend.close()]);
   });
 
+  test.each([
+    ['billing', 'renewed'],
+    ['fencepost-4711', 'not-applicable'],
+  ])('statements of %s in the session of a holder are %s', async (application, outcome) => {
+    const [client, backend] = [await connect(url()), await openSql(url())];
+    await client.query(database.lock(9));
+    // A pooler gives the session the name of the client whose statement it runs.
+    await client.query(`SET application_name = '${application}'`);
+    const work = (): void => void client.query('SELECT 1').catch(() => undefined);
+    const sample = await backend.sample(await inspect(backend, '9'), 1500, forever, work);
+    expect(sample.outcome).toBe(outcome);
+    await Promise.all([client.close(), backend.close()]);
+  });
+
   test('audits waiters, timeouts and replication', async () => {
     await query(
       "ALTER DATABASE postgres SET tcp_keepalives_idle = 60; ALTER DATABASE postgres SET idle_in_transaction_session_timeout = '5min'",

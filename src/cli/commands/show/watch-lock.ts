@@ -1,0 +1,47 @@
+/** The observation of `show`: the lease, the waiters and the job, during the same period. */
+import { exitCodes, FencepostError } from '../../../domain/errors.ts';
+import type { Waiters } from '../../../domain/lock/holder.ts';
+import type { LockJob } from '../../../domain/lock/job.ts';
+import type { RenewalSample } from '../../../domain/lock/lease.ts';
+import { sampleBefore } from '../../../domain/lock/liveness.ts';
+import type { LockDetail } from '../../../domain/lock/lock.ts';
+import { lookUpJobs } from '../../../inspect/jobs/look-up-jobs.ts';
+import { sampleWithWaiters, type ObserveOption } from '../../../inspect/waiters.ts';
+import type { Backend } from '../../../locks/backend.ts';
+import type { Io } from '../../io.ts';
+import { leaseWatch } from '../../lease-watch.ts';
+import { withProgress } from '../../output.ts';
+
+interface WatchedLock {
+  readonly sample: RenewalSample | undefined;
+  readonly waiters: Waiters;
+  readonly job: LockJob | undefined;
+}
+
+export function watchLock(
+  backend: Backend,
+  lock: LockDetail,
+  observe: ObserveOption,
+  io: Io,
+): Promise<WatchedLock> {
+  return withProgress('watching the lease', io, async (say, tell) => {
+    const watchLease = async (): Promise<RenewalSample | undefined> => {
+      if (observe === 'off' || lock.identity === undefined) return undefined;
+      try {
+        return await backend.sample(lock, observe, io.signal, leaseWatch(observe, say, tell));
+      } catch (error) {
+        if (!(error instanceof FencepostError) || error.exitCode !== exitCodes.target) throw error;
+        tell('fencepost: the target failed during the observation; showing the last state read');
+        return sampleBefore(error);
+      }
+    };
+    const onWait = (): void => {
+      say('looking for its job…');
+    };
+    const [observed, [job]] = await Promise.all([
+      sampleWithWaiters(backend, lock, observe, io.signal, watchLease),
+      lookUpJobs(backend, [lock], io.signal, observe === 'off' ? { maxWaitMs: 0 } : { onWait }),
+    ]);
+    return { ...observed, job };
+  });
+}

@@ -1,0 +1,54 @@
+/** `ls --stuck` and `show` for locks that belong to background jobs. */
+import { beforeEach, expect, test } from 'vitest';
+import { asynqTask, type Seed } from '../contract/systems/redis/jobs/job-seeds.ts';
+import { fencepost } from '../helpers/fencepost.ts';
+import { useReleaseStage } from './release-stage.ts';
+
+const stage = useReleaseStage();
+let [ended, queued] = [asynqTask(1), asynqTask(2)];
+
+// The same owner with a new TTL would be a renewal.
+beforeEach(() => {
+  [ended, queued] = [asynqTask(1), asynqTask(2)];
+});
+
+async function run(...args: readonly string[]) {
+  const seeds: readonly Seed[] = [
+    ...ended.lock,
+    ended.record('archived'),
+    ...queued.lock,
+    queued.record('pending'),
+  ];
+  for (const [command, ...rest] of seeds) await stage.raw.call(command, rest);
+  return fencepost([...args, '--observe', 'off', '--target', stage.lab.target]);
+}
+
+test('the table has the lock of a finished job, and only counts that of a queued one', async () => {
+  const { stdout, stderr } = await run('ls', '--stuck');
+  expect(stdout.trimEnd().split('\n').slice(1)).toEqual([
+    expect.stringMatching(/email:send\(.*STUCK/),
+  ]);
+  expect(stderr).toContain(`fencepost release '${ended.name}'`);
+  expect(stderr).toContain('1 other lock: 1 has a live job');
+});
+
+test('JSON has both', async () => {
+  expect(JSON.parse((await run('ls', '--stuck', '-o', 'json')).stdout)).toMatchObject({
+    locks: [{ name: ended.name, job: { state: 'finished' }, diagnosis: { cause: 'job-ended' } }],
+    summary: {
+      stuck: {
+        confirmed: 1,
+        explained: { 'live-job': 1 },
+        ranking: [{ verdict: 'stuck' }, { job: { state: 'queued' }, explained: 'live-job' }],
+      },
+    },
+  });
+});
+
+test('show begins with the job, which decides the liveness', async () => {
+  expect((await run('show', ended.name)).stdout.split('\n')[1]).toMatch(/^ {2}job .*finished/);
+  expect(JSON.parse((await run('show', queued.name, '-o', 'json')).stdout)).toMatchObject({
+    job: { state: 'queued', class: 'email:send' },
+    liveness: { verdict: 'likely-alive' },
+  });
+});
