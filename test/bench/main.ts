@@ -19,6 +19,7 @@ import { checkHistories } from './check-histories.ts';
 import { etcdListing } from './etcd-listing.ts';
 import { proxies } from './proxies.ts';
 import { redisCache, redisDistant } from './redis-cache.ts';
+import { redisJobs } from './redis-jobs.ts';
 import { redisListing, redisStuck } from './redis-listing.ts';
 import { recordedListing } from './recorded-listing.ts';
 import { redisWatch } from './redis-watch.ts';
@@ -39,6 +40,7 @@ const benches: readonly Bench[] = [
   startUp,
   redisListing,
   redisStuck,
+  redisJobs,
   redisCache,
   redisDistant,
   redisWatch,

@@ -6,6 +6,7 @@ import { openRedisArena, plainLayout } from '../../contract/inspect/release/aren
 import { client, open, release, token } from '../../contract/inspect/release/outcomes/operator.ts';
 import { shortRace } from '../../contract/inspect/release/race-rounds.ts';
 import { describeReleaseRace } from '../../contract/inspect/release/race.contract.ts';
+import { describeJobLookup } from '../../contract/systems/redis/jobs/job-lookup.contract.ts';
 import { describeRedisBackend } from '../../contract/systems/redis/redis-backend.contract.ts';
 import { rawRedis } from '../../contract/systems/redis/redis-seeder.ts';
 import { testTransactionsMatchScripts } from '../../contract/systems/redis/restricted/scriptless.contract.ts';
@@ -23,6 +24,7 @@ describe.each([
   const executable = `${product.toLowerCase()}-server`;
   useCondaForgeServer('redis', `${executable}=${version}`, executable);
   describeRedisBackend(product, useLab({ system: 'redis' }));
+  if (heading === 'Accounts') describeJobLookup(product, useLab({ system: 'redis' }));
   const server = useRedis();
   testTransactionsMatchScripts(server);
 

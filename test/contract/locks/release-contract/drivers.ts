@@ -16,7 +16,7 @@ import {
 } from '../real-clients/jvm.ts';
 import { pythonClient } from '../real-clients/python.ts';
 
-const cache = fileURLToPath(new URL('../../../../build/release-contract', import.meta.url));
+export const cache = fileURLToPath(new URL('../../../../build/release-contract', import.meta.url));
 const pypi = [
   'aioredlock==0.7.3',
   'aiozk==0.32.0',
@@ -31,13 +31,13 @@ const pypi = [
 ];
 const npm = ['@verrou/core@0.5.2', 'ioredis@5.11.1', 'redis-semaphore@5.8.0'];
 
-async function run(file: string, args: readonly string[], cwd?: string): Promise<void> {
+export async function run(file: string, args: readonly string[], cwd?: string): Promise<void> {
   const env = { ...process.env, NODE_EXTRA_CA_CERTS: process.env.SAVED_EXTRA_CA_CERTS };
   await promisify(execFile)(file, args, { cwd, env });
 }
 
 /** Runs `file ARGS FOLDER PACKAGES` once, and returns the folder. */
-async function install(file: string, args: readonly string[], packages: readonly string[]) {
+export async function install(file: string, args: readonly string[], packages: readonly string[]) {
   const folder = join(
     cache,
     createHash('sha256').update(packages.join()).digest('hex').slice(0, 12),

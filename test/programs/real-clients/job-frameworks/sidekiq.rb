@@ -1,0 +1,54 @@
+# Steady load on Sidekiq, for `sidekiq -r`. Prints the lock of a job that it has lost.
+# sidekiq-unique-jobs is not in Debian, so the middleware here writes its until_executed lock.
+require 'digest'
+require 'sidekiq/api'
+
+class TakeLock
+  def call(_class, job, _queue, pool)
+    job['lock_digest'] = "uniquejobs:#{Digest::MD5.hexdigest(job['args'].to_s)}"
+    script = "if redis.call('HEXISTS', KEYS[1], ARGV[1]) == 1 then return 1 end
+      if redis.call('EXISTS', KEYS[1]) == 1 then return 0 end
+      return redis.call('HSET', KEYS[1], ARGV[1], ARGV[2])"
+    keys = ["#{job['lock_digest']}:LOCKED"]
+    yield if pool.with { |redis| redis.eval(script, keys, [job['jid'], Time.now.to_f]) } == 1
+  end
+end
+
+class ReleaseLock
+  def call(_worker, job, _queue)
+    yield
+    Sidekiq.redis { |redis| redis.hdel("#{job['lock_digest']}:LOCKED", job['jid']) }
+  end
+end
+
+class Sync
+  include Sidekiq::Worker
+  sidekiq_options retry: 1000
+  sidekiq_retry_in { 1 }
+
+  def perform(_account)
+    sleep(rand(20).zero? ? 8 : rand * 0.5)
+    raise 'try again' if rand(5).zero?
+  end
+end
+
+Sidekiq.configure_server do |config|
+  config.logger.level = Logger::FATAL
+  config.options[:poll_interval_average] = 0.5
+  config.client_middleware { |chain| chain.add TakeLock }
+  config.server_middleware { |chain| chain.add ReleaseLock }
+  config.on(:startup) do
+    Sync.set(queue: 'idle').perform_async('lost')
+    idle = Sidekiq::Queue.new('idle')
+    name = idle.first['lock_digest']
+    idle.clear
+    puts "lost #{name}"
+    $stdout.flush
+    Thread.new do
+      loop do
+        rand(3).zero? ? Sync.perform_in(rand * 2, rand(100)) : Sync.perform_async(rand(100))
+        sleep 0.02
+      end
+    end
+  end
+end
