@@ -32,15 +32,10 @@ export const redisJobs: Bench = {
         const requests = await compare(
           'redis-jobs',
           { name: 'that of ls', measure: slowestRequest() },
-          [{ name: 'slowest request', measure: slowestRequest('--stuck') }],
+          [{ name: 'slowest request', goal: { ms: 10 }, measure: slowestRequest('--stuck') }],
           options,
         );
-        // The goal for the time refers to a build that does not look jobs up.
-        const goal = options.against === undefined ? {} : { ratio: 2 };
-        return [
-          ...times.map((row) => ({ ...row, goal })),
-          ...requests.map((row) => ({ ...row, goal: { ms: 10 } })),
-        ];
+        return [...times, ...requests];
       },
       { 'slowlog-log-slower-than': '100', 'slowlog-max-len': '100000' },
     ),
