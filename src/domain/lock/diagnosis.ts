@@ -153,6 +153,9 @@ export function diagnoseHolder<L extends LockSnapshot>(
   ]);
 }
 
+/** Symptoms that a live job explains: its lock is meant to last until it ends. */
+export const usualForJobs: readonly string[] = ['no-ttl', 'implausible-ttl'];
+
 /** The note leaves out the job's arguments, because captures store it. */
 export function withJobNote<L extends LockSnapshot>(lock: L, job: LockJob | undefined): L {
   if (!hasJobEnded(job)) return lock;

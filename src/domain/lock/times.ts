@@ -72,15 +72,22 @@ export function shownHold(
   lock: LockSnapshot,
 ): (TimeBounds & { readonly isWait?: true }) | undefined {
   const { held, sinceRenewal } = timesOf(lock);
-  if (held?.maxMs !== undefined || lock.state === 'orphan-waiters') return held;
-  // A lease with an ID, or a session, can be older than the hold.
-  const hasOwnLease = lock.lease.kind === 'ttl' && lock.lease.id === undefined;
-  const silentMs = hasOwnLease ? (sinceRenewal?.minMs ?? 0) : 0;
-  const waitedMs = lock.blockedBy === undefined ? (longestWaitOf(lock)?.minMs ?? 0) : 0;
-  const heldMs = Math.max(held?.minMs ?? 0, held?.likelyMs ?? 0);
-  if (waitedMs > Math.max(heldMs, silentMs) + resolutionMs)
+  const { minMs = 0, likelyMs = minMs, maxMs } = held ?? {};
+  if (maxMs !== undefined || lock.state === 'orphan-waiters') return held;
+  const silentMs = hasOwnLease(lock) ? lowerBoundMs(sinceRenewal) : 0;
+  const waitedMs = lock.blockedBy === undefined ? lowerBoundMs(longestWaitOf(lock)) : 0;
+  if (waitedMs > Math.max(likelyMs, silentMs) + resolutionMs)
     return { minMs: waitedMs, isWait: true };
-  return silentMs > heldMs ? { minMs: silentMs } : held;
+  return silentMs > likelyMs ? { minMs: silentMs } : held;
+}
+
+function lowerBoundMs({ minMs = 0 }: TimeBounds = {}): number {
+  return minMs;
+}
+
+/** A lease with an ID, or a session, can be older than the hold. */
+function hasOwnLease({ lease }: LockSnapshot): boolean {
+  return lease.kind === 'ttl' && lease.id === undefined;
 }
 
 /** An estimate narrows nothing, and is shown only without a better source. Undefined if `bound` is no estimate. */

@@ -1,6 +1,6 @@
 /** Why a lock needs no row in the table of `ls --stuck`. An explanation is no verdict. Pure. */
 import { isWanted } from '../../domain/lock/demand.ts';
-import { symptomsOf } from '../../domain/lock/diagnosis.ts';
+import { symptomsOf, usualForJobs } from '../../domain/lock/diagnosis.ts';
 import { isJobLive } from '../../domain/lock/job.ts';
 import { standingRenewal, waiterMayRenew } from '../../domain/lock/liveness.ts';
 import { ttlMsOf } from '../../domain/lock/lock-now.ts';
@@ -8,8 +8,6 @@ import type { ExplainedCounts, Explanation } from '../../reports/locks/stuck.ts'
 import type { Subject } from './observe.ts';
 
 const soonMs = 60_000;
-/** The lock of a job is meant to last until that job ends. */
-const usualForJobs: readonly string[] = ['no-ttl', 'implausible-ttl'];
 
 export function explanationOf(subject: Subject): Explanation | undefined {
   const { lock, job, marker } = subject;

@@ -75,14 +75,16 @@ function isUnusualHold(lock: LockSnapshot): boolean {
 }
 
 /** By convention: the TTLs of the other locks of the listing. */
-export type PeerTtls = ReadonlyMap<string, readonly number[]>;
+type PeerTtls = ReadonlyMap<string, readonly number[]>;
+
+const noPeers: PeerTtls = new Map();
 
 export function peerTtlsOf(peers: readonly Subject[]): PeerTtls {
   const groups = groupBy(peers, ({ lock }) => lock.recognition.convention);
   return new Map([...groups].map(([id, own]) => [id, own.map(({ lock }) => ttlMsOf(lock) ?? 0)]));
 }
 
-export function suspicionOf(subject: Subject, peers?: PeerTtls): number {
+export function suspicionOf(subject: Subject, peers = noPeers): number {
   const { lock } = subject;
   const signs: Readonly<Record<keyof typeof points, boolean>> = {
     unusualHold: isUnusualHold(lock),
@@ -143,12 +145,12 @@ function knownAgeMs(lock: LockSnapshot): number {
 }
 
 /** Redis does not store the lease. A similar lock with more time left suggests how long it was. */
-function likelyLeaseMs(lock: LockSnapshot, peers: PeerTtls | undefined): number {
+function likelyLeaseMs(lock: LockSnapshot, peers: PeerTtls): number {
   const { lease, recognition } = lock;
   if (lease.kind !== 'ttl') return lease.kind === 'never' ? dayMs : usualSessionMs;
   const ttlMs = Math.max(0, ttlMsOf(lock) ?? 0);
   const ownMs = ttlMs + ((lock.bounds?.sinceRenewal ?? lock.bounds?.held)?.minMs ?? 0);
-  const similarMs = peers?.get(recognition.convention)?.filter((ms) => ms < 2 * ttlMs) ?? [];
+  const similarMs = peers.get(recognition.convention)?.filter((ms) => ms < 2 * ttlMs) ?? [];
   return valueOf(lease.grantedMs) ?? Math.max(ownMs, ...similarMs);
 }
 

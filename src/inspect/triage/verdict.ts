@@ -58,18 +58,16 @@ export function verdictOf(subject: Subject, nowMs = Date.now()): Verdict {
   if (fault !== undefined) return { verdict: 'stuck', evidence: fault };
   const work = signOfWork(subject);
   if (work !== undefined) return { verdict: 'undecided', evidence: work };
-  const evidence =
-    endedJob(subject) ??
-    signOfDeath(subject) ??
-    warningIn(lock, lapses) ??
-    idleBlocker(lock) ??
-    oldAge(lock);
-  return evidence === undefined
-    ? {
-        verdict: 'undecided',
-        evidence: subject.job ? jobLine(subject.job) : estimatedAge(lock, nowMs),
-      }
-    : { verdict: 'stuck', evidence };
+  const evidence = signOfStop(subject);
+  if (evidence !== undefined) return { verdict: 'stuck', evidence };
+  const { job } = subject;
+  return { verdict: 'undecided', evidence: job ? jobLine(job) : estimatedAge(lock, nowMs) };
+}
+
+function signOfStop(subject: Subject): string | undefined {
+  const { lock, job } = subject;
+  if (job !== undefined && hasJobEnded(job)) return jobLine(job);
+  return signOfDeath(subject) ?? warningIn(lock, lapses) ?? idleBlocker(lock) ?? oldAge(lock);
 }
 
 /** The diagnosis of a lock, without a command. */
@@ -114,10 +112,6 @@ function signOfWork(subject: Subject): string | undefined {
     return 'its TTL is reset constantly, perhaps by a waiter';
   if (subject.sample?.outcome === 'renewed') return 'the holder was active during the observation';
   return hasSignOfLife(holderFacts(subject), subject.sample) ? supportOf(subject) : undefined;
-}
-
-function endedJob({ job }: Subject): string | undefined {
-  return job && hasJobEnded(job) ? jobLine(job) : undefined;
 }
 
 function signOfDeath(subject: Subject): string | undefined {

@@ -11,28 +11,17 @@ import type { SearchedLock } from './live-evidence.ts';
 
 const missed = warning('not-renewed', 'a renewal is late: the holder has stopped, or is slow');
 
-export function liveSubject(
-  { track, evidence }: SearchedLock,
-  target: number,
-  nowMs: number,
-): Subject {
+export function liveSubject(searched: SearchedLock, target: number, nowMs: number): Subject {
+  const { track, evidence } = searched;
   const read = lockNow(track.snapshot, undefined, track.endedMs, nowMs);
-  const { lease, bounds } = read;
+  const { lease } = read;
   const seenRenewal = lease.kind === 'ttl' ? renewalOf(track.lease, lease.ttlMs) : undefined;
-  const heldMs = nowMs - track.heldSinceMs + evidence.earlierHoldMs;
-  const isSilent = track.lease !== undefined && seenRenewal === undefined;
   const lock: LockSnapshot = {
     ...read,
     lease:
       lease.kind === 'ttl' ? { ...lease, ttlMs: 1000 * Math.round(lease.ttlMs / 1000) } : lease,
     waiters: (mayHideWaiters(read) ? evidence.waiters : undefined) ?? read.waiters,
-    bounds: {
-      held: narrowed(bounds?.held, atLeast(1000 * Math.floor(heldMs / 1000))),
-      sinceRenewal: narrowed(
-        bounds?.sinceRenewal,
-        isSilent ? atLeast(track.endedMs - track.heldSinceMs) : undefined,
-      ),
-    },
+    bounds: boundsOf(searched, read, nowMs),
     // Without a token, what looks like a renewal can also be a new grant to the same owner.
     mayOverstate: read.mayOverstate === true || (seenRenewal && serverToken(read) === undefined),
     seenRenewal,
@@ -44,6 +33,20 @@ export function liveSubject(
     job: evidence.job,
     readAtMs: nowMs,
     undecided: undefined,
+  };
+}
+
+function boundsOf(
+  { track, evidence }: SearchedLock,
+  { bounds }: LockSnapshot,
+  nowMs: number,
+): LockSnapshot['bounds'] {
+  const heldMs = nowMs - track.heldSinceMs + evidence.earlierHoldMs;
+  const isSilent = track.lease !== undefined && track.lease.lowestBeforeRenewalMs === undefined;
+  const silence = isSilent ? atLeast(track.endedMs - track.heldSinceMs) : undefined;
+  return {
+    held: narrowed(bounds?.held, atLeast(1000 * Math.floor(heldMs / 1000))),
+    sinceRenewal: narrowed(bounds?.sinceRenewal, silence),
   };
 }
 

@@ -1,5 +1,5 @@
 /** The parts of `show` that grow with the queue. Text is limited in length; JSON is complete. */
-import { amount } from '../../domain/amount.ts';
+import { amount, countWord } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { Waiter } from '../../domain/lock/holder.ts';
 import { isSymptom, noTtl, worstFirst } from '../../domain/lock/diagnosis.ts';
@@ -29,6 +29,7 @@ export function waiterLines(
     case 'exact':
       if (waiters.list.length === 0) return ['0'];
       return [
+        ...(waiters.list.length > maxRows ? [countWord(waiters.list.length)] : []),
         ...waiterTable(waiters.list.slice(0, maxRows), columns),
         ...omitted(waiters.list.length, maxRows, 'more waiter'),
       ];

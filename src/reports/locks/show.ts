@@ -294,8 +294,7 @@ function holderLine(holder: Holder, lock: LockDetail, verbose: boolean): string 
   if (hasLapsed(holder.lease, lock)) parts.push("holder's lease: expired");
   else if (holder.lease !== undefined && (verbose || !isOnlyLease(holder.lease, lock)))
     parts.push(`holder's lease: ${leaseSentence(holder.lease)}`);
-  if (holder.record !== undefined && (verbose || holder.record !== holder.owner))
-    parts.push(`record ${holder.record}`);
+  if (![undefined, holder.owner].includes(holder.record)) parts.push(`record ${holder.record}`);
   return parts.join('   ');
 }
 

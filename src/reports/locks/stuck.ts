@@ -13,11 +13,11 @@ import {
 import { standingRenewal, waiterMayRenew } from '../../domain/lock/liveness.ts';
 import { chainLines } from './chain.ts';
 import { groupBy } from '../../domain/group-by.ts';
-import { needsAttention } from '../../domain/lock/diagnosis.ts';
+import { needsAttention, usualForJobs } from '../../domain/lock/diagnosis.ts';
 import { isWanted } from '../../domain/lock/demand.ts';
 import { hasJobEnded, type LockJob } from '../../domain/lock/job.ts';
 import { timesOf } from '../../domain/lock/times.ts';
-import { jobJson, jobLine, jobStateCell } from './job.ts';
+import { jobJson, jobLine } from './job.ts';
 import { timesJson } from './times.ts';
 
 export const undecidedReasons = {
@@ -127,24 +127,38 @@ export function evidenceOf({
 export function briefEvidence(row: DiagnosedLock): string {
   const { lock, job, diagnosis } = row;
   const { cause } = diagnosis;
-  if (diagnosis.verdict === 'stuck') {
-    const proof = lock.notes.find(({ text }) => text === diagnosis.evidence)?.code;
-    return hasJobEnded(job) ? `job ${job?.state}` : (proof ?? cause);
-  }
-  const isRoutine = !needsAttention(lock) || cause === 'no-ttl';
-  if (job !== undefined && (isRoutine || cause === 'implausible-ttl'))
-    return jobStateCell(job)
-      .replace(/^its job (?:is |was |has )?/, 'job ')
-      .replace('an unknown state', 'unknown');
+  if (diagnosis.verdict === 'stuck') return briefProof(row);
   if (isOtherRecord(lock)) return demandWords(lock) ?? 'may be data';
-  if (!isRoutine) return cause;
-  if (cause === 'no-ttl') return isClearlyWanted(lock) ? 'wanted, no TTL' : 'never expires';
+  const hasSymptom = needsAttention(lock);
+  if (job !== undefined && (!hasSymptom || usualForJobs.includes(cause))) return briefJob(job);
+  if (!hasSymptom) return briefObservation(row);
+  if (cause !== 'no-ttl') return cause;
+  return isClearlyWanted(lock) ? 'wanted, no TTL' : 'never expires';
+}
+
+function briefProof({ lock, job, diagnosis: { cause, evidence } }: DiagnosedLock): string {
+  if (job !== undefined && hasJobEnded(job)) return briefJob(job);
+  return lock.notes.find(({ text }) => text === evidence)?.code ?? cause;
+}
+
+function briefJob(job: LockJob): string {
+  if (job.state === 'unknown' && job.isMissing === true) return 'job not found';
+  const host = job.state === 'running' && job.host !== undefined ? ` on ${job.host}` : '';
+  return `job ${job.state}${host}`;
+}
+
+function briefObservation(row: DiagnosedLock): string {
+  const {
+    lock,
+    explanation,
+    diagnosis: { evidence },
+  } = row;
   const status = statusWord(row);
   if (status !== 'undecided') return status;
-  if (diagnosis.evidence !== noEvidence)
-    return diagnosis.evidence.replace(/^the holder (?:was |has )?|(?<=^connected) .*/, '');
-  if (row.explanation === 'ended') return lock.state === 'free' ? 'free' : 'changed hands';
-  return demandWords(lock) ?? (row.explanation === 'expires-soon' ? 'expires soon' : 'none');
+  if (evidence !== noEvidence)
+    return evidence.replace(/^the holder (?:was |has )?|(?<=^connected) .*/, '');
+  if (explanation === 'ended') return lock.state === 'free' ? 'free' : 'changed hands';
+  return demandWords(lock) ?? (explanation === 'expires-soon' ? 'expires soon' : 'none');
 }
 
 export function isClearlyWanted(lock: LockSnapshot): boolean {

@@ -81,7 +81,7 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
       await io.out(`${lock.ref.name}\n`);
       return exitCodes.ok;
     }
-    const { sample, waiters, job: found } = await watchLock(backend, lock, options.observe, io);
+    const { sample, waiters, job } = await watchLock(backend, lock, options.observe, io);
     const { evidence, likelyClient } = await findRenewer(
       backend,
       { ...lock, ref },
@@ -98,7 +98,6 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
     if (!hasChanged) sightings.noteWatch(now, sample);
     await sightings.save();
     const diagnosed = diagnoseHolder(diagnose(now), lock.evidence, sample);
-    const job = hasChanged ? undefined : found;
     const shown = {
       lock: withJobEvidence(withJobNote(withContent({ ...diagnosed, evidence }), job), job),
       job,

@@ -42,6 +42,8 @@ export function watchLock(
       sampleWithWaiters(backend, lock, observe, io.signal, watchLease),
       lookUpJobs(backend, [lock], io.signal, observe === 'off' ? { maxWaitMs: 0 } : { onWait }),
     ]);
-    return { ...observed, job };
+    // The job of a grant that has ended is gone too.
+    const hasEnded = ['gone', 'changed-hands'].includes(observed.sample?.outcome ?? '');
+    return { ...observed, job: hasEnded ? undefined : job };
   });
 }
