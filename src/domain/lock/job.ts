@@ -24,8 +24,6 @@ export type JobStatus =
       readonly isMissing?: boolean | undefined;
     };
 
-export type JobState = JobStatus['state'];
-
 /** Of a lock with several holders: a live job if there is one, and an ended job only if all have ended. */
 export type LockJob = JobFacts & JobStatus;
 

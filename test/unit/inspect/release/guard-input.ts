@@ -114,6 +114,7 @@ export interface InputChange {
   readonly recentReleases?: number;
   readonly holdPossible?: boolean;
   readonly auditProblem?: string;
+  readonly job?: GuardInput['job'];
 }
 
 /** Returns the default input with `change` applied. */
@@ -129,5 +130,6 @@ export function guardInput(change: InputChange = {}): GuardInput {
     lastReleaseAgoMs: change.lastReleaseAgoMs,
     recentReleases: change.recentReleases ?? 0,
     auditProblem: change.auditProblem,
+    job: change.job,
   };
 }

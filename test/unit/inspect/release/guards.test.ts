@@ -158,6 +158,7 @@ const refusals: readonly (readonly [string, Guard['level'], Guard['state'], Inpu
     'refused',
     { request: { notify: './told' }, detail: { fence: { kind: 'unknown', reason: 'no number' } } },
   ],
+  ['no-live-job', 'soft', 'refused', { job: { framework: 'Sidekiq', state: 'scheduled' } }],
   [
     'no-migration',
     'soft',
