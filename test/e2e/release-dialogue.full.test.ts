@@ -62,7 +62,7 @@ describe('one lock', () => {
     const renewal = setInterval(() => void stage.raw.expire('lock:job', (ttlS += 60)), 200);
     const shown = await script('show', 'lock:job');
     clearInterval(renewal);
-    expect(shown.stdout).toMatch(/address +likely 127\.0\.0\.1:.*ALIVE/s);
+    expect(shown.stdout).toMatch(/ALIVE.*address +likely 127\.0\.0\.1:/s);
     await script('show', 'lock:dead', '--observe=50ms');
     expect(await release('lock:job', 'pod is gone')).toBe(5);
     expect(await release('lock:dead', '…')).toBe(2);

@@ -34,6 +34,19 @@ function programOf(pattern: string): number {
 }
 
 describe('the live screen', () => {
+  test('finds a client that polls, although it polls the lock itself', async () => {
+    const token = '9f31c0aa55e2417d8b3c7e10d2f4a6b8';
+    await redisDo(redis, ['SET', 'lock:s0:a', token, 'PX', '600000']);
+    const session = watch('lock:s0:*');
+    await until('the waiter is shown', async () => {
+      await redisDo(redis, ['SET', 'lock:s0:a', 'other', 'NX']);
+      return session.shown().includes('polling ');
+    });
+    expect(session.shown()).toContain('wanted, not');
+    session.type('q');
+    expect(await session.ended()).toBe(0);
+  });
+
   test('shows handovers, filters locks, and restores the terminal on q', async () => {
     await redisDo(
       redis,

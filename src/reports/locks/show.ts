@@ -92,14 +92,10 @@ export async function showText(
       const text = `  ${(at === 0 ? label : '').padEnd(labelCells)}${line}`.trimEnd();
       return hang(text, blockCells, columns);
     });
-  const head = (width: number | undefined): readonly string[] =>
-    hangFields(heading(shown, ended, paint), 2, width);
   const expect =
     ended === undefined && lock.identity
       ? [expectValue(lock.identity, shown.sample?.outcome === 'renewed')]
       : [];
-  const next = (width: number | undefined): readonly string[] =>
-    ended === undefined ? nextLines(shown, width) : introduced([ended.next], width);
   const servers = await renderTable((lock.copies ?? []).map(copyRow));
   const sections: readonly Section[] = [
     ['warning', serverWarnings(lock.server).map((line) => paint.warn(line))],
@@ -108,16 +104,24 @@ export async function showText(
     ['servers', servers],
     ['expect', expect],
   ];
-  const width = columns ?? screen.columns;
-  const lines = screen.lines - heightOf([...head(width), ...next(width)], width);
-  const fitting = shown.verbose
-    ? sections
-    : briefSections(sections, shown, { lines, width: Math.max(minTextCells, width - blockCells) });
-  return [...head(columns), ...fitting.flatMap((section) => block(...section)), ...next(columns)];
+  const [top, bottom] = [
+    hangFields(heading(shown, ended, paint), 2, columns),
+    ended === undefined ? nextLines(shown, columns) : introduced([ended.next], columns),
+  ];
+  const room =
+    columns === undefined
+      ? unlimited
+      : {
+          lines: screenLines - heightOf([...top, ...bottom], columns),
+          width: Math.max(minTextCells, columns - blockCells),
+        };
+  const fitting = shown.verbose ? sections : briefSections(sections, shown, room);
+  return [...top, ...fitting.flatMap((section) => block(...section)), ...bottom];
 }
 
 /** With the command, a progress line and the next prompt, the output fills a screen of 24 lines. */
-const screen = { columns: 80, lines: 21 };
+const screenLines = 21;
+const unlimited: Room = { lines: Infinity, width: Infinity };
 const minTextCells = 20;
 const briefLines = 3;
 const briefHolders = 6;
