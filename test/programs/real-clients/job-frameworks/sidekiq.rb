@@ -27,7 +27,7 @@ class Sync
   sidekiq_retry_in { 1 }
 
   def perform(_account)
-    sleep(rand(20).zero? ? 8 : rand * 0.5)
+    sleep(rand(5).zero? ? 4 : rand * 0.5)
     raise 'try again' if rand(5).zero?
   end
 end
@@ -46,7 +46,8 @@ Sidekiq.configure_server do |config|
     $stdout.flush
     Thread.new do
       loop do
-        rand(3).zero? ? Sync.perform_in(rand * 2, rand(100)) : Sync.perform_async(rand(100))
+        # A new lock would make the search wait anyway, and so hide a missing wait for the heartbeat.
+        Sync.perform_in(5 + rand, rand(150))
         sleep 0.02
       end
     end
