@@ -68,7 +68,7 @@ describe('the live screen', () => {
 
   test('shows lock details and releases after a plan and confirmation', async () => {
     await redisDo(redis, ['SET', 'lock:s2:job', 'worker']);
-    const session = watch('lock:s2:*', 12);
+    const session = watch('lock:s2:*', 10);
     await session.shows('1 lock');
     session.type('\r');
     await session.shows('Space or Enter: next');

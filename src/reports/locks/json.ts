@@ -3,6 +3,7 @@
  * change and backend internals are not exposed.
  */
 import type { Fence, FenceRecord } from '../../domain/lock/fence.ts';
+import type { LockJob } from '../../domain/lock/job.ts';
 import type { Known } from '../../domain/known.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import type { Liveness } from '../../domain/lock/liveness.ts';
@@ -15,7 +16,7 @@ import type { LikelyClient } from '../../domain/lock/likely-client.ts';
 import { expectValue } from '../../domain/lock/grant-marks.ts';
 
 /** One lock of a listing. */
-function lockJson(lock: LockSnapshot, target: string, context?: string): object {
+function lockJson(lock: LockSnapshot, target: string, context?: string, job?: LockJob): object {
   return {
     schemaVersion,
     target,
@@ -25,6 +26,7 @@ function lockJson(lock: LockSnapshot, target: string, context?: string): object 
     mode: lock.mode,
     recognition: lock.recognition,
     holders: lock.holders,
+    job: job && jobJson(job),
     lease: lock.lease,
     waiters: lock.waiters,
     chain: lock.chain,
@@ -49,7 +51,7 @@ export function lockLine(
   { lock, target, context, diagnosis, job }: ListedLock,
   capturedAt?: string,
 ): string {
-  const fields = lockJson(lock, target, context);
+  const fields = lockJson(lock, target, context, job);
   if ((capturedAt ?? diagnosis) === undefined) return JSON.stringify(fields);
   // The marks of a grant cost too much for every line of a plain listing.
   const expectGrant = diagnosis && lock.identity && expectValue(lock.identity);
@@ -88,14 +90,17 @@ export function summaryJson(summary: ListSummary): object {
 
 /** One lock in full. `sample` is undefined when the lease was not watched. */
 export function detailJson(
-  lock: LockDetail & { readonly likelyClient?: LikelyClient | undefined },
+  lock: LockDetail & {
+    readonly likelyClient?: LikelyClient | undefined;
+    readonly job?: LockJob | undefined;
+  },
   target: string,
   liveness: Liveness | undefined,
   sample: RenewalSample | undefined,
   history: HistoryJson | undefined,
 ): object {
   return {
-    ...lockJson(lock, target),
+    ...lockJson(lock, target, undefined, lock.job),
     expectGrant: lock.identity && expectValue(lock.identity, sample?.outcome === 'renewed'),
     liveness,
     sample,

@@ -47,7 +47,6 @@ import { maskOf } from '../../../domain/secret-values.ts';
 import { findRenewer } from './renewer.ts';
 import { watchLock } from './watch-lock.ts';
 import { withJobEvidence } from '../../../inspect/jobs/job-evidence.ts';
-import { jobJson } from '../../../reports/locks/job.ts';
 import { longerWatchMs } from '../../../inspect/release/observation.ts';
 import { Sightings } from '../../../inspect/sightings/sightings.ts';
 
@@ -281,7 +280,7 @@ async function render(
     records: history.records.map(fenceRecordJson),
   };
   const detail = detailJson(
-    { ...lock, likelyClient: seen.likelyClient },
+    { ...lock, likelyClient: seen.likelyClient, job: seen.job },
     backend.display,
     liveness,
     sample,
@@ -290,7 +289,7 @@ async function render(
   const links = seen.links.length === 0 ? undefined : seen.links;
   const document = {
     ...detail,
-    job: seen.job && jobJson(seen.job),
+
     links,
     recording: seen.recorded,
   };
