@@ -14,12 +14,12 @@ const redis = useLab({ system: 'redis' });
 const entered = '\u001b[?1049h';
 const left = '\u001b[?1049l';
 
-function watch(pattern: string, rows = 24): TerminalSession {
+function watch(pattern: string, rows = 24, columns = 120): TerminalSession {
   const state = mkdtempSync(join(tmpdir(), 'fencepost-watch-'));
   return onTerminal(
     ['watch', pattern, '--target', redis.target, '--every', '200ms'],
     { XDG_STATE_HOME: state, TERM: 'xterm' },
-    { columns: 120, rows },
+    { columns, rows },
   );
 }
 
@@ -68,7 +68,7 @@ describe('the live screen', () => {
 
   test('shows lock details and releases after a plan and confirmation', async () => {
     await redisDo(redis, ['SET', 'lock:s2:job', 'worker']);
-    const session = watch('lock:s2:*', 10);
+    const session = watch('lock:s2:*', 12, 90);
     await session.shows('1 lock');
     session.type('\r');
     await session.shows('Space or Enter: next');

@@ -59,7 +59,6 @@ export function lockLine(
     ...fields,
     expectGrant,
     diagnosis,
-    job: job && jobJson(job),
     capturedAt,
   });
 }
