@@ -14,12 +14,12 @@ const redis = useLab({ system: 'redis' });
 const entered = '\u001b[?1049h';
 const left = '\u001b[?1049l';
 
-function watch(pattern: string, rows = 24): TerminalSession {
+function watch(pattern: string, rows = 24, columns = 120): TerminalSession {
   const state = mkdtempSync(join(tmpdir(), 'fencepost-watch-'));
   return onTerminal(
     ['watch', pattern, '--target', redis.target, '--every', '200ms'],
     { XDG_STATE_HOME: state, TERM: 'xterm' },
-    { columns: 120, rows },
+    { columns, rows },
   );
 }
 
@@ -34,6 +34,19 @@ function programOf(pattern: string): number {
 }
 
 describe('the live screen', () => {
+  test('finds a client that polls, although it polls the lock itself', async () => {
+    const token = '9f31c0aa55e2417d8b3c7e10d2f4a6b8';
+    await redisDo(redis, ['SET', 'lock:s0:a', token, 'PX', '600000']);
+    const session = watch('lock:s0:*');
+    await until('the waiter is shown', async () => {
+      await redisDo(redis, ['SET', 'lock:s0:a', 'other', 'NX']);
+      return session.shown().includes('polling ');
+    });
+    expect(session.shown()).toContain('wanted, not');
+    session.type('q');
+    expect(await session.ended()).toBe(0);
+  });
+
   test('shows handovers, filters locks, and restores the terminal on q', async () => {
     await redisDo(
       redis,
@@ -55,7 +68,7 @@ describe('the live screen', () => {
 
   test('shows lock details and releases after a plan and confirmation', async () => {
     await redisDo(redis, ['SET', 'lock:s2:job', 'worker']);
-    const session = watch('lock:s2:*', 12);
+    const session = watch('lock:s2:*', 12, 90);
     await session.shows('1 lock');
     session.type('\r');
     await session.shows('Space or Enter: next');

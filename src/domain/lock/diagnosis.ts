@@ -1,6 +1,7 @@
 /** Decides whether a lock needs attention, why, and how to fix it. Shared by `ls` and `show`. */
 import { formatDuration } from '../duration.ts';
 import { valueOf } from '../known.ts';
+import { hasJobEnded, type LockJob } from './job.ts';
 import type { Lease, RenewalSample } from './lease.ts';
 import { recordedLapse, renewalIsOverdue, seemsDead } from './liveness.ts';
 import { isOtherRecord, type LockNote, type LockSnapshot, type OwnerEvidence } from './lock.ts';
@@ -54,6 +55,7 @@ const causes: readonly StuckCause[] = [
     action: 'release',
     advice: 'If no migration is running, release the lock.',
   },
+  { code: 'job-ended', action: 'release', advice: 'Release the lock, or no such job can run.' },
   { code: 'no-ttl', action: 'release', advice: checkHolder },
   {
     code: 'lease-overdue',
@@ -89,6 +91,7 @@ const causes: readonly StuckCause[] = [
   { code: 'over-max-hold', action: 'release', advice: 'Stop the holder, then release the lock.' },
   { code: 'unusual-hold', action: 'show', advice: findHolder },
   { code: 'holder-waits', action: 'show', advice: findHolder },
+  { code: 'same-session', action: 'show', advice: findHolder },
   { code: 'not-renewed', action: 'show', advice: 'Wait for the lock to expire.' },
   { code: 'split', action: 'show', advice: 'Select the owner to release.' },
   { code: 'partial', action: 'release', advice: checkHolder },
@@ -150,6 +153,16 @@ export function diagnoseHolder<L extends LockSnapshot>(
   ]);
 }
 
+/** Symptoms that a live job explains: its lock is meant to last until it ends. */
+export const usualForJobs: readonly string[] = ['no-ttl', 'implausible-ttl'];
+
+/** The note leaves out the job's arguments, because captures store it. */
+export function withJobNote<L extends LockSnapshot>(lock: L, job: LockJob | undefined): L {
+  if (!hasJobEnded(job)) return lock;
+  const text = job?.state === 'gone' ? 'its job is gone' : 'its job has finished';
+  return withNotes(lock, [warning('job-ended', text)]);
+}
+
 const deadHolder = warning('dead-holder', 'the holder has probably stopped');
 
 function lapseNote(lock: LockSnapshot): LockNote | undefined {
@@ -187,7 +200,7 @@ function holdNote(lock: LockSnapshot): LockNote | undefined {
   return warning('unusual-hold', `held for ${held}; ${earlierHoldsSentence(earlier)}`);
 }
 
-const noTtl = warning('no-ttl', 'never expires');
+export const noTtl = warning('no-ttl', 'never expires');
 
 function leaseNote(lock: LockSnapshot): LockNote | undefined {
   const { state, lease } = lock;
@@ -216,7 +229,9 @@ export function isOverdue({ notes }: LockSnapshot): boolean {
 
 /** Whether the lock itself shows that its holder has lost it. A missing or long TTL does not. */
 export function isAbandoned(lock: LockSnapshot): boolean {
-  return isOverdue(lock) || lock.notes.some(({ code }) => code === 'dead-holder');
+  return (
+    isOverdue(lock) || lock.notes.some(({ code }) => code === 'dead-holder' || code === 'job-ended')
+  );
 }
 
 function minTtlMs(lease: Lease): number {
@@ -258,7 +273,7 @@ export function waiterCount({ waiters }: Pick<LockSnapshot, 'waiters'>): number 
   return waiters.kind === 'exact' ? waiters.list.length : waiters.count;
 }
 
-function isSymptom({ code, severity }: LockNote): boolean {
+export function isSymptom({ code, severity }: LockNote): boolean {
   return severity === 'warn' && !designNotes.has(code);
 }
 

@@ -84,9 +84,14 @@ export function markMaybeData(lock: LockSnapshot): LockSnapshot {
   return { ...lock, notes: [maybeDataNote, ...lock.notes] };
 }
 
-/** Only its name or the shape of its value makes the record a lock, and no session ends it. */
+const genericConventions = /plain|^claim$/;
+
+/** No library is recognized: only its name or a random value makes the record a lock, and no session ends it. */
 export function mayBeData({ recognition, lease }: LockSnapshot): boolean {
-  return recognition.confidence !== 'high' && !recognition.forced && lease.kind !== 'session';
+  const { confidence, convention, forced } = recognition;
+  const isGuess =
+    confidence === 'low' || (confidence === 'medium' && genericConventions.test(convention));
+  return isGuess && !forced && lease.kind !== 'session';
 }
 
 /** Whether a listed record is not counted as a lock. */
@@ -105,6 +110,8 @@ export interface Marker {
   /** No client has accessed it for at least this long. */
   readonly idleMs?: number | undefined;
   readonly ttlMs?: number | undefined;
+  /** Not among the likeliest markers, but a waiter may have just accessed it. */
+  readonly isSpare?: true;
 }
 
 /** The server that replied. Shown with every result. */
@@ -172,6 +179,8 @@ export interface LockSnapshot {
   readonly hasEstimatedAge?: boolean | undefined;
   /** The library has no timer that renews, so a holder may extend its lease between steps of its work. */
   readonly mayRenewIrregularly?: boolean | undefined;
+  /** After which fractions of its lease the libraries that fit the record renew. Set by `inspect`. */
+  readonly renewalFractions?: readonly number[] | undefined;
   /** The latest renewal of this grant that this command or an earlier one saw. */
   readonly seenRenewal?: SeenRenewal | undefined;
   /** Keys or nodes that belong to this lock and are not locks themselves. */

@@ -64,6 +64,32 @@ export function timesOf(lock: LockSnapshot): LockTimes {
   };
 }
 
+/**
+ * The hold that reports show: the greatest proven bound. The lock has been held throughout a wait,
+ * though perhaps by several holders in turn, so a verdict about one holder uses `timesOf`.
+ */
+export function shownHold(
+  lock: LockSnapshot,
+): (TimeBounds & { readonly isWait?: true }) | undefined {
+  const { held, sinceRenewal } = timesOf(lock);
+  const { minMs = 0, likelyMs = minMs, maxMs } = held ?? {};
+  if (maxMs !== undefined || lock.state === 'orphan-waiters') return held;
+  const silentMs = hasOwnLease(lock) ? lowerBoundMs(sinceRenewal) : 0;
+  const waitedMs = lock.blockedBy === undefined ? lowerBoundMs(longestWaitOf(lock)) : 0;
+  if (waitedMs > Math.max(likelyMs, silentMs) + resolutionMs)
+    return { minMs: waitedMs, isWait: true };
+  return silentMs > likelyMs ? { minMs: silentMs } : held;
+}
+
+function lowerBoundMs({ minMs = 0 }: TimeBounds = {}): number {
+  return minMs;
+}
+
+/** A lease with an ID, or a session, can be older than the hold. */
+function hasOwnLease({ lease }: LockSnapshot): boolean {
+  return lease.kind === 'ttl' && lease.id === undefined;
+}
+
 /** An estimate narrows nothing, and is shown only without a better source. Undefined if `bound` is no estimate. */
 function preferred(
   better: TimeBounds | undefined,

@@ -6,11 +6,13 @@ import { formatDuration } from '../../domain/duration.ts';
 import { LockChanged, PermissionError, UsageError } from '../../domain/errors.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import { isOtherRecord, type LockSnapshot } from '../../domain/lock/lock.ts';
+import { minWindowMsOf } from '../../domain/lock/renewal.ts';
 import type { ServerInfo } from '../../domain/lock/server-info.ts';
 import type { Text } from '../../domain/text.ts';
 import { sleep } from '../../domain/waiting.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { usefulWindowMs, windowLengthMs } from '../../locks/lease-sampler.ts';
+import { lookUpJobs } from '../jobs/look-up-jobs.ts';
 import { compareReads } from './deadline.ts';
 import {
   evaluatePlan,
@@ -75,7 +77,14 @@ export async function planBulkRelease(
   }
   const observeMs = candidates.reduce((max, { windowMs = 0 }) => Math.max(max, windowMs), 0);
   if (observeMs > 0) onProgress(`observing the leases for ${formatDuration(observeMs)}…`);
-  await sleep(observeMs, signal);
+  const reads = candidates.map(({ grant }) => grant.read);
+  const onWait = (): void => {
+    onProgress('looking for the jobs…');
+  };
+  const [jobs] = await Promise.all([
+    lookUpJobs(backend, reads, signal, { onWait }),
+    sleep(observeMs, signal),
+  ]);
   const bulkMemory: ReleaseMemory = {
     problem: memory.problem,
     lastReleaseAgoMs: (lock, clusterId) => memory.lastReleaseAgoMs(lock, clusterId),
@@ -83,10 +92,10 @@ export async function planBulkRelease(
     releasesWithin: () => 0,
   };
   const plans: ReleasePlan[] = [];
-  for (const one of candidates) {
+  for (const [at, one] of candidates.entries()) {
     try {
       const sample = one.windowMs === undefined ? undefined : await sampleAfter(one, context);
-      plans.push(evaluatePlan(backend, one.grant, sample, bulkMemory));
+      plans.push(evaluatePlan(backend, { ...one.grant, job: jobs[at] }, sample, bulkMemory));
     } catch (error) {
       skipped.push(toSkipped(one.captured, error));
     }
@@ -132,7 +141,10 @@ async function readCandidate(captured: LockSnapshot, context: BulkContext): Prom
     ttlMs !== undefined || grant.preview.row !== undefined || grant.preview.endsSession === true;
   if (!canChange && (await sampleOnce(grant, context)).outcome === 'not-applicable')
     return { captured, grant, windowMs: 0 };
-  const windowMs = windowLengthMs(windowOf(grant), usefulWindowMs(ttlMs));
+  const windowMs = Math.max(
+    minWindowMsOf(grant.read.lease),
+    windowLengthMs(windowOf(grant), usefulWindowMs(ttlMs)),
+  );
   return { captured, grant, windowMs };
 }
 

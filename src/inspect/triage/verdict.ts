@@ -1,10 +1,13 @@
 /** Decides whether a lock with a symptom is stuck. Most symptoms also fit a healthy holder. Pure. */
 import { formatDuration } from '../../domain/duration.ts';
+import { blockingKeyNote } from '../../domain/lock/effect.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import { type StuckDiagnosis, noEvidence } from '../../reports/locks/stuck.ts';
+import { hasJobEnded, isJobLive } from '../../domain/lock/job.ts';
+import { jobLine } from '../../reports/locks/job.ts';
 import type { Subject } from './observe.ts';
-import { oldHoldMs } from '../../domain/lock/diagnosis.ts';
+import { causeOf, oldHoldMs } from '../../domain/lock/diagnosis.ts';
 import { statedAgeMs, storedHoldMs } from './age.ts';
 import {
   hasSignOfLife,
@@ -39,6 +42,7 @@ const faults: ReadonlySet<string> = new Set([
 /** These show that the holder has stopped, unless it is seen to work. */
 const lapses: ReadonlySet<string> = new Set([
   'dead-holder',
+  'job-ended',
   'lease-overdue',
   'failed-migration',
   'no-owner',
@@ -54,11 +58,22 @@ export function verdictOf(subject: Subject, nowMs = Date.now()): Verdict {
   if (fault !== undefined) return { verdict: 'stuck', evidence: fault };
   const work = signOfWork(subject);
   if (work !== undefined) return { verdict: 'undecided', evidence: work };
-  const evidence =
-    signOfDeath(subject) ?? warningIn(lock, lapses) ?? idleBlocker(lock) ?? oldAge(lock);
-  return evidence === undefined
-    ? { verdict: 'undecided', evidence: estimatedAge(lock, nowMs) }
-    : { verdict: 'stuck', evidence };
+  const evidence = signOfStop(subject);
+  if (evidence !== undefined) return { verdict: 'stuck', evidence };
+  const { job } = subject;
+  return { verdict: 'undecided', evidence: job ? jobLine(job) : estimatedAge(lock, nowMs) };
+}
+
+function signOfStop(subject: Subject): string | undefined {
+  const { lock, job } = subject;
+  if (job !== undefined && hasJobEnded(job)) return jobLine(job);
+  return signOfDeath(subject) ?? warningIn(lock, lapses) ?? idleBlocker(lock) ?? oldAge(lock);
+}
+
+/** The diagnosis of a lock, without a command. */
+export function diagnosisOf(subject: Subject): StuckDiagnosis {
+  const { code, text, advice } = causeOf(subject.lock);
+  return { cause: code, text, ...verdictOf(subject), advice, command: undefined };
 }
 
 function estimatedAge(lock: LockSnapshot, nowMs: number): string {
@@ -73,7 +88,7 @@ function warningIn({ notes }: LockSnapshot, codes: ReadonlySet<string>): string 
 /** A semaphore that only counts its permits has waiters and no known holder whenever it is full. */
 function queueFault(lock: LockSnapshot): string | undefined {
   if (lock.state === 'orphan-waiters' && lock.mode !== 'semaphore')
-    return 'clients wait for a free lock';
+    return warningIn(lock, new Set([blockingKeyNote])) ?? 'clients wait for a free lock';
   const [root, ...blocked] = lock.chain ?? [];
   const waitsForIdle =
     /^(?:idle|sleep)/i.test(root?.state ?? '') &&
@@ -92,7 +107,9 @@ function supportOf(subject: Subject): string | undefined {
 }
 
 function signOfWork(subject: Subject): string | undefined {
-  if (waiterMayRenew(subject.lock)) return 'its TTL is reset constantly, perhaps by a waiter';
+  if (subject.job && isJobLive(subject.job)) return jobLine(subject.job);
+  if (waiterMayRenew(subject.lock) && !hasJobEnded(subject.job))
+    return 'its TTL is reset constantly, perhaps by a waiter';
   if (subject.sample?.outcome === 'renewed') return 'the holder was active during the observation';
   return hasSignOfLife(holderFacts(subject), subject.sample) ? supportOf(subject) : undefined;
 }

@@ -3,18 +3,20 @@
  * change and backend internals are not exposed.
  */
 import type { Fence, FenceRecord } from '../../domain/lock/fence.ts';
+import type { LockJob } from '../../domain/lock/job.ts';
 import type { Known } from '../../domain/known.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import type { Liveness } from '../../domain/lock/liveness.ts';
 import type { LockDetail, LockSnapshot } from '../../domain/lock/lock.ts';
 import { schemaVersion } from '../../platform/terminal/json.ts';
 import type { ListedLock, ListSummary } from './list.ts';
+import { jobJson } from './job.ts';
 import { timesJson } from './times.ts';
 import type { LikelyClient } from '../../domain/lock/likely-client.ts';
 import { expectValue } from '../../domain/lock/grant-marks.ts';
 
 /** One lock of a listing. */
-function lockJson(lock: LockSnapshot, target: string, context?: string): object {
+function lockJson(lock: LockSnapshot, target: string, context?: string, job?: LockJob): object {
   return {
     schemaVersion,
     target,
@@ -24,6 +26,7 @@ function lockJson(lock: LockSnapshot, target: string, context?: string): object 
     mode: lock.mode,
     recognition: lock.recognition,
     holders: lock.holders,
+    job: job && jobJson(job),
     lease: lock.lease,
     waiters: lock.waiters,
     chain: lock.chain,
@@ -45,14 +48,19 @@ function lockJson(lock: LockSnapshot, target: string, context?: string): object 
  * `capturedAt` is set if the lock comes from a capture.
  */
 export function lockLine(
-  { lock, target, context, diagnosis }: ListedLock,
+  { lock, target, context, diagnosis, job }: ListedLock,
   capturedAt?: string,
 ): string {
-  const fields = lockJson(lock, target, context);
+  const fields = lockJson(lock, target, context, job);
   if ((capturedAt ?? diagnosis) === undefined) return JSON.stringify(fields);
   // The marks of a grant cost too much for every line of a plain listing.
   const expectGrant = diagnosis && lock.identity && expectValue(lock.identity);
-  return JSON.stringify({ ...fields, expectGrant, diagnosis, capturedAt });
+  return JSON.stringify({
+    ...fields,
+    expectGrant,
+    diagnosis,
+    capturedAt,
+  });
 }
 
 function fenceJson(fence: Fence): object {
@@ -81,14 +89,17 @@ export function summaryJson(summary: ListSummary): object {
 
 /** One lock in full. `sample` is undefined when the lease was not watched. */
 export function detailJson(
-  lock: LockDetail & { readonly likelyClient?: LikelyClient | undefined },
+  lock: LockDetail & {
+    readonly likelyClient?: LikelyClient | undefined;
+    readonly job?: LockJob | undefined;
+  },
   target: string,
   liveness: Liveness | undefined,
   sample: RenewalSample | undefined,
   history: HistoryJson | undefined,
 ): object {
   return {
-    ...lockJson(lock, target),
+    ...lockJson(lock, target, undefined, lock.job),
     expectGrant: lock.identity && expectValue(lock.identity, sample?.outcome === 'renewed'),
     liveness,
     sample,

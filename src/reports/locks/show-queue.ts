@@ -1,8 +1,9 @@
 /** The parts of `show` that grow with the queue. Text is limited in length; JSON is complete. */
-import { amount } from '../../domain/amount.ts';
+import { amount, countWord } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { Waiter } from '../../domain/lock/holder.ts';
-import type { LockDetail } from '../../domain/lock/lock.ts';
+import { isSymptom, noTtl, worstFirst } from '../../domain/lock/diagnosis.ts';
+import type { LockDetail, LockNote } from '../../domain/lock/lock.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import type { Column } from '../../platform/terminal/table.ts';
 import { foldedTable } from './fitted-table.ts';
@@ -28,6 +29,7 @@ export function waiterLines(
     case 'exact':
       if (waiters.list.length === 0) return ['0'];
       return [
+        ...(waiters.list.length > maxRows ? [countWord(waiters.list.length)] : []),
         ...waiterTable(waiters.list.slice(0, maxRows), columns),
         ...omitted(waiters.list.length, maxRows, 'more waiter'),
       ];
@@ -68,9 +70,17 @@ function waiterTable(waiters: readonly Waiter[], columns: number | undefined): r
   return foldedTable(requested, waiters, columns);
 }
 
+/** The symptoms, worst first, and the other notes. The lines of the job and the lease already have theirs. */
+export function splitNotes({
+  notes,
+}: LockDetail): readonly [readonly LockNote[], readonly LockNote[]] {
+  const news = notes.filter(({ code, text }) => code !== 'job-ended' && text !== noTtl.text);
+  return [worstFirst(news.filter(isSymptom)), news.filter((note) => !isSymptom(note))];
+}
+
 /** The limit applies to each code, so that a frequent note cannot hide another. */
 export function noteLines(
-  { notes }: LockDetail,
+  notes: readonly LockNote[],
   paint: Paint,
   verbose: boolean,
 ): readonly string[] {

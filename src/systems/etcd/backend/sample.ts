@@ -6,6 +6,7 @@ import { mapKnown, valueOf } from '../../../domain/known.ts';
 import type { RenewalSample } from '../../../domain/lock/lease.ts';
 import { noSample } from '../../../domain/lock/liveness.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { minWindowMsOf, resolutionMsOf } from '../../../domain/lock/renewal.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { overdueAfterMs } from '../../../locks/conventions/renewal.ts';
 import {
@@ -20,12 +21,8 @@ import { findLock } from './find.ts';
 import { readIdentity, type StoredGrant } from './identity.ts';
 import { epochOf, readLease, type LeaseState } from './leases.ts';
 import { readKey } from './range.ts';
-import { holderOf } from './snapshot.ts';
+import { holderOf } from './other-keys.ts';
 import type { EtcdContext } from './context.ts';
-
-/** A shorter window shows nothing at a resolution of one second. */
-const minWindowMs = 3000;
-const resolutionMs = 1000;
 
 export async function sampleLease(
   context: EtcdContext,
@@ -41,10 +38,11 @@ export async function sampleLease(
   const grant = readIdentity(seen.identity.record);
   const { renewal } = context.conventions.byId(grant.convention);
   const grantedMs = valueOf(seen.lease.grantedMs);
+  const resolutionMs = resolutionMsOf(seen.lease);
+  const minWindowMs = minWindowMsOf(seen.lease);
   const source: LeaseSource = {
     inspected: { ttlMs: seen.lease.ttlMs, epoch: seen.lease.epoch },
     resolutionMs,
-    toleranceMs: 50,
     mayBeFixedLease: renewal?.mayBeFixedLease,
     minWindowMs,
     minIntervalMs: 250,
@@ -73,7 +71,7 @@ async function readGrant(
   if (!same) {
     const ref = { name: grant.name, convention: grant.convention };
     const found = await findLock(context, ref, signal);
-    const next = found && holderOf(found.record);
+    const next = found && holderOf(found.record, found.recognized);
     const epoch = epochOf(found?.raftTerm ?? raftTerm);
     if (next === undefined) return { sentMs, epoch, end: gone };
     return { sentMs, incarnation: incarnationOf(next), epoch, end: changedHands };

@@ -4,6 +4,7 @@
  */
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
+import { celeryOnceJobs } from './jobs/celery.ts';
 import { notifyingSpring, springIntegration } from './spring-integration.ts';
 import { oneOfSeveral, recreates, stringLock, type StringLayout } from './string-lock.ts';
 import { machineOf, madeAtMs } from '../../../locks/conventions/time-uuid.ts';
@@ -73,6 +74,8 @@ const redlockRb = stringLock({
 const aioredlock = stringLock({
   id: 'aioredlock',
   title: 'aioredlock lock',
+  // Only without a lock_timeout.
+  renewal: { afterFraction: 0.6, mayBeFixedLease: true },
   recognises: '<name> → uuid',
   matches: shaped('uuid', 'low'),
   warnings: [recreates, oneOfSeveral],
@@ -191,7 +194,7 @@ export const redisTokenLocks: readonly RedisConvention[] = [
   redlockNet,
   pottery,
   redbeat,
-  celeryOnce,
+  { ...celeryOnce, job: celeryOnceJobs },
   redisPy,
   redsync,
   nodeRedlock,
