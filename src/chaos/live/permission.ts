@@ -158,6 +158,7 @@ function clientsOf({ clients }: Surroundings, destructive: boolean): Seen {
       guard,
       state: 'unknown',
       text: 'cannot check for other clients: the lock service does not list its clients',
+      remedy: 'on a test cluster, set `chaos: destructive`',
     };
   }
   const { count, as } = clients;

@@ -54,6 +54,8 @@ export interface AccountUse {
   readonly configured: readonly Endpoint[];
   /** The context has its own `failover` command. */
   readonly hasFailoverCommand: boolean;
+  /** The guard `other-clients` must list the connections. */
+  readonly countsClients: boolean;
 }
 
 export interface MissingGrant {

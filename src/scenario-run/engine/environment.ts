@@ -152,7 +152,7 @@ function routesOf(
   started: readonly Actor[],
 ): RouteCheck {
   const actors = started.filter(({ id }) => usesLock(scenario, id));
-  return new RouteCheck({ observer, actors, customProgram: scenario.worker !== undefined });
+  return new RouteCheck({ observer, actors });
 }
 
 /** Creates a watch for each other lock that steps use, by name. */

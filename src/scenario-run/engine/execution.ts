@@ -92,7 +92,7 @@ async function execute(
       ? stepsNotRun(request.scenario)
       : await runSteps(request, context, environment);
   await environment.faults.endAll();
-  await environment.routes.atEnd();
+  await environment.routes.check();
   const schedulerLagMs = lag.stop(silentTimes(environment));
   const totalLagMs = lag.totalWithin(stepsResult.leaseMs);
   return { stepsResult, initialFailures, schedulerLagMs, totalLagMs, clockStepMs: clock.stop() };

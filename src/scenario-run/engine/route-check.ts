@@ -1,6 +1,6 @@
 /**
- * Uses the servers' client lists to verify that each worker connects through its proxies. Network
- * faults do not affect a worker that bypasses them.
+ * Searches the servers' client lists for connections of a worker that bypass its proxies. A server
+ * that does not list its clients adds nothing: `BypassCheck` proves that the proxies were used.
  */
 import { displayEndpoint } from '../../domain/target.ts';
 import type { LockObserver, ServerConnections } from '../../chaos/protocol/protocol.ts';
@@ -15,42 +15,30 @@ export type ConnectedWorker = Pick<Actor, 'id' | 'clientName'> & {
 export interface CheckedRoutes {
   readonly observer: Pick<LockObserver, 'connectionsOf'>;
   readonly actors: readonly ConnectedWorker[];
-  /** A custom worker need not name its connections. */
-  readonly customProgram: boolean;
 }
 
 export class RouteCheck {
   readonly #routes: CheckedRoutes;
   readonly #problems = new Set<string>();
-  readonly #doubts = new Set<string>();
   #early = false;
 
   constructor(routes: CheckedRoutes) {
     this.#routes = routes;
   }
 
-  /** Empty if every connection is confirmed to come from a proxy. */
   get problems(): readonly ExecutionProblem[] {
-    return [
-      ...coded('proxy-bypassed', [...this.#problems]),
-      ...coded('evidence-missing', [...this.#doubts]),
-    ];
+    return coded('proxy-bypassed', [...this.#problems]);
   }
 
-  /** Before the first fault, while every server must answer. Later calls do nothing. */
+  /** Checks while every server still answers. Later calls do nothing. */
   async beforeFault(): Promise<void> {
     if (this.#early) return;
     this.#early = true;
-    await this.#check(true);
+    await this.check();
   }
 
-  /** At the end, when servers may be gone and connections closed: only wrong routes count. */
-  async atEnd(): Promise<void> {
-    await this.#check(!this.#early);
-  }
-
-  async #check(complete: boolean): Promise<void> {
-    const { observer, actors, customProgram } = this.#routes;
+  async check(): Promise<void> {
+    const { observer, actors } = this.#routes;
     for (const worker of actors) {
       // A connection may open or close during the query.
       const before = proxied(worker);
@@ -58,8 +46,6 @@ export class RouteCheck {
       if (seen === undefined) return;
       const own = [...before, ...proxied(worker)];
       for (const problem of wrongRoutes(worker.id, seen, own)) this.#problems.add(problem);
-      if (!complete) continue;
-      for (const problem of gaps(worker, seen, customProgram)) this.#doubts.add(problem);
     }
   }
 }
@@ -94,20 +80,4 @@ function wrongRoutes(
         `worker ${worker} bypassed its proxies: ${server} sees its connection from ${address}, which is not a proxy address`,
     );
   });
-}
-
-function gaps(
-  worker: ConnectedWorker,
-  seen: readonly ServerConnections[],
-  customProgram: boolean,
-): readonly string[] {
-  const silent = seen.filter(({ addresses }) => addresses === undefined);
-  if (silent.length > 0) {
-    const names = silent.map(({ server }) => server).join(', ');
-    return [
-      `whether worker ${worker.id} goes through its proxies is unknown: ${names} did not list its clients`,
-    ];
-  }
-  if (customProgram || seen.some(({ addresses }) => addresses?.length !== 0)) return [];
-  return [`no server shows a connection of worker ${worker.id} before the first fault`];
 }

@@ -61,18 +61,3 @@ describe.each([
     expect(cell.problems.filter((problem) => problem.includes('proxies'))).toEqual([]);
   });
 });
-
-describe('a run in which a server does not list its clients', () => {
-  const lab = useLab({ system: 'redis' });
-
-  test('is inconclusive, and names the server', async () => {
-    const { port = 0 } = lab.lab.servers[0] ?? {};
-    const rules = ['on', '>secret', '~*', '&*', '+@all', '-client|list'];
-    expect(await queryRedis(port, [['ACL', 'SETUSER', 'blind', ...rules]])).toContain('+OK');
-    const cell = await runClassic(`redis://blind:secret@127.0.0.1:${port}`, folder);
-    expect(cell.outcome).toBe('inconclusive');
-    expect(cell.problems.join('\n')).toContain(
-      `whether worker A goes through its proxies is unknown: 127.0.0.1:${port} did not list its clients`,
-    );
-  });
-});

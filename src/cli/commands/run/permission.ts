@@ -53,9 +53,14 @@ export async function permissionsOf(
 /**
  * Probes the target, so that an outage is reported as in other commands, before anything is written
  * or started.
+ * @returns the servers that refuse to list their clients, although their system can
  * @throws {TargetError | PermissionError} the target is unreachable or denies access
  */
-export async function requireAnswer(target: Target, options: TargetOptions, io: Io): Promise<void> {
+export async function requireAnswer(
+  target: Target,
+  options: TargetOptions,
+  io: Io,
+): Promise<readonly string[]> {
   const clientName = `fencepost-${process.pid}`;
   const backend = await openBackend(target, {
     connectTimeoutMs: options.connectTimeout,
@@ -70,7 +75,12 @@ export async function requireAnswer(target: Target, options: TargetOptions, io: 
   // A minority of Redlock servers can reply to a probe but cannot grant locks.
   const protocol = await openProtocol('unfenced', target.kind);
   const observer = await protocol.observe({ target, requestTimeoutMs, clientName });
-  await observer.close();
+  try {
+    const servers = (await observer.connectionsOf?.(clientName)) ?? [];
+    return servers.flatMap(({ server, addresses }) => (addresses === undefined ? server : []));
+  } finally {
+    await observer.close();
+  }
 }
 
 export function printFindings(findings: readonly LiveFinding[], io: Io): void {

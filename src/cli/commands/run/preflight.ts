@@ -56,7 +56,11 @@ export async function preflight(
   const live = { ...request, target, permissions, overrides, isDryRun };
   const access = await systems.supportOf(target.kind).cluster?.();
   if (access !== undefined) await requireGrants(live, access, io);
-  await requireAnswer(target, options, io);
+  const unlisted = await requireAnswer(target, options, io);
+  if (unlisted.length > 0 && protocols.length > 0)
+    io.err(
+      `fencepost: no client list is available from ${printable(unlisted.join(', '))}; the traffic in each worker's proxy is used to verify its route\n`,
+    );
   return faults.length === 0 ? {} : clearAndPrint(live, io);
 }
 
@@ -83,6 +87,7 @@ async function requireGrants(live: Live, access: ClusterAccess, io: Io): Promise
     faults,
     configured,
     hasFailoverCommand,
+    countsClients: faults.length > 0 && !permissions.destructive && !overrides.has('other-clients'),
   });
   if (grants.length === 0) return;
   if (faults.length > 0) {

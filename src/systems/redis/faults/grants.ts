@@ -21,9 +21,9 @@ import { connectionTo, faultClient } from './redis-servers.ts';
 
 /** In a probe, `KEY` is a key of a run that does not exist, and `?` is an invalid argument. */
 const probes = {
-  always: ['INFO server', 'TIME', 'CLIENT SETNAME fencepost-fault', 'CLIENT LIST TYPE ?'],
+  always: ['INFO server', 'TIME'],
+  clientCount: ['CLIENT SETNAME fencepost-fault', 'CLIENT LIST TYPE ?'],
   workers: [
-    'CLIENT ID',
     'SCAN ?',
     'EVAL return 1 KEY',
     'GET KEY',
@@ -37,19 +37,13 @@ const probes = {
   hash: ['EXISTS KEY', 'HSET KEY ? ? ?', 'HGET KEY ?'],
   serverFault: [`EVAL return 1 ${permissionKey}`, `GET ${permissionKey}`, `PTTL ${permissionKey}`],
   cluster: ['CLUSTER SLOTS', 'CLUSTER INFO'],
-  sentinel: [
-    'SENTINEL MASTER ?',
-    'SENTINEL GET-MASTER-ADDR-BY-NAME ?',
-    'CLIENT LIST TYPE ?',
-    'CLIENT ID',
-    'CLIENT SETNAME fencepost-fault',
-  ],
+  sentinel: ['SENTINEL MASTER ?', 'SENTINEL GET-MASTER-ADDR-BY-NAME ?'],
 } as const;
 
 /** Any other fault only has to find the lock's primary. */
 const faultProbes: Readonly<Record<string, readonly string[]>> = {
   'retry-herd': [],
-  'hold-replication': ['EXISTS KEY', 'CLIENT KILL TYPE ?'],
+  'hold-replication': ['EXISTS KEY', 'CLIENT LIST TYPE ?', 'CLIENT KILL TYPE ?'],
   partition: ['EXISTS KEY', 'SET KEY ? ?', 'EVAL return 1 KEY', 'DEL KEY', 'WAIT ? ?'],
   'kill-connections': ['CLIENT KILL TYPE ?'],
   'pause-writes': ['PING', 'CLIENT PAUSE ?', `DEL {${runKeyPrefix}probe}`],
@@ -134,6 +128,7 @@ function serverProbes({ kind }: Target, use: AccountUse): readonly string[] {
   const { protocols, faults } = use;
   return [
     ...probes.always,
+    ...(use.countsClients ? probes.clientCount : []),
     ...protocols.flatMap(protocolProbes),
     ...faults.flatMap((fault) => [
       ...probes.serverFault,
@@ -159,7 +154,13 @@ function protocolProbes(id: string): readonly string[] {
 
 function sentinelProbes(use: AccountUse): readonly string[] {
   const kills = use.faults.includes('kill-connections') ? ['CLIENT KILL TYPE ?'] : [];
-  return [...probes.sentinel, 'SENTINEL REPLICAS ?', ...kills, ...failoverProbes('SENTINEL', use)];
+  return [
+    ...probes.sentinel,
+    ...(use.countsClients ? probes.clientCount : []),
+    'SENTINEL REPLICAS ?',
+    ...kills,
+    ...failoverProbes('SENTINEL', use),
+  ];
 }
 
 function failoverProbes(

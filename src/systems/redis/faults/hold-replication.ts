@@ -48,6 +48,10 @@ async function beginHold(nodes: Replicated, context: ServerFaultContext): Promis
   const { target, nowNs, signal } = context;
   const { servers, primary, replicas, chosen } = nodes;
   if (replicas.length === 0) throw notApplied(`${primary.name} has no replica`);
+  if ((await countFlowingLinks(primary.connection)) === undefined)
+    throw notApplied(
+      `${primary.name} does not answer CLIENT LIST, which shows whether replication is blocked; use the fault partition or failover`,
+    );
   const names = (chosen === undefined ? replicas : [chosen]).map(({ name }) => name);
   const others = replicas.length - names.length;
   const cutEvidence = async (proves: string): Promise<Evidence> => {

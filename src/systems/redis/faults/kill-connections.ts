@@ -21,8 +21,12 @@ import type { ServerConnection } from '../client/outcomes.ts';
 type ConnectionKiller = (connection: ServerConnection, address: string) => Promise<void>;
 
 const byCommand: ConnectionKiller = async (connection, address) => {
-  // The connection may already be closed. The caller verifies the result with CLIENT LIST.
-  await connection.send('CLIENT', 'KILL', 'ADDR', address);
+  // With a filter, a connection that is already closed is not an error.
+  const reply = await connection.send('CLIENT', 'KILL', 'ADDR', address);
+  if (reply.outcome !== 'fail') return;
+  throw notApplied(
+    `${connection.name} refused CLIENT KILL (${reply.code}); use the fault cut or half-open, which needs no server command`,
+  );
 };
 
 const reportedWithinMs = 2000;
@@ -67,18 +71,23 @@ async function beginKill(
     const connection = connectionTo({ ...target, path: '' }, proxy.upstream);
     try {
       const listed = await listConnections(connection, open, `${context.prefix}-${worker.id}`);
-      const killed = valueOf(listed) ?? [];
+      const killed = valueOf(listed) ?? open;
       for (const address of killed) await kill(connection, address);
       let left = listed;
       const gone = async (): Promise<boolean> => {
         left = await listConnections(connection, killed);
-        return valueOf(left)?.length === 0 && !stillOpen(proxy, open);
+        // Without a client list, the proxy alone shows that the server closed the connections.
+        const isUnlisted = listed.kind === 'unknown' || valueOf(left)?.length === 0;
+        return isUnlisted && !stillOpen(proxy, open);
       };
       const holds = await untilTrue(gone, goneWithinMs, signal);
       evidence.push({
         source: connection.name,
         atNs: nowNs(),
-        fact: describeCounts(worker.id, listed, left),
+        fact:
+          listed.kind === 'known'
+            ? describeCounts(worker.id, listed.value, left)
+            : `${listed.reason}; the proxy had ${open.length} connections of worker ${worker.id} before, and ${holds ? 'none' : 'some'} of them after`,
         proves: 'the server closed the connections',
         holds: holds && killed.length > 0,
       });
@@ -97,13 +106,12 @@ function stillOpen(proxy: WorkerProxy, addresses: readonly string[]): boolean {
 
 function describeCounts(
   worker: string,
-  before: Known<readonly string[]>,
+  before: readonly string[],
   after: Known<readonly string[]>,
 ): string {
-  if (before.kind === 'unknown') return before.reason;
   const rest =
     after.kind === 'unknown' ? `then ${after.reason}` : `${after.value.length} of them after`;
-  return `${before.value.length} connections of worker ${worker} before, ${rest}`;
+  return `${before.length} connections of worker ${worker} before, ${rest}`;
 }
 
 /** The connections that have one of these addresses, or this name. Behind a load balancer, only the name matches. */

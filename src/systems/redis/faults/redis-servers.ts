@@ -12,6 +12,7 @@ import {
   type RedisCommand,
   type ClientOptions,
 } from '../client/outcomes.ts';
+import { items } from '../client/replies.ts';
 import { wholeServers, pollIntervalMs } from '../../../chaos/server-faults/effects.ts';
 import type { ServerDriver } from '../../../chaos/drivers/server-driver.ts';
 
@@ -264,10 +265,13 @@ function historyBefore(
   return { replicationId, offset: BigInt(next) - 1n };
 }
 
-/** Whether any Sentinel monitors the server. True if the query fails. */
+/** Whether any Sentinel monitors the server. True if the server answers neither query. */
 export async function isWatched(connection: ServerConnection): Promise<boolean> {
-  const reply = await connection.send('CLIENT', 'LIST');
-  return reply.outcome !== 'ok' || String(reply.value).includes(' name=sentinel-');
+  const clients = await connection.send('CLIENT', 'LIST');
+  if (clients.outcome === 'ok') return String(clients.value).includes(' name=sentinel-');
+  // Every Sentinel subscribes to this channel on each server that it monitors.
+  const subscribers = await connection.send('PUBSUB', 'NUMSUB', '__sentinel__:hello');
+  return subscribers.outcome !== 'ok' || items(subscribers.value)[1] !== 0n;
 }
 
 /**
