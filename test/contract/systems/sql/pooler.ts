@@ -7,13 +7,14 @@ import { unprivilegedAccount } from '../../../../src/lab/unprivileged.ts';
 import { silentServer } from '../../../helpers/tcp.ts';
 import { until } from '../../../helpers/until.ts';
 
-/** Starts PgBouncer in transaction mode with one server session, for one test. Returns its URL. */
-export async function startPooler(url: string) {
+/** Starts PgBouncer for one test, by default in transaction mode with one server session. Returns its URL. */
+export async function startPooler(url: string, settings = '') {
   const folder = mkdtempSync(join(tmpdir(), 'fencepost-pooler-'));
   const [file, placeholder] = [join(folder, 'pgbouncer.ini'), await silentServer()];
+  const { port, password } = new URL(url);
   writeFileSync(
     file,
-    `[databases]\npostgres = host=127.0.0.1 port=${new URL(url).port} user=postgres\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = ${placeholder.port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\ndefault_pool_size = 1\n`,
+    `[databases]\npostgres = host=127.0.0.1 port=${port} user=postgres${password && ` password=${password}`}\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = ${placeholder.port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\ndefault_pool_size = 1\n${settings}\n`,
   );
   for (const path of [folder, file]) chmodSync(path, 0o755);
   const account = await unprivilegedAccount();

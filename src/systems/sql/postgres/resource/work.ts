@@ -13,6 +13,7 @@ import { DatabaseError } from '../client/connection.ts';
 import { isClockFree } from './clock-free.ts';
 import { findFixedClock, withClockAhead } from './clock.ts';
 import { DeadlockDetector } from './deadlocks.ts';
+import { requireOwnSessions } from './own-sessions.ts';
 import { WorkSessions } from './work-sessions.ts';
 
 const tableLocks = `SELECT pid FROM pg_locks JOIN pg_class c ON c.oid = relation
@@ -33,6 +34,11 @@ export const workSystem: WorkSystem = {
     const { sql, data, tls, endpoint } = service;
     const settings = origin === 'temporary' ? temporarySettings : {};
     const config = { ...clientConfig(new URL(service.url()), tls, 0), ...settings };
+    if (origin === 'user')
+      await requireOwnSessions(config, endpoint).catch(async (error: unknown) => {
+        await service.close();
+        throw error;
+      });
     const deadlocks = new DeadlockDetector(sql);
     const sessions = new WorkSessions(config, statementTimeoutMs, sql, deadlocks);
     const openSession = (): Promise<WorkSession> =>
