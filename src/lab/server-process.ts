@@ -25,6 +25,9 @@ const pollMs = 25;
 /** The server exited because its port was in use. Retry with other ports. */
 export class PortTaken extends TargetError {}
 
+/** A temporary server is running, but did not answer in time. A scenario is then inconclusive. */
+export class SlowLab extends TargetError {}
+
 /**
  * Starts the server in its own process group and logs to a file, so that it survives Ctrl-C and
  * this program's exit.
@@ -80,7 +83,7 @@ export async function waitUntilReady(
     // Check again: if the child died, another process may have replied on its port.
     if (ready && !hasEnded(child)) return;
     if (Date.now() > deadline) {
-      throw notReady(plan, `was not ready within ${readyDeadlineMs / 1000} s`);
+      throw notReady(plan, `was not ready within ${readyDeadlineMs / 1000} s`, SlowLab);
     }
     await delay(pollMs);
   }
@@ -98,7 +101,7 @@ export async function waitUntilTogether(
   while ((await plan.isTogether?.().catch(() => false)) === false) {
     throwIfAborted(signal);
     if (Date.now() > deadline) {
-      throw new TargetError(
+      throw new SlowLab(
         `${plan.servers.map(({ name }) => name).join(', ')} did not form a cluster within ${readyDeadlineMs / 1000} s`,
         { code: 'lab-not-ready', hint: 'the machine may be overloaded; try again', definite: true },
       );
@@ -145,14 +148,14 @@ export function hasEnded(child: ChildProcess): boolean {
   return child.pid === undefined || child.exitCode !== null || child.signalCode !== null;
 }
 
-function notReady(plan: ServerPlan, what: string): TargetError {
+function notReady(plan: ServerPlan, what: string, Failure = TargetError): TargetError {
   const log = existsSync(plan.logFile) ? readFileSync(plan.logFile) : Buffer.alloc(0);
   const message = `${plan.name} (${plan.file}) ${what}`;
   if (/address already in use|EADDRINUSE|BindException/i.test(log.toString('latin1'))) {
     return new PortTaken(message, { code: 'lab-port-taken', definite: true });
   }
   const tail = bytesToText(log).split('\\n').slice(-13).join('\n').trim();
-  return new TargetError(message, {
+  return new Failure(message, {
     code: 'lab-not-ready',
     hint: tail === '' ? 'its log is empty' : `the end of its log:\n${tail}`,
     definite: true,

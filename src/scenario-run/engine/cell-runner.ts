@@ -13,11 +13,10 @@ import type {
   CellReport,
   ControlReport,
   RunOutcome,
-  StepReport,
 } from '../../domain/run/run-report.ts';
 import type { ControlSpec } from '../../domain/run/scenario.ts';
 import type { Cell } from '../plan/cells.ts';
-import { runExecution } from './execution.ts';
+import { runExecution, type ExecutionResult } from './execution.ts';
 import type { Deployment } from '../../chaos/drivers/driver.ts';
 import { runDatabaseDeployment } from '../resource/deployment.ts';
 import { serverFaultsOf, needsMovableClocks, serversNeeded } from '../plan/require-faults.ts';
@@ -25,7 +24,7 @@ import { planControl } from '../plan/plan.ts';
 import { type EarlyEnd, interrupted } from '../../chaos/early-end.ts';
 import { archiveExecution, saveExecution, prepareExecutionFolder } from './save-execution.ts';
 import { keepLogs } from '../../chaos/store/run-folder.ts';
-import { workOf, type RunContext, type RunRequest } from './run-request.ts';
+import { progressOf, workOf, type RunContext, type RunRequest } from './run-request.ts';
 import { coded, withProblems, isInputError, whyNot } from './problems.ts';
 import {
   checksUserState,
@@ -45,6 +44,8 @@ import { withoutLockService } from '../work/control.ts';
 import { isBareInjection } from '../plan/generated-scenarios.ts';
 import { needsNoWorkers } from '../plan/situation-groups.ts';
 import { emptyExecution } from './without-workers.ts';
+import { retrySlowSetUp } from './slow-lab.ts';
+import { SlowLab } from '../../lab/server-process.ts';
 import { cellHead } from './cell-head.ts';
 
 export const executionsAtOnce = 3;
@@ -296,22 +297,32 @@ export class CellRunner {
     mutation: string | undefined,
   ): Promise<ExecutionReport> {
     await this.#requirePermission();
-    const { folder } = this.#context;
+    const { folder, onNote } = this.#context;
     const request = executionRequest(this.#request, this.#context, cell, deployment, mutation);
     prepareExecutionFolder(request.folder);
-    const result = await this.#gate.run((onReady) =>
-      runExecution(request, {
-        journal: this.#journal,
-        signal: this.#end.signal,
-        whyEnded: () => this.#end.result?.problem,
-        catalog: this.#request.catalog,
-        adopt: (group) => {
-          deployment.adopt(group);
-        },
-        onReady,
-        onStep: this.#progressOf(cell, mutation ?? 'main'),
-      }),
-    );
+    let isSettingUp = true;
+    const attempt = (): Promise<ExecutionResult> =>
+      this.#gate.run((onReady) =>
+        runExecution(request, {
+          journal: this.#journal,
+          signal: this.#end.signal,
+          whyEnded: () => this.#end.result?.problem,
+          catalog: this.#request.catalog,
+          adopt: (group) => {
+            deployment.adopt(group);
+          },
+          onReady: () => {
+            isSettingUp = false;
+            return onReady();
+          },
+          onStep: progressOf(this.#context, cell, mutation ?? 'main'),
+        }),
+      );
+    const result = await retrySlowSetUp(attempt, {
+      isSettingUp: () => isSettingUp && deployment.throwaway && !this.#end.signal.aborted,
+      hasUserResource: this.#request.resourceUrl !== undefined,
+      onRetry: (reason) => onNote?.(`retrying the setup of ${cell.scenario.name}: ${reason}`),
+    });
     this.undoFailures.push(...result.undoFailures);
     const left = result.undoFailures.map((failure) => `not undone: ${failure}`);
     return saveExecution(
@@ -350,17 +361,6 @@ export class CellRunner {
     this.#end.signal.throwIfAborted();
   }
 
-  #progressOf(cell: Cell, execution: string): (step: StepReport) => void {
-    const total = cell.scenario.steps.length;
-    let done = 0;
-    return (step) => {
-      done += 1;
-      const { scenario, column } = cell;
-      const where = { scenario: scenario.name, column: column.name, execution };
-      this.#context.onProgress({ ...where, done, total, step });
-    };
-  }
-
   /** Reports a cell that could not run. Rethrows unexpected errors. */
   #notRun(cell: Cell, deployment: Deployment | undefined, error: unknown): CellReport {
     const earlyEnd = this.#end.result ?? (error instanceof Interrupted ? interrupted : undefined);
@@ -368,7 +368,7 @@ export class CellRunner {
       return this.#without(cell, deployment, earlyEnd.outcome, earlyEnd.problem);
     const unreachable = error instanceof TargetError || error instanceof PermissionError;
     if (!unreachable && !isInputError(error)) throw error;
-    const outcome = unreachable ? 'unreachable' : 'inconclusive';
+    const outcome = unreachable && !(error instanceof SlowLab) ? 'unreachable' : 'inconclusive';
     const errorCode = error instanceof FencepostError ? error.code : undefined;
     return { ...this.#without(cell, deployment, outcome, whyNot(error)), errorCode };
   }

@@ -2,7 +2,7 @@
 import type { RunDeadline } from '../../chaos/early-end.ts';
 import type { StepReport } from '../../domain/run/run-report.ts';
 import type { Target } from '../../domain/target.ts';
-import type { CellRequest } from '../plan/cells.ts';
+import type { Cell, CellRequest } from '../plan/cells.ts';
 import type { DeploymentDriver } from '../../chaos/drivers/driver.ts';
 import type { HealSecrets } from '../../chaos/recovery/secrets.ts';
 import type { Environment } from '../../domain/env.ts';
@@ -64,4 +64,18 @@ export interface StepProgress {
 
 export function workOf({ works }: RunContext, { resource }: Scenario): PreparedWork | undefined {
   return resource.work && works?.get(resource.work.scenario);
+}
+
+/** Returns the handler that counts and reports the finished steps of one execution. */
+export function progressOf(
+  { onProgress }: RunContext,
+  { scenario, column }: Cell,
+  execution: string,
+): (step: StepReport) => void {
+  const where = { scenario: scenario.name, column: column.name, execution };
+  let done = 0;
+  return (step) => {
+    done += 1;
+    onProgress({ ...where, done, total: scenario.steps.length, step });
+  };
 }

@@ -34,11 +34,12 @@ export interface RunPlace {
   readonly kind: TargetKind;
   readonly driver: DeploymentDriver;
   readonly folder: string;
+  readonly onNote?: (note: string) => void;
 }
 
 export async function runShipped(
   name: string,
-  { kind, driver, folder }: RunPlace,
+  { kind, driver, folder, onNote = () => undefined }: RunPlace,
   faults: FindFault,
 ): Promise<CellReport> {
   const file = new URL(`../../../scenarios/${name}.yaml`, import.meta.url);
@@ -61,6 +62,7 @@ export async function runShipped(
     secrets: { password: undefined, resourceUrl: undefined },
     signal: new AbortController().signal,
     onProgress: () => undefined,
+    onNote,
   });
   expect(report.undoFailed).toBe(false);
   const [cell] = report.cells;
