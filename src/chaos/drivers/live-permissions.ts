@@ -68,22 +68,23 @@ export function serverCommand(
   return server && commandFor(server, action);
 }
 
-/** Names every flag and key that a fault lacks, if any. */
-export function missingPermission(
-  fault: string,
+/** What the user must do to permit these faults, which together have these needs. Undefined if they are permitted. */
+export function permittingStep(
+  faults: readonly string[],
   needs: readonly LiveNeed[],
   permissions: LivePermissions,
 ): string | undefined {
   const { allowed } = permissions;
   if (allowed === 'all') return undefined;
-  const [flag = fault] = faultsWhere(({ servers }) => servers?.preparedBy === fault);
-  const remedies = [
-    ...missingKeys(needs, permissions),
-    ...(allowed.includes(fault) || allowed.includes(flag) ? [] : [`allow it with --allow ${flag}`]),
+  const flags = faults.flatMap((fault) => {
+    const [flag = fault] = faultsWhere(({ servers }) => servers?.preparedBy === fault);
+    return allowed.includes(fault) || allowed.includes(flag) ? [] : flag;
+  });
+  const steps = [
+    ...missingKeys([...new Set(needs)], permissions),
+    ...(flags.length === 0 ? [] : [`add --allow ${[...new Set(flags)].join(',')}`]),
   ];
-  return remedies.length === 0
-    ? undefined
-    : `this fault affects live servers: ${remedies.join(', and ')}`;
+  return steps.length === 0 ? undefined : steps.join(', and ');
 }
 
 function missingKeys(needs: readonly LiveNeed[], permissions: LivePermissions): readonly string[] {

@@ -7,11 +7,7 @@ import type { z } from 'zod';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { isInjection, type ServerAbility } from '../../domain/run/server-command.ts';
 import type { Target, TargetKind, Endpoint } from '../../domain/target.ts';
-import {
-  missingPermission,
-  type LivePermissions,
-  hasAbility,
-} from '../drivers/live-permissions.ts';
+import { permittingStep, type LivePermissions, hasAbility } from '../drivers/live-permissions.ts';
 import type { LockObserver, LockProtocol } from '../protocol/protocol.ts';
 import type { ClusterHealth, ReplicaSet } from '../protocol/cluster-access.ts';
 import { hazardsWithout, replicaSetsOf, type Hazard } from '../protocol/survival.ts';
@@ -177,7 +173,22 @@ export function whyUnavailable(
   const needed = fault.live?.(livePlace(place));
   if (needed === undefined) return undefined;
   if (typeof needed === 'string') return `${needed}, so it requires --lab`;
-  return missingPermission(fault.name, needed, place.live);
+  const step = permittingStep([fault.name], needed, place.live);
+  return step && `this fault affects live servers: ${step}`;
+}
+
+/** What the user must do so that all these faults may act on a live target. */
+export function stepToPermit(
+  faults: readonly FaultOn<never>[],
+  place: FaultPlace,
+): string | undefined {
+  const onServers = faults.filter(({ live }) => live !== undefined);
+  const needs = onServers.flatMap(({ live }) => {
+    const needed = live?.(livePlace(place)) ?? [];
+    return typeof needed === 'string' ? [] : needed;
+  });
+  const names = onServers.map(({ name }) => name);
+  return place.live && permittingStep(names, needs, place.live);
 }
 
 function whyNotInLab(

@@ -189,7 +189,7 @@ export interface NotApplicable {
   readonly reason: string;
   /** The user named it, and it lacked only an opt-in or a command. The run cannot pass. */
   readonly requested?: true | undefined;
-  /** An opt-in or a command of the context would let it run. Set for the fault of a generated scenario. */
+  /** An opt-in or a command of the context would let it run. Older reports have it only for generated scenarios. */
   readonly lacksPermission?: boolean | undefined;
 }
 

@@ -22,6 +22,7 @@ import {
   type TextSpan,
   type TableCell,
 } from '../model.ts';
+import { coreSections } from './core.ts';
 import { firstViolation, violationCallout } from './first-violation.ts';
 import {
   controlSpan,
@@ -38,7 +39,7 @@ import {
   byScenario,
   cellName,
   controlText,
-  notApplicableLines,
+  omissionLines,
   problemTexts,
   seconds,
   shortfallText,
@@ -82,6 +83,7 @@ export function runDocument(whole: RunReport, pictureOf: PictureOf): ReportDocum
       paragraph(finding && summarySpan(report).text),
       paragraph({ text: about, tone: 'faint' }),
       ...warnings(warningLines(report)),
+      ...coreSections(whole),
       ...situationSections(whole),
       ...leading.map((own) => matrixSection(own, report)),
       ...resultOpening(result),
@@ -91,7 +93,7 @@ export function runDocument(whole: RunReport, pictureOf: PictureOf): ReportDocum
       first && cells.length > 1 ? timeline(first.execution, pictureOf) : undefined,
       otherProblems(report, first?.invariant),
       section('Results by scenario and lock', [survivalTable(written)]),
-      section('Not applicable', [list(notApplicableLines(report))]),
+      ...[...omissionLines(report)].map(([heading, lines]) => section(heading, [list(lines)])),
       ...scenarios.filter((own) => !leading.includes(own)).map((own) => matrixSection(own, report)),
       ...cells.map((cell) => cellSection(cell, report, pictureOf)),
     ]),

@@ -3,6 +3,7 @@ import type {
   CellReport,
   ControlReport,
   InvariantReport,
+  NotApplicable,
   RunReport,
 } from '../../domain/run/run-report.ts';
 import { groupBy } from '../../domain/group-by.ts';
@@ -10,13 +11,7 @@ import { countedRun, invariantResults } from '../../domain/run/invariant-results
 import type { Verdict } from '../../domain/run/verdict.ts';
 import { describeFault } from '../invariant-table.ts';
 import { table, type TextSpan, type Table } from '../model.ts';
-import {
-  controlText,
-  isControlPassed,
-  notApplicableWord,
-  shortfallText,
-  verdictText,
-} from './words.ts';
+import { controlText, isControlPassed, omissionWord, shortfallText, verdictText } from './words.ts';
 
 export function verdictSpan(invariant: InvariantReport): TextSpan {
   const { verdict, expected, reportOnly } = invariant;
@@ -138,20 +133,23 @@ export function survivalTable({ cells, notApplicable }: RunReport): Table<TextSp
   if (scenarios.length < 2) return undefined;
   const rows = scenarios.map((scenario) => [
     { text: scenario },
-    ...columns.map((column) =>
-      survivalOf(cells.filter((cell) => cell.scenario === scenario && cell.column === column)),
-    ),
+    ...columns.map((column) => {
+      const isHere = (one: CellReport | NotApplicable): boolean =>
+        one.scenario === scenario && one.column === column;
+      return survivalOf(cells.filter(isHere), notApplicable.find(isHere));
+    }),
   ]);
   return table(['', ...columns], rows);
 }
 
 /** The worst result of the rounds. */
-function survivalOf(rounds: readonly CellReport[]): TextSpan {
+function survivalOf(rounds: readonly CellReport[], omission: NotApplicable | undefined): TextSpan {
   const worst =
     rounds.find(({ outcome }) => outcome === 'failed') ??
     rounds.find(({ outcome }) => outcome !== 'passed') ??
     rounds[0];
-  if (worst === undefined) return { text: notApplicableWord, tone: 'warn' };
+  if (worst === undefined)
+    return { text: omission ? omissionWord(omission) : 'not run', tone: 'warn' };
   const { outcome, main } = worst;
   if (outcome !== 'passed') return { text: outcome, tone: outcome === 'failed' ? 'bad' : 'warn' };
   return main?.invariants.some(({ reportOnly, verdict }) => !reportOnly && verdict === 'violated')

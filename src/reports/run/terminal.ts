@@ -9,8 +9,7 @@ import { faultsHeading, matrixNotes, survivalTable, verdictMatrix } from './tabl
 import {
   byScenario,
   cellName,
-  notApplicableLines,
-  notApplicableWord,
+  omissionLines,
   problemTexts,
   seconds,
   summarySpan,
@@ -140,11 +139,9 @@ function resultText({ tone, result: raw }: TimelineEntry, paint: Paint): string 
 }
 
 function leftOutLines(report: RunReport, paint: Paint): readonly string[] {
-  const lines = notApplicableLines(report);
-  if (lines.length === 0) return [];
-  return [`  ${notApplicableWord}: not applicable`, ...lines.map((line) => `  ${line}`)].map(
-    (line) => paint.faint(oneLine(line)),
-  );
+  return [...omissionLines(report)]
+    .flatMap(([heading, lines]) => [`  ${heading}:`, ...lines.map((line) => `    ${line}`)])
+    .map((line) => paint.faint(oneLine(line)));
 }
 
 /** The witness of each violation, and every other reason why a cell did not pass. */

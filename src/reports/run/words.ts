@@ -3,6 +3,7 @@ import type {
   CellReport,
   ControlReport,
   InvariantReport,
+  NotApplicable,
   RunReport,
 } from '../../domain/run/run-report.ts';
 import type { Verdict } from '../../domain/run/verdict.ts';
@@ -14,7 +15,9 @@ import { composeLines } from '../../domain/run/compose-report.ts';
 import { resultOfRun } from '../../domain/result/of-run.ts';
 import { isAcceptedViolation, isContrary } from '../../domain/result/outcome.ts';
 import { listOf } from '../../domain/amount.ts';
-import type { CaseVerdict, ChaosResult } from '../../domain/result/result.ts';
+import type { CaseVerdict, ChaosResult, Omission } from '../../domain/result/result.ts';
+import { groupBy } from '../../domain/group-by.ts';
+import { withoutCounterparts } from '../../domain/run/core.ts';
 import { omissionSummary } from '../opening.ts';
 
 export const verdictWords: Readonly<Record<Verdict, string>> = {
@@ -68,11 +71,31 @@ export function placedName({ scenario, column }: Pick<CellReport, 'scenario' | '
   return column === 'none' ? `${scenario} without a lock service` : `${scenario} on ${column}`;
 }
 
-export const notApplicableWord = 'n/a';
+export function omissionWord({ lacksPermission, requested }: NotApplicable): string {
+  return (lacksPermission ?? requested) === true ? 'not permitted' : 'not applicable';
+}
 
-/** One line per inapplicable cell, such as `primary-lost on etcd: REASON`. */
-export function notApplicableLines({ notApplicable }: RunReport): readonly string[] {
-  return notApplicable.map((one) => `${placedName(one)}: ${one.reason}`);
+/** One line for each cell that did not run, such as `primary-lost on etcd: REASON`, by `omissionWord`. */
+export function omissionLines({
+  notApplicable,
+}: RunReport): ReadonlyMap<string, readonly string[]> {
+  const groups = [...groupBy(notApplicable, omissionWord)].map(
+    ([word, all]) =>
+      [word.replace('not', 'Not'), all.map((one) => `${placedName(one)}: ${one.reason}`)] as const,
+  );
+  return new Map(groups);
+}
+
+/** A scenario that ran on another column is left out only where it was not permitted. */
+function omissionsOf(report: RunReport): readonly Omission[] {
+  const { cells, notApplicable } = withoutCounterparts(report);
+  const ran = new Set(cells.map(({ scenario }) => scenario));
+  return notApplicable.flatMap((one) => {
+    const { scenario, reason, requested, lacksPermission } = one;
+    if (ran.has(scenario) && (lacksPermission ?? requested) !== true) return [];
+    const name = ran.has(scenario) ? placedName(one) : scenario;
+    return { name, reason, isRequested: requested === true };
+  });
 }
 
 /** The verdict of every report. */
@@ -86,7 +109,7 @@ export function summarySpan(report: RunReport): TonedText {
     text: [
       risk ?? outcomeText(report, result),
       ...shardSummary(report),
-      ...omissionSummary(result),
+      ...omissionSummary({ ...result, omissions: omissionsOf(report) }),
       took,
     ].join(' · '),
     tone: risk === undefined ? (isGood ? 'good' : 'bad') : 'warn',
@@ -141,7 +164,7 @@ function outcomeText(report: RunReport, { cases }: ChaosResult): string {
       return failureText(verdicts.filter(isContrary));
     case 'inconclusive':
       return report.notApplicable.some(({ requested }) => requested)
-        ? 'INCONCLUSIVE: something that you named did not run'
+        ? 'INCONCLUSIVE: a requested fault was not permitted'
         : 'INCONCLUSIVE: evidence is missing';
     case 'unreachable':
       return 'the target could not be reached';

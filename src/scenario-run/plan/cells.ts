@@ -5,7 +5,7 @@ import type { Scenario } from '../../domain/run/scenario.ts';
 import type { TargetKind } from '../../domain/target.ts';
 import type { LockProtocol } from '../../chaos/protocol/protocol.ts';
 import type { LivePermissions } from '../../chaos/drivers/live-permissions.ts';
-import { requireFaults } from './require-faults.ts';
+import { FaultUnavailable, requireFaults } from './require-faults.ts';
 import type { MatrixColumn } from './plan.ts';
 import { withoutExclusion } from '../file/without-exclusion.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
@@ -65,10 +65,7 @@ export async function chooseCells(request: CellRequest): Promise<ChosenCells> {
     for (const column of columnsOf(scenario, columns)) {
       const chosen = await onColumn(scenario, column, request);
       if (chosen instanceof UsageError) {
-        const { name, title } = scenario;
-        const left = { scenario: name, title, column: column.name, reason: chosen.message };
-        const requested = await isRequested(scenario, column, request);
-        refused.push({ left: requested ? { ...left, requested } : left, error: chosen });
+        refused.push({ left: omissionOf(scenario, column, chosen, request), error: chosen });
         continue;
       }
       for (let round = 1; round <= repeat; round += 1) {
@@ -94,19 +91,21 @@ function columnsOf(
   return [columns.find(({ name }) => name === onlyColumn) ?? noLockColumn];
 }
 
-/** Whether the user named a scenario that would run here with every opt-in and command. */
-async function isRequested(
-  scenario: Scenario,
+/** A scenario is `requested` if the user named it, and it would run with every opt-in and command. */
+function omissionOf(
+  { name, title }: Scenario,
   column: MatrixColumn,
-  request: CellRequest,
-): Promise<boolean> {
-  const { named = [], live } = request;
-  if (live === undefined || !named.includes(scenario.name)) return false;
-  const allowed = await onColumn(scenario, column, {
-    ...request,
-    live: { ...live, allowed: 'all' },
-  });
-  return !(allowed instanceof UsageError);
+  error: UsageError,
+  { named = [] }: CellRequest,
+): NotApplicable {
+  const omission: NotApplicable = {
+    scenario: name,
+    title,
+    column: column.name,
+    ...(error instanceof FaultUnavailable ? error.omission : { reason: error.message }),
+  };
+  const isRequested = omission.lacksPermission === true && named.includes(name);
+  return isRequested ? { ...omission, requested: true } : omission;
 }
 
 /** Round-robin by name, so the order of the arguments does not matter. Repetitions stay together. */

@@ -1,36 +1,63 @@
 /** Checks the requirements of a scenario's faults before the run changes anything. */
 import { UsageError } from '../../domain/errors.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
-import { whyUnavailable, type FaultPlace } from '../../chaos/server-faults/fault.ts';
+import { groupBy } from '../../domain/group-by.ts';
+import type { NotApplicable } from '../../domain/run/run-report.ts';
+import { stepToPermit, whyUnavailable, type FaultPlace } from '../../chaos/server-faults/fault.ts';
 import type { Fault } from '../faults/fault.ts';
 import type { ChaosCatalog, FindFault } from '../faults/catalog.ts';
 import { packageFile } from '../../platform/package-files.ts';
 
-/** @throws {UsageError} `fault-unavailable` with every step whose fault cannot run, and why */
-export function requireFaults(scenario: Scenario, place: FaultPlace, findFault: FindFault): void {
-  const stepsByReason = new Map<string, readonly string[]>();
-  for (const step of scenario.steps) {
-    if (step.kind !== 'fault') continue;
-    const fault = findFault(step.fault);
-    const why = fault && whyUnavailable(fault, place, step.options);
-    if (why !== undefined)
-      stepsByReason.set(why, [
-        ...(stepsByReason.get(why) ?? []),
-        `line ${step.line}, ${step.fault}`,
-      ]);
+/** `fault-unavailable`, with what a report says about the scenario. */
+export class FaultUnavailable extends UsageError {
+  readonly omission: Pick<NotApplicable, 'reason' | 'lacksPermission'>;
+
+  constructor(message: string, hint: string, omission: FaultUnavailable['omission']) {
+    super(message, { code: 'fault-unavailable', hint });
+    this.omission = omission;
   }
-  if (stepsByReason.size === 0) return;
-  const reasons = [...stepsByReason].map(([why, steps]) => `${steps.join(' and ')}: ${why}`);
-  throw new UsageError(
-    `scenario ${scenario.name} cannot run with protocol ${place.protocol.id}: ${reasons.join('; ')}`,
-    {
-      code: 'fault-unavailable',
-      hint:
-        place.live === undefined
-          ? 'use another target, or remove these steps'
-          : `see ${packageFile('docs/reference/server-faults.md')}, or use --lab`,
-    },
-  );
+}
+
+/** @throws {FaultUnavailable} with every step whose fault cannot run, and why */
+export function requireFaults(scenario: Scenario, place: FaultPlace, findFault: FindFault): void {
+  const steps = scenario.steps.flatMap((step) => {
+    const fault = step.kind === 'fault' && findFault(step.fault);
+    return fault ? { ...step, fault } : [];
+  });
+  const obstaclesOn = (where: FaultPlace): readonly Obstacle[] =>
+    steps.flatMap(({ line, fault, options }) => {
+      const why = whyUnavailable(fault, where, options);
+      return why === undefined ? [] : { step: `line ${line}, ${fault.name}`, why };
+    });
+  const obstacles = obstaclesOn(place);
+  if (obstacles.length === 0) return;
+  const { live, protocol } = place;
+  const lead = `scenario ${scenario.name} cannot run with protocol ${protocol.id}`;
+  const hint =
+    live === undefined
+      ? 'use another target, or remove these steps'
+      : `see ${packageFile('docs/reference/server-faults.md')}, or use --lab`;
+  const lasting = live ? obstaclesOn({ ...place, live: { ...live, allowed: 'all' } }) : obstacles;
+  const faults = steps.map(({ fault }) => fault);
+  const remedy = lasting.length === 0 ? stepToPermit(faults, place) : undefined;
+  if (remedy !== undefined) {
+    const why = `this fault affects live servers: ${remedy}`;
+    const message = `${lead}: ${obstacleText(obstacles.map((one) => ({ ...one, why })))}`;
+    throw new FaultUnavailable(message, hint, { reason: remedy, lacksPermission: true });
+  }
+  const reason = [...new Set(lasting.map(({ why }) => why))].join('; ');
+  throw new FaultUnavailable(`${lead}: ${obstacleText(lasting)}`, hint, { reason });
+}
+
+interface Obstacle {
+  readonly step: string;
+  readonly why: string;
+}
+
+function obstacleText(obstacles: readonly Obstacle[]): string {
+  return [...groupBy(obstacles, ({ why }) => why)]
+    .map(([why, same]) => `${same.map(({ step }) => step).join(' and ')}: ${why}`)
+    .join('; ');
 }
 
 export function faultsOf({ steps }: Scenario, { findFault }: ChaosCatalog): readonly Fault[] {

@@ -25,7 +25,10 @@ export const registerReport: RegisterCommand = (program, io, setExit) => {
     .description('Print the report of a saved run or test, merging its shards.')
     .argument('[run...]', 'ID or folder of a run, or folders of shards (default: latest)')
     .option('--out <folder>', 'folder of saved runs', 'fencepost-runs')
-    .option('--verbose', 'for a test, also show every point, invariant and schedule');
+    .option(
+      '--verbose',
+      'also show every point, invariant and schedule of a test, or every step of `run core`',
+    );
   addOutputOption(command, [...runFormats, 'sarif']).addHelpText('after', details);
   command.action(async (runs: readonly string[], options: ReportOptions) => {
     const { readMergedRun, reportOf } = await import('../../../chaos/shards/saved.ts');

@@ -10,6 +10,8 @@ import { appTestResults } from '../../../reports/app/junit.ts';
 import { appSarif } from '../../../reports/app/sarif.ts';
 import { renderAppTerminal } from '../../../reports/app/terminal.ts';
 import type { ReportDocument } from '../../../reports/model.ts';
+import { isCoreRun } from '../../../domain/run/core.ts';
+import { renderCore } from '../../../reports/run/core-terminal.ts';
 import { runDocument } from '../../../reports/run/document.ts';
 import { runTestResults } from '../../../reports/run/junit.ts';
 import { renderRun } from '../../../reports/run/terminal.ts';
@@ -30,11 +32,9 @@ export async function printReport(
 ): Promise<void> {
   if (format !== 'table' && format !== 'text') return io.out(reportText(run, format));
   const paint = await paintFor(io);
-  return io.out(
-    'folder' in run
-      ? `${renderRun(run.report, paint, io.columns).join('\n')}\n`
-      : renderAppTerminal(run, paint, io.columns, verbose),
-  );
+  if (!('folder' in run)) return io.out(renderAppTerminal(run, paint, io.columns, verbose));
+  const render = isCoreRun(run.report) && !verbose ? renderCore : renderRun;
+  return io.out(`${render(run.report, paint, io.columns).join('\n')}\n`);
 }
 
 export function reportText(run: StoredRun, format: FileFormat): string {

@@ -11,9 +11,10 @@ import type { RunInitOptions } from './init.ts';
 
 const examples = `
 Examples:
+  fencepost run core --lab
+  fencepost run core --context staging --allow lose-replica,lose-primary
   fencepost run --list
   fencepost run init && fencepost run wallet.yaml --lab
-  fencepost run paused-holder-resumes --lab
   fencepost run scenarios/paused-holder-resumes.yaml --lab \\
     --matrix redis,etcd,zookeeper
   fencepost run --plan fencepost-runs/latest/plan.json --lab --shrink
@@ -21,7 +22,9 @@ Examples:
     --deadline 20m
   fencepost run scenarios/paused-holder-resumes.yaml --lab --dry-run
   fencepost run primary-lost-unreplicated --compose compose.yaml
-  fencepost run replica-lost --context staging --allow lose-replica
+
+\`core\` runs the built-in scenarios for a paused holder, expiry, takeover,
+resumption, a lost replica, and a lost primary or leader.
 
 A run passes if every invariant has its expected result, every fault is proven,
 and every control run (the scenario without one protection) fails as expected.
@@ -39,7 +42,7 @@ export const registerRun: RegisterCommand = (program, io, setExit) => {
     .description(
       'Test a lock protocol, a lock service or your SQL statements with scripted workers and faults. To test your own program, use `fencepost test`.',
     )
-    .argument('[scenario...]', 'scenario files (YAML), folders, or names from --list');
+    .argument('[scenario...]', 'scenario files (YAML), folders, names from --list, or core');
   addRunOptions(command);
   addComposeOptions(command, ['lab']);
   addJobOptions(command, 'scenarios', 'plan');

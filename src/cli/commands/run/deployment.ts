@@ -59,10 +59,8 @@ export function chooseRun(
       'no-scenario',
       'no scenario was specified',
       [
-        'begin with one of these:',
-        '  fencepost run paused-holder-resumes --lab',
-        '  fencepost run replica-lost --lab',
-        '  fencepost run primary-lost-unreplicated --lab',
+        'begin with the core scenarios: pause, expiry, takeover, resumption and lost servers',
+        '  fencepost run core --lab',
         '`run --list` has the others, and `run init` writes one for your own SQL statements',
       ].join('\n'),
     );

@@ -41,7 +41,7 @@ export function renderScenarioIndex(scenarios: readonly ListedScenario[]): strin
       .map(({ name, title }) => printable(`  ${padCells(name, width)}  ${title}`));
     return rows.length === 0 ? [] : [heading, ...rows, ''];
   });
-  return `${lines.join('\n')}\nFor the faults, invariants and requirements of one: fencepost run --list NAME\n`;
+  return `${lines.join('\n')}\nTo begin with the most important ones: fencepost run core --lab\nFor the faults, invariants and requirements of one: fencepost run --list NAME\n`;
 }
 
 /** Ends with a line break. */

@@ -1,5 +1,6 @@
 /** Renders the plan that `run --dry-run` prints. */
-import { placedName } from '../../../reports/run/words.ts';
+import { isCoreRun } from '../../../domain/run/core.ts';
+import { omissionWord, placedName } from '../../../reports/run/words.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { padCells } from '../../../platform/terminal/width.ts';
 import type { CellPlan, RunPlan } from '../../../scenario-run/plan/plan.ts';
@@ -54,9 +55,7 @@ export function renderPlan(
         plan.cells.filter((cell) => cell.scenario === scenario && cell.column === column),
       )
       .flatMap(generatedLines),
-    ...plan.notApplicable.map(
-      ({ scenario, column, reason }) => `not run: ${placedName({ scenario, column })}: ${reason}`,
-    ),
+    ...skippedLines(plan),
     `seed ${plan.seed} · plan ${plan.hash.slice(0, 12)} · each ${plan.repeat}x · ${effects}`,
   ];
   return `${lines.map(printable).join('\n')}\n`;
@@ -105,4 +104,11 @@ function generatedLines({
     undo === undefined ? [] : `# undo of ${id}: ${undo}`,
   );
   return [`# ${placedName({ scenario, column })}: ${title}`, ...undos, ...yaml, ''];
+}
+
+/** `core` chooses the scenarios that fit, so only those that lack a permission are listed for it. */
+export function skippedLines(plan: RunPlan): readonly string[] {
+  return plan.notApplicable
+    .filter(({ lacksPermission }) => lacksPermission === true || !isCoreRun(plan))
+    .map((one) => `${omissionWord(one)}: ${placedName(one)}: ${one.reason}`);
 }

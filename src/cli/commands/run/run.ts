@@ -11,7 +11,7 @@ import type { RunReport } from '../../../domain/run/run-report.ts';
 import { displayTarget } from '../../../domain/target.ts';
 import { checkResourceUrl } from '../../../chaos/recovery/resource-url.ts';
 import { toJsonText } from '../../../platform/terminal/json.ts';
-import { renderPlan, estimateLines, renderEstimate } from './plan-text.ts';
+import { renderPlan, estimateLines, renderEstimate, skippedLines } from './plan-text.ts';
 import { version } from '../../version.ts';
 import type { Io } from '../../io.ts';
 import { progressOn } from '../../output.ts';
@@ -221,11 +221,9 @@ function resourceOf(
 }
 
 /** Prints the run ID, the seed and the cells that will be skipped. */
-function printStart(runId: string, { seed, notApplicable }: RunPlan, io: Io): void {
-  io.err(`fencepost: run ${runId}, seed ${seed}\n`);
-  for (const { scenario, column, reason } of notApplicable) {
-    io.err(`fencepost: not run: ${placedName({ scenario, column })}: ${reason}\n`);
-  }
+function printStart(runId: string, plan: RunPlan, io: Io): void {
+  io.err(`fencepost: run ${runId}, seed ${plan.seed}\n`);
+  for (const line of skippedLines(plan)) io.err(`fencepost: ${line}\n`);
 }
 
 /** Includes the scenario name if there are several. */

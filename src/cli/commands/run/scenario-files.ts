@@ -8,6 +8,7 @@ import { checkers } from '../../../history/invariants/registry.ts';
 import { systemReason, UsageError } from '../../../domain/errors.ts';
 import { globMatcher } from '../../../domain/glob.ts';
 import { nearestName } from '../../../domain/nearest.ts';
+import { coreName, coreScenarios } from '../../../domain/run/core.ts';
 import type { Scenario } from '../../../domain/run/scenario.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { readTextSync, writtenByHand } from '../../../platform/files/bounded-text.ts';
@@ -27,11 +28,14 @@ export function readScenarios(
   paths: readonly string[],
   filter: string | undefined,
 ): readonly ScenarioSource[] {
-  const files = paths.flatMap(filesOf);
+  const named = paths.filter((path) => !isCore(path)).flatMap(filesOf);
+  const core = paths.some(isCore) ? coreScenarios.flatMap((name) => shippedFile(name) ?? []) : [];
+  const files = [...core.filter((file) => !named.includes(file)), ...named];
   const scenarios = files.map((file) => ({
     ...readScenario(catalog, file),
     file,
-    isNamed: paths.some((path) => file === path || file === shippedFile(path)),
+    isNamed:
+      core.includes(file) || paths.some((path) => file === path || file === shippedFile(path)),
   }));
   requireUniqueNames(scenarios, files);
   if (filter === undefined) return scenarios;
@@ -60,6 +64,11 @@ function requireUniqueNames(scenarios: readonly ScenarioSource[], files: readonl
   });
 }
 
+/** `core` or `scenarios/core`, unless the user has a file or folder of that name. */
+function isCore(path: string): boolean {
+  return [coreName, `scenarios/${coreName}`].includes(path) && !existsSync(path);
+}
+
 function filesOf(path: string): readonly string[] {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found === undefined) return [shippedFile(path) ?? path];
@@ -71,7 +80,7 @@ function filesOf(path: string): readonly string[] {
   if (files.length > 0) return files;
   throw new UsageError(`there is no scenario in the folder "${path}"`, {
     code: 'no-scenario',
-    hint: 'scenarios are .yaml files; subfolders are not searched',
+    hint: `${shadowedCore(path)}scenarios are .yaml files; subfolders are not searched`,
   });
 }
 
@@ -95,18 +104,22 @@ function readScenario(catalog: ChaosCatalog, file: string): ScenarioSource {
   } catch (cause) {
     throw new UsageError(`cannot read the scenario "${file}": ${systemReason(cause)}`, {
       code: 'no-scenario',
-      hint: `${nearShipped(file)}give the path of a YAML file, or the name of a scenario that \`fencepost run --list\` lists`,
+      hint: `${shadowedCore(file) || nearShipped(file)}give the path of a YAML file, or the name of a scenario that \`fencepost run --list\` lists`,
       cause,
     });
   }
   return { text, scenario: toScenario(catalog, text, file) };
 }
 
+function shadowedCore(path: string): string {
+  return path === coreName ? `for the built-in list, use scenarios/${coreName}\n` : '';
+}
+
 function nearShipped(file: string): string {
   const names = readdirSync(shippedScenarios)
     .filter((name) => name.endsWith('.yaml'))
     .map((name) => basename(name, '.yaml'));
-  const near = nearestName(basename(file, '.yaml'), names);
+  const near = nearestName(basename(file, '.yaml'), [coreName, ...names]);
   return near === undefined ? '' : `did you mean "${near}"?\n`;
 }
 

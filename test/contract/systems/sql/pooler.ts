@@ -14,7 +14,7 @@ export async function startPooler(url: string, settings = '') {
   const { port, password } = new URL(url);
   writeFileSync(
     file,
-    `[databases]\npostgres = host=127.0.0.1 port=${port} user=postgres${password && ` password=${password}`}\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = ${placeholder.port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\ndefault_pool_size = 1\n${settings}\n`,
+    `[databases]\npostgres = host=127.0.0.1 port=${port} user=postgres${password && ` password='${decodeURIComponent(password)}'`}\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = ${placeholder.port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\ndefault_pool_size = 1\n${settings}\n`,
   );
   for (const path of [folder, file]) chmodSync(path, 0o755);
   const account = await unprivilegedAccount();

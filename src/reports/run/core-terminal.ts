@@ -1,0 +1,87 @@
+/** Lays out the result of `run core` so that each system fits on one screen. */
+import type { RunReport } from '../../domain/run/run-report.ts';
+import type { Paint } from '../../platform/terminal/paint.ts';
+import { fitCells, fitMiddle, hang } from '../../platform/terminal/width.ts';
+import type { Table, TextSpan, TonedText } from '../model.ts';
+import { rowsOf, screen } from '../recap.ts';
+import { oneLine, tableLines } from '../writers/terminal.ts';
+import { coreLegend, coreResults, type CoreResult } from './core.ts';
+import { deploymentLines, summarySpan, warningLines } from './words.ts';
+
+/** The path of the page and the shell's prompt follow the report. */
+const maxRows = screen.rows - 2;
+const maxHeadCells = 20;
+const detailsHint = 'For every step and its evidence: fencepost report --verbose';
+
+/** Returns the report, one string per line. */
+export function renderCore(
+  report: RunReport,
+  paint: Paint,
+  columns: number = screen.columns,
+): readonly string[] {
+  const wrap = ({ text, tone }: TonedText): readonly string[] =>
+    hang(oneLine(text), 2, columns).map((line) => paint[tone](line));
+  const needsDetails = report.cells.some(({ outcome }) => outcome !== 'passed');
+  const ending = [
+    ...[...warningLines(report), ...deploymentLines(report)].flatMap((line) =>
+      hang(oneLine(line), 2, columns),
+    ),
+    ...(needsDetails ? wrap({ text: detailsHint, tone: 'faint' }) : []),
+    ...wrap(summarySpan(report)),
+  ];
+  const results = coreResults(report);
+  // With one system, the ending shares its screen.
+  const rows = results.length === 1 ? maxRows - rowsOf(ending, columns) : maxRows;
+  return [
+    ...results.flatMap((result) => [
+      ...systemLines(result, paint, { rows, columns }),
+      ...(results.length === 1 ? [] : ['']),
+    ]),
+    ...ending,
+  ];
+}
+
+interface Room {
+  readonly rows: number;
+  readonly columns: number;
+}
+
+function systemLines(
+  { title, table, notes }: CoreResult,
+  paint: Paint,
+  { rows, columns }: Room,
+): readonly string[] {
+  const hasDash = table?.rows.flat().some(({ text }) => text === '-') === true;
+  const top = [
+    paint.heading(fitMiddle(oneLine(title), columns)),
+    ...tableLines(table && withTwoHeadRows(table), paint),
+    hasDash ? paint.faint(`  ${coreLegend}`) : '',
+  ];
+  return [...top, ...noteLines(notes, paint, { rows: rows - rowsOf(top, columns), columns })];
+}
+
+/** A long head continues in the first row. */
+function withTwoHeadRows(table: Table<TextSpan>): Table<TextSpan> {
+  const parts = table.heads.map((head) => hang(head, 0, maxHeadCells));
+  const second = parts.map(([, ...rest]) => ({ text: rest.join(' ') }));
+  return { ...table, heads: parts.map(([first = '']) => first), rows: [second, ...table.rows] };
+}
+
+/** Shortens the longest note until all fit. Each situation keeps at least one line. */
+function noteLines(
+  notes: CoreResult['notes'],
+  paint: Paint,
+  { rows, columns }: Room,
+): readonly string[] {
+  const blocks = notes.map((sentences) =>
+    sentences.flatMap(({ text, tone }) =>
+      hang(oneLine(text), 2, columns).map((line, at) => ({ line, tone, continues: at > 0 })),
+    ),
+  );
+  while (blocks.flat().length > Math.max(rows, blocks.length)) {
+    const longest = blocks.reduce((most, one) => (one.length > most.length ? one : most));
+    const [dropped, last] = [longest.pop(), longest.at(-1)];
+    if (dropped?.continues === true && last !== undefined) last.line += ' …';
+  }
+  return blocks.flat().map(({ line, tone }) => paint[tone](fitCells(line, columns)));
+}
