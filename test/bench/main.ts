@@ -30,6 +30,7 @@ import { startUp } from './start-up.ts';
 import { zooKeeperListing, zooKeeperQueue } from './zookeeper-listing.ts';
 import { liveFailover } from './live-failover.ts';
 import { silentMember } from './silent-member.ts';
+import { core } from './core.ts';
 import { partition } from './partition.ts';
 import { leasedQueue, longStatements, ownStatements } from './own-statements.ts';
 import { composeStart } from './compose-start.ts';
@@ -57,6 +58,7 @@ const benches: readonly Bench[] = [
   liveFailover,
   silentMember,
   partition,
+  core,
   gate,
   orderJobFaulty,
   orderJobFixed,

@@ -155,7 +155,9 @@ function orderNote({ main }: CellReport): TonedText {
     const fault = main?.faults.find((one) => one.id === id);
     if (status === 'not-reached') return [];
     if (fault !== undefined) return describeFault(fault.fault) || [];
-    const isRefused = main?.timeline.some((one) => one.atMs === atMs && one.tone === 'refused');
+    const isRefused = main?.timeline.some(
+      (one) => one.text === text && one.atMs === atMs && one.tone === 'refused',
+    );
     return isRefused === true ? `${text} (refused)` : text;
   });
   return { text: `Order: ${events.join(', ')}.`, tone: 'faint' };
