@@ -213,7 +213,7 @@ const baseShape = z.strictObject({
     reuse: z
       .boolean()
       .default(true)
-      .describe('Keep the processes of a service with a trigger running between trials.'),
+      .describe('Keep the processes of a service running between trials.'),
     tuneJvm: z
       .boolean()
       .optional()
