@@ -9,18 +9,21 @@ import { commandArgument } from './output-redactor.ts';
 
 type Options = TargetOptions & LockRefOptions;
 
-/** Returns the command that plans a suggested release. */
+/**
+ * Returns the command that plans a suggested release.
+ * @param isHolderKnown evidence shows whether the holder runs, so the operator need not say so
+ */
 export function planReleaseCommand(
   { ref, expect, isBlocker, endSession, edit }: SuggestedRelease,
   options: Options,
-  isAlive: boolean,
+  isHolderKnown: boolean,
 ): string {
   const flags = [...(endSession ? ['--end-session'] : []), ...expectFlag(expect)];
   if (isBlocker) return aboutLock('release', ref.name, [...targetFlag(options), ...flags]);
   return releaseCommand({ ref }, withConvention(options, ref), [
     ...flags,
     ...editFlags(edit),
-    isAlive ? '--reason "…"' : '--holder-stopped "…"',
+    isHolderKnown ? '--reason "…"' : '--holder-stopped "…"',
   ]);
 }
 

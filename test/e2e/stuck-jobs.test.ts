@@ -52,3 +52,7 @@ test('show begins with the job, which decides the liveness', async () => {
     liveness: { verdict: 'likely-alive' },
   });
 });
+
+test('show does not ask the operator whether the holder of a finished job has stopped', async () => {
+  expect((await run('show', ended.name)).stdout).toMatch(/fencepost release .* --reason "…"/);
+});

@@ -36,6 +36,7 @@ import { diagnosisOf, verdictOf } from '../../../inspect/triage/verdict.ts';
 import { hasHoldLimit, isTimed } from '../../../inspect/triage/max-hold.ts';
 import { summaryLines, type ListedLock, type ListSummary } from '../../../reports/locks/list.ts';
 import { linesBelowTable, type RankedTable } from '../../../reports/locks/ranked-table.ts';
+import { hasJobEnded } from '../../../domain/lock/job.ts';
 import { lockNow } from '../../../domain/lock/lock-now.ts';
 import { deservesRow, markerSubject, ranked } from '../../../inspect/triage/ranking.ts';
 import { unknown } from '../../../domain/known.ts';
@@ -277,7 +278,8 @@ export class StuckListing {
     const { pattern = [] } = this.#options;
     const selection = this.#selection(subject, ref);
     // Production requires a reason on the command line, so the plan comes first.
-    const reason = action === 'release' ? '--holder-stopped "…"' : '--reason "…"';
+    const needsStatement = action === 'release' && !hasJobEnded(subject.job);
+    const reason = needsStatement ? '--holder-stopped "…"' : '--reason "…"';
     const execution = context?.production === true ? reason : '--execute';
     return aboutLock(action, ref.name, [
       ...this.#targetFlags(target, action),

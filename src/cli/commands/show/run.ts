@@ -46,6 +46,7 @@ import { rowLines } from '../../../reports/locks/show-record.ts';
 import { maskOf } from '../../../domain/secret-values.ts';
 import { findRenewer } from './renewer.ts';
 import { watchLock } from './watch-lock.ts';
+import { hasJobEnded } from '../../../domain/lock/job.ts';
 import { withJobEvidence } from '../../../inspect/jobs/job-evidence.ts';
 import { longerWatchMs } from '../../../inspect/release/observation.ts';
 import { Sightings } from '../../../inspect/sightings/sightings.ts';
@@ -204,7 +205,7 @@ async function latestFences(
 /** Suggests waiting if a release would be refused because the lease expires soon. */
 async function nextCommands(
   backend: Backend,
-  { lock, sample }: Pick<ShownLock, 'lock' | 'sample'>,
+  { lock, sample, job }: Pick<ShownLock, 'lock' | 'sample' | 'job'>,
   options: ShowOptions,
   signal: AbortSignal,
 ): Promise<
@@ -222,13 +223,13 @@ async function nextCommands(
   const isRenewing = sample?.outcome === 'renewed';
   const { release, clean, refusal, dataLoss } = await suggest(backend, lock, signal, isRenewing);
   const leftMs = freesItselfIn({ detail: lock, sample, soonMs });
-  const isAlive = seemsAlive(lock, sample);
+  const isHolderKnown = seemsAlive(lock, sample) || hasJobEnded(job);
   const command = waitCommand(lock, options);
   return {
-    releaseCommand: release && planReleaseCommand(release, options, isAlive),
+    releaseCommand: release && planReleaseCommand(release, options, isHolderKnown),
     alternatives: release?.alternatives?.map((edit) => ({
       purpose: edit.purpose,
-      command: planReleaseCommand({ ...release, edit }, options, isAlive),
+      command: planReleaseCommand({ ...release, edit }, options, isHolderKnown),
     })),
     candidates: release?.candidates,
     cleanCommand: clean && cleanCommand(lock, withConvention(options, clean)),
