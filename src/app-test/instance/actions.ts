@@ -42,8 +42,8 @@ export async function runCommand(
 ): Promise<CommandResult> {
   const workspace = await openStepWorkspace(testbed, command, variables);
   try {
-    // The command is not an instance, so `app.env` gives it neither a name nor the main port.
-    const own = { ...workspace.variables, instance: undefined, port: undefined };
+    // The command is not an instance, so `app.env` gives it no name.
+    const own = { ...workspace.variables, instance: undefined };
     return await runToEnd(workspace.testbed, command, own, timeoutMs, workspace.container);
   } finally {
     await workspace.remove();

@@ -83,16 +83,20 @@ export class Program {
   #spawn(command: CommandLine, onEnd: (ended: string, exitCode?: number) => void): ChildProcess {
     const [{ file, env }, variables] = [this.#testbed, this.#variables];
     const [executable, ...args] = expandCommand(command, variables);
-    // A setup step has no port, and an empty one would fail where a program parses its settings.
+    const inherited = inheritedEnv(file, env);
+    // A migration often validates the service's settings, so it gets a port unless it inherits one.
+    const getsPort = (name: string): boolean =>
+      variables['port'] !== undefined &&
+      (variables['instance'] !== undefined || inherited[name] === undefined);
     const settings = Object.entries(file.app.env).filter(
-      ([, value]) => value !== '${port}' || variables['port'] !== undefined,
+      ([name, value]) => value !== '${port}' || getsPort(name),
     );
     const child: ChildProcess = spawn(executable, args, {
       cwd: file.folder,
       // Python would lose buffered output when a service is killed.
       env: {
         PYTHONUNBUFFERED: '1',
-        ...inheritedEnv(file, env),
+        ...inherited,
         ...expandValues(Object.fromEntries(settings), variables),
         [tagVariable]: this.#tag,
       },

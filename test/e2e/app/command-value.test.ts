@@ -32,3 +32,10 @@ it.for([
     },
   ]);
 });
+
+it('gives a command a free port, unless it inherits the variable', async () => {
+  const env = { LISTEN_PORT: '${port}', HOME: '${port}' };
+  const invariants = [check('ports', 'echo "$LISTEN_PORT $HOME"', 'nothing')];
+  const { problems } = await expectExit(3, mailer('', { env, invariants }));
+  expect(problems[0]?.message).toMatch(/the command printed "\d{5} \//);
+});
