@@ -21,13 +21,16 @@ const typicalRuns = 100;
 const scheduler =
   /@(?:Cron|Interval|Scheduled)\b|\bCronJob\(|node-cron|node-schedule|\bcroner\b|robfig\/cron|gocron|apscheduler|\bschedule\.every\b|rufus.scheduler|org\.quartz/i;
 
+/** A line of go.mod for a module that only a library imports. */
+const indirect = /^.*\/\/ indirect$/gm;
+
 export function scheduleHints({ texts, settings }: Project): ScheduleHints {
   const names = settings
     .map(({ name }) => name)
     .filter((name) => /(?:^|_)(?:CRON(?:TAB)?|SCHEDULE|INTERVAL|PERIOD)(?:_|$)/.test(name));
   const ofCron = names.filter((name) => /CRON|SCHEDULE/.test(name));
   return {
-    usesScheduler: [...texts.values()].some((text) => scheduler.test(text)),
+    usesScheduler: [...texts.values()].some((text) => scheduler.test(text.replace(indirect, ''))),
     variables: [...new Set(ofCron.length > 0 ? ofCron : names)].slice(0, 3),
   };
 }

@@ -52,7 +52,7 @@ class Task implements UnitOfWork {
     if (cycle?.kind !== 'task' || supply === undefined) return;
     this.#instances.push(instance);
     instance.isReady = isReused;
-    gate.trace.bound(boundsOf(instance, cycle));
+    gate.trace.bound(this.#boundsOf(instance, cycle, supply));
     gate.deferrals.rule = (channel, request) =>
       asksForTask(cycle, { channel, request, signature: signatureFor(channel, request) }) &&
       this.#mustWait(instance, request, supply);
@@ -101,23 +101,27 @@ class Task implements UnitOfWork {
   #orAbort({ gate }: Instance, work: Promise<void>): Promise<unknown> {
     return work.catch((error: unknown) => gate.emit('failed', error));
   }
-}
 
-/** Whatever a worker sends before it has asked for a task is its own, also if no earlier run has shown it. */
-function boundsOf({ gate }: Instance, cycle: TaskCycle): UnitBounds {
-  const { work, background, keys, startupCounts } = cycle;
-  gate.on('arrived', ({ signature }) => {
-    if (gate.trace.startingUp && !work.has(signature)) background.add(signature);
-  });
-  return {
-    startupCounts,
-    opens: (sent) => asksForTask(cycle, sent),
-    roleOf(sent) {
-      if (work.has(sent.signature)) return 'work';
-      if (background.has(sent.signature)) return 'background';
-      const names = namesOf(sent.request);
-      const isOfQueue = names.length > 0 && names.every((name) => keys.has(name));
-      return isOfQueue || asksForTask(cycle, sent) ? 'bookkeeping' : 'work';
-    },
-  };
+  /** Whatever a worker sends before it has asked for a task is its own, also if no earlier run has shown it. */
+  #boundsOf(instance: Instance, cycle: TaskCycle, supply: TaskSupply): UnitBounds {
+    const { gate } = instance;
+    const { work, background, keys, startupCounts } = cycle;
+    gate.on('arrived', ({ signature }) => {
+      if (gate.trace.startingUp && !work.has(signature)) background.add(signature);
+    });
+    return {
+      startupCounts,
+      opens: (sent) => asksForTask(cycle, sent),
+      // The polls and timers of a queue never end, so they must not prolong a task.
+      roleOf: (sent) => {
+        if (asksForTask(cycle, sent))
+          return supply.hasServed(instance) ? 'background' : 'bookkeeping';
+        if (work.has(sent.signature)) return 'work';
+        if (background.has(sent.signature)) return 'background';
+        const names = namesOf(sent.request);
+        if (names.length === 0 || !names.every((name) => keys.has(name))) return 'work';
+        return this.#watch.hasLeftSection(instance) ? 'background' : 'bookkeeping';
+      },
+    };
+  }
 }
