@@ -8,6 +8,7 @@ import { formatDuration } from '../../domain/duration.ts';
 import type { LockModel } from '../engine/lock-model.ts';
 import { defaultTakeoverMs } from '../testbed/timing.ts';
 import { unitTraitsOf } from '../unit/kinds.ts';
+import { ignoreMatcher } from '../verdict/tables.ts';
 import type { Sequence } from './plain-runs.ts';
 import type { WarmUp } from './warm-up.ts';
 import type { Testbed } from '../testbed/testbed.ts';
@@ -75,7 +76,8 @@ function* jobLimits({
 
 function* lockLimits(a: WarmUp, both: readonly WarmUp[]): Iterable<string> {
   const tested = both.flatMap(({ lockNames }) => lockNames);
-  const others = a.otherLockNames.filter((name) => !tested.includes(name));
+  const isLeftOut = ignoreMatcher(a.profile.leftOut ?? []);
+  const others = a.otherLockNames.filter((name) => !tested.includes(name) && !isLeftOut('', name));
   if (tested.length === 0)
     yield 'No lock was recognized, so leases and the ownership of locks were not checked.';
   else if (both.some(({ scope }) => scope.guessed))

@@ -104,7 +104,9 @@ export class TrialProgress {
         ? amount(done, 'trial')
         : `${done}/${isExact ? '' : '~'}${total} trials`,
       amount(this.#violated.size, 'violation'),
-      ...(timed < minTrialsForEstimate ? [] : [`about ${roughDuration(leftMs)} left`]),
+      ...(timed < minTrialsForEstimate || leftMs === 0
+        ? []
+        : [`about ${roughDuration(leftMs)} left`]),
     ];
     return [parts.join(', '), this.activity].filter(Boolean).join(' · ');
   }

@@ -2,6 +2,7 @@
 // The first argument is tick, task or add (enqueues a task). Variants:
 //   fixed     the grant is a conditional write
 //   poll      the worker polls with a script, and does not block
+//   janitor   a timer of the queue cleans up, seconds after a task
 //   threads   three consumers wait for tasks side by side
 //   cache     it remembers the grant in memory, and then skips it
 //   late      it counts the grant after the release, with a read and a write
@@ -56,6 +57,7 @@ async function consume(connection) {
     // The queue's own records differ in every run, and with the order of the workers.
     await queue('SET', `mq:result:${id}`, `${process.pid} ${hasGranted}`);
     await queue('LREM', 'mq:taken', 1, id);
+    if (has('janitor')) void sleep(3500).then(() => queue('ZREMRANGEBYSCORE', 'mq:done', 0, 1));
   }
 }
 

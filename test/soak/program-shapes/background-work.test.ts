@@ -7,7 +7,7 @@ const singles = ['--max-pairs', '0', '--jobs', '1'];
 const findsFirst = ['--fault', 'pause', '--fail-fast'];
 
 describe.each([
-  ['task poll', 1, undefined],
+  ['task poll janitor', 1, undefined],
   ['task threads', 2, undefined],
   ['', 1, 'bullmq-own-lock.js'],
   ['concurrent', 2, 'bullmq-own-lock.js'],

@@ -17,13 +17,13 @@ function run(...requests: readonly Request[]) {
 }
 
 function select(...runs: (readonly Exchange[])[]) {
-  const { points, stable, background } = selectPoints(runs.map((one) => one.map(pointOf)));
+  const { points, stable, backgroundReads } = selectPoints(runs.map((one) => one.map(pointOf)));
   const requests = (isStable: boolean) =>
     points.filter((one) => stable.includes(one) === isStable).map(({ request }) => request);
   return {
     stable: requests(true),
     optional: requests(false),
-    background: [...background.values()],
+    background: [...backgroundReads.values()],
   };
 }
 

@@ -23,3 +23,11 @@ it('names the period, its cost, and the variable that may shorten it', () => {
   expect(timerText(60_000, hints)).toMatch(/every (?:1m|60s).*1h40m.*INVOICE_CRON/);
   expect(timerText(1000, hints)).not.toContain('INVOICE_CRON');
 });
+
+it.each([
+  ['\tgithub.com/robfig/cron/v3 v3.0.1', true],
+  ['\tgithub.com/robfig/cron/v3 v3.0.1 // indirect', false],
+])('expects a schedule for the module "%s": %s', (line, usesScheduler) => {
+  const project = { texts: new Map([['go.mod', `require (\n${line}\n)`]]), settings: [] };
+  expect(scheduleHints(project as unknown as Project)).toMatchObject({ usesScheduler });
+});

@@ -5,6 +5,7 @@ import { channelsOf, redirected } from '../../../app-test/detect/draft.ts';
 import { envFileText } from '../../../app-test/detect/env-file.ts';
 import type { ProbeResult } from '../../../app-test/detect/probe.ts';
 import { timerText } from '../../../app-test/detect/timer.ts';
+import type { TimingProfile } from '../../../app-test/instance/profile.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 
 export function summaryLines(
@@ -19,7 +20,7 @@ export function summaryLines(
       .flatMap(({ server, variable }) => (isWanted(server) ? variable : []))
       .join(', ');
   const rows: readonly (readonly [string, string])[] = [
-    ['Program', kindOf(seen)],
+    ['Program', kindOf(seen, baseline?.profile.cycle)],
     ['Timer', seen.periodMs === undefined ? '' : timerText(seen.periodMs, draft.schedule)],
     ...[...(seen.operations ?? [])].map(([name, { failure, answer = '', fullAnswer = '' }]) =>
       failure === undefined
@@ -52,8 +53,9 @@ export function summaryLines(
     .map(([label, text]) => `${`${label}:`.padEnd(12)}${text}`);
 }
 
-function kindOf({ isJob, answer, operations }: ProbeResult): string {
+function kindOf({ isJob, answer, operations }: ProbeResult, cycle: TimingProfile['cycle']): string {
   if (isJob) return 'a job';
+  if (cycle?.kind === 'task') return `a worker that takes its tasks from ${cycle.source.name}`;
   if (answer === undefined) return 'a service that works on its own';
   return operations === undefined ? `a service; the request got ${answer}` : 'a service';
 }

@@ -94,8 +94,8 @@ it.each([
   const B: ProgramScript = async (program) => {
     for (;;) await program.send('SELECT state').then(() => sleep(50));
   };
-  const background = new Map(role === 'work' ? [] : [[signature('SELECT state'), 'a timer']]);
-  await expectObstacle('turn', { B, baseline: { background } }, end);
+  const backgroundReads = new Map(role === 'work' ? [] : [[signature('SELECT state'), 'a timer']]);
+  await expectObstacle('turn', { B, baseline: { backgroundReads } }, end);
 });
 
 it.each([
