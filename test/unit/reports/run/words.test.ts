@@ -5,11 +5,7 @@ import type {
   RunReport,
 } from '../../../../src/domain/run/run-report.ts';
 import { survivalTable } from '../../../../src/reports/run/tables.ts';
-import {
-  notApplicableLines,
-  shortfallText,
-  summarySpan,
-} from '../../../../src/reports/run/words.ts';
+import { omissionLines, shortfallText, summarySpan } from '../../../../src/reports/run/words.ts';
 
 const execution = (shortfalls: number | undefined): ExecutionReport => ({
   arm: 'main',
@@ -90,11 +86,21 @@ describe('survivalTable', () => {
     const rows = survivalTable(report)?.rows.map((cells) => cells.map(({ text }) => text));
     expect(rows).toEqual([
       ['a', 'survives', 'inconclusive'],
-      ['b', 'violated, as expected', 'n/a'],
+      ['b', 'violated, as expected', 'not applicable'],
     ]);
     expect(survivalTable(report)?.rows[1]?.[2]?.tone).toBe('warn');
-    expect(notApplicableLines(report)).toEqual(['b on etcd: no replicas']);
-    expect(summarySpan(report).text).toContain(' · left out: b');
+    expect([...omissionLines(report)]).toEqual([['Not applicable', ['b on etcd: no replicas']]]);
+  });
+
+  test('the last line omits a scenario that ran elsewhere, unless it lacked a permission', () => {
+    const omitted = (scenario: string, lacksPermission: boolean): string =>
+      summarySpan({
+        ...report,
+        notApplicable: [{ scenario, title: 't', column: 'etcd', reason: 'r', lacksPermission }],
+      }).text;
+    expect(omitted('b', false)).not.toContain('left out');
+    expect(omitted('b', true)).toContain(' · left out: b on etcd · ');
+    expect(omitted('c', false)).toContain(' · left out: c · ');
   });
 
   test('a pass says that faults took effect only if workers ran', () => {

@@ -1,0 +1,63 @@
+/** Which scenarios `run core` selects. Only plans are made. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import type { RunPlan } from '../../src/scenario-run/plan/plan.ts';
+import { program, start, type Ran } from '../helpers/fencepost.ts';
+import { useLab } from '../helpers/servers.ts';
+import { scenarioFile } from '../helpers/shipped-scenarios.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'fencepost-core-'));
+afterAll(() => {
+  rmSync(root, { recursive: true });
+});
+const redis = useLab({ system: 'redis' });
+
+function runIn(folder: string, ...args: readonly string[]): Promise<Ran> {
+  return start('env', ['-C', folder, process.execPath, program, 'run', ...args], {}).ended;
+}
+
+async function planIn(folder: string, ...args: readonly string[]): Promise<RunPlan> {
+  const { stdout, stderr, code } = await runIn(folder, ...args, '--dry-run', '-o', 'json');
+  expect(code, stderr).toBe(0);
+  return JSON.parse(stdout) as RunPlan;
+}
+
+test('each system gets the scenarios that fit it, once each', async () => {
+  const { cells } = await planIn(root, 'core', 'replica-lost', '--lab', '--matrix', 'redis,etcd');
+  expect(cells.map(({ scenario, column }) => `${column} ${scenario}`).sort()).toEqual([
+    'etcd leader-changed',
+    'etcd paused-holder-resumes',
+    'etcd replica-lost',
+    'redis paused-holder-resumes',
+    'redis primary-lost-unreplicated',
+    'redis replica-lost',
+  ]);
+});
+
+test('without permission, only the paused holder is planned', async () => {
+  const { cells, notApplicable } = await planIn(root, 'core', '--target', redis.target);
+  expect(cells.map(({ scenario }) => scenario)).toEqual(['paused-holder-resumes']);
+  expect(notApplicable.map(({ requested }) => requested)).toEqual([true, true, undefined]);
+  expect(notApplicable.slice(0, 2).map(({ reason }) => reason.match(/--allow \S+/g))).toEqual([
+    ['--allow lose-replica'],
+    ['--allow lose-primary'],
+  ]);
+});
+
+test("the user's folder named core comes first", async () => {
+  const project = join(root, 'project');
+  mkdirSync(join(project, 'core'), { recursive: true });
+  writeFileSync(join(project, 'core/own.yaml'), readFileSync(scenarioFile('written-twice')));
+  expect((await planIn(project, 'core', '--lab')).cells).toMatchObject([
+    { scenario: 'written-twice' },
+  ]);
+  expect((await planIn(project, 'scenarios/core', '--lab')).cells).toHaveLength(3);
+});
+
+test('without a scenario, nothing runs and core is suggested', async () => {
+  const { code, stdout, stderr } = await runIn(root, '--lab');
+  expect([code, stdout]).toEqual([2, '']);
+  expect(stderr).toContain('fencepost run core --lab');
+});

@@ -1,0 +1,104 @@
+import { expect, test } from 'vitest';
+import { withRunOutcome } from '../../../../src/domain/result/of-run.ts';
+import { coreScenarios, isCoreRun } from '../../../../src/domain/run/core.ts';
+import type {
+  CellReport,
+  InvariantReport,
+  NotApplicable,
+  RunReport,
+} from '../../../../src/domain/run/run-report.ts';
+import { plainPaint } from '../../../../src/platform/terminal/paint.ts';
+import { rowsOf } from '../../../../src/reports/recap.ts';
+import { renderCore } from '../../../../src/reports/run/core-terminal.ts';
+import { coreResults } from '../../../../src/reports/run/core.ts';
+
+const [pause = '', replica = '', primary = ''] = coreScenarios;
+const long = 'a long explanation '.repeat(40);
+
+function cell(
+  scenario: string,
+  outcome: CellReport['outcome'],
+  first: Partial<InvariantReport> = {},
+): CellReport {
+  const problems = outcome === 'inconclusive' ? [long] : [];
+  const invariants = Array.from({ length: 9 }, (_, at): InvariantReport => ({
+    invariant: `mutual-exclusion:level-${at}`,
+    verdict: 'held',
+    expected: 'held',
+    reportOnly: false,
+    exercised: 1,
+    note: long,
+    witness: [],
+    witnessLines: [],
+    ...(at === 0 && first),
+  }));
+  const main = { arm: 'main', folder: '.', tookMs: 0, schedulerLagMs: 0, invariants, problems };
+  return {
+    scenario,
+    title: 't',
+    column: 'redis',
+    kind: 'redis',
+    protocol: 'redis-fenced',
+    target: 'redis://h:1',
+    round: 1,
+    outcome,
+    problems,
+    main: { ...main, steps: [], faults: [], timeline: [] },
+    controls: [{ mutate: 'm', result: 'went-red', note: '' }],
+  };
+}
+
+function reportOf(cells: readonly CellReport[], rest: Partial<NotApplicable> = {}): RunReport {
+  const notApplicable = coreScenarios
+    .filter((name) => cells.every(({ scenario }) => scenario !== name))
+    .map((scenario) => ({ scenario, title: 't', column: 'redis', reason: 'the reason', ...rest }));
+  const header = { runId: 'r', tool: '0', startedAt: '', tookMs: 1, seed: '1', planHash: '' };
+  return withRunOutcome({ schemaVersion: 1, ...header, undoFailed: false, cells, notApplicable });
+}
+
+function firstRow(report: RunReport): readonly string[] | undefined {
+  return coreResults(report)[0]
+    ?.table?.rows[0]?.slice(1)
+    .map(({ text }) => text);
+}
+
+test('an invariant is held only with complete evidence, in every round', () => {
+  const cells = [
+    cell(pause, 'inconclusive'),
+    cell(replica, 'passed'),
+    { ...cell(replica, 'unreachable'), round: 2, main: undefined },
+    cell(primary, 'passed', { verdict: 'violated', expected: 'violated' }),
+  ];
+  expect(firstRow(reportOf(cells))).toEqual(['inconclusive', 'unreachable', 'violated *']);
+});
+
+test('a missing permission differs from a fault that the system cannot have', () => {
+  const cells = [cell(pause, 'passed')];
+  expect(firstRow(reportOf(cells))).toEqual(['held', 'not applicable', 'not applicable']);
+  const denied = reportOf(cells, { lacksPermission: true, requested: true });
+  expect(firstRow(denied)).toEqual(['held', 'not permitted', 'not permitted']);
+  expect(renderCore(denied, plainPaint, 200).at(-1)).toContain(
+    `left out: ${replica}, ${primary} ·`,
+  );
+});
+
+test('long explanations are shortened to one screen, and each situation keeps its own', () => {
+  const report = reportOf([
+    cell(pause, 'failed', { verdict: 'violated' }),
+    cell(replica, 'inconclusive'),
+    cell(primary, 'failed', { expected: 'violated' }),
+  ]);
+  expect(firstRow(report)).toEqual(['VIOLATED', 'inconclusive', 'held']);
+  const lines = renderCore(report, plainPaint, 80);
+  expect(rowsOf(lines)).toBe(lines.length);
+  expect(lines.length).toBeLessThanOrEqual(22);
+  const notes = lines.flatMap((line) => /^(?:Pause|Replica|Primary)/.exec(line) ?? []);
+  expect(notes).toEqual(['Pause', 'Replica', 'Primary']);
+});
+
+test('a run with another scenario, or one shard of a run, has the ordinary report', () => {
+  const report = reportOf([cell(pause, 'passed')]);
+  expect(isCoreRun(report)).toBe(true);
+  expect(isCoreRun({ ...report, shard: {} })).toBe(false);
+  expect(isCoreRun(reportOf([cell(pause, 'passed'), cell('other', 'passed')]))).toBe(false);
+});
