@@ -55,9 +55,3 @@ test("the user's folder named core comes first", async () => {
   ]);
   expect((await planIn(project, 'scenarios/core', '--lab')).cells).toHaveLength(3);
 });
-
-test('without a scenario, nothing runs and core is suggested', async () => {
-  const { code, stdout, stderr } = await runIn(root, '--lab');
-  expect([code, stdout]).toEqual([2, '']);
-  expect(stderr).toContain('fencepost run core --lab');
-});

@@ -22,8 +22,10 @@ export function renderCore(
   const wrap = ({ text, tone }: TonedText): readonly string[] =>
     hang(oneLine(text), 2, columns).map((line) => paint[tone](line));
   const needsDetails = report.cells.some(({ outcome }) => outcome !== 'passed');
+  // The title already names the copy of a Compose file.
+  const compose = report.compose && { ...report.compose, deployments: [] };
   const ending = [
-    ...[...warningLines(report), ...deploymentLines(report)].flatMap((line) =>
+    ...[...warningLines(report), ...deploymentLines({ ...report, compose })].flatMap((line) =>
       hang(oneLine(line), 2, columns),
     ),
     ...(needsDetails ? wrap({ text: detailsHint, tone: 'faint' }) : []),

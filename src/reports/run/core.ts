@@ -118,7 +118,7 @@ function notesOf({ title, cells, cases, omission }: Situation): readonly TonedTe
   const open = cells.find(({ outcome }) => outcome !== 'passed');
   if (open !== undefined) {
     const [problem = 'evidence is missing'] = open.problems;
-    return [{ text: `${name} is ${open.outcome}: ${problem}`, tone: 'warn' }];
+    return [{ text: `${name} (${open.outcome}): ${problem}`, tone: 'warn' }];
   }
   return cells.flatMap((cell) => riskNotes(title, cell)).slice(0, 3);
 }

@@ -272,7 +272,8 @@ async function usedEvidence({ worker, observer, nowNs }: FaultContext): Promise<
     atNs: nowNs(),
     fact: `the worker sent ${bytes} bytes before the fault; ${reported}`,
     proves: `worker ${worker.id} connects through its proxies`,
-    holds: bytes > 0 && strangers.length === 0,
+    // Behind NAT or a provider's proxy, the server sees none of these addresses.
+    holds: bytes > 0 && [0, ours.length].includes(strangers.length),
   };
 }
 

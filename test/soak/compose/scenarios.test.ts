@@ -121,3 +121,12 @@ it('uses the MySQL that accepts writes', async () => {
     { name: 'db' },
   ]);
 });
+
+it.each([
+  ['sentinel', 3],
+  ['single', 1],
+])('core on %s runs %i scenarios, and fits on a screen', async (file, count) => {
+  const { cells, stdout } = await expectExit(0, 'run', 'core', ...compose(file));
+  expect(cells).toMatchObject(Array(count).fill({ outcome: 'passed' }));
+  expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(22);
+});

@@ -15,6 +15,7 @@ import { redisServers, sentinelConnection } from '../client/routing.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';
 import { sentinelParams } from '../target.ts';
 import { replacesPrimary } from '../../../domain/faults/table.ts';
+import { requireClientCommands } from './client-commands.ts';
 import { missingPromotionGrants } from './sentinel-account.ts';
 import { addressIn, sentinelFields } from './sentinels.ts';
 import { connectionTo, faultClient } from './redis-servers.ts';
@@ -80,6 +81,7 @@ export async function missingGrants(
     (await dataServers(target, use)).map((one) => [displayEndpoint(one), one]),
   );
   for (const sentinel of sentinels) servers.delete(displayEndpoint(sentinel));
+  for (const server of servers.values()) await requireClientCommands(target, server, use.faults);
   const onServers = [...servers.values()].map((one) => connectionTo(target, one));
   const onSentinels = sentinels.map((one) => sentinelConnection(faultClient(target), one));
   const [serverRules, sentinelRules] = await Promise.all([

@@ -21,12 +21,8 @@ import type { ServerConnection } from '../client/outcomes.ts';
 type ConnectionKiller = (connection: ServerConnection, address: string) => Promise<void>;
 
 const byCommand: ConnectionKiller = async (connection, address) => {
-  // With a filter, a connection that is already closed is not an error.
-  const reply = await connection.send('CLIENT', 'KILL', 'ADDR', address);
-  if (reply.outcome !== 'fail') return;
-  throw notApplied(
-    `${connection.name} refused CLIENT KILL (${reply.code}); use the fault cut or half-open, which needs no server command`,
-  );
+  // The connection may already be closed. The caller verifies the result.
+  await connection.send('CLIENT', 'KILL', 'ADDR', address);
 };
 
 const reportedWithinMs = 2000;
