@@ -30,7 +30,9 @@ import {
   checksUserState,
   hasUnexpectedViolation,
   retryReasons,
+  runsInBatch,
   sharesUserState,
+  takesTurns,
 } from './scheduling.ts';
 import { SetUpGate } from './set-up-gate.ts';
 import type { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
@@ -69,6 +71,7 @@ export class CellRunner {
   /** Faults affect shared live servers, so executions run one at a time, `restMs` apart. */
   readonly #shared: boolean;
   readonly #executions: LimitFunction;
+  readonly #batchExecutions = pLimit(executionsAtOnce);
   readonly #userState = pLimit(1);
   #restUntilMs = 0;
   readonly #gate = new SetUpGate();
@@ -81,13 +84,8 @@ export class CellRunner {
     this.#request = request;
     this.#context = context;
     this.#journal = journal;
-    const actsOnServers = request.scenarios.some(
-      (one) => serverFaultsOf(one, request.catalog).length > 0,
-    );
-    this.#shared = request.live !== undefined && actsOnServers;
-    this.#executions = pLimit(
-      (request.live ?? request.copy) && actsOnServers ? 1 : executionsAtOnce,
-    );
+    this.#shared = request.live !== undefined && takesTurns(request);
+    this.#executions = pLimit(takesTurns(request) ? 1 : executionsAtOnce);
     this.#end = end;
   }
 
@@ -337,10 +335,11 @@ export class CellRunner {
     // `runCells` finishes these before it begins any server fault.
     const onlyWaits =
       isBareInjection(scenario) && serverFaultsOf(scenario, this.#request.catalog).length === 0;
+    const isInBatch = runsInBatch(scenario, this.#request);
     const turn = async (): Promise<T> => {
       const { signal } = this.#end;
       const leftMs = this.#restUntilMs - performance.now();
-      if (leftMs > 0 && this.#servers?.failure === undefined)
+      if (leftMs > 0 && !isInBatch && this.#servers?.failure === undefined)
         await delay(leftMs, undefined, { signal });
       await this.#servers?.admit(signal).catch(expectedError);
       const failure = this.#servers?.failure ?? this.undoFailures[0];
@@ -351,7 +350,8 @@ export class CellRunner {
           this.#restUntilMs = performance.now() + restMs;
       });
     };
-    return onlyWaits ? turn() : this.#executions(turn);
+    if (onlyWaits) return turn();
+    return (isInBatch ? this.#batchExecutions : this.#executions)(turn);
   }
 
   async #requirePermission(): Promise<void> {

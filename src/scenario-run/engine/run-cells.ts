@@ -29,6 +29,7 @@ import {
 } from './group-plan.ts';
 import { groupReports, sharedReports, type GroupReplay } from './group-reports.ts';
 import { whyNot } from './problems.ts';
+import { openingStages } from './scheduling.ts';
 import { saveReplay } from './without-workers.ts';
 import { workOf, type RunContext, type RunRequest } from './run-request.ts';
 
@@ -70,12 +71,15 @@ export async function runCells(
         limit(async () => early.set(group, await runner.run(injectionCell(group)))),
       ),
     );
+  const reports = new Map<Cell, CellReport>();
+  const runSingle = (cell: Cell): Promise<unknown> =>
+    limit(async () => reports.set(cell, await runner.run(cell)));
+  for (const stage of openingStages(single, request)) await allEnded(stage.map(runSingle));
   // Faults on workers run first and concurrently, so that their leases expire before any server goes down.
   await injectEarly(groups.filter((group) => !onServers.includes(group)));
   // The others run beside the control, unless a violation may end the run before them.
   if (request.failFast !== true && request.live === undefined) await injectEarly(onServers);
   const tokensSeen = new Map<string, Tokens>();
-  const reports = new Map<Cell, CellReport>();
   await allEnded([
     controls,
     ...groups.map((group) =>
@@ -86,7 +90,7 @@ export async function runCells(
           reports.set(cell, report);
       }),
     ),
-    ...single.map((cell) => limit(async () => void reports.set(cell, await runner.run(cell)))),
+    ...single.filter((cell) => !reports.has(cell)).map(runSingle),
   ]);
   const [refusal] = runner.refusals;
   if (refusal !== undefined && runner.refusals.length === groups.length + single.length)
