@@ -7,6 +7,7 @@ groups:
         # A leader is meant to keep its lock.
         expr: >-
           fencepost_lock_held_seconds{group!~"(?i)(.*[^a-z])?(leader|election|elector)([^a-z].*)?"} > 15 * 60
+          unless fencepost_locks_elections == fencepost_locks
         for: 1m
         labels:
           severity: warning

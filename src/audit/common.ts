@@ -15,6 +15,8 @@ export function commonChecks(commands: AccountCommands): readonly Check[] {
 interface AccountCommands {
   readonly account: string;
   readonly rights: string;
+  /** The rights are also tried on the sampled locks. */
+  readonly triesLocks?: true;
 }
 
 const knownConventions: Check = {
@@ -54,7 +56,7 @@ const readOnlyAccount = (commands: AccountCommands): Check => ({
   id: readOnlyId,
   title: 'account permissions',
   severity: 'med',
-  reads: [commands.account, commands.rights],
+  reads: [commands.account, commands.rights, ...(commands.triesLocks ? [sampleReads] : [])],
   why: 'inspection requires no write access, and a mistake with this account can acquire or delete a lock',
   fix: 'inspect with a read-only account; docs/reference/targets-and-accounts.md shows how to create one',
   judge: ({ server }) =>

@@ -21,15 +21,24 @@ export const partOnly = {
 /** The result of a lock check when there are no locks. */
 export const noLocks = notApplicable('no locks exist at the moment, so there are none to check');
 
-/** The result for a sample without findings: `whole` if it is complete, otherwise unknown. */
-export function nothingSeen(sample: Known<LockSample>, whole: Judgement): Judgement {
+/** Returns `whole` if the sample is complete, and otherwise unknown. */
+export function onWholeSample(sample: Known<LockSample>, whole: Judgement): Judgement {
   if (sample.kind === 'unknown')
     return judgeBy([reading('fencepost ls', sample, () => '')], () => whole);
+  return sample.value.complete ? whole : partOnly;
+}
+
+/** The result for a sample without findings. */
+export function nothingSeen(sample: Known<LockSample>, whole: Judgement): Judgement {
   // Finding no lock in some ranges says nothing about the server.
-  if (sample.value.ranges !== undefined && sample.value.locks.length === 0) {
+  if (
+    sample.kind !== 'unknown' &&
+    sample.value.ranges !== undefined &&
+    sample.value.locks.length === 0
+  ) {
     return { ...partOnly, reason: `no locks found${rangeNote(sample.value)}` };
   }
-  return sample.value.complete ? whole : partOnly;
+  return onWholeSample(sample, whole);
 }
 
 /** Qualifies a result that covers only the ranges that the account may read. */

@@ -4,6 +4,7 @@ import { UsageError } from '../domain/errors.ts';
 import { nearestName } from '../domain/nearest.ts';
 import type { TargetKind } from '../domain/target.ts';
 import type { AuditFacts, Check, Limits } from './check.ts';
+import { onWholeSample, sampleReads } from './locks.ts';
 import type { AuditSuite } from './suite.ts';
 
 export interface RegisteredCheck extends Omit<Check, 'judge'> {
@@ -24,8 +25,14 @@ export function combineChecks(suites: readonly AuditSuite[]): readonly Registere
         ...check,
         kinds: variants.flatMap(({ kinds }) => kinds),
         reads: [...new Set(variants.flatMap(({ reads }) => reads))],
-        judge: (facts, limits) =>
-          variants.find(({ kinds }) => kinds.includes(facts.server.kind))?.judge(facts, limits),
+        judge(facts, limits) {
+          const variant = variants.find(({ kinds }) => kinds.includes(facts.server.kind));
+          const judgement = variant?.judge(facts, limits);
+          // The locks that were not listed may have the problem.
+          return judgement?.state === 'pass' && variant?.reads.includes(sampleReads) === true
+            ? onWholeSample(facts.locks, judgement)
+            : judgement;
+        },
       };
     })
     .sort((a, b) => sortKey(a).localeCompare(sortKey(b)));

@@ -174,6 +174,6 @@ function nothingToJudge(target: string, checks: readonly RegisteredCheck[]): Usa
 }
 
 /** A listing limited to key ranges counts as complete. The report names the ranges. */
-function isWhole({ hidden, outOfReach, ranges }: ListTally): boolean {
-  return hidden === 0 && (outOfReach === undefined || ranges !== undefined);
+function isWhole({ hidden, holes, outOfReach, ranges }: ListTally): boolean {
+  return hidden === 0 && holes.length === 0 && (outOfReach === undefined || ranges !== undefined);
 }

@@ -11,7 +11,13 @@ export type Known<T> =
       readonly reason: string;
       readonly remedy?: string;
     }
-  | { readonly kind: 'unknown'; readonly reason: string; readonly remedy?: string };
+  | Unknown;
+
+export interface Unknown {
+  readonly kind: 'unknown';
+  readonly reason: string;
+  readonly remedy?: string;
+}
 
 /** A fact that was read. */
 export function known<T>(value: T): Known<T> {
@@ -24,7 +30,7 @@ export function partial<T>(value: T, reason: string, remedy?: string): Known<T> 
 }
 
 /** A fact that could not be read. `remedy` names the permission or flag required. */
-export function unknown(reason: string, remedy?: string): Known<never> {
+export function unknown(reason: string, remedy?: string): Unknown {
   return remedy === undefined ? { kind: 'unknown', reason } : { kind: 'unknown', reason, remedy };
 }
 

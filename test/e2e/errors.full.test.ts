@@ -98,7 +98,7 @@ describe('a restricted account', () => {
     const args = ['show', 'lock:a', '--observe', 'off', '--target', url('reader')];
     const { stdout, code } = await fencepost(args);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/lacks permission to list the clients/);
+    expect(stdout).toMatch(/CLIENT LIST was refused/);
     expect(stdout).toMatch(/^Next: for stronger evidence: .*client\|list/m);
   });
 });

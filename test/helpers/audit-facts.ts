@@ -77,6 +77,7 @@ export function facts({
       at: '2026-12-01T10:00:00.000Z',
       encrypted: true,
       info: known(new Map(fields)),
+      databases: known(fields.map(([name]) => name).filter((name) => /^db\d+$/.test(name))),
       settings: new Map(auditedSettings.map((name) => [name, known(stringToText(values[name]))])),
       role: known('primary'),
       slowest: known('none'),
@@ -100,6 +101,7 @@ export function refusedFacts(): AuditFacts<RedisFacts> {
     redis: {
       encrypted: false,
       info: refused,
+      databases: refused,
       settings: new Map(auditedSettings.map((name) => [name, refused])),
       role: refused,
       slowest: refused,

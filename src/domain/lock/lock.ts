@@ -128,7 +128,7 @@ export interface ServerView {
   /** Set on a replica: its primary and the link status. */
   readonly replicaOf?: {
     readonly primary: string;
-    readonly link: 'up' | 'down';
+    readonly link: 'up' | 'down' | 'unknown';
     /** Seconds since the last contact with the primary. */
     readonly lastHeardS: Known<number>;
     readonly lagBytes: Known<number>;

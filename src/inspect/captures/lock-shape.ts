@@ -148,7 +148,7 @@ const server: z.ZodType<ServerView> = z.object({
   replicaOf: z
     .object({
       primary: text,
-      link: z.enum(['up', 'down']),
+      link: z.enum(['up', 'down', 'unknown']),
       lastHeardS: knownShape(z.number()),
       lagBytes: knownShape(z.number()),
     })

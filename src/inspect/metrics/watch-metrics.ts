@@ -5,6 +5,7 @@
 import { Counter, Gauge, type Registry } from 'prom-client';
 import { groupBy } from '../../domain/group-by.ts';
 import { valueOf } from '../../domain/known.ts';
+import { isElection } from '../../domain/lock/diagnosis.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import { type Change, type ChangeKind, isHandOver, waiterCount } from '../watch/changes.ts';
 import type { Memory, Observation, Track } from '../watch/observation.ts';
@@ -127,6 +128,10 @@ export class WatchMetrics {
     const states = tracks.map(({ snapshot }) => snapshot.state);
     locks.set(labels, tracks.length);
     noTtl.set(labels, states.filter((state) => state === 'no-ttl').length);
+    this.#gauges.elections.set(
+      labels,
+      tracks.filter(({ snapshot }) => isElection(snapshot)).length,
+    );
     orphans.set(labels, states.filter((state) => state === 'orphan-waiters').length);
     const set = (
       gauge: Gauge,
@@ -219,6 +224,11 @@ function gaugesIn(registry: Registry) {
     ),
     waiters: gauge('lock_waiters', 'Number of waiters, for conventions that record them.', byGroup),
     fence: gauge('lock_fence', 'Highest fencing token.', byGroup),
+    elections: gauge(
+      'locks_elections',
+      'Locks that elect a leader, who is meant to keep them.',
+      byGroup,
+    ),
     noTtl: gauge('locks_no_ttl', 'Held locks that never expire.', byGroup),
     orphans: gauge('locks_orphaned', 'Locks that have waiters but no holder.', byGroup),
     hotWaiters: gauge(

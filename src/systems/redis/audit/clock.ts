@@ -4,6 +4,7 @@ import { formatDuration } from '../../../domain/duration.ts';
 import type { Threshold } from '../../../domain/audit/profile.ts';
 import { leaseSource, limit } from '../../../audit/check.ts';
 import { judgeBy, reading, judgeFact } from '../../../audit/readings.ts';
+import { sampleReads } from '../../../audit/locks.ts';
 import type { RedisCheck } from './facts.ts';
 
 const minTtl: Threshold = {
@@ -21,6 +22,7 @@ export const shortTtl: RedisCheck = {
   severity: 'high',
   reads: [
     'TIME, 20 times',
+    sampleReads,
     'PTTL of at most 20 locks that are about to end, for 1.5 s',
     'the lease of --lease or the profile',
   ],

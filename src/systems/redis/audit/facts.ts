@@ -74,6 +74,8 @@ export interface RedisFacts extends CommonFacts {
   readonly encrypted: boolean;
   /** Fields of INFO by name. */
   readonly info: Known<ReadonlyMap<string, Text>>;
+  /** The databases that have keys, such as `db0`. */
+  readonly databases: Known<readonly string[]>;
   readonly settings: ReadonlyMap<AuditedSetting, Known<Text>>;
   readonly role: Known<'primary' | 'replica'>;
   /** It is a replica that is checked for what it would do as the primary. */

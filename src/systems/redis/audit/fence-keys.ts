@@ -1,7 +1,7 @@
 /** Checks that fencing counters are durable. A counter that rolls back reissues old tokens. */
 import type { Weights } from '../../../domain/audit/audit-report.ts';
 import { valueOf } from '../../../domain/known.ts';
-import { nothingSeen } from '../../../audit/locks.ts';
+import { nothingSeen, sampleReads } from '../../../audit/locks.ts';
 import { either, judgeBy, notApplicable, reading } from '../../../audit/readings.ts';
 import { info, setting } from './readings.ts';
 import type { RedisCheck } from './facts.ts';
@@ -14,6 +14,7 @@ export const lastingFences: RedisCheck = {
   title: 'fencing counter durability',
   severity: 'high',
   reads: [
+    sampleReads,
     'PTTL of at most 100 counters',
     'CONFIG GET maxmemory, maxmemory-policy, appendonly, appendfsync',
     'INFO connected_slaves',

@@ -79,15 +79,15 @@ export const evictedKeys: RedisCheck = {
   reads: ['INFO evicted_keys, uptime_in_seconds'],
   why: 'the evicted keys may have included a lock',
   fix: 'use noeviction on a dedicated instance, then reset the count with CONFIG RESETSTAT',
-  judge: (facts) =>
-    judgeBy(
-      [whole(info(facts, 'evicted_keys')), whole(info(facts, 'uptime_in_seconds'))],
-      ([evicted = '', uptimeS = '']) => ({
-        ok: evicted === '0',
-        found: `${evicted} keys evicted since the server started ${formatDuration(Number(uptimeS) * 1000)} ago, or since CONFIG RESETSTAT`,
-        wanted: 'none',
-      }),
-    ),
+  judge(facts) {
+    const uptimeS = valueOf(whole(info(facts, 'uptime_in_seconds')).answer);
+    const ago = uptimeS === undefined ? '' : ` ${formatDuration(Number(uptimeS) * 1000)} ago`;
+    return judgeBy([whole(info(facts, 'evicted_keys'))], ([evicted = '']) => ({
+      ok: evicted === '0',
+      found: `${evicted} keys evicted since the server started${ago}, or since CONFIG RESETSTAT`,
+      wanted: 'none',
+    }));
+  },
 };
 
 const maxOthers: Threshold = {
@@ -108,7 +108,7 @@ export const sharedInstance: RedisCheck = {
   judge: ({ server, locks: sample }, limits) => {
     const { locks = [], others = 0 } = valueOf(sample) ?? {};
     const crowded = locks.length > 0 && others > limit(limits, maxOthers);
-    const databases = reading('INFO keyspace', server.info, usedDatabases);
+    const databases = reading('INFO keyspace', server.databases, (names) => names.join(' '));
     const listed = reading(
       'fencepost ls',
       sample,
@@ -126,8 +126,3 @@ export const sharedInstance: RedisCheck = {
     }));
   },
 };
-
-/** `db0 db3`. */
-function usedDatabases(info: ReadonlyMap<string, string>): string {
-  return [...info.keys()].filter((field) => /^db\d+$/.test(field)).join(' ');
-}

@@ -70,7 +70,7 @@ export const forkTime: RedisCheck = {
   fix: 'disable transparent huge pages, reduce the data per server, or take snapshots on a replica',
   thresholds: [maxPause],
   judge: (facts, limits) => {
-    const forks = info(facts, 'total_forks', '');
+    const forks = info(facts, 'total_forks');
     if (forks.answer.kind !== 'unknown' && forks.answer.value === '0') {
       return notApplicable('no fork since the server started, or since CONFIG RESETSTAT');
     }

@@ -4,7 +4,7 @@ import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
-import { answered } from './read-answer.ts';
+import { answered } from '../client/support.ts';
 import { dangerousFor } from './read-rights.ts';
 import type { Command, RedisConnection } from '../client/connection.ts';
 import { storedKey } from '../backend/release/identity.ts';
@@ -91,7 +91,7 @@ async function deniedSteps(
       if (reply instanceof Error && reply.message.includes(' not found')) {
         return unknown(`there is no user ${user}`, '`ACL USERS` lists the users');
       }
-      const word = answered(reply, `ACL DRYRUN ${user}`, '+acl|dryrun', asText);
+      const word = answered(reply, `ACL DRYRUN ${user}`, asText);
       if (word.kind === 'unknown') return word;
       if (word.value === 'OK' || one === undefined) continue;
       const [step, command] = one.step;

@@ -2,7 +2,7 @@
 import { known, valueOf, type Known } from '../../../domain/known.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { RedisClock, ShortLock } from './facts.ts';
-import { answered } from './read-answer.ts';
+import { answered } from '../client/support.ts';
 import type { RedisConnection } from '../client/connection.ts';
 import { storedKey } from '../backend/release/identity.ts';
 import { parseTime } from '../backend/page.ts';
@@ -31,7 +31,7 @@ export async function readClock(
     const [before, wallBefore] = [performance.now(), Date.now()];
     const [reply] = await connection.sendAll([['TIME']], { signal });
     const roundTripMs = performance.now() - before;
-    const time = answered(reply, 'TIME', '+time', (answer) => valueOf(parseTime(answer)) ?? NaN);
+    const time = answered(reply, 'TIME', (answer) => valueOf(parseTime(answer)) ?? NaN);
     if (time.kind === 'unknown') return time;
     const serverMs = time.value;
     samples.push({
@@ -84,7 +84,7 @@ export async function watchShortLocks(
       { signal },
     );
     for (const [index, reply] of replies.entries()) {
-      const ttl = answered(reply, 'PTTL', '+pttl', asNumber);
+      const ttl = answered(reply, 'PTTL', asNumber);
       if (ttl.kind === 'unknown') return ttl;
       const one = seen[index];
       if (one === undefined) continue;

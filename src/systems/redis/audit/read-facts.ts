@@ -7,7 +7,7 @@ import {
   type SlowCommand,
 } from './facts.ts';
 import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
-import { answered } from './read-answer.ts';
+import { alternativeTo, answered } from '../client/support.ts';
 import { readApplication, type Sampled } from './read-application.ts';
 import { readClock, watchShortLocks } from './read-clock.ts';
 import { mayWrite, readFenceKeys, readUsers } from './read-rights.ts';
@@ -30,6 +30,7 @@ export async function readAuditFacts(
   const clock = await readClock(connection, signal);
   const commands: Command[] = [
     ['INFO'],
+    ['DBSIZE'],
     ['ROLE'],
     ['SLOWLOG', 'GET', slowlogEntries],
     ['ACL', 'WHOAMI'],
@@ -37,23 +38,23 @@ export async function readAuditFacts(
     ...auditedSettings.map((name): Command => ['CONFIG', 'GET', name]),
   ];
   const at = new Date().toISOString();
-  const [info, role, slowlog, whoami, defaultUser, ...config] = await connection.sendAll(
-    commands,
-    how,
-  );
-  const account = answered(whoami, 'ACL WHOAMI', '+acl|whoami', asText);
+  const [infoReply, keyCount, role, slowlog, whoami, defaultUser, ...config] =
+    await connection.sendAll(commands, how);
+  const info = answered(infoReply, 'INFO', infoFields);
+  const account = answered(whoami, 'ACL WHOAMI', asText);
   return {
     kind: 'redis',
     server: connection.endpoint,
     at,
     encrypted,
-    info: answered(info, 'INFO', '+info', infoFields),
+    info,
+    databases: usedDatabases(info, keyCount),
     settings: new Map(auditedSettings.map((name, index) => [name, settingOf(name, config[index])])),
-    role: answered(role, 'ROLE', '+role', (reply, what) =>
+    role: answered(role, 'ROLE', (reply, what) =>
       asText(asArray(reply, what)[0], what) === 'master' ? 'primary' : 'replica',
     ),
-    slowest: answered(slowlog, 'SLOWLOG GET', '+slowlog|get', slowestOf),
-    openToAll: answered(defaultUser, 'ACL GETUSER default', '+acl|getuser', isOpen),
+    slowest: answered(slowlog, 'SLOWLOG GET', slowestOf),
+    openToAll: answered(defaultUser, 'ACL GETUSER default', isOpen),
     clock,
     shortLocks: await watchShortLocks(connection, locks, clock, signal),
     fenceKeys: await readFenceKeys(connection, locks, signal),
@@ -76,12 +77,21 @@ export function infoFields(reply: unknown, what: string): ReadonlyMap<string, Te
   );
 }
 
+/** INFO omits empty databases, so only DBSIZE can confirm that a server without such a line has no keys. */
+function usedDatabases(info: RedisFacts['info'], keyCount: unknown): RedisFacts['databases'] {
+  if (info.kind === 'unknown') return info;
+  const names = [...info.value.keys()].filter((field) => /^db\d+$/.test(field));
+  return names.length > 0 || keyCount === 0
+    ? known(names)
+    : unknown('INFO does not list the databases', alternativeTo('INFO keyspace'));
+}
+
 function settingOf(name: AuditedSetting, reply: unknown): Known<Text> {
   const command = `CONFIG GET ${name}`;
-  const found = answered(reply, command, '+config|get', (answer, what) => asArray(answer, what)[1]);
+  const found = answered(reply, command, (answer, what) => asArray(answer, what)[1]);
   if (found.kind === 'unknown') return found;
   return found.value === undefined
-    ? unknown(`this server does not report ${name}`, `ask the server's administrator for ${name}`)
+    ? unknown(`this server does not report ${name}`, alternativeTo(name))
     : known(asText(found.value, command));
 }
 

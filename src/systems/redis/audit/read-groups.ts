@@ -12,7 +12,7 @@ import type {
 } from './group-facts.ts';
 import { FencepostError } from '../../../domain/errors.ts';
 import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
-import { answered } from './read-answer.ts';
+import { answered } from '../client/support.ts';
 import type { Sampled } from './read-application.ts';
 import { infoFields, readAuditFacts } from './read-facts.ts';
 import type { Command, RedisConnection } from '../client/connection.ts';
@@ -138,7 +138,7 @@ async function readSentinelFacts(
 }
 
 function wordOf([primary, quorum]: readonly unknown[]): Known<SentinelStatus> {
-  return answered(primary, 'SENTINEL MASTER', '+sentinel|master', (reply, what) => {
+  return answered(primary, 'SENTINEL MASTER', (reply, what) => {
     const flat = asArray(reply, what).map((one) => asBuffer(one, what).toString());
     const field = (name: string): string => flat[flat.indexOf(name) + 1] ?? '';
     return {
@@ -156,9 +156,7 @@ function quorumWord(reply: unknown): Known<Text> {
   const command = 'SENTINEL CKQUORUM';
   return reply instanceof Error && !isAclRefusal(reply)
     ? known(stringToText(reply.message))
-    : answered(reply, command, '+sentinel|ckquorum', (word) =>
-        bytesToText(asBuffer(word, command)),
-      );
+    : answered(reply, command, (word) => bytesToText(asBuffer(word, command)));
 }
 
 async function readClusterFacts(
@@ -189,8 +187,8 @@ async function readClusterView(
       { signal },
     );
     return {
-      info: answered(info, 'CLUSTER INFO', '+cluster|info', infoFields),
-      lines: answered(nodes, 'CLUSTER NODES', '+cluster|nodes', (reply, what) =>
+      info: answered(info, 'CLUSTER INFO', infoFields),
+      lines: answered(nodes, 'CLUSTER NODES', (reply, what) =>
         asBuffer(reply, what).toString().split('\n').flatMap(toLine),
       ),
     };

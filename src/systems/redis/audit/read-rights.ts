@@ -4,7 +4,7 @@ import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import type { FenceKey, UserRights } from './facts.ts';
 import type { Text } from '../../../domain/text.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
-import { answered } from './read-answer.ts';
+import { answered } from '../client/support.ts';
 import type { Command, RedisConnection } from '../client/connection.ts';
 import { asArray, asNumber, asText } from '../client/replies.ts';
 
@@ -29,7 +29,7 @@ export async function readFenceKeys(
   );
   const keys: FenceKey[] = [];
   for (const [index, reply] of replies.entries()) {
-    const ttl = answered(reply, 'PTTL', '+pttl', asNumber);
+    const ttl = answered(reply, 'PTTL', asNumber);
     if (ttl.kind === 'unknown') return ttl;
     const key = sampled[index];
     if (key !== undefined && ttl.value !== -2) {
@@ -58,7 +58,7 @@ export async function readUsers(
 ): Promise<Known<readonly UserRights[]>> {
   const how = { signal };
   const [reply] = await connection.sendAll([['ACL', 'LIST']], how);
-  const lines = answered(reply, 'ACL LIST', '+acl|list', (list, what) =>
+  const lines = answered(reply, 'ACL LIST', (list, what) =>
     asArray(list, what).map((line) => asText(line, what)),
   );
   if (lines.kind === 'unknown') return lines;
@@ -90,7 +90,7 @@ export async function dangerousFor(
   );
   const may: string[] = [];
   for (const [index, reply] of replies.entries()) {
-    const word = answered(reply, 'ACL DRYRUN', '+acl|dryrun', asText);
+    const word = answered(reply, 'ACL DRYRUN', asText);
     if (word.kind === 'unknown') return word;
     if (word.value === 'OK') may.push(dangerous[index]?.[0] ?? '?');
   }
@@ -114,7 +114,7 @@ export async function mayWrite(
     [...dryRun, 'DEL', key],
   ]);
   for (const reply of await connection.sendAll(trials, { signal })) {
-    const word = answered(reply, 'ACL DRYRUN', '+acl|dryrun', asText);
+    const word = answered(reply, 'ACL DRYRUN', asText);
     if (word.kind === 'unknown') return word;
     if (word.value === 'OK') return known(true);
   }

@@ -1,6 +1,7 @@
 /** Settings and INFO fields of a Redis server as readings. */
 import type { AuditedSetting, RedisFacts } from './facts.ts';
-import { unknown } from '../../../domain/known.ts';
+import { infoField } from '../client/info.ts';
+import { partial, unknown } from '../../../domain/known.ts';
 import type { AuditFacts } from '../../../audit/check.ts';
 import type { Reading } from '../../../audit/readings.ts';
 
@@ -13,16 +14,12 @@ export function setting({ server }: RedisAuditFacts, name: AuditedSetting): Read
   };
 }
 
-/** Reads an INFO field. `absent` is the default if the server omits it. */
-export function info({ server }: RedisAuditFacts, field: string, absent?: string): Reading {
-  const command = `INFO ${field}`;
-  if (server.info.kind === 'unknown') return { command, answer: server.info };
-  const value = server.info.value.get(field) ?? absent;
+/** Reads an INFO field. With `assumed`, a missing field lets a check fail, but not pass. */
+export function info({ server }: RedisAuditFacts, field: string, assumed?: string): Reading {
+  const answer = infoField(server.info, field);
+  const isAssumed = answer.kind === 'unknown' && assumed !== undefined;
   return {
-    command,
-    answer:
-      value === undefined
-        ? unknown(`INFO has no ${field}`, `ask the server's administrator for ${field}`)
-        : { kind: 'known', value },
+    command: `INFO ${field}`,
+    answer: isAssumed ? partial(assumed, answer.reason, answer.remedy) : answer,
   };
 }

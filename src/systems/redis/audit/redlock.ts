@@ -1,7 +1,8 @@
 /** Checks that the servers of a Redlock form a valid quorum. */
 import { formatDuration } from '../../../domain/duration.ts';
 import { groupBy } from '../../../domain/group-by.ts';
-import { unknown, valueOf } from '../../../domain/known.ts';
+import { valueOf } from '../../../domain/known.ts';
+import { infoField, infoNumber } from '../client/info.ts';
 import type { RedisNode, RedlockCheck } from './group-facts.ts';
 import type { Text } from '../../../domain/text.ts';
 import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
@@ -29,47 +30,34 @@ export const majority: RedlockCheck = {
   }),
 };
 
-function infos(
-  nodes: readonly RedisNode[],
-  words: (info: ReadonlyMap<string, Text>) => string,
-): readonly Reading[] {
-  return nodes.map(({ endpoint, facts }) => {
-    const command = `INFO of ${endpoint}`;
-    return facts.kind === 'unknown'
-      ? { command, answer: facts }
-      : reading(command, facts.value.info, (info) => words(info));
-  });
+function infoOfEach(nodes: readonly RedisNode[], field: string): readonly Reading[] {
+  return nodes.map(({ endpoint, facts }) => ({
+    command: `INFO ${field} of ${endpoint}`,
+    answer: facts.kind === 'unknown' ? facts : infoField(facts.value.info, field),
+  }));
 }
 
 export const independent: RedlockCheck = {
   id: 'K02',
   title: 'server independence',
   severity: 'high',
-  reads: ['INFO run_id, role, master_replid of every server'],
+  reads: ['INFO run_id, role of every server'],
   why: 'a server that is listed twice, or together with its replica, votes twice',
   fix: 'list each server once, and list no replicas',
   judge: ({ server: { nodes } }) =>
-    judgeTogether(
-      infos(
-        nodes,
-        (info) =>
-          `${info.get('role') === 'slave' ? 'replica' : 'primary'}, run id ${info.get('run_id') ?? '?'}, replication ${info.get('master_replid') ?? '?'}`,
-      ),
-      [],
-      {
-        fault: () => {
-          const replicas = nodes.filter(
-            ({ facts }) =>
-              facts.kind !== 'unknown' && valueOf(facts.value.info)?.get('role') === 'slave',
-          ).length;
-          if (replicas > 0)
-            return `${replicas} of them ${replicas === 1 ? 'is a replica' : 'are replicas'}`;
-          return oneServer(nodes);
-        },
-        sound: (reported) => `${reported.length} independent primaries`,
-        wanted: 'independent servers',
+    judgeTogether([...infoOfEach(nodes, 'run_id'), ...infoOfEach(nodes, 'role')], [], {
+      fault: () => {
+        const replicas = nodes.filter(
+          ({ facts }) =>
+            facts.kind !== 'unknown' && valueOf(facts.value.info)?.get('role') === 'slave',
+        ).length;
+        if (replicas > 0)
+          return `${replicas} of them ${replicas === 1 ? 'is a replica' : 'are replicas'}`;
+        return oneServer(nodes);
       },
-    ),
+      sound: () => `${nodes.length} independent primaries`,
+      wanted: 'independent servers',
+    }),
 };
 
 /** Describes two addresses that reach the same server, if there are any. */
@@ -114,7 +102,8 @@ export const remembered: RedlockCheck = {
   reads: [
     'INFO uptime_in_seconds',
     'CONFIG GET appendonly, appendfsync',
-    'the lease of --lease or the profile, and the longest TTL',
+    'the lease of --lease or the profile',
+    sampleReads,
   ],
   why: 'a server that restarts without its locks can grant them a second time',
   fix: 'set appendfsync always, or delay restarts by the longest lease',
@@ -133,10 +122,9 @@ export const remembered: RedlockCheck = {
         fsync !== undefined &&
         valueOf(aof) === 'yes' &&
         valueOf(fsync) === 'always';
-      if (info.kind === 'unknown') return { command, answer: info };
-      const uptimeS = Number(info.value.get('uptime_in_seconds'));
-      if (Number.isNaN(uptimeS))
-        return { command, answer: unknown('INFO has no uptime_in_seconds') };
+      const uptime = infoNumber(info, 'uptime_in_seconds');
+      if (uptime.kind === 'unknown') return { command, answer: uptime };
+      const uptimeS = uptime.value;
       const text = `${endpoint} up for ${uptimeS} s${durable ? ', appendfsync always' : ''}`;
       return reading(command, info, () => failIf(!durable && uptimeS * 1000 < longestMs, text));
     });

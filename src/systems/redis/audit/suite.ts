@@ -1,5 +1,6 @@
 import { applicationCheck } from '../../../audit/application.ts';
 import { commonChecks } from '../../../audit/common.ts';
+import { sampleReads } from '../../../audit/locks.ts';
 import type { AuditSuite } from '../../../audit/suite.ts';
 import * as access from './access.ts';
 import * as clock from './clock.ts';
@@ -44,14 +45,19 @@ const serverChecks = [
   applicationCheck('ACL DRYRUN', {
     id: 'R23',
     reads: [
-      "ACL DRYRUN USER with the library's commands, on the sampled locks",
+      sampleReads,
+      "ACL DRYRUN USER with the library's commands, on those locks",
       'ACL DRYRUN USER FLUSHALL, KEYS, CONFIG SET, DEBUG',
     ],
     fix: 'use ACL SETUSER to add a ~ or %RW~ pattern for each listed key, an & pattern for each channel, and -@dangerous',
   }),
   locks.spreadTags,
   locks.tagsTogether,
-  ...commonChecks({ account: 'ACL WHOAMI', rights: 'ACL DRYRUN user SET fencepost:audit' }),
+  ...commonChecks({
+    account: 'ACL WHOAMI',
+    rights: 'ACL DRYRUN user SET fencepost:audit',
+    triesLocks: true,
+  }),
 ];
 
 /** The checks of settings and accounts, which a replica does not get from its primary. */

@@ -1,7 +1,7 @@
 /** The connections of one Redis server, from CLIENT LIST. */
-import { known, type Known } from '../../../domain/known.ts';
+import { type Known } from '../../../domain/known.ts';
 import type { RequestOptions, Sender } from '../client/connection.ts';
-import { clientsUnknown } from '../client/refusals.ts';
+import { answered } from '../client/support.ts';
 import { asBuffer, parsePairs } from '../client/replies.ts';
 
 export interface ClientRow {
@@ -24,9 +24,10 @@ export async function listClients(
   how: RequestOptions,
 ): Promise<Known<readonly ClientRow[]>> {
   const [answer] = await sender.sendAll([['CLIENT', 'LIST']], how);
-  if (answer instanceof Error) return clientsUnknown(answer);
-  const lines = asBuffer(answer, 'CLIENT LIST').toString().split('\n');
-  return known(lines.filter((line) => line !== '').map(parseClient));
+  return answered(answer, 'CLIENT LIST', (reply, command) => {
+    const lines = asBuffer(reply, command).toString().split('\n');
+    return lines.filter((line) => line !== '').map(parseClient);
+  });
 }
 
 function parseClient(line: string): ClientRow {

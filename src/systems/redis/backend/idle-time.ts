@@ -3,7 +3,7 @@ import { known, unknown, type Known } from '../../../domain/known.ts';
 import type { Text } from '../../../domain/text.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { RequestOptions, Sender } from '../client/connection.ts';
-import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
+import { isRejection, whyUnanswered } from '../client/support.ts';
 import type { RedisRecord } from '../conventions/types.ts';
 import type { Recognized } from './recognize.ts';
 
@@ -27,12 +27,10 @@ export async function idleTime(
 function toIdleTime(answer: unknown): IdleTime {
   if (typeof answer === 'number') return known(answer * 1000);
   if (answer === null) return unknown('there is no such key');
-  if (isAclRefusal(answer)) return unknown('OBJECT IDLETIME was refused', 'grant +object|idletime');
-  if (answer instanceof Error && answer.message.includes('LFU')) {
+  if (!(answer instanceof Error)) return unknown('the server does not report idle times');
+  if (answer.message.includes('LFU'))
     return unknown('the server does not track idle times under an LFU maxmemory-policy');
-  }
-  if (answer instanceof Error && !isUnknownCommand(answer)) return unknown(answer.message);
-  return unknown('the server does not report idle times');
+  return isRejection(answer) ? whyUnanswered(answer, 'OBJECT IDLETIME') : unknown(answer.message);
 }
 
 const resolutionMs = 1000;

@@ -75,11 +75,14 @@ export async function* listLocks(
 /** Detects a reconnect to another server process, which invalidates the SCAN cursor. */
 async function otherServerSince(
   backendContext: ListContext,
-  { runId, server }: SnapshotContext,
+  { runId, socketNumber, server }: SnapshotContext,
 ): Promise<string | undefined> {
   const now = await backendContext.context().catch(tolerated);
   if (now instanceof Error) {
     return `cannot confirm that ${server.endpoint} did not restart during the listing: ${now.message}`;
+  }
+  if (runId === undefined && now.socketNumber !== socketNumber) {
+    return `the connection to ${server.endpoint} was reopened during the listing: locks may be missing, list again`;
   }
   return now.runId === runId
     ? undefined

@@ -2,8 +2,9 @@
 import { isAscii } from 'node:buffer';
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
-import { badReply, isUnknownCommand } from '../client/errors.ts';
+import { badReply } from '../client/errors.ts';
 import { asArray, asBuffer, asNumber, asText } from '../client/replies.ts';
+import { isRejection, whyUnanswered } from '../client/support.ts';
 import type { RedisRecord, RedisSibling, RedisType } from '../conventions/types.ts';
 
 /** The result of one read. */
@@ -18,6 +19,8 @@ export interface Page {
   readonly discarded?: number;
   /** How long the script ran, if that was measured. */
   readonly serverMs?: number | undefined;
+  /** A script read the page, so it may read the next one too. */
+  readonly isScripted?: true;
   /** Server wall clock in epoch ms. */
   readonly serverTimeMs: Known<number>;
   readonly records: readonly RedisRecord[];
@@ -63,10 +66,16 @@ export function parsePage(reply: unknown, timeAfter?: unknown): Page {
     scanned: asNumber(scanned, 'SCAN'),
     hidden: asNumber(hidden, 'SCAN'),
     discarded: asNumber(discarded, 'SCAN'),
+    isScripted: true,
     serverMs: elapsedMs(time, timeAfter),
     serverTimeMs,
     records: withIdleTimes(records, parseIdleTimes(asArray(idle, 'a page script'))),
   };
+}
+
+/** The number of keys that a script counted with DBSIZE, if it did. */
+export function keysSeenBy(reply: unknown): unknown {
+  return asArray(reply, 'a page script')[9];
 }
 
 function parseIdleTimes(flat: readonly unknown[]): ReadonlyMap<Text, Known<number>> {
@@ -156,8 +165,8 @@ export function typeNamed(name: string): RedisType {
 
 /** Parses TIME's {seconds, microseconds}. Any other reply gives unknown. */
 export function parseTime(reply: unknown): Known<number> {
-  if (isUnknownCommand(reply)) return unknown('the server has no TIME command');
-  if (!Array.isArray(reply)) return unknown('the server refused TIME', 'grant +time');
+  if (reply instanceof Error && isRejection(reply)) return whyUnanswered(reply, 'TIME');
+  if (!Array.isArray(reply)) return unknown('TIME could not be read', 'grant +time');
   return known(Math.floor(epochMs(reply)));
 }
 

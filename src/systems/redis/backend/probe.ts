@@ -4,11 +4,13 @@ import type { Ability, Capabilities, ServerInfo } from '../../../domain/lock/ser
 import { stringToText } from '../../../domain/text.ts';
 import { toAbility } from '../../../locks/ability.ts';
 import type { Command, RedisConnection, RequestOptions } from '../client/connection.ts';
-import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
+import { infoField, infoNumber } from '../client/info.ts';
+import { isCommandUnavailable, isRejection, whyUnanswered } from '../client/support.ts';
+import { versionNumber } from '../../../domain/audit/profile.ts';
 import { parseTime } from './page.ts';
 import {
-  infoUnknown,
   lineageOf,
+  linkOf,
   readServerFacts,
   toServerView,
   type ServerFacts,
@@ -39,17 +41,20 @@ export async function probeServer(
 
 function productOf({ version, info }: ServerFacts): Known<string> {
   if (version.kind === 'unknown') return version;
-  return known(`${info.has('valkey_version') ? 'Valkey' : 'Redis'} ${stringToText(version.value)}`);
+  return known(
+    `${valueOf(info)?.has('valkey_version') === true ? 'Valkey' : 'Redis'} ${stringToText(version.value)}`,
+  );
 }
 
-function topologyOf({ info, isProxy, role, mode = 'standalone' }: ServerFacts): Known<string> {
-  if (info.size === 0) return infoUnknown({ isProxy });
+function topologyOf({ info, role, mode = 'standalone' }: ServerFacts): Known<string> {
+  if (info.kind === 'unknown') return info;
   if (mode !== 'sentinel' && valueOf(role) === 'replica') {
-    const primary = `${info.get('master_host') ?? '?'}:${info.get('master_port') ?? '?'}`;
-    return known(stringToText(`replica of ${primary}`));
+    const primary = ['master_host', 'master_port'].map((field) => info.value.get(field) ?? '?');
+    return known(stringToText(`replica of ${primary.join(':')}`));
   }
-  const replicas = Number(info.get('connected_slaves') ?? 0);
   if (mode !== 'standalone') return known(stringToText(mode));
+  const replicas = valueOf(infoNumber(info, 'connected_slaves'));
+  if (replicas === undefined) return role;
   return known(
     replicas === 0 ? 'standalone' : `primary with ${replicas} replica${replicas === 1 ? '' : 's'}`,
   );
@@ -65,16 +70,20 @@ function writableSide({ role }: ServerFacts): Ability {
   };
 }
 
-function healthOf({ info, isProxy }: ServerFacts): Known<Ability> {
-  if (info.size === 0) return infoUnknown({ isProxy });
-  const failover = info.get('master_failover_state') ?? 'no-failover';
-  if (failover !== 'no-failover') {
-    return known({ can: false, reason: `a failover is under way: ${stringToText(failover)}` });
+/** The first version with the FAILOVER command. */
+const failoverVersion = versionNumber('6.2');
+
+function healthOf({ info, version }: ServerFacts): Known<Ability> {
+  const failover = infoField(info, 'master_failover_state');
+  if (failover.kind !== 'unknown' && failover.value !== 'no-failover') {
+    const reason = `a failover is under way: ${stringToText(failover.value)}`;
+    return known({ can: false, reason });
   }
-  if (info.get('master_link_status') === 'down') {
+  if (linkOf(info) === 'down') {
     return known({ can: false, reason: 'this replica is disconnected from its primary' });
   }
-  return known({ can: true });
+  const isOlder = versionNumber(valueOf(version) ?? '6.2') < failoverVersion;
+  return failover.kind === 'unknown' && !isOlder ? failover : known({ can: true });
 }
 
 /** Accurate to half a round trip. For display only. */
@@ -85,7 +94,7 @@ export async function clockOffset(
   const before = Date.now();
   const [answer] = await connection.sendAll([['TIME']], how);
   const after = Date.now();
-  if (answer instanceof Error && !isAclRefusal(answer) && !isUnknownCommand(answer)) throw answer;
+  if (answer instanceof Error && !isRejection(answer)) throw answer;
   const time = parseTime(answer);
   return time.kind === 'unknown' ? time : known(Math.round(time.value - (before + after) / 2));
 }
@@ -101,9 +110,7 @@ async function capabilities(
     ['PUBSUB', 'NUMSUB'],
   ];
   const [script, clients, subscribers] = await connection.sendAll(commands, how);
-  const write = writable.can
-    ? allowed(script, 'the server does not allow this account to run Lua scripts', '+eval')
-    : writable;
+  const write = writable.can ? allowed(script, 'EVAL') : writable;
   const other = writable.can && !write.can ? await scriptlessMethods(connection, how) : undefined;
   const hold = other?.transaction === true ? writable : write;
   return {
@@ -115,22 +122,13 @@ async function capabilities(
       reason: 'Redis stores history only for fencepost’s own fenced locks',
       remedy: 'record changes with `fencepost watch --record FILE`',
     },
-    clients: allowed(clients, 'CLIENT LIST was refused', '+client|list'),
-    waiters: allowed(subscribers, 'PUBSUB NUMSUB was refused', '+pubsub|numsub'),
+    clients: allowed(clients, 'CLIENT LIST'),
+    waiters: allowed(subscribers, 'PUBSUB NUMSUB'),
   };
 }
 
 /** The command must exist and be permitted. Any other error is about the probe's arguments. */
-function allowed(answer: unknown, reason: string, permission: string): Ability {
-  if (isUnknownCommand(answer)) {
-    const command = permission.slice(1).replace('|', ' ').toUpperCase();
-    return {
-      can: false,
-      reason: `the server has no ${command} command`,
-      remedy: `enable ${command} on the server`,
-    };
-  }
-  return isAclRefusal(answer)
-    ? { can: false, reason, remedy: `grant ${permission}` }
-    : { can: true };
+function allowed(answer: unknown, command: string): Ability {
+  const isUnavailable = answer instanceof Error && isCommandUnavailable(answer);
+  return toAbility(isUnavailable ? whyUnanswered(answer, command) : undefined);
 }

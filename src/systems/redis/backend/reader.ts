@@ -1,19 +1,14 @@
 /**
- * Reads raw records, by keyspace page or by name. Uses EVAL_RO, and falls back to EVAL and then to
- * pipelines. It tries each, because the command table does not show an account's permissions.
+ * Reads raw records, by keyspace page or by name. Uses a script where the server runs it and it sees
+ * every key, and pipelines otherwise.
  */
 import { groupBy } from '../../../domain/group-by.ts';
 import type { Text } from '../../../domain/text.ts';
-import type { Command, RequestOptions, Sender } from '../client/connection.ts';
-import {
-  isAclRefusal,
-  isSlotSplit,
-  isUnknownCommand,
-  tolerated,
-  unreadable,
-} from '../client/errors.ts';
+import type { Argument, Command, RequestOptions, Sender } from '../client/connection.ts';
+import { isCrossSlot, isSlotSplit, tolerated, unreadable } from '../client/errors.ts';
+import { isRejection, type ScriptKind } from '../client/support.ts';
 import { announced, announceScanned } from './own-reads.ts';
-import { joined, parsePage, type Page } from './page.ts';
+import { joined, keysSeenBy, parsePage, type Page } from './page.ts';
 import { pipelinedKeys, pipelinedPage } from './pipelined-reader.ts';
 import { keysScript, pageScript } from './scripts/read.ts';
 import type { KeyFilter } from './scan/key-filter.ts';
@@ -30,6 +25,8 @@ export interface PageRequest {
   readonly discardData: boolean;
   /** Except short strings without a TTL. */
   readonly keepMarkers: boolean;
+  /** False if the cursor is not from a script, because a proxy has cursors of its own. */
+  readonly mayScript: boolean;
 }
 
 export interface PartialPage extends Page {
@@ -37,24 +34,16 @@ export interface PartialPage extends Page {
   readonly unread: ReadonlyMap<Text, FencepostError>;
 }
 
-type Method = 'EVAL_RO' | 'EVAL' | 'pipeline';
-const nextMethod: Readonly<Record<Method, Method | undefined>> = {
-  EVAL_RO: 'EVAL',
-  EVAL: 'pipeline',
-  pipeline: undefined,
-};
-
-/** Each service words its restrictions differently, so any unclassified error reply counts. */
-function isScriptRejected(error: unknown): boolean {
-  return isAclRefusal(error) || isUnknownCommand(error) || tolerated(error).code === 'server-error';
+interface Script {
+  readonly kind: ScriptKind;
+  readonly words: readonly Argument[];
+  /** The script returns its DBSIZE, which must match that of the endpoint. */
+  readonly isVerified: boolean;
 }
 
-/** Remembers which read method this account may use. */
 export class RecordReader {
   readonly #sender: Sender;
   #together: ((key: Text) => number) | undefined;
-  /** Some services run only scripts that declare their keys, which a page script cannot do. */
-  readonly #methods: Record<'page' | 'keys', Method> = { page: 'EVAL_RO', keys: 'EVAL_RO' };
 
   /** @param together groups the keys that one script may read (on Redis Cluster, by slot) */
   constructor(sender: Sender, together?: (key: Text) => number) {
@@ -62,22 +51,15 @@ export class RecordReader {
     this.#together = together;
   }
 
-  /** Behind a sharding proxy, a script would see only the shard of its first key. */
-  avoidScripts(): void {
-    this.#methods.page = 'pipeline';
-    this.#methods.keys = 'pipeline';
-  }
-
   async page(request: PageRequest, how: RequestOptions): Promise<Page> {
     const { cursor, count, filter, discardData, keepMarkers } = request;
     const discard = discardData ? 1 + Number(keepMarkers) : 0;
     const matching = filter === undefined ? ['*'] : [filter.match, ...filter.luaParts];
-    const page = await this.#read(
-      'page',
-      [pageScript, 0, cursor, count, discard, ...matching],
-      () => pipelinedPage(this.#sender, request, how),
-      how,
-    );
+    const words = [pageScript, 0, cursor, count, discard, ...matching];
+    const script = { kind: 'page', words, isVerified: cursor === '0' } as const;
+    const page =
+      (request.mayScript ? await this.#run(script, how) : undefined) ??
+      (await pipelinedPage(this.#sender, request, how));
     announceScanned(page.records);
     return page;
   }
@@ -133,38 +115,33 @@ export class RecordReader {
   async #keysAtOnce(keys: readonly Text[], how: RequestOptions): Promise<Page> {
     // The client encodes a command faster if it contains no buffer.
     const raw = keys.map((key) => (key.includes('\\') ? textToBuffer(key) : key));
-    return announced(keys, () =>
-      this.#read(
-        'keys',
-        [keysScript, raw.length, ...raw],
-        () => pipelinedKeys(this.#sender, keys.map(textToBuffer), how),
-        how,
-      ),
+    const isVerified = keys.length > 1 && this.#together === undefined;
+    const words = [keysScript, raw.length, ...raw, Number(isVerified)];
+    const script = { kind: isVerified ? 'keys' : 'slot', words, isVerified } as const;
+    return announced(
+      keys,
+      async () =>
+        (await this.#run(script, how)) ?? pipelinedKeys(this.#sender, keys.map(textToBuffer), how),
     );
   }
 
-  async #read(
-    kind: 'page' | 'keys',
-    script: readonly (string | number | Buffer)[],
-    byPipeline: () => Promise<Page>,
-    how: RequestOptions,
-  ): Promise<Page> {
-    for (;;) {
-      const method = this.#methods[kind];
-      if (method === 'pipeline') return byPipeline();
-      try {
-        const command: Command = [method, ...script];
-        if (kind === 'keys') return parsePage(await this.#sender.send(command, how));
-        // A script cannot time itself: on newer servers, TIME is constant while it runs.
-        const [reply, timeAfter] = await this.#sender.sendAll([command, ['TIME']], how);
-        if (reply instanceof Error) throw reply;
-        return parsePage(reply, timeAfter);
-      } catch (error) {
-        const next = nextMethod[method];
-        if (next === undefined || !isScriptRejected(error)) throw error;
-        // A concurrent request may already have changed the method.
-        if (this.#methods[kind] === method) this.#methods[kind] = next;
-      }
+  /** Returns undefined if the server rejects the script, or if the script may have missed keys. */
+  async #run(script: Script, how: RequestOptions): Promise<Page | undefined> {
+    const { kind, words, isVerified } = script;
+    const { support } = this.#sender;
+    const name = support.scriptCommand(kind);
+    if (name === undefined) return undefined;
+    const commands: Command[] = [[name, ...words]];
+    if (isVerified) commands.push(['DBSIZE']);
+    // A script cannot time itself: on newer servers, TIME is constant while it runs.
+    if (kind === 'page') commands.push(['TIME']);
+    const [reply, ...after] = await this.#sender.sendAll(commands, how);
+    if (reply instanceof Error) {
+      if (!isRejection(reply) && !isCrossSlot(reply)) throw reply;
+      support.noteRejectedScript(kind, name);
+      return this.#run(script, how);
     }
+    if (isVerified && !support.verifyScript(keysSeenBy(reply), after[0])) return undefined;
+    return parsePage(reply, kind === 'page' ? after.at(-1) : undefined);
   }
 }

@@ -23,12 +23,11 @@ import { RecordReader } from './reader.ts';
 import { releaseLock, type ReleaseContext } from './release/release.ts';
 import { Sentinels } from '../client/sentinel.ts';
 import { recordRestoration } from './release/undo.ts';
-import { lineageOf, readServerFacts, toServerView, oneNode, processOf } from './server-view.ts';
+import { contextOf, lineageOf, readServerFacts, oneNode } from './server-view.ts';
 import { sampleLease } from './sample.ts';
 import type { SnapshotContext } from './snapshot.ts';
 import { preflightClean, preflightRelease } from './release/preflight.ts';
 import { noteOtherDatabases } from './databases.ts';
-import { slotOf } from '../client/hash-slot.ts';
 import {
   agreement,
   doubts,
@@ -77,7 +76,7 @@ function redisBackend(
   const conventions = selectConventions(redisConventions, options);
   const reader = new RecordReader(connection);
   const context = (signal: AbortSignal): Promise<SnapshotContext> =>
-    readContext(connection, reader, sentinels, signal);
+    readContext(connection, sentinels, signal);
   const listContext = (signal: AbortSignal): ListContext => {
     return { sender: connection, reader, conventions, context: () => context(signal) };
   };
@@ -127,19 +126,12 @@ function redisBackend(
 
 async function readContext(
   connection: RedisConnection,
-  reader: RecordReader,
   sentinels: Sentinels | undefined,
   signal: AbortSignal,
 ): Promise<SnapshotContext> {
-  const facts = await readServerFacts(connection, { signal });
-  if (facts.isProxy) reader.avoidScripts();
+  const context = await contextOf({ connection }, signal);
   const seen = named(await sentinels?.view(signal), connection.endpoint);
-  return {
-    database: connection.database,
-    ...processOf(facts),
-    server: { ...toServerView(connection, facts), ...seen },
-    ...(facts.mode === 'cluster' ? { slotOf } : {}),
-  };
+  return { ...context, server: { ...context.server, ...seen } };
 }
 
 /** After the last page, names what a listing of one database on one server leaves out. */

@@ -1,13 +1,16 @@
 /**
- * Identifies the server and its role with ROLE and INFO, or with HELLO if they are denied. A
+ * Identifies the server and its role with ROLE and INFO, and with HELLO for what they leave open. A
  * failover can change the role at any time.
  */
 import { known, unknown, type Known, valueOf } from '../../../domain/known.ts';
 import type { ServerView } from '../../../domain/lock/lock.ts';
 import { stringToText } from '../../../domain/text.ts';
-import type { RedisConnection, RequestOptions, Sender } from '../client/connection.ts';
-import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
-import { asBuffer, parsePairs, pairsOf } from '../client/replies.ts';
+import type { Command, RedisConnection, RequestOptions, Sender } from '../client/connection.ts';
+import { isAclRefusal, redirection } from '../client/errors.ts';
+import { slotOf } from '../client/hash-slot.ts';
+import { infoField, infoNumber, parseInfo, type Info } from '../client/info.ts';
+import { asArray, pairsOf } from '../client/replies.ts';
+import { answered } from '../client/support.ts';
 import { serverMode } from '../audit/facts.ts';
 import type { SnapshotContext } from './snapshot.ts';
 
@@ -19,10 +22,8 @@ export interface ServerFacts {
   readonly version: Known<string>;
   /** `standalone`, `cluster` or `sentinel`; undefined where it is not reported. */
   readonly mode: string | undefined;
-  /** The peer has neither INFO nor ROLE. */
-  readonly isProxy: boolean;
-  /** Fields of INFO server and replication; empty when the account may not run INFO. */
-  readonly info: ReadonlyMap<string, string>;
+  /** The sections `server` and `replication`. */
+  readonly info: Info;
 }
 
 /**
@@ -34,44 +35,48 @@ export async function readServerFacts(sender: Sender, how: RequestOptions): Prom
     [['INFO', 'server'], ['INFO', 'replication'], ['ROLE']],
     how,
   );
-  const info = new Map([...infoPairs(server), ...infoPairs(replication)]);
-  const hello = info.size > 0 ? undefined : await helloPairs(sender, how);
-  const reported = (ofInfo: string, ofHello: string): string | undefined =>
-    info.get(ofInfo) ?? hello?.get(ofHello);
-  const roleWord = firstWord(role) ?? reported('role', 'role');
-  const version = info.get('valkey_version') ?? reported('redis_version', 'version');
-  const runId = info.get('run_id');
-  const isProxy = [server, role].every(isUnknownCommand);
-  const noInfo = infoUnknown({ isProxy });
+  const info = parseInfo(server, replication);
+  const fields = valueOf(info);
+  const reported = {
+    role: valueOf(answered(role, 'ROLE', firstWord)) ?? fields?.get('role'),
+    version: fields?.get('valkey_version') ?? fields?.get('redis_version'),
+    mode: serverMode(fields),
+  };
+  const isOpen = Object.values(reported).includes(undefined);
+  const hello = isOpen ? await helloPairs(sender, how) : undefined;
+  const roleWord = reported.role ?? hello?.get('role');
+  const version = reported.version ?? hello?.get('version');
   return {
-    isProxy,
-    role: toRole(roleWord, isProxy),
-    runId: runId === undefined ? noInfo : known(runId),
-    version: version === undefined ? noInfo : known(version),
-    mode: serverMode(info) ?? hello?.get('mode'),
+    role: toRole(roleWord, [server, role].some(isAclRefusal)),
+    runId: infoField(info, 'run_id'),
+    version: version === undefined ? infoField(info, 'redis_version') : known(version),
+    mode: reported.mode ?? hello?.get('mode') ?? (await modeByRedirection(sender, how)),
     info,
   };
+}
+
+/** Only a cluster node redirects. These tags are in different thirds of the hash slots. */
+async function modeByRedirection(sender: Sender, how: RequestOptions): Promise<string | undefined> {
+  const probes = ['a', 'b', 'c'].map((tag): Command => ['PTTL', `fencepost:probe{${tag}}`]);
+  const replies = await sender.sendAll(probes, how);
+  return replies.some((reply) => redirection(reply) !== undefined) ? 'cluster' : undefined;
 }
 
 /** A promoted replica keeps its old primary's replication ID as `master_replid2`. Zeros mean none. */
 export function lineageOf({ info }: ServerFacts): readonly string[] {
   return ['run_id', 'master_replid', 'master_replid2']
-    .flatMap((field) => info.get(field) ?? [])
+    .flatMap((field) => valueOf(infoField(info, field)) ?? [])
     .filter((id) => /[^0]/.test(id));
 }
 
-const proxyUnknown = unknown(
-  'the target has no INFO or ROLE command and may be a proxy',
-  'connect directly to the Redis server',
-);
-
-export function infoUnknown({ isProxy }: Pick<ServerFacts, 'isProxy'>): Known<never> {
-  return isProxy ? proxyUnknown : unknown('INFO was refused', 'grant +info');
-}
-
-function toRole(word: string | undefined, isProxy: boolean): ServerFacts['role'] {
+function toRole(word: string | undefined, isRefused: boolean): ServerFacts['role'] {
   if (word !== undefined) return known(word === 'master' ? 'primary' : 'replica');
-  return isProxy ? proxyUnknown : unknown('ROLE and INFO were refused', 'grant +role');
+  return isRefused
+    ? unknown('this account may not read the role of the server', 'grant +role +info')
+    : unknown(
+        'the target does not report its role and may be a proxy',
+        'connect directly to the Redis server',
+      );
 }
 
 export function oneNode(endpoint: string): string {
@@ -83,19 +88,16 @@ export async function contextOf(
   { connection }: { readonly connection: RedisConnection },
   signal: AbortSignal,
 ): Promise<SnapshotContext> {
-  const facts = await readServerFacts(connection, { signal });
-  const server = toServerView(connection, facts);
-  return { database: connection.database, ...processOf(facts), server };
-}
-
-export function processOf({
-  runId,
-  info,
-}: ServerFacts): Pick<SnapshotContext, 'runId' | 'uptimeMs'> {
-  const uptimeS = info.get('uptime_in_seconds');
+  const session = await connection.session(signal);
+  const facts = await readServerFacts(session, { signal });
+  const uptimeS = valueOf(infoNumber(facts.info, 'uptime_in_seconds'));
   return {
-    runId: valueOf(runId),
-    uptimeMs: uptimeS === undefined ? undefined : Number(uptimeS) * 1000,
+    database: connection.database,
+    runId: valueOf(facts.runId),
+    uptimeMs: uptimeS === undefined ? undefined : uptimeS * 1000,
+    socketNumber: session.number,
+    server: toServerView(connection, facts),
+    ...(facts.mode === 'cluster' ? { slotOf } : {}),
   };
 }
 
@@ -104,43 +106,48 @@ export function toServerView(connection: RedisConnection, facts: ServerFacts): S
   const { info, role, mode } = facts;
   const { endpoint } = connection;
   const alone = mode === 'cluster' ? { doubts: [oneNode(endpoint)] } : {};
-  const host = info.get('master_host');
   if (role.kind !== 'known' || role.value !== 'replica') return { endpoint, role, ...alone };
-  const port = info.get('master_port');
-  const link = info.get('master_link_status');
+  const host = infoField(info, 'master_host');
+  const port = valueOf(infoField(info, 'master_port')) ?? '?';
+  const link = linkOf(info);
   return {
     endpoint,
     role,
     ...alone,
     replicaOf: {
       primary:
-        host === undefined ? 'unknown (grant +info)' : stringToText(`${host}:${port ?? '?'}`),
-      link: link === 'down' ? 'down' : 'up',
+        host.kind === 'unknown'
+          ? `unknown (${host.reason})`
+          : stringToText(`${host.value}:${port}`),
+      link,
       lastHeardS: lastHeard(info),
       lagBytes: lag(info),
     },
   };
 }
 
-function lastHeard(info: ReadonlyMap<string, string>): Known<number> {
-  const downSince = Number(info.get('master_link_down_since_seconds'));
-  if (info.get('master_link_status') === 'down') {
-    return downSince >= 0
-      ? known(downSince)
-      : unknown('this replica has not connected to its primary since it started');
-  }
-  const seconds = Number(info.get('master_last_io_seconds_ago'));
-  return seconds >= 0 ? known(seconds) : unknown('INFO was refused', 'grant +info');
+export function linkOf(info: Info): 'up' | 'down' | 'unknown' {
+  const status = valueOf(infoField(info, 'master_link_status'));
+  return status === 'up' || status === 'down' ? status : 'unknown';
+}
+
+function lastHeard(info: Info): Known<number> {
+  const isDown = linkOf(info) === 'down';
+  const field = isDown ? 'master_link_down_since_seconds' : 'master_last_io_seconds_ago';
+  const seconds = infoNumber(info, field);
+  return (valueOf(seconds) ?? 0) < 0
+    ? unknown('this replica has not connected to its primary since it started')
+    : seconds;
 }
 
 /** Bytes received but not yet applied. A replica cannot see data that the primary has not sent. */
-function lag(info: ReadonlyMap<string, string>): Known<number> {
-  const received = Number(info.get('slave_read_repl_offset'));
-  const applied = Number(info.get('slave_repl_offset'));
-  if (info.get('master_link_status') === 'down') {
+function lag(info: Info): Known<number> {
+  const received = valueOf(infoNumber(info, 'slave_read_repl_offset'));
+  const applied = valueOf(infoNumber(info, 'slave_repl_offset'));
+  if (linkOf(info) === 'down') {
     return unknown('the replication link is down, so recent writes are missing');
   }
-  if (Number.isNaN(received) || Number.isNaN(applied)) {
+  if (received === undefined || applied === undefined) {
     return unknown('not reported by this server', 'run INFO replication on the primary');
   }
   return {
@@ -150,28 +157,14 @@ function lag(info: ReadonlyMap<string, string>): Known<number> {
   };
 }
 
-/** Empty if INFO is denied or missing. */
-export function infoPairs(reply: unknown): Map<string, string> {
-  if (reply instanceof Error) return tolerated(reply);
-  return parsePairs(asBuffer(reply, 'INFO').toString(), /\r?\n/, ':');
-}
-
 async function helloPairs(
   sender: Sender,
   how: RequestOptions,
-): Promise<ReadonlyMap<string, string>> {
+): Promise<ReadonlyMap<string, string> | undefined> {
   const [reply] = await sender.sendAll([['HELLO']], how);
-  if (reply instanceof Error) return tolerated(reply);
-  return pairsOf(Array.isArray(reply) ? reply : []);
+  return valueOf(answered(reply, 'HELLO', (flat) => pairsOf(Array.isArray(flat) ? flat : [])));
 }
 
-function firstWord(reply: unknown): string | undefined {
-  if (reply instanceof Error) tolerated(reply);
-  return Array.isArray(reply) ? String(reply[0]) : undefined;
-}
-
-/** Ignores denied and unsupported commands, and rethrows other errors. */
-function tolerated(error: Error): Map<string, string> {
-  if (isAclRefusal(error) || isUnknownCommand(error)) return new Map();
-  throw error;
+function firstWord(reply: unknown, command: string): string {
+  return String(asArray(reply, command)[0]);
 }

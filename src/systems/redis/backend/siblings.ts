@@ -1,11 +1,11 @@
 /** Reads the siblings that a convention requests: auxiliary keys and channel subscribers. */
-import { known, unknown, type Known } from '../../../domain/known.ts';
+import { known, partial, unknown, type Known, type Unknown } from '../../../domain/known.ts';
 import type { Text } from '../../../domain/text.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
-import { isAclRefusal, tolerated } from '../client/errors.ts';
+import { totalSubscribers } from '../client/subscriber-counts.ts';
+import { isRejection, lacksShardedChannels, whyUnanswered } from '../client/support.ts';
 import type { RecordReader } from './reader.ts';
-import { asArray, asNumber } from '../client/replies.ts';
 import { isPartial, readInFull } from './large-records.ts';
 import type {
   RedisConvention,
@@ -132,25 +132,29 @@ export async function countSubscribers(
     const names = part.map((channel) => textToBuffer(channel));
     const request = (subcommand: string): Command => ['PUBSUB', subcommand, ...names];
     const [plain, sharded] = await sender.sendAll([request('NUMSUB'), request('SHARDNUMSUB')], how);
-    for (const [index, channel] of part.entries()) {
-      counts.set(
-        channel,
-        plain instanceof Error
-          ? notCounted(plain)
-          : known(countAt(plain, index) + (sharded instanceof Error ? 0 : countAt(sharded, index))),
-      );
+    if (plain instanceof Error) {
+      for (const channel of part) counts.set(channel, notCounted(plain, 'PUBSUB NUMSUB'));
+      continue;
     }
+    const isFailed = sharded instanceof Error;
+    const totals = await totalSubscribers(sender, isFailed ? [plain] : [plain, sharded], how);
+    const gap =
+      isFailed && !lacksShardedChannels(sharded)
+        ? notCounted(sharded, 'PUBSUB SHARDNUMSUB')
+        : undefined;
+    for (const [index, channel] of part.entries())
+      counts.set(channel, withGap(totals[index] ?? 0, gap));
   }
   return counts;
 }
 
-function notCounted(error: Error): Known<number> {
-  return isAclRefusal(error)
-    ? unknown('this account is not allowed to count subscribers', 'grant +pubsub|numsub')
-    : unknown(`subscribers could not be counted: ${tolerated(error).message}`);
+function notCounted(error: Error, command: string): Unknown {
+  return isRejection(error)
+    ? whyUnanswered(error, command)
+    : unknown(`subscribers could not be counted: ${error.message}`);
 }
 
-/** NUMSUB returns {channel, count, channel, count, …} in request order. */
-function countAt(reply: unknown, index: number): number {
-  return asNumber(asArray(reply, 'PUBSUB NUMSUB')[index * 2 + 1], 'PUBSUB NUMSUB');
+function withGap(count: number, gap: Unknown | undefined): Known<number> {
+  if (gap === undefined) return known(count);
+  return count === 0 ? gap : partial(count, gap.reason, gap.remedy);
 }

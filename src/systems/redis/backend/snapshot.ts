@@ -23,6 +23,8 @@ import { minIdleMs, mayOverstateIdle } from './idle-time.ts';
 export interface SnapshotContext extends GrantSource {
   readonly server: ServerView;
   readonly uptimeMs?: number | undefined;
+  /** Changes with each reconnect. It stands in for a run ID that the server does not report. */
+  readonly socketNumber?: number;
   /** Redis Cluster only: the hash slot of a key. */
   readonly slotOf?: (key: Text) => number;
 }

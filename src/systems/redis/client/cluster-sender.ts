@@ -7,7 +7,9 @@ import type { Text } from '../../../domain/text.ts';
 import type { Cluster } from './cluster.ts';
 import type { Command, RedisConnection, RequestOptions, Sender } from './connection.ts';
 import { redirection, tolerated } from './errors.ts';
-import { asArray, asNumber } from './replies.ts';
+import { asArray } from './replies.ts';
+import { totalSubscribers } from './subscriber-counts.ts';
+import type { ServerSupport } from './support.ts';
 import type { FencepostError } from '../../../domain/errors.ts';
 import { keyOf } from './hash-slot.ts';
 
@@ -17,6 +19,7 @@ interface Answer {
 }
 
 export class ClusterSender implements Sender {
+  readonly support: ServerSupport;
   readonly #cluster: Cluster;
   readonly #home: RedisConnection;
   readonly #ahead = new Map<Text, string>();
@@ -25,6 +28,7 @@ export class ClusterSender implements Sender {
   constructor(cluster: Cluster, home: RedisConnection) {
     this.#cluster = cluster;
     this.#home = home;
+    this.support = home.support;
   }
 
   /** `host:port` of the importing node, if a read of this key was redirected with ASK. */
@@ -107,11 +111,9 @@ export class ClusterSender implements Sender {
     const all = [own, ...replies];
     const failed = all.find((one) => one instanceof Error);
     if (failed !== undefined) return failed;
-    const lists = all.map((one) => asArray(one, 'PUBSUB NUMSUB'));
-    return (lists[0] ?? []).map((item, index) =>
-      index % 2 === 0
-        ? item
-        : lists.reduce((sum, list) => sum + asNumber(list[index], 'PUBSUB NUMSUB'), 0),
+    const totals = await totalSubscribers(this.#home, all, how);
+    return asArray(own, 'PUBSUB NUMSUB').map((item, at) =>
+      at % 2 === 0 ? item : totals[(at - 1) / 2],
     );
   }
 }

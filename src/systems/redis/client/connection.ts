@@ -3,7 +3,6 @@
  * offline queue are disabled. This module performs the handshake so that it can report a refusal.
  */
 import { createRequire } from 'node:module';
-import { isIP } from 'node:net';
 import type { Redis } from 'ioredis';
 import { Interrupted, PermissionError } from '../../../domain/errors.ts';
 import { untilAborted, neverAborted } from '../../../domain/waiting.ts';
@@ -18,7 +17,7 @@ import { rootCause, tolerated, toFencepostError, type ErrorContext } from './err
 import { explainAnnounced } from './announced-address.ts';
 import { withDeadline } from './deadline.ts';
 import { checkHandshake, handshake, parseDatabase } from './handshake.ts';
-import { throughKeyProxy } from './key-proxy.ts';
+import { serverIdentity } from './server-name.ts';
 import type {
   Command,
   RedisConnectionOptions,
@@ -26,6 +25,8 @@ import type {
   Sender,
   RedisSession,
 } from './session.ts';
+import { ServerSupport } from './support.ts';
+import { startTracking, type OnChange } from './tracking.ts';
 
 export type * from './session.ts';
 
@@ -53,6 +54,7 @@ export type Locate = (signal: AbortSignal) => Promise<Endpoint>;
 export class RedisConnection implements Sender {
   readonly display: string;
   readonly database: number;
+  readonly support: ServerSupport;
   /** Every `run` imports this module with the faults of Redis, even if it never connects. */
   readonly #ioredis = require('ioredis') as { readonly Redis: typeof Redis };
   readonly #locate: Locate;
@@ -65,7 +67,6 @@ export class RedisConnection implements Sender {
   #opening: Promise<RedisSession> | undefined;
   #count = 0;
   #closed = false;
-  #isKeyProxy = false;
 
   /**
    * @param locate called before each connection attempt. Default: the target's first endpoint.
@@ -79,6 +80,7 @@ export class RedisConnection implements Sender {
     this.#locate = locate ?? (() => Promise.resolve(first));
     this.#endpoint = first;
     this.display = displayTarget(target);
+    this.support = new ServerSupport(this.display);
     this.#origin = origin;
     this.database = parseDatabase(target);
     this.#tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
@@ -131,7 +133,7 @@ export class RedisConnection implements Sender {
       () => Promise.resolve(this.#endpoint),
       this.#origin,
     );
-    dedicated.#isKeyProxy = this.#isKeyProxy;
+    dedicated.support.isKeyProxy = this.support.isKeyProxy;
     try {
       return await work(await dedicated.session(signal));
     } finally {
@@ -188,23 +190,11 @@ export class RedisConnection implements Sender {
 
   /**
    * Reports on a separate socket the keys that any client changes, in any database.
-   * @param onChange gets null if the server was flushed
    * @param prefixes of the keys to report, none of which may begin with another. Default: all keys.
    * @throws {PermissionError | TargetError} for example before Redis 6
    */
-  trackKeys(
-    onChange: (keys: readonly Buffer[] | null) => void,
-    prefixes: readonly Buffer[] = [],
-  ): Promise<KeyTracking> {
-    return this.#listen(async (client, send) => {
-      client.on('messageBuffer', (_channel, keys: unknown) => {
-        onChange(Array.isArray(keys) ? keys : null);
-      });
-      const id = String(await send(['CLIENT', 'ID']));
-      const scope = prefixes.flatMap((prefix) => ['PREFIX', prefix]);
-      await send(['CLIENT', 'TRACKING', 'ON', 'REDIRECT', id, 'BCAST', ...scope]);
-      await send(['subscribe', '__redis__:invalidate']);
-    });
+  trackKeys(onChange: OnChange, prefixes: readonly Buffer[] = []): Promise<KeyTracking> {
+    return this.#listen((client, send) => startTracking(client, send, prefixes, onChange));
   }
 
   /**
@@ -239,8 +229,8 @@ export class RedisConnection implements Sender {
 
   async #open(signal: AbortSignal, timeoutMs?: number): Promise<RedisSession> {
     const { client, cause } = await this.#connect(signal, timeoutMs);
-    const direct = this.#bind(client, cause);
-    const session = this.#isKeyProxy ? throughKeyProxy(direct, this.display) : direct;
+    const socket = this.#bind(client, cause);
+    const session = { ...socket, ...this.support.learnFrom(socket) };
     this.#current = { session, client };
     return session;
   }
@@ -252,14 +242,14 @@ export class RedisConnection implements Sender {
     this.#endpoint = await this.#locate(signal);
     const full = handshake(this.#target, this.database, this.#options);
     const minimal: Command[] = [...full.filter(([name]) => name !== 'CLIENT'), ['PING']];
-    const connected = await this.#greet(this.#isKeyProxy ? minimal : full, timeoutMs).catch(
+    const connected = await this.#greet(this.support.isKeyProxy ? minimal : full, timeoutMs).catch(
       tolerated,
     );
     if (!(connected instanceof Error)) return connected;
     if (!isClosedByPeer(connected) || !(await this.#disconnectsOnClient(minimal, timeoutMs))) {
       throw explainAnnounced(connected, this.#origin, this.#endpoint);
     }
-    this.#isKeyProxy = true;
+    this.support.isKeyProxy = true;
     return this.#greet(minimal, timeoutMs);
   }
 
@@ -298,19 +288,15 @@ export class RedisConnection implements Sender {
     return { client, cause };
   }
 
-  /** The TLS server name. Empty for an IP address, which SNI does not allow. */
-  #serverName(): string {
-    const { host } = this.#endpoint;
-    return this.#target.tls?.serverName ?? (isIP(host) === 0 ? host : '');
-  }
-
   #client(connectTimeoutMs: number): Connected {
     const { host, port } = this.#endpoint;
     const client = new this.#ioredis.Redis({
       host,
       port,
-      ...(this.#tls === undefined ? {} : { tls: { ...this.#tls, servername: this.#serverName() } }),
-      // Every server supports RESP2, and no command here needs RESP3.
+      ...(this.#tls === undefined
+        ? {}
+        : { tls: { ...this.#tls, ...serverIdentity(host, this.#origin) } }),
+      // Every server supports RESP2.
       protocol: 2,
       lazyConnect: true,
       retryStrategy: null,
@@ -330,7 +316,7 @@ export class RedisConnection implements Sender {
     return { client, cause: () => first };
   }
 
-  #bind(client: Redis, cause: () => Error | undefined): RedisSession {
+  #bind(client: Redis, cause: () => Error | undefined): Omit<RedisSession, 'support'> {
     const drop = (): void => {
       client.disconnect();
       // ioredis reports `ready` until the socket has closed.

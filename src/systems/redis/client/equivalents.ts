@@ -2,7 +2,7 @@
 import pLimit from 'p-limit';
 import type { Argument, Command, RequestOptions, Sender } from './connection.ts';
 import { tolerated } from './errors.ts';
-import { isCommandUnavailable } from './refusals.ts';
+import { isCommandUnavailable } from './support.ts';
 import { asArray, asBuffer, fieldsOf, toValue } from './replies.ts';
 
 type Send = (...command: Command) => Promise<unknown>;

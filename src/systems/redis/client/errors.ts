@@ -270,6 +270,11 @@ export function isSlotSplit(error: unknown): boolean {
   return serverMessage(error).startsWith('TRYAGAIN');
 }
 
+/** Whether the keys of one command belong to different shards. */
+export function isCrossSlot(error: unknown): boolean {
+  return serverMessage(error).startsWith('CROSSSLOT');
+}
+
 /** The original message behind one of our errors. */
 function serverMessage(error: unknown): string {
   return error instanceof TargetError && error.cause instanceof Error ? error.cause.message : '';

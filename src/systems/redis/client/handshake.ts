@@ -1,9 +1,10 @@
 /** The commands that start a connection, and which of their errors are fatal. */
-import { UsageError, type FencepostError } from '../../../domain/errors.ts';
+import { UsageError } from '../../../domain/errors.ts';
 import type { Target } from '../../../domain/target.ts';
 import { databaseOf } from '../target.ts';
-import { isAclRefusal, isUnknownCommand, toFencepostError, type ErrorContext } from './errors.ts';
+import { toFencepostError, type ErrorContext } from './errors.ts';
 import type { Command, RedisConnectionOptions } from './session.ts';
+import { isRejection } from './support.ts';
 
 /** AUTH and SELECT must succeed. SETNAME and NO-TOUCH (Redis 7.2) are optional. */
 export function handshake(
@@ -26,10 +27,6 @@ export function handshake(
 
 const temporaryStates = new Set(['target-busy', 'target-loading', 'replica-stale']);
 
-function isUnavailable(error: FencepostError): boolean {
-  return error.code === 'server-error' || isUnknownCommand(error) || isAclRefusal(error);
-}
-
 export function checkHandshake(
   commands: readonly Command[],
   answers: readonly unknown[],
@@ -48,7 +45,7 @@ export function checkHandshake(
     }
     const error = toFencepostError(answer, at);
     // An application stays connected to a busy server, which then refuses each command.
-    const tolerable = isUnavailable(error) || (asApplication && temporaryStates.has(error.code));
+    const tolerable = isRejection(error) || (asApplication && temporaryStates.has(error.code));
     if (name === 'CLIENT' && tolerable) continue;
     throw error;
   }

@@ -9,7 +9,7 @@ export function slotOf(key: Text): number {
 }
 
 const keyless = new Set(
-  'SCAN INFO ROLE TIME PUBSUB CLIENT HELLO PING CONFIG CLUSTER ACL COMMAND'.split(' '),
+  'SCAN DBSIZE INFO ROLE TIME PUBSUB CLIENT HELLO PING CONFIG CLUSTER ACL COMMAND'.split(' '),
 );
 const keyAtSecond = new Set('OBJECT MEMORY XINFO'.split(' '));
 

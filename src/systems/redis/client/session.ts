@@ -1,4 +1,5 @@
 /** Commands, and the interfaces that send them. */
+import type { ServerSupport } from './support.ts';
 
 export type Argument = string | Buffer | number;
 export type Command = readonly [name: string, ...args: Argument[]];
@@ -21,6 +22,7 @@ export interface RequestOptions {
 
 /** Sends requests. Replies are as on the wire: strings are Buffers. */
 export interface Sender {
+  readonly support: ServerSupport;
   /** @throws {TargetError | PermissionError} see `toFencepostError` */
   send(command: Command, how: RequestOptions): Promise<unknown>;
   /** Pipelines the commands. Returns a reply or a FencepostError for each, in order. */

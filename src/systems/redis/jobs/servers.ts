@@ -1,5 +1,6 @@
 /** The servers on which jobs are looked for. */
 import { TargetError } from '../../../domain/errors.ts';
+import { readServerFacts } from '../backend/server-view.ts';
 import { ClusterSender } from '../client/cluster-sender.ts';
 import type { Cluster } from '../client/cluster.ts';
 import type { RedisConnection, Sender } from '../client/connection.ts';
@@ -7,14 +8,21 @@ import type { RedisConnection, Sender } from '../client/connection.ts';
 export interface JobServers {
   /** Routes a command to the server of its key. */
   sender(signal: AbortSignal): Promise<Sender>;
-  /** Together they have every key. */
+  /** Together they have every key. @throws {TargetError} if some keys are on other servers */
   primaries(signal: AbortSignal): Promise<readonly Sender[]>;
 }
 
-export function oneJobServer(connection: Sender): JobServers {
+export function oneJobServer(connection: RedisConnection): JobServers {
   return {
     sender: () => Promise.resolve(connection),
-    primaries: () => Promise.resolve([connection]),
+    async primaries(signal) {
+      const { mode } = await readServerFacts(connection, { signal });
+      if (mode !== 'cluster') return [connection];
+      throw new TargetError(
+        `this is one node of a cluster: use redis+cluster://${connection.endpoint}`,
+        { code: 'cluster-node' },
+      );
+    },
   };
 }
 
@@ -22,7 +30,11 @@ export function clusterJobServers(cluster: Cluster): JobServers {
   const primaries = async (signal: AbortSignal): Promise<readonly RedisConnection[]> =>
     (await cluster.map(signal)).primaries.map(({ endpoint }) => cluster.at(endpoint));
   return {
-    primaries,
+    async primaries(signal) {
+      const { health } = await cluster.map(signal);
+      if (!health.can) throw new TargetError(health.reason, { code: 'cluster-down' });
+      return primaries(signal);
+    },
     async sender(signal) {
       const [home] = await primaries(signal);
       if (home !== undefined) return new ClusterSender(cluster, home);

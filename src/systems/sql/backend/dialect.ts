@@ -54,7 +54,9 @@ export interface DatabaseInfo {
   /** The current database and the default schema. Empty if there is none. */
   readonly name: string;
   readonly schema: string;
+  /** Part of every grant's identity. Without `idProblem`, it also identifies the server. */
   readonly clusterId: string;
+  readonly idProblem?: Gap | undefined;
   readonly readOnly: boolean;
   readonly clockMs: number;
   /** The time since the server started. */

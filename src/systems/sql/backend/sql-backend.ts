@@ -137,7 +137,10 @@ export class SqlBackend implements Backend {
       writable,
       version: known(stringToText(database.version)),
       topology: server.role,
-      clusterId: known(stringToText(database.clusterId)),
+      clusterId:
+        database.idProblem === undefined
+          ? known(stringToText(database.clusterId))
+          : unknown(database.idProblem.reason, database.idProblem.remedy),
       healthy: known(yes),
       clockOffsetMs: known(Math.round(database.clockMs - Date.now())),
       // Privileges differ by table and by session. `preflight` checks them for one lock.

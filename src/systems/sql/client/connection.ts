@@ -93,6 +93,8 @@ export class SqlConnection {
   generation = 0;
   /** A pooler reports an ID of its own here, which differs from the server's session ID. */
   handshakeId = '';
+  /** The optional columns that this account was refused, or that the server lacks. */
+  readonly #unavailable = new Map<string, Rejected>();
   readonly #driver: SqlDriver;
   readonly #target: Target;
   readonly #options: BackendOptions;
@@ -122,6 +124,28 @@ export class SqlConnection {
   /** The first row, or an empty row. */
   async readRow(statement: string, signal: AbortSignal): Promise<Row> {
     return (await this.read(statement, signal))[0] ?? [];
+  }
+
+  /**
+   * Reads a row whose last column is optional, in one request if the server supports it.
+   * @returns the row, and the rejection if the optional column was left out
+   */
+  async readRowWith(
+    columns: string,
+    optional: string,
+    signal: AbortSignal,
+  ): Promise<{ readonly row: Row; readonly rejection?: Rejected }> {
+    let rejection = this.#unavailable.get(optional);
+    try {
+      if (rejection === undefined)
+        return { row: await this.readRow(`SELECT ${columns}, ${optional}`, signal) };
+    } catch (error) {
+      if (!(error instanceof Rejected) || error.kind === 'timeout') throw error;
+      rejection = error;
+    }
+    const row = await this.readRow(`SELECT ${columns}`, signal);
+    this.#unavailable.set(optional, rejection);
+    return { row, rejection };
   }
 
   /**

@@ -95,7 +95,7 @@ describe('reading', () => {
     const lock = await backend.inspect({ name: parseText('app:lock:1') }, forever);
     expect(lock?.evidence.find((one) => one.name === 'owner-connection')?.finding).toEqual({
       kind: 'unknown',
-      reason: 'this account lacks permission to list the clients',
+      reason: 'CLIENT LIST was refused',
       remedy: 'grant +client|list',
     });
     const probe = await backend.probe(forever);

@@ -14,7 +14,7 @@ import { formatDuration } from '../../../../domain/duration.ts';
 import { neverAborted } from '../../../../domain/waiting.ts';
 import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import { refusedRelease, unknownRelease } from '../../../../locks/release-results.ts';
-import { isCommandUnavailable } from '../../client/refusals.ts';
+import { isCommandUnavailable } from '../../client/support.ts';
 import { cleanWithoutScript } from '../scriptless/clean.ts';
 
 /** @throws {TargetError} when the server cannot be reached: nothing was sent */

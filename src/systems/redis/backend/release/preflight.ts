@@ -19,7 +19,7 @@ import { asArray } from '../../client/replies.ts';
 import { preflightScript } from '../scripts/preflight.ts';
 import type { Text } from '../../../../domain/text.ts';
 import { textToBuffer } from '../../../../platform/text-buffer.ts';
-import { isCommandUnavailable } from '../../client/refusals.ts';
+import { isCommandUnavailable } from '../../client/support.ts';
 import type { RedisGrant } from '../../conventions/types.ts';
 import { dryRun } from '../scriptless/availability.ts';
 import { isPlainDelete, probeDeleteIfEqual } from '../scriptless/conditional-delete.ts';

@@ -32,7 +32,8 @@ import { readServerFacts } from '../server-view.ts';
 import { withSiblings } from '../siblings.ts';
 import { requireGrantRead } from '../unread.ts';
 import type { RedisRecord } from '../../conventions/types.ts';
-import { isCommandUnavailable } from '../../client/refusals.ts';
+import { infoNumber, readInfo } from '../../client/info.ts';
+import { answered, isCommandUnavailable } from '../../client/support.ts';
 import { needsTransaction, releaseWithoutScript } from '../scriptless/release.ts';
 import { saveRecord, withUndo } from './undo.ts';
 import { counterChange, hasNewLease } from '../../../../domain/lock/grant-marks.ts';
@@ -151,11 +152,12 @@ async function confirmations(
 ): Promise<(ReleaseResult & { outcome: 'released' })['replicas']> {
   const how = { signal: neverAborted() };
   try {
-    const { info } = await readServerFacts(by, how);
-    const of = Number(info.get('connected_slaves') ?? 0);
+    const replicas = infoNumber(await readInfo(by, 'replication', how), 'connected_slaves');
+    if (replicas.kind === 'unknown') return replicas;
+    const of = replicas.value;
     if (of === 0) return undefined;
-    const confirmed = await by.send(['WAIT', of, confirmedWithinMs], how);
-    return known({ confirmed: asNumber(confirmed, 'WAIT'), of });
+    const [reply] = await by.sendAll([['WAIT', of, confirmedWithinMs]], how);
+    return answered(reply, 'WAIT', (count) => ({ confirmed: asNumber(count, 'WAIT'), of }));
   } catch (error) {
     // The release itself has succeeded.
     if (!(error instanceof FencepostError)) throw error;

@@ -16,7 +16,7 @@ import {
 import { lazySchema } from '../../../../platform/lazy-schema.ts';
 import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import type { RedisConnection } from '../../client/connection.ts';
-import { isCommandUnavailable } from '../../client/refusals.ts';
+import { isCommandUnavailable } from '../../client/support.ts';
 import type { Command, Sender } from '../../client/session.ts';
 import { parseTime } from '../page.ts';
 import { restoreScript } from '../scripts/restore.ts';

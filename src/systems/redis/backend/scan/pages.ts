@@ -19,10 +19,13 @@ export async function* scanPages(
   let discardData = mayDiscard;
   let keys = pageKeys.first;
   let roundTripMs = Infinity;
-  const request = async (cursor: string): Promise<Page> => {
+  const request = async (cursor: string, mayScript: boolean): Promise<Page> => {
     const sentMs = performance.now();
     const count = Math.min(keys, maxKeys);
-    const page = await reader.page({ cursor, filter, discardData, keepMarkers, count }, { signal });
+    const page = await reader.page(
+      { cursor, filter, discardData, keepMarkers, count, mayScript },
+      { signal },
+    );
     const { scanned, serverMs } = page;
     roundTripMs = Math.min(roundTripMs, performance.now() - sentMs - (serverMs ?? 0));
     keys = nextPageKeys({ scanned, serverMs, roundTripMs });
@@ -32,11 +35,11 @@ export async function* scanPages(
     if (page.records.length + page.hidden > (page.discarded ?? 0)) discardData = false;
     return page;
   };
-  let next: Promise<Page> | undefined = request('0');
+  let next: Promise<Page> | undefined = request('0', true);
   while (next !== undefined) {
     const page: Page = await next;
     await pace(filter === undefined ? keysRead(page) : page.scanned);
-    next = page.cursor === '0' ? undefined : request(page.cursor);
+    next = page.cursor === '0' ? undefined : request(page.cursor, page.isScripted === true);
     // It is awaited later, or never if the caller stops.
     next?.catch(() => undefined);
     yield page;

@@ -2,7 +2,7 @@
 import { stringToText, type Text } from '../../../../domain/text.ts';
 import { textToBuffer } from '../../../../platform/text-buffer.ts';
 import type { Command, RedisConnection, RequestOptions } from '../../client/connection.ts';
-import { isCommandUnavailable } from '../../client/refusals.ts';
+import { isCommandUnavailable } from '../../client/support.ts';
 import { probeDeleteIfEqual } from './conditional-delete.ts';
 import { Transaction } from './transaction.ts';
 

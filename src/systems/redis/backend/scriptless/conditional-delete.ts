@@ -1,7 +1,7 @@
 /** Compare-and-delete in one command: DELEX on Redis 8.4 and later, DELIFEQ on Valkey 9. */
 import { randomUUID } from 'node:crypto';
 import type { Command, RequestOptions, Sender } from '../../client/connection.ts';
-import { isCommandUnavailable } from '../../client/refusals.ts';
+import { isCommandUnavailable } from '../../client/support.ts';
 import type { RedisGrant, RedisRelease } from '../../conventions/types.ts';
 import { writtenKeys } from '../release/written-keys.ts';
 

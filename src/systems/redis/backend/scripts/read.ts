@@ -103,6 +103,10 @@ local function add(key, members)
 end
 local time = pcall('TIME')
 if time.err then time = 0 end
+local function keyCount(isWanted)
+  local count = isWanted and pcall('DBSIZE')
+  return type(count) == 'number' and count
+end
 `;
 
 /** Each idle time costs a call, so a listing without markers reads only this many in one page. */
@@ -124,7 +128,7 @@ end
  * ARGV: 1 cursor; 2 keys to scan; 3 '1' to discard plain data, or '2' to keep its markers;
  * 4 MATCH; 5… `KeyFilter.luaParts`.
  * Returns {cursor, keys scanned, keys hidden by the ACL, TIME or 0, out, heads, bodies, discarded,
- * {key, idle seconds, …}}.
+ * {key, idle seconds, …}, DBSIZE on the first page}.
  */
 export const pageScript = `${describe}${defineIdle}${definePlainData(contentLimits.stringBytes)}
 local globs = {}
@@ -171,14 +175,14 @@ repeat
   end
   cursor, scanned = page[1], scanned + count
 until cursor == '0' or scanned >= wanted or strings + n / 4 >= ${maxPageRecords}
-return {cursor, scanned, hidden, time, out, table.concat(heads), table.concat(bodies), discarded, idleTimes}
+return {cursor, scanned, hidden, time, out, table.concat(heads), table.concat(bodies), discarded, idleTimes, keyCount(ARGV[1] == '0')}
 `;
 
 /**
- * KEYS: the keys to read. ARGV: none.
- * Returns {'0', 0, keys hidden by the ACL, TIME or 0, out, heads, bodies}.
+ * KEYS: the keys to read. ARGV: 1 '1' to return DBSIZE.
+ * Returns {'0', 0, keys hidden by the ACL, TIME or 0, out, heads, bodies, 0, {}, DBSIZE}.
  */
 export const keysScript = `${describe}
 for _, key in ipairs(KEYS) do add(key, true) end
-return {'0', 0, hidden, time, out, table.concat(heads), table.concat(bodies)}
+return {'0', 0, hidden, time, out, table.concat(heads), table.concat(bodies), 0, {}, keyCount(ARGV[1] == '1')}
 `;

@@ -77,14 +77,15 @@ export function mergeServerInfo(
   refuseTwice(display, servers);
   const unproven = unprovenServers(servers);
   const ids = servers.flatMap(({ runId }) => runId ?? []);
+  const noId = living.map(({ clusterId }) => clusterId).find((id) => id.kind === 'unknown');
   const unwritable = living.find(({ writable }) => !writable.can)?.writable;
   const offsets = living.flatMap(({ clockOffsetMs }) => valueOf(clockOffsetMs) ?? []);
   return {
     ...first,
     topology: known(`${total} independent servers, ${living.length} reachable`),
     clusterId:
-      ids.length < servers.length
-        ? unknown(unproven ?? 'INFO was refused', 'grant +info')
+      noId !== undefined
+        ? unknown(unproven ?? noId.reason, noId.remedy)
         : known(groupId('servers', ids)),
     server: {
       ...first.server,

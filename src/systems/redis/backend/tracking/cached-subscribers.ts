@@ -7,6 +7,7 @@ export function withCachedSubscribers(sender: Sender): Sender {
   const replies = new Map<string, unknown[]>();
   let clearAtMs = 0;
   return {
+    support: sender.support,
     send: (command, how) => sender.send(command, how),
     async sendAll(commands, how) {
       if (commands.some(([name]) => name !== 'PUBSUB')) return sender.sendAll(commands, how);

@@ -4,7 +4,8 @@ import type { FencepostError } from '../../../../domain/errors.ts';
 import { sleep, untilAborted, Wakeable } from '../../../../domain/waiting.ts';
 import type { TrackingStatus } from '../../../../locks/backend.ts';
 import type { KeyTracking, RedisConnection } from '../../client/connection.ts';
-import { isAclRefusal, isUnknownCommand, rootCause, tolerated } from '../../client/errors.ts';
+import { isAclRefusal, rootCause, tolerated } from '../../client/errors.ts';
+import { isRejection } from '../../client/support.ts';
 import { bufferProblem } from './buffer-limit.ts';
 import type { TrackedPrefixes } from './prefixes.ts';
 import type { Primaries } from './primaries.ts';
@@ -178,7 +179,7 @@ export class KeyTracker {
     if (isAclRefusal(error)) {
       const rules = '+client|id +client|tracking +subscribe +ping &__redis__:invalidate';
       this.#suspend(`client tracking requires ${rules} (${reply})`, retryMs.refusal);
-    } else if (isUnknownCommand(error) || error.code === 'server-error') {
+    } else if (isRejection(error)) {
       this.#suspend(`the server does not support client tracking (${reply})`, retryMs.refusal);
     } else this.#suspend(`client tracking was interrupted: ${error.message}`, retryMs.failure);
   }

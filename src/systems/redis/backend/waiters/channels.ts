@@ -1,11 +1,11 @@
 /** Finds the channels on which an unknown library tells its waiters that a lock is free. */
-import { known, unknown, type Known } from '../../../../domain/known.ts';
+import { known, unknown, valueOf, type Known } from '../../../../domain/known.ts';
 import { groupBy } from '../../../../domain/group-by.ts';
 import type { Text } from '../../../../domain/text.ts';
 import type { RedisConnection, RequestOptions } from '../../client/connection.ts';
-import { isAclRefusal } from '../../client/errors.ts';
+import { infoNumber, readInfo } from '../../client/info.ts';
 import { asArray, asText } from '../../client/replies.ts';
-import { infoPairs } from '../server-view.ts';
+import { lacksShardedChannels, whyUnanswered } from '../../client/support.ts';
 
 /** The server returns all its channels at once. */
 const maxChannels = 20_000;
@@ -15,12 +15,12 @@ export async function activeChannels(
   server: RedisConnection,
   how: RequestOptions,
 ): Promise<Known<readonly Text[]>> {
-  const [reply] = await server.sendAll([['INFO', 'stats']], how);
-  const stats = infoPairs(reply);
-  if (stats.size === 0) return unknown('the server does not report its channels', 'grant +info');
-  const count =
-    Number(stats.get('pubsub_channels') ?? 0) + Number(stats.get('pubsubshard_channels') ?? 0);
-  if (count === 0) return known([]);
+  const stats = await readInfo(server, 'stats', how);
+  const plainCount = infoNumber(stats, 'pubsub_channels');
+  if (plainCount.kind === 'unknown') return plainCount;
+  const shardedCount = valueOf(infoNumber(stats, 'pubsubshard_channels'));
+  const count = plainCount.value + (shardedCount ?? 0);
+  if (count === 0 && shardedCount !== undefined) return known([]);
   if (count > maxChannels) return unknown('the server has too many channels to search');
   const [plain, sharded] = await server.sendAll(
     [
@@ -29,10 +29,9 @@ export async function activeChannels(
     ],
     how,
   );
-  if (plain instanceof Error)
-    return isAclRefusal(plain)
-      ? unknown('this account may not list channels', 'grant +pubsub|channels')
-      : unknown(`the channels could not be listed: ${plain.message}`);
+  if (plain instanceof Error) return whyUnanswered(plain, 'PUBSUB CHANNELS');
+  if (sharded instanceof Error && shardedCount !== 0 && !lacksShardedChannels(sharded))
+    return whyUnanswered(sharded, 'PUBSUB SHARDCHANNELS');
   const names = [plain, sharded instanceof Error ? [] : sharded].flatMap((one) =>
     asArray(one, 'PUBSUB CHANNELS'),
   );

@@ -3,7 +3,7 @@ import { valueOf } from '../../../../domain/known.ts';
 import type { RedisConnection } from '../../client/connection.ts';
 import type { ClientRow } from '../clients.ts';
 import { onOwnRead } from '../own-reads.ts';
-import { infoPairs } from '../server-view.ts';
+import { readInfo } from '../../client/info.ts';
 import { clientsOfEach, type ServerClients } from './sleepers.ts';
 
 export interface Traffic {
@@ -49,14 +49,11 @@ async function countCalls(
   signal: AbortSignal,
 ): Promise<(command: string) => number> {
   const sections = await Promise.all(
-    servers.map(async (server) => {
-      const [reply] = await server.sendAll([['INFO', 'commandstats']], { signal });
-      return infoPairs(reply);
-    }),
+    servers.map(async (server) => valueOf(await readInfo(server, 'commandstats', { signal }))),
   );
   return (command) =>
     sections.reduce(
-      (sum, one) => sum + Number(/\d+/.exec(one.get(`cmdstat_${command}`) ?? '')?.[0] ?? 0),
+      (sum, one) => sum + Number(/\d+/.exec(one?.get(`cmdstat_${command}`) ?? '')?.[0] ?? 0),
       0,
     );
 }

@@ -1,8 +1,8 @@
 import type { OpenBackend } from '../../../../locks/backend.ts';
-import type { SqlColumn, Dialect, Syntax } from '../../backend/dialect.ts';
+import type { SqlColumn, Dialect, Gap, Syntax } from '../../backend/dialect.ts';
 import { plusInterval } from '../../backend/row-statements.ts';
 import { SqlBackend } from '../../backend/sql-backend.ts';
-import { orUnknown } from '../../client/connection.ts';
+import { orUnknown, type Rejected } from '../../client/connection.ts';
 import { escapeIdentifier, escapeLiteral } from '../client/connection.ts';
 import { driver } from '../client/driver.ts';
 import { activityRemedy, msSince, readActivity } from './activity.ts';
@@ -47,6 +47,15 @@ const syntax: Syntax = {
   epochMs: "(date_part('epoch', now()) * 1000)",
 };
 
+function idProblemOf({ kind }: Rejected): Gap {
+  return kind === 'denied'
+    ? { reason: 'pg_control_system() was refused', remedy: 'grant EXECUTE on pg_control_system()' }
+    : {
+        reason: 'the server has no pg_control_system()',
+        remedy: 'confirm that this is the intended server',
+      };
+}
+
 export const dialect: Dialect = {
   system: 'postgres',
   readRemedy:
@@ -67,9 +76,10 @@ export const dialect: Dialect = {
   identityOverride: 'OVERRIDING SYSTEM VALUE',
   duplicateKey: '23505',
   async describe(connection, signal) {
-    const row = await connection.readRow(
-      `SELECT split_part(current_setting('server_version'), ' ', 1), current_database(), current_schema(), pg_is_in_recovery(),
-        ${syntax.epochMs}, pg_backend_pid(), (SELECT system_identifier FROM pg_control_system()), ${msSince('pg_postmaster_start_time()')}`,
+    const { row, rejection } = await connection.readRowWith(
+      `split_part(current_setting('server_version'), ' ', 1), current_database(), current_schema(), pg_is_in_recovery(),
+        ${syntax.epochMs}, pg_backend_pid(), ${msSince('pg_postmaster_start_time()')}`,
+      '(SELECT system_identifier FROM pg_control_system())',
       signal,
     );
     const [
@@ -79,8 +89,8 @@ export const dialect: Dialect = {
       inRecovery,
       clockMs,
       sessionId = '',
-      systemId = '',
       uptimeMs,
+      systemId = '',
     ] = row.map((value) => value ?? '');
     return {
       version: `PostgreSQL ${version}`,
@@ -88,6 +98,7 @@ export const dialect: Dialect = {
       schema,
       sessionId,
       clusterId: `${systemId}/${name}`,
+      idProblem: rejection && idProblemOf(rejection),
       readOnly: inRecovery === 't',
       clockMs: Number(clockMs),
       uptimeMs: Number(uptimeMs),

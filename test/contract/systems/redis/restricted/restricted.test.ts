@@ -53,6 +53,7 @@ test('a missing CLIENT command is not reported as a missing permission', async (
   expect(evidence.at(-1)?.finding).toEqual({
     kind: 'unknown',
     reason: 'the server has no CLIENT LIST command',
+    remedy: expect.not.stringContaining('grant') as unknown,
   });
 });
 

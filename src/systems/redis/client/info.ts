@@ -1,0 +1,39 @@
+/** The fields of INFO. A hosted server omits many of them, and a missing field is never zero. */
+import { known, unknown, type Known } from '../../../domain/known.ts';
+import { asBuffer, parsePairs } from './replies.ts';
+import type { RequestOptions, Sender } from './session.ts';
+import { alternativeTo, answered } from './support.ts';
+
+export type Info = Known<ReadonlyMap<string, string>>;
+
+/** Joins the replies to INFO for several sections. Unknown if none was answered. */
+export function parseInfo(...replies: readonly unknown[]): Info {
+  const sections = replies.map((reply) =>
+    answered(reply, 'INFO', (text) => parsePairs(asBuffer(text, 'INFO').toString(), /\r?\n/, ':')),
+  );
+  const [first] = sections;
+  if (first !== undefined && sections.every(({ kind }) => kind === 'unknown')) return first;
+  return known(new Map(sections.flatMap((one) => (one.kind === 'unknown' ? [] : [...one.value]))));
+}
+
+export async function readInfo(
+  server: Sender,
+  section: string,
+  how: RequestOptions,
+): Promise<Info> {
+  return parseInfo(...(await server.sendAll([['INFO', section]], how)));
+}
+
+export function infoField<T>(info: Known<ReadonlyMap<string, T>>, field: string): Known<T> {
+  if (info.kind === 'unknown') return info;
+  const value = info.value.get(field);
+  return value === undefined ? unknown(`INFO has no ${field}`, alternativeTo(field)) : known(value);
+}
+
+export function infoNumber(info: Info, field: string): Known<number> {
+  const text = infoField(info, field);
+  if (text.kind === 'unknown') return text;
+  return /^-?\d+$/.test(text.value)
+    ? known(Number(text.value))
+    : unknown(`${field} in INFO is not a number`, alternativeTo(field));
+}
