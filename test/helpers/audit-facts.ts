@@ -16,6 +16,7 @@ const soundInfo = {
   redis_version: '7.4.2',
   uptime_in_seconds: '86400',
   used_memory: '10000000',
+  used_memory_rss: '12000000',
   maxmemory: '100000000',
   maxmemory_policy: 'noeviction',
   total_system_memory: '1000000000',

@@ -56,7 +56,7 @@ export function clusterHealthy({ probe }: ActionInput): Guard {
       ...base,
       state: 'unknown',
       text: `cannot determine whether the cluster is healthy: ${health.reason}`,
-      ...remedyOf(health),
+      remedy: health.remedy ?? 'confirm that no failover is in progress',
     };
   }
   return health.value.can

@@ -7,7 +7,7 @@ import {
   type SlowCommand,
 } from './facts.ts';
 import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
-import { alternativeTo, answered } from '../client/support.ts';
+import { answered } from '../client/support.ts';
 import { readApplication, type Sampled } from './read-application.ts';
 import { readClock, watchShortLocks } from './read-clock.ts';
 import { mayWrite, readFenceKeys, readUsers } from './read-rights.ts';
@@ -83,7 +83,7 @@ function usedDatabases(info: RedisFacts['info'], keyCount: unknown): RedisFacts[
   const names = [...info.value.keys()].filter((field) => /^db\d+$/.test(field));
   return names.length > 0 || keyCount === 0
     ? known(names)
-    : unknown('INFO does not list the databases', alternativeTo('INFO keyspace'));
+    : unknown('INFO does not list the databases');
 }
 
 function settingOf(name: AuditedSetting, reply: unknown): Known<Text> {
@@ -91,7 +91,7 @@ function settingOf(name: AuditedSetting, reply: unknown): Known<Text> {
   const found = answered(reply, command, (answer, what) => asArray(answer, what)[1]);
   if (found.kind === 'unknown') return found;
   return found.value === undefined
-    ? unknown(`this server does not report ${name}`, alternativeTo(name))
+    ? unknown(`this server does not report ${name}`)
     : known(asText(found.value, command));
 }
 

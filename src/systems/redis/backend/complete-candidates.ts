@@ -30,6 +30,8 @@ interface Options extends RequestOptions {
   readonly pattern: Text | undefined;
   /** Classifies a sorted set again, after more than its first member was read. */
   readonly classify: (record: RedisRecord) => Candidate | undefined;
+  /** Reports a record that may be a lock, but whose keys could not all be read. */
+  readonly onUnread?: () => void;
 }
 
 /** Candidates that turn out not to be locks are dropped, unless `all` is set and the key exists. */
@@ -56,6 +58,7 @@ export async function completed(
     const provisional = record.type === 'none' || isPartial(first);
     if (!provisional || recognized?.convention.matches(record) !== undefined)
       return [{ ...candidate, record }];
+    if (record.unread !== undefined) how.onUnread?.();
     return how.all && record.type !== 'none' ? [{ record, recognized: undefined }] : [];
   });
 }

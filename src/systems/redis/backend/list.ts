@@ -139,7 +139,7 @@ export async function rereadLocks(
     signal,
     all: query.all,
     pattern: query.pattern,
-    classify: (one) => chooser.classify(one),
+    classify: chooser.classify,
   });
   return {
     locks: describe(context, locks.filter(isFoundByScan), new Recent<string>()),
@@ -167,7 +167,7 @@ async function* chosenPages(
 ): AsyncGenerator<ChosenPage> {
   const { reader, conventions } = backendContext;
   const { all, pattern } = query;
-  const how = { signal, all, pattern, classify: (one: RedisRecord) => chooser.classify(one) };
+  const how = { signal, all, pattern, classify: chooser.classify, onUnread: chooser.countHidden };
   for await (const page of scanPages(reader, scanFor(query, conventions), signal)) {
     const chosen = chooser.choose(page);
     const reads: Promise<readonly Candidate[]>[] = [];
@@ -245,7 +245,11 @@ class Chooser {
     return chosen;
   }
 
-  classify(record: RedisRecord): Candidate | undefined {
+  readonly countHidden = (): void => {
+    this.#tally.hidden += 1;
+  };
+
+  readonly classify = (record: RedisRecord): Candidate | undefined => {
     // The key was removed between SCAN and the read.
     if (record.type === 'none') return undefined;
     const helper = ownerOfHelper(record.key, this.#conventions);
@@ -271,7 +275,7 @@ class Chooser {
     if (this.#keepers.some((one) => one.isBookkeeping?.(record))) this.#tally.others += 1;
     else this.#countOther(record, isClaimed);
     return undefined;
-  }
+  };
 
   #countOther(record: RedisRecord, isClaimed: boolean): void {
     countOther(this.#tally, record.key, {

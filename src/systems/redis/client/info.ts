@@ -2,7 +2,7 @@
 import { known, unknown, type Known } from '../../../domain/known.ts';
 import { asBuffer, parsePairs } from './replies.ts';
 import type { RequestOptions, Sender } from './session.ts';
-import { alternativeTo, answered } from './support.ts';
+import { absent, answered } from './support.ts';
 
 export type Info = Known<ReadonlyMap<string, string>>;
 
@@ -27,7 +27,7 @@ export async function readInfo(
 export function infoField<T>(info: Known<ReadonlyMap<string, T>>, field: string): Known<T> {
   if (info.kind === 'unknown') return info;
   const value = info.value.get(field);
-  return value === undefined ? unknown(`INFO has no ${field}`, alternativeTo(field)) : known(value);
+  return value === undefined ? absent(`INFO has no ${field}`, field) : known(value);
 }
 
 export function infoNumber(info: Info, field: string): Known<number> {
@@ -35,5 +35,5 @@ export function infoNumber(info: Info, field: string): Known<number> {
   if (text.kind === 'unknown') return text;
   return /^-?\d+$/.test(text.value)
     ? known(Number(text.value))
-    : unknown(`${field} in INFO is not a number`, alternativeTo(field));
+    : unknown(`${field} in INFO is not a number`);
 }

@@ -21,20 +21,19 @@ export function isRejection(error: unknown): boolean {
   return error instanceof TargetError && error.code === 'server-error';
 }
 
-/** What still works without a command or a field of INFO. */
-const alternatives: Readonly<Record<string, string>> = {
+/** What still works on a server that lacks a command or a field of INFO. */
+const fallbacks: Readonly<Record<string, string>> = {
   'CLIENT LIST': 'renewals still show whether a holder is alive',
-  'OBJECT IDLETIME': '`fencepost watch --record FILE` still measures hold times',
+  'OBJECT IDLETIME': 'a recording still shows hold times',
   'PUBSUB NUMSUB': 'queues of waiters are still read',
-  'PUBSUB CHANNELS': 'the channels of known libraries are still read',
-  EVAL: 'enable EVAL, or WATCH and MULTI, on the server',
-  WAIT: 'check the replicas in the console of your service',
-  run_id: 'confirm that this is the intended server; a release still compares the lock atomically',
-  master_failover_state: 'confirm that no failover is in progress',
+  pubsub_channels: 'the channels of known libraries are still read',
+  run_id: 'a release still compares the lock atomically',
 };
 
-export function alternativeTo(name: string): string {
-  return alternatives[name] ?? `ask the server's administrator for ${name}`;
+/** The result for something that no permission can provide. */
+export function absent(reason: string, name: string): Unknown {
+  const fallback = fallbacks[name];
+  return unknown(fallback === undefined ? reason : `${reason}, but ${fallback}`);
 }
 
 const withSubcommands = /^(?:ACL|CLIENT|CLUSTER|CONFIG|OBJECT|PUBSUB|SENTINEL|SLOWLOG)$/;
@@ -49,11 +48,10 @@ export function whyUnanswered(error: Error, command: string): Unknown {
   const words = command.split(' ');
   const name = words.slice(0, withSubcommands.test(words[0] ?? '') ? 2 : 1).join(' ');
   const permission = `+${name.toLowerCase().replace(' ', '|')}`;
-  if (isUnknownCommand(error))
-    return unknown(`the server has no ${name} command`, alternativeTo(name));
+  if (isUnknownCommand(error)) return absent(`the server has no ${name} command`, name);
   return isAclRefusal(error)
     ? unknown(`${command} was refused`, `grant ${permission}`)
-    : unknown(`${command}: ${error.message}`, alternativeTo(name));
+    : unknown(`${command}: ${error.message}`);
 }
 
 /** Parses a reply. The result is unknown if the command was refused or is absent. */

@@ -17,7 +17,9 @@ export function describeConnecting(world: World): void {
       const probe = await world.backend.probe(forever);
       expect(valueOf(probe.version)).toMatch(/\d+\.\d+/);
       expect(probe.writable).toEqual({ can: true });
-      expect(valueOf(probe.healthy)).toEqual({ can: true });
+      expect(valueOf(probe.healthy)).toEqual(
+        world.facts.health === 'unknown' ? undefined : { can: true },
+      );
       expect(Math.abs(valueOf(probe.clockOffsetMs) ?? 0)).toBeLessThan(5_000);
     });
 

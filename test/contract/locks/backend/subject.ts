@@ -24,6 +24,8 @@ export interface BackendFacts {
   readonly history: 'present-holder' | 'past-grants';
   /** Whether every grant has a fencing token from the server itself. */
   readonly fence: 'every-grant' | 'none';
+  /** Set if the server does not report whether a failover is in progress. */
+  readonly health?: 'unknown' | undefined;
   /** Whether read-only accounts exist. If so, their releases must be refused. */
   readonly readOnlyAccount: 'refused' | 'none-exists';
 }

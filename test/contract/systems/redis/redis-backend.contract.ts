@@ -3,7 +3,19 @@ import { beforeAll } from 'vitest';
 import { parseText } from '../../../../src/domain/text.ts';
 import type { LabHandle } from '../../../helpers/servers.ts';
 import { describeBackend } from '../../locks/backend/backend.contract.ts';
+import type { BackendFacts } from '../../locks/backend/subject.ts';
 import { openTarget, plainSeeder, rawRedis } from './redis-seeder.ts';
+
+export const plainLockFacts: BackendFacts = {
+  names: 'any-bytes',
+  holderIs: 'owner-value',
+  lease: 'ttl',
+  whenFree: 'gone',
+  hold: 'replaces',
+  history: 'present-holder',
+  fence: 'none',
+  readOnlyAccount: 'refused',
+};
 
 export function describeRedisBackend(name: string, lab: LabHandle): void {
   beforeAll(async () => {
@@ -13,16 +25,7 @@ export function describeRedisBackend(name: string, lab: LabHandle): void {
   });
 
   describeBackend(name, {
-    facts: {
-      names: 'any-bytes',
-      holderIs: 'owner-value',
-      lease: 'ttl',
-      whenFree: 'gone',
-      hold: 'replaces',
-      history: 'present-holder',
-      fence: 'none',
-      readOnlyAccount: 'refused',
-    },
+    facts: plainLockFacts,
     open: () => openTarget(lab.target),
     openAt: (port) => openTarget(`redis://127.0.0.1:${port}`),
     openReadOnly: () => openTarget(lab.target.replace('redis://', 'redis://reader:pw@')),

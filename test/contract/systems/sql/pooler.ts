@@ -8,7 +8,11 @@ import { silentServer } from '../../../helpers/tcp.ts';
 import { until } from '../../../helpers/until.ts';
 
 /** Starts PgBouncer for one test, by default in transaction mode with one server session. Returns its URL. */
-export async function startPooler(url: string, settings = '') {
+export async function startPooler(
+  url: string,
+  settings = '',
+  onEnd: (stop: () => void) => void = onTestFinished,
+) {
   const folder = mkdtempSync(join(tmpdir(), 'fencepost-pooler-'));
   const [file, placeholder] = [join(folder, 'pgbouncer.ini'), await silentServer()];
   const { port, password } = new URL(url);
@@ -20,7 +24,7 @@ export async function startPooler(url: string, settings = '') {
   const account = await unprivilegedAccount();
   await placeholder.stop();
   const child = spawn('/usr/sbin/pgbouncer', [file], { ...account, cwd: folder });
-  onTestFinished(() => {
+  onEnd(() => {
     child.kill('SIGKILL');
     rmSync(folder, { recursive: true });
   });

@@ -137,6 +137,7 @@ describe('a plain lock in a migrating slot', () => {
     const [destination, replica] = [open(move.to.options.port), open(lab.lab.servers.at(-1)?.port)];
     // The reads reach the destination. A failover then comes before the write.
     const sender: Sender = {
+      support: destination.support,
       send: async (command, options) => (await sender.sendAll([command], options))[0],
       sendAll: async (commands, options) =>
         (
