@@ -35,10 +35,12 @@ interface Context {
   readonly reader: RecordReader;
   readonly conventions: RedisConventions;
   readonly signal: AbortSignal;
+  /** The socket at the start of the sample. */
+  readonly socketNumber: number;
 }
 
 export async function sampleLease(
-  server: Omit<Context, 'signal'>,
+  server: Omit<Context, 'signal' | 'socketNumber'>,
   seen: LockSnapshot,
   request: SampleRequest,
 ): Promise<RenewalSample> {
@@ -57,6 +59,8 @@ export async function sampleLease(
   const grantedMs = valueOf(lease.grantedMs);
   let incarnation = grantBytes(stored.record, stored.convention, stored.holder);
   let lastRead: PttlReading | undefined;
+  const { signal } = request;
+  const context = { ...server, signal, socketNumber: (await server.connection.session(signal)).number };
   const source: LeaseSource = {
     inspected: {
       ttlMs: inspectedTtlMs,
@@ -70,7 +74,6 @@ export async function sampleLease(
         ? unknown('this server is a replica, which may not have received the latest renewal')
         : overdueAfterMs(stored.convention.renewal, seen.recognition, { ttlMs, grantedMs }),
     async read() {
-      const context = { ...server, signal: request.signal };
       let reading = lastRead && (await readUnchanged(context, stored, lastRead));
       if (reading === undefined) {
         reading = await readLease(context, stored, incarnation);
@@ -84,7 +87,7 @@ export async function sampleLease(
   const sample = await sampleTtl(source, request);
   if (sample.outcome !== 'not-renewed' || lastRead === undefined) return sample;
   // A write can keep the deadline, as SET with KEEPTTL does.
-  const { end } = await readLease({ ...server, signal: request.signal }, stored, incarnation);
+  const { end } = await readLease(context, stored, incarnation);
   return { ...sample, ...end };
 }
 
@@ -117,9 +120,12 @@ async function readUnchanged(
 }
 
 /** Call it after reading the TTL, so that a TTL from a new server never carries the old epoch. */
-async function readEpoch({ connection, signal }: Context): Promise<string | undefined> {
-  const { runId, role } = await readServerFacts(connection, { signal });
-  return epochOf(valueOf(runId), valueOf(role));
+async function readEpoch({ connection, signal, socketNumber }: Context): Promise<string | undefined> {
+  const session = await connection.session(signal);
+  const { runId, role } = await readServerFacts(session, { signal });
+  // Without a run ID, any new socket may lead to another server.
+  const newSocket = session.number === socketNumber ? undefined : `connection ${session.number}`;
+  return epochOf(valueOf(runId) ?? newSocket, valueOf(role));
 }
 
 async function readLease(

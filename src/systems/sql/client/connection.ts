@@ -140,7 +140,8 @@ export class SqlConnection {
       if (rejection === undefined)
         return { row: await this.readRow(`SELECT ${columns}, ${optional}`, signal) };
     } catch (error) {
-      if (!(error instanceof Rejected) || error.kind === 'timeout') throw error;
+      // These SQLSTATE classes mean that something is refused, undefined or not supported.
+      if (!(error instanceof Rejected) || !/^(?:42|0A)/.test(error.serverCode)) throw error;
       rejection = error;
     }
     const row = await this.readRow(`SELECT ${columns}`, signal);

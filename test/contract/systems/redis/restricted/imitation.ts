@@ -158,7 +158,7 @@ async function route(words: Words, shards: readonly Shard[], limits: Restriction
     const total = replies.reduce((sum, reply) => sum + Number(reply.slice(1)), 0);
     return name === 'DBSIZE' && !Number.isNaN(total) ? `:${total}\r\n` : (replies[0] ?? '');
   }
-  if (name === 'SCAN') {
+  if (name === 'SCAN' && /^\d+$/.test(first)) {
     const at = Number(first) % count;
     const reply = await on(at, [name, String(Math.floor(Number(first) / count)), ...rest]);
     if (reply.startsWith('-')) return reply;
