@@ -29,7 +29,7 @@ export const hostedServices: readonly HostedService[] = [
     absent: [
       ...amazon,
       ...list('CLIENT ID, CLIENT INFO, CLIENT KILL, CLIENT LIST, CLIENT PAUSE, CLIENT TRACKING'),
-      ...list('KEYS, LATENCY, MEMORY, MONITOR, OBJECT, PSUBSCRIBE, ROLE, SLOWLOG, WAIT'),
+      ...list('KEYS, LATENCY, MEMORY, MONITOR, OBJECT, PSUBSCRIBE, SLOWLOG, WAIT'),
     ],
     info: only(/_version$|_mode$|^role$|^connected_slaves$|^cluster_enabled$/),
     scriptsNeedKeys: true,

@@ -60,7 +60,11 @@ export async function sampleLease(
   let incarnation = grantBytes(stored.record, stored.convention, stored.holder);
   let lastRead: PttlReading | undefined;
   const { signal } = request;
-  const context = { ...server, signal, socketNumber: (await server.connection.session(signal)).number };
+  const context = {
+    ...server,
+    signal,
+    socketNumber: (await server.connection.session(signal)).number,
+  };
   const source: LeaseSource = {
     inspected: {
       ttlMs: inspectedTtlMs,
@@ -120,7 +124,11 @@ async function readUnchanged(
 }
 
 /** Call it after reading the TTL, so that a TTL from a new server never carries the old epoch. */
-async function readEpoch({ connection, signal, socketNumber }: Context): Promise<string | undefined> {
+async function readEpoch({
+  connection,
+  signal,
+  socketNumber,
+}: Context): Promise<string | undefined> {
   const session = await connection.session(signal);
   const { runId, role } = await readServerFacts(session, { signal });
   // Without a run ID, any new socket may lead to another server.

@@ -55,8 +55,11 @@ async function inspectNamed(context: SqlContext, ref: LockRef): Promise<LockDeta
   const found: LockDetail[] = [];
   const isPinned = ref.key !== undefined || ref.convention === sessionLockId;
   const gaps = isPinned ? [] : [...context.catalogue.gaps];
-  if (context.readsSessions && isWanted(ref, sessionLockId, sessionsKey))
-    found.push(...(await inspectSessions(context, ref)));
+  if (context.readsSessions && isWanted(ref, sessionLockId, sessionsKey)) {
+    const read = await orUnknown(inspectSessions(context, ref));
+    if (read.kind === 'unknown') gaps.push({ reason: read.reason, remedy: read.remedy ?? '' });
+    else found.push(...read.value);
+  }
   for (const table of tables) {
     const read = await orUnknown(namingBlocker(context, inspectTable(context, table, ref)));
     if (read.kind === 'unknown') gaps.push({ reason: read.reason, remedy: read.remedy ?? '' });

@@ -115,7 +115,12 @@ async function* allPages(context: SqlContext, query: LockQuery, tally: ListTally
   const { catalogue } = context;
   const isWanted = (id: string): boolean => query.conventions?.includes(id) ?? true;
   for (const gap of catalogue.gaps) addGap(tally, gap);
-  yield await sessionPage(context, query, tally, isWanted);
+  yield await sessionPage(context, query, tally, isWanted).catch((error: unknown) => {
+    if (!(error instanceof Rejected) || error.kind !== 'denied') throw error;
+    const reason = `session locks and blockers could not be read: ${error.message}`;
+    addGap(tally, { reason, remedy: 'grant SELECT on it; lock tables are still listed' });
+    return [];
+  });
   for (const table of everyTable(catalogue).filter(({ convention }) => isWanted(convention.id))) {
     try {
       const pages = catalogue.lookalikes.includes(table)
