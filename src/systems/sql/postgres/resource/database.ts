@@ -21,6 +21,8 @@ import {
 
 const connections = 4;
 const bigintType = 20;
+/** Each transaction sets it, because PgBouncer refuses it as a parameter of the connection. */
+const setTimeLimit = 'SET LOCAL statement_timeout = 5000';
 
 /** Creates the schema of this run and uses it. */
 export async function openPostgres(url: string, run: string): Promise<ResourceDatabase> {
@@ -29,7 +31,7 @@ export async function openPostgres(url: string, run: string): Promise<ResourceDa
   const requested = searchPathOf(new URL(url));
   const userPath =
     requested === undefined ? "current_setting('search_path')" : escapeLiteral(requested);
-  await pool.query(`CREATE SCHEMA IF NOT EXISTS ${schema}`);
+  await pool.query(`${setTimeLimit}; CREATE SCHEMA IF NOT EXISTS ${schema}`);
   return {
     forUpdate: ' FOR UPDATE',
     countedKey: 'BIGSERIAL PRIMARY KEY',
@@ -37,7 +39,7 @@ export async function openPostgres(url: string, run: string): Promise<ResourceDa
     transaction: (work) =>
       pool.use(async (client) => {
         await client.query(
-          `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL search_path TO ${schema}`,
+          `BEGIN ISOLATION LEVEL READ COMMITTED; ${setTimeLimit}; SET LOCAL search_path TO ${schema}`,
         );
         const result = await work(sessionOf(client));
         await commit(client);
@@ -47,7 +49,7 @@ export async function openPostgres(url: string, run: string): Promise<ResourceDa
       pool.use(async (client) => {
         const { resolveTableNames } = await import('./table-names.ts');
         // The run's schema comes last, so that the user's functions find the user's tables.
-        await client.query(`BEGIN READ ONLY; SELECT set_config('search_path',
+        await client.query(`BEGIN READ ONLY; ${setTimeLimit}; SELECT set_config('search_path',
           concat_ws(',', nullif(${userPath}, ''), '${schema}'), true)`);
         const { rows } = await client.queryOne(
           await resolveTableNames(client, asSubquery(sql), schema),
@@ -71,7 +73,7 @@ export async function dropPostgresRun(url: string, run: string): Promise<void> {
 }
 
 async function dropSchema(pool: PostgresPool, run: string): Promise<void> {
-  await pool.query(`DROP SCHEMA IF EXISTS ${runSchema(run)} CASCADE`);
+  await pool.query(`${setTimeLimit}; DROP SCHEMA IF EXISTS ${runSchema(run)} CASCADE`);
 }
 
 function openPool(url: string): PostgresPool {
@@ -80,7 +82,6 @@ function openPool(url: string): PostgresPool {
     max: connections,
     application_name: 'fencepost resource',
     connectionTimeoutMillis: 2000,
-    statement_timeout: 5000,
     // Values arrive as the server's own text; only 64-bit integers become numbers.
     types: { getTypeParser: (type: number) => (type === bigintType ? BigInt : String) },
   });
