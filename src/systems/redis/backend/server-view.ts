@@ -36,22 +36,29 @@ export async function readServerFacts(sender: Sender, how: RequestOptions): Prom
     how,
   );
   const info = parseInfo(server, replication);
+  const own = reportedBy(info, role);
+  const hello = Object.values(own).includes(undefined)
+    ? await helloPairs(sender, how)
+    : new Map<string, string>();
+  const version = own.version ?? hello.get('version');
+  return {
+    role: toRole(own.role ?? hello.get('role'), [server, role].some(isAclRefusal)),
+    runId: infoField(info, 'run_id'),
+    version: version === undefined ? infoField(info, 'redis_version') : known(version),
+    mode: own.mode ?? hello.get('mode') ?? (await modeByRedirection(sender, how)),
+    info,
+  };
+}
+
+function reportedBy(
+  info: Info,
+  role: unknown,
+): Record<'role' | 'version' | 'mode', string | undefined> {
   const fields = valueOf(info);
-  const reported = {
+  return {
     role: valueOf(answered(role, 'ROLE', firstWord)) ?? fields?.get('role'),
     version: fields?.get('valkey_version') ?? fields?.get('redis_version'),
     mode: serverMode(fields),
-  };
-  const isOpen = Object.values(reported).includes(undefined);
-  const hello = isOpen ? await helloPairs(sender, how) : undefined;
-  const roleWord = reported.role ?? hello?.get('role');
-  const version = reported.version ?? hello?.get('version');
-  return {
-    role: toRole(roleWord, [server, role].some(isAclRefusal)),
-    runId: infoField(info, 'run_id'),
-    version: version === undefined ? infoField(info, 'redis_version') : known(version),
-    mode: reported.mode ?? hello?.get('mode') ?? (await modeByRedirection(sender, how)),
-    info,
   };
 }
 
@@ -160,9 +167,10 @@ function lag(info: Info): Known<number> {
 async function helloPairs(
   sender: Sender,
   how: RequestOptions,
-): Promise<ReadonlyMap<string, string> | undefined> {
+): Promise<ReadonlyMap<string, string>> {
   const [reply] = await sender.sendAll([['HELLO']], how);
-  return valueOf(answered(reply, 'HELLO', (flat) => pairsOf(Array.isArray(flat) ? flat : [])));
+  const flat = valueOf(answered(reply, 'HELLO', (value) => value));
+  return pairsOf(Array.isArray(flat) ? flat : []);
 }
 
 function firstWord(reply: unknown, command: string): string {

@@ -66,7 +66,8 @@ test('a listing of one lock takes four round trips, and uses a script', async ()
 test('an absent command is sent once, and a refused one each time', async () => {
   const imitation = await hosted({ absent: ['ROLE'], refused: ['TIME'] });
   const backend = await open(imitation.url);
-  for (const _ of numbers(2)) await backend.probe(forever);
+  await backend.probe(forever);
+  await backend.probe(forever);
   expect(imitation.commands.filter((name) => /ROLE|TIME/.test(name)).join()).toBe('ROLE,TIME,TIME');
 });
 

@@ -148,29 +148,40 @@ function restrictScript({ absent = [], refused = [] }: Restrictions): string {
 const everywhere = /^(?:AUTH|SELECT|HELLO|CLIENT|PING|SCRIPT|FLUSHALL|DBSIZE)$/;
 
 async function route(words: Words, shards: readonly Shard[], limits: Restrictions) {
-  const on = (at: number, command: readonly string[] = words): Promise<string> =>
-    shards[at]?.(command) ?? Promise.reject(new Error(`there is no shard ${at}`));
-  const [name, first = '', ...rest] = words;
+  const [name, cursor = ''] = words;
+  if (shards.length === 1 || /SUBSCRIBE|PUBLISH/.test(name)) return shardAt(shards, 0)(words);
+  if (name === 'SCAN' && /^\d+$/.test(cursor)) return scan(words, shards);
+  if (!everywhere.test(name)) return routeByKey(words, shards, limits);
+  const replies = await Promise.all(shards.map((shard) => shard(words)));
+  const total = replies.reduce((sum, reply) => sum + Number(reply.slice(1)), 0);
+  return name === 'DBSIZE' && !Number.isNaN(total) ? `:${total}\r\n` : (replies[0] ?? '');
+}
+
+function shardAt(shards: readonly Shard[], number: number): Shard {
+  const shard = shards[number % shards.length];
+  if (shard === undefined) throw new Error(`there is no shard ${number}`);
+  return shard;
+}
+
+/** Scans one shard after the other. The remainder of the cursor is the number of the shard. */
+async function scan([name, given, ...rest]: Words, shards: readonly Shard[]): Promise<string> {
   const count = shards.length;
-  if (count === 1 || /SUBSCRIBE|PUBLISH/.test(name)) return on(0);
-  if (everywhere.test(name)) {
-    const replies = await Promise.all(shards.map((shard) => shard(words)));
-    const total = replies.reduce((sum, reply) => sum + Number(reply.slice(1)), 0);
-    return name === 'DBSIZE' && !Number.isNaN(total) ? `:${total}\r\n` : (replies[0] ?? '');
-  }
-  if (name === 'SCAN' && /^\d+$/.test(first)) {
-    const at = Number(first) % count;
-    const reply = await on(at, [name, String(Math.floor(Number(first) / count)), ...rest]);
-    if (reply.startsWith('-')) return reply;
-    const [cursor, ...keys] = stringsOf(reply);
-    const next = cursor === '0' ? (at + 1) % count : Number(cursor) * count + at;
-    return array([bulk(String(next)), array(keys.map(bulk))]);
-  }
+  const at = Number(given) % count;
+  const own = String(Math.floor(Number(given) / count));
+  const reply = await shardAt(shards, at)([name, own, ...rest]);
+  if (reply.startsWith('-')) return reply;
+  const [cursor, ...keys] = stringsOf(reply);
+  const next = cursor === '0' ? (at + 1) % count : Number(cursor) * count + at;
+  return array([bulk(String(next)), array(keys.map(bulk))]);
+}
+
+async function routeByKey(words: Words, shards: readonly Shard[], limits: Restrictions) {
+  const [name, , keyCount] = words;
   const args = words.slice(1).map((word) => Buffer.from(word, 'latin1'));
-  const declared = name.startsWith('EVAL') ? args.slice(2, 2 + Number(rest[0])) : [];
+  const declared = name.startsWith('EVAL') ? args.slice(2, 2 + Number(keyCount)) : [];
   const slots = new Set(declared.map((key) => slotOf(bytesToText(key))));
   if (slots.size > 1 && limits.ignoresCrossSlot !== true)
     return "-CROSSSLOT Keys in request don't hash to the same slot\r\n";
   const key = keyOf([name, ...args]);
-  return on(key === undefined ? 0 : slotOf(key) % count);
+  return shardAt(shards, key === undefined ? 0 : slotOf(key))(words);
 }

@@ -52,7 +52,7 @@ async function through<T>(
     absent: [...removal.absent, ...removal.read],
     refused: removal.refused,
     info: (field, value) =>
-      removal.fields.some((pattern) => field.match(pattern))
+      removal.fields.some((pattern) => new RegExp(pattern).test(field))
         ? undefined
         : (reported?.[field] ?? value),
   };
