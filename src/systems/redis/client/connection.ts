@@ -230,7 +230,7 @@ export class RedisConnection implements Sender {
   async #open(signal: AbortSignal, timeoutMs?: number): Promise<RedisSession> {
     const { client, cause } = await this.#connect(signal, timeoutMs);
     const socket = this.#bind(client, cause);
-    const session = { ...socket, ...this.support.learnFrom(socket) };
+    const session = { ...socket, ...this.support.learnFrom(socket), support: this.support };
     this.#current = { session, client };
     return session;
   }

@@ -1,8 +1,8 @@
-/** Commands, and the interfaces that send them. */
+/** The options and the interfaces of a connection. */
+import type { Transport } from './command.ts';
 import type { ServerSupport } from './support.ts';
 
-export type Argument = string | Buffer | number;
-export type Command = readonly [name: string, ...args: Argument[]];
+export type { Argument, Command, RequestOptions } from './command.ts';
 
 export interface RedisConnectionOptions {
   readonly connectTimeoutMs: number;
@@ -12,21 +12,8 @@ export interface RedisConnectionOptions {
   readonly asApplication?: boolean;
 }
 
-/** A request ends with its reply, its timeout or the caller's signal. */
-export interface RequestOptions {
-  readonly signal: AbortSignal;
-  /** A `write` that fails may still have been executed. Default: `read`. */
-  readonly doing?: 'read' | 'write';
-  readonly timeoutMs?: number;
-}
-
-/** Sends requests. Replies are as on the wire: strings are Buffers. */
-export interface Sender {
+export interface Sender extends Transport {
   readonly support: ServerSupport;
-  /** @throws {TargetError | PermissionError} see `toFencepostError` */
-  send(command: Command, how: RequestOptions): Promise<unknown>;
-  /** Pipelines the commands. Returns a reply or a FencepostError for each, in order. */
-  sendAll(commands: readonly Command[], how: RequestOptions): Promise<unknown[]>;
 }
 
 /** One socket. All of its requests go to the same server process. */

@@ -5,7 +5,7 @@
 import { TargetError, type FencepostError } from '../../../domain/errors.ts';
 import { known, unknown, type Known, type Unknown } from '../../../domain/known.ts';
 import { isAclRefusal, isUnknownCommand, rootCause, tolerated } from './errors.ts';
-import type { Command, Sender } from './session.ts';
+import type { Command, Transport } from './command.ts';
 
 /** Whether the command itself was rejected before it ran, whatever its keys. */
 export function isCommandUnavailable(reply: unknown): boolean {
@@ -124,10 +124,9 @@ export class ServerSupport {
   }
 
   /** Wraps a new socket, which may lead to another server. Absent commands get their error locally. */
-  learnFrom(socket: Omit<Sender, 'support'>): Sender {
+  learnFrom(socket: Transport): Transport {
     this.#absent.clear();
     return {
-      support: this,
       send: async (command, how) => {
         const absence = this.#absenceOf(command);
         if (absence !== undefined) throw absence;
