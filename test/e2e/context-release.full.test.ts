@@ -183,9 +183,7 @@ describe('context test', () => {
     await writeFile(bare, `version: 1\ncontexts:\n  bare: ${entry}\n`);
     await raw.call('ACL', 'SETUSER', 'bare', 'on', '>look', '~*', '+@read', '+info', '+ping');
     const { stdout } = await run('context', 'test', '--config', bare);
-    expect(stdout).toContain(
-      'release      no: the server does not allow this account to run Lua scripts; grant +eval',
-    );
+    expect(stdout).toContain('release      no: EVAL was refused; grant +eval');
     expect(stdout).toContain('clients      no: CLIENT LIST was refused; grant +client|list');
   });
 });

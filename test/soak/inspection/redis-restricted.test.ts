@@ -111,7 +111,8 @@ describe('twemproxy (Debian package nutcracker)', () => {
       config,
       `locks:\n  listen: 127.0.0.1:${port}\n  redis: true\n  servers:\n    - 127.0.0.1:${redisPort(server.lab)}:1\n`,
     );
-    const proxy = spawn('nutcracker', ['-c', config, '-a', '127.0.0.1', '-s', String(statsPort)], {
+    const files = ['-c', config, '-o', `${config}.log`, '-p', `${config}.pid`];
+    const proxy = spawn('nutcracker', [...files, '-a', '127.0.0.1', '-s', String(statsPort)], {
       stdio: 'ignore',
       env: { PATH: `${process.env.PATH ?? ''}:/usr/sbin` },
     });

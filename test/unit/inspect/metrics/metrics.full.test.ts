@@ -81,6 +81,16 @@ describe('WatchMetrics', () => {
     expect(series(await scrape())).toEqual([]);
   });
 
+  test('counts the locks that elect a leader', async () => {
+    look(0, { name: 'leader:1', owners: ['a'] }, { name: 'orders:1', owners: ['b'] });
+    expect(series(await scrape())).toEqual(
+      expect.arrayContaining([
+        `fencepost_locks_elections${labels('leader:*')} 1`,
+        `fencepost_locks_elections${labels('orders:*')} 0`,
+      ]),
+    );
+  });
+
   test('exports holds, leases, waiters and fences by group, without owners', async () => {
     look(0, { name: 'orders:1', owners: ['secret-1'], fence: 7n, ttlMs: 30_000, waiters: 2 });
     look(

@@ -5,13 +5,18 @@ import { connect, type AddressInfo } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { lockRef } from '../../../../../src/cli/lock-ref.ts';
 import { parseText } from '../../../../../src/domain/text.ts';
+import type { LockSnapshot } from '../../../../../src/domain/lock/lock.ts';
+import type { Backend } from '../../../../../src/locks/backend.ts';
+import { openRedisBackend } from '../../../../../src/systems/redis/backend/redis-backend.ts';
 import { RedisConnection } from '../../../../../src/systems/redis/client/connection.ts';
 import { slotOf } from '../../../../../src/systems/redis/client/hash-slot.ts';
 import { serverIdentity } from '../../../../../src/systems/redis/client/server-name.ts';
 import { parseTarget } from '../../../../../src/systems/registry.ts';
+import { selectChecks } from '../../../../helpers/audit-checks.ts';
 import { makeAuthority, makeCertificate } from '../../../../helpers/certificates.ts';
 import { redisPort } from '../../../../helpers/redis.ts';
 import { until } from '../../../../helpers/until.ts';
+import { auditOf } from '../../../audit/stage.ts';
 import { client, numbers, open, token } from '../../../inspect/release/outcomes/operator.ts';
 import { forever } from '../../../locks/backend/subject.ts';
 import { sidekiqJob } from '../jobs/job-seeds.ts';
@@ -79,6 +84,32 @@ test.each<[string, Restrictions, string | undefined]>([
   const { clusterId, healthy } = await (await open((await hosted(limits)).url)).probe(forever);
   const expected = { kind: 'unknown', reason: expect.stringContaining(reason) as unknown, remedy };
   expect([clusterId, healthy]).toEqual([expected, expected]);
+});
+
+test('a reconnect to a server without a run ID is a hole, and no lock check passes', async () => {
+  await server.raw.set('lock:job', token(1), 'EX', 600);
+  const backend = await openRedisBackend(
+    parseTarget(
+      (await hosted({ info: (field, value) => (field === 'run_id' ? undefined : value) })).url,
+    ),
+    testOptions,
+  );
+  async function* reconnecting(locks: AsyncIterable<LockSnapshot>) {
+    for await (const lock of locks) {
+      if ('connection' in backend.servers) backend.servers.connection.disconnect();
+      yield lock;
+    }
+  }
+  const list: Backend['list'] = (...args) => {
+    const { locks, tally } = backend.list(...args);
+    return { locks: reconnecting(locks), tally };
+  };
+  const ids = ['R01', 'R03', 'R22'];
+  const audit = (one: Backend) =>
+    auditOf(Promise.resolve(one), selectChecks(ids, []), { leaseMs: 60_000 });
+  const reports = [await audit({ ...backend, list }), await audit(await open(server.lab.target))];
+  expect(reports.map(({ verdict }) => verdict)).toEqual(['unknown', 'passed']);
+  expect(reports[0]?.results.filter(({ judgement }) => judgement.state === 'pass')).toEqual([]);
 });
 
 test('subscribers are counted once if plain and sharded channels are the same', async () => {
