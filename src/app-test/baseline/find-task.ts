@@ -6,7 +6,7 @@ import type { Instance } from '../instance/instance.ts';
 import { profileOf } from '../instance/profile.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 import type { Testbed } from '../testbed/testbed.ts';
-import { firstDrainMs } from '../testbed/timing.ts';
+import { firstDrainMs, idleMs } from '../testbed/timing.ts';
 import { countsOf, namesOf, signaturesOf, type Exchange } from '../traffic/trace.ts';
 import { asksForTask } from '../unit/task.ts';
 import { baselineRun } from './serial-sequences.ts';
@@ -76,7 +76,10 @@ export function studyTask(
     instance.allowTrigger();
     await executor.finish();
     const grants = executor.tracker.grantsOf(name);
-    const unit = trace.exchanges.slice(startup.length);
+    const sent = trace.exchanges.slice(startup.length);
+    const timers = lateTimers(sent, cycle, grants);
+    for (const { signature } of timers) cycle.background.add(signature);
+    const unit = sent.filter((one) => !timers.includes(one));
     const keys = queueKeys(startup, unit, grants, { names: cycle.keys, ids });
     const work = unit.filter((one) => isWork(one, { ...cycle, keys }, startup, grants));
     const blocksWhenDone = (blockedMs[0] ?? 0) > (work.at(-1)?.arrivedMs ?? Infinity);
@@ -85,6 +88,21 @@ export function studyTask(
     const found = { ...cycle, keys, work: signatures, blocksWhenDone };
     return { cycle: found, instance, grants, startup };
   });
+}
+
+/** The requests to the queue's server that follow the full wait. On a busy machine, the run lasts long enough to show some. */
+function lateTimers(
+  sent: readonly Exchange[],
+  { channel }: TaskCycle,
+  grants: readonly InstanceGrant[],
+): readonly Exchange[] {
+  let lastMs = grants.at(-1)?.toMs ?? Infinity;
+  const timers: Exchange[] = [];
+  for (const exchange of sent.filter(({ isBackground }) => isBackground !== true)) {
+    if (exchange.channel === channel && exchange.arrivedMs - lastMs > idleMs) timers.push(exchange);
+    else lastMs = Math.max(lastMs, exchange.arrivedMs);
+  }
+  return timers;
 }
 
 /** The generated IDs in the queue. A `setup` step makes new ones for every run. */
