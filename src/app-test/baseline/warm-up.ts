@@ -145,7 +145,7 @@ async function watchRun(
     sleep.poll();
     return poll();
   });
-  const [{ fromMs = 0 } = {}] = executor.completion.watch.grantsOf(instance.name);
+  const fromMs = executor.completion.watch.grantsOf(instance.name)[0]?.fromMs ?? 0;
   const takes = allTakes.filter(({ exchange }) => exchange.arrivedMs < fromMs);
   if (takes.length === 0) await awaitNextTick(executor, instance, sleep);
   return { isInTime, takes, sleptMs: sleep.longestMs };

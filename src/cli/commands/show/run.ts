@@ -202,10 +202,14 @@ async function latestFences(
   return { records, total, complete: history.completeness() };
 }
 
+function isHolderKnown({ lock, sample, job }: Pick<ShownLock, 'lock' | 'sample' | 'job'>): boolean {
+  return seemsAlive(lock, sample) || hasJobEnded(job);
+}
+
 /** Suggests waiting if a release would be refused because the lease expires soon. */
 async function nextCommands(
   backend: Backend,
-  { lock, sample, job }: Pick<ShownLock, 'lock' | 'sample' | 'job'>,
+  seen: Pick<ShownLock, 'lock' | 'sample' | 'job'>,
   options: ShowOptions,
   signal: AbortSignal,
 ): Promise<
@@ -220,16 +224,16 @@ async function nextCommands(
     | 'dataLoss'
   >
 > {
+  const { lock, sample } = seen;
   const isRenewing = sample?.outcome === 'renewed';
   const { release, clean, refusal, dataLoss } = await suggest(backend, lock, signal, isRenewing);
   const leftMs = freesItselfIn({ detail: lock, sample, soonMs });
-  const isHolderKnown = seemsAlive(lock, sample) || hasJobEnded(job);
   const command = waitCommand(lock, options);
   return {
-    releaseCommand: release && planReleaseCommand(release, options, isHolderKnown),
+    releaseCommand: release && planReleaseCommand(release, options, isHolderKnown(seen)),
     alternatives: release?.alternatives?.map((edit) => ({
       purpose: edit.purpose,
-      command: planReleaseCommand({ ...release, edit }, options, isHolderKnown),
+      command: planReleaseCommand({ ...release, edit }, options, isHolderKnown(seen)),
     })),
     candidates: release?.candidates,
     cleanCommand: clean && cleanCommand(lock, withConvention(options, clean)),

@@ -219,7 +219,7 @@ export function testWaiters(lab: LabHandle): void {
     expect(await terminal.ended()).toBe(0);
     const shown = terminal.shown();
     const lines = shown.slice(shown.indexOf('NAME')).trimEnd().split('\r\n');
-    expect(lines[0]?.split(/ +/)).toEqual('NAME OWNER WAITERS HELD EXPIRES STATUS'.split(' '));
+    expect(lines[0]?.split(/ +/)).toEqual('NAME OWNER WAITERS HELD EXPIRES EVIDENCE'.split(' '));
     expect(lines[1]).toMatch(/^lock:ledger .* polling .* never /);
     expect(lines.slice(16)).toEqual([
       expect.any(String),
