@@ -126,7 +126,7 @@ function callerContent({ vars, before, operations }: AppFileDraft): object {
 function contentOf(draft: AppFileDraft): object {
   const { name, command, cwd, envFile, mode, timeout, lockSystem, lockName } = draft;
   const channels = [...channelsOf(draft)];
-  const on = channels.find(([server]) => databases.includes(server))?.[1];
+  const on = databaseChannel(draft);
   const env = {
     ...draft.defaults,
     ...Object.fromEntries(redirected(draft).map(({ variable, value }) => [variable, value])),
@@ -187,6 +187,10 @@ const comments: Readonly<Record<string, string>> = {
     'serial: concurrent runs must leave the same data, and give the same answers, as runs one after the other.\n If a column may differ, as a count of attempts does, add: ignore: [table.column]\n Add your own, such as: - sql: { name: in-stock, on: db, query: SELECT * FROM stock WHERE n < 0, rows: 0 }',
 };
 
+function databaseChannel(draft: AppFileDraft): string | undefined {
+  return [...channelsOf(draft)].find(([server]) => databases.includes(server))?.[1];
+}
+
 function secondCallerComment({ vars }: AppFileDraft): Readonly<Record<string, string>> {
   const own = Object.entries({
     user: 'SECOND_USER',
@@ -206,7 +210,10 @@ function isOneLine(name: string, map: YAMLMap): boolean {
 }
 
 export function draftText(draft: AppFileDraft): string {
-  const texts = { ...comments, ...secondCallerComment(draft) };
+  const texts: Readonly<Record<string, string | undefined>> = {
+    ...{ ...comments, ...secondCallerComment(draft) },
+    invariants: comments['invariants']?.replace('on: db', `on: ${databaseChannel(draft) ?? 'db'}`),
+  };
   const document = new Document(contentOf(draft), { compat: 'yaml-1.1' });
   visit(document, {
     Pair(_, { key, value }, parents) {

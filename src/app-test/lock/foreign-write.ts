@@ -1,4 +1,5 @@
 /** Describes a request that changed the lock of another instance. */
+import { hostname } from 'node:os';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { LockObservation } from '../record/observation.ts';
 import type { Exchange } from '../traffic/trace.ts';
@@ -28,7 +29,15 @@ export function foreignWrite(write: ForeignWrite): LockObservation<'foreign-writ
     onlyReplaces: request.onlyReplaces === true,
     isUnconditional: request.unconditional === true,
     continuesLostGrant: continuesLostGrant(write),
+    ownerIsHostName: ownerIsHostName(write),
   };
+}
+
+function ownerIsHostName({ grants = [], owner, request: { request } }: ForeignWrite): boolean {
+  const { value, values } = grants.findLast((one) => one.owner === owner)?.entry ?? {};
+  const host = hostname();
+  const sent = [...(request.tokens ?? []), ...(request.payloads ?? [])];
+  return (value ?? values?.at(-1)) === host && sent.some((one) => one.includes(host));
 }
 
 /**

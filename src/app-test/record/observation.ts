@@ -90,6 +90,8 @@ interface LockObservations {
     readonly isUnconditional: boolean;
     /** The sender has lost the lock, and this request is no new attempt to acquire it. */
     readonly continuesLostGrant: boolean;
+    /** The owner token is the name of this machine, and the request contains it. */
+    readonly ownerIsHostName?: boolean;
     /** The lock has no expiry, and fencepost has stopped its owner. */
     readonly isAbandoned?: boolean;
     /** Set if both instances are triggers to one process. `likely`: the release may be the first trigger's own. */

@@ -9,7 +9,7 @@ import {
 } from '../record/trial.ts';
 import type { TrialObservation } from '../record/observation.ts';
 import { requestedLeaseMs } from '../record/requested-lease.ts';
-import { lagGuess } from './guess.ts';
+import { lagGuess, type Guess } from './guess.ts';
 import type { InvariantJudgement } from './invariant-judgement.ts';
 import { endedMutualWait } from './observations.ts';
 import { refusedRenewals } from './renewals.ts';
@@ -93,7 +93,22 @@ export function judgeOrphanedLock(facts: TrialFacts): InvariantJudgement {
 export function judgeObserved(violation: RecordedViolation, facts: TrialFacts): InvariantJudgement {
   const isWatched = violation.invariant === 'no-deadlock' && violation.atMs === undefined;
   const watchedMs = (facts.timing?.timeoutMs ?? Infinity) / 2;
-  return { violation, guess: isWatched ? lagGuess(facts, watchedMs) : undefined };
+  const guess = isWatched ? lagGuess(facts, watchedMs) : sharedHostGuess(violation, facts);
+  return { violation, guess };
+}
+
+/** A and B run on one machine, so an owner that differs between hosts is the same for both. */
+function sharedHostGuess(
+  { kind, atMs }: RecordedViolation,
+  { lockObservations = [] }: TrialFacts,
+): Guess | undefined {
+  const seen = lockObservations.find((one) => one.kind === 'foreign-write' && one.atMs === atMs);
+  if (kind !== 'lock' || seen?.kind !== 'foreign-write' || !seen.ownerIsHostName) return undefined;
+  return {
+    claim:
+      'two of your instances share a host name, as A and B do: that name is the owner of the lock',
+    hint: 'Give each process an owner of its own, such as a UUID. In ShedLock, pass it to withLockedByValue.',
+  };
 }
 
 /** A mutual wait that ends is no deadlock if both instances then succeed, as after a back-off. */

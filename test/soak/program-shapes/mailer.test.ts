@@ -18,6 +18,12 @@ describe('lock bugs', () => {
     expect(report.findings).toMatchObject([{ invariant, confirmed: true }]);
   });
 
+  it('is inconclusive if A and B have the same owner only because they share a host', async () => {
+    const { problems } = await expectExit(3, mailer('host-token'));
+    expect(problems.map(({ message }) => message).join()).toContain('share a host name');
+    await expectExit(1, mailer('host-token blind-release'), '--fail-fast');
+  });
+
   it('is inconclusive if a local deadline check fails only with a shortened lease', async () => {
     const spec = mailer('flag no-key deadline', { env: { LEASE_MS: 4000 } });
     const trial = trialBefore(await expectExit(0, spec, '--list'), 'GET template');

@@ -38,6 +38,7 @@ it.each<[Partial<typeof write>, string[]]>([
   [{ bySecondTrigger: 'certain' }, ['violated', 'shared-owner']],
   [{ bySecondTrigger: 'likely' }, ['passed']],
   [{ isAbandoned: true }, ['passed']],
+  [{ ownerIsHostName: true }, ['inconclusive']],
   [{ effect: 'renew', hasEntry: true }, ['passed']],
 ])('judges a foreign write with %j', (change, verdict) => {
   expect(judge({ lockObservations: [{ ...write, ...change }] })).toEqual(verdict);
