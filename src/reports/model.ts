@@ -27,7 +27,7 @@ export interface Table<Cell = TableCell> {
   readonly kind: 'table';
   readonly heads: readonly string[];
   readonly rows: readonly (readonly Cell[])[];
-  /** A schedule has the step number, and then one column for each instance. */
+  /** A schedule has the step number, and then a column for each worker. A row with one such cell spans them all. */
   readonly style?: 'schedule' | undefined;
 }
 

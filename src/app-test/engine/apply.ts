@@ -37,8 +37,8 @@ const handlers: { readonly [Type in ActionType]: Handler<Type> } = {
   enqueue,
   dequeue: ({ undo }) => undo.enqueue?.(),
   server: applyServerFault,
-  note: (trial, { instance, kind, text }) => {
-    trial.addEvent(instance, kind, text);
+  note: (trial, { instance, kind, text, isOnServers }) => {
+    trial.events.push({ atMs: performance.now(), instance, kind, text, isOnServers });
   },
   check: (trial, { when }) => (when === 'during' ? checkDuring : checkAfter)(trial),
   rerun,

@@ -1,6 +1,7 @@
 /** The best evidence for each violated invariant: its shortest schedule, its fix, and how to repeat it. */
 import type { Finding, TrialReport } from '../../domain/run/app-report.ts';
 import { bestFindings } from '../../domain/run/app-verdicts.ts';
+import { stepSentence } from '../../domain/run/schedule-words.ts';
 import { actionText } from '../file/actions.ts';
 import type { AppFile } from '../file/read.ts';
 import { fixFor, hasDiagnosis } from './fixes.ts';
@@ -40,7 +41,7 @@ export function findingsOf(
         unrepeated,
         confirmed: isConfirmed(trial, violation),
         steps,
-        interleaving: steps.map(({ instance, text }) => `${instance}: ${text}`),
+        interleaving: steps.map(stepSentence),
         fix: fixFor(violation, actualFault ?? fault, reads),
         isFixGeneral: hasDiagnosis(violation, actualFault ?? fault) ? undefined : true,
         replay: `${command} --only ${id}`,

@@ -6,6 +6,7 @@ import {
   type ScheduleStep,
   type TrialEvent,
 } from '../../domain/run/app-report.ts';
+import { eventPhrases } from '../../domain/run/schedule-words.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 import { groupBy } from '../../domain/group-by.ts';
@@ -20,11 +21,6 @@ interface Line extends ScheduleStep {
 const maxGrants = 6;
 /** More writes than these would hide the ones that conflict. */
 const maxWrites = 8;
-
-const expiryTexts: Readonly<Record<string, string>> = {
-  natural: 'its lease expired',
-  session: 'fencepost ended its database session',
-};
 
 /** @param conflictsMs the times of the steps to mark */
 export function stepsOf(
@@ -49,9 +45,9 @@ export function stepsOf(
           const request = conflictsMs.has(atMs) ? record.requests.findLast(isCause) : undefined;
           return { instance, atMs, text, point: request?.anyPoint?.id, matters: index < maxGrants };
         };
-        const acquire = lineOf('acquire', fromMs, `acquired ${name}`);
+        const acquire = lineOf('acquire', fromMs, eventPhrases.acquire(name));
         return end === 'released'
-          ? [acquire, lineOf('release', toMs, `released ${name}`)]
+          ? [acquire, lineOf('release', toMs, eventPhrases.release(name))]
           : acquire;
       }),
     ...record.events.map((event) => ({ ...event, text: phrase(event), matters: true })),
@@ -92,12 +88,13 @@ function requestLine(request: RecordedRequest, showsWrites: boolean): Line {
 
 function phrase({ kind, text }: TrialEvent): string {
   const short = shortRequest(text);
+  const earlyEnd = `fencepost ended its ${text === 'session' ? 'database session' : 'lease early'}`;
   const phrases: Partial<Record<TrialEvent['kind'], string>> = {
-    pause: `was paused before ${short}`,
-    expire: `lost the lock: ${expiryTexts[text] ?? 'fencepost ended its lease early'}`,
+    pause: `${eventPhrases.pause} before ${short}`,
+    expire: text === 'natural' ? eventPhrases.expire() : eventPhrases.expire(earlyEnd),
     hold: `was delayed before ${short}`,
     blocked: `waited for ${text}`,
-    resume: 'resumed',
+    resume: eventPhrases.resume,
   };
   return phrases[kind] ?? short;
 }
@@ -112,8 +109,8 @@ function fold(lines: readonly Line[]): readonly ScheduleStep[] {
   }
   return groups.flatMap((group) =>
     [...groupBy(group, ({ instance }) => instance)].map(([instance, own]): ScheduleStep => {
-      const [{ text, conflict, point } = { text: '' }] = own;
-      if (own.length === 1) return { instance, text, ...(conflict && { conflict, point }) };
+      const [{ text, conflict, point, isOnServers } = { text: '' }] = own;
+      if (own.length === 1) return { instance, text, ...(isOnServers && { isOnServers }), ...(conflict && { conflict, point }) };
       return { instance, text: `sent ${amount(own.length, 'other request')}`, folded: own.length };
     }),
   );

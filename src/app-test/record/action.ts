@@ -125,7 +125,7 @@ interface InstanceActions {
   /** Injects a server fault. `restore-replication` ends a lasting one, and `await-election` waits for the other side of a partition. */
   readonly server: { readonly fault: string };
   /** Adds an event to the record. */
-  readonly note: Pick<TrialEvent, 'kind' | 'text'>;
+  readonly note: Pick<TrialEvent, 'kind' | 'text' | 'isOnServers'>;
   /** Checks the invariants. `after` stops the instances first. */
   readonly check: { readonly when: 'during' | 'after' };
   /** Removes the locks of the stopped instances, and runs this one again, alone. */

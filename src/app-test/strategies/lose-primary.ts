@@ -103,8 +103,8 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const lost = yield { type: 'server', instance: 'A', fault: 'restore-replication' };
   if (!held.A.held) return stoppedEarly(plan, program, held);
   requireProof(lost, plan);
-  const text = 'lost the lock: the primary died before replicating it';
-  yield { type: 'note', instance: 'A', kind: 'fault', text };
+  const text = 'the primary died before it replicated the lock of A';
+  yield { type: 'note', instance: 'A', kind: 'fault', text, isOnServers: true };
   const taken = yield* takeOver(lost, pair);
   const end = yield* finish(yield { type: 'deliver', instance: 'A' }, program);
   if (!taken.takeover) return noTakeover(taken, end);

@@ -31,8 +31,8 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
     fault: needsQuorum ? 'partition' : 'await-election',
   };
   requireProof(divided, plan);
-  const text = 'reached only the isolated server, which the others had replaced';
-  yield { type: 'note', instance: 'A', kind: 'fault', text };
+  const text = 'the server of A was isolated, and the others went on without it';
+  yield { type: 'note', instance: 'A', kind: 'fault', text, isOnServers: true };
   if (needsQuorum) yield expireBeforeB('was cut off');
   const taken = yield* takeOver(divided, pair);
   if (taken.unexpired === 'no-expiry') return neverExpires;

@@ -30,7 +30,8 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   if (!held.A.held) return pointNotReached(plan, program, held);
   const injected = yield { type: 'server', instance: 'A', fault };
   requireProof(injected, plan);
-  yield { type: 'note', instance: 'A', kind: 'fault', text: `waited while ${fault} was injected` };
+  const text = `${fault} was injected`;
+  yield { type: 'note', instance: 'A', kind: 'fault', text, isOnServers: true };
   yield* takeOver(injected);
   if (ending === 'before-A') yield endFault;
   yield { type: 'deliver', instance: 'A' };

@@ -7,6 +7,7 @@ import {
   holderRelations,
   rejectionKinds,
 } from '../../domain/run/sql-work.ts';
+import { runEventKinds } from '../../domain/run/run-event.ts';
 import { serverPlaces } from '../../domain/run/provenance.ts';
 
 const verdict = z.enum(['held', 'violated', 'not-exercised', 'inconclusive']);
@@ -76,6 +77,23 @@ const statement = z.object({
   rowCount: maybeNumber,
   error: z.enum(rejectionKinds).optional(),
   waited: z.boolean().optional(),
+  values: z.record(z.string(), z.string()).optional(),
+  writes: z.boolean().optional(),
+  commitPosition: maybeNumber,
+});
+
+const event = z.object({
+  kind: z.enum(runEventKinds),
+  worker: z.string().optional(),
+  text: z.string(),
+  fence: z.string().optional(),
+  channel: z.enum(['lock', 'resource']).optional(),
+  reply: z.string().optional(),
+  outcome: z.enum(['ok', 'fail', 'unknown']).optional(),
+  evidence: z.string().optional(),
+  conflict: z.literal(true).optional(),
+  atMs: maybeNumber,
+  position: z.number(),
 });
 
 const orders = z.object({
@@ -119,6 +137,7 @@ const execution: z.ZodType<ExecutionReport> = z.object({
       tone: z.enum(['plain', 'fault', 'refused', 'bad']),
     }),
   ),
+  events: z.array(event).optional(),
   problems: z.array(z.string()),
   reasons: reasons.optional(),
   firstAttempt: z.object({ folder: z.string(), reasons, problems: z.array(z.string()) }).optional(),

@@ -75,7 +75,8 @@ export function testedFiles(appFile: string, names: readonly string[]): TestedSo
       ]),
     ],
     files: Object.fromEntries(files),
-    commit: prefix === undefined ? undefined : headOf(folder),
+    // No commit describes a folder that Git ignores.
+    commit: repositoryOf(folder) === undefined ? undefined : headOf(folder),
   };
 }
 

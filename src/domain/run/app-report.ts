@@ -124,6 +124,8 @@ export interface TrialEvent {
     | 'fault';
   /** The request, the lock's name, or what the instance waits for. A `fault` has a phrase: `was killed`. */
   readonly text: string;
+  /** It is a server fault, and `instance` only says whose lock it aimed at. */
+  readonly isOnServers?: true | undefined;
   readonly channel?: string;
   readonly writes?: boolean;
   /** Absent if the request was not answered. */
@@ -132,9 +134,7 @@ export interface TrialEvent {
 }
 
 /** One line of a schedule. */
-export interface ScheduleStep {
-  readonly instance: InstanceName;
-  readonly text: string;
+export interface ScheduleStep extends Pick<TrialEvent, 'instance' | 'text' | 'isOnServers'> {
   /** It is one of the steps that together cause the violation. */
   readonly conflict?: true;
   /** The line stands for this many requests. */

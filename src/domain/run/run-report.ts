@@ -3,6 +3,7 @@
  * milliseconds since the execution began; 64-bit numbers are decimal strings.
  */
 import type { Verdict } from './verdict.ts';
+import type { RunEvent } from './run-event.ts';
 import type { Sharded } from './shard.ts';
 import type { ClusterReport, IsolationReport } from './cluster-report.ts';
 import type { Provenance, TestedSource } from './provenance.ts';
@@ -111,6 +112,8 @@ export interface ExecutionReport {
   readonly faults: readonly FaultReport[];
   readonly invariants: readonly InvariantReport[];
   readonly timeline: readonly TimelineEntry[];
+  /** What reports show among the statements. Absent in older reports. */
+  readonly events?: readonly RunEvent[] | undefined;
   /** Problems that weaken the result; empty for a pass. */
   readonly problems: readonly string[];
   /** The codes of `problems`. Absent in older reports. */

@@ -151,6 +151,30 @@ export interface StatementReport {
   readonly error?: WorkRejection | undefined;
   /** It was seen to wait for a lock of the database, so it began earlier than its place in the list. */
   readonly waited?: boolean | undefined;
+  /** The value of each `${name}`, as an SQL literal. Absent in older reports. */
+  readonly values?: Readonly<Record<string, string>> | undefined;
+  /** Its keywords are those of a write, or it is marked as external. */
+  readonly writes?: boolean | undefined;
+  /** Set in the last statement of a committed transaction: the number of statements and commits before that commit. */
+  readonly commitPosition?: number | undefined;
+}
+
+export function countWithCommits(statements: readonly StatementReport[]): number {
+  return statements.length + statements.filter((one) => one.commitPosition !== undefined).length;
+}
+
+/** The statements and the commits in their order. A commit has the last statement of its transaction. */
+export function withCommits(
+  statements: readonly StatementReport[],
+): readonly { readonly statement: StatementReport; readonly isCommit: boolean }[] {
+  const all = statements.map((statement) => ({ statement, isCommit: false }));
+  const commits = statements
+    .flatMap((statement) =>
+      statement.commitPosition === undefined ? [] : { statement, at: statement.commitPosition },
+    )
+    .sort((a, b) => a.at - b.at);
+  for (const { statement, at } of commits) all.splice(at, 0, { statement, isCommit: true });
+  return all;
 }
 
 /** `a` for the first statement of a transaction. */

@@ -5,7 +5,6 @@ import { warningsOf, isFailure } from '../../domain/run/app-verdicts.ts';
 import type {
   AppReport,
   Finding,
-  ScheduleStep,
   TrialReport,
   TrialSpec,
 } from '../../domain/run/app-report.ts';
@@ -23,7 +22,6 @@ import {
   type Content,
   type Picture,
   type ReportDocument,
-  type TableCell,
   type TextSpan,
 } from '../model.ts';
 import { problemText } from '../problem-text.ts';
@@ -33,7 +31,6 @@ import {
   exhibitAdvice,
   exhibitTitle,
   frameText,
-  scheduleText,
   valueTable,
   type Exhibit,
 } from './exhibits.ts';
@@ -41,7 +38,8 @@ import { needGroups } from './findings.ts';
 import { gapDetails, gapLines } from './gaps.ts';
 import { testInvariants } from './results.ts';
 import { invariantTable } from '../invariant-table.ts';
-import { trialPicture } from './picture.ts';
+import { scheduleTable } from '../timeline/schedule.ts';
+import { findingSchedule, schedulePicture, trialOf, trialPicture } from './timeline.ts';
 import {
   clusterLines,
   faultTables,
@@ -60,17 +58,6 @@ import { resultOfTest } from '../../domain/result/of-test.ts';
 import { resultOpening } from '../opening.ts';
 import { answerLines } from './answers.ts';
 
-const legend = [
-  'events in order, not to scale',
-  'bar: lock held',
-  'hatched: paused',
-  '● accepted',
-  '✕ no effect',
-  '△ not delivered or blocked',
-  '◇ fault or end of lease',
-  '! conflict',
-];
-
 /** Longer tables are folded. */
 const maxOpenRows = 30;
 const maxOpenValues = 8;
@@ -78,7 +65,8 @@ const maxOpenValues = 8;
 export function appDocument(report: AppReport): ReportDocument {
   const { name, outcome, runId, startedAt, tool, trials, planned } = report;
   const servers = serversText(report);
-  const finding = outcome === 'violated' ? firstFinding(report) : undefined;
+  const first = outcome === 'violated' ? firstFailure(report) : undefined;
+  const finding = first && findingTitle(first);
   const about = `${headline(report)} · run ${runId} · started ${startedAt} · fencepost ${tool}`;
   const { leading, builtIn } = testInvariants(report);
   const notes = (lines: readonly string[]): Content => [
@@ -88,13 +76,14 @@ export function appDocument(report: AppReport): ReportDocument {
     title: `${name}: ${outcome}`,
     verdict: { text: finding ?? summary(report), tone: tones[outcome] },
     blocks: blocksOf([
+      first && testViolationPicture(report),
       paragraph(finding && summary(report)),
       paragraph({ text: about, tone: 'faint' }),
       invariantTable(leading),
       ...needGroups(report).map(({ title, text, tone, exhibits }) =>
         resultSection(
           { text: `${title}: ${text}`, tone },
-          exhibits.flatMap((exhibit) => exhibitBlocks(exhibit, report)),
+          exhibits.flatMap((exhibit) => exhibitBlocks(exhibit, report, exhibit.main === first?.main)),
         ),
       ),
       ...warnings([...report.problems.map(problemText), ...warningsOf(trials)]),
@@ -123,13 +112,22 @@ export function appDocument(report: AppReport): ReportDocument {
   };
 }
 
-function firstFinding(report: AppReport): string | undefined {
-  const exhibit = needGroups(report)
+function firstFailure(report: AppReport): Exhibit | undefined {
+  return needGroups(report)
     .flatMap(({ exhibits }) => exhibits)
     .find(({ main }) => isFailure(main));
-  if (exhibit === undefined) return undefined;
+}
+
+function findingTitle(exhibit: Exhibit): string {
   const { invariant, summary: sentence, cause, detail } = exhibit.main;
   return `VIOLATED ${invariant} · ${exhibitTitle(exhibit) ?? sentence ?? cause?.text ?? detail}`;
+}
+
+/** The timeline of the violation with which the page opens. */
+export function testViolationPicture(report: AppReport): Picture | undefined {
+  const exhibit = firstFailure(report);
+  const trial = exhibit && trialOf(exhibit.main, report);
+  return trial && schedulePicture(trial);
 }
 
 function confirmationsSection(report: AppReport): Block | undefined {
@@ -152,24 +150,24 @@ function faultSection({ fault, heading, operations, rows }: FaultTable): Block |
   );
 }
 
-function exhibitBlocks(exhibit: Exhibit, report: AppReport): Content {
+/** @param isDrawn the page opens with its picture */
+function exhibitBlocks(exhibit: Exhibit, report: AppReport, isDrawn: boolean): Content {
   const { main, findings } = exhibit;
   const { steps, interleaving, summary: sentence } = main;
-  const trial = [...report.trials, ...report.confirmations].find(
-    ({ id, expiry }) => id === main.trial && expiry === main.expiry,
-  );
+  const trial = trialOf(main, report);
   const [title, legend] = [exhibitTitle(exhibit), conflictLegend(main)];
   const blocks = [
     paragraph(sentence && { text: sentence, style: 'strong' }),
     paragraph(main.operations && pairSentence(main.operations)),
     ...findings.flatMap((one) => evidenceBlocks(one, trial)),
     list(steps === undefined ? interleaving : [], { ordered: true }),
-    table(['step', 'A', 'B'], (steps ?? []).map(scheduleRow), 'schedule'),
+    trial === undefined || isDrawn ? undefined : schedulePicture(trial),
+    scheduleTable(findingSchedule(steps ?? [], ({ frames = [] }) => frames.map(frameText))),
     paragraph(legend && { text: legend, tone: 'faint' }),
     ...exhibitAdvice(exhibit).map((line) => paragraph(prose(line, trial))),
     paragraph('Replay:'),
     codeBlock(main.replay),
-    ...(trial ? [section('Timeline', [timeline(trial)], 'folded'), ...outputs(trial)] : []),
+    ...(trial ? outputs(trial) : []),
   ];
   return title === undefined ? blocks : [section(title, blocks)];
 }
@@ -184,21 +182,6 @@ function evidenceBlocks(finding: Finding, trial: TrialReport | undefined): Conte
     table(all.heads, all.rows.slice(0, maxOpenValues)),
     section('All differences', [paragraph(finding.detail), rest, rows], 'folded'),
   ];
-}
-
-function scheduleRow(step: ScheduleStep, index: number): readonly TableCell[] {
-  const text = scheduleText(step);
-  const span: TextSpan =
-    step.conflict === true
-      ? { text, tone: 'bad', style: 'strong' }
-      : { text, tone: step.folded === undefined ? undefined : 'faint' };
-  const frames = (step.frames ?? []).map((frame): TextSpan => ({
-    text: frameText(frame),
-    style: 'code',
-  }));
-  const cell = frames.length === 0 ? span : { lines: [span, ...frames] };
-  const number = `${index + 1}${step.conflict === true ? ' !' : ''}`;
-  return step.instance === 'A' ? [number, cell, ''] : [number, '', cell];
 }
 
 /** Each timeline of a large application adds 100 KB to the page. */
@@ -217,7 +200,7 @@ function trialSection(trial: TrialReport, report: AppReport, suffix = ''): Block
   return section(
     [resultOf([trial], report), ' ', ...prose(trialTitle(trial) + suffix, trial)],
     [
-      isDrawn ? timeline(trial) : undefined,
+      isDrawn ? trialPicture(trial) : undefined,
       list(facts.map((fact) => prose(fact, trial))),
       ...outputs(trial),
     ],
@@ -229,15 +212,6 @@ function outputs({ instances }: TrialReport): Content {
   return instances.map(({ name, ended, output }) =>
     section(`Output of ${name} (${ended})`, [codeBlock(output)], 'folded'),
   );
-}
-
-function timeline(trial: TrialReport): Picture {
-  return {
-    kind: 'picture',
-    label: `timeline of ${trial.id}`,
-    legend,
-    draw: () => trialPicture(trial),
-  };
 }
 
 /** Sets the requests of these trials that a sentence quotes as code. */

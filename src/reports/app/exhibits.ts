@@ -1,7 +1,7 @@
 /** One cause of violations with its evidence, as every format shows it. */
 import { amount } from '../../domain/amount.ts';
 import { groupBy } from '../../domain/group-by.ts';
-import { type Finding, type ScheduleStep } from '../../domain/run/app-report.ts';
+import type { Finding } from '../../domain/run/app-report.ts';
 import type { AnomalyCode, CodeFrame, Violation } from '../../domain/run/violation.ts';
 import { pairName, raceOf } from '../../domain/run/operation-pairs.ts';
 import { valueName } from '../../domain/run/value-difference.ts';
@@ -96,10 +96,6 @@ export function valueTable(
       ? undefined
       : `… ${amount(values.length - maxRows, 'more difference')} in the HTML report`;
   return { table: table([invariant, 'serial', 'concurrent'], rows), rest };
-}
-
-export function scheduleText({ text, folded }: ScheduleStep): string {
-  return folded === undefined ? text : `… ${text}`;
 }
 
 export function frameText({ file, line, function: name }: CodeFrame): string {

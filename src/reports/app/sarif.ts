@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { basename, isAbsolute, normalize } from 'node:path';
 import type { AppReport, ScheduleStep } from '../../domain/run/app-report.ts';
 import { isFailure } from '../../domain/run/app-verdicts.ts';
+import { stepSentence } from '../../domain/run/schedule-words.ts';
 import { printable } from '../../platform/terminal/escape.ts';
 import { toJsonText } from '../../platform/terminal/json.ts';
 import { exhibitTitle, frameText, type Exhibit } from './exhibits.ts';
@@ -51,7 +52,7 @@ function resultOf(exhibit: Exhibit, report: AppReport): object {
   const lines = [
     `${title === undefined ? '' : `${title}. `}${invariant} is violated under ${fault}.`,
     ...marked.map((step) =>
-      [stepText(step), ...(step.frames ?? []).slice(0, 1).map(frameText)].join(' at '),
+      [stepSentence(step), ...(step.frames ?? []).slice(0, 1).map(frameText)].join(' at '),
     ),
     ...(isFixGeneral === true ? [] : [`Fix: ${fix}`]),
     `Replay with --only ${trial}`,
@@ -73,12 +74,8 @@ function resultOf(exhibit: Exhibit, report: AppReport): object {
 function placeOf(step: ScheduleStep): readonly object[] {
   const { repositoryPath, line } = step.frames?.find((frame) => frame.repositoryPath) ?? {};
   if (repositoryPath === undefined) return [];
-  const message = { text: messageText(stepText(step)) };
+  const message = { text: messageText(stepSentence(step)) };
   return [{ physicalLocation: physical(repositoryPath, line), message }];
-}
-
-function stepText({ instance, text }: ScheduleStep): string {
-  return `${instance}: ${text}`;
 }
 
 /** Square brackets would begin a link. */

@@ -12,12 +12,13 @@ import {
   exhibitAdvice,
   exhibitTitle,
   frameText,
-  scheduleText,
   valueTable,
   type Exhibit,
   fixLine,
   isAccepted,
 } from './exhibits.ts';
+import { scheduleLines } from '../timeline/schedule.ts';
+import { findingSchedule } from './timeline.ts';
 import { pairSentence } from './operations.ts';
 import { rowLines, violationTitle } from './text.ts';
 
@@ -35,8 +36,6 @@ const maxValueRows = 5;
 const maxRowLines = 5;
 const maxFrames = 2;
 const margin = 8;
-/** Leaves room for the heading of A. */
-const minOffset = 12;
 const outputHint = 'To see the error, open the output of the instances in the HTML report.';
 
 export function exhibitLines(exhibit: Exhibit, layout: TerminalLayout): readonly string[] {
@@ -53,7 +52,7 @@ export function exhibitLines(exhibit: Exhibit, layout: TerminalLayout): readonly
     '',
     ...(steps === undefined
       ? interleaving.map((line, index) => wrap(`  ${index + 1}. ${line}`, 5))
-      : scheduleLines(steps, layout)),
+      : stepLines(steps, layout)),
     ...sentence(conflictLegend(main)).map((line) => paint.faint(line)),
     '',
     ...exhibitAdvice(exhibit).map((line) => wrap(`  ${line}`, 4)),
@@ -131,26 +130,13 @@ function fitted(table: Table<TextSpan>, columns: number): Table<TextSpan> {
   return { ...table, rows };
 }
 
-/** One step per line. Each instance has a column, and a step of A may run into that of B. */
-function scheduleLines(
-  steps: readonly ScheduleStep[],
-  { paint, shown, columns }: TerminalLayout,
-): readonly string[] {
-  if (steps.length === 0) return [];
-  const width = Math.max(30, columns - margin);
-  const offset = Math.max(minOffset, Math.floor(Math.min(width, 120) / 5));
-  const lines = steps.flatMap((step, index) => {
-    const indent = step.instance === 'A' ? 0 : offset;
-    const fit = (text: string): string =>
-      ' '.repeat(indent) + fitCells(shown(text), width - indent);
-    const line = `  ${step.conflict === true ? '!' : ' '}${String(index + 1).padStart(3)}  ${fit(scheduleText(step))}`;
-    const frames = newFrames(step, steps.slice(0, index)).map(
-      (frame) => ' '.repeat(margin) + fit(`  at ${frameText(frame)}`),
-    );
-    if (step.conflict === true) return [paint.bad(line), ...frames];
-    return step.folded === undefined ? line : paint.faint(line);
-  });
-  return [paint.faint(`${' '.repeat(margin)}${'instance A'.padEnd(offset)}instance B`), ...lines];
+function stepLines(steps: readonly ScheduleStep[], layout: TerminalLayout): readonly string[] {
+  const schedule = findingSchedule(steps, (step, index) =>
+    step.conflict === true
+      ? newFrames(step, steps.slice(0, index)).map((frame) => `at ${frameText(frame)}`)
+      : [],
+  );
+  return scheduleLines(schedule, { ...layout, overflow: 'cut' });
 }
 
 /** If both instances run the same code, its place is shown once. */

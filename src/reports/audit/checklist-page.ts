@@ -18,6 +18,7 @@ import {
   type ReportDocument,
   type Content,
   type Phrase,
+  type Picture,
   type TextSpan,
 } from '../model.ts';
 import { invariantTable } from '../invariant-table.ts';
@@ -49,8 +50,15 @@ const reasonTitles = {
 /** More would fill the first screen. */
 const maxReasons = { unanswered: 4, passed: 10 } as const;
 
-/** @param runs the path from the page to the folder of the runs */
-export function checklistDocument(report: ChecklistReport, runs = '.'): ReportDocument {
+/**
+ * @param runs the path from the page to the folder of the runs
+ * @param pictureOf the timeline of the first violation of a saved run or test
+ */
+export function checklistDocument(
+  report: ChecklistReport,
+  runs = '.',
+  pictureOf: (runId: string) => Picture | undefined = () => undefined,
+): ReportDocument {
   const { service, verdict, at, commit, points, lockServices, signatures } = report;
   const title = `Checklist of ${service}: ${verdict}`;
   const untested = paragraph({
@@ -67,10 +75,11 @@ export function checklistDocument(report: ChecklistReport, runs = '.'): ReportDo
   const blocks = blocksOf([
     ...(tables.length > 0 ? tables : [untested]),
     ...findingLines(report),
+    ...violationTimeline(report, pictureOf),
     paragraph(reasons && { text: reasonTitles[verdict], style: 'strong' }),
     reasons,
     ...factLines({
-      Commit: [commit ?? 'unknown (not in a Git repository)'],
+      Commit: [commit ?? 'unknown (Git does not track this folder)'],
       'Lock service': lockServices.map(({ system, target }) => target ?? system),
       'Evidence from': report.servers,
     }),
@@ -110,11 +119,22 @@ function findingLines({ coverage }: ChecklistReport): Content {
   return [paragraph([{ text: `${first.invariant}:`, style: 'strong' }, ` ${first.finding ?? ''}`])];
 }
 
-function failuresOf({ points }: ChecklistReport, runs: string): readonly Phrase[] {
-  const failures = points.flatMap(({ sources }) =>
-    sources.filter(({ state }) => state === 'contradicted'),
+function contradictions({ points }: ChecklistReport): readonly SourceResult[] {
+  return points.flatMap(({ sources }) => sources.filter(({ state }) => state === 'contradicted'));
+}
+
+function violationTimeline(
+  report: ChecklistReport,
+  pictureOf: (runId: string) => Picture | undefined,
+): Content {
+  const [picture] = contradictions(report).flatMap(({ runId }) =>
+    runId === undefined ? [] : (pictureOf(runId) ?? []),
   );
-  return distinctResults(failures).map(({ source, text, runId }) => {
+  return [paragraph(picture && { text: `The ${picture.label}:`, tone: 'faint' }), picture];
+}
+
+function failuresOf(report: ChecklistReport, runs: string): readonly Phrase[] {
+  return distinctResults(contradictions(report)).map(({ source, text, runId }) => {
     const page = `${runs}/${runId ?? ''}/report.html`;
     return [
       `${source}: ${text}`,

@@ -22,7 +22,7 @@ import {
   type TextSpan,
   type TableCell,
 } from '../model.ts';
-import { firstViolation, violationCallout } from './first-violation.ts';
+import { firstViolation, openingCell, violationCallout } from './first-violation.ts';
 import {
   controlSpan,
   faultsHeading,
@@ -51,11 +51,10 @@ import {
 } from './words.ts';
 import {
   situationSections,
-  statementLines,
-  statementList,
   withoutSituations,
   hasCause,
 } from './situations.ts';
+import { cellPicture, scheduleBlocks } from './timeline.ts';
 import { resultOfRun } from '../../domain/result/of-run.ts';
 import { resultOpening } from '../opening.ts';
 import { withoutReplays } from './fault-rows.ts';
@@ -75,20 +74,21 @@ export function runDocument(whole: RunReport, pictureOf: PictureOf): ReportDocum
   const names = new Set(cells.map(({ scenario, situation }) => situation?.scenario ?? scenario));
   const result = resultOfRun(report);
   const finding = report.outcome === 'failed' ? findingSpan(result) : undefined;
+  const opening = openingCell(whole);
   return {
     title: `${[...names].join(', ')}: ${report.outcome}`,
     verdict: finding ?? summarySpan(report),
     blocks: blocksOf([
+      // A report of an earlier version has only the picture of its history.
+      opening?.main && (cellPicture(opening) ?? timeline(opening.main, pictureOf)),
       paragraph(finding && summarySpan(report).text),
       paragraph({ text: about, tone: 'faint' }),
       ...warnings(warningLines(report)),
-      ...situationSections(whole),
+      ...situationSections(whole, opening),
       ...leading.map((own) => matrixSection(own, report)),
       ...resultOpening(result),
       ...deploymentLines(report).map((line) => paragraph(line)),
       first && violationCallout(first, report),
-      // The timeline of a single run follows immediately.
-      first && cells.length > 1 ? timeline(first.execution, pictureOf) : undefined,
       otherProblems(report, first?.invariant),
       section('Results by scenario and lock', [survivalTable(written)]),
       section('Not applicable', [list(notApplicableLines(report))]),
@@ -160,7 +160,8 @@ function executionBlocks(
       [table(['invariant', 'result', 'evidence'], invariants.map(invariantRow))],
       isSummarized ? 'folded' : undefined,
     ),
-    section('Statements', [statementList(statementLines(execution)), paragraph(execution.advice)]),
+    execution.statements &&
+      section('Statements', [...scheduleBlocks({ main: execution }), paragraph(execution.advice)]),
     section('Faults and their evidence', [
       table(['fault', '', 'when', 'evidence'], faults.map(faultRow)),
     ]),

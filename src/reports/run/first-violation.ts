@@ -5,9 +5,12 @@ import type {
   InvariantReport,
   RunReport,
 } from '../../domain/run/run-report.ts';
-import { list, paragraph, section, type Block } from '../model.ts';
+import { paragraph, section, type Block, type Picture } from '../model.ts';
 import { verdictSpan } from './tables.ts';
-import { cellName, seconds } from './words.ts';
+import { withoutReplays } from './fault-rows.ts';
+import { causesOf, situationGroups } from './situations.ts';
+import { cellPicture, scheduleBlocks } from './timeline.ts';
+import { cellName } from './words.ts';
 
 interface Violation {
   readonly cell: CellReport;
@@ -33,23 +36,28 @@ function completedAt({ witness }: InvariantReport): number {
   return witness.length === 0 ? Number.MAX_SAFE_INTEGER : Math.max(...witness);
 }
 
+/** The cell whose timeline the page opens with. A violation of the user's statements comes first. */
+export function openingCell(whole: RunReport): CellReport | undefined {
+  const report = withoutReplays(whole);
+  const [cause] = [...situationGroups(report).values()].flatMap(causesOf);
+  return cause?.cell ?? firstViolation(report)?.cell;
+}
+
+export function runViolationPicture(report: RunReport): Picture | undefined {
+  const cell = openingCell(report);
+  return cell && cellPicture(cell);
+}
+
 export function violationCallout(
-  { cell, execution, invariant }: Violation,
+  { cell, invariant }: Violation,
   report: RunReport,
 ): Block | undefined {
-  const { expected, note, because, witnessLines } = invariant;
+  const { expected, note, because } = invariant;
   const { tone } = verdictSpan(invariant);
   const kind = expected === 'violated' ? 'Expected violation' : 'First violation';
-  const faults = execution.faults.map(
-    ({ fault, target, beganAtMs, proven }) =>
-      `${fault} of ${target} at ${seconds(beganAtMs)} s${proven ? '' : ' (not proven)'}`,
-  );
-  // A custom invariant has no witness events, so the steps stand in for them.
-  const steps = execution.timeline.map(({ text }) => text).join(' → ');
   const content = [
     paragraph(`Cause: ${note}`),
-    list(witnessLines, { ordered: true }) ?? paragraph(`Steps: ${steps}`),
-    faults.length === 0 ? undefined : paragraph(`Injected faults: ${faults.join('; ')}`),
+    ...scheduleBlocks(cell),
     paragraph(because && `Expected ${expected}: ${because}`),
   ];
   const text = `${kind}: ${invariant.invariant} in ${cellName(cell, report)}`;

@@ -12,7 +12,8 @@ import type {
 } from '../../domain/run/run-report.ts';
 import type { TestCase, TestResults } from '../model.ts';
 import { cellName, controlText, isControlPassed, verdictText } from './words.ts';
-import { statementLines } from './situations.ts';
+import { eventSentence } from '../../domain/run/schedule-words.ts';
+import { cellSchedule } from './timeline.ts';
 
 export function runTestResults(report: RunReport): TestResults {
   const suites = report.cells.map((cell) => ({
@@ -55,12 +56,13 @@ function casesOf(cell: CellReport): readonly TestCase[] {
   ];
 }
 
-function invariantCase(invariant: InvariantReport, { main }: CellReport): TestCase {
+function invariantCase(invariant: InvariantReport, cell: CellReport): TestCase {
   const { verdict, expected, note, witnessLines } = invariant;
   const name = `invariant ${invariant.invariant}`;
   if (verdict === expected) return { name };
   const kind = verdict === 'violated' || verdict === 'held' ? 'failure' : 'error';
-  const details = [note, ...witnessLines, ...statementLines(main)].concat(main?.advice ?? []);
+  const steps = cellSchedule(cell).lines.map(({ actor, text }) => eventSentence(actor, text));
+  const details = [note, ...witnessLines, ...steps].concat(cell.main?.advice ?? []);
   return { name, result: { kind, message: verdictText(invariant), details } };
 }
 

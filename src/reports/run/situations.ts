@@ -7,16 +7,16 @@ import {
   invariantResults,
   type InvariantResult,
 } from '../../domain/run/invariant-results.ts';
-import type { CellReport, ExecutionReport, RunReport } from '../../domain/run/run-report.ts';
-import { noLockControl, type StatementReport, noRow } from '../../domain/run/sql-work.ts';
-import { list, paragraph, section, type Content, type TextSpan } from '../model.ts';
+import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
+import { noLockControl, noRow } from '../../domain/run/sql-work.ts';
+import { fitCells } from '../../platform/terminal/width.ts';
+import { paragraph, section, type Content } from '../model.ts';
 import { describeFault, invariantTable, type DescribeFault } from '../invariant-table.ts';
+import { cellPicture, scheduleBlocks, statementText } from './timeline.ts';
 import { cellName, isControlPassed, unexpected } from './words.ts';
 import { errorNotes, injectionText, orderNotes, withoutReplays } from './fault-rows.ts';
 
-/** A longer statement is shown in full only the first time. */
-const maxSummaryChars = 300;
-const excerptChars = 60;
+const maxQuoteCells = 140;
 
 /** The generated cells, by a heading such as `wallet on redis`. */
 export function situationGroups(report: RunReport): ReadonlyMap<string, readonly CellReport[]> {
@@ -66,22 +66,28 @@ export function describeSituation(cells: readonly CellReport[]): DescribeFault {
   };
 }
 
-/** What a pass rests on: the automatic control, and the rule for statements that find no row. */
+/** What a pass of the user's statements rests on: the automatic control, and the rule for statements that find no row. */
 export function passNotes(cells: readonly CellReport[]): readonly string[] {
-  if (cells.some(({ outcome }) => outcome !== 'passed')) return [];
+  const statements = cells.flatMap(({ main }) => main?.statements ?? []);
+  if (statements.length === 0 || cells.some(({ outcome }) => outcome !== 'passed')) return [];
   const control = cells[0]?.controls.find(
     (one) => one.mutate === noLockControl && isControlPassed(one),
   );
-  const guards = cells
-    .flatMap(({ main }) => main?.statements ?? [])
+  const guards = statements
     .filter(({ result }) => result === noRow)
     .map(({ statement }) => statement)
     .concat(cells.flatMap(({ orders }) => orders?.guards ?? []));
-  const assumption = `A worker rolled back and stopped when statement ${[...new Set(guards)].sort().join(' or ')} found no row or returned false. Check that your program does the same. If it continues, mark that statement /* optional */.`;
+  const labels = [...new Set(guards)].sort();
+  const assumption = `A worker rolled back and stopped when statement ${labels.join(' or ')} found no row or returned false. Check that your program does the same. If it continues, mark that statement /* optional */.`;
+  const quotes = labels.flatMap((label) => {
+    const text = statements.find(({ statement }) => statement === label)?.text;
+    return text === undefined ? [] : `  ${label}: ${fitCells(statementText({ text }), maxQuoteCells)}`;
+  });
   const scope = 'Only these statements ran. To test your program, use "fencepost test".';
   return [
     control?.note ?? [],
-    guards.length > 0 ? assumption : [],
+    labels.length > 0 ? assumption : [],
+    quotes,
     errorNotes(cells),
     scope,
   ].flat();
@@ -90,8 +96,8 @@ export function passNotes(cells: readonly CellReport[]): readonly string[] {
 interface Cause {
   readonly title: string;
   readonly violations: readonly string[];
-  readonly statements: readonly string[];
-  /** The order, and whether the real fault confirmed it. */
+  readonly cell: CellReport;
+  /** Whether the real fault confirmed the order, and the pause that it needs. */
   readonly evidence: readonly string[];
   readonly advice: string | undefined;
 }
@@ -137,12 +143,11 @@ function causeOf(cell: CellReport): Cause {
   return {
     title: first?.title ?? cell.title,
     violations: unexpected(cell).map(({ invariant, note }) => `${invariant}: ${note}`),
-    statements: statementLines(cell.main, maxSummaryChars),
+    cell,
     evidence:
       first === undefined
         ? []
         : [
-            `Order: ${first.order}`,
             ...(first.pauseMs === undefined ? [] : [pauseText(first.pauseMs, cell)]),
             texts[first.confirmation] + rest,
           ],
@@ -157,48 +162,18 @@ function pauseText(pauseMs: number, { orders }: CellReport): string {
     : `This order needs a pause of about ${formatDuration(pauseMs)}. If no worker can stall for so long, set resource.maxPause.`;
 }
 
-/** @param maxChars of the SQL of a statement that has already been shown */
-export function statementLines(
-  execution: ExecutionReport | undefined,
-  maxChars = Infinity,
-): readonly string[] {
-  const statements = execution?.statements ?? [];
-  const bindsToken = statements.some(({ text }) => /\$\{\s*fence\s*\}/i.test(text));
-  return statements.map((one) => {
-    const isFirst = statements.find(({ text }) => text === one.text) === one;
-    return statementLine(bindsToken ? one : { ...one, fence: null }, isFirst ? Infinity : maxChars);
-  });
-}
-
-function statementLine(
-  { worker, fence, statement, text, outcome, result, waited }: StatementReport,
-  maxChars: number,
-): string {
-  const holder = fence === null ? worker : `${worker} (token ${fence})`;
-  const sql = text.replaceAll(/^\s*--.*\n/gm, '').replaceAll(/\s*\n\s*/g, ' ');
-  const ending = outcome === 'committed' ? '' : `, ${outcome.replace('-', ' ')}`;
-  const shown = sql.length > maxChars ? `${sql.slice(0, excerptChars)} … (as above)` : sql;
-  const wait = waited === true ? ' (after waiting for a database lock)' : '';
-  return `${holder} ${statement}: ${shown} → ${result}${ending}${wait}`;
-}
-
-export function statementList(lines: readonly string[]): Content[number] {
-  return list(
-    lines.map((text): TextSpan => ({ text, style: 'code' })),
-    { ordered: true },
-  );
-}
-
-export function situationSections(whole: RunReport): Content {
+/** @param drawn the page opens with its picture */
+export function situationSections(whole: RunReport, drawn: CellReport | undefined): Content {
   return [...situationGroups(withoutReplays(whole))].map(([heading, cells]) =>
     section(heading, [
       invariantTable(situationResults(cells, whole), describeSituation(cells)),
-      ...causesOf(cells).map(({ title, violations, statements, evidence, advice }) =>
+      ...causesOf(cells).map(({ title, violations, cell, evidence, advice }) =>
         section(
           { text: `Violated: ${title}`, tone: 'bad' },
           [
             ...violations.map(paragraph),
-            statementList(statements),
+            cell === drawn ? undefined : cellPicture(cell),
+            ...scheduleBlocks(cell),
             ...evidence.map(paragraph),
             paragraph(advice && { text: advice, style: 'strong' }),
           ],

@@ -1,6 +1,6 @@
 /** Renders a finished run for a terminal: verdicts, timeline and problems. */
 import { stripVTControlCharacters } from 'node:util';
-import type { CellReport, RunReport, TimelineEntry } from '../../domain/run/run-report.ts';
+import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { oneLine, tableLines } from '../writers/terminal.ts';
 import { invariantLines } from '../invariant-table.ts';
@@ -12,14 +12,13 @@ import {
   notApplicableLines,
   notApplicableWord,
   problemTexts,
-  seconds,
   summarySpan,
   unexpected,
   verdictText,
   warningLines,
   deploymentLines,
 } from './words.ts';
-import { displayWidth, hang, padCells } from '../../platform/terminal/width.ts';
+import { displayWidth, hang } from '../../platform/terminal/width.ts';
 import {
   causesOf,
   passNotes,
@@ -29,6 +28,8 @@ import {
   withoutSituations,
   hasCause,
 } from './situations.ts';
+import { scheduleLines } from '../timeline/schedule.ts';
+import { cellSchedule, conflictLegend } from './timeline.ts';
 import { orderNotes, withoutReplays } from './fault-rows.ts';
 
 /** The width of a table when the output is not a terminal. */
@@ -52,10 +53,10 @@ export function renderRun(whole: RunReport, paint: Paint, columns?: number): rea
       paint.heading(oneLine(heading)),
       '',
       ...withGap(invariantLines(results, paint, width, describeSituation(cells))),
-      ...workLines(cells, paint),
+      ...workLines(cells, paint, columns),
       ...withGap(orderNotes(cells).map((note) => `  ${note}`)),
     ]),
-    ...[...byScenario(written).values()].flatMap((cells) => scenarioLines(cells, report, paint)),
+    ...[...byScenario(written).values()].flatMap((cells) => scenarioLines(cells, report, paint, columns)),
     ...withGap(tableLines(survivalTable(written), paint)),
     ...withGap(leftOutLines(report, paint)),
     ...problemLines(report, paint),
@@ -81,31 +82,38 @@ function scenarioLines(
   cells: readonly CellReport[],
   report: RunReport,
   paint: Paint,
+  columns: number | undefined,
 ): readonly string[] {
   const [first] = cells;
   if (first === undefined) return [];
   const title = oneLine(`${first.scenario}: ${first.title}`);
-  const reported = cells.filter((cell) => cell === first || cell.outcome !== 'passed');
+  const causes = causesOf(cells).map(({ cell }) => cell);
+  const reported = cells.filter(
+    (cell) => (cell === first || cell.outcome !== 'passed') && !causes.includes(cell),
+  );
   return [
     `${paint.heading(title)}   ${paint.faint(`seed ${oneLine(first.seed ?? report.seed)}`)}`,
     '',
     ...[faultsHeading(cells) ?? []].flat().map(oneLine),
     ...withGap(tableLines(verdictMatrix(cells, report), paint)),
     ...withGap(matrixNotes(cells).map((note) => paint.faint(oneLine(`  ${note}`)))),
-    ...reported.flatMap((cell) => withGap(timelineLines(cell, paint))),
-    ...workLines(cells, paint),
+    ...reported.flatMap((cell) => [
+      ...(cells.length > 1 ? [oneLine(`  ${cellName(cell, report)}:`)] : []),
+      ...withGap(timelineLines(cell, paint, columns)),
+    ]),
+    ...workLines(cells, paint, columns),
   ];
 }
 
 /** The causes of violations in the user's own statements, or the result of their control. */
-function workLines(cells: readonly CellReport[], paint: Paint): readonly string[] {
+function workLines(cells: readonly CellReport[], paint: Paint, columns: number | undefined): readonly string[] {
   const notes = passNotes(cells);
   if (notes.length > 0) return withGap(notes.map((note) => oneLine(`  ${note}`)));
-  return causesOf(cells).flatMap(({ title, violations, statements, evidence, advice }) => [
+  return causesOf(cells).flatMap(({ title, violations, cell, evidence, advice }) => [
     `  ${paint.bad(oneLine(`Violated: ${title}`))}`,
-    ...[...statements, ...violations].map((line) => oneLine(`    ${line}`)),
-    ...evidence.concat(advice ?? []).map((line) => oneLine(`  ${line}`)),
-    '',
+    ...withGap(violations.map((line) => oneLine(`    ${line}`))),
+    ...withGap(timelineLines(cell, paint, columns)),
+    ...withGap(evidence.concat(advice ?? []).map((line) => oneLine(`  ${line}`))),
   ]);
 }
 
@@ -113,30 +121,14 @@ function withGap(lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : [...lines, ''];
 }
 
-function timelineLines(cell: CellReport, paint: Paint): readonly string[] {
-  const entries = cell.main?.timeline ?? [];
-  const name = padCells(cell.column, 9);
-  const blank = ' '.repeat(displayWidth(name));
-  const width = Math.max(22, ...entries.map(({ text }) => displayWidth(text)));
-  return entries.map((entry, index) => {
-    const at = seconds(entry.atMs).padStart(6);
-    const text = padCells(oneLine(entry.text), width);
-    return `  ${index === 0 ? name : blank}${at} ${text}  ${resultText(entry, paint)}`.trimEnd();
-  });
-}
-
-function resultText({ tone, result: raw }: TimelineEntry, paint: Paint): string {
-  const result = oneLine(raw);
-  switch (tone) {
-    case 'plain':
-      return result;
-    case 'fault':
-      return paint.faint(result);
-    case 'refused':
-      return `REFUSED ${result}`;
-    case 'bad':
-      return paint.bad(result);
-  }
+function timelineLines(cell: CellReport, paint: Paint, columns: number | undefined): readonly string[] {
+  const schedule = cellSchedule(cell);
+  const legend = conflictLegend(schedule, cell);
+  const overflow = columns === undefined ? 'keep' : 'wrap';
+  return [
+    ...scheduleLines(schedule, { paint, shown: oneLine, columns: columns ?? defaultColumns, overflow }),
+    ...(legend === undefined ? [] : [paint.faint(`  ${legend}`)]),
+  ];
 }
 
 function leftOutLines(report: RunReport, paint: Paint): readonly string[] {

@@ -100,9 +100,17 @@ function classOf(name: string | undefined): string {
 }
 
 function tableHtml({ heads, rows, style }: Table): string {
-  const lines = [elements('th', heads), ...rows.map((row) => row.map(cellHtml).join(''))];
+  const lines = [elements('th', heads), ...rows.map((row) => rowHtml(row, heads.length))];
   const body = lines.map((line) => `<tr>${line}</tr>`).join('\n');
   return `<div class="scroll"><table${classOf(style)}>${body}</table></div>`;
+}
+
+/** The last cell of a short row spans the remaining columns. */
+function rowHtml(row: readonly TableCell[], columns: number): string {
+  const cells = row.map(cellHtml);
+  if (row.length >= columns) return cells.join('');
+  const wide = cells.pop()?.replace('<td', `<td colspan="${columns - row.length + 1}"`);
+  return [...cells, wide].join('');
 }
 
 function cellHtml(cell: TableCell): string {

@@ -16,6 +16,7 @@ import { isCustomCheck } from '../resource/scenario-checks.ts';
 import { coded, withProblems, type ExecutionProblem } from './problems.ts';
 import { runScenarioSteps, stepsNotRun, type PerformedSteps } from './step-runner.ts';
 import { prepareEnvironment, type ExecutionEnvironment } from './environment.ts';
+import { stepEvents } from './step-events.ts';
 import { timelineOf } from './timeline.ts';
 import { heartbeatEveryMs } from '../../chaos/protocol/timing.ts';
 import { Undoing } from '../../chaos/recovery/undoing.ts';
@@ -141,6 +142,7 @@ function report(
     steps: stepsResult.steps,
     faults,
     timeline: timelineOf(stepsResult.steps, faults),
+    events: stepEvents(stepsResult.finished, scenario, faults, new Set()),
     schedulerLagMs,
     clockStepMs,
   };
@@ -167,8 +169,9 @@ function report(
   const judged = invariants.filter(
     ({ verdict }) => protection === undefined || verdict === 'violated',
   );
+  const events = stepEvents(stepsResult.finished, scenario, faults, witnessedOps(judged, history));
   const result = withProblems(
-    { ...facts, invariants: judged, problems: [], shortfalls, protection },
+    { ...facts, events, invariants: judged, problems: [], shortfalls, protection },
     gaps,
   );
   if (request.work === undefined || protection !== undefined) return result;
@@ -179,6 +182,16 @@ function report(
     environment.statements ?? [],
     stepsResult.performed,
   );
+}
+
+function witnessedOps(
+  invariants: ExecutionReport['invariants'],
+  { events }: History,
+): ReadonlySet<string> {
+  const witnesses = invariants
+    .filter(({ verdict, reportOnly }) => verdict === 'violated' && !reportOnly)
+    .flatMap(({ witness }) => witness.flatMap((seq) => events[seq] ?? []));
+  return new Set(witnesses.flatMap((event) => ('op' in event ? (event.op ?? []) : [])));
 }
 
 function runSteps(

@@ -11,6 +11,7 @@ import type { PreparedWork } from '../work/prepare.ts';
 import type { OrderResult } from '../work/replayer.ts';
 import { stopText } from '../work/turns.ts';
 import { aroundFault, type GroupOrders, type PlayedOrder } from './group-plan.ts';
+import { orderEvents } from './order-events.ts';
 import { coded, withProblems } from './problems.ts';
 import { cellReasons, invariantReports, judgeCell } from './verdicts.ts';
 import { invariantId } from '../../domain/run/scenario.ts';
@@ -72,7 +73,7 @@ function cellReport(cell: Cell, group: SituationGroup, facts: GroupFacts): CellR
     maxDoubts,
   );
   const confirmed = isLead && confirmationOf(facts) === 'confirmed' ? facts.repeated : undefined;
-  const shown = statementsOf(played, facts);
+  const shown = statementsOf(played, group, facts);
   const execution = {
     ...injected.main,
     ...shown,
@@ -148,8 +149,9 @@ function invariantsOf(
 /** Those of the first order that did not pass, or else of the first. */
 function statementsOf(
   played: readonly PlayedOrder[],
-  { prepared, planned }: GroupFacts,
-): Pick<ExecutionReport, 'statements' | 'advice'> {
+  group: SituationGroup,
+  { injected, prepared, planned }: GroupFacts,
+): Pick<ExecutionReport, 'statements' | 'events' | 'advice'> {
   const violation = played.find(({ result }) => result.violated.length > 0);
   const shown = violation ?? played.find(({ result }) => result.doubt !== undefined) ?? played[0];
   if (shown === undefined) return { statements: [] };
@@ -157,8 +159,9 @@ function statementsOf(
   const statements = usesValue(prepared.work, 'fence')
     ? shown.result.statements
     : shown.result.statements.map((one) => prepared.replayer.withToken(one, holders));
+  const events = orderEvents(injected.main.events ?? [], group, shown, prepared);
   const [transient] = violation?.result.transient ?? [];
-  if (transient !== undefined) return { statements, advice: transientAdvice(transient) };
+  if (transient !== undefined) return { statements, events, advice: transientAdvice(transient) };
   const advice =
     violation &&
     adviceFor(prepared.work, statements, {
@@ -166,7 +169,7 @@ function statementsOf(
       overlapped: stretchesOf(holders, shown.result.taken).length > 2,
       isTimed: elapsedMs > 0,
     });
-  return { statements, advice };
+  return { statements, events, advice };
 }
 
 function ordersReport(

@@ -23,6 +23,8 @@ import {
   type OpMessage,
   type ResultMessage,
 } from '../workers/worker-protocol.ts';
+import { countWithCommits, type StatementReport } from '../../domain/run/sql-work.ts';
+import type { FinishedStep } from './step-events.ts';
 import { workCodes } from '../work/work-resource.ts';
 
 export interface StepsContext {
@@ -34,6 +36,8 @@ export interface StepsContext {
   readonly recorder: HistoryRecorder;
   readonly faults: FaultLog;
   readonly routes: Pick<RouteCheck, 'beforeFault'>;
+  /** The user's statements that the database has answered so far. */
+  readonly statements: readonly StatementReport[] | undefined;
   /** Expiry granularity of the server, added to every lease. */
   readonly granularityMs: number;
   /** Aborted by Ctrl-C and by the run's time limit. */
@@ -53,6 +57,7 @@ export interface Performed {
 export interface PerformedSteps {
   readonly steps: readonly StepReport[];
   readonly performed: readonly Performed[];
+  readonly finished: readonly FinishedStep[];
   /** Set if the scenario ended because the deployment refused a lock that it could have lost. */
   readonly protection?: string | undefined;
   /** The granted lease with the server's granularity, in ms. */
@@ -74,10 +79,15 @@ interface Parked {
 export async function runScenarioSteps(context: StepsContext): Promise<PerformedSteps> {
   const runner = new StepRunner(context);
   const steps: StepReport[] = [];
+  const finished: FinishedStep[] = [];
   let failed = false;
   for (const step of context.scenario.steps) {
+    const [earlier, position] = [runner.performed.length, countWithCommits(context.statements ?? [])];
     const report: StepReport = failed ? notReached(step) : await runner.run(step);
-    if (!failed) await context.afterStep(step);
+    if (!failed) {
+      finished.push({ step, report, performed: runner.performed[earlier], position });
+      await context.afterStep(step);
+    }
     failed ||= report.status === 'failed' || runner.protection !== undefined;
     steps.push(report);
     context.onStep(report);
@@ -85,6 +95,7 @@ export async function runScenarioSteps(context: StepsContext): Promise<Performed
   return {
     steps,
     performed: runner.performed,
+    finished,
     leaseMs: runner.leaseMs,
     protection: runner.protection,
   };
@@ -92,7 +103,7 @@ export async function runScenarioSteps(context: StepsContext): Promise<Performed
 
 /** The result of a scenario that never started. */
 export function stepsNotRun({ steps, lock }: Scenario): PerformedSteps {
-  return { steps: steps.map(notReached), performed: [], leaseMs: lock.leaseMs };
+  return { steps: steps.map(notReached), performed: [], finished: [], leaseMs: lock.leaseMs };
 }
 
 function notReached(step: Step): StepReport {

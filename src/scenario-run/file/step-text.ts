@@ -1,4 +1,5 @@
 /** Describes steps for plans, progress and timelines. */
+import { isCustomFault, isServerFault } from '../../domain/faults/table.ts';
 import type { Step } from '../../domain/run/scenario.ts';
 import { allWork } from '../../domain/run/sql-work.ts';
 
@@ -26,7 +27,7 @@ export function stepText(step: Step): string {
     case 'fault':
       return faultText(step);
     case 'end-fault':
-      return step.worker === undefined ? `end of ${step.fault}` : `${step.worker} resumed`;
+      return step.worker === undefined ? faultEndText(step.fault) : `${step.worker} resumed`;
     case 'go':
       return `${step.worker} continues`;
     case 'business':
@@ -50,10 +51,24 @@ function businessText({
   return `${worker} works ${value === allWork ? 'to the end' : `through statement ${value}`}`;
 }
 
-/** `A CUT way to-server`. */
-function faultText({ worker = '', fault, options }: Step & { kind: 'fault' }): string {
-  const given = Object.entries(options).map(([name, value]) => ` ${name} ${String(value)}`);
-  return `${worker} ${fault.toUpperCase()}${given.join('')}`.trim();
+/** `A CUT way to-server`. A server fault belongs to no worker. */
+function faultText(step: Step & { kind: 'fault' }): string {
+  const { worker = '', fault } = step;
+  const subject = isServerFault(fault) ? 'servers:' : worker;
+  return `${subject} ${fault.toUpperCase()}${optionsText(step)}`.trim();
+}
+
+/** Each option of a fault, with a space before it. */
+export function optionsText({ options }: Step & { kind: 'fault' }): string {
+  return Object.entries(options)
+    .map(([name, value]) => ` ${name} ${String(value)}`)
+    .join('');
+}
+
+/** @param id of the step that began the fault. By default, it is the worker and the fault. */
+function faultEndText(id: string): string {
+  const fault = id.slice(id.indexOf('-') + 1);
+  return `end of ${!isCustomFault(fault) && isServerFault(fault) ? fault : id}`;
 }
 
 function doing(worker: string, action: string): string {
@@ -73,9 +88,13 @@ function parkText(park: string | undefined): string {
   return park === undefined ? '' : `, suspended ${park.replace('-', ' ')}`;
 }
 
-/** Converts a step's text from the wording of the first release, which saved plans can contain. */
+/** Converts a step's text from the wording of earlier releases, which saved plans can contain. */
 export function upgradeStepText(text: string): string {
   return text
+    .replace(/^\S+ ([A-Z][A-Z\d_-]*)(?= |$)/, (whole, fault: string) =>
+      isServerFault(fault.toLowerCase()) ? `servers: ${fault}` : whole,
+    )
+    .replace(/^end of (\S+)$/, (_, id: string) => faultEndText(id))
     .replace(/ goes on$/, ' continues')
     .replace(/, parked (\S+)$/, (_, park: string) => parkText(park));
 }

@@ -23,7 +23,7 @@ export function adviceFor(
 ): string | undefined {
   const compiled = allStatements(work);
   const log = statements.flatMap((ran) =>
-    compiled.filter(({ label }) => label === ran.statement).map((one) => ({ ...one, ...ran })),
+    compiled.filter(({ label }) => label === ran.statement).map((one) => ({ ...ran, ...one })),
   );
   const rejected = log.find(({ outcome }) => outcome === 'rejected')?.worker;
   const advice = repeatedCall(log) ?? halfDone(work, log, crashed, 'crashed') ?? repeatedToken(log);

@@ -4,6 +4,7 @@ import { errorMessage } from '../../domain/errors.ts';
 import { rowText } from '../../domain/run/row-text.ts';
 import {
   allWork,
+  countWithCommits,
   falseResult,
   type StatementReport,
   noRow,
@@ -193,11 +194,14 @@ export class Job {
     if (open.length > 0) await session.commit();
     if (open.some(({ writes }) => writes)) this.commits += 1;
     for (const { entry } of open) entry.outcome = 'committed';
+    const last = open.at(-1)?.entry;
+    if (last !== undefined) last.commitPosition = countWithCommits(this.#log);
     this.#open = [];
     this.#transaction = { start: this.#next + 1, retries: 0 };
   }
 
-  #record({ label, text, isExternal }: CompiledStatement, reply?: StatementReply): LogEntry {
+  #record(statement: CompiledStatement, reply?: StatementReply): LogEntry {
+    const { label, text, names, writes, isExternal } = statement;
     const { worker, fence } = this.#holder;
     const entry: LogEntry = {
       worker,
@@ -208,6 +212,8 @@ export class Job {
       result: reply === undefined ? '' : this.#resultText(reply),
       rowCount: reply?.rowCount,
       ...(this.#hasWaited && { waited: true }),
+      ...(names.length > 0 && { values: this.#values.literals(names) }),
+      ...((writes || isExternal) && { writes: true }),
     };
     this.#log.push(entry);
     return entry;

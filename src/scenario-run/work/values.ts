@@ -3,6 +3,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { builtInValues, type CompiledOperation } from './compile.ts';
 import type { StatementReply, WorkValue } from '../../services/work-database.ts';
 
+const maxLiteralChars = 40;
+const maxListItems = 5;
+
 export interface WorkHolder {
   readonly worker: string;
   /** Distinguishes the grants of one worker. */
@@ -40,6 +43,17 @@ export class BoundValues {
     return (this.#lists.get(name) ?? [this.get(name)]).flatMap((value) => [', ', value]).slice(1);
   }
 
+  /** For reports. A name that is unknown or ambiguous is left out. */
+  literals(names: readonly string[]): Readonly<Record<string, string>> {
+    return Object.fromEntries(
+      names.flatMap((name) => {
+        const value = this.#values.get(name);
+        const all = typeof value === 'object' ? [value] : this.#lists.get(name);
+        return all === undefined ? [] : [[name, listText(all)]];
+      }),
+    );
+  }
+
   /** A column replaces one of the same name from an earlier statement. */
   add(label: string, { columns, rows, rowCount = 0 }: StatementReply): void {
     const names = columns.map(([column]) => column.toLowerCase());
@@ -69,6 +83,18 @@ export class BoundValues {
       } else this.#values.set(name, value);
     }
   }
+}
+
+function listText(values: readonly WorkValue[]): string {
+  const rest = values.length > maxListItems ? ['…'] : [];
+  return [...values.slice(0, maxListItems).map(literalOf), ...rest].join(', ');
+}
+
+function literalOf(one: WorkValue): string {
+  const text = valueText(one) ?? 'NULL';
+  const short = text.length > maxLiteralChars ? `${text.slice(0, maxLiteralChars)}…` : text;
+  const isNumber = !/text|char/i.test(one.type) && /^-?\d+(?:\.\d+)?$/.test(text);
+  return typeof one.value !== 'string' || isNumber ? short : `'${short.replaceAll("'", "''")}'`;
 }
 
 export function valueText({ value }: WorkValue): string | null {

@@ -18,7 +18,7 @@ import { writeMarkdown } from '../../../reports/writers/markdown.ts';
 import type { Io } from '../../io.ts';
 import { paintFor } from '../../output.ts';
 import { readText, writtenByHand } from '../../../platform/files/bounded-text.ts';
-import { readEvidence, saveInRuns } from './saved-runs.ts';
+import { readEvidence, saveInRuns, violationPictures } from './saved-runs.ts';
 import { auditSuites } from '../../../systems/registry.ts';
 import { nextSteps } from './next-steps.ts';
 import { dirname, join } from 'node:path';
@@ -71,7 +71,7 @@ export async function checklist(
   const report = { ...result, remedy, commit: commitText(dirname(file)), ...(next && { next }) };
   await io.out(`${(await rendered(report, options, io)).trimEnd()}\n`);
   if (options.collect === true) {
-    saveInRuns(page, writeHtml(checklistDocument(report)), io);
+    saveInRuns(page, writeHtml(checklistDocument(report, '.', violationPictures(options.runs))), io);
     io.err(`fencepost: checklist in ${printable(page)}\n`);
   }
   if (failure === exitCodes.undo) return failure;
@@ -115,7 +115,7 @@ async function rendered(
     case 'md':
       return writeMarkdown(checklistDocument(report));
     case 'html':
-      return writeHtml(checklistDocument(report, runs));
+      return writeHtml(checklistDocument(report, runs, violationPictures(runs)));
     case 'junit':
       return writeJunit(checklistTestResults(report));
     default:

@@ -17,6 +17,9 @@ import { readSavedAudits } from '../../config/saved-audit.ts';
 import { makeFolder } from '../../../platform/files/make-folder.ts';
 import { systemReason } from '../../../domain/errors.ts';
 import { usage } from '../run/lab-options.ts';
+import { testViolationPicture } from '../../../reports/app/document.ts';
+import type { Picture } from '../../../reports/model.ts';
+import { runViolationPicture } from '../../../reports/run/first-violation.ts';
 import type { Io } from '../../io.ts';
 
 /** Where `--collect` saves its audit. */
@@ -41,6 +44,16 @@ export async function readEvidence(
     identify: identifySystem,
     changeSince: (source) => changes.since(source),
     nowMs: Date.now(),
+  };
+}
+
+/** Reads the runs only if a page asks for a picture. */
+export function violationPictures(runs: string): (runId: string) => Picture | undefined {
+  let saved: readonly StoredRun[] | undefined;
+  return (runId) => {
+    saved ??= readMergedRuns(runs);
+    const run = saved.find((one) => ('kind' in one ? one : one.report).runId === runId);
+    return run && ('kind' in run ? testViolationPicture(run) : runViolationPicture(run.report));
   };
 }
 

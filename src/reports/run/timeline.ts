@@ -1,0 +1,178 @@
+/** The schedule and the picture of an execution, in the form that `test` also uses. */
+import { lockChannel } from '../../domain/run/app-report.ts';
+import type { RunEvent } from '../../domain/run/run-event.ts';
+import type { CellReport, ExecutionReport } from '../../domain/run/run-report.ts';
+import { withCommits, type StatementReport } from '../../domain/run/sql-work.ts';
+import { paragraph, type Content, type Picture } from '../model.ts';
+import {
+  requestLabel,
+  shortLabel,
+  timelinePicture,
+  type PictureEvent,
+} from '../timeline/picture.ts';
+import { scheduleTable, type Schedule, type ScheduleLine } from '../timeline/schedule.ts';
+
+/** A longer statement is shown in full only the first time. */
+const maxRepeatedChars = 300;
+const excerptChars = 60;
+
+/** One step, as a line and as a part of the picture. */
+interface TimelineStep {
+  readonly line: ScheduleLine;
+  readonly drawn: Omit<PictureEvent, 'actor' | 'about' | 'conflict'>;
+}
+
+type TimelineSource = Pick<CellReport, 'situation'> & {
+  readonly main?: Pick<ExecutionReport, 'events' | 'statements' | 'timeline' | 'invariants'> | undefined;
+};
+
+export function cellSchedule(cell: TimelineSource): Schedule {
+  const lines = stepsOf(cell).map(({ line }) => line);
+  return { noun: 'worker', actors: actorsOf(lines), lines };
+}
+
+/** Undefined if the report has neither events nor statements, as those of earlier versions. */
+export function cellPicture(cell: CellReport): Picture | undefined {
+  const { events = [], statements = [] } = cell.main ?? {};
+  if (events.length + statements.length === 0) return undefined;
+  return timelinePicture(`timeline of ${cell.scenario}`, () => {
+    const steps = stepsOf(cell);
+    return {
+      actors: actorsOf(steps.map(({ line }) => line)),
+      events: steps.map(({ line: { actor, text, conflict }, drawn }) => ({
+        ...drawn,
+        ...{ actor, conflict, about: text },
+      })),
+    };
+  });
+}
+
+export function scheduleBlocks(cell: TimelineSource): Content {
+  const schedule = cellSchedule(cell);
+  const legend = conflictLegend(schedule, cell);
+  return [scheduleTable(schedule), paragraph(legend && { text: legend, tone: 'faint' })];
+}
+
+export function conflictLegend({ lines }: Schedule, { main }: TimelineSource): string | undefined {
+  if (!lines.some(({ conflict }) => conflict)) return undefined;
+  return main?.events?.some(({ conflict }) => conflict) === true
+    ? '! marks the steps that show the violation.'
+    : '! marks the writes of a worker after another had acquired the lock.';
+}
+
+function actorsOf(lines: readonly ScheduleLine[]): readonly string[] {
+  return [...new Set(lines.flatMap(({ actor }) => actor ?? []))].sort();
+}
+
+function stepsOf(cell: TimelineSource): readonly TimelineStep[] {
+  const { events = [], statements = [], timeline = [] } = cell.main ?? {};
+  // The steps of an earlier version do not name their workers.
+  if (events.length + statements.length === 0)
+    return timeline.map(({ text, result }) => ({
+      line: { actor: '', text: withReply(text, result) },
+      drawn: { kind: 'note', label: text, tone: 'ok' },
+    }));
+  const placed = [
+    ...events.map((event) => ({ at: event.position, step: eventStep(event, cell) })),
+    ...statementSteps(cell),
+  ];
+  return placed.sort((a, b) => a.at - b.at).map(({ step }) => step);
+}
+
+function withReply(text: string, reply: string | undefined): string {
+  return reply === undefined || reply === '' ? text : `${text} (${reply})`;
+}
+
+const eventLabels: Readonly<Partial<Record<RunEvent['kind'], string>>> = {
+  pause: 'paused',
+  expire: 'lease ended',
+};
+const outcomeTones = { ok: 'ok', fail: 'refused', unknown: 'unknown' } as const;
+
+function eventStep(event: RunEvent, { situation, main }: TimelineSource): TimelineStep {
+  const { kind, worker, outcome, channel, conflict, evidence, atMs } = event;
+  // The orders of a fault may have run with the equivalent tokens of another fault.
+  const bound = situation && main?.statements?.find((one) => one.worker === worker)?.fence;
+  const token = event.fence && `token ${bound ?? event.fence}`;
+  const text = withReply(event.text, [token, event.reply].filter(Boolean).join('; '));
+  const details = situation === undefined && evidence ? [evidence] : [];
+  const isGrant = kind === 'acquire' || (kind === 'release' && outcome === 'ok');
+  const subject = event.text.replace(/^tried to /, '');
+  const label = channel === 'lock' ? (subject.split(' ', 1)[0] ?? '') : shortLabel(subject);
+  return {
+    line: { actor: worker, text, conflict, details },
+    drawn: {
+      kind: kind === 'fault' ? 'note' : kind,
+      label: kind === 'acquire' ? text.replace(/^acquired /, '') : (eventLabels[kind] ?? label),
+      channel: isGrant ? undefined : channel === 'lock' ? lockChannel : channel,
+      tone: outcome === undefined ? (kind === 'resume' ? 'ok' : 'gone') : outcomeTones[outcome],
+      atMs,
+    },
+  };
+}
+
+/** A single statement that commits at once needs no line for that. */
+function statementSteps(
+  cell: TimelineSource,
+): readonly { readonly at: number; readonly step: TimelineStep }[] {
+  const { events = [], statements = [] } = cell.main ?? {};
+  const turns = withCommits(statements);
+  return turns.flatMap(({ statement, isCommit }, at) => {
+    if (!isCommit) {
+      const isRepeat = statements.find(({ text }) => text === statement.text) !== statement;
+      return { at, step: statementStep(statement, isRepeat, isLateWrite(statement, at, cell)) };
+    }
+    const isImmediate =
+      turns[at - 1]?.statement === statement && !events.some(({ position }) => position === at);
+    if (isImmediate && /\d$/.test(statement.statement)) return [];
+    const line = { actor: statement.worker, text: 'COMMIT' };
+    const drawn = { kind: 'request', channel: 'database', label: 'COMMIT', tone: 'ok' } as const;
+    return { at, step: { line, drawn } };
+  });
+}
+
+/** Only a violation of an invariant about the data marks them. */
+function isLateWrite(
+  { worker, writes, outcome, rowCount }: StatementReport,
+  at: number,
+  { main }: TimelineSource,
+): boolean {
+  const { events = [], invariants = [] } = main ?? {};
+  if (writes !== true || outcome !== 'committed' || rowCount === 0) return false;
+  if (events.some(({ conflict }) => conflict)) return false;
+  const holder = events.findLast(({ kind, position }) => kind === 'acquire' && position <= at);
+  const isViolated = invariants.some((one) => one.verdict === 'violated' && !one.reportOnly);
+  return isViolated && holder !== undefined && holder.worker !== worker;
+}
+
+function statementStep(one: StatementReport, isRepeat: boolean, conflict: boolean): TimelineStep {
+  const { worker, statement, outcome, result, waited } = one;
+  const sql = statementText(one);
+  const isLong = isRepeat && sql.length > maxRepeatedChars;
+  const shown = isLong ? `${sql.slice(0, excerptChars)} … as above` : sql;
+  const reply = [
+    result,
+    outcome === 'committed' ? [] : outcome.replace('-', ' '),
+    waited === true ? 'after waiting for a database lock' : [],
+  ];
+  return {
+    line: { actor: worker, text: withReply(`${statement}: ${shown}`, reply.flat().join(', ')), conflict },
+    drawn: {
+      kind: 'request',
+      channel: 'database',
+      label: requestLabel(sql),
+      tone: outcome === 'committed' ? 'ok' : 'refused',
+    },
+  };
+}
+
+/** On one line, with the values that it bound. The marks `required` and `optional` are left out. */
+export function statementText({ text, values = {} }: Pick<StatementReport, 'text' | 'values'>): string {
+  const bound = new Map(Object.entries(values));
+  return text
+    .replaceAll(/^\s*--.*\n/gm, '')
+    .replaceAll(/\s*\/\*\s*(?:required|optional)\s*\*\//gi, '')
+    .replaceAll(/\s*\n\s*/g, ' ')
+    .replaceAll(/\$\{([^{}]*)\}/g, (whole, name: string) => bound.get(name.trim().toLowerCase()) ?? whole)
+    .trim();
+}
