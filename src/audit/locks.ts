@@ -19,7 +19,12 @@ export const partOnly = {
 } as const;
 
 /** The result of a lock check when there are no locks. */
-export const noLocks = notApplicable('no locks exist at the moment, so there are none to check');
+export const noLocks: Judgement = {
+  state: 'not-applicable',
+  reason: 'no locks exist at the moment, so there are none to check',
+  sawNoLock: true,
+  evidence: [],
+};
 
 /** The result for a sample without findings: `whole` if it is complete, otherwise unknown. */
 export function nothingSeen(sample: Known<LockSample>, whole: Judgement): Judgement {

@@ -22,7 +22,7 @@ const width = 1200;
 const [left, right] = [170, 1190];
 const top = 34;
 const laneHeight = 76;
-/** Vertical distance between the two rows of labels. */
+/** Vertical distance between the rows of labels. */
 const rowHeight = 15;
 const charWidth = 6.6;
 const colours = 6;
@@ -33,6 +33,8 @@ interface Place {
   readonly x: (ms: number) => number;
   /** Top of a lane. */
   readonly y: (lane: number) => number;
+  /** A lane without bars has room for more rows of labels. */
+  readonly labelRows: (lane: number) => number;
   readonly height: number;
 }
 
@@ -75,6 +77,7 @@ function placeOf(picture: RunPicture): Place {
     axis,
     x: (ms) => xOf(positionOf(axis, ms), axis),
     y: (lane) => top + rows.indexOf(lane) * laneHeight,
+    labelRows: (lane) => (picture.ordinal === true && lanes[lane]?.kind !== 'worker' ? 4 : 2),
     height: top + lanes.length * laneHeight + (axis.segments.length > 1 ? 22 : 8),
   };
 }
@@ -136,11 +139,13 @@ function barSvg(
 }
 
 function linkSvg({ from, to, tone }: PictureLink, place: Place): string {
-  const [y1, y2] = [place.y(from.lane) + 36, place.y(to.lane) + markY - 6];
+  const [y1, y2] = [place.y(from.lane) + 36, markY(to.lane, place) - 6];
   return `<path class="link ${tone}" ${span(from.atMs, to.atMs, place)} data-c="${y1}" data-d="${y2}" d="M${place.x(from.atMs)} ${y1}L${place.x(to.atMs)} ${y2}"/>`;
 }
 
-const markY = 50;
+function markY(lane: number, { y, labelRows }: Place): number {
+  return y(lane) + laneHeight - 11 - (labelRows(lane) - 1) * rowHeight;
+}
 
 const shapes: Readonly<Record<PictureMark['tone'], string>> = {
   ok: 'M-4 0a4 4 0 1 0 8 0a4 4 0 1 0 -8 0',
@@ -162,13 +167,14 @@ function marksSvg(marks: readonly PictureMark[], place: Place): readonly string[
     x: place.x(atMs),
     width: round(displayWidth(text) * charWidth),
     rank: conflict === true ? -1 : rank[tone],
+    rows: place.labelRows(lane),
   }));
   const spots = placeLabels(labelled, left - 6, right + 6);
-  return labelled.map(({ lane, x, width: labelWidth, rank: labelRank }, at) => {
+  return labelled.map(({ lane, x, width: labelWidth, rank: labelRank, rows }, at) => {
     const { atMs = 0, tone = 'ok', text = '', about = '', conflict } = marks[at] ?? {};
-    const y = place.y(lane) + markY;
-    const label = `<text ${labelAttributes(spots[at])}>${escapeXml(text)}</text>`;
-    const data = `data-a="${positionOf(place.axis, atMs).toFixed(3)}" data-y="${y}" data-lane="${lane}" data-width="${labelWidth}" data-rank="${labelRank}"`;
+    const y = markY(lane, place);
+    const label = `<line y2="${(spots[at]?.row ?? 0) * rowHeight}"/><text ${labelAttributes(spots[at])}>${escapeXml(text)}</text>`;
+    const data = `data-a="${positionOf(place.axis, atMs).toFixed(3)}" data-y="${y}" data-lane="${lane}" data-width="${labelWidth}" data-rank="${labelRank}" data-rows="${rows}"`;
     return `<g class="mark ${tone}${conflict === true ? ' conflict' : ''}" ${data} transform="translate(${x} ${y})"><path d="${shapes[tone]}"/>${label}${tip(about)}</g>`;
   });
 }
@@ -180,7 +186,7 @@ function labelAttributes(spot: LabelSpot | undefined): string {
 }
 
 function arrowSvg({ from, to, text, about }: PictureArrow, place: Place): string {
-  const [y1, y2] = [place.y(from.lane) + markY - 6, place.y(to.lane) + markY - 6];
+  const [y1, y2] = [markY(from.lane, place) - 6, markY(to.lane, place) - 6];
   const [x1, x2] = [place.x(from.atMs), place.x(to.atMs)];
   // An arrow within one lane arches over the marks in between.
   const middle = y1 === y2 ? y1 - 34 : (y1 + y2) / 2;

@@ -10,12 +10,14 @@ export interface LabelledMark {
   readonly width: number;
   /** Labels of a lower rank are placed first. */
   readonly rank: number;
+  /** The number of lines that its lane has for labels. */
+  readonly rows: number;
 }
 
-/** A position beside the mark, on its line (`row` 0) or the line below. */
+/** A position beside the mark, on its line (`row` 0) or a line below. */
 export interface LabelSpot {
   readonly anchor: 'start' | 'end';
-  readonly row: 0 | 1;
+  readonly row: number;
 }
 
 /**
@@ -41,17 +43,22 @@ export function placeLabels(
     .map((mark, index) => ({ mark, index }))
     .sort((a, b) => a.mark.rank - b.mark.rank || a.mark.x - b.mark.x);
   for (const { mark, index } of order) {
-    const { lane, x, width } = mark;
+    const { lane, x, width, rows } = mark;
     if (x < left || x > right) continue;
-    for (const row of [0, 1] as const) {
-      for (const anchor of ['start', 'end'] as const) {
-        const from = anchor === 'start' ? x + reach : x - reach - width;
-        const to = from + width;
-        const free = at(lane, row).every(([a, b]) => to + gap < a || from - gap > b);
-        if (spots[index] !== undefined || !free || from < left || to > right) continue;
-        spots[index] = { anchor, row };
-        at(lane, row).push([from, to]);
-      }
+    const choices = Array.from({ length: rows }, (_, row): LabelSpot[] => [
+      { anchor: 'start', row },
+      { anchor: 'end', row },
+    ]).flat();
+    // In a staircase of many rows, a label on the left would seem to belong to the previous mark.
+    if (rows > 2) choices.sort((a, b) => Number(a.anchor === 'end') - Number(b.anchor === 'end'));
+    for (const { anchor, row } of choices) {
+      const from = anchor === 'start' ? x + reach : x - reach - width;
+      const to = from + width;
+      const free = at(lane, row).every(([a, b]) => to + gap < a || from - gap > b);
+      if (!free || from < left || to > right) continue;
+      spots[index] = { anchor, row };
+      at(lane, row).push([from, to]);
+      break;
     }
   }
   return spots;

@@ -97,7 +97,19 @@ async function skipOf(
   if (reason === undefined) return undefined;
   const permissions = request.permissions && { ...request.permissions, allowed: 'all' as const };
   const lacksPermission = (await whyNot(fault, { ...request, permissions })) === undefined;
-  return { fault, reason, lacksPermission };
+  const isInapplicable = await isAbsentFromSystem(fault, request);
+  return { fault, reason, lacksPermission, ...(isInapplicable && { isInapplicable }) };
+}
+
+/** Such as `change-leader` on Redis. */
+async function isAbsentFromSystem(name: AppFaultName, request: ServersRequest): Promise<boolean> {
+  const { lockSystem: kind, chaos, systems, permissions } = request;
+  if (kind === undefined || !isServerFault(name)) return false;
+  const fault = (await serverFaultsFor(systems, kind, permissions?.faults)).get(name);
+  const support = chaos.supportOf(kind);
+  if (fault === undefined || support.cluster === undefined) return fault === undefined;
+  const protocol = await chaos.openProtocol('unfenced', kind);
+  return fault.unavailable?.({ support, protocol, kind, live: undefined }, {}) !== undefined;
 }
 
 function notApplicable(fault: AppFaultName, reason: string): UsageError {

@@ -110,7 +110,13 @@ function fold(lines: readonly Line[]): readonly ScheduleStep[] {
   return groups.flatMap((group) =>
     [...groupBy(group, ({ instance }) => instance)].map(([instance, own]): ScheduleStep => {
       const [{ text, conflict, point, isOnServers } = { text: '' }] = own;
-      if (own.length === 1) return { instance, text, ...(isOnServers && { isOnServers }), ...(conflict && { conflict, point }) };
+      if (own.length === 1)
+        return {
+          instance,
+          text,
+          ...(isOnServers && { isOnServers }),
+          ...(conflict && { conflict, point }),
+        };
       return { instance, text: `sent ${amount(own.length, 'other request')}`, folded: own.length };
     }),
   );

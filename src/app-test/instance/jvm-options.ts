@@ -7,6 +7,8 @@ export interface JavaCommand {
   readonly executable: string;
   /** The jar, or the value of `-cp`. */
   readonly classPath: string | undefined;
+  /** Such as `--add-opens`. JDK 25 prints errors if a class archive was built without them. */
+  readonly moduleOptions: readonly string[];
 }
 
 /** A JVM that knows none of the added options must still start. */
@@ -17,6 +19,7 @@ export const quickStartOptions = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
 const optionVariables = ['JAVA_TOOL_OPTIONS', 'JDK_JAVA_OPTIONS', '_JAVA_OPTIONS'];
 /** An argument file or a variable may hold any option. */
 const ownOption = /^(?:-XX:|-X(?:share|int|comp|bootclasspath)|-(?:java)?agent|@|\$\{env\.)/;
+const moduleFlag = /^--(?:add-(?:opens|exports|modules|reads)|enable-native-access)(=|$)/;
 const classPathFlags = ['-jar', '-cp', '-classpath', '--class-path'];
 
 /**
@@ -33,7 +36,18 @@ export function tunableJava(
   const [executable = '', ...args] = command;
   if (basename(executable) !== 'java' || hasOwnOptions(args, file, env)) return undefined;
   const flagAt = args.findIndex((arg) => classPathFlags.includes(arg));
-  return { executable, classPath: flagAt === -1 ? undefined : args[flagAt + 1] };
+  const classPath = flagAt === -1 ? undefined : args[flagAt + 1];
+  return { executable, classPath, moduleOptions: moduleOptionsIn(args) };
+}
+
+/** The arguments after the jar belong to the program. */
+function moduleOptionsIn(args: readonly string[]): readonly string[] {
+  const own = args.includes('-jar') ? args.slice(0, args.indexOf('-jar')) : args;
+  return own.flatMap((arg, at) => {
+    const [flag, equals] = moduleFlag.exec(arg) ?? [];
+    if (flag === undefined) return [];
+    return equals === '=' ? arg : own.slice(at, at + 2);
+  });
 }
 
 function hasOwnOptions(

@@ -61,13 +61,14 @@ export class JvmTuning {
 
   /** It does not run the program. It fails on an old JVM, and if the class path has a folder. */
   async #buildArchive(testbed: Testbed): Promise<boolean> {
-    const { executable, classPath } = this.#java;
+    const { executable, classPath, moduleOptions } = this.#java;
     if (classPath === undefined || !existsSync(this.#classList)) return false;
     testbed.onProgress('building a class archive for the JVM');
     const command = [
       executable,
       '-Xshare:dump',
       ...quickStartOptions,
+      ...moduleOptions,
       `-XX:SharedClassListFile=${this.#classList}`,
       `-XX:SharedArchiveFile=${this.#archive}`,
       '-cp',

@@ -1,4 +1,5 @@
 /** `waiter`: something happens to B while it waits for the lock that A holds. Then A releases it. */
+import { didNotWait } from '../../domain/result/untested.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { TrialSpec, PausePoint } from '../../domain/run/app-report.ts';
 import { idleMs, reactionMs, waiterReactionMs } from '../testbed/timing.ts';
@@ -9,8 +10,6 @@ import type { Place, ProgramFacts, Script, Strategy, StrategyResult } from './st
 import { ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
 import { awaitProgress, hasWaited, lastWrite, vacate, whyNotOutwait } from './handover.ts';
 import { longestWaitMs } from '../verdict/wait-timeout.ts';
-
-const didNotWait = 'the program does not wait for a busy lock';
 
 export const waiter: Strategy = {
   plan: places,

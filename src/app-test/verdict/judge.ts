@@ -241,9 +241,16 @@ function despiteMissingWork(
   return { warning };
 }
 
+/** The detail of these names the next request, which differs from trial to trial. */
+const breachTexts: Readonly<Record<string, string>> = {
+  'no-work-after-known-loss': 'an instance went on working after a failed renewal',
+  'no-effect-without-grant': 'an instance worked without holding its lock',
+};
+
 /** The program may be correct without its lock. */
 function harmlessBreach({ violation, guess }: InvariantJudgement): InvariantJudgement {
-  const warning = `${violation?.detail ?? ''}, but no invariant showed any damage`;
+  const { invariant = '', detail = '' } = violation ?? {};
+  const warning = `${breachTexts[invariant] ?? detail}, but no invariant showed any damage`;
   return guess === undefined ? { breach: violation?.cause, warning } : { warning };
 }
 

@@ -33,6 +33,8 @@ export function overviewOf(
   const audits = newestAudits(evidence.audits);
   const counted = audits.filter((audit) => auditCounts(audit, evidence));
   const servers = [...counted.map(auditedServers), ...own.map((track) => track.servers)];
+  const sawNoLock =
+    counted.length > 0 && counted.every(({ checks }) => checks.some((one) => one.sawNoLock));
   const risks = risksOf(checklist, points, tracks, evidence);
   return {
     lockServices: evidence.services,
@@ -53,6 +55,7 @@ export function overviewOf(
     risks: risks.map(({ text }) => text),
     acceptedRisks: risks.filter(({ isAccepted }) => isAccepted).map(({ text }) => text),
     isProgramUntested: isProgramUntested(tracks),
+    ...(sawNoLock && { isAuditWithoutLocks: true }),
     tested: testedFaults(own),
     notTested: untestedFaults(own),
     untestedFiles: untestedFiles(tracks, evidence),

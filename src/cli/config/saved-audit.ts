@@ -16,6 +16,7 @@ const checkShape = z.object({
   found: z.string().optional(),
   wanted: z.string().optional(),
   reason: z.string().optional(),
+  sawNoLock: z.boolean().optional(),
   waiver: z.object({ owner: z.string(), expires: z.string(), reason: z.string() }).optional(),
 });
 

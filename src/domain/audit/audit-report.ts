@@ -39,6 +39,8 @@ export type Judgement =
   | {
       readonly state: 'not-applicable';
       readonly reason: string;
+      /** The check requires a lock, and the server had none. */
+      readonly sawNoLock?: true;
       readonly evidence: readonly AuditEvidence[];
     };
 

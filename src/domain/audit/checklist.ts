@@ -58,6 +58,7 @@ export interface SavedAudit {
     readonly state: ResultState;
     /** A description of the finding. */
     readonly text: string;
+    readonly sawNoLock?: boolean | undefined;
   }[];
   /** The failures that concern only locks which the profile does not name. */
   readonly otherFindings?: readonly string[];
@@ -184,6 +185,8 @@ export interface ChecklistReport {
   readonly acceptedRisks: readonly string[];
   /** Statements were tested, but no program. */
   readonly isProgramUntested: boolean;
+  /** The audits that count found no lock, so their checks of locks did not apply. */
+  readonly isAuditWithoutLocks?: true | undefined;
   /** Which faults ran on which servers. */
   readonly tested: readonly TestedFaults[];
   /** For each subject, the faults that have no current result. */

@@ -5,6 +5,7 @@ import type { FaultTraits } from './traits.ts';
 export const stepOnly = {
   servers: undefined,
   isStep: true,
+  mayEndLock: false,
   statements: undefined,
   test: undefined,
   standsFor: [],
@@ -15,6 +16,7 @@ export const clientFaultRows = {
   overlap: {
     servers: undefined,
     isStep: false,
+    mayEndLock: false,
     statements: undefined,
     test: {
       heading: 'B runs while A is delayed before',
@@ -32,6 +34,7 @@ export const clientFaultRows = {
   error: {
     servers: undefined,
     isStep: false,
+    mayEndLock: false,
     statements: undefined,
     test: {
       heading: 'A received an error for',
@@ -49,6 +52,7 @@ export const clientFaultRows = {
   pause: {
     servers: undefined,
     isStep: true,
+    mayEndLock: false,
     statements: { event: 'A is paused', position: 1, isDefault: true },
     test: {
       heading: 'A paused before',
@@ -66,6 +70,7 @@ export const clientFaultRows = {
   expiry: {
     servers: undefined,
     isStep: false,
+    mayEndLock: false,
     statements: { event: "A's lease expires", position: 2, isDefault: true },
     test: undefined,
     standsFor: ['expiry', 'takeover'],
@@ -74,6 +79,7 @@ export const clientFaultRows = {
   crash: {
     servers: undefined,
     isStep: true,
+    mayEndLock: false,
     statements: { event: 'A crashes', position: 3, isDefault: true },
     test: {
       heading: 'A killed',
@@ -91,6 +97,7 @@ export const clientFaultRows = {
   stop: {
     servers: undefined,
     isStep: false,
+    mayEndLock: false,
     statements: undefined,
     test: {
       heading: 'A stopped at',
@@ -108,6 +115,7 @@ export const clientFaultRows = {
   'lose-reply': {
     servers: undefined,
     isStep: true,
+    mayEndLock: false,
     statements: { event: 'A loses the reply to a renewal', position: 12, isDefault: false },
     test: {
       heading: 'A lost the reply to',
@@ -125,6 +133,7 @@ export const clientFaultRows = {
   cut: {
     servers: undefined,
     isStep: true,
+    mayEndLock: false,
     statements: { event: 'A is cut off', position: 11, isDefault: false },
     test: {
       heading: 'A cut off at',
@@ -142,6 +151,7 @@ export const clientFaultRows = {
   waiter: {
     servers: undefined,
     isStep: false,
+    mayEndLock: false,
     statements: undefined,
     test: {
       heading: 'B waits while A is delayed before',
@@ -159,6 +169,7 @@ export const clientFaultRows = {
   'lock-request': {
     servers: undefined,
     isStep: false,
+    mayEndLock: false,
     statements: undefined,
     test: {
       heading: 'each lock request fails, with A delayed before',
@@ -176,6 +187,7 @@ export const clientFaultRows = {
   'slow-holder': {
     servers: undefined,
     isStep: false,
+    mayEndLock: false,
     statements: undefined,
     test: {
       heading: 'A works for longer than its lease after',
@@ -194,6 +206,7 @@ export const clientFaultRows = {
   'exhaust-pool': stepOnly,
   'clock-jump': {
     ...stepOnly,
+    mayEndLock: true,
     statements: { event: "A's clock jumps", position: 15, isDefault: false },
   },
   delay: stepOnly,

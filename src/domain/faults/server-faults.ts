@@ -20,6 +20,8 @@ const byRequest: ServerTraits = {
   losesQuorum: false,
 };
 
+const endingStep = { ...stepOnly, mayEndLock: true } as const;
+
 function labOnly(reason: string): ServerTraits {
   return { ...byRequest, needsServers: 1, live: () => reason };
 }
@@ -57,6 +59,7 @@ export const serverFaultRows = {
       losesQuorum: false,
     },
     isStep: true,
+    mayEndLock: true,
     statements: { event: 'a replica is lost', position: 4, isDefault: true },
     test: serverTrials('Replica lost before'),
     standsFor: ['replica loss'],
@@ -76,6 +79,7 @@ export const serverFaultRows = {
       losesQuorum: false,
     },
     isStep: true,
+    mayEndLock: true,
     statements: { event: 'the primary is lost', position: 9, isDefault: true },
     test: serverTrials('Primary lost before'),
     standsFor: ['failover'],
@@ -96,6 +100,7 @@ export const serverFaultRows = {
       losesQuorum: false,
     },
     isStep: true,
+    mayEndLock: true,
     statements: { event: 'the primary crashes', position: 7, isDefault: true },
     test: serverTrials('Primary crashed before'),
     standsFor: [],
@@ -115,6 +120,7 @@ export const serverFaultRows = {
       losesQuorum: false,
     },
     isStep: true,
+    mayEndLock: true,
     statements: { event: 'the primary freezes', position: 8, isDefault: true },
     test: serverTrials('Primary frozen before'),
     standsFor: [],
@@ -138,6 +144,7 @@ export const serverFaultRows = {
       losesQuorum: false,
     },
     isStep: true,
+    mayEndLock: true,
     statements: { event: 'a replica is promoted', position: 5, isDefault: true },
     test: serverTrials('Planned switchover before'),
     standsFor: [],
@@ -157,6 +164,7 @@ export const serverFaultRows = {
       losesQuorum: false,
     },
     isStep: true,
+    mayEndLock: true,
     statements: { event: 'the leader changes', position: 6, isDefault: true },
     test: serverTrials('Leader changed before'),
     standsFor: ['failover'],
@@ -176,13 +184,14 @@ export const serverFaultRows = {
       losesQuorum: false,
     },
     isStep: true,
+    mayEndLock: true,
     statements: { event: 'the isolated primary is replaced', position: 10, isDefault: true },
     test: serverTrials('Cluster partitioned before'),
     standsFor: ['failover'],
     points: ['failover'],
   },
   'hold-replication': {
-    ...stepOnly,
+    ...endingStep,
     servers: {
       kind: 'lasting',
       runsInLab: true,
@@ -197,7 +206,7 @@ export const serverFaultRows = {
     },
   },
   'lose-quorum': {
-    ...stepOnly,
+    ...endingStep,
     servers: {
       kind: 'instant',
       runsInLab: true,
@@ -212,17 +221,17 @@ export const serverFaultRows = {
     },
   },
   'remove-record': {
-    ...stepOnly,
+    ...endingStep,
     statements: { event: 'the lock is deleted', position: 19, isDefault: false },
     servers: byRequest,
   },
   'revoke-lease': {
-    ...stepOnly,
+    ...endingStep,
     statements: { event: "A's lease is revoked", position: 18, isDefault: false },
     servers: byRequest,
   },
   'expire-session': {
-    ...stepOnly,
+    ...endingStep,
     statements: { event: "A's session expires", position: 17, isDefault: false },
     servers: byRequest,
   },
@@ -246,7 +255,7 @@ export const serverFaultRows = {
     },
   },
   'restart-empty': {
-    ...stepOnly,
+    ...endingStep,
     statements: { event: 'the server restarts without data', position: 21, isDefault: false },
     servers: labOnly("on a live server, this fault would also delete other clients' data"),
   },
@@ -257,11 +266,11 @@ export const serverFaultRows = {
     ),
   },
   'restart-older': {
-    ...stepOnly,
+    ...endingStep,
     servers: labOnly("on a live server, this fault would also lose other clients' writes"),
   },
   evict: {
-    ...stepOnly,
+    ...endingStep,
     statements: { event: 'the lock is evicted', position: 16, isDefault: false },
     servers: labOnly("on a live server, this fault would also evict other clients' locks"),
   },
@@ -273,7 +282,7 @@ export const serverFaultRows = {
     },
   },
   'server-clock-jump': {
-    ...stepOnly,
+    ...endingStep,
     statements: { event: "the server's clock jumps", position: 20, isDefault: false },
     servers: {
       ...labOnly("on a live server, this fault would also expire other clients' keys"),
@@ -300,6 +309,7 @@ export function customFaultRow(name: string): CompleteRow {
       losesQuorum: false,
     },
     isStep: true,
+    mayEndLock: true,
     statements: { event: `${name} begins`, position: Infinity, isDefault: true },
     test: serverTrials(`${name} began before`),
     standsFor: [],

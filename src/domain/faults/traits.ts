@@ -103,6 +103,8 @@ export interface FaultTraits {
   readonly servers: ServerTraits | undefined;
   /** A step of a scenario can inject it. */
   readonly isStep: boolean;
+  /** It can end a lock without a release or an observed expiry, so a lost lock proves no foreign release. */
+  readonly mayEndLock: boolean;
   /** Undefined if `run` generates no script with it for the user's statements. */
   readonly statements: StatementTraits | undefined;
   /** Undefined if `test` does not have it. */

@@ -3,7 +3,7 @@ import { testTraitsOf } from '../faults/table.ts';
 import { isFailure } from '../run/app-verdicts.ts';
 import { isRequired, isUnfinished, progressOf, type TestFacts } from './test-facts.ts';
 import { isUntested } from './trial.ts';
-import { whyNoTrial } from './untested.ts';
+import { didNotWait, whyNoTrial } from './untested.ts';
 
 export function withoutUnusedFaults(test: TestFacts): TestFacts {
   const { isDefault } = progressOf(test);
@@ -11,7 +11,8 @@ export function withoutUnusedFaults(test: TestFacts): TestFacts {
   const skipped = unused.map((fault) => {
     const first = test.trials.find((trial) => trial.fault === fault);
     const reason = first?.note ?? whyNoTrial(fault, test.lock);
-    return { fault, reason, lacksPermission: false };
+    const isInapplicable = reason === didNotWait || undefined;
+    return { fault, reason, lacksPermission: false, ...(isInapplicable && { isInapplicable }) };
   });
   // A program that never waits has no gap in `waiter`. One without a lock has none in its client.
   const isWorthNaming = (fault: string): boolean =>

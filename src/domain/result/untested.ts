@@ -22,6 +22,9 @@ function whyUntested(fault: string, trials: readonly TrialReport[]): AppProblem 
     : nothingTested(trials);
 }
 
+/** The note of a `waiter` trial in which B gave up at once. */
+export const didNotWait = 'the program does not wait for a busy lock';
+
 /** For a fault that applies only to some programs. */
 export function whyNoTrial(fault: string, lock?: AppReport['lock']): string {
   const { need } = testTraitsOf(fault);

@@ -1,6 +1,6 @@
 /** The two answers of a test with a lock. Neither depends on what the application file tolerates. */
 import type { AppReport, Finding, TrialReport } from './app-report.ts';
-import { needOf } from './app-verdicts.ts';
+import { declaredInvariants, needOf } from './app-verdicts.ts';
 import type { CauseCode, ViolationCause, LockAnswer, LockAnswers } from './violation.ts';
 import { testTraitsOf } from '../faults/table.ts';
 
@@ -22,12 +22,12 @@ export function lockAnswers({
   confirmations,
   findings,
   problems,
-  verdicts = [],
+  verdicts,
 }: Pick<AppReport, 'lock' | 'trials' | 'confirmations' | 'findings' | 'problems' | 'verdicts'>):
   | LockAnswers
   | undefined {
   if (lock.names.length === 0 || trials.length === 0) return undefined;
-  const declared = verdicts.flatMap(({ invariant, builtIn }) => (builtIn ? [] : invariant));
+  const declared = declaredInvariants({ verdicts });
   const testsWrites = ({ fault, takeover, exercised = [] }: TrialReport): boolean =>
     testTraitsOf(fault).need === 'lost-lease' &&
     takeover &&

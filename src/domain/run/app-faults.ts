@@ -43,6 +43,8 @@ export interface SkippedFault {
   readonly reason: string;
   /** An opt-in or a command of the context would let it run. Absent in older reports. */
   readonly lacksPermission?: boolean | undefined;
+  /** The lock system or the program cannot have this fault, so its absence is no gap. */
+  readonly isInapplicable?: true | undefined;
 }
 
 /** For each fault, unless an option sets another. */

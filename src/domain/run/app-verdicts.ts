@@ -71,6 +71,13 @@ function complexity({ trial, cause, steps = [] }: Finding, shared: readonly stri
   return penalties.reduce((sum, has) => 2 * sum + Number(has), 0) * 1000 + steps.length;
 }
 
+/** The invariants of the application file. Empty for the oldest reports, which have no `verdicts`. */
+export function declaredInvariants({
+  verdicts = [],
+}: Pick<AppReport, 'verdicts'>): readonly string[] {
+  return verdicts.flatMap(({ invariant, builtIn }) => (builtIn ? [] : invariant));
+}
+
 export function invariantVerdicts(
   invariants: readonly Pick<InvariantVerdict, 'invariant' | 'builtIn'>[],
   { trials, findings }: Pick<AppReport, 'trials' | 'findings'>,

@@ -8,6 +8,7 @@ import { isAcceptedViolation } from '../result/outcome.ts';
 import { upholds, violates } from '../result/trial.ts';
 import { namesOfFault } from './app-faults.ts';
 import type { AppReport } from './app-report.ts';
+import { declaredInvariants } from './app-verdicts.ts';
 import type { RunReport } from './run-report.ts';
 
 export type InvariantMark = CoverageMark;
@@ -40,9 +41,7 @@ export interface CountedResult extends ChaosResult {
 
 export function countedTest(report: AppReport): CountedResult {
   const result = resultOfTest(report);
-  const declared = (report.verdicts ?? []).flatMap(({ invariant, builtIn }) =>
-    builtIn ? [] : invariant,
-  );
+  const declared = declaredInvariants(report);
   const cases = result.cases.map((one): CountedCase => {
     const trials = report.trials.filter((trial) => trial.fault === one.fault);
     const countOf = (name: string): number => trials.filter((trial) => upholds(trial, name)).length;

@@ -4,6 +4,7 @@
  * reported an early removal, or (without observations) a third party was granted the lock. If a
  * fault or a forced release can explain the loss, the verdict is inconclusive.
  */
+import { traitsOf } from '../../domain/faults/table.ts';
 import type { ObservationRow } from '../model/event-rows.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
@@ -293,9 +294,6 @@ function survived(
   );
 }
 
-const disruptive =
-  /evict|failover|restart|amnesia|primary|replica|revok|session|clock|quorum|leader/;
-
 function explanation(
   history: HistoryIndex,
   victim: HistoryGrant,
@@ -307,7 +305,7 @@ function explanation(
   const fault = history.faults.find(
     (one) =>
       one.phase === 'begin' &&
-      disruptive.test(one.fault) &&
+      traitsOf(one.fault).mayEndLock &&
       history.timeOf(one) <= loss.atNs &&
       (endOf(history, one.faultId) ?? Infinity) >= victim.grantedNs,
   );

@@ -110,13 +110,26 @@ export function hang(
     if (row === undefined || row.trim() === '' || paintedWidth(longer) <= columns) row = longer;
     else if (word !== '') {
       rows.push(row.trimEnd());
-      row = start + word;
+      const pieces = piecesOf(word, columns).map((one) => indented(one, start, columns));
+      row = pieces.pop();
+      rows.push(...pieces);
     }
   }
   return row === undefined ? rows : [...rows, row];
 }
 
 const minHanging = 24;
+
+/** A link to the manual that is wider than the screen is split before its anchor, so that its path stays whole. */
+function piecesOf(word: string, columns: number): readonly string[] {
+  return paintedWidth(word) > columns ? word.split(/(?<=\.md)(?=#)/) : [word];
+}
+
+/** A long word gives up its indent, because the terminal would otherwise break it. */
+function indented(word: string, start: string, columns: number): string {
+  const room = columns - paintedWidth(word);
+  return (room < 0 ? start : start.slice(0, room)) + word;
+}
 
 /** Like `hang`, but breaks between fields where possible. */
 export function hangFields(

@@ -2,12 +2,7 @@
 import { matrixLegend, operationMatrices, pairSentence } from './operations.ts';
 import { pairName } from '../../domain/run/operation-pairs.ts';
 import { warningsOf, isFailure } from '../../domain/run/app-verdicts.ts';
-import type {
-  AppReport,
-  Finding,
-  TrialReport,
-  TrialSpec,
-} from '../../domain/run/app-report.ts';
+import type { AppReport, Finding, TrialReport, TrialSpec } from '../../domain/run/app-report.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
 import {
   blocksOf,
@@ -83,7 +78,9 @@ export function appDocument(report: AppReport): ReportDocument {
       ...needGroups(report).map(({ title, text, tone, exhibits }) =>
         resultSection(
           { text: `${title}: ${text}`, tone },
-          exhibits.flatMap((exhibit) => exhibitBlocks(exhibit, report, exhibit.main === first?.main)),
+          exhibits.flatMap((exhibit) =>
+            exhibitBlocks(exhibit, report, exhibit.main === first?.main),
+          ),
         ),
       ),
       ...warnings([...report.problems.map(problemText), ...warningsOf(trials)]),

@@ -60,17 +60,19 @@ function isOneTrial(a: Finding, b: Finding): boolean {
   return a.trial === b.trial && a.expiry === b.expiry;
 }
 
-/** The same write does the damage, or the same two operations act on the same outdated read. */
+/**
+ * The same write does the damage, or the same two operations act on the same outdated read.
+ * A finding without an anomaly is identified by its cause.
+ */
 function haveOneCause(a: Finding, b: Finding): boolean {
   const keyOf = ({ cause, confirmed, tolerated }: Finding): string =>
     JSON.stringify([cause?.code, tolerated ?? confirmed]);
   const readOf = ({ anomaly, operations }: Finding): string =>
     [anomaly?.read ?? anomaly?.id, operations && raceOf(operations)].join();
-  return (
-    a.anomaly !== undefined &&
-    keyOf(a) === keyOf(b) &&
-    (a.anomaly.id === b.anomaly?.id || readOf(a) === readOf(b))
-  );
+  if (keyOf(a) !== keyOf(b)) return false;
+  if (a.anomaly === undefined || b.anomaly === undefined)
+    return a.cause !== undefined && a.cause.text === b.cause?.text;
+  return a.anomaly.id === b.anomaly.id || readOf(a) === readOf(b);
 }
 
 /** Such as `Lost update on account`. */

@@ -18,12 +18,13 @@ export function gapLines(report: AppReport): readonly string[] {
 /** The faults that did not run, and the requests at which a fault could not be injected. */
 function faultGaps({ skippedFaults, trials }: AppReport): readonly string[] {
   const skipped = skippedFaults.map(({ fault }) => fault);
+  const open = skippedFaults.filter(({ isInapplicable }) => isInapplicable !== true);
   const missed = trials.flatMap(({ fault, note, pair, target }) =>
     note === undefined || (pair ?? target) !== undefined || skipped.includes(fault)
       ? []
       : { fault, reason: note },
   );
-  const byReason = groupBy([...skippedFaults, ...missed], ({ reason }) => reason);
+  const byReason = groupBy([...open, ...missed], ({ reason }) => reason);
   return [...byReason].map(([reason, same]) => {
     const faults = groupBy(same, ({ fault }) => fault);
     const names = [...faults].map(([fault, { length }]) =>
@@ -62,6 +63,9 @@ function selectionGaps({ progress }: AppReport): readonly string[] {
 export function gapDetails(report: AppReport): readonly string[] {
   return [
     ...gapsIn(report).flatMap(({ kind, text }) => (kind === 'limit' ? [] : text)),
+    ...report.skippedFaults.flatMap(({ fault, reason, isInapplicable }) =>
+      isInapplicable === true ? `${fault} does not apply: ${reason}.` : [],
+    ),
     ...report.background.map(
       (request) =>
         `${shortRequest(request)} appears to be sent by a timer, so no fault was injected at it.`,

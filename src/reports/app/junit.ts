@@ -15,7 +15,10 @@ export function appTestResults(report: AppReport): TestResults {
       result: trialResult(trial, report),
     }));
   const cases = [
-    ...invariantCases(testInvariants(report).leading, report.outcome === 'violated'),
+    ...invariantCases(
+      testInvariants(report, { withInapplicable: true }).leading,
+      report.outcome === 'violated',
+    ),
     ...casesOf(report.trials, ''),
     ...casesOf(report.confirmations, ' (natural expiry)'),
     { name: 'evidence', result: evidenceResult(report) },

@@ -14,8 +14,13 @@ interface TestInvariants {
   readonly builtIn: readonly InvariantResult[];
 }
 
-export function testInvariants(report: AppReport): TestInvariants {
-  const skipped = report.skippedFaults.map(({ fault }) => fault);
+export function testInvariants(
+  report: AppReport,
+  { withInapplicable = false } = {},
+): TestInvariants {
+  const skipped = report.skippedFaults
+    .filter(({ isInapplicable }) => withInapplicable || isInapplicable !== true)
+    .map(({ fault }) => fault);
   const all = report.outcome === 'listed' ? [] : invariantResults([countedTest(report)], skipped);
   const leading = leadingResults(all);
   return { leading, builtIn: all.filter((one) => !leading.includes(one)) };

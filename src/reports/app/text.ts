@@ -14,7 +14,7 @@ import {
 } from '../../domain/run/app-report.ts';
 import type { Violation } from '../../domain/run/violation.ts';
 import { type AppFaultName, variantTexts } from '../../domain/run/app-faults.ts';
-import { isFailure, warningsOf } from '../../domain/run/app-verdicts.ts';
+import { declaredInvariants, isFailure, warningsOf } from '../../domain/run/app-verdicts.ts';
 import { upholds } from '../../domain/result/trial.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import { shardSummary } from '../../domain/run/shard.ts';
@@ -89,8 +89,8 @@ export function summary(report: AppReport, isDetailed = false): string {
 }
 
 /** Only those that the table of invariants rests on, so that the last line agrees with it. */
-function countedTrials({ trials, invariants, verdicts = [] }: AppReport): number {
-  const declared = verdicts.flatMap(({ invariant, builtIn }) => (builtIn ? [] : invariant));
+function countedTrials({ trials, invariants, verdicts }: AppReport): number {
+  const declared = declaredInvariants({ verdicts });
   const names = declared.length > 0 ? declared : invariants;
   return trials.filter(
     (trial) => trial.outcome === 'violated' || names.some((name) => upholds(trial, name)),

@@ -29,7 +29,10 @@ export function findingSchedule(
   steps: readonly ScheduleStep[],
   detailsOf: (step: ScheduleStep, index: number) => readonly string[],
 ): Schedule {
-  const lines = steps.map((step, at) => ({ ...scheduleLineOf(step), details: detailsOf(step, at) }));
+  const lines = steps.map((step, at) => ({
+    ...scheduleLineOf(step),
+    details: detailsOf(step, at),
+  }));
   return { noun: 'instance', actors, lines };
 }
 

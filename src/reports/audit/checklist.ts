@@ -84,12 +84,13 @@ export function renderChecklist(
       ).flatMap((text) => hang(' '.repeat(10) + text, 12, columns)),
     ]),
   ];
+  // The last screen has the decision, the invariants, and as many risks as fit.
   const caveats = [
+    ...listed('Not counted:', report.notCounted),
+    ...listed('Not tested:', untestedLines(report)),
+    ...listed('Accepted risks:', verbose ? report.acceptedRisks : []),
     ...listed('Risks:', verbose ? openRisks(report) : briefRisks(report)),
     ...acceptanceLines(report).flatMap((text) => hang(text, 0, columns)),
-    ...listed('Accepted risks:', verbose ? report.acceptedRisks : []),
-    ...listed('Not tested:', untestedLines(report)),
-    ...listed('Not counted:', report.notCounted),
   ];
   const closing = [
     ...listed('Missing:', missingLines(report)),
@@ -103,10 +104,7 @@ export function renderChecklist(
     invariantRecap(`Invariants of ${subject}:`, results, paint, columns),
   );
   if (recap.length === 0 || !scrolls(whole, options.columns)) return whole;
-  // "Ship" asks the reader to accept the risks, so they must stay on the screen.
-  return report.verdict === 'passed'
-    ? [...opening, '', ...recap, ...caveats, ...closing]
-    : [...opening, ...caveats, '', ...recap, ...closing];
+  return [...opening, ...caveats, '', ...recap, ...closing];
 }
 
 export function resultsBySubject({
@@ -282,13 +280,14 @@ export function decisionSpan(report: ChecklistReport): TonedText {
   const files = untestedFiles.map(({ file }) => file).join(', ');
   const limits = [
     ...(isProgramUntested ? ['statements only; the program was not run'] : []),
+    ...(report.isAuditWithoutLocks === true ? ['the audit saw no lock'] : []),
     ...(files === '' ? [] : [`not tested: ${files}`]),
   ];
   const limit = limits.length === 0 ? '' : ` (${limits.join('; ')})`;
   return risks.length === 0
     ? {
         text: `Ship ${service}: every point is answered${limit}`,
-        tone: files === '' ? 'good' : 'warn',
+        tone: files === '' && report.isAuditWithoutLocks !== true ? 'good' : 'warn',
       }
     : {
         text: `Ship ${service} only if you accept the ${amount(risks.length, 'listed risk')}${limit}`,

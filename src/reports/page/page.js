@@ -135,6 +135,7 @@
       x: place(dataset.a),
       width: Number(dataset.width),
       rank: Number(dataset.rank),
+      rows: Number(dataset.rows),
     }));
     const spots = placeLabels(labelled, left - 6, right + 6);
     marks.forEach((mark, at) => {
@@ -142,6 +143,7 @@
       const text = mark.querySelector('text');
       const spot = spots[at];
       text.style.display = spot === undefined ? 'none' : '';
+      mark.querySelector('line').setAttribute('y2', (spot?.row ?? 0) * 15);
       if (spot === undefined) return;
       text.setAttribute('text-anchor', spot.anchor);
       text.setAttribute('x', spot.anchor === 'start' ? 7 : -7);

@@ -49,11 +49,7 @@ import {
   deploymentLines,
   findingSpan,
 } from './words.ts';
-import {
-  situationSections,
-  withoutSituations,
-  hasCause,
-} from './situations.ts';
+import { situationSections, withoutSituations, hasCause } from './situations.ts';
 import { cellPicture, scheduleBlocks } from './timeline.ts';
 import { resultOfRun } from '../../domain/result/of-run.ts';
 import { resultOpening } from '../opening.ts';

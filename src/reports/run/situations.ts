@@ -81,7 +81,9 @@ export function passNotes(cells: readonly CellReport[]): readonly string[] {
   const assumption = `A worker rolled back and stopped when statement ${labels.join(' or ')} found no row or returned false. Check that your program does the same. If it continues, mark that statement /* optional */.`;
   const quotes = labels.flatMap((label) => {
     const text = statements.find(({ statement }) => statement === label)?.text;
-    return text === undefined ? [] : `  ${label}: ${fitCells(statementText({ text }), maxQuoteCells)}`;
+    return text === undefined
+      ? []
+      : `  ${label}: ${fitCells(statementText({ text }), maxQuoteCells)}`;
   });
   const scope = 'Only these statements ran. To test your program, use "fencepost test".';
   return [
@@ -125,15 +127,24 @@ export function hasCause(cell: CellReport): boolean {
   );
 }
 
-/** The first violation for each distinct advice or order. If the work fails without a fault, only that one. */
+/** The first violation for each cause. If the work fails without a fault, only that one. */
 export function causesOf(cells: readonly CellReport[]): readonly Cause[] {
-  const causes = new Map<string | undefined, Cause>();
+  const causes = new Map<string, Cause>();
   for (const cell of cells.filter(hasCause)) {
-    const key = cell.main?.advice ?? cell.orders?.firstViolation?.order;
+    const key = causeKey(cell);
     if (!causes.has(key)) causes.set(key, causeOf(cell));
     if (cell.situation?.fault === undefined) break;
   }
   return [...causes.values()];
+}
+
+/** The same advice for another worker or token is one cause. Without advice, the damage identifies it. */
+function causeKey(cell: CellReport): string {
+  const violated = unexpected(cell).map(({ invariant }) => invariant);
+  return (
+    cell.main?.advice?.replaceAll(/\b[ABC]\b(?= |,)|token \d+/g, '') ??
+    [cell.orders?.relation, ...violated].join()
+  );
 }
 
 function causeOf(cell: CellReport): Cause {

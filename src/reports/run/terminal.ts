@@ -56,7 +56,9 @@ export function renderRun(whole: RunReport, paint: Paint, columns?: number): rea
       ...workLines(cells, paint, columns),
       ...withGap(orderNotes(cells).map((note) => `  ${note}`)),
     ]),
-    ...[...byScenario(written).values()].flatMap((cells) => scenarioLines(cells, report, paint, columns)),
+    ...[...byScenario(written).values()].flatMap((cells) =>
+      scenarioLines(cells, report, paint, columns),
+    ),
     ...withGap(tableLines(survivalTable(written), paint)),
     ...withGap(leftOutLines(report, paint)),
     ...problemLines(report, paint),
@@ -106,7 +108,11 @@ function scenarioLines(
 }
 
 /** The causes of violations in the user's own statements, or the result of their control. */
-function workLines(cells: readonly CellReport[], paint: Paint, columns: number | undefined): readonly string[] {
+function workLines(
+  cells: readonly CellReport[],
+  paint: Paint,
+  columns: number | undefined,
+): readonly string[] {
   const notes = passNotes(cells);
   if (notes.length > 0) return withGap(notes.map((note) => oneLine(`  ${note}`)));
   return causesOf(cells).flatMap(({ title, violations, cell, evidence, advice }) => [
@@ -121,12 +127,21 @@ function withGap(lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : [...lines, ''];
 }
 
-function timelineLines(cell: CellReport, paint: Paint, columns: number | undefined): readonly string[] {
+function timelineLines(
+  cell: CellReport,
+  paint: Paint,
+  columns: number | undefined,
+): readonly string[] {
   const schedule = cellSchedule(cell);
   const legend = conflictLegend(schedule, cell);
   const overflow = columns === undefined ? 'keep' : 'wrap';
   return [
-    ...scheduleLines(schedule, { paint, shown: oneLine, columns: columns ?? defaultColumns, overflow }),
+    ...scheduleLines(schedule, {
+      paint,
+      shown: oneLine,
+      columns: columns ?? defaultColumns,
+      overflow,
+    }),
     ...(legend === undefined ? [] : [paint.faint(`  ${legend}`)]),
   ];
 }

@@ -23,7 +23,9 @@ interface TimelineStep {
 }
 
 type TimelineSource = Pick<CellReport, 'situation'> & {
-  readonly main?: Pick<ExecutionReport, 'events' | 'statements' | 'timeline' | 'invariants'> | undefined;
+  readonly main?:
+    | Pick<ExecutionReport, 'events' | 'statements' | 'timeline' | 'invariants'>
+    | undefined;
 };
 
 export function cellSchedule(cell: TimelineSource): Schedule {
@@ -94,7 +96,9 @@ function eventStep(event: RunEvent, { situation, main }: TimelineSource): Timeli
   // The orders of a fault may have run with the equivalent tokens of another fault.
   const bound = situation && main?.statements?.find((one) => one.worker === worker)?.fence;
   const token = event.fence && `token ${bound ?? event.fence}`;
-  const text = withReply(event.text, [token, event.reply].filter(Boolean).join('; '));
+  const isRefused = outcome === 'fail' && channel !== undefined;
+  const reply = isRefused ? `refused: ${event.reply ?? ''}` : event.reply;
+  const text = withReply(event.text, [token, reply].filter(Boolean).join('; '));
   const details = situation === undefined && evidence ? [evidence] : [];
   const isGrant = kind === 'acquire' || (kind === 'release' && outcome === 'ok');
   const subject = event.text.replace(/^tried to /, '');
@@ -156,23 +160,33 @@ function statementStep(one: StatementReport, isRepeat: boolean, conflict: boolea
     waited === true ? 'after waiting for a database lock' : [],
   ];
   return {
-    line: { actor: worker, text: withReply(`${statement}: ${shown}`, reply.flat().join(', ')), conflict },
+    line: {
+      actor: worker,
+      text: withReply(`${statement}: ${shown}`, reply.flat().join(', ')),
+      conflict,
+    },
     drawn: {
       kind: 'request',
       channel: 'database',
-      label: requestLabel(sql),
+      label: requestLabel(sql) + (result.includes(' = ') ? ` (${shortLabel(result)})` : ''),
       tone: outcome === 'committed' ? 'ok' : 'refused',
     },
   };
 }
 
 /** On one line, with the values that it bound. The marks `required` and `optional` are left out. */
-export function statementText({ text, values = {} }: Pick<StatementReport, 'text' | 'values'>): string {
+export function statementText({
+  text,
+  values = {},
+}: Pick<StatementReport, 'text' | 'values'>): string {
   const bound = new Map(Object.entries(values));
   return text
     .replaceAll(/^\s*--.*\n/gm, '')
     .replaceAll(/\s*\/\*\s*(?:required|optional)\s*\*\//gi, '')
     .replaceAll(/\s*\n\s*/g, ' ')
-    .replaceAll(/\$\{([^{}]*)\}/g, (whole, name: string) => bound.get(name.trim().toLowerCase()) ?? whole)
+    .replaceAll(
+      /\$\{([^{}]*)\}/g,
+      (whole, name: string) => bound.get(name.trim().toLowerCase()) ?? whole,
+    )
     .trim();
 }

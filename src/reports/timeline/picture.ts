@@ -81,7 +81,10 @@ function drawEvents({ actors, events, leftOut = [] }: PictureContent): RunPictur
     const service = serviceOf(event);
     const atMs = index + 1;
     const lane = actors.indexOf(actor ?? '');
-    const to = { lane: service === undefined ? lane : actors.length + services.indexOf(service), atMs };
+    const to = {
+      lane: service === undefined ? lane : actors.length + services.indexOf(service),
+      atMs,
+    };
     if (kind === 'acquire') {
       const held = span(events, index, ['release', 'expire']);
       bars.push({ ...held, lane, kind: 'held', grant: bars.length, text });
@@ -93,7 +96,13 @@ function drawEvents({ actors, events, leftOut = [] }: PictureContent): RunPictur
       marks.push({ ...to, tone, text, about });
     } else if (service !== undefined) {
       links.push({ from: { lane, atMs }, to, tone });
-      marks.push({ ...to, tone, conflict, about, text: `${conflict ? '! ' : ''}${actor}: ${text}` });
+      marks.push({
+        ...to,
+        tone,
+        conflict,
+        about,
+        text: `${conflict ? '! ' : ''}${actor}: ${text}`,
+      });
     } else if (kind !== 'release') marks.push({ ...to, tone, text, about });
   }
   const durationMs = events.length + 2;

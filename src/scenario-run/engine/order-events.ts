@@ -43,11 +43,17 @@ function positionsIn(
 ): OrderPositions {
   const workers = withCommits(statements).map(({ statement }) => statement.worker);
   const next = (from: number, isFirstHolder: boolean): number => {
-    const found = workers.findIndex((one, at) => at >= from && (one === firstHolder) === isFirstHolder);
+    const found = workers.findIndex(
+      (one, at) => at >= from && (one === firstHolder) === isFirstHolder,
+    );
     return found === -1 ? workers.length : found;
   };
   const fault = first.length === 0 ? 0 : next(0, false);
-  return { fault, resumption: second.length === 0 ? fault : next(fault, true), end: workers.length };
+  return {
+    fault,
+    resumption: second.length === 0 ? fault : next(fault, true),
+    end: workers.length,
+  };
 }
 
 /** Without a lock service, a fault only stops the first holder. */

@@ -42,13 +42,22 @@ function draftOf(
 ): EventDraft | undefined {
   if (performed !== undefined) return operationEvent(performed, report, scenario);
   if (report.status !== 'done')
-    return { kind: 'note', text: `step failed: ${report.text}`, reply: report.note, outcome: 'fail' };
+    return {
+      kind: 'note',
+      text: `step failed: ${report.text}`,
+      reply: report.note,
+      outcome: 'fail',
+    };
   if (step.kind === 'wait') return waitEvent(step, report, fault);
   if (step.kind === 'fault') return faultEvent(step, report, fault);
-  if (step.kind === 'end-fault') return faultEndEvent(step, scenario);
+  if (step.kind === 'end-fault') return { ...faultEndEvent(step, scenario), evidence: report.note };
   const point = 'park' in step ? step.park?.replace('-', ' ') : undefined;
   const state = point === undefined ? 'without waiting for the reply' : `and stopped ${point}`;
-  return { kind: 'note', worker: step.worker, text: `began ${requestText(step, scenario)}, ${state}` };
+  return {
+    kind: 'note',
+    worker: step.worker,
+    text: `began ${requestText(step, scenario)}, ${state}`,
+  };
 }
 
 function lockOf(step: Step, { lock }: Scenario): string {
@@ -109,8 +118,7 @@ function faultEvent(
   const name = fault + optionsText(step);
   if (isServerFault(fault)) return { kind: 'fault', text: name, reply: evidence };
   if (fault === 'pause') return { kind: 'pause', worker, text: eventPhrases.pause, evidence };
-  const text =
-    name === 'crash' || name === 'cut' ? eventPhrases[name] : `got the fault ${name}`;
+  const text = name === 'crash' || name === 'cut' ? eventPhrases[name] : `got the fault ${name}`;
   return { kind: 'fault', worker, text, evidence };
 }
 

@@ -82,7 +82,10 @@ export async function runScenarioSteps(context: StepsContext): Promise<Performed
   const finished: FinishedStep[] = [];
   let failed = false;
   for (const step of context.scenario.steps) {
-    const [earlier, position] = [runner.performed.length, countWithCommits(context.statements ?? [])];
+    const [earlier, position] = [
+      runner.performed.length,
+      countWithCommits(context.statements ?? []),
+    ];
     const report: StepReport = failed ? notReached(step) : await runner.run(step);
     if (!failed) {
       finished.push({ step, report, performed: runner.performed[earlier], position });

@@ -13,7 +13,13 @@ test.each([
   [['/opt/jdk/bin/java', '-cp', 'a.jar:lib/*', 'Main'], 'a.jar:lib/*'],
   [['java', 'Main'], undefined],
 ])('finds the class path of %j', (command, classPath) => {
-  expect(javaOf({ command })).toEqual({ executable: command[0], classPath });
+  expect(javaOf({ command })).toMatchObject({ executable: command[0], classPath });
+});
+
+test('the class archive gets the module options of the JVM, and none of the program', () => {
+  const options = ['--add-opens', 'java.base/java.lang=ALL-UNNAMED', '--add-modules=java.sql'];
+  const command = ['java', ...options, '-Xmx1g', '-jar', 'app.jar', '--add-reads', 'x'];
+  expect(javaOf({ command })?.moduleOptions).toEqual(options);
 });
 
 test.each([

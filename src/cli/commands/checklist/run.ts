@@ -71,7 +71,11 @@ export async function checklist(
   const report = { ...result, remedy, commit: commitText(dirname(file)), ...(next && { next }) };
   await io.out(`${(await rendered(report, options, io)).trimEnd()}\n`);
   if (options.collect === true) {
-    saveInRuns(page, writeHtml(checklistDocument(report, '.', violationPictures(options.runs))), io);
+    saveInRuns(
+      page,
+      writeHtml(checklistDocument(report, '.', violationPictures(options.runs))),
+      io,
+    );
     io.err(`fencepost: checklist in ${printable(page)}\n`);
   }
   if (failure === exitCodes.undo) return failure;
