@@ -10,11 +10,11 @@ export function packageFile(path: string): string {
 
 /**
  * A saved report is read on other machines, so its fixes name reference pages by their path in the
- * package. Before 0.7.0, those pages were directly in docs/.
+ * package. Before 0.7.0, those pages were directly in docs/. Before 0.9.0, anomalies had their own page.
  */
 export function withInstalledPages(fix: string): string {
   return fix.replaceAll(/(?<=[ (])docs\/(?:reference\/)?([\w-]+\.md)/g, (_, page: string) =>
-    packageFile(`docs/reference/${page}`),
+    packageFile(`docs/reference/${page === 'anomalies.md' ? 'fixing-violations.md' : page}`),
   );
 }
 

@@ -1,4 +1,4 @@
-/** The application files, trial IDs and run folders of 0.2.0, 0.3.0, 0.6.0 and 0.7.0 keep working. */
+/** The application files, trial IDs and run folders of 0.2.0, 0.3.0, 0.6.0, 0.7.0 and 0.8.0 keep working. */
 import { readFileSync, symlinkSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';

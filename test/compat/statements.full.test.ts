@@ -1,6 +1,6 @@
-/** Scenarios with the user's statements keep the cells and plans of 0.5.0. */
-import { afterAll, test } from 'vitest';
-import { expectJson, expectLines } from './baseline.ts';
+/** Scenarios with the user's statements keep the cells and plans of 0.5.0, and the run folders of 0.8.0. */
+import { afterAll, expect, test } from 'vitest';
+import { allValues, expectJson, expectLines } from './baseline.ts';
 import { Workspace } from './workspace.ts';
 
 const workspace = new Workspace(['statements']);
@@ -27,4 +27,19 @@ test('each cell has the same position, fields and outcome', async () => {
 test('a saved shard runs again', async () => {
   const result = await workspace.run('run --plan shard-plan.json --lab -o json');
   expectJson('statements-shard', result, 0, /\.(?:planHash|scenario|outcome)$/);
+});
+
+test('a saved violation keeps its fields', async () => {
+  expectJson(
+    'statements-folder',
+    await workspace.run('report runs/violated -o json'),
+    0,
+    allValues,
+  );
+});
+
+test.each(['table', 'md', 'html', 'junit'])('a saved violation is shown as %s', async (format) => {
+  const { code, stdout } = await workspace.run(`report runs/violated -o ${format}`);
+  expect(code).toBe(0);
+  expect(stdout).toContain('INSERT INTO credit');
 });

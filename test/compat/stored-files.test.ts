@@ -23,6 +23,7 @@ test.each([
   ['sql-capture', 'ls --from sql-capture.jsonl', 0, /^(?!.*\.(?:ageMs|elapsedMs)$)/],
   ['sql-release-log', 'log --audit-log sql-release-log.jsonl', 0, exceptPaths],
   ['recording', 'history job --recording recording.jsonl', 0, allValues],
+  ['last-holders', 'history lock:nightly --recording holders.jsonl', 0, allValues],
   ['release-log', 'log --audit-log release-log.jsonl', 0, exceptPaths],
   ['release-log-chain', 'log --verify --audit-log release-log.jsonl', 0, exceptPaths],
   ['run-folder', 'report runs/built-in', 0, allValues],

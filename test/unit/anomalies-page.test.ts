@@ -1,10 +1,10 @@
-/** docs/reference/anomalies.md shows only code that test/soak/anomalies/anomalies.test.ts runs. */
+/** The anomalies in the manual show only code that test/soak/anomalies/anomalies.test.ts runs. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { pathOf, races } from '../programs/anomalies/cases.ts';
-import { blocksOf, sectionOf, textOf } from '../helpers/documents.ts';
+import { blocksOf, sectionOf } from '../helpers/documents.ts';
 
-const page = 'docs/reference/anomalies.md';
+const page = 'docs/reference/fixing-violations.md';
 
 const unindent = (text: string) => `\n${text.replace(/^ +/gm, '')}\n`;
 const read = (name: string) => unindent(readFileSync(pathOf(name), 'utf8'));
@@ -14,7 +14,7 @@ const codeIn = (text: string) => blocksOf(text).map(({ lines }) => unindent(line
 const fixedRoutes = read('sql/server.js').split('const fixed =')[1];
 
 it('has no code before the first anomaly, and one section for each', () => {
-  const [introduction = '', ...sections] = textOf(page).split(/^## /m);
+  const [introduction = '', ...sections] = sectionOf(page, 'Anomalies').split(/^### /m);
   const anchors = sections.map((text) => text.split('\n')[0]?.toLowerCase().replaceAll(' ', '-'));
   expect(codeIn(introduction)).toEqual([]);
   expect(anchors).toEqual(Object.keys(races));

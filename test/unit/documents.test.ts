@@ -130,7 +130,7 @@ describe('links', () => {
   test.each(['docs/reference/anomalies.md', 'docs/anomalies.md'])(
     'in a saved fix lead from %s to the installed page',
     (page) => {
-      const installed = fileURLToPath(new URL('docs/reference/anomalies.md', root));
+      const installed = fileURLToPath(new URL('docs/reference/fixing-violations.md', root));
       expect(withInstalledPages(`Lock it (${page}#lost-update).`)).toBe(
         `Lock it (${installed}#lost-update).`,
       );

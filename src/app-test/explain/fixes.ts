@@ -170,7 +170,7 @@ export function fixFor(
   // Whatever a program does, a fault can make it repeat a request.
   const isRace = anomaly !== undefined && (fault === 'overlap' || !repeatsRequest(violation));
   if (isRace && /^(?:no-lock|lock-order|lock-upgrade)$/.test(code))
-    return `${anomalyFix(anomaly)} (docs/reference/anomalies.md#${anomaly.code}).`;
+    return `${anomalyFix(anomaly)} (docs/reference/fixing-violations.md#${anomaly.code}).`;
   const [section, text] = specificFix(violation, fault) ?? ['', strategyOf(fault).fix];
   const example =
     code === 'missing-cache-entry' ? `: after: [${reads.join(', ') || 'GET /PATH'}]` : '';

@@ -24,7 +24,7 @@ export function appSarif(report: AppReport): string {
     id,
     shortDescription: { text: `Race condition: ${id.replaceAll('-', ' ')}` },
     help: {
-      text: 'Each result has its fix and the trial to replay. See docs/reference/anomalies.md and docs/reference/fixing-violations.md in fencepost.',
+      text: 'Each result has its fix and the trial to replay. See docs/reference/fixing-violations.md in fencepost.',
     },
     defaultConfiguration: { level: 'error' },
   }));

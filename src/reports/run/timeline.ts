@@ -151,7 +151,9 @@ function isLateWrite(
 
 function statementStep(one: StatementReport, isRepeat: boolean, conflict: boolean): TimelineStep {
   const { worker, statement, outcome, result, waited } = one;
-  const sql = statementText(one);
+  // A report of an earlier version knows only these two values.
+  const known = { worker: `'${worker}'`, ...(one.fence !== null && { fence: one.fence }) };
+  const sql = statementText({ ...one, values: one.values ?? known });
   const isLong = isRepeat && sql.length > maxRepeatedChars;
   const shown = isLong ? `${sql.slice(0, excerptChars)} … as above` : sql;
   const reply = [

@@ -1,4 +1,4 @@
-/** The race that shows each anomaly of docs/reference/anomalies.md, as an application file for any of the services. */
+/** The race that shows each anomaly of docs/reference/fixing-violations.md, as an application file for any of the services. */
 import { fileURLToPath } from 'node:url';
 import type { AnomalyCode } from '../../../src/domain/run/violation.ts';
 

@@ -1,4 +1,4 @@
-/** In each stack of docs/reference/anomalies.md, the report names every anomaly, and its fix passes. */
+/** In each stack of docs/reference/fixing-violations.md, the report names every anomaly, and its fix passes. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';

@@ -56,7 +56,7 @@ describe.each(applications.map((one) => [one.name, one] as const))(
 it.runIf(process.env.WRITE_PAGE === '1')('writes the page from the saved results', async () => {
   for (const [file, render] of [
     ['docs/results/public-applications.md', withSummary],
-    ['docs/contributing/application-findings.md', withFindings],
+    ['test/programs/applications/FINDINGS.md', withFindings],
   ] as const) {
     const page = await render(readFileSync(file, 'utf8'));
     for (const { title } of applications) expect(page).toContain(title);

@@ -1,4 +1,4 @@
-/** docs/reference/web-shop-example.md: from a checkout of Oscar in Chromium to its two races, and a fix. */
+/** docs/guides/web-shop.md: from a checkout of Oscar in Chromium to its two races, and a fix. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -45,9 +45,7 @@ function applyFix(source: string, folder: string) {
   const packages = join(installed, readdirSync(installed)[0] ?? '', 'site-packages');
   cpSync(join(packages, 'oscar'), join(folder, 'oscar'), { recursive: true });
   const session = join(folder, 'oscar/apps/checkout/session.py');
-  const fix = blocksOf(sectionOf('docs/reference/web-shop-example.md', '6. Fix it'))[0]?.lines.join(
-    '\n',
-  );
+  const fix = blocksOf(sectionOf('docs/guides/web-shop.md', '6. Fix it'))[0]?.lines.join('\n');
   writeFileSync(
     session,
     readFileSync(session, 'utf8').replace(/^ +messages_list = \[\]/m, `${fix}\n$&`),

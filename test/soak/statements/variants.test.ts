@@ -219,7 +219,8 @@ test.each([
   writeFileSync(file, scenario.toString());
   const ran = await fencepost(['run', file, '--lab', '--out', join(dirname(file), 'runs')]);
   expect(ran.code).toBe(code);
-  const withoutCount = (line: string): string => line.replace(/\(\d+ orders?\)/, '(…)');
+  const withoutCount = (line: string): string =>
+    line.replace(/\((?:\d+ orders?|redis had .*)\)/, '(…)');
   expect(ran.stdout.split('\n').map(withoutCount)).toEqual(
     expect.arrayContaining(
       output?.lines.filter((line) => line.trim() !== '…').map(withoutCount) ?? [],

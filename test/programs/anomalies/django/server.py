@@ -1,4 +1,4 @@
-"""A faulty and a fixed route for each section of docs/reference/anomalies.md, with Django."""
+"""A faulty and a fixed route for each anomaly in docs/reference/fixing-violations.md, with Django."""
 import os
 from urllib.request import urlopen
 

@@ -1,4 +1,4 @@
-/** A faulty and a fixed route for each section of docs/reference/anomalies.md, with Sequelize. */
+/** A faulty and a fixed route for each anomaly in docs/reference/fixing-violations.md, with Sequelize. */
 import { Redis } from 'ioredis';
 import { DataTypes, literal, Sequelize, Transaction } from 'sequelize';
 import { render, sendReceipt, serve } from '../serve.js';

@@ -1,4 +1,4 @@
-/** A faulty and a fixed route for each section of docs/reference/anomalies.md, in plain SQL. */
+/** A faulty and a fixed route for each anomaly in docs/reference/fixing-violations.md, in plain SQL. */
 import { Redis } from 'ioredis';
 import { render, sendReceipt, serve } from '../serve.js';
 import { withConnection } from './database.js';

@@ -1,7 +1,7 @@
 import jakarta.persistence.EntityManager;
 import java.util.Map;
 
-/** The faulty route for each section of docs/reference/anomalies.md. */
+/** The faulty route for each anomaly in docs/reference/fixing-violations.md. */
 class Faulty extends Routes {
   Faulty(Map<String, String> query) {
     super(query);

@@ -4,7 +4,7 @@ import java.util.Map;
 import org.hibernate.exception.ConstraintViolationException;
 import org.hibernate.exception.ConstraintViolationException.ConstraintKind;
 
-/** The fixed route for each section of docs/reference/anomalies.md. */
+/** The fixed route for each anomaly in docs/reference/fixing-violations.md. */
 class Fixed extends Routes {
   Fixed(Map<String, String> query) {
     super(query);
