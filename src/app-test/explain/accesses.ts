@@ -1,4 +1,4 @@
-/** Which rows or keys the requests of a trial use, and whether two of them use the same. */
+/** Which rows or keys the requests of a trial use, and whether two requests use the same data. */
 import { getOrInsert } from '../../domain/get-or-insert.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import { namesInSql } from '../../domain/sql/tokens.ts';
@@ -7,16 +7,16 @@ import { digestOf } from '../record/cells.ts';
 import { identityColumns, type EncodedRow, type TableChange } from '../record/result.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 
-/** One use of a table or key by a request. An empty `object` stands for any on its channel. */
+/** One use of a table or key by a request. An empty `object` stands for any table or key of its server. */
 export interface Access extends RowScope {
   readonly request: RecordedRequest;
   readonly writes: boolean;
 }
 
-/** How well the facts show that two accesses meet. Lower is better. */
+/** How certain it is that two accesses use the same data. Lower is more certain. */
 export const doubts = { sameRow: 0, sameTable: 1, throughJoin: 2 } as const;
 
-/** Bounds the search. The first requests of a batch show what the others would. */
+/** Bounds the search. The later requests of a batch repeat the first ones. */
 const maxOccurrences = 50;
 const maxRequests = 600;
 const maxChangedRows = 500;
@@ -45,7 +45,7 @@ export function accessesIn(request: RecordedRequest): readonly Access[] {
   }));
 }
 
-/** The name of a table as an access has it. */
+/** The name of a table, in the form of `Access.object`. */
 export function objectName({ name, keys }: Pick<TableChange, 'name' | 'keys'>): string {
   return keys === undefined ? name : name.toLowerCase().replace(/.*\./, '');
 }
@@ -63,10 +63,10 @@ export class Overlaps {
     this.#changes = result?.changes ?? [];
   }
 
-  /** @returns undefined if they use other rows or other columns */
+  /** @returns undefined if the accesses use different rows or columns */
   doubt(a: Access, b: Access): number | undefined {
     if (a.request.channel !== b.request.channel) return undefined;
-    // Two messages have an order, but no read depends on one.
+    // A request that uses no stored data, such as a published message, conflicts with no read.
     if (a.request.usesNoData === true || b.request.usesNoData === true)
       return [a, b].every(isMessage) ? doubts.sameTable : undefined;
     if (a.object === '' || b.object === '')
@@ -89,11 +89,14 @@ export class Overlaps {
     return names.has('*') || sets.some((column) => names.has(column));
   }
 
-  /** The changed rows show that `WHERE owner = 7` and `WHERE id = 2` mean one row, or two. */
+  /**
+   * Whether two conditions, such as `owner = 7` and `id = 2`, select the same changed row. Undefined if that is
+   * unknown.
+   */
   #meet(a: Access, b: Access): boolean | undefined {
     const [ofA, ofB] = [this.#matching(a), this.#matching(b)];
     if (ofA.size > 0 && ofB.size > 0) return [...ofA].some((row) => ofB.has(row));
-    // A key has one spelling, so the row that it selects is not among those that changed.
+    // A read by key that matches no changed row has selected another row.
     return ofA.size + ofB.size > 0 && this.#readsByKey(ofA.size === 0 ? a : b) ? false : undefined;
   }
 
@@ -127,7 +130,7 @@ function isMessage({ request, writes }: Access): boolean {
   return writes && request.usesNoData === true;
 }
 
-/** @returns undefined if their conditions do not settle it */
+/** Whether two accesses select the same rows. Undefined if their conditions do not show that. */
 function comparesEqual(a: Access, b: Access): boolean | undefined {
   // An update moves its rows out of, or into, a condition on a column that it assigns.
   const columns = Object.keys(a.equal).filter(

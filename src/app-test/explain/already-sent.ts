@@ -1,7 +1,10 @@
 /** Whether a violation needed a request that A sent after its lease had been shortened. */
 import { isCommittedData, type RecordedViolation, type TrialRecord } from '../record/trial.ts';
 
-/** If it did not, no check of the clock in A could have prevented it. */
+/**
+ * If A had sent the harmful request before it lost its lease, no check of the clock could have prevented the
+ * violation.
+ */
 export function wasAlreadySent(
   { requests, events }: TrialRecord,
   { atMs, requestsMs, beforeResume }: RecordedViolation,
@@ -13,7 +16,7 @@ export function wasAlreadySent(
       instance === 'A' && role !== 'setup' && arrivedMs > expiry.atMs && sentMs !== undefined,
   );
   const times = requestsMs ?? (atMs === undefined ? undefined : [atMs]);
-  // Each time is that of the reply to a request.
+  // The argument is the time of the reply to a request.
   const isLater = (timeMs = Infinity): boolean =>
     later.some(({ sentMs = 0, repliedMs = Infinity }) => sentMs <= timeMs && timeMs <= repliedMs);
   if (times !== undefined) return !times.some(isLater);

@@ -16,16 +16,16 @@ export interface TrialConflicts {
   readonly reference: Reference | undefined;
 }
 
-/** The cycles near the likeliest may show the same bug better. */
+/** How many of the likeliest cycles are searched for a stale cache. */
 const maxCacheCycles = 200;
 
-/** Its cause is that of a program without a lock. */
+/** Names the anomaly of a cycle, with the cause that a program without a lock would have. */
 export function diagnoseCycle(cycle: Cycle, trial: TrialConflicts): Diagnosis {
   const { out, back } = cycle;
   const [read, theirs, own] = [out.first, out.second, back.second];
   const code = codeOf(cycle, trial);
   const refusal = own.writes ? refusalOf(own.request, trial.record) : undefined;
-  // If both run the same code, the other's read only repeats the first.
+  // If both instances run the same code, the second instance's read only repeats the first, and is not marked.
   const isRepeat =
     back.kind === 'missed' && back.first.request.signature === read.request.signature;
   const others = isRepeat ? [] : [back.first.request.atMs, back.first.request.committedMs];
@@ -58,7 +58,7 @@ export function diagnoseCache(
   return unlocked(text, anomaly, read.atMs, write.atMs, write.committedMs);
 }
 
-/** @param cycles the likeliest first */
+/** @param cycles sorted with the likeliest first */
 export function diagnoseRace(
   cycles: readonly Cycle[],
   trial: TrialConflicts,
@@ -153,7 +153,7 @@ function replacesRead(read: Access, own: Access, { graph }: TrialConflicts): boo
   return graph.meet(read, own) && own.relative !== true && own.use !== 'delete';
 }
 
-/** A fix acts on the store that was read. */
+/** The kind of store that was read, which selects the fix. */
 function formOf(read: Access, own: Access, graph: ConflictGraph): Anomaly['form'] {
   if (!own.writes && own.request.channel !== read.request.channel) return 'other';
   if (read.request.sql === undefined) return read.object === '' ? 'other' : 'key';
@@ -161,7 +161,10 @@ function formOf(read: Access, own: Access, graph: ConflictGraph): Anomaly['form'
   return own.onConflict !== undefined && own.object === read.object ? 'upsert' : undefined;
 }
 
-/** Whether the write also belongs to an operation that comes second, and the violation may concern its data. */
+/**
+ * Whether a write can be a lost update: the operation also sends it when it runs second, and the violation may
+ * concern its data.
+ */
 function isLost(own: Access, { reference, focus }: TrialConflicts): boolean {
   const { instance, signature } = own.request;
   const second = reference?.usual(instance).filter(({ position }) => position === 1) ?? [];

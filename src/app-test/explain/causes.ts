@@ -25,7 +25,7 @@ interface Case {
 type WriteRule = (write: Write, found: Case) => Diagnosis | undefined;
 type Rule = (found: Case) => Diagnosis | undefined;
 
-/** The more specific come first. */
+/** The more specific rules come first. */
 const rules: readonly Rule[] = [
   eitherWrite(afterLease),
   brokenLock,
@@ -37,7 +37,10 @@ const rules: readonly Rule[] = [
   heldTogether,
 ];
 
-/** @param races the likeliest first @returns the cause, and the cycle that shows it */
+/**
+ * @param races sorted with the likeliest first
+ * @returns the cause, and the cycle that shows it
+ */
 export function diagnoseLock(
   races: readonly Race[],
   { record, reference }: TrialConflicts,

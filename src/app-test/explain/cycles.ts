@@ -21,18 +21,18 @@ export interface OrderConflict {
   readonly second: Access;
   /** The read came late enough, but its transaction had already begun. */
   readonly bySnapshot: boolean;
-  /** Lower is more likely to have caused the violation. */
+  /** A conflict with a lower rank is more likely to have caused the violation. */
   readonly rank: number;
 }
 
 export interface Cycle {
-  /** From the operation that went wrong to the other. */
+  /** The conflict from the operation that went wrong to the other operation. */
   readonly out: OrderConflict;
   readonly back: OrderConflict;
   readonly rank: number;
 }
 
-/** Of each direction. */
+/** The limit for each direction. */
 const maxConflicts = 80;
 const kindRanks: Readonly<Record<OrderConflict['kind'], number>> = {
   overwritten: 0,
@@ -45,7 +45,7 @@ export class ConflictGraph {
   readonly #evidence: ReadEvidence;
   readonly #overlaps: Overlaps;
   readonly #accesses: Readonly<Record<InstanceName, readonly Access[]>>;
-  /** By the operation that they require to be first, the likeliest first. */
+  /** The conflicts by the instance that must come first, with the likeliest first. */
   readonly #conflicts: Readonly<Record<InstanceName, readonly OrderConflict[]>>;
 
   constructor(record: TrialRecord, focus: Focus, reference: Reference | undefined) {
@@ -56,12 +56,12 @@ export class ConflictGraph {
     this.#conflicts = { A: this.#conflictsFrom('A'), B: this.#conflictsFrom('B') };
   }
 
-  /** The likeliest first. */
+  /** All conflicts, with the likeliest first. */
   get conflicts(): readonly OrderConflict[] {
     return [...this.#conflicts.A, ...this.#conflicts.B].sort(byRank);
   }
 
-  /** Those that can explain the violation, the likeliest first. */
+  /** The cycles that can explain the violation, with the likeliest first. */
   cycles(): readonly Cycle[] {
     return (['A', 'B'] as const)
       .flatMap((name) =>
@@ -78,12 +78,12 @@ export class ConflictGraph {
     return this.#overlaps.doubt(a, b) !== undefined;
   }
 
-  /** The writes and attempts of its operation that follow an access. */
+  /** The writes and attempted writes that the same operation sent after an access. */
   writesAfter(access: Access): readonly Access[] {
     return this.after(access).filter(({ writes }) => writes);
   }
 
-  /** Whether its operation goes on to write what the other writes too. */
+  /** Whether the operation of a read later writes data that the other operation also writes. */
   writesShared(read: Access): boolean {
     const theirs = this.#accesses[otherInstance(read.request.instance)];
     return this.writesAfter(read).some((own) =>
@@ -91,12 +91,12 @@ export class ConflictGraph {
     );
   }
 
-  /** The later accesses of its operation. */
+  /** The accesses that the same operation made after this one. */
   after({ request }: Access): readonly Access[] {
     return this.#accesses[request.instance].filter((one) => one.request.atMs > request.atMs);
   }
 
-  /** The earlier accesses of its operation. */
+  /** The accesses that the same operation made before this one. */
   before({ request }: Access): readonly Access[] {
     return this.#accesses[request.instance].filter((one) => one.request.atMs < request.atMs);
   }
@@ -132,13 +132,13 @@ export class ConflictGraph {
     return found.sort(byRank).slice(0, maxConflicts);
   }
 
-  /** @returns undefined if they do not meet, or if the write does not change what the read returns */
+  /** @returns undefined if the accesses use different data, or if the write does not change what the read returns */
   #doubt(kind: OrderConflict['kind'], first: Access, second: Access): number | undefined {
     const doubt = this.#overlaps.doubt(first, second);
     if (doubt === undefined || kind === 'overwritten') return doubt;
     const [read, write, position] = kind === 'missed' ? [first, second, 1] : [second, first, 0];
     if (!this.#evidence.isUnaffected(read, write, position)) return doubt;
-    // A serial run shows only the end of the other operation.
+    // A serial run shows only the final data, so it cannot rule out a write that its operation later undoes.
     if (!this.#accesses[write.request.instance].some((one) => mayCancel(write, one)))
       return undefined;
     return doubt + (doubt === doubts.sameRow ? distances.consequence : 2 * distances.unrelated);
@@ -162,7 +162,7 @@ export class ConflictGraph {
   }
 
   #rankOfRead({ object, request }: Access, own: Access): number {
-    // A read after its own insert is bookkeeping, as in a history table, rather than a check.
+    // A read after the operation's own insert is bookkeeping, as in a history table, and not a check.
     const followsInsert = this.#accesses[request.instance].some(
       (one) => one.use === 'insert' && one.object === object && one.request.atMs < request.atMs,
     );
@@ -171,7 +171,7 @@ export class ConflictGraph {
     return (followsInsert ? 2 * distances.unrelated : 0) + (isEmpty ? 1 : 0);
   }
 
-  /** Whether its last read was of another table that the operation had already damaged, as for a sum of sums. */
+  /** Whether the read before this write was of another table in which the operation had already lost an update. */
   #followsDamage(own: Access): boolean {
     const last = this.before(own).at(-1);
     if (last === undefined || last.writes || last.object === own.object) return false;
@@ -211,7 +211,7 @@ export class ConflictGraph {
   }
 }
 
-/** Whether each operation overwrote a write of the other, without regard to what was there. */
+/** Whether each operation overwrote a write of the other without reading it. */
 function areMixed(out: OrderConflict, back: OrderConflict): boolean {
   const areTwo =
     out.first.request !== back.second.request || out.second.request !== back.first.request;
@@ -221,7 +221,7 @@ function areMixed(out: OrderConflict, back: OrderConflict): boolean {
   return back.kind === 'overwritten' && areTwo && areBlind;
 }
 
-/** Both inserted the row that one had searched for. The refusal changes the path of that operation. */
+/** Whether both operations inserted the row that one had searched for, and the database refused the second insert. */
 export function isRefusedDuplicate({
   out,
   back: { second: own },
@@ -243,7 +243,7 @@ function snapshotRank({ readsLatest }: RecordedRequest): number {
   return readsLatest === true ? distances.unrelated : 1.25;
 }
 
-/** Of equal conflicts, the latest read is the one on which the operation acted. */
+/** If two conflicts have the same rank, the later read comes first, because the operation acted on it. */
 function byRank(a: OrderConflict, b: OrderConflict): number {
   return a.rank - b.rank || b.first.request.atMs - a.first.request.atMs;
 }
@@ -257,7 +257,7 @@ function kindOf(first: Access, second: Access): OrderConflict['kind'] | undefine
   const [earlier, later] = [first.request, second.request];
   if (!first.writes) return second.writes && misses(first, later) ? 'missed' : undefined;
   if (!second.writes) return (earlier.committedMs ?? Infinity) < later.atMs ? 'seen' : undefined;
-  // The deletion of a key that is not there yet has no effect, and that can be the bug.
+  // The deletion of a missing key has no effect, but it counts, because deleting too early can be the bug.
   const counts = earlier.committedMs !== undefined || earlier.sql === undefined;
   return counts && visibleMs(earlier) < visibleMs(later) ? 'overwritten' : undefined;
 }

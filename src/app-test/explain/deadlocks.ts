@@ -7,11 +7,14 @@ import { anomalyOf, nameOf, type Diagnosis } from './diagnosis.ts';
 interface Waiter {
   /** The statement that waits. */
   readonly wanted: Access;
-  /** The earlier statements of its transaction. */
+  /** The earlier statements of the same transaction. */
   readonly earlier: readonly Access[];
 }
 
-/** @param endMs when the database ended it. @returns undefined unless both wait for rows */
+/**
+ * @param endMs when the database ended the deadlock
+ * @returns undefined unless both instances wait for rows
+ */
 export function diagnoseDeadlock(
   record: TrialRecord,
   endMs: number | undefined,
@@ -65,7 +68,7 @@ function waiterOf(
     ({ sql, sentMs }) => sql !== undefined && sentMs !== undefined,
   );
   const victim = statements.find(({ repliedMs }) => endMs !== undefined && repliedMs === endMs);
-  // The statement that closes the cycle may be the victim, or the one that wins.
+  // The database may abort the statement that closes the cycle, or the other one.
   const waited = ({ sentMs = 0, repliedMs = Infinity }: RecordedRequest): boolean =>
     victim === undefined
       ? repliedMs === Infinity
@@ -90,12 +93,15 @@ function endMsOf({ repliedMs = Number.MAX_VALUE }: RecordedRequest): number {
   return repliedMs;
 }
 
-/** A statement that finds no row locks only a gap, which others can lock too. */
+/** A statement that finds no row locks only a gap, which other transactions can lock too. */
 function isExclusive({ writes, locks, request }: Access): boolean {
   return (writes || locks === 'exclusive') && request.reply?.status === 'accepted';
 }
 
-/** A locking read, an insert of a row that refers to the locked one, or a read under SERIALIZABLE. */
+/**
+ * The statement that took a shared lock: a locking read, an insert of a row that refers to the locked row, or a
+ * read under SERIALIZABLE.
+ */
 function sharedLockOf(
   { wanted, earlier }: Waiter,
   blocking: readonly Access[],

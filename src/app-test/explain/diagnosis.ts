@@ -8,7 +8,7 @@ type StepMs = number | undefined;
 export interface Diagnosis {
   readonly cause: ViolationCause;
   readonly anomaly?: Anomaly | undefined;
-  /** What `serial` could ignore to accept it. */
+  /** The names that `serial` could ignore to accept the violation. */
   readonly ignore?: readonly string[];
   /** The times of the steps that conflict. */
   readonly stepsMs: readonly StepMs[];
@@ -19,7 +19,7 @@ export function nameOf({ object, request }: Access): string {
   return object || (request.sql === undefined ? request.text : 'the database');
 }
 
-/** @param acts the accesses that do the damage. Other schedules of the same bug have them too. */
+/** @param acts the accesses that do the damage. They identify the anomaly in other schedules of the same bug. */
 export function anomalyOf(
   code: AnomalyCode,
   accesses: readonly Access[],

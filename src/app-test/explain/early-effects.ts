@@ -26,7 +26,7 @@ export function diagnoseEarlyEffect(trial: TrialConflicts): Diagnosis | undefine
   return undefined;
 }
 
-/** The statements of the transaction that its instance had open. */
+/** The statements of the transaction that was open when the instance sent the effect. */
 function transactionAround(
   effect: RecordedRequest,
   requests: readonly RecordedRequest[],
@@ -72,7 +72,7 @@ function ifOvertaken(
     .filter((one) => one.writes && one.request.committedMs !== undefined);
   const { instance, sentMs = 0, channel } = effect.request;
   const commitMs = writes[0]?.request.committedMs ?? 0;
-  // Whoever sends the same request is another producer.
+  // An instance that sends the same request is another producer, and not a consumer.
   const between = requests.filter(
     (one) => one.signature !== effect.request.signature && one.atMs > sentMs && one.atMs < commitMs,
   );

@@ -27,7 +27,7 @@ export interface Explanation {
 /** Of a batch, only the first requests are marked. */
 const maxDuplicates = 4;
 
-/** @param reference shows what an operation does after the other */
+/** @param reference the serial runs, which show what an operation does when it runs second */
 export function explain(record: TrialRecord, reference?: Reference): Explanation {
   const stalled = record.violations.find(({ invariant }) => invariant === 'no-deadlock');
   const deadlock = stalled && diagnoseDeadlock(record, stalled.atMs);
@@ -47,7 +47,10 @@ export function explain(record: TrialRecord, reference?: Reference): Explanation
   return { violations, steps: stepsOf(record, conflictsMs) };
 }
 
-/** Nothing has raced. B has merely done the work that the kept lock prevents in every serial run. */
+/**
+ * Explains a violation without a race: the program never releases its lock, so B works only because the lease
+ * was ended.
+ */
 function diagnoseKeptLock(record: TrialRecord, reference?: Reference): Diagnosis | undefined {
   const { grants, requests, violations, result } = record;
   const first = grants.find(({ instance }) => instance === 'A');
@@ -62,7 +65,10 @@ function diagnoseKeptLock(record: TrialRecord, reference?: Reference): Diagnosis
   return { cause: { code: 'never-released', text }, stepsMs: grants.map(({ fromMs }) => fromMs) };
 }
 
-/** The order of the requests alone would blame the program for these. */
+/**
+ * Causes in the lock client. They take precedence, because the order of the requests alone would blame the
+ * program.
+ */
 const clientCauses: readonly (CauseCode | undefined)[] = [
   'wait-ended-without-grant',
   'renewal-retakes-lock',
@@ -93,7 +99,7 @@ function reported(
   return { ...violation, summary: summaryOf(violation, record) };
 }
 
-/** No request shows an expiry, so the conflicts between the requests may not be the whole cause. */
+/** Names the keys that expired. No request shows an expiry, so the conflicts may not be the whole cause. */
 function withExpiries(
   violation: Violation,
   { result }: TrialRecord,
@@ -110,7 +116,7 @@ function withExpiries(
   };
 }
 
-/** If the program has a lock, the cause says why that did not prevent the anomaly. */
+/** Explains damaged data. If the program has a lock, the cause says why the lock did not prevent the anomaly. */
 function diagnoseData(
   trialRecord: TrialRecord,
   reference: Reference | undefined,
@@ -152,7 +158,7 @@ function diagnoseAnswer(trial: TrialConflicts): Diagnosis | undefined {
   return isWrong ? withoutApparentLocks(trial) : undefined;
 }
 
-/** Only its name says that an apparent lock is one, so the anomaly may lie in its own rows. */
+/** An apparent lock is recognized only by its name, so this searches its rows for the anomaly too. */
 function withoutApparentLocks(trial: TrialConflicts): Diagnosis | undefined {
   const { requests } = trial.record;
   if (requests.every(({ apparentLock }) => apparentLock === undefined)) return undefined;

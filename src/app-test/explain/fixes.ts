@@ -139,7 +139,7 @@ const anomalyFixes: Readonly<Record<AnomalyCode, string>> = {
 const lockFirst =
   'Before the first read, lock a row that both operations share with FOR UPDATE, and keep it until the COMMIT';
 
-/** Where the advice for plain SQL does not fit. */
+/** The fixes for the forms of an anomaly that the advice for plain SQL does not fit. */
 const fixesByForm: Readonly<Record<string, string>> = {
   'key lost-update':
     'Change the value in one atomic request. In Redis, use a command such as INCRBY or SET with NX, a script, or WATCH',
@@ -167,7 +167,7 @@ export function fixFor(
 ): string {
   const { anomaly } = violation;
   const code = violation.cause?.code ?? '';
-  // Whatever a program does, a fault can make it repeat a request.
+  // A fault can make any program repeat a request, so an anomaly alone does not prove a race.
   const isRace = anomaly !== undefined && (fault === 'overlap' || !repeatsRequest(violation));
   if (isRace && /^(?:no-lock|lock-order|lock-upgrade)$/.test(code))
     return `${anomalyFix(anomaly)} (docs/reference/fixing-violations.md#${anomaly.code}).`;
@@ -177,7 +177,7 @@ export function fixFor(
   return `${text}${example} (docs/reference/fixing-violations.md${section && `#${section}`}).`;
 }
 
-/** Whether anything in the trial points to its fix. Otherwise `fixFor` has only the usual advice for the fault. */
+/** Whether the trial shows how to fix the violation. Otherwise `fixFor` has only the usual advice for the fault. */
 export function hasDiagnosis(violation: Violation, fault: AppFaultName): boolean {
   return (violation.cause ?? specificFix(violation, fault)) !== undefined;
 }

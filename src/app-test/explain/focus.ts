@@ -10,7 +10,7 @@ export const distances = { contested: 0, consequence: 3, unrelated: 8 } as const
 export class Focus {
   /** A response, an error or a command shows the violation, so any data may have caused it. */
   readonly isOpen: boolean;
-  /** The data is right, and only a later request to the same processes gets another answer. */
+  /** The stored data is correct, and only the responses to `after` differ. */
   readonly isOnlyAfter: boolean;
   readonly #values: readonly ValueDifference[];
   readonly #names: ReadonlySet<string>;
@@ -33,7 +33,7 @@ export class Focus {
 
   distance({ object, request }: Access): number {
     const values = this.#valuesIn(object, request);
-    // A row that both runs have is what the operations fought over. Other rows follow from that.
+    // The operations raced on a row that both runs have. Differences in other rows are a consequence.
     if (this.#names.has(object) || values.some(({ row }) => row !== undefined))
       return distances.contested;
     const isRepeated = request.repliedMs !== undefined && this.#requestsMs.has(request.repliedMs);

@@ -15,17 +15,17 @@ export interface Race {
   readonly theirs: Write;
   readonly own: Write;
   readonly cycle?: Cycle | undefined;
-  /** Lower is more likely to have caused a violation. */
+  /** A race with a lower rank is more likely to have caused a violation. */
   readonly rank: number;
 }
 
 const maxRaces = 40;
-/** After every cycle. */
+/** Ranks a race without a cycle after every race with one. */
 const halfRank = 100;
 
 /**
  * A broken lock also shows without a cycle, as when both instances send the same payment.
- * @returns the likeliest first
+ * @returns the races, with the likeliest first
  */
 export function racesIn(cycles: readonly Cycle[], trial: TrialConflicts): readonly Race[] {
   const { record, graph, focus } = trial;

@@ -16,8 +16,8 @@ export class ReadEvidence {
   }
 
   /**
-   * Whether the read would get the same rows on the other side of the operation that writes.
-   * @param position the number of operations before its own, on that side
+   * Whether the read returns the same rows before and after the operation that writes.
+   * @param position the number of operations that precede the reader in the serial run to compare with
    */
   isUnaffected(read: Access, write: Access, position: number): boolean {
     const { instance, anyPoint: { id = '' } = {} } = read.request;

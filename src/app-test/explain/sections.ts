@@ -4,7 +4,7 @@ import type { ViolationCause } from '../../domain/run/violation.ts';
 import type { RecordedGrant, RecordedRequest, TrialRecord } from '../record/trial.ts';
 
 export interface Section extends RecordedGrant {
-  /** Set if the section is inferred from the text of requests: its acquire. */
+  /** The acquire of a section that is only inferred from the text of requests. */
   readonly apparent?: RecordedRequest;
 }
 
@@ -63,7 +63,7 @@ export function heldAt(sections: readonly Section[], atMs: number): readonly Sec
   return sections.filter(({ fromMs, toMs = Infinity }) => fromMs <= atMs && atMs < toMs);
 }
 
-/** Why two acquires of an apparent lock were both followed by work. Their replies are not decoded. */
+/** Why both instances worked after acquiring an apparent lock. The replies to such acquires are not decoded. */
 export function whyNotExcluded(
   a: RecordedRequest,
   b: RecordedRequest,

@@ -13,13 +13,13 @@ import { groupBy } from '../../domain/group-by.ts';
 
 interface Line extends ScheduleStep {
   readonly atMs: number;
-  /** It is shown even among other requests. */
+  /** The line is never folded. */
   readonly matters: boolean;
 }
 
 /** Later grants, such as those of a batch, are folded unless they conflict. */
 const maxGrants = 6;
-/** More writes than these would hide the ones that conflict. */
+/** With more writes than this, only the conflicting ones are shown. */
 const maxWrites = 8;
 
 /** @param conflictsMs the times of the steps to mark */
@@ -52,7 +52,7 @@ export function stepsOf(
       }),
     ...record.events.map((event) => ({ ...event, text: phrase(event), matters: true })),
   ];
-  // A run that followed the others has one line. It did not remove the violation.
+  // An instance that was run again gets one line, because that run did not remove the violation.
   const rerunMs = record.requests.find(({ rerun }) => rerun)?.arrivedMs ?? Infinity;
   const eventsMs = new Set(record.events.map(({ atMs }) => atMs));
   const marked = lines
@@ -64,7 +64,10 @@ export function stepsOf(
   return fold(marked);
 }
 
-/** Grants and faults stand for their requests, and setup and timers are only in the record. */
+/**
+ * Whether a request has its own line. Grants and faults replace their requests. Setup and timers are only in the
+ * record.
+ */
 function isOwnStep({ role, lockEffect, reply }: RecordedRequest, { grants }: TrialRecord): boolean {
   const isGrant = grants.length > 0 && (lockEffect === 'acquire' || lockEffect === 'release');
   return role !== 'setup' && role !== 'timer' && !isGrant && reply?.injected !== true;

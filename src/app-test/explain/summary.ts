@@ -8,7 +8,7 @@ import { isValueOf } from './focus.ts';
 
 const maxValues = 40;
 
-/** The values that the operations fought over come first. */
+/** Sorts the values on which the operations raced first. */
 export function contestedFirst(
   values: readonly ValueDifference[],
   anomaly: Anomaly | undefined,

@@ -4,11 +4,11 @@ import type { TrialEvent, TrialReport } from '../../domain/run/app-report.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 
 const maxRequestsPerInstance = 100;
-/** Of one request, before and after each event of its instance. */
+/** How often one request is kept between two events of its instance. */
 const maxRepetitions = 2;
 const maxGrants = 40;
 const maxTextChars = 500;
-/** In all the passed trials of a test. */
+/** The limit for all passed trials of a test together. */
 const maxEventsOfPasses = 8000;
 
 /** Keeps the report of a long test small. The record of each trial still has all its requests. */

@@ -14,7 +14,7 @@ const identifier = /^[A-Za-z_][\w.:#/\\$-]{0,99}$/;
 /** Without a placeholder, a route may be the path of the request, which has values. */
 const routePattern = /^(?=.*(?:\/:\w|[{<]\w))[\w /:{}<>.*^$-]{1,100}$/;
 
-/** Sets `frames` of the marked steps whose statements have such a comment. */
+/** Sets `frames` of the marked steps whose statements have a sqlcommenter comment. */
 export function withCommentFrames(
   steps: readonly ScheduleStep[],
   exchanges: readonly Exchange[],

@@ -1,4 +1,4 @@
-/** What looks at the processes of an instance while one of its requests waits in a proxy. */
+/** Inspects the processes of an instance while one of its requests waits in a proxy. */
 import type { InstanceName, ScheduleStep } from '../../domain/run/app-report.ts';
 import type { CodeFrame } from '../../domain/run/violation.ts';
 import type { Testbed } from '../testbed/testbed.ts';
@@ -34,7 +34,7 @@ export function stepKey({ instance, point }: Pick<ScheduleStep, 'instance' | 'po
 
 /**
  * @param busy the threads that are known to wait for other requests
- * @returns the thread that waits for a request, or why that is not clear
+ * @returns the thread that waits for a request, or why no single thread was found
  */
 export function waitingThread(
   threads: readonly ThreadStack[],

@@ -25,7 +25,7 @@ const jvmInfrastructure =
   /^(?:javax?|jakarta|jdk|sun|com\.sun|kotlinx?|scala|groovy|okhttp3|feign|reactor|redis\.clients|net\.(?:bytebuddy|javacrumbs)|com\.(?:mysql|zaxxer|google|baomidou|alibaba\.druid)|io\.(?:netty|lettuce|micrometer|micronaut|quarkus|vertx|undertow|agroal|opentelemetry|ktor)|org\.(?:springframework|hibernate|apache|eclipse|postgresql|mariadb|redisson|jooq|jdbi|mybatis|jboss|glassfish|aspectj|quartz|jetbrains))\./;
 const jvmProxy = /\$\$|\$Proxy\d|\$HibernateProxy|_(?:ClientProxy|Subclass)$/;
 
-/** The innermost first. */
+/** The application's own frames, with the innermost first. */
 export function ownFrames(
   { runtime, frames }: ThreadStack,
   project: SourceTree,
@@ -54,7 +54,7 @@ function jvmFrames(frames: readonly StackFrame[], project: SourceTree): readonly
   return written.length > 0 ? written : frames.flatMap((frame) => proxiedMethod(frame, project));
 }
 
-/** A proxy commits after the method has returned, so only the proxy is on that stack. */
+/** Spring's proxy commits after the method has returned, so only the proxy is on the stack of a COMMIT. */
 function proxiedMethod(frame: StackFrame, project: SourceTree): readonly CodeFrame[] {
   const [name = '', proxy] = frame.unit.split(/\$\$(?=\w*CGLIB)/);
   if (proxy === undefined || frame.unit.includes('FastClass')) return [];

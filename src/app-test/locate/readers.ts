@@ -9,7 +9,7 @@ import { parseDump, type Runtime, type ThreadStack } from './stacks.ts';
 export interface ReadableProcess {
   readonly pid: number;
   readonly runtime: Runtime;
-  /** The path of its reader, if that is installed. */
+  /** The path of `py-spy` or `jcmd`, if that is installed. */
   readonly tool: string | undefined;
 }
 
@@ -39,7 +39,7 @@ export const readers: Readonly<Record<Runtime, Reader>> = {
 const timeoutMs = 10_000;
 const maxDumpBytes = 16 * 1024 ** 2;
 
-/** Those of the processes that run Python or a JVM. */
+/** The given processes that run Python or a JVM. */
 export function readableProcesses(
   pids: readonly number[],
   env: Testbed['env'],

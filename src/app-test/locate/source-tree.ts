@@ -13,17 +13,20 @@ const maxFolders = 20_000;
 
 export class SourceTree {
   readonly #folder: string;
-  /** The root of the repository or, outside one, the folder. */
+  /** The root of the repository or, without a repository, the folder of the application file. */
   readonly #root: string;
   #jvmSources: readonly string[] | undefined;
 
-  /** @param folder that of the application file */
+  /** @param folder the folder of the application file */
   constructor(folder: string) {
     this.#folder = realpathSync(folder);
     this.#root = repositoryOf(this.#folder) ?? this.#folder;
   }
 
-  /** Names a file without the folders of this machine. @param name absolute, or from the folder */
+  /**
+   * Names a file without the folders of this machine.
+   * @param name an absolute path, or one relative to the application file
+   */
   placeOf(name: string): Place {
     const given = resolve(this.#folder, name);
     if (installed.test(given)) return { file: given.replace(installed, '') };

@@ -16,7 +16,7 @@ export interface ThreadStack {
   /** Unique among the processes of an instance. */
   readonly id: string;
   readonly runtime: Runtime;
-  /** The innermost first. */
+  /** The frames of the thread, with the innermost first. */
   readonly frames: readonly StackFrame[];
 }
 
@@ -42,11 +42,11 @@ const drivers: Readonly<Record<Runtime, Readonly<Record<RequestKind, RegExp>>>> 
   },
 };
 
-/** Such a thread is in a driver without having sent a request. */
+/** Matches a thread that listens in a driver without having sent a request. */
 const listener =
   /:(?:notifies|getNotifications)$|\/(?:redis|valkey)\/client\.py:(?:listen|get_message)$|JedisPubSub/;
 
-/** Such a thread opens a connection for a pool. */
+/** Matches a thread that opens a connection for a pool. */
 const connector =
   /HikariPool\$PoolEntryCreator:|\.Driver:connect$|\/psycopg_pool\/.*:_add_connection$/;
 

@@ -13,7 +13,7 @@ export type Suspension = 'all' | 'requests' | 'work';
 export interface Breakpoint {
   readonly point: PausePoint;
   readonly at: 'request' | 'reply';
-  /** Applies from then on. By default, other requests pass. */
+  /** The requests that wait once the breakpoint is reached. By default, other requests pass. */
   readonly suspends?: Suspension;
 }
 
@@ -69,7 +69,7 @@ interface InstanceActions {
   readonly start: {
     readonly breakpoint?: Breakpoint | undefined;
     readonly trap?: Trap | undefined;
-    /** It starts up, but does not begin its work until `deliver`. */
+    /** The instance starts up, but does not begin its work until `deliver`. */
     readonly standby?: boolean;
     /** No process is started. The trigger is sent to the other instance again. */
     readonly sameProcess?: boolean;
@@ -83,15 +83,15 @@ interface InstanceActions {
   readonly suspend: { readonly what: Suspension };
   /** Forwards whatever is held or suspended, and sets the next breakpoint. */
   readonly deliver: { readonly breakpoint?: Breakpoint | undefined };
-  /** The same, but the held request gets an error instead of being executed. */
+  /** As `deliver`, but the held request gets an error instead of being executed. */
   readonly fail: { readonly breakpoint?: Breakpoint | undefined };
   /** Closes the connection instead of delivering the held reply. */
   readonly 'lose-reply': unknown;
-  /** Forwards the request that its trap has delayed. */
+  /** Forwards the request that the instance's trap has delayed. */
   readonly 'end-delay': unknown;
   /** SIGSTOP. */
   readonly pause: {
-    /** After the pause, its timers run before it receives what the lock service sent meanwhile. */
+    /** After the pause, the instance's timers run before it receives what the lock service sent meanwhile. */
     readonly timersFirst?: boolean;
   };
   /** SIGCONT. A held request is delivered first; a held reply is not. */
@@ -100,26 +100,26 @@ interface InstanceActions {
   readonly crash: unknown;
   /** SIGTERM. */
   readonly stop: unknown;
-  /** Ends its leases. */
+  /** Ends the leases of the instance. */
   readonly expire: {
-    /** Completes "the lock had no expiry when A". */
+    /** Completes the sentence "the lock had no expiry when A …". */
     readonly situation: string;
     /** `wait` does not shorten the lease, and `shorten` does not wait for it. By default, both. */
     readonly only?: 'wait' | 'shorten';
     /** B is still to run. A lock without expiry is then a violation only if B does not get it. */
     readonly beforeB?: true;
   };
-  /** Holds its traffic to and from the lock service. */
+  /** Holds the instance's traffic to and from the lock service. */
   readonly cut: unknown;
   readonly heal: unknown;
-  /** Closes its connections to the lock service, and refuses new ones until `reconnect`. */
+  /** Closes the instance's connections to the lock service, and refuses new ones until `reconnect`. */
   readonly disconnect: unknown;
   readonly reconnect: unknown;
   /** Ends the sessions and etcd leases of an instance that waits for the lock. */
   readonly 'end-session': unknown;
-  /** Renews its leases on the server, if the system allows that. */
+  /** Renews the instance's leases on the server, if the system allows that. */
   readonly prolong: unknown;
-  /** Adds a waiter of fencepost's own to the queue of its lock, until `dequeue`. */
+  /** Adds a waiter of fencepost's own to the queue of the lock, until `dequeue`. */
   readonly enqueue: unknown;
   readonly dequeue: unknown;
   /** Injects a server fault. `restore-replication` ends a lasting one, and `await-election` waits for the other side of a partition. */

@@ -15,7 +15,7 @@ const number = String.raw`(?<![A-Za-z\d])\d+(?:\.\d+)?(?![A-Za-z\d])`;
 const wordPattern = new RegExp(String.raw`(?:${time}|[^\s,;|&?="'<>{}[\]()])+`, 'g');
 const partPattern = new RegExp(`${time}|${uuid}|${number}`, 'g');
 const compactTime = /^(20\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(?:\d{3})?$/;
-/** Bytes that are no text, escaped or not. Any of the others may look like a separator or a digit. */
+/** Matches binary data, escaped or not. Its other bytes may look like separators or digits. */
 const binaryPattern = /\\x[\da-f]{2}|[^\P{Cc}\s]|\ufffd/u;
 
 const binaryKind = 'W.';
@@ -31,7 +31,10 @@ export class CellEncoder {
   readonly texts = new Map<string, string>();
   readonly #key: Buffer;
 
-  /** @param key equal for cells that are compared. It is never saved, so no value can be guessed. */
+  /**
+   * @param key must be equal for cells that are compared. It is never saved, so no value can be guessed from its
+   * digest.
+   */
   constructor(key: Buffer = randomBytes(16)) {
     this.#key = key;
   }
@@ -69,7 +72,7 @@ export class CellEncoder {
   }
 }
 
-/** A time without a zone is read as UTC. Its distance from the run is then wrong, but always by as much. */
+/** A time without a zone is read as UTC. The resulting error is the same in every run. */
 function epochMsOf(part: string): number {
   if (compactTime.test(part)) return Date.parse(part.replace(compactTime, '$1-$2-$3T$4:$5:$6Z'));
   if (part.endsWith('GMT')) return Date.parse(part);
@@ -81,12 +84,12 @@ function epochMsOf(part: string): number {
   return readingsMs.find((atMs) => Math.abs(atMs - Date.now()) < maxEpochDistanceMs) ?? NaN;
 }
 
-/** The digest of the whole value. That of NULL is empty. */
+/** The digest of the whole value. The digest of NULL is empty. */
 export function digestOf(cell: EncodedCell): string {
   return cell?.split(' ', 1)[0] ?? '';
 }
 
-/** Each word is its own token, followed by those of its parts. */
+/** For each word: the token of the word, followed by the tokens of its parts. */
 export function wordsOf(cell: EncodedCell | undefined): readonly (readonly string[])[] {
   const [, ...words] = cell?.split(' ') ?? [];
   return words.map((word) => word.split(':'));

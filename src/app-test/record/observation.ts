@@ -8,9 +8,9 @@ interface Observations {
   readonly 'long-wait': unknown;
   /** A kept the lock until B gave up, or for the longest wait that `lock.waitTimeout` allows. */
   readonly 'timed-wait': { readonly isOverdue: boolean };
-  /** With the lock free, it neither began its work nor gave up within `app.timeout` and a lease. */
+  /** The lock was free, but the instance neither began its work nor gave up within `app.timeout` and a lease. */
   readonly 'endless-wait': { readonly instance: InstanceName; readonly forMs: number };
-  /** It had answered, and still held the lock more than a lease later. */
+  /** The instance had answered, and still held the lock more than a lease later. */
   readonly 'kept-lock': {
     readonly instance: InstanceName;
     readonly lock: string;
@@ -21,11 +21,11 @@ interface Observations {
   /** A still held the lock after a request had failed. */
   readonly 'skipped-release': {
     readonly lock: string;
-    /** The text of that request. */
+    /** The text of the failed request. */
     readonly after: string;
-    /** The rest of its lease. Absent if it has no expiry. */
+    /** The rest of A's lease. Absent if the lock has no expiry. */
     readonly leftMs?: number | undefined;
-    /** Set if A was still running, and holding it, when the watch of this length ended. */
+    /** Set if A was still running and holding the lock after it had been watched for this long. */
     readonly heldMs?: number | undefined;
   };
   /** A renewed during a slow step, and its lease then ended although no renewal was hindered. */
@@ -38,20 +38,20 @@ export type TrialObservation<Kind extends keyof Observations = keyof Observation
 
 /** How an instance ended, before it ran again. */
 export interface InstanceEnd {
-  /** It exited with an error, or its trigger failed. */
+  /** The instance exited with an error, or its trigger failed. */
   readonly failed: boolean;
-  /** When it exited, or answered its trigger. */
+  /** When the instance exited, or answered its trigger. */
   readonly endedMs?: number | undefined;
   readonly hasSubscribed: boolean;
-  /** When its last subscription ended, if that was seen. */
+  /** When the last subscription of the instance ended, if that was seen. */
   readonly unsubscribedMs?: number | undefined;
-  /** How it failed, for a message. */
+  /** How the instance failed, for a message. */
   readonly failure?: string | undefined;
 }
 
 /** What the durations of a trial are compared with. */
 export interface TrialTiming {
-  /** From the baselines. */
+  /** The lease that the baselines showed. */
   readonly leaseMs?: number | undefined;
   readonly workMs: number;
   /** The program never releases its lock, and the next instance waits for the whole lease. */
@@ -64,7 +64,7 @@ export interface TrialTiming {
   readonly maxLeftBehindMs?: number | undefined;
   /** The longest time for which the machine did not run fencepost. */
   readonly lagMs: number;
-  /** The share of the trial, from 0 to 1, that all such stalls took. */
+  /** The share of the trial, from 0 to 1, during which the machine did not run fencepost. */
   readonly stalledShare?: number | undefined;
 }
 
@@ -130,7 +130,7 @@ export interface RequestCount {
   /** The method and path. Absent for e-mail. */
   readonly request: string | undefined;
   readonly count: number;
-  /** How many of them equal an earlier one. */
+  /** How many of the requests equal an earlier one. */
   readonly duplicates: number;
   /** The count without a fault. Absent for periodic work, whose count depends on the time. */
   readonly usualCount: number | undefined;

@@ -14,9 +14,9 @@ export interface TableChange {
   readonly channel: string;
   /** A table, or the masked name of Redis keys or HTTP requests. */
   readonly name: string;
-  /** It belongs to the recognized lock. */
+  /** The table belongs to the recognized lock. */
   readonly isLock?: boolean | undefined;
-  /** It has or had a Redis key without a TTL. */
+  /** The table has or had a Redis key without a TTL. */
   readonly persists?: boolean | undefined;
   /** The columns that hold keys, each with the column in which its keys originate. */
   readonly keys?: Readonly<Record<string, KeyOrigin>> | undefined;
@@ -30,20 +30,20 @@ export interface RecordedWrite {
   readonly signature: string;
   readonly count: number;
   readonly effect: 'wrote' | 'unknown';
-  /** Absent if it may write objects that it does not name. */
+  /** Absent if the request may write objects that it does not name. */
   readonly objects?: readonly WrittenObject[] | undefined;
   /**
-   * - `start-up`: before the trigger
-   * - `before-lock`: before the operation first asked for the lock
-   * - `acquire`: it asks for the lock
-   * - `lock`: it names nothing but the lock
+   * - `start-up`: sent before the trigger
+   * - `before-lock`: sent before the operation first asked for the lock
+   * - `acquire`: the request asks for the lock
+   * - `lock`: the request names nothing but the lock
    */
   readonly role: 'start-up' | 'before-lock' | 'acquire' | 'lock' | 'data';
   /** The caller already had its answer. */
   readonly afterAnswer: boolean;
-  /** A timer sends it whether or not there is work. */
+  /** A timer sends the request whether or not there is work. */
   readonly recurs?: boolean | undefined;
-  /** It replaces data of an object in which the operation had found some. */
+  /** The request replaces data of an object from which the operation had read some. */
   readonly followsRead?: boolean | undefined;
 }
 
@@ -58,7 +58,7 @@ export interface CallerOutcome {
   readonly location?: EncodedCell | undefined;
   /** The fields of a JSON body, or one field for plain text. */
   readonly body?: readonly EncodedRow[] | undefined;
-  /** A digest of the words of an HTML body. It is not compared, but can show a refusal. */
+  /** A digest of the words of an HTML body. `serial` does not compare it, but it can show a refusal. */
   readonly page?: string | undefined;
 }
 
@@ -67,11 +67,11 @@ export interface OperationRecord {
   /** The responses to `after`, if its caller has sent that. */
   readonly after?: readonly EncodedRow[] | undefined;
   readonly writes: readonly RecordedWrite[];
-  /** It asked for a lock that was busy, and did not get it later. */
+  /** The operation asked for a lock that was busy, and did not get it later. */
   readonly refusedLock: boolean;
-  /** Its process died, whatever the caller was told. */
+  /** The process died, whatever its caller was told. */
   readonly crashed: boolean;
-  /** The programming error with which its runtime ended it, such as `TypeError`. */
+  /** The programming error that ended the process, such as `TypeError`. */
   readonly runtimeError?: string | undefined;
   /** Equal for operations that sent the same requests. Absent in older records. */
   readonly path?: string | undefined;
@@ -80,7 +80,7 @@ export interface OperationRecord {
 }
 
 export interface RunResult {
-  /** The times in its data lie relative to these. */
+  /** The start and end of the run. The times in its data are compared relative to these. */
   readonly fromEpochMs: number;
   readonly toEpochMs: number;
   readonly operations: Readonly<Partial<Record<InstanceName, OperationRecord>>>;
@@ -106,7 +106,7 @@ export interface SerialRun extends RunResult {
 export interface SerialRule {
   readonly name: string;
   readonly ignore: readonly string[];
-  /** Those of them that fencepost added, because only a new process declares them. */
+  /** The entries of `ignore` that fencepost added, because only a new process declares those tables or keys. */
   readonly declared?: readonly string[];
   /** The keys whose expiry is meant to let the work happen again. */
   readonly cooldowns?: readonly string[] | undefined;
@@ -114,7 +114,7 @@ export interface SerialRule {
   readonly bodies: boolean;
 }
 
-/** Everything but its own record that the verdict of a trial depends on. */
+/** Everything that the verdict of a trial depends on, apart from the trial's own record. */
 export interface BaselineRecord {
   readonly serial: readonly SerialRule[];
   /** The names of the `no-errors` invariants. */
@@ -124,12 +124,15 @@ export interface BaselineRecord {
   readonly lock: 'recognized' | 'guessed' | 'none';
   /** The signatures of the requests that renew the lock. */
   readonly renewals: readonly string[];
-  /** The signatures of what only a leader does, again and again. */
+  /** The signatures of the requests that only a leader sends, periodically. */
   readonly leaderWork: readonly string[];
   /** The channels whose data is read. A database has the names of its tables. */
   readonly compared: Readonly<Record<string, readonly string[] | 'all'>>;
   readonly runs: readonly SerialRun[];
-  /** Those with `afterExpiryOf`. They may differ from `runs`, so they do not show which values are generated. */
+  /**
+   * The serial runs with `afterExpiryOf`. They may differ from `runs`, so they do not show which values are
+   * generated.
+   */
   readonly spacedRuns?: readonly SerialRun[] | undefined;
 }
 
@@ -152,7 +155,7 @@ export function identityColumns(
   return own.length > 0 ? own.map(([column]) => column) : Object.keys(row).slice(0, 1);
 }
 
-/** Those that are checked under any of these faults. */
+/** The rules that are checked under any of these faults. */
 export function rulesUnder(rules: readonly SerialRule[], faults: readonly string[]): SerialRule[] {
   return rules.filter((rule) => faults.some((fault) => isUnder(rule, fault)));
 }

@@ -63,7 +63,7 @@ export function encodeRow(
   return rows;
 }
 
-/** Without the further rows of their JSON fields, unless there is nothing else. */
+/** Leaves out the extra rows that hold JSON fields, unless there are no other rows. */
 export function wholeRows<T>(items: readonly T[], rowOf: (item: T) => EncodedRow): readonly T[] {
   const whole = items.filter((one) => !Object.keys(rowOf(one)).some((name) => name.endsWith('.*')));
   return whole.length > 0 ? whole : items;

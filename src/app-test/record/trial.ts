@@ -40,20 +40,20 @@ export interface RecordedRequest {
   readonly text: string;
   readonly signature: string;
   readonly role: RequestRole;
-  /** It may change data. A read that locks rows does not. */
+  /** The request may change data. A read that locks rows does not count. */
   readonly writes: boolean;
-  /** The tables or masked keys that it names. Empty if they are unknown. */
+  /** The tables or masked keys that the request names. Empty if they are unknown. */
   readonly objects: readonly string[];
-  /** Only a violating trial has them. */
+  /** The rows that the request selects. Recorded only in a violating trial. */
   readonly rows?: readonly RowScope[] | undefined;
-  /** Its names as a point: under the lock, and anywhere in the work. */
+  /** The request as a point: under the lock (`point`), and anywhere in the work (`anyPoint`). */
   readonly point?: PausePoint | undefined;
   readonly anyPoint?: PausePoint | undefined;
   readonly arrivedMs: number;
-  /** Absent if it was never forwarded. */
+  /** Absent if the request was never forwarded. */
   readonly sentMs?: number | undefined;
   readonly repliedMs?: number | undefined;
-  /** When it took effect: usually, when the server answered. */
+  /** When the request took effect: usually, when the server answered. */
   readonly atMs: number;
   readonly reply?: Pick<WireReply, 'text' | 'status' | 'injected' | 'isError'> | undefined;
   /** For a request that may write: what it did, before any rollback. */
@@ -62,13 +62,13 @@ export interface RecordedRequest {
     | Pick<SqlRequestFacts, 'control' | 'commits' | 'changesSchema' | 'verbs' | 'isPrivate'>
     | undefined;
   readonly sessionLock?: SessionLockCall | undefined;
-  /** What its names suggest that it does to a lock. It never causes a violation. */
+  /** What the request seems to do to a lock, judged by its names. This guess never causes a violation. */
   readonly apparentLock?: 'use' | 'release' | undefined;
-  /** When its write became visible. Absent if it had no effect, or was rolled back. */
+  /** When the write became visible. Absent if it had no effect, or was rolled back. */
   readonly committedMs?: number | undefined;
-  /** When the first statement of its transaction was sent. */
+  /** When the first statement of the request's transaction was sent. */
   readonly snapshotMs?: number | undefined;
-  /** It seems to read under READ COMMITTED, and so not from that time. */
+  /** The request seems to read under READ COMMITTED, and so not from the snapshot at `snapshotMs`. */
   readonly readsLatest?: boolean | undefined;
   readonly lockEffect?: LockEffect | undefined;
   /** These four are described in `Exchange`. */
@@ -76,24 +76,24 @@ export interface RecordedRequest {
   readonly queued?: boolean | undefined;
   readonly overtaken?: boolean | undefined;
   readonly pipelined?: true | undefined;
-  /** Without a fault, the program sends it only while it holds the lock. */
+  /** Without a fault, the program sends this request only while it holds the lock. */
   readonly guarded?: boolean | undefined;
-  /** The server's ID of its connection to a database. */
+  /** The database's ID of the connection that carried the request. */
   readonly connection?: number | undefined;
-  /** Its connection is still in a transaction afterwards. */
+  /** The connection is still in a transaction after the request. */
   readonly inTransaction?: boolean | undefined;
   /** For an apparent lock: a number that is equal for requests with equal keys or values. */
   readonly values?: number | undefined;
-  /** The lock that it addressed while the other instance held it. */
+  /** The lock that the request addressed while the other instance held it. */
   readonly busyLock?: string | undefined;
-  /** It names the record of a lock that A held when the fault began, or a lease table. */
+  /** The request names the record of a lock that A held when the fault began, or a lease table. */
   readonly contests?: boolean;
   /** The request is background traffic: an instance without work sends it too. */
   readonly idle?: boolean;
   readonly awaitsReplicas?: boolean | undefined;
-  /** It neither reads nor changes stored data, although it may publish a message. */
+  /** The request neither reads nor changes stored data, although it may publish a message. */
   readonly usesNoData?: boolean | undefined;
-  /** It belongs to a run after the others had stopped. */
+  /** The request belongs to an instance that was run again after both had stopped. */
   readonly rerun?: boolean;
 }
 
@@ -109,18 +109,18 @@ export interface RecordedGrant {
   /** `taken`: a request of the other instance removed or replaced it. */
   readonly end?: 'released' | 'taken' | 'expired' | undefined;
   readonly expires?: boolean;
-  /** The longest that it had. Absent if it had no expiry, or one of unknown length. */
+  /** The longest lease of the grant. Absent if it had no expiry, or one of unknown length. */
   readonly leaseMs?: number | undefined;
 }
 
 export interface RecordedViolation extends Violation {
   /** For a built-in invariant: the time of the request that caused it. */
   readonly atMs?: number | undefined;
-  /** It had already occurred when A resumed. */
+  /** The violation had already occurred when A resumed. */
   readonly beforeResume?: boolean;
   /** For `sql`: the names in its query. */
   readonly names?: readonly string[];
-  /** For `at-most-once`: those of the requests that count. */
+  /** For `at-most-once`: the times of the requests that count. */
   readonly requestsMs?: readonly (number | undefined)[];
 }
 
@@ -135,7 +135,7 @@ export interface ScheduleEnding extends Pick<TrialReport, 'note' | 'problem'> {
    * - `stuck`: a deadlock, or a lock without an expiry, ended it. Older records have `violated` for that
    */
   readonly outcome: TrialReport['outcome'] | 'stuck';
-  /** If it is not the usual one of the fault. */
+  /** What a violation in this trial needs, if that differs from the usual need of the fault. */
   readonly need?: FaultNeed | undefined;
   /** The fault that the schedule amounts to, if it is not the planned one. */
   readonly countsAs?: AppFaultName | undefined;
@@ -149,7 +149,7 @@ export interface ScheduleEnding extends Pick<TrialReport, 'note' | 'problem'> {
 export interface Disturbance {
   /** A client's timeout is a `lose-reply`: the request takes effect, and its sender does not learn that. */
   readonly fault: 'pause' | 'lose-reply';
-  /** Otherwise it is inferred from timing. */
+  /** False if the disturbance is only inferred from timing. */
   readonly isObserved: boolean;
   readonly note: string;
 }
@@ -176,13 +176,16 @@ export interface TrialFacts {
   readonly testsPause?: boolean | undefined;
   /** The risks that the file accepts. Absent in older records. */
   readonly tolerate?: readonly AcceptedRisk[] | undefined;
-  /** The user named its fault, and only `serial` checks the data. It cannot pass with other data than in a serial run. */
+  /**
+   * The user named the fault, and only `serial` checks the data. The trial then passes only with the data of a
+   * serial run.
+   */
   readonly needsSerialData?: boolean | undefined;
   /** The record of the serial runs, relative to the run folder. */
   readonly baseline: string;
   readonly schedule: readonly Action[];
   readonly ending: ScheduleEnding;
-  /** It counts only if the ending is `disturbed`. Absent in older records. */
+  /** Counts only if `ending.disturbed` is set. Absent in older records. */
   readonly disturbance?: Disturbance | undefined;
   /** These three are absent in older records. */
   readonly observation?: TrialObservation | undefined;
@@ -198,7 +201,7 @@ export interface TrialFacts {
   /** What the actions did. */
   readonly events: readonly TrialEvent[];
   readonly evidence: readonly Evidence[];
-  /** Before any instance ran again. Absent if the trial ended early. */
+  /** The result before any instance ran again. Absent if the trial ended early. */
   readonly result?: RunResult | undefined;
   /** The instances that ran again, each with the invariants that were violated before it did. */
   readonly reruns: readonly {
@@ -211,7 +214,7 @@ export interface TrialFacts {
   readonly checked: readonly string[];
 }
 
-/** With the violations that the verdict found. */
+/** The facts of a trial, with the violations that the verdict found. */
 export interface TrialRecord extends TrialFacts {
   readonly violations: readonly RecordedViolation[];
 }

@@ -1,4 +1,4 @@
-/** A trial is judged by the fault that it had, which is not always the planned one. */
+/** A trial is judged by the fault that really occurred, which is not always the planned one. */
 import { testTraitsOf } from '../../domain/faults/table.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { BaselineRecord } from '../record/result.ts';
@@ -8,10 +8,10 @@ import { isShutOut } from './interruptions.ts';
 import { isGrantedAt, wasLost } from './renewals.ts';
 import { unrenewedGrant } from './required-renewal.ts';
 
-/** The facts of a trial under the fault that it had. */
+/** The facts of a trial under the fault that really occurred. */
 export interface ActualFacts {
   readonly facts: TrialFacts;
-  /** Set if `facts` rest on something that was not observed. `otherwise` has the facts if that is wrong. */
+  /** Set if `facts` rest on a guess. `otherwise` has the facts that apply if the guess is wrong. */
   readonly guess?: (Guess & { readonly otherwise: TrialFacts }) | undefined;
 }
 
@@ -49,7 +49,10 @@ function withoutToleratedPause(planned: TrialFacts): ActualFacts {
   return { facts: { ...planned, tolerate }, guess: lag && { ...lag, otherwise: planned } };
 }
 
-/** @param change after stale work, all is judged as in a planned pause */
+/**
+ * Judges a trial as a `pause`.
+ * @param change overrides the ending, so that work after a lost lease is judged as in a planned pause
+ */
 function asPause(
   planned: TrialFacts,
   change: Partial<ScheduleEnding>,

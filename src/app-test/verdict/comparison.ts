@@ -18,9 +18,9 @@ export interface DifferentRow {
 
 export interface TableComparison {
   readonly rows: readonly DifferentRow[];
-  /** Each row has an equal in the other run, but they refer to each other differently. */
+  /** Each row has an equal row in the other run, but the references between the rows differ. */
   readonly byReference?: boolean;
-  /** There are too many similar rows to tell. */
+  /** There are too many similar rows to decide the comparison. */
   readonly undecided?: boolean;
 }
 
@@ -66,7 +66,7 @@ function goalsOf(
   const columns = columnsOf(sides.flat()).filter(
     (one) => one === callerColumn || covers(table, one),
   );
-  // A row of which nothing is covered, such as an ignored field of a JSON object, does not count.
+  // A row does not count if all its columns are ignored, as for an ignored field of a JSON object.
   const [expected = [], all = []] = sides.map((rows) =>
     rows
       .map((row) => project(row, columns))

@@ -27,7 +27,7 @@ const maxGrantsPerInstance = 20;
 
 export function breachesOf(facts: TrialFacts, reference: Reference): readonly InvariantJudgement[] {
   const { lock, renewals } = reference.baseline;
-  // The server sees one client for both triggers to a process.
+  // The server cannot tell two triggers to one process apart, because they share a client.
   if (lock !== 'recognized' || facts.oneProcess || facts.ending.disturbed === true) return [];
   const ofInstances = (['A', 'B'] as const).flatMap((name) => {
     const grants = facts.grants
@@ -68,7 +68,7 @@ function workWithoutGrant(
   const own = sentBy(name, facts);
   const isWaiter = facts.fault === 'waiter' && name === 'B';
   const grantedMs = facts.grants.find(({ instance }) => instance === name)?.fromMs ?? Infinity;
-  // A queue may admit several holders, unless the trial has seen this one wait.
+  // A queue may admit several holders, so a queued instance counts as granted unless the trial saw it wait.
   const isUngranted = (one: RecordedRequest): boolean =>
     isWaiter
       ? !isGrantedAt(facts, one, one.arrivedMs)
@@ -78,7 +78,8 @@ function workWithoutGrant(
   if (first === undefined || !isUngranted(first)) return undefined;
   const attempt = failedAttemptBefore(first, facts);
   if (attempt === undefined) return undefined;
-  // A candidate for leader may try a renewal at any time, but no leader gets this fault.
+  // A renewal shows that the client believes it holds the lock. Candidates for leader renew at any time, but never
+  // get `lock-request`.
   const renewsAsHolder = (one: RecordedRequest): boolean =>
     facts.fault === 'lock-request' &&
     renewals.includes(one.signature) &&
@@ -112,7 +113,7 @@ function failedAttemptBefore(
   const attempts = sentBy(first.instance, facts).filter(
     (one) => one.arrivedMs < first.arrivedMs && isFailedAttempt(one),
   );
-  // A client may clean up after each attempt.
+  // Prefers the acquire itself, because a client may send a cleanup request after each attempt.
   const acquire = facts.requests.find(({ lockEffect }) => lockEffect === 'acquire');
   return attempts.findLast(({ signature }) => signature === acquire?.signature) ?? attempts.at(-1);
 }
@@ -128,7 +129,8 @@ function isWorkOfHolder(work: readonly RecordedRequest[], facts: TrialFacts): bo
   const writes = facts.requests.filter((one) => one.guarded && !one.idle && isCommittedData(one));
   const sent = new Set(work.map(({ signature }) => signature));
   if (writes.length > 0 && writes.every(({ signature }) => sent.has(signature))) return true;
-  // It may have found the work done. But only a client that takes itself for the holder waits for the release, and then releases too.
+  // B may have found the work done. It still believed that it held the lock if it began after A's release, and then
+  // sent a release too.
   const release = facts.requests.find(({ lockEffect }) => lockEffect === 'release');
   const beganMs = work[0]?.arrivedMs ?? 0;
   return (
@@ -163,7 +165,10 @@ function whyUngranted(
       };
 }
 
-/** A client may take its lock again and start over. This one goes on with the work that it had begun. */
+/**
+ * Finds a renewal that took a lost lock again, after which the instance continued its old work. Starting over
+ * would be correct.
+ */
 function retakenByRenewal(
   lost: RecordedGrant,
   facts: TrialFacts,
@@ -215,7 +220,10 @@ function standsForRenewal(
   );
 }
 
-/** The client did not mean to release the lock, if it works on and then sends another request to release it. */
+/**
+ * Finds a renewal that deleted the lock. The deletion was unintended if the client works on, and later sends a
+ * release.
+ */
 function deletedByRenewal(
   { instance, name, end, fromMs }: RecordedGrant,
   facts: TrialFacts,

@@ -18,7 +18,7 @@ type RowPair = readonly [serial: DifferentRow, concurrent: DifferentRow];
 
 const maxValueChars = 200;
 const maxExcerptChars = 60;
-/** Of each table. */
+/** The limit for each table. */
 const maxPairs = 5;
 /** A terminal may cut off a longer value. */
 const maxCellChars = 30;
@@ -36,7 +36,10 @@ export function isKey(table: DifferentRow['table']): boolean {
   return table.keys === undefined && !isResponse(table);
 }
 
-/** The columns of rows that both runs have, then the codes, the numbers of rows, and all else. */
+/**
+ * Lists the differences: first the columns of rows that both runs have, then status and exit codes, then row
+ * counts, then the rest.
+ */
 export function valueDifferences(
   comparison: OrderComparison,
   result: RunResult,
@@ -64,7 +67,7 @@ export function valueDifferences(
       concurrent: actual,
     })),
     ...tables
-      // Another status explains a missing body or location.
+      // A different status explains a missing body or location.
       .filter(({ table }) => table.name !== responseName || comparison.codes.length === 0)
       .flatMap(({ table, excess }) => (excess === 0 ? [] : countIn(table, excess, result))),
     ...valuesOf(1),
@@ -72,7 +75,7 @@ export function valueDifferences(
   ];
 }
 
-/** A difference in generated values says least, because they cannot be shown. */
+/** Differences in generated values come last, because those values cannot be shown. */
 function rankOf(pair: RowPair): number {
   const [serial] = pair;
   if (differingColumns(pair).every((column) => serial.generated.has(column))) return 2;
@@ -113,7 +116,7 @@ function keyColumnsOf({ table, row, generated }: DifferentRow): readonly string[
     : identityColumns(table, row).filter((one) => !generated.has(one));
 }
 
-/** Each row with the most similar one of the other run. One with the same key is the most similar. */
+/** Pairs each row with the most similar row of the other run, preferring a row with the same key. */
 function pairsOf(
   serial: readonly DifferentRow[],
   concurrent: readonly DifferentRow[],
@@ -171,7 +174,7 @@ function columnsIn(
   });
 }
 
-/** A long value begins shortly before its first difference from the other. */
+/** Shortens a long value to begin just before its first difference from the other value. */
 function excerpt(text: string | null, other: string | null): string | null {
   if (text === '') return "''";
   if (text === null || text.length <= maxCellChars) return text;
@@ -221,7 +224,7 @@ function isSecret(column: string, cell: string): boolean {
   return secretColumn.test(column) && !(numberColumn.test(column) && isNumberCell(cell));
 }
 
-/** Times, and numbers that may be the difference: references, and keys that the program chose. */
+/** Whether a generated value is worth showing: a time, a reference, or a key that the program chose. */
 function isTelling({ table, row }: DifferentRow, column: string, byReference: boolean): boolean {
   return (
     wordsOf(row[column]).some((word) => word.some((token) => token.startsWith('t'))) ||

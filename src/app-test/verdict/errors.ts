@@ -9,7 +9,7 @@ import { codeText, isError } from './outcomes.ts';
 import type { Reference } from './reference.ts';
 import { sentBy } from './waits.ts';
 
-/** If A is delayed until B gives up its wait, an error of B is how it gives up. */
+/** The instances that must not fail. If A is delayed until B gives up waiting, B may give up with an error. */
 function expectedToSucceed({ schedule, requests, events }: TrialFacts): readonly InstanceName[] {
   const outwaits = schedule.some((action) => action.type === 'wait' && action.until === 'gives-up');
   const resumedMs = events.find(({ kind }) => kind === 'resume')?.atMs ?? 0;
@@ -30,7 +30,7 @@ function errorOf({
   return isError(outcome) ? codeText(outcome) : undefined;
 }
 
-/** After a fault, an error may be the right answer. */
+/** Checks `no-errors` only if no fault was injected, because an error may be the right answer to a fault. */
 export function judgeErrors(
   facts: TrialFacts,
   reference: Reference,
@@ -63,7 +63,10 @@ export function judgeErrors(
   }));
 }
 
-/** A lease can begin before the grant and end unseen, as that of an etcd waiter does. */
+/**
+ * The time from the first to the last lock request. A lease can begin before the grant, as that of an etcd
+ * waiter does.
+ */
 function lockUseMs(name: InstanceName, facts: TrialFacts): number {
   const requests = sentBy(name, facts).filter(({ role }) => role === 'lock');
   return (requests.at(-1)?.atMs ?? 0) - (requests[0]?.arrivedMs ?? 0);

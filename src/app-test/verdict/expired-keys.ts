@@ -8,7 +8,7 @@ export function keysExpiredIn(result: RunResult, reference: Reference): readonly
   return (result.expired ?? []).filter((key) => isLeftWithTtl(key, result, reference));
 }
 
-/** Those that expired in this run, or in every serial run of one order. */
+/** The keys with a TTL that expired in this run, or in every serial run of one order. */
 export function incomparableKeys(result: RunResult, reference: Reference): readonly TableName[] {
   const ofSerialRuns = (['A', 'B', 'AB', 'BA'] as const).flatMap((order) => {
     const [first = [], ...others] = reference.runsOf(order).map(({ expired = [] }) => expired);

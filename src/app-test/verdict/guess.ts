@@ -1,14 +1,14 @@
-/** The rule for everything that was inferred: it can make a failure inconclusive, but never a pass. */
+/** A guess is a fact that was inferred. It can make a failure inconclusive, but never a pass. */
 import { formatDuration } from '../../domain/duration.ts';
 import { namesOfFault, type AppFaultName } from '../../domain/run/app-faults.ts';
 import type { AppProblem } from '../../domain/run/app-report.ts';
 import type { AcceptedRisk, RecordedViolation, TrialFacts } from '../record/trial.ts';
 
-/** Something that the record does not show. */
+/** An assumption that the record of the trial does not prove. */
 export interface Guess {
-  /** Completes "it depends on whether". */
+  /** Completes the sentence "it depends on whether …". */
   readonly claim: string;
-  /** How the user can settle it. */
+  /** How the user can replace the guess with a fact. */
   readonly hint: string;
 }
 

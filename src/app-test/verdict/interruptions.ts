@@ -2,7 +2,7 @@
 import { isCommittedData, type RecordedRequest, type TrialFacts } from '../record/trial.ts';
 import { testTraitsOf } from '../../domain/faults/table.ts';
 
-/** Whether fencepost ended a session that carried all the writes of A. It could not go on, as after a crash. */
+/** Whether fencepost ended the session that carried all the writes of A. A then could not go on, as after a crash. */
 export function endedWritingSession({ events, requests }: TrialFacts): boolean {
   const ended = events.find(({ kind, text }) => kind === 'expire' && text === 'session');
   const own = requests.filter(({ instance, rerun }) => instance === 'A' && rerun !== true);

@@ -10,7 +10,7 @@ export interface InvariantJudgement {
   /** Set if the violation rests on something that was inferred. */
   readonly guess?: Guess | undefined;
   readonly problem?: AppProblem;
-  /** The invariant, if `problem` only says that it may be violated. */
+  /** The name of the invariant, if `problem` only says that it may be violated. */
   readonly undecided?: string;
   /** Why the trial did not show what it was planned for. */
   readonly unreached?: string;

@@ -39,10 +39,10 @@ export interface TrialVerdict extends Pick<
   TrialReport,
   'outcome' | 'note' | 'problem' | 'need' | 'breaches'
 > {
-  /** The fault under which it was judged. */
+  /** The fault under which the trial was judged. */
   readonly fault: TrialFacts['fault'];
   readonly violations: readonly RecordedViolation[];
-  /** The entries of `tolerate` that apply to its violations. */
+  /** The entries of `tolerate` that apply to the violations. */
   readonly accepted: readonly AcceptedRisk[];
   /** The invariants that the trial could have violated. */
   readonly exercised: readonly string[];
@@ -231,7 +231,10 @@ function judgementsOf(
   ];
 }
 
-/** Unfinished work is not damage, but it cannot explain a duplicate. */
+/**
+ * If the work was unfinished, a violation becomes a warning. A duplicate still counts, because missing work
+ * cannot explain it.
+ */
 function despiteMissingWork(
   { violation, guess }: InvariantJudgement,
   { ending }: TrialFacts,
@@ -241,13 +244,13 @@ function despiteMissingWork(
   return { warning };
 }
 
-/** The detail of these names the next request, which differs from trial to trial. */
+/** The warning for these invariants. Their detail names a request, and would give one warning for each. */
 const breachTexts: Readonly<Record<string, string>> = {
   'no-work-after-known-loss': 'an instance went on working after a failed renewal',
   'no-effect-without-grant': 'an instance worked without holding its lock',
 };
 
-/** The program may be correct without its lock. */
+/** Turns a breach of the lock client into a warning, because the program may be correct without its lock. */
 function harmlessBreach({ violation, guess }: InvariantJudgement): InvariantJudgement {
   const { invariant = '', detail = '' } = violation ?? {};
   const warning = `${breachTexts[invariant] ?? detail}, but no invariant showed any damage`;

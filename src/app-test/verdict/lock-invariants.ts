@@ -106,8 +106,8 @@ export function judgeMutualWait(facts: TrialFacts): InvariantJudgement {
 }
 
 /**
- * No timeout or late timer excuses this: the server was still keeping every lease when one was removed.
- * A lease that fencepost has prolonged is different, because its clients do not know that.
+ * Whether an instance removed a lock whose lease was still valid, which no timeout or late timer excuses. A
+ * lease that fencepost has prolonged does not count, because the clients do not know about that.
  */
 export function takesLiveLock(
   { invariant, atMs = Infinity }: RecordedViolation,

@@ -1,4 +1,4 @@
-/** Finds differences between serial runs that a race may have caused. They are no random values. */
+/** Finds differences between serial runs that a race may have caused, and that must not be taken for random values. */
 import type { AppProblem } from '../../domain/run/app-report.ts';
 import { stringToText } from '../../domain/text.ts';
 import { without } from '../../domain/multiset.ts';
@@ -43,7 +43,7 @@ export function maskedWorkProblem(
   return undefined;
 }
 
-/** @returns columns. Undefined stands for the number of rows. */
+/** @returns the columns that differ. An undefined entry stands for the number of rows. */
 function maskedWork(
   { variation, baseline }: Reference,
   runs: Runs,
@@ -71,7 +71,7 @@ function maskedWork(
   });
 }
 
-/** A number, perhaps with a sign. */
+/** Whether a cell is a number, with or without a sign. */
 function isAmount(cell: EncodedCell | undefined): cell is string {
   return /^\S+ w[^\s:]*:[nN][^\s:]+$/.test(cell ?? '');
 }

@@ -8,7 +8,7 @@ import type { RecordedViolation, TrialFacts } from '../record/trial.ts';
 
 type Observed = Pick<TrialFacts, 'observed' | 'mutualWait' | 'requestCounts' | 'lockObservations'>;
 
-/** Records of earlier releases have all of these in `observed`. */
+/** Records of earlier releases have these violations in `observed`. */
 export function observedViolations(facts: Observed): readonly RecordedViolation[] {
   const { observed, requestCounts = [], lockObservations = [] } = facts;
   return [
@@ -24,7 +24,10 @@ export function endedMutualWait(facts: Observed): RecordedViolation | undefined 
   return wait?.hasLasted === false ? mutualWait(wait) : facts.mutualWait;
 }
 
-/** A duplicate may differ from the original, as by a timestamp. So the count must not exceed the usual one either. */
+/**
+ * A duplicate may differ from the original, as by a timestamp. So more requests than without a fault are a
+ * violation too.
+ */
 export function repeatedRequests(counted: RequestCount): RecordedViolation | undefined {
   const { invariant, channel, request, count, duplicates, usualCount = Infinity } = counted;
   if (duplicates === 0 && count <= usualCount) return undefined;
@@ -56,7 +59,10 @@ function noExpiry({ instance, lock, situation }: LockObservation<'no-expiry'>): 
 
 type ForeignWrite = LockObservation<'foreign-write'>;
 
-/** The holders of a shared lock share its TTL. A client may reclaim an abandoned lock by a rule of its own. */
+/**
+ * Whether a write to another's lock is allowed. Holders of a shared lock share its TTL, and a client may reclaim
+ * an abandoned lock.
+ */
 function isAllowed({ effect, hasEntry, isAbandoned, bySecondTrigger }: ForeignWrite): boolean {
   return (effect === 'renew' && hasEntry) || isAbandoned === true || bySecondTrigger === 'likely';
 }

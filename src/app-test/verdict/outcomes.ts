@@ -6,7 +6,7 @@ import { isEqual } from './comparison.ts';
 import type { Reference } from './reference.ts';
 import { isResponse, responseName, tablesOf, type Covers } from './tables.ts';
 
-/** `maybe`: the record does not show it. */
+/** `maybe`: the record shows neither answer. */
 export type Proof = 'yes' | 'maybe' | 'no';
 
 /** Such as `status 409`. Equal outcomes have equal texts. */
@@ -15,12 +15,12 @@ export function codeText({ kind, code }: CallerOutcome): string {
   return kind === 'status' ? `status ${code ?? ''}` : kind === 'none' ? 'no answer' : 'a crash';
 }
 
-/** Unlike a status of 400 to 499, it does not tell the caller whether the work was done. */
+/** Whether the outcome leaves the caller unsure if the work was done. A status of 400 to 499 does not. */
 export function isError({ kind, code = 0 }: CallerOutcome): boolean {
   return kind === 'broken' || (kind === 'exit' ? code !== 0 : code >= 500);
 }
 
-/** Whether it reported a failure that it does not report alone. */
+/** Whether an operation reported a failure that it does not report when it runs alone. */
 export function hasFailed(
   reference: Reference,
   name: InstanceName,
@@ -58,7 +58,7 @@ export function announcesSkip(
   return pages.size > 1 ? 'maybe' : 'yes';
 }
 
-/** A number that depends on the data, such as a balance that was read back, refuses nothing. */
+/** The fields that can show a refusal. A number that depends on the data, such as a balance, cannot. */
 function meaningfulFields(
   { baseline }: Reference,
   trial: RunResult,

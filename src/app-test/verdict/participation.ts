@@ -30,12 +30,12 @@ export class Participation {
     return operation !== undefined && hasFailed(this.#reference, name, operation);
   }
 
-  /** Whether it changes data when it runs alone. */
+  /** Whether the operation changes data when it runs alone. */
   writes(name: InstanceName): boolean {
     return this.#reference.alone(name).some((one) => this.#work(one).length > 0);
   }
 
-  /** Whether it has committed everything that it commits alone. */
+  /** Whether the operation has committed everything that it commits when it runs alone. */
   isComplete(name: InstanceName): boolean {
     const done = this.#work(this.#trial.result.operations[name]);
 
@@ -48,7 +48,7 @@ export class Participation {
     });
   }
 
-  /** Whether it answered with a refusal, and sent a write that no serial run has, as an undo does. */
+  /** Whether the operation answered with a refusal, and sent a write that no serial run has, as an undo does. */
   mayHaveUndone(name: InstanceName): boolean {
     const operation = this.#trial.result.operations[name];
     if (operation?.outcome.kind !== 'status') return false;
@@ -62,7 +62,7 @@ export class Participation {
     );
   }
 
-  /** Whether it failed, or left out a part of its work and did not report success. */
+  /** Whether the operation failed, or left out a part of its work and did not report success. */
   stoppedEarly(name: InstanceName): boolean {
     const operation = this.#trial.result.operations[name];
     if (operation === undefined) return false;
@@ -70,7 +70,7 @@ export class Participation {
     return !this.isComplete(name) && this.#withheldSuccess(name, operation) === 'yes';
   }
 
-  /** Its writes that are no work: those of its start-up, and those of times and random values. */
+  /** The writes that are not part of the work: those of the start-up, and those of times and random values. */
   sideWrites(name: InstanceName): readonly RecordedWrite[] {
     const operation = this.#trial.result.operations[name];
     if (operation === undefined) return [];
@@ -78,7 +78,7 @@ export class Participation {
     return [...atStartup, ...this.#kinds.of(operation, 'stamp')];
   }
 
-  /** Whether these writes have left what they leave when both operations run. */
+  /** Whether these writes left the same data as in a serial run of both operations. */
   tookEffect(writes: readonly RecordedWrite[]): boolean {
     const { result, oneProcess } = this.#trial;
     const written = writtenBy(writes);
@@ -86,7 +86,7 @@ export class Participation {
     return writes.length === 0 || this.#reference.hasData(result, ['AB', 'BA'], covers, oneProcess);
   }
 
-  /** Whether it wrote nothing but times and random values, and did not report success. */
+  /** Whether the operation wrote nothing but times and random values, and did not report success. */
   gaveUp(name: InstanceName): Proof {
     const operation = this.#trial.result.operations[name];
     if (operation === undefined) return 'yes';

@@ -9,10 +9,13 @@ import { isSameTime, slotOf, tokensIn, type Variation } from './variation.ts';
 export interface Term {
   readonly column: string;
   readonly word: number;
-  /** Undefined: the whole word. */
+  /** The index of the token within its word. Undefined for the whole word. */
   readonly part: number | undefined;
   readonly slot: string;
-  /** Equal for terms that must have equal values. In one slot, others must have different values. */
+  /**
+   * Terms with the same variable must have equal values. Within one slot, different variables must have
+   * different values.
+   */
   readonly variable?: string | undefined;
   readonly accepts: (token: string) => boolean;
 }
@@ -72,7 +75,7 @@ export class TablePatterns {
     return { row, open: new Set(terms.map(({ column }) => column)), terms };
   }
 
-  /** @returns none if the cell is constant */
+  /** @returns no terms if the cell is constant */
   #cellTerms(column: string, cell: EncodedCell): readonly Term[] {
     const terms = wordsOf(cell).flatMap((tokens, word) => {
       const parts = tokens.map((token, part) => {
@@ -111,7 +114,10 @@ export class TablePatterns {
     );
   }
 
-  /** A new key that the catalog declares. One that the program chose may only be swapped with another. */
+  /**
+   * The term for a new value in a key column. A key that the program chose may only be swapped with another new
+   * key.
+   */
   #keyTerm(place: Place, token: string): Term | undefined {
     const origin = this.#table.keys?.[place.column];
     if (origin === undefined || place.part !== 1) return undefined;

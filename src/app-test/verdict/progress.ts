@@ -85,7 +85,10 @@ function missedRelease(freedMs: number, facts: TrialFacts): InvariantJudgement {
     : {};
 }
 
-/** A job that means to run once per lease makes the next one give up. This one makes it wait. */
+/**
+ * Judges a job that never releases. If it is meant to run once per lease, the next job gives up. Here, the next
+ * job waits.
+ */
 function unreleasedLock(facts: TrialFacts): InvariantJudgement {
   const isTaken = sentBy('B', facts).some(({ lockEffect }) => lockEffect === 'acquire');
   if (facts.timing?.outwaitsLock !== true || facts.instances?.A?.failed || !isTaken) return {};

@@ -22,13 +22,13 @@ import {
 } from './tables.ts';
 import { Variation } from './variation.ts';
 
-/** Its value depends on the number of grants. */
+/** A fencing column is not compared, because its value depends on the number of grants. */
 const fencingColumn = /(?:^|[_.])fenc(?:e|ing)(?:$|[_.]?token)/i;
 
 export class Reference {
   readonly baseline: BaselineRecord;
   readonly variation = new Variation();
-  /** Each repeated run, with the first one in its order. */
+  /** Each repeated run, paired with the first run of the same order. */
   readonly repeats: readonly (readonly [SerialRun, SerialRun])[];
   readonly #locks: ReadonlySet<string>;
   readonly #seesWork = new Map<string, boolean>();
@@ -59,7 +59,7 @@ export class Reference {
     return prefer(ended, (run) => run.advanced);
   }
 
-  /** The operation as it was in each serial run, with the number of those that ran before it. */
+  /** The record of an operation in each serial run, with the number of operations that ran before it. */
   usual(name: InstanceName): readonly (OperationRecord & { readonly position: number })[] {
     return this.baseline.runs.flatMap((run) =>
       callersOf(run).flatMap((operation, position) =>
@@ -125,7 +125,10 @@ export class Reference {
     );
   }
 
-  /** Two runs in one order must be equal. If renaming does not make them so, columns go first, then tables. */
+  /**
+   * Two runs in one order must be equal. If renaming does not make them so, this masks the differing columns,
+   * and then whole tables.
+   */
   #maskWhatDiffers(run: RunTables, other: RunTables): void {
     const { masked, columns } = this.variation;
     for (;;) {

@@ -5,7 +5,7 @@ import type { EncodedRow } from '../record/result.ts';
 import { fits, type RowPattern, type Term, tokenAt } from './patterns.ts';
 
 export interface Goal extends RowPattern {
-  /** Equal for goals that compete for the same rows. */
+  /** The rows that the goal can match. Goals that compete for the same rows share this array. */
   readonly candidates: readonly EncodedRow[];
 }
 
@@ -14,14 +14,14 @@ export type Unmet = readonly Goal[] | 'undecided';
 
 type Links = ReadonlyMap<Goal, readonly Term[]>;
 
-/** The choices that a search may take back. */
+/** How many choices a search may take back before it gives up. */
 const maxRetreats = 20_000;
 
 export function unmetGoals(goals: readonly Goal[]): Unmet {
   const links = linksOf(goals);
   const components = componentsOf(goals, links);
   const index = new CandidateIndex();
-  // Equal components are interchangeable, so each can usually keep its first solution.
+  // Equal groups of goals are interchangeable, so each group can usually keep its first solution.
   const greedy = new Search(links, index);
   if (components.every((one) => greedy.run(one) === true)) return [];
   const failed = components.find((one) => new Search(links, index).run(one) === false);
@@ -48,7 +48,7 @@ function linksOf(goals: readonly Goal[]): Links {
   );
 }
 
-/** Groups the goals that share variables, each after one that binds a variable of it. */
+/** Groups the goals that share variables. Each goal follows a goal that binds one of its variables. */
 function componentsOf(goals: readonly Goal[], links: Links): readonly (readonly Goal[])[] {
   const sorted = goals.toSorted((a, b) => a.candidates.length - b.candidates.length);
   const users = groupBy(
@@ -95,7 +95,10 @@ class Search {
     this.#index = index;
   }
 
-  /** A solution stays in force for later goals. @returns undefined if it gave up */
+  /**
+   * The bindings of a solution remain for later goals.
+   * @returns undefined if the search gave up
+   */
   run(goals: readonly Goal[]): boolean | undefined {
     const stack: Iterator<undefined>[] = [];
     for (let [depth, retreats] = [0, 0]; depth >= 0;) {
@@ -110,7 +113,7 @@ class Search {
     return false;
   }
 
-  /** Each choice is in force until the next one is asked for. */
+  /** Binds the variables of a goal to each fitting row in turn. A binding lasts until the next one is requested. */
   *#choices(goal: Goal): Generator<undefined> {
     const links = this.#links.get(goal) ?? [];
     const bound = links.find(({ variable = '' }) => this.#bindings.has(variable));

@@ -52,7 +52,7 @@ export function refusedRenewals(
     );
 }
 
-/** A renewal of a lost lock, and a write that the instance began after it had the answer. */
+/** Finds a renewal of a lost lock, and a write that the instance began after the reply to that renewal. */
 export function ignoredRenewal(
   { instance, toMs }: RecordedGrant,
   facts: TrialFacts,
@@ -93,7 +93,7 @@ function afterFirstStep(work: readonly RecordedRequest[]): readonly RecordedRequ
   return next === -1 ? [] : work.slice(next);
 }
 
-/** A timer renews beside the work, so the step that is under way cannot know the answer yet. */
+/** A timer renews in parallel with the work, so the step that is running cannot know the reply yet. */
 function isStepUnderWay(
   renewal: RecordedRequest,
   work: readonly RecordedRequest[],
@@ -103,7 +103,8 @@ function isStepUnderWay(
   const { arrivedMs: beganMs = Infinity, atMs: endedMs = 0 } =
     work.findLast((one) => one.arrivedMs < arrivedMs) ?? {};
   if (renewal.overtaken === true || endedMs > arrivedMs) return true;
-  // After a resumption, a renewal gets an error only if an earlier trial saw the work wait for its answer.
+  // fencepost injects an error into a renewal after a resumption only if an earlier trial saw the work wait for its
+  // reply.
   if (reply?.injected === true) return false;
   const resumption = facts.events.find((one) => one.instance === instance && one.kind === 'resume');
   return resumption !== undefined && beganMs < resumption.atMs && resumption.atMs < arrivedMs;

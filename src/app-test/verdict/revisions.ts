@@ -26,7 +26,7 @@ export function judgeRepeat(first: JudgedRun, second: JudgedRun): TrialReport {
   return { ...second.report, outcome: 'inconclusive', problem };
 }
 
-/** Once more values are known to vary, the comparison with the serial runs is void. The other violations stand. */
+/** Drops the violations of `serial` after more values have turned out to vary. The other violations remain. */
 export function withSerialVoid(report: TrialReport): TrialReport {
   return { ...report, violations: report.violations.filter(({ kind }) => kind !== 'serial') };
 }

@@ -24,7 +24,7 @@ export function runLogs(facts: TrialFacts, reference: Reference): readonly Table
   );
 }
 
-/** Its writes after the request that stopped it. */
+/** The writes of an instance after the request that stopped it. */
 function entriesOf(
   name: InstanceName,
   facts: TrialFacts,
@@ -37,7 +37,7 @@ function entriesOf(
     sent.find(({ reply }) => reply?.injected === true) ??
     lostReplyOf(name, facts) ??
     sent.find(({ busyLock }) => operation.refusedLock && busyLock !== undefined);
-  // Without its lock, a program may stop quietly. After any other error, it must say so.
+  // A program may stop quietly if it does not get its lock. After any other error, it must report a failure.
   if (stop === undefined || (stop.role !== 'lock' && !hasFailed(reference, name, operation)))
     return [];
   return operation.writes.filter(({ signature }) =>
@@ -45,7 +45,7 @@ function entriesOf(
   );
 }
 
-/** The last request that it sent before a fault closed its connection. */
+/** The last request that an instance sent before a fault closed its connection. */
 function lostReplyOf(name: InstanceName, facts: TrialFacts): RecordedRequest | undefined {
   const fault = facts.events.find(({ instance, kind }) => instance === name && kind === 'fault');
   const losesReply = facts.schedule.some(
@@ -59,8 +59,8 @@ function lostReplyOf(name: InstanceName, facts: TrialFacts): RecordedRequest | u
 }
 
 /**
- * A log only grows: by the entries of each run, or only when something goes wrong. One that equals
- * a serial run has the entry of a success, which is work.
+ * Whether a table is a log, which only grows. A log that equals a serial run has the entry of a success, and so
+ * counts as work.
  */
 function isLog(table: TableName, result: RunResult, reference: Reference): boolean {
   const isThisTable = (one: TableName): boolean => idOf(one) === idOf(table);

@@ -70,7 +70,10 @@ export function renamedNames(reference: Reference): readonly string[] {
   return reference.baseline.serial.length > 0 ? namesWith(reference, 'renamed') : [];
 }
 
-/** For "Not covered". @param hasKeys the program sends idempotency keys */
+/**
+ * The lines for "Not covered".
+ * @param hasKeys the program sends idempotency keys
+ */
 export function serialGaps(
   reference: Reference,
   faults: readonly string[],
@@ -84,7 +87,8 @@ export function serialGaps(
     )
     .map(({ channel }) => `"${channel}"`);
   return serial.flatMap((rule) => {
-    // Under a fault of the lock client, it applies whenever an instance works without the lock.
+    // The faults of the lock client are no gap: under them, `serial` applies whenever an instance works without the
+    // lock.
     const unchecked = faults.filter(
       (fault) => testTraitsOf(fault).mayBeLeftOut !== 'always' && !isUnder(rule, fault),
     );

@@ -1,4 +1,4 @@
-/** Words the result of a `serial` invariant. */
+/** Builds the messages for the result of a `serial` invariant. */
 import { groupBy } from '../../domain/group-by.ts';
 import { isHttpWrite, isKey, shownRow, valueDifferences, type Reveal } from './differences.ts';
 import { amount, listOf } from '../../domain/amount.ts';
@@ -53,7 +53,7 @@ export function serialViolation(
   };
 }
 
-/** A row with other values, such as a stock, shows more than the rows that only one run has. */
+/** Sorts changed rows, such as a stock count, before the rows that only one run has. */
 function changedFirst(rows: readonly DifferentRow[]): readonly DifferentRow[] {
   const tablesOf = (run: DifferentRow['run']): ReadonlySet<unknown> =>
     new Set(rows.flatMap((one) => (one.run === run ? one.table : [])));
@@ -89,7 +89,7 @@ function fieldsOf(name: string, rows: readonly DifferentRow[]): readonly string[
 interface Leftover {
   readonly name: InstanceName;
   readonly comparison: OrderComparison;
-  /** The tables that differ, and all that it wrote. */
+  /** The lists that `ignore` could take: the tables that differ, or all tables that the operation wrote. */
   readonly options: readonly (readonly string[])[];
 }
 

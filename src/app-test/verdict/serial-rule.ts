@@ -52,7 +52,7 @@ function compareLikeWithLike(
   const [expired, logs] = [incomparableKeys(trial.result, reference), runLogs(facts, reference)];
   if (expired.length + logs.length === 0) return whole;
   const rest = new SerialCheck(rule, { ...trial, leftOut: [...expired, ...logs] }, reference);
-  // A table that has all the work is no log.
+  // A table that holds all of the program's work is not treated as a log.
   if (logs.length > 0 && !rest.seesWork) return whole;
   const compared = compareWithSerial(rest, facts, reveal);
   if (compared.violation !== undefined) return compareWithSpaced(rest, compared, facts, reveal);

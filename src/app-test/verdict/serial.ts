@@ -27,11 +27,14 @@ import { WriteKinds, writtenBy } from './writes.ts';
 export interface SerialTrial extends JudgedTrial {
   /** fencepost did something that can make a correct operation fail after its work. */
   readonly hasFault: boolean;
-  /** These worked after their lease. Many clients then throw at the release, which undoes nothing. */
+  /**
+   * The instances that worked after their lease had ended. Many clients then throw at the release, which undoes
+   * nothing.
+   */
   readonly stale?: readonly InstanceName[];
   /** What is not compared: keys whose TTL ran out, and logs of an instance that had to stop. */
   readonly leftOut?: readonly TableName[];
-  /** Further serial runs that it may equal. */
+  /** Further serial runs that the trial may equal. */
   readonly spacedRuns?: readonly SerialRun[];
 }
 
@@ -44,14 +47,14 @@ export interface OrderComparison extends TableComparison {
     readonly serial: string;
     readonly actual: string;
   }[];
-  /** Why an equal run would not settle the trial. */
+  /** Why a match with this serial run would not decide the trial. */
   readonly doubt?: 'failed-after-work' | 'unknown-effect' | 'unnoticed' | undefined;
 }
 
 export type SerialVerdict =
   | {
       readonly result: 'held';
-      /** It holds only without a job that exited 0, and showed no sign of skipping its work. */
+      /** The match assumes that a job skipped its work, although it exited 0 and showed no sign of that. */
       readonly assumesSkip: boolean;
     }
   | {
@@ -84,7 +87,7 @@ export function judgeSerial(check: SerialCheck): SerialVerdict {
   return { result: 'violated', closest: closestOf(lenient) ?? closest };
 }
 
-/** An order that lacks an operation which may have done its work explains least. */
+/** The comparison to report. An order that leaves out an operation which may have done its work comes last. */
 export function closestOf(all: readonly OrderComparison[]): OrderComparison | undefined {
   const isUnproven = ({ doubt }: OrderComparison): number => Number(doubt === 'unknown-effect');
   return all.toSorted((a, b) => isUnproven(a) - isUnproven(b) || distance(a) - distance(b))[0];
@@ -94,7 +97,10 @@ function absentFrom(order: SerialOrder): readonly InstanceName[] {
   return (['A', 'B'] as const).filter((name) => !order.includes(name));
 }
 
-/** A job that notices a conflict leaves out a request, or adds one. Otherwise it may not know of it. */
+/**
+ * Whether the order leaves out a job that exited 0 after its usual requests. Such a job may not have noticed the
+ * conflict.
+ */
 function omitsUnawareJob(order: SerialOrder, { trial, reference }: SerialCheck): boolean {
   return absentFrom(order).some((name) => {
     const { outcome, refusedLock, path } = trial.result.operations[name] ?? {};
@@ -126,7 +132,7 @@ export class SerialCheck {
     this.reference = reference;
     const [isInRule, leftOut] = [notIgnored(rule.ignore), new Set(trial.leftOut?.map(idOf))];
     this.#covers = (table, column) => isInRule(table, column) && !leftOut.has(idOf(table));
-    // A write to what the rule ignores is no work.
+    // A write to data that the rule ignores does not count as work.
     const kinds = new WriteKinds(reference, trial.result, this.#covers, 'nothing');
     this.participation = new Participation(reference, trial, this.#covers, kinds);
   }
@@ -150,7 +156,7 @@ export class SerialCheck {
     });
   }
 
-  /** @param unproven an operation that the order lacks, and that may have done its work */
+  /** @param unproven an operation that the order leaves out, although it may have done its work */
   compare(
     order: SerialOrder,
     bodies: boolean,
@@ -172,7 +178,7 @@ export class SerialCheck {
       const proof = participation.gaveUp(name);
       return proof === 'no' && participation.mayHaveUndone(name) ? 'maybe' : proof;
     }
-    // Only its caller knows whether work that was reported as failed may be lost.
+    // The operation committed its work, but reported a failure. Only its caller knows whether that is harmless.
     const { result, oneProcess } = this.trial;
     const isLost =
       participation.isComplete(name) &&
@@ -201,7 +207,10 @@ export class SerialCheck {
     return this.#covers({ channel: '', name: responseName });
   }
 
-  /** An error that the serial run lacks leaves it open whether the work was done. `no-errors` reports it. */
+  /**
+   * After an error that the serial run lacks, it is unknown whether the work was done. `no-errors` reports that
+   * error.
+   */
   #isExempt(name: InstanceName, usual: OperationRecord | undefined): boolean {
     const { outcome } = this.trial.result.operations[name] ?? {};
     if (outcome === undefined || usual === undefined) return true;

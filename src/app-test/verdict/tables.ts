@@ -14,7 +14,7 @@ import {
 } from '../record/result.ts';
 
 export type TableName = Pick<TableChange, 'channel' | 'name'>;
-/** Without a column: whether any of the table is covered. */
+/** Whether a column is compared. Without a column: whether any part of the table is. */
 export type Covers = (table: TableName, column?: string) => boolean;
 
 /** One side of a comparison. */
@@ -25,7 +25,7 @@ export interface RunTables extends Pick<RunResult, 'fromEpochMs' | 'toEpochMs'> 
 export const responseName = 'response';
 export const afterName = 'after';
 const locationColumn = 'Location';
-/** Tells the responses apart. It is the position of an operation in the serial order. */
+/** The column that identifies a response, by the position of its operation in the serial order. */
 export const callerColumn = '(caller)';
 
 export function idOf({ channel, name }: TableName): string {
@@ -45,14 +45,14 @@ export function responseRows({
 
 type RunCallers = readonly (OperationRecord | undefined)[];
 
-/** Leaves out the responses to `after` that the other run lacks, because it went on or its process died. */
+/** Leaves out the responses to `after` that the other run lacks, because its process was still working or had died. */
 export function withCommonAfter(callers: RunCallers, others: RunCallers): RunCallers {
   return callers.map((one, position) =>
     one && others[position]?.after === undefined ? { ...one, after: undefined } : one,
   );
 }
 
-/** @param callers in the serial order. The response of a missing one is left out. */
+/** @param callers in the serial order. A missing caller has no response. */
 export function tablesOf(
   { fromEpochMs, toEpochMs, changes = [] }: RunResult,
   callers: RunCallers = [],

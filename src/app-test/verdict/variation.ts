@@ -9,9 +9,9 @@ import type { EncodedRow, TableChange } from '../record/result.ts';
 import { columnsOf, idOf, type RunTables, type TableName } from './tables.ts';
 
 /**
- * - `renamed`: it may have any value, but the same wherever it occurs
- * - `any`: it is too short to be recognized elsewhere
- * - `time`: it lies as far from its run
+ * - `renamed`: the token may have any value, but the same one wherever it occurs
+ * - `any`: the token is too short to be recognized elsewhere
+ * - `time`: the token must be as far from the time of its run as in a serial run
  */
 export type TokenRole = 'constant' | 'renamed' | 'any' | 'time';
 
@@ -48,7 +48,7 @@ export function tokensIn(id: string, rows: readonly EncodedRow[]): ReadonlyMap<s
 }
 
 export class Variation {
-  /** Table IDs and `ID.COLUMN`. Even their form differs between runs, so they cannot be compared. */
+  /** The tables and columns (`ID.COLUMN`) whose form differs between runs, so that they cannot be compared. */
   readonly masked = new Set<string>();
   /** The columns that have a varying slot, as `ID.COLUMN`. */
   readonly columns = new Set<string>();
@@ -60,7 +60,7 @@ export class Variation {
   /** By slot and token: whether the token was in both runs of every pair that was compared. */
   readonly #recurs = new Map<string, boolean>();
 
-  /** Grows with everything that is learned. */
+  /** Increases whenever a run shows a new variation. */
   get size(): number {
     return (
       this.masked.size +

@@ -27,7 +27,7 @@ function judgeEndedWait(facts: TrialFacts, timeoutMs: number): InvariantJudgemen
   const attempt = requests.find(({ contests }) => contests);
   if (attempt === undefined || endedMs === undefined)
     return { unreached: 'instance B did not give up a wait for the lock' };
-  // Its timer may have run since an earlier request, which fencepost kept on standby.
+  // The client's timer may have started at its first lock request, which fencepost delayed on standby.
   const beganMs = (requests.find(({ role }) => role === 'lock') ?? attempt).arrivedMs;
   const earliestMs = beganMs + timeoutMs * (1 - tolerance);
   if (lastWaitedMs(waiter) >= earliestMs) return { checked: 'progress' };
@@ -41,7 +41,7 @@ function judgeEndedWait(facts: TrialFacts, timeoutMs: number): InvariantJudgemen
     : mistimed(`B gave up after ${formatDuration(endedMs - beganMs)}`, facts, timeoutMs);
 }
 
-/** Only its work after the release shows that B was still waiting. */
+/** Only work after the release of A proves that B was still waiting. */
 function judgeOverdueWait(facts: TrialFacts, timeoutMs: number): InvariantJudgement {
   const { requests } = waiterOf(facts);
   const askedMs = requests.find(({ contests }) => contests)?.sentMs ?? Infinity;

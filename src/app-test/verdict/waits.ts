@@ -29,7 +29,7 @@ export function noProgress(detail: string, cause: ViolationCause): RecordedViola
   return { invariant: 'progress', kind: 'lock', detail, cause };
 }
 
-/** The last time at which it was seen to wait. Silence may be a back-off or a slow exit. */
+/** The last time at which the waiter was seen to wait. Silence does not count, because it may be a slow exit. */
 export function lastWaitedMs(waiter: RecordedWaiter): number {
   const { requests, endedMs = Infinity } = waiter;
   const answersMs = requests
@@ -38,10 +38,7 @@ export function lastWaitedMs(waiter: RecordedWaiter): number {
   return Math.min(endedMs, Math.max(subscribedUntilMs(waiter), ...answersMs));
 }
 
-/**
- * Whether it went on waiting from one time to another: it was subscribed, was blocked in the
- * server, or asked again and again.
- */
+/** Whether the waiter waited for a whole period: it was subscribed, was blocked in the server, or polled. */
 export function waitedThroughout(waiter: RecordedWaiter, fromMs: number, toMs: number): boolean {
   const { requests } = waiter;
   const attempts = requests.filter(({ contests, arrivedMs }) => contests && arrivedMs > fromMs);
@@ -57,7 +54,7 @@ export function waitedThroughout(waiter: RecordedWaiter, fromMs: number, toMs: n
   );
 }
 
-/** Whether it had an entry in the lock's queue from one time to another, and never worked. */
+/** Whether the waiter had an entry in the lock's queue for a whole period, and never worked. */
 export function idledInQueue({ requests }: RecordedWaiter, fromMs: number, toMs: number): boolean {
   const entry = requests.find(({ lockEffect }) => lockEffect === 'acquire');
   const exit = requests.find(({ lockEffect }) => lockEffect === 'release');

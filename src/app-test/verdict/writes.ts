@@ -16,8 +16,8 @@ import { columnsOf, idOf, type Covers, type TableName } from './tables.ts';
 import { slotOf } from './variation.ts';
 
 /**
- * - `nothing`: no run leaves its target changed, as with a lock that is released again
- * - `stamp`: only times and generated values change there
+ * - `nothing`: no run leaves the written data changed, as with a lock that is released again
+ * - `stamp`: the write changes only times and generated values
  */
 export type WriteKind = 'nothing' | 'stamp' | 'work';
 
@@ -53,7 +53,7 @@ export class WriteKinds {
     this.#uncovered = uncovered;
   }
 
-  /** Its writes of one kind. What it wrote before it was refused the lock is not its work. */
+  /** The writes of one kind of an operation. Those before a refused acquire do not count as work. */
   of({ writes, refusedLock }: OperationRecord, kind: WriteKind): readonly RecordedWrite[] {
     return writes.filter(
       (write) =>

@@ -20,7 +20,7 @@ import type { Omission } from '../../domain/result/result.ts';
 
 export interface CaseEvidence {
   readonly sources: readonly SourceResult[];
-  /** Some result is about the team's code, whatever it says. */
+  /** At least one result, passed or not, comes from the team's code. */
   readonly isTested: boolean;
 }
 
@@ -84,7 +84,7 @@ function canAnswer(track: CaseTrack, { faults, shownBy }: PointRule): boolean {
 function concerns({ track, result: { state } }: Weighed, rule: PointRule): boolean {
   const { shownBy, failsUnder = [] } = rule;
   const isFinding = ['contradicted', 'tolerated'].includes(state);
-  // The built-in workers say something only about the team's servers.
+  // A run with built-in workers is evidence only about the team's servers.
   if (track.code === 'example')
     return (
       isFinding &&
@@ -97,7 +97,7 @@ function concerns({ track, result: { state } }: Weighed, rule: PointRule): boole
   return state !== 'ok' || shownBy === undefined || shows(track, shownBy);
 }
 
-/** Generated scripts count for the points that they prove, wherever their scenario is listed. */
+/** A generated scenario counts for the points that it proves, wherever the checklist lists its file. */
 function listedResults(
   named: string,
   given: PointSources,
@@ -211,7 +211,7 @@ function gapText(
     : 'not tested: it did not occur while an invariant was checked';
 }
 
-/** A scenario chooses its own faults, so only an edit can add one. */
+/** A scenario chooses its own faults, so the user must edit its file to add a fault. */
 function untriedGap(track: CaseTrack, faults: readonly string[]): Partial<SourceResult> {
   if (track.code === 'program')
     return { text: 'no saved result', absent: true, need: needFor(track, faultOption(faults)) };
@@ -221,7 +221,10 @@ function untriedGap(track: CaseTrack, faults: readonly string[]): Partial<Source
   };
 }
 
-/** The newest result of a name decides, so one such file would hide the failure of the other. */
+/**
+ * Reports files that share a name. The newest result of a name decides, so one file would hide the failure of
+ * the other.
+ */
 function sharedNames(evidence: ServiceEvidence): readonly SourceResult[] {
   const files = gatedFiles(evidence.files, evidence);
   return [...groupBy(files, ({ name, isApplication }) => `${isApplication} ${name}`).values()]
@@ -234,7 +237,7 @@ function sharedNames(evidence: ServiceEvidence): readonly SourceResult[] {
     }));
 }
 
-/** The files of the folder that have no result, and what a run was asked for in vain. */
+/** The files of the folder that have no result, and the requested faults that a run left out. */
 function neverRun(
   tracks: readonly CaseTrack[],
   evidence: ServiceEvidence,

@@ -18,7 +18,7 @@ export interface ChecklistDraft {
   readonly answers: ReadonlyMap<PointId, Answer>;
   /** Observations about the target, one per line. */
   readonly seen: readonly string[];
-  /** Without its account. Undefined for the lab, whose address does not last. */
+  /** The URL of the target, without its account. Undefined for the lab, whose address is temporary. */
   readonly target?: string | undefined;
 }
 

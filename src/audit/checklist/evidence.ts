@@ -15,9 +15,9 @@ export interface SubjectFile {
   readonly name: string;
   readonly file: string;
   readonly isApplication: boolean;
-  /** The kinds of target that it can use. Empty for any. */
+  /** The kinds of target that the file can use. Empty for any. */
   readonly kinds: readonly string[];
-  /** Undefined if it lists none. */
+  /** Undefined if the file lists no faults. */
   readonly faults?: readonly string[] | undefined;
   /** Whether a result came from this file, and not from another with the same name. */
   readonly isSource: (source: TestedSource) => boolean;
@@ -27,7 +27,7 @@ export interface SavedEvidence extends Omit<Age, 'maxAgeMs'> {
   readonly audits: readonly SavedAudit[];
   readonly results: readonly ChaosResult[];
   readonly files: readonly SubjectFile[];
-  /** The scenarios beside them that have only built-in or example workers. */
+  /** The scenarios in the same folders that have only built-in or example workers. */
   readonly examples?: readonly Pick<SubjectFile, 'name' | 'file'>[];
   /** The point under which `checklist init` lists a check of some system. */
   readonly usualPointOf?: (check: string) => PointId | undefined;
@@ -40,12 +40,12 @@ export interface SavedEvidence extends Omit<Age, 'maxAgeMs'> {
 }
 
 export interface ServiceEvidence extends SavedEvidence {
-  /** Empty if neither the file nor an audit names one. */
+  /** Empty if neither the checklist file nor an audit names a lock service. */
   readonly services: readonly GatedService[];
 }
 
 /**
- * From the least relevant:
+ * How relevant the servers of a result are, from the least relevant:
  * - `other-system` answers nothing
  * - `lab` and the team's `other-servers` answer for the code
  * - `deployment` is the lock service itself, or a copy from the team's Compose file
@@ -80,7 +80,7 @@ export function standingOf(
   return services.length === 0 || alike.some(couldBe) ? 'deployment' : 'other-servers';
 }
 
-/** Without the files that are for another lock system. */
+/** The files that can use the checklist's lock system. */
 export function gatedFiles<File extends SubjectFile>(
   files: readonly File[],
   { services, identify }: ServiceEvidence,
@@ -102,7 +102,7 @@ export function auditedServers({ target, deployment }: SavedAudit): CaseServers 
   };
 }
 
-/** The lab has its own configuration, so its audit says nothing about servers that are known. */
+/** The lab has its own configuration, so an audit of the lab does not count if the checklist names a target. */
 export function auditCounts(audit: SavedAudit, evidence: ServiceEvidence): boolean {
   const standing = standingOf(auditedServers(audit), evidence);
   return standing === 'lab'
@@ -110,7 +110,7 @@ export function auditCounts(audit: SavedAudit, evidence: ServiceEvidence): boole
     : standing !== 'other-system';
 }
 
-/** One for each target. */
+/** The newest audit of each target. */
 export function newestAudits(audits: readonly SavedAudit[]): readonly SavedAudit[] {
   const sorted = audits.toSorted((a, b) => a.at.localeCompare(b.at));
   return [...new Map(sorted.map((audit) => [withoutAccount(audit.target), audit])).values()];

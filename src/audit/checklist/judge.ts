@@ -36,7 +36,7 @@ export function judgeChecklist(written: Checklist, saved: SavedEvidence): Checkl
   };
 }
 
-/** A serious failure that no point lists goes to its usual point, or else to the one about the lock service. */
+/** Adds each serious failed check that no point lists to its usual point, or else to the point `isolation`. */
 function withBlockers(checklist: Checklist, evidence: ServiceEvidence): Checklist {
   const all = new Map(checklist.points);
   for (const check of unlistedBlockers(checklist, evidence)) {

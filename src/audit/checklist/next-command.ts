@@ -6,7 +6,7 @@ export interface CommandContext {
   readonly auditFile: string;
   /** Undefined for the default folder. */
   readonly runsFolder: string | undefined;
-  /** For scenarios that name no column. */
+  /** The matrix column for scenarios that name none. */
   readonly column: string | undefined;
   /** The argument of `run` for a scenario name. */
   readonly scenarioArgument: (name: string) => string;
@@ -14,7 +14,7 @@ export interface CommandContext {
 
 const lineWidth = 76;
 
-/** Empty if no command can add anything. A part that fails does not stop the next one. */
+/** Empty if no command can add evidence. If one part of the command fails, the next part still runs. */
 export function nextCommand({ points }: ChecklistReport, context: CommandContext): string {
   const needs = points
     .filter(({ state }) => state !== 'answered')

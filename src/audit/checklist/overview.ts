@@ -75,7 +75,7 @@ export function overviewOf(
   };
 }
 
-/** An outdated failure still stands, but what held beside it is no longer known. */
+/** A failure of outdated code still counts. The invariants that held in the same result become inconclusive. */
 function evidenceOf({
   cases,
   result,

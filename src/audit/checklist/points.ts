@@ -7,11 +7,11 @@ export interface Point {
   readonly question: string;
   /** Set if a manual sign-off is required: what to review, or why. */
   readonly person?: string;
-  /** When it needs a signed answer, if evidence can also answer it. */
+  /** When the point needs a signed answer, for a point that evidence can also answer. */
   readonly signIf?: string;
-  /** A check that failed below `--fail-on` cannot answer it, because it asks whether something exists. */
+  /** The point asks whether something exists, so a check that failed below `--fail-on` cannot answer it. */
   readonly requiresPass?: true;
-  /** A check of what a profile declares. It may be unknown if a run has shown the same. */
+  /** The ID of the check that reads the profile. Its result may be unknown if a run has answered the point. */
   readonly declaration?: string;
   /** The common checks for this point. Each audit suite adds its own. */
   readonly checks?: readonly string[];

@@ -40,7 +40,7 @@ export function risksOf(
 
 const sentenceOf = ({ source, text }: SourceResult): string => `${source}: ${text}`;
 
-/** A tolerated violation has its reason, and an unknown result is a risk only under a signature. */
+/** A tolerated violation is accepted by its reason, and an unknown result by the signature of its point. */
 function pointRisks(
   points: readonly PointResult[],
   areChecks: boolean,

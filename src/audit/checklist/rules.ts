@@ -9,17 +9,20 @@ import { faultsWhere, isServerFault } from '../../domain/faults/table.ts';
 export interface PointRule {
   /** The faults that can answer the point, from the table of faults. Undefined: every case. */
   readonly faults?: readonly string[];
-  /** A pass supports the point only with this. Written steps concern the point if they have it. */
+  /**
+   * A passed case supports the point only if it has this circumstance. Written steps that have it concern the
+   * point.
+   */
   readonly shownBy?: Circumstance;
-  /** The point is open until each subject has been through all of these. */
+  /** The point is open until each program or scenario has been tested in all of these circumstances. */
   readonly requires?: readonly Circumstance[];
-  /** Other faults that can fail it. */
+  /** Other faults under which a violation fails the point. */
   readonly failsUnder?: readonly string[] | 'all';
-  /** Default: every invariant. */
+  /** Selects the invariants whose violation fails the point. Default: every invariant. */
   readonly failsOn?: (verdict: CaseVerdict) => boolean;
-  /** It needs no invariant about data, and statements say nothing about it. */
+  /** The point needs no invariant about data, and a run of statements cannot answer it. */
   readonly isAboutLockClient?: true;
-  /** Without a failover of the deployment, it is a risk. */
+  /** The point is a risk unless a failover was tested on the deployment. */
   readonly isAboutDeployment?: true;
 }
 
@@ -69,7 +72,10 @@ export function ruleOf(id: PointId): PointRule {
   return { ...rules[id], ...(id !== 'fault-tests' && { faults }) };
 }
 
-/** The faults of `test` that close a gap. Server faults come first, because they need the team's help. */
+/**
+ * The faults of `test` that produce the missing circumstances. Server faults come first, because they need the
+ * team's permission.
+ */
 export function faultsToShow(lacking: readonly Circumstance[]): readonly string[] {
   const faults = faultsWhere(
     ({ test, standsFor }) => test !== undefined && lacking.some((one) => standsFor.includes(one)),
@@ -77,7 +83,7 @@ export function faultsToShow(lacking: readonly Circumstance[]): readonly string[
   return faults.some(isServerFault) ? faults.filter(isServerFault) : faults.slice(0, 1);
 }
 
-/** The value of `--fault` for them. Which server faults apply depends on the target. */
+/** The value of `--fault` that selects these faults. Which server faults apply depends on the target. */
 export function faultOption(faults: readonly string[]): string {
   return faults.some(isServerFault) ? allFaults : faults.join();
 }

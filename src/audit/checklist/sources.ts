@@ -50,7 +50,7 @@ export function auditsWith(id: string, evidence: ServiceEvidence): readonly Save
 }
 
 /**
- * These block only if a point lists them: TLS and authentication, the version, and the audit's own
+ * These checks block only if a point lists them: TLS and authentication, the version, and the audit's own
  * account. A lock works the same whether or not they fail.
  */
 const advisoryChecks: readonly string[] = ['R16', 'E11', 'Z15', 'R21', 'E14', 'X03'];
@@ -72,7 +72,7 @@ export function unlistedBlockers(
   );
 }
 
-/** Empty if the deployment itself was audited for these checks, or nothing was. */
+/** A risk if these checks ran only on servers other than the deployment. */
 export function auditRisk(
   { checks }: PointSources,
   evidence: ServiceEvidence,

@@ -22,7 +22,7 @@ export function testedFaults(tracks: readonly CaseTrack[]): readonly TestedFault
   return [...rows.values()];
 }
 
-/** Without the faults that the lab has shown not to apply. */
+/** The faults without a result, except those that the lab has shown not to apply. */
 export function untestedFaults(tracks: readonly CaseTrack[]): readonly string[] {
   return [...groupBy(tracks.filter(isConclusive), ({ subject }) => subject)].flatMap(
     ([subject, own]) => {
@@ -41,7 +41,7 @@ export function untestedFaults(tracks: readonly CaseTrack[]): readonly string[] 
   );
 }
 
-/** A signed answer does not take a file off this list. */
+/** The files without a current result. A signed answer does not take a file off this list. */
 export function untestedFiles(
   tracks: readonly CaseTrack[],
   evidence: ServiceEvidence,

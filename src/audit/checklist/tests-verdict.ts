@@ -6,7 +6,7 @@ import { answerResult } from './sources.ts';
 
 /**
  * The tests pass if every gated file has a current result, and none leaves a point failed or open.
- * @param report that of the same checklist and evidence
+ * @param report the result of the same checklist and evidence
  */
 export function testsVerdict(
   checklist: Checklist,

@@ -40,7 +40,7 @@ export function trackResult(track: CaseTrack, rule: PointRule = {}): SourceResul
   };
 }
 
-/** The command for a `need` uses the lab. */
+/** How to repeat a result: in the lab (`need`), or on the team's own servers (`serverFault`). */
 function repetitionOf(track: CaseTrack): Pick<SourceResult, 'need' | 'serverFault'> {
   const { fault = noFault, isSample } = track;
   const isForLab = fault === noFault || (runsInLab(fault) && isSample !== true);
@@ -52,7 +52,7 @@ export function needFor({ code, subject, source }: CaseTrack, fault: string): Ne
   return { kind: 'test', file: source?.paths[0], fault };
 }
 
-/** The last case of a fault stands for all of its orders. */
+/** Searches from the end, because the last case of a fault summarizes all of its orders. */
 function failureOf(track: CaseTrack, { failsOn = () => true }: PointRule): Statement | undefined {
   for (const { verdicts, title, code } of track.cases.toReversed()) {
     const findings = verdicts
@@ -72,7 +72,7 @@ function failureOf(track: CaseTrack, { failsOn = () => true }: PointRule): State
   return undefined;
 }
 
-/** A signed answer can replace a partial test, but not an inconclusive one. */
+/** Why a result leaves its point open. A signed answer can replace a partial test, but not an inconclusive one. */
 function whyOpen(track: CaseTrack): Statement | undefined {
   const { result, cases, outcome, isPartial } = track;
   if (outcome !== 'passed' && outcome !== 'failed') {

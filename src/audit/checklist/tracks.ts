@@ -31,13 +31,16 @@ export interface CaseTrack extends Pick<
   readonly cases: readonly Case[];
   readonly standing: Standing;
   readonly outcome: RunOutcome;
-  /** Its code or Compose file is known to differ now. */
+  /** The tested code or Compose file has changed since the result. */
   readonly hasChanged: boolean;
-  /** Why it no longer counts as a pass. */
+  /** Why the result no longer counts as a pass. */
   readonly outdated: Pick<SourceResult, 'state' | 'text'> | undefined;
 }
 
-/** Newest first. A run between two shards must not hide a problem in the later one. */
+/**
+ * Newest first, by the start of the last shard, so that a run between two shards cannot hide a problem in the
+ * later shard.
+ */
 export function allTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly CaseTrack[] {
   const timeOf = ({ outcome, result }: CaseTrack): string =>
     outcome === 'passed' ? result.startedAt : result.lastStartedAt;
@@ -52,7 +55,7 @@ export function allTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly
     (one) =>
       isOnOwnServers(one) && one.isSample !== true && one.outdated === undefined && hasRun(one),
   );
-  // Code that cannot start in the lab is judged where it did run.
+  // If the code could not start in the lab, its result on the team's servers decides.
   return tracks.filter(
     (track) =>
       track.servers.place !== 'lab' ||
@@ -61,7 +64,7 @@ export function allTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly
   );
 }
 
-/** Whether the code got as far as its lock or a verdict, under any fault of that result. */
+/** Whether the program reached its lock or a verdict, under any fault of the same test. */
 export function hasRun({ result: { lockUse, cases } }: CaseTrack): boolean {
   return (
     lockUse !== undefined ||
@@ -87,12 +90,12 @@ export function endedAtViolation({ cases }: ChaosResult): boolean {
   );
 }
 
-/** The violation under another fault says all there is to say. */
+/** Whether a fault is unfinished only because the test stopped at a violation under another fault. */
 function isCutShort({ isPartial, outcome, result }: CaseTrack): boolean {
   return isPartial && outcome === 'passed' && endedAtViolation(result);
 }
 
-/** Whether a current result makes another one of the same subject irrelevant. */
+/** Whether a current result makes an older result of the same subject irrelevant. */
 function retires(current: CaseTrack, old: CaseTrack): boolean {
   const isFinal = !current.isPartial || current.outcome === 'failed';
   const isWhole = isFinal && current.isSample !== true && current.outdated === undefined;
@@ -118,9 +121,10 @@ function isLater(one: CaseTrack, other: CaseTrack): boolean {
 }
 
 /**
- * The newest decides, with three exceptions. A partial test that found nothing replaces no result.
- * After a revert, the result of the restored code counts again.
- * And a pass on less relevant servers does not replace the result of the same code on the team's own.
+ * The newest result decides, with three exceptions:
+ * - A partial test that found nothing replaces no result.
+ * - After a revert, the result of the restored code counts again.
+ * - A pass on less relevant servers does not replace the result of the same code on the team's servers.
  */
 function decide(tracks: readonly CaseTrack[]): CaseTrack | undefined {
   const conclusive = tracks.filter(({ isPartial, outcome }) => !isPartial || outcome !== 'passed');
@@ -176,7 +180,7 @@ function outcomeOf(result: ChaosResult, cases: readonly Case[]): RunOutcome {
   return outcome === 'passed' && exitCode !== 0 ? 'inconclusive' : outcome;
 }
 
-/** Another attempt could hide its violation, so `--collect` makes none. */
+/** Whether a trial showed an unconfirmed violation. `--collect` does not repeat it, because a pass would hide it. */
 export function hasDoubtfulViolation({
   hasUnconfirmedViolation,
   isPartial,
@@ -204,7 +208,7 @@ export function isOnOwnServers({ standing }: CaseTrack): boolean {
   return standing === 'deployment' || standing === 'other-servers';
 }
 
-/** Older results do not name their file. */
+/** Whether a result came from this file. Older results name only their subject. */
 export function isResultOf(file: SubjectFile, { subject, code, source }: CaseTrack): boolean {
   return (
     subject === file.name &&

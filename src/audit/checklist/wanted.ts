@@ -9,7 +9,7 @@ import { faultsToShow, ruleOf } from './rules.ts';
 import { hasDoubtfulViolation, type CaseTrack } from './tracks.ts';
 
 /**
- * The faults whose schedules a program needs: those of its file, and those that the checklist asks for.
+ * The faults to test a program with: those of its file, and those that the checklist requires.
  * @param allowed the server faults of `--allow`. Undefined if only temporary servers are used.
  */
 export function faultsToExplore(
@@ -24,7 +24,7 @@ export function faultsToExplore(
   const own = listed?.flatMap((fault) => (fault === allFaults ? appFaultNames : fault)) ?? usual;
   const circumstances = [
     ...[...points].flatMap(([id, { answer }]) => (answer ? [] : (ruleOf(id).requires ?? []))),
-    // The lab has no partition, so its other failovers explore those schedules.
+    // The lab cannot inject `partition`, so it runs other faults that produce the same circumstances.
     ...(allowed ?? []).flatMap((fault) => traitsOf(fault).standsFor),
   ];
   return [
@@ -36,7 +36,7 @@ export function faultsToExplore(
   ];
 }
 
-/** Those of this code, on servers that are at least as relevant as `standing`. */
+/** The results of the current code, on servers that are at least as relevant as `standing`. */
 function currentTracks(tracks: readonly CaseTrack[], standing: Standing): readonly CaseTrack[] {
   return tracks.filter(
     (one) =>
@@ -82,7 +82,7 @@ export function faultsToTest(
         result.omissions.some((one) => one.name === fault && one.lacksPermission !== true),
       );
   if (wanted.every((fault) => isDecided(fault, current) || isSkipped(fault))) return [];
-  // A test with other settings may have found the violation, so its trial need not be saved.
+  // The trial of an unconfirmed violation may not be saved, if its test had other settings. Skip its whole fault.
   const isInDoubt = (fault: string): boolean =>
     current.some(
       (one) => one.fault === fault && isNewest(one, current) && hasDoubtfulViolation(one),
@@ -105,7 +105,7 @@ export function sampleTrials(
   const newest = explored.filter((one) => isNewest(one, explored));
   const failed = newest.filter(({ outcome }) => outcome === 'failed');
   const models = failed.length > 0 ? failed : newest.filter(({ outcome }) => outcome === 'passed');
-  // Pauses and server faults have the same points.
+  // A `pause` trial can supply the point, because pauses and server faults have the same points.
   const standIn = models.find(
     ({ fault = '', keyTrial }) =>
       keyTrial !== undefined &&
@@ -126,7 +126,7 @@ export function sampleTrials(
 }
 
 /**
- * A scenario chooses its own faults, and runs as a whole.
+ * Whether a scenario needs no further run. It chooses its own faults, and runs as a whole.
  * @param permitted the server faults that it could inject now
  */
 export function isScenarioCollected(

@@ -5,7 +5,10 @@ import { partsOf, trialsOf, type TestFacts } from './test-facts.ts';
 import { gapsOfPart } from './test-problems.ts';
 import { failures, isAcceptable, preventsPass } from './trial.ts';
 
-/** The engine reports which combinations had no conflict or broke off. The trials decide the rest. */
+/**
+ * The engine reports the combinations that had no conflict or ended early. The trials decide the outcome of the
+ * others.
+ */
 export function judgeCombinations(test: TestFacts): readonly PairReport[] | undefined {
   const parts = partsOf(test);
   return test.operations?.flatMap((pair) => {

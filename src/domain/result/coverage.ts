@@ -20,9 +20,9 @@ export type CoverageMark = (typeof marks)[number];
 export interface CoverageRow {
   readonly subject: string;
   readonly invariant: string;
-  /** That of its first violation. */
+  /** The finding of the invariant's first violation. */
   readonly finding?: string | undefined;
-  /** By circumstance. */
+  /** The result under each circumstance. */
   readonly results: Readonly<Record<string, CoverageMark>>;
 }
 

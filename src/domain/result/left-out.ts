@@ -14,7 +14,8 @@ export function withoutUnusedFaults(test: TestFacts): TestFacts {
     const isInapplicable = reason === didNotWait || undefined;
     return { fault, reason, lacksPermission: false, ...(isInapplicable && { isInapplicable }) };
   });
-  // A program that never waits has no gap in `waiter`. One without a lock has none in its client.
+  // A program that never waits has no gap in `waiter`. A program without a lock has no gap in the faults of the lock
+  // client.
   const isWorthNaming = (fault: string): boolean =>
     !isDefault ||
     testTraitsOf(fault).mayBeLeftOut !== 'always' ||
@@ -31,7 +32,7 @@ export function withoutUnusedFaults(test: TestFacts): TestFacts {
 function isUnused(test: TestFacts, fault: string): boolean {
   if (isRequired(fault, progressOf(test))) return false;
   const trials = test.trials.filter((trial) => trial.fault === fault);
-  // Its remaining trials might apply. After a violation, the note of its first trial is reason enough.
+  // The remaining trials of the fault might apply. After a violation they never run, so the first trial decides.
   const isPending = isUnfinished(test, fault) && test.planned.some((spec) => spec.fault === fault);
   if (isPending && (trials.length === 0 || !test.findings.some(isFailure))) return false;
   return trials.length === 0

@@ -18,7 +18,7 @@ export function joinRanges(ranges: readonly (TimeRange | undefined)[]): TimeRang
   return rangeOf(ranges.flatMap((one) => (one === undefined ? [] : [one.minMs, one.maxMs])));
 }
 
-/** Undefined if it took no lock, or if the report is older than these observations. */
+/** Undefined if the program took no lock, or if the report is too old to have these observations. */
 export function lockUseOf({
   lock,
   points,

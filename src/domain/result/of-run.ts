@@ -50,7 +50,7 @@ export function resultOfRun(report: RunFacts, ownWorkers: readonly string[] = []
   };
 }
 
-/** A violation under a fault also shows that an invariant can fail. */
+/** The invariants that no control could violate. A violation under a fault also shows that an invariant can fail. */
 function neverFailed(cells: readonly CellReport[]): readonly string[] {
   const failed = new Set(cells.filter(({ outcome }) => outcome === 'failed').map(subjectOf));
   const controls = cells
@@ -137,7 +137,7 @@ function circumstancesOf({ main, situation }: CellReport): readonly Circumstance
     main.faults.some((one) => one.proven && traitsOf(one.fault).standsFor.includes(circumstance));
   const decided = (name: string, verdicts = ['held', 'violated']): boolean =>
     main.invariants.some((one) => one.invariant === name && verdicts.includes(one.verdict));
-  // These generated scripts wait for the lease, let B acquire, and let A go on.
+  // The generated steps of these faults wait for the lease to end, let B acquire, and let A go on.
   const outlived =
     situation?.fault !== undefined &&
     traitsOf(situation.fault).standsFor.includes('takeover') &&
@@ -156,7 +156,7 @@ function circumstancesOf({ main, situation }: CellReport): readonly Circumstance
 }
 
 function serversOf(cell: CellReport, { deployment, compose, cluster }: RunFacts): CaseServers {
-  // Such statements use no lock service, whichever the run has.
+  // Statements with `protocol: none` use no lock service, even if other cells of the run do.
   if (cell.situation && cell.protocol === 'none')
     return { kind: undefined, place: undefined, versions: [] };
   const kind = cell.kind ?? schemeOf(cell.target);

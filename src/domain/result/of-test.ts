@@ -57,7 +57,7 @@ function passedWord({ shard, trials }: TestFacts): AppReport['outcome'] {
   return shard === undefined || trials.some(isAcceptable) ? 'passed' : 'empty';
 }
 
-/** A stored pass must follow from the facts, and no other stored outcome becomes a pass. */
+/** Judges a saved test again. A stored pass must follow from the facts, and no other stored outcome becomes a pass. */
 export function resultOfTest(report: AppReport): ChaosResult {
   const { outcome, exitCode } = report;
   const ending = {
@@ -69,7 +69,10 @@ export function resultOfTest(report: AppReport): ChaosResult {
   return { ...result, problems: [`it was recorded as ${outcome}`] };
 }
 
-/** An early end affects the faults that it left open. If there is none, it affects all. */
+/**
+ * If the test ended early, that affects its unfinished and inconclusive faults. If it has none, that affects all
+ * faults.
+ */
 function casesOf(
   test: TestFacts,
   problems: readonly AppProblem[],
@@ -159,7 +162,7 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
   };
 }
 
-/** With more pairs than the user allowed. */
+/** Whether a higher `--max-pairs` could have shown more circumstances. */
 function couldShowMore(
   { origin }: TestFacts,
   fault: string,
@@ -173,7 +176,7 @@ function repeatText(trials: readonly TrialReport[]): string {
   return count === 0 ? '' : ` (${count} repeated, because the fault was not proven at first)`;
 }
 
-/** Before its last write, a holder has passed every check that could stop it. */
+/** The trial at the last write. There, a holder has passed every check that could stop it. */
 function lastWriteTrial(trials: readonly TrialReport[]): TrialReport | undefined {
   const singles = trials.filter(
     (trial) =>
@@ -235,7 +238,7 @@ function circumstancesOf(
   const decided = trials.filter(({ outcome }) => outcome === 'passed' || outcome === 'violated');
   if (decided.length === 0) return [];
   const overtaken = decided.filter(({ takeover }) => takeover);
-  // The proof of the fault is enough for those that are always true.
+  // A circumstance that is `true` here needs no evidence beyond the proof of its fault.
   const seen: Readonly<Record<Circumstance, boolean>> = {
     pause: true,
     'replica loss': true,
@@ -253,7 +256,10 @@ function isLateWrite({ point, timing, delivered }: TrialReport): boolean {
   return timing === undefined && point.writes && point.lockEffect === undefined && delivered;
 }
 
-/** Only in a pair does B still hold the lock when A resumes. An expired session cannot deliver its request. */
+/**
+ * Whether A released while B held the lock, which occurs only in a pair. A trial also counts if the expired
+ * session of A could not deliver the release.
+ */
 function hasLateRelease({ points }: TestFacts, trials: readonly TrialReport[]): boolean {
   const tested = trials
     .filter(

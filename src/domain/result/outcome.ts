@@ -19,7 +19,7 @@ const codes: Readonly<Record<RunOutcome, ExitCode>> = {
   passed: exitCodes.ok,
 };
 
-/** Violated although it should hold, or held although it is known to break. */
+/** Whether an invariant was violated although it should hold, or held although a violation is expected. */
 export function isContrary({
   verdict,
   expected,

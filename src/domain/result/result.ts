@@ -41,20 +41,20 @@ export interface Case {
   readonly code: TestedCode;
   readonly source: TestedSource | undefined;
   readonly servers: CaseServers;
-  /** Of the matrix of a run. */
+  /** The column of the matrix, for a case of `run`. */
   readonly column?: string | undefined;
-  /** Set if the engine made this case for one fault. Otherwise, its steps were written. */
+  /** Set if the engine generated this case for one fault. Undefined for a scenario with written steps. */
   readonly fault: string | undefined;
   /** What is proven to have happened. */
   readonly circumstances: readonly Circumstance[];
   readonly verdicts: readonly CaseVerdict[];
-  /** The evidence that it lacks. */
+  /** The evidence that the case lacks. */
   readonly problems: readonly string[];
-  /** The user limited it. It can fail, but does not stand for all its trials. */
+  /** The user limited its trials. The case can fail, but its pass does not cover the whole fault. */
   readonly isPartial: boolean;
   /** `--max-pairs` left out pairs that could show more circumstances. */
   readonly lacksPairs?: boolean;
-  /** One trial on the team's servers. It adds to the exploration of its fault, and does not replace it. */
+  /** The case is one trial on the team's servers. It adds to the full test of its fault, and does not replace it. */
   readonly isSample?: boolean | undefined;
   /** The ID of the trial that is most worth repeating on other servers. */
   readonly keyTrial?: string | undefined;
@@ -67,7 +67,7 @@ export interface Case {
 export interface Omission {
   readonly name: string;
   readonly reason: string;
-  /** The user named it, and an opt-in or a command would have let it run. */
+  /** The user named the scenario or fault, and an opt-in or a command would have let it run. */
   readonly isRequested: boolean;
   /** An opt-in or a command of the context would let it run. Undefined if the report does not say. */
   readonly lacksPermission?: boolean | undefined;
@@ -76,12 +76,12 @@ export interface Omission {
 export interface ChaosResult {
   readonly runId: string;
   readonly startedAt: string;
-  /** When its last shard started. */
+  /** When the last shard of the run started. */
   readonly lastStartedAt: string;
-  /** If it has trials of earlier runs: when the first of those runs started. */
+  /** If the test reused trials of earlier runs: when the first of those runs started. */
   readonly oldestTrialAt?: string | undefined;
   readonly cases: readonly Case[];
-  /** These affect every case. */
+  /** The problems that affect every case. */
   readonly problems: readonly string[];
   readonly omissions: readonly Omission[];
   /** What this machine was unable to observe. */

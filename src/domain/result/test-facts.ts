@@ -9,13 +9,13 @@ import { preventsPass } from './trial.ts';
 
 export type TestFacts = Omit<AppReport, 'outcome' | 'exitCode'>;
 
-/** A report older than 0.7.0 has no `progress`. It gets one that demands no more than its release did. */
+/** A report older than 0.7.0 has no `progress`. Its default requires no more evidence than that release did. */
 export function progressOf(test: TestFacts): TestProgress {
   const { progress, faults, shard, lock, servers = [] } = test;
   if (progress !== undefined) return progress;
   const mayBeInDependency = ['none', ...workDatabases].includes(lock.system);
   return {
-    // The merge of those shards required every fault.
+    // Before 0.7.0, the merge of shards required every fault.
     namedFaults: shard === undefined ? [] : faults,
     isDefault: false,
     hasLockService: !mayBeInDependency || servers.some(({ name }) => name === lockChannel),
@@ -26,7 +26,7 @@ export function progressOf(test: TestFacts): TestProgress {
   };
 }
 
-/** A fault that applies to no combination of operations gets a part of its own, so that it cannot pass. */
+/** A fault that applies to no combination of operations gets an empty part, so that the fault cannot pass. */
 export function partsOf(test: TestFacts): readonly PartProgress[] {
   const { parts } = progressOf(test);
   const faults = test.faults.filter((fault) => !parts.some((part) => part.faults.includes(fault)));

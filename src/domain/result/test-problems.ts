@@ -19,11 +19,11 @@ import { isUnder } from '../run/app-faults.ts';
 
 export interface TestProblems {
   readonly all: readonly AppProblem[];
-  /** For the reader: without the gaps that a violation or another problem may explain. */
+  /** The problems to print: without the gaps that a violation or another problem may explain. */
   readonly shown: readonly AppProblem[];
 }
 
-/** One trial may notice these, but they can have affected any trial. */
+/** These problems can have affected any trial, even if only one trial noticed them. */
 const sharedCodes: readonly ProblemCode[] = [
   'proxy-bypassed',
   'undecodable-traffic',
@@ -72,7 +72,10 @@ export function gapsOfPart(test: TestFacts, part: PartProgress): readonly AppPro
   );
 }
 
-/** False if other shards have trials of the fault, or if the report says why some did not run. */
+/**
+ * Whether this report should have every trial of the fault. It need not if it is a shard, or says why it ended
+ * early.
+ */
 function hasAllTrials(test: TestFacts, fault: string, parts = partsOf(test)): boolean {
   return test.shard === undefined && !(isUnfinished(test, fault, parts) && mayHaveEndedEarly(test));
 }
@@ -191,7 +194,7 @@ function acrossParts(
   });
 }
 
-/** Each message once, for all the faults that have it. */
+/** Merges the problems that have the same message, and joins their faults. */
 function distinct(problems: readonly AppProblem[]): readonly AppProblem[] {
   return [...groupBy(problems, ({ message }) => message).values()].flatMap((group) => {
     const shared = group.find(({ faults }) => faults === undefined);

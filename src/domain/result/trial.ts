@@ -20,7 +20,7 @@ export function preventsPass(trial: TrialReport): boolean {
   );
 }
 
-/** The program did not behave as the trial requires, so the trial says nothing about it. */
+/** Whether the program did not behave as the trial requires, so that the trial tested nothing. */
 export function isUntested({ outcome }: TrialReport): boolean {
   return outcome === 'not-reached' || outcome === 'not-delivered';
 }
@@ -31,7 +31,7 @@ export function showsNotApplicable(
   fault: string,
   { isNamed, hasLockService }: Readonly<Record<'isNamed' | 'hasLockService', boolean>>,
 ): boolean {
-  // Another program may recover the jobs of a worker, whose file promises no takeover.
+  // A worker without a declared lock promises no takeover, because another program may recover its jobs.
   if (code === 'no-takeover' && !hasLockService) return true;
   return testTraitsOf(fault).mayBeLeftOut === 'always' && !isNamed;
 }
@@ -59,7 +59,10 @@ export function upholds(trial: TrialReport, invariant: string): boolean {
   return ranToEnd && exercised?.includes(invariant) === true;
 }
 
-/** A shortened lease does not advance A's clock, so it can defeat a correct deadline check. */
+/**
+ * Whether a violation counts. A shortened lease does not advance A's clock, so it can defeat a correct deadline
+ * check.
+ */
 export function isConfirmed(trial: TrialReport, { cause, alreadySent }: Violation): boolean {
   if (trial.expiry !== 'shortened' || cause?.code === 'lease-too-long') return true;
   return trial.unrepeated !== undefined && alreadySent === true;
@@ -84,7 +87,10 @@ export function showsNeedForLock({ need, violations }: TrialReport): boolean {
   return need === 'lost-lease' && violations.some(({ kind }) => kind !== 'lock');
 }
 
-/** Two instances cannot always show the damage that a faulty lock client does. Other trials can show that the data depends on the lock. */
+/**
+ * Whether a breach of the lock client fails the test without damage in its own trial. It does if the user named
+ * the fault, or another trial showed that the data depends on the lock.
+ */
 export function failsOnBreach(
   fault: string,
   namedFaults: readonly string[],

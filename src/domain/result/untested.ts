@@ -25,7 +25,7 @@ function whyUntested(fault: string, trials: readonly TrialReport[]): AppProblem 
 /** The note of a `waiter` trial in which B gave up at once. */
 export const didNotWait = 'the program does not wait for a busy lock';
 
-/** For a fault that applies only to some programs. */
+/** Why a fault that applies only to some programs has no trial. */
 export function whyNoTrial(fault: string, lock?: AppReport['lock']): string {
   const { need } = testTraitsOf(fault);
   if (need === 'wait') return 'the program was not seen to wait for its lock';
