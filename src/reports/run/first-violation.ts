@@ -5,7 +5,7 @@ import type {
   InvariantReport,
   RunReport,
 } from '../../domain/run/run-report.ts';
-import { paragraph, section, type Block, type Picture } from '../model.ts';
+import { list, paragraph, section, type Block, type Picture } from '../model.ts';
 import { verdictSpan } from './tables.ts';
 import { withoutReplays } from './fault-rows.ts';
 import { causesOf, situationGroups } from './situations.ts';
@@ -52,11 +52,12 @@ export function violationCallout(
   { cell, invariant }: Violation,
   report: RunReport,
 ): Block | undefined {
-  const { expected, note, because } = invariant;
+  const { expected, note, because, witnessLines } = invariant;
   const { tone } = verdictSpan(invariant);
   const kind = expected === 'violated' ? 'Expected violation' : 'First violation';
   const content = [
     paragraph(`Cause: ${note}`),
+    list(witnessLines),
     ...scheduleBlocks(cell),
     paragraph(because && `Expected ${expected}: ${because}`),
   ];

@@ -6,6 +6,7 @@ import {
   type Block,
   type Phrase,
   type ReportDocument,
+  type Table,
   type TableCell,
 } from '../model.ts';
 
@@ -26,7 +27,7 @@ function chunksOf(block: Block, level: number): readonly string[] {
     case 'list':
       return [block.items.map((item) => `${block.ordered ? '1.' : '-'} ${line(item)}`).join('\n')];
     case 'table':
-      return [[block.heads, block.heads.map(() => '---'), ...block.rows].map(row).join('\n')];
+      return [tableText(block)];
     case 'code':
       return [fenced(printable(block.text))];
     case 'picture':
@@ -47,6 +48,12 @@ function line(phrase: Phrase): string {
   return inline(phrase)
     .trimStart()
     .replace(/^(\d*)([-+.)])(?=[ -]|$)/, '$1\\$2');
+}
+
+/** A cell cannot span columns here, so a short row is filled up. */
+function tableText({ heads, rows }: Table): string {
+  const filled = rows.map((cells) => heads.map((_, at) => cells[at] ?? ''));
+  return [heads, heads.map(() => '---'), ...filled].map(row).join('\n');
 }
 
 function row(cells: readonly TableCell[]): string {

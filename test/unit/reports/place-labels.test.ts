@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { placeLabels } from '../../../src/reports/place-labels.ts';
 
-const mark = (x: number, rank = 2) => ({ lane: 0, x, width: 50, rank });
+const mark = (x: number, rank = 2) => ({ lane: 0, x, width: 50, rank, rows: 2 });
 const spot = (anchor: 'start' | 'end', row: 0 | 1) => ({ anchor, row });
 
 describe('placeLabels', () => {

@@ -48,10 +48,20 @@ test('the last screen says what the first of several findings broke, and under w
 });
 
 test('a fix is given once, even if another finding stands between its two findings', () => {
-  const findings = ['write-after-lease', 'unchecked-release', 'write-after-lease'].map((code, at) =>
-    finding('sum', code, { trial: `pause:db:${at}` }),
+  const codes = ['write-after-lease', 'unchecked-release', 'write-after-lease'] as const;
+  const findings = codes.map((code, at) =>
+    finding('sum', code, { trial: `pause:db:${at}`, cause: { code, text: `cause ${at}` } }),
   );
   const text = renderAppTerminal({ ...report, findings }, plainPaint, undefined);
   expect(text.match(/mend \S+/g)).toEqual(['mend write-after-lease', 'mend unchecked-release']);
   expect(text.match(/Cause: /g)).toHaveLength(3);
+});
+
+test('violations with the same cause and no anomaly are one finding', () => {
+  const findings = ['sum', 'count'].map((invariant) =>
+    finding(invariant, 'write-after-lease', { trial: `pause:db:${invariant}` }),
+  );
+  const text = renderAppTerminal({ ...report, findings }, plainPaint, undefined);
+  expect(text.match(/Cause: /g)).toHaveLength(1);
+  expect(text).toContain('The same cause also violates count.');
 });

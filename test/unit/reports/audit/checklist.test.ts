@@ -184,9 +184,16 @@ describe('a checklist', () => {
       expect(renderChecklist(broken, plainPaint, { verbose: true })).toContain('  - no TLS');
     });
 
+    test('that is passed says so if its audit saw no lock', () => {
+      const passed = { ...report, verdict: 'passed', isAuditWithoutLocks: true } as const;
+      expect(renderChecklist(passed, plainPaint).join('\n')).toMatch(
+        /Ship .*the audit saw no lock/,
+      );
+    });
+
     test.each([
       ['unanswered', /risk 29.*stock-adds-up: held under overlap.*Missing:.*Do not ship/s],
-      ['passed', /stock-adds-up: held under overlap.*risk 29.*Ship/s],
+      ['passed', /risk 29.*stock-adds-up: held under overlap.*Ship/s],
     ] as const)('that scrolls and is %s ends with what the reader must do', (verdict, order) => {
       const risks = Array.from({ length: 30 }, (_, at) => `risk ${at}`);
       const sources = [{ source: 'a test', state: 'missing', text: '', absent: true } as const];

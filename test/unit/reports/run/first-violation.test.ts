@@ -47,7 +47,7 @@ test('the page shows the earliest unexpected violation and its cause', () => {
   const opening = /First violation.*?<\/div>/s.exec(
     writeHtml(runDocument(report, () => undefined)),
   )?.[0];
-  expect(opening).toMatch(/First violation: early .*note of early.*event 5.*pause of A/s);
+  expect(opening).toMatch(/First violation: early .*note of early.*event 5.*A acquires/s);
 });
 
 test('an expected violation is highlighted only if the run passed', () => {

@@ -45,8 +45,8 @@ describe('a run on a terminal and as Markdown', () => {
     const widths = tables.map((table) => [
       ...new Set(table.split('\n').map((row) => row.match(/(?<!\\)\|/g)?.length)),
     ]);
-    // The results, the survival table, the evidence, the faults and the controls.
-    expect(widths).toEqual([[3], [4], [4], [5], [4]]);
+    // The results, the timeline, the survival table, the evidence, the faults and the controls.
+    expect(widths).toEqual([[3], [3], [4], [4], [5], [4]]);
   });
 });
 
