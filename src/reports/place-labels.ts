@@ -39,9 +39,11 @@ export function placeLabels(
   };
   for (const { lane, x } of marks) at(lane, 0).push([x - half, x + half]);
   const spots: (LabelSpot | undefined)[] = marks.map(() => undefined);
+  // Many rows are filled from the right, so that the line to a lower label crosses no other label.
+  const turnOf = ({ x, rows }: LabelledMark): number => (rows > 2 ? -x : x);
   const order = marks
     .map((mark, index) => ({ mark, index }))
-    .sort((a, b) => a.mark.rank - b.mark.rank || a.mark.x - b.mark.x);
+    .sort((a, b) => a.mark.rank - b.mark.rank || turnOf(a.mark) - turnOf(b.mark));
   for (const { mark, index } of order) {
     const { lane, x, width, rows } = mark;
     if (x < left || x > right) continue;

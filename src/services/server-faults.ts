@@ -1,7 +1,9 @@
 /** The server faults of `run` that a test can use. */
 import type { ServerFault } from '../chaos/server-faults/fault.ts';
 import type { FaultSequence } from '../chaos/server-faults/outage-plan.ts';
+import type { ChaosSystems } from '../chaos/protocol/systems.ts';
 import type { AppFaultName } from '../domain/run/app-faults.ts';
+import { appFaultNames, isServerFault } from '../domain/faults/table.ts';
 import type { TargetKind } from '../domain/target.ts';
 import type { AppSystems } from './services.ts';
 import { commonServerFaults } from '../chaos/server-faults/all.ts';
@@ -37,4 +39,23 @@ export function trialSequence(
     executions: 1,
     steps: faults.map((fault) => ({ id: fault.name, fault, options: {} })),
   };
+}
+
+/** The server faults of `test` that no deployment of this kind can have, such as `change-leader` on Redis. */
+export async function impossibleFaults(
+  systems: AppSystems,
+  chaos: ChaosSystems,
+  kind: TargetKind,
+): Promise<readonly string[]> {
+  const support = chaos.supportOf(kind);
+  const names = appFaultNames.filter(isServerFault);
+  // These servers may have replicas, although fencepost cannot act on them.
+  if (support.cluster === undefined) return [];
+  const faults = await serverFaultsFor(systems, kind);
+  const protocol = await chaos.openProtocol('unfenced', kind);
+  return names.filter((name) => {
+    const fault = faults.get(name);
+    const place = { support, protocol, kind, live: undefined };
+    return fault === undefined || fault.unavailable?.(place, {}) !== undefined;
+  });
 }

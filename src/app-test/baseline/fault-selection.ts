@@ -8,7 +8,7 @@ import {
   appFaultsWith,
 } from '../../domain/run/app-faults.ts';
 import type { ServersRequest } from '../testbed/servers.ts';
-import { serverFaultsFor } from '../../services/server-faults.ts';
+import { impossibleFaults, serverFaultsFor } from '../../services/server-faults.ts';
 import { isLooping } from '../file/schema.ts';
 import { defaultAppFaults, testTraitsOf, isServerFault } from '../../domain/faults/table.ts';
 import { minServers } from '../../domain/faults/server-faults.ts';
@@ -97,19 +97,11 @@ async function skipOf(
   if (reason === undefined) return undefined;
   const permissions = request.permissions && { ...request.permissions, allowed: 'all' as const };
   const lacksPermission = (await whyNot(fault, { ...request, permissions })) === undefined;
-  const isInapplicable = await isAbsentFromSystem(fault, request);
+  const { lockSystem, systems, chaos } = request;
+  const isInapplicable =
+    lockSystem !== undefined &&
+    (await impossibleFaults(systems, chaos, lockSystem)).includes(fault);
   return { fault, reason, lacksPermission, ...(isInapplicable && { isInapplicable }) };
-}
-
-/** Such as `change-leader` on Redis. */
-async function isAbsentFromSystem(name: AppFaultName, request: ServersRequest): Promise<boolean> {
-  const { lockSystem: kind, chaos, systems, permissions } = request;
-  if (kind === undefined || !isServerFault(name)) return false;
-  const fault = (await serverFaultsFor(systems, kind, permissions?.faults)).get(name);
-  const support = chaos.supportOf(kind);
-  if (fault === undefined || support.cluster === undefined) return fault === undefined;
-  const protocol = await chaos.openProtocol('unfenced', kind);
-  return fault.unavailable?.({ support, protocol, kind, live: undefined }, {}) !== undefined;
 }
 
 function notApplicable(fault: AppFaultName, reason: string): UsageError {

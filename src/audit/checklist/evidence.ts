@@ -31,6 +31,8 @@ export interface SavedEvidence extends Omit<Age, 'maxAgeMs'> {
   readonly examples?: readonly Pick<SubjectFile, 'name' | 'file'>[];
   /** The point under which `checklist init` lists a check of some system. */
   readonly usualPointOf?: (check: string) => PointId | undefined;
+  /** The server faults that each kind of target cannot have. */
+  readonly impossibleFaults?: ReadonlyMap<string, readonly string[]>;
   /** The exit code of a step of `--collect` that gave no verdict. */
   readonly collectFailure?: number | undefined;
   /** Resolves a kind of target or a URL scheme. `system` is the same for all topologies of a product. */

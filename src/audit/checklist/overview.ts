@@ -57,7 +57,7 @@ export function overviewOf(
     isProgramUntested: isProgramUntested(tracks),
     ...(sawNoLock && { isAuditWithoutLocks: true }),
     tested: testedFaults(own),
-    notTested: untestedFaults(own),
+    notTested: untestedFaults(own, evidence),
     untestedFiles: untestedFiles(tracks, evidence),
     notCounted: [
       ...audits

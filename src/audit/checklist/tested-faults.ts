@@ -22,8 +22,11 @@ export function testedFaults(tracks: readonly CaseTrack[]): readonly TestedFault
   return [...rows.values()];
 }
 
-/** The faults without a result, except those that the lab has shown not to apply. */
-export function untestedFaults(tracks: readonly CaseTrack[]): readonly string[] {
+/** The faults without a result, except those that the lock system cannot have, or that did not apply in the lab. */
+export function untestedFaults(
+  tracks: readonly CaseTrack[],
+  { impossibleFaults }: ServiceEvidence,
+): readonly string[] {
   return [...groupBy(tracks.filter(isConclusive), ({ subject }) => subject)].flatMap(
     ([subject, own]) => {
       const skipped = own
@@ -33,9 +36,11 @@ export function untestedFaults(tracks: readonly CaseTrack[]): readonly string[] 
       const all = own.some(({ code }) => code === 'program')
         ? appFaultNames
         : defaultStatementFaults;
-      const untested = all.filter(
-        (fault) => !skipped.includes(fault) && !own.some((one) => one.fault === fault),
-      );
+      const isPossible = (fault: string): boolean =>
+        own.some(({ servers }) => !impossibleFaults?.get(servers.kind ?? '')?.includes(fault));
+      const untested = all
+        .filter(isPossible)
+        .filter((fault) => !skipped.includes(fault) && !own.some((one) => one.fault === fault));
       return untested.length === 0 ? [] : `${subject}: ${untested.join(', ')}`;
     },
   );

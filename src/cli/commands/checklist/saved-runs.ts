@@ -12,7 +12,14 @@ import type { StoredRun } from '../../../chaos/store/run-folder.ts';
 import { countedRun, countedTest } from '../../../domain/run/invariant-results.ts';
 import type { ChaosResult } from '../../../domain/result/result.ts';
 import { findScheme } from '../../../domain/target.ts';
-import { systemOf, targetKinds, urlSchemes } from '../../../systems/registry.ts';
+import { impossibleFaults } from '../../../services/server-faults.ts';
+import {
+  appSystems,
+  chaosSystems,
+  systemOf,
+  targetKinds,
+  urlSchemes,
+} from '../../../systems/registry.ts';
 import { readSavedAudits } from '../../config/saved-audit.ts';
 import { makeFolder } from '../../../platform/files/make-folder.ts';
 import { systemReason } from '../../../domain/errors.ts';
@@ -41,10 +48,21 @@ export async function readEvidence(
     audits,
     results,
     files,
+    impossibleFaults: await impossibleFaultsIn(results),
     identify: identifySystem,
     changeSince: (source) => changes.since(source),
     nowMs: Date.now(),
   };
+}
+
+async function impossibleFaultsIn(
+  results: readonly ChaosResult[],
+): Promise<ReadonlyMap<string, readonly string[]>> {
+  const used = results.flatMap(({ cases }) => cases.map(({ servers }) => servers.kind));
+  const faults = new Map<string, readonly string[]>();
+  for (const kind of targetKinds().filter((one) => used.includes(one)))
+    faults.set(kind, await impossibleFaults(await appSystems(), await chaosSystems(), kind));
+  return faults;
 }
 
 /** Reads the runs only if a page asks for a picture. */
