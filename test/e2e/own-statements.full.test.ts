@@ -3,6 +3,8 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readEvidence } from '../../src/cli/commands/checklist/saved-runs.ts';
+import { eventSentence } from '../../src/domain/run/schedule-words.ts';
+import { cellSchedule } from '../../src/reports/run/timeline.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import {
   notPassed,
@@ -88,6 +90,17 @@ test('each fault is injected once, and its first violation once more', async () 
     'shop.lose-primary-redis/confirmation',
     'shop.pause-redis',
   ]);
+  const [replayed, confirmed] = ['shop.lose-primary-2-end', 'shop.lose-primary'].map((name) =>
+    cellSchedule(report.cells.find(({ scenario }) => scenario === name) ?? {})
+      .lines.map(({ actor, text }) => eventSentence(actor, text))
+      .join('\n'),
+  );
+  for (const timeline of [replayed, confirmed])
+    expect(timeline).toMatch(
+      /A: acquired.*A: 1: UPDATE wallet SET fence = 1 .*servers: lose-primary.*B: acquired.*B: 2a: .*A: 2a: .*A: tried to release/s,
+    );
+  const { stdout } = await fencepost(['report', join(dirname(file), 'runs/latest'), '-o', 'html']);
+  expect(stdout).toMatch(/<\/h1>\s*<div class="timeline">/);
 });
 
 test('a violation that the real fault does not repeat is inconclusive', async () => {

@@ -38,7 +38,7 @@ test.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)(
     expect(readdirSync(journals)).toEqual([]);
 
     const report = await fencepost(['report', '--out', out], env);
-    expect(report.stdout).toMatch(/A acquires +fence 1$/m);
+    expect(report.stdout).toMatch(/1 {2}acquired \S+ \(token 1\)$/m);
     expect(report.stdout).toMatch(/^interrupted; everything was undone/m);
     const check = ['check', join(out, 'latest', 'history.jsonl'), '-o', 'json'];
     const { stdout, code } = await fencepost(check, env);

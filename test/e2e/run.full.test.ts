@@ -46,9 +46,9 @@ describe('fencepost run with paused-holder-resumes', () => {
     expect(ran.code, ran.stdout).toBe(0);
     for (const line of [
       /^paused-holder-resumes: .* seed 7$/m,
-      /A PAUSE +1 of 1 process stopped \(process state T\), \d\.\d s$/m,
-      /A continues +REFUSED stale-token, token 1$/m,
-      /A releases +REFUSED not-owner$/m,
+      /was paused\n +1 of 1 process stopped \(process state T\)$/m,
+      /\d {2}close-order o-42 \(refused: stale-token, token 1\)$/m,
+      /\d {2}tried to release \S+ \(refused: not-owner\)$/m,
       /^ {2}no-stale-write-accepted +held$/m,
       /^ {2}takeover within lease \+ 2s +held$/m,
       /^ {2}control resource-accepts-any +failed as expected$/m,

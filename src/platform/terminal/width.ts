@@ -131,6 +131,14 @@ function indented(word: string, start: string, columns: number): string {
   return (room < 0 ? start : start.slice(0, room)) + word;
 }
 
+/** Like `hang`, for a shell command: it breaks only between arguments, and continues with a backslash. */
+export function hangCommand(line: string, indent: number, columns: number | undefined): string {
+  const toWords = (text: string): readonly string[] =>
+    text.match(/^ *\S+|(?:'[^']*'|\\.|[^ '])+/g) ?? [text];
+  if (columns === undefined || paintedWidth(line) <= columns) return line;
+  return hang(line, indent, columns - 2, toWords).join(' \\\n');
+}
+
 /** Like `hang`, but breaks between fields where possible. */
 export function hangFields(
   fields: readonly string[],

@@ -1,7 +1,6 @@
 /** What a long report of `test` repeats at its end. */
 import type { AppReport } from '../../domain/run/app-report.ts';
 import { isFailure } from '../../domain/run/app-verdicts.ts';
-import { printable } from '../../platform/terminal/escape.ts';
 import { invariantRecap } from '../recap.ts';
 import { diagnosisLines, isAccepted } from './exhibits.ts';
 import { needGroups } from './findings.ts';
@@ -18,7 +17,10 @@ export function recapLines(report: AppReport, layout: TerminalLayout): readonly 
   return lines.length === 0 ? [] : ['', ...lines];
 }
 
-function firstFailureLines(report: AppReport, { paint, wrap }: TerminalLayout): readonly string[] {
+function firstFailureLines(
+  report: AppReport,
+  { paint, wrap, command }: TerminalLayout,
+): readonly string[] {
   const exhibits = needGroups(report).flatMap((group) => group.exhibits);
   const first = exhibits.flatMap(({ main, findings }) => [main, ...findings]).find(isFailure);
   if (first === undefined) return [];
@@ -29,6 +31,6 @@ function firstFailureLines(report: AppReport, { paint, wrap }: TerminalLayout): 
   return [
     paint.heading(wrap(`Start with ${name} under ${fault}${rank}:`, 4)),
     ...[summary ?? [], diagnosisLines(first)].flat().map((line) => wrap(`  ${line}`, 4)),
-    `  Replay: ${printable(first.replay)}`,
+    command(`  Replay: ${first.replay}`),
   ];
 }

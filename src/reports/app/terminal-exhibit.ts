@@ -30,6 +30,8 @@ export interface TerminalLayout {
   readonly shown: (text: string) => string;
   /** Breaks a sentence, and indents its further lines. */
   readonly wrap: (line: string, indent?: number) => string;
+  /** Breaks a line that ends in a shell command, so that it can still be copied. */
+  readonly command: (line: string) => string;
 }
 
 const maxValueRows = 5;
@@ -57,7 +59,7 @@ export function exhibitLines(exhibit: Exhibit, layout: TerminalLayout): readonly
     '',
     ...exhibitAdvice(exhibit).map((line) => wrap(`  ${line}`, 4)),
     ...sentence(main.kind === 'no-errors' ? outputHint : undefined),
-    `  Replay: ${printable(replay)}`,
+    layout.command(`  Replay: ${replay}`),
   ];
 }
 
@@ -68,7 +70,7 @@ export function exhibitLines(exhibit: Exhibit, layout: TerminalLayout): readonly
 export function briefExhibitLines(
   exhibit: Exhibit,
   earlier: readonly Exhibit[],
-  { wrap }: TerminalLayout,
+  { wrap, command }: TerminalLayout,
 ): readonly string[] {
   const { main } = exhibit;
   const { summary = violationTitle(main), operations, tolerated, replay } = main;
@@ -80,7 +82,7 @@ export function briefExhibitLines(
     ...(operations ? [pairSentence(operations)] : []),
     ...newAdvice(exhibit, earlier),
   ];
-  return [...lines.map((line) => wrap(`  ${line}`, 4)), `  Replay: ${printable(replay)}`];
+  return [...lines.map((line) => wrap(`  ${line}`, 4)), command(`  Replay: ${replay}`)];
 }
 
 function newAdvice(exhibit: Exhibit, earlier: readonly Exhibit[]): readonly string[] {

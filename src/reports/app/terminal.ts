@@ -6,7 +6,13 @@ import { warningsOf } from '../../domain/run/app-verdicts.ts';
 import type { AppReport } from '../../domain/run/app-report.ts';
 import { printable } from '../../platform/terminal/escape.ts';
 import { plainPaint, type Paint } from '../../platform/terminal/paint.ts';
-import { displayWidth, fitCells, hang, padCells } from '../../platform/terminal/width.ts';
+import {
+  displayWidth,
+  fitCells,
+  hang,
+  hangCommand,
+  padCells,
+} from '../../platform/terminal/width.ts';
 import type { TonedText } from '../model.ts';
 import { problemText } from '../problem-text.ts';
 import { rowsOf, screen, scrolls } from '../recap.ts';
@@ -68,7 +74,8 @@ function layoutOf(paint: Paint, columns: number | undefined, hasHashes: boolean)
   const shown = (text: string): string =>
     printable(hasHashes ? text : text.replaceAll(/\b(EVAL\w*) [0-9a-f]{8}\b/g, '$1'));
   const wrap = (line: string, indent = 2): string => hang(shown(line), indent, columns).join('\n');
-  return { paint, shown, wrap, columns: columns ?? defaultColumns };
+  const command = (line: string): string => hangCommand(printable(line), 4, columns);
+  return { paint, shown, wrap, command, columns: columns ?? defaultColumns };
 }
 
 function joined(blocks: readonly Lines[]): string {

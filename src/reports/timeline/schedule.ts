@@ -72,7 +72,9 @@ function fitted(
   overflow: ScheduleLayout['overflow'],
 ): readonly string[] {
   if (overflow === 'cut') return [fitCells(text, cells)];
-  return hang(text, 4, overflow === 'wrap' ? cells : undefined);
+  // A short reply in parentheses stays on one row.
+  const toWords = (line: string): readonly string[] => line.split(/ (?![^()]{0,20}\)$)/);
+  return hang(text, 4, overflow === 'wrap' ? cells : undefined, toWords);
 }
 
 export function scheduleTable({ actors, lines }: Schedule): Block | undefined {

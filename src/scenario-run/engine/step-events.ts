@@ -118,7 +118,7 @@ function faultEvent(
   const name = fault + optionsText(step);
   if (isServerFault(fault)) return { kind: 'fault', text: name, reply: evidence };
   if (fault === 'pause') return { kind: 'pause', worker, text: eventPhrases.pause, evidence };
-  const text = name === 'crash' || name === 'cut' ? eventPhrases[name] : `got the fault ${name}`;
+  const text = name === 'crash' || name === 'cut' ? eventPhrases[name] : `fault: ${name}`;
   return { kind: 'fault', worker, text, evidence };
 }
 
@@ -128,5 +128,5 @@ function faultEndEvent(step: Step & { kind: 'end-fault' }, { steps }: Scenario):
   if (isServerFault(fault)) return { kind: 'note', text: `${fault} ended` };
   return fault === 'pause'
     ? { kind: 'resume', worker, text: eventPhrases.resume }
-    : { kind: 'note', worker, text: `recovered from ${fault}` };
+    : { kind: 'note', worker, text: `fault ended: ${fault}` };
 }

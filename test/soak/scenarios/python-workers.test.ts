@@ -41,8 +41,8 @@ test("kazoo's lock passes paused-holder-resumes with czxid as the fencing token"
   const python = pythonWith({ module: 'kazoo', debian: 'python3-kazoo', pypi: 'kazoo' });
   const ran = await run('paused-holder-resumes', 'kazoo_worker.py', python, inLab('zookeeper'));
   expect(ran.code, ran.stdout + ran.stderr).toBe(0);
-  expect(ran.stdout).toMatch(/A continues +REFUSED stale-token/);
-  expect(ran.stdout).toMatch(/A releases +REFUSED not-owner/);
+  expect(ran.stdout).toMatch(/\d {2}close-order \S+ \(refused: stale-token/);
+  expect(ran.stdout).toMatch(/\d {2}tried to release \S+ \(refused: not-owner/);
   expect(ran.stdout).toMatch(/control resource-accepts-any +failed as expected/);
   expect(ran.stdout).toMatch(/control release-without-owner-check +prevented by design/);
 });
