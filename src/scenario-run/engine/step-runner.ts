@@ -15,7 +15,7 @@ import { expiryEvidence } from './expiry.ts';
 import type { LockWatch } from './lock-watch.ts';
 import type { HistoryRecorder } from '../../history/recorder.ts';
 import { findBegun } from '../file/step-order.ts';
-import { stepText } from '../file/step-text.ts';
+import { shownStepText, stepText } from '../file/step-text.ts';
 import type { RouteCheck } from './route-check.ts';
 import {
   businessActions,
@@ -111,7 +111,14 @@ export function stepsNotRun({ steps, lock }: Scenario): PerformedSteps {
 
 function notReached(step: Step): StepReport {
   const { id, line } = step;
-  return { id, line, text: stepText(step), status: 'not-reached', atMs: undefined, note: '' };
+  return {
+    id,
+    line,
+    text: shownStepText(stepText(step)),
+    status: 'not-reached',
+    atMs: undefined,
+    note: '',
+  };
 }
 
 class StepRunner {
@@ -136,7 +143,7 @@ class StepRunner {
       outcome = { status: 'failed', note: this.#whyFailed(error) };
     }
     const { id, line } = step;
-    return { id, line, text: stepText(step), atMs: recorder.reportMs(), ...outcome };
+    return { id, line, text: shownStepText(stepText(step)), atMs: recorder.reportMs(), ...outcome };
   }
 
   #whyFailed(error: unknown): string {

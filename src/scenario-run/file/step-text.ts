@@ -27,7 +27,7 @@ export function stepText(step: Step): string {
     case 'fault':
       return faultText(step);
     case 'end-fault':
-      return step.worker === undefined ? faultEndText(step.fault) : `${step.worker} resumed`;
+      return step.worker === undefined ? `end of ${step.fault}` : `${step.worker} resumed`;
     case 'go':
       return `${step.worker} continues`;
     case 'business':
@@ -51,11 +51,9 @@ function businessText({
   return `${worker} works ${value === allWork ? 'to the end' : `through statement ${value}`}`;
 }
 
-/** `A CUT way to-server`. A server fault belongs to no worker. */
+/** `A CUT way to-server`. */
 function faultText(step: Step & { kind: 'fault' }): string {
-  const { worker = '', fault } = step;
-  const subject = isServerFault(fault) ? 'servers:' : worker;
-  return `${subject} ${fault.toUpperCase()}${optionsText(step)}`.trim();
+  return `${step.worker ?? ''} ${step.fault.toUpperCase()}${optionsText(step)}`.trim();
 }
 
 /** Each option of a fault, with a space before it. */
@@ -65,10 +63,17 @@ export function optionsText({ options }: Step & { kind: 'fault' }): string {
     .join('');
 }
 
-/** @param id of the step that began the fault. By default, it is the worker and the fault. */
-function faultEndText(id: string): string {
-  const fault = id.slice(id.indexOf('-') + 1);
-  return `end of ${!isCustomFault(fault) && isServerFault(fault) ? fault : id}`;
+/**
+ * The text of a step for a reader, in which a server fault belongs to no worker. A plan keeps the
+ * worker, because its hash covers that text.
+ */
+export function shownStepText(text: string): string {
+  const [, begun] = /^\S+ ([A-Z][A-Z\d_-]*)(?: |$)/.exec(text) ?? [];
+  if (begun !== undefined && isServerFault(begun.toLowerCase()))
+    return text.replace(/^\S+/, 'servers:');
+  // By default, the ID of a step is its worker and its fault.
+  const [, ended = ''] = /^end of [^-]+-(\S+)$/.exec(text) ?? [];
+  return !isCustomFault(ended) && isServerFault(ended) ? `end of ${ended}` : text;
 }
 
 function doing(worker: string, action: string): string {
@@ -88,13 +93,9 @@ function parkText(park: string | undefined): string {
   return park === undefined ? '' : `, suspended ${park.replace('-', ' ')}`;
 }
 
-/** Converts a step's text from the wording of earlier releases, which saved plans can contain. */
+/** Converts a step's text from the wording of the first release, which saved plans can contain. */
 export function upgradeStepText(text: string): string {
   return text
-    .replace(/^\S+ ([A-Z][A-Z\d_-]*)(?= |$)/, (whole, fault: string) =>
-      isServerFault(fault.toLowerCase()) ? `servers: ${fault}` : whole,
-    )
-    .replace(/^end of (\S+)$/, (_, id: string) => faultEndText(id))
     .replace(/ goes on$/, ' continues')
     .replace(/, parked (\S+)$/, (_, park: string) => parkText(park));
 }

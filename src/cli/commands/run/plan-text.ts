@@ -2,6 +2,7 @@
 import { placedName } from '../../../reports/run/words.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { padCells } from '../../../platform/terminal/width.ts';
+import { shownStepText } from '../../../scenario-run/file/step-text.ts';
 import type { CellPlan, RunPlan } from '../../../scenario-run/plan/plan.ts';
 import type { RunEstimate } from '../../../scenario-run/plan/situation-groups.ts';
 import { amount } from '../../../domain/amount.ts';
@@ -75,7 +76,7 @@ function cellLines(cell: CellPlan): readonly string[] {
     ...cell.steps.map(({ id, text, span, undo }) => {
       const more = [span, undo === undefined ? undefined : `undo: ${undo}`];
       const notes = more.filter((part) => part !== undefined).join('; ');
-      return `    ${padCells(id, width)}  ${text}${notes === '' ? '' : `   [${notes}]`}`;
+      return `    ${padCells(id, width)}  ${shownStepText(text)}${notes === '' ? '' : `   [${notes}]`}`;
     }),
     `  checks     ${cell.invariants.join(', ')}`,
     ...cell.controls.map(({ mutate, how, reason }) =>

@@ -234,12 +234,19 @@ describe('foreign release', () => {
     );
   });
 
-  test('is inconclusive when a failover may explain the loss', () => {
+  test.each([
+    ['failover', 'inconclusive'],
+    ['remove-record', 'inconclusive'],
+    ['partition', 'inconclusive'],
+    ['a-fault-of-the-user', 'inconclusive'],
+    ['pause', 'violated'],
+    ['retry-herd', 'violated'],
+  ])('after a loss during %s is %s', (fault, verdict) => {
     const history = taken()
       .release('A', [1200, 1201])
-      .fault('failover', 'primary', 1150, 1190)
+      .fault(fault, 'primary', 1150, 1190)
       .observe(1210, 'lock-state', { absent: true });
-    expect(resultOf(history, 'no-foreign-release').verdict).toBe('inconclusive');
+    expect(resultOf(history, 'no-foreign-release').verdict).toBe(verdict);
   });
 
   test('is inconclusive when the record disappears after a release without a reply', () => {

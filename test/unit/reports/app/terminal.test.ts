@@ -221,6 +221,13 @@ describe('the gaps', () => {
     expect(gapLines(base)).toEqual([]);
   });
 
+  test('leave out a fault that the lock system cannot have', () => {
+    const skipped = { fault: 'change-leader', reason: 'no leader', isInapplicable: true } as const;
+    const report = { ...base, skippedFaults: [skipped] };
+    expect(gapLines(report)).toEqual([]);
+    expect(gapDetails(report)).toEqual(['change-leader does not apply: no leader.']);
+  });
+
   test('give a reason once for all its faults', () => {
     const skippedFaults = ['waiter', 'slow-holder'].map((fault) => ({ fault, reason: 'too long' }));
     expect(gapLines({ ...base, skippedFaults })).toEqual(['waiter, slow-holder: too long.']);
