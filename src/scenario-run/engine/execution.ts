@@ -191,7 +191,7 @@ function witnessedOps(
   const witnesses = invariants
     .filter(({ verdict, reportOnly }) => verdict === 'violated' && !reportOnly)
     .flatMap(({ witness }) => witness.flatMap((seq) => events[seq] ?? []));
-  return new Set(witnesses.flatMap((event) => ('op' in event ? (event.op ?? []) : [])));
+  return new Set(witnesses.flatMap((event) => ('op' in event ? event.op : [])));
 }
 
 function runSteps(

@@ -20,10 +20,10 @@ export function orderEvents(
   played: PlayedOrder,
   prepared: PreparedWork,
 ): readonly RunEvent[] {
-  const [{ worker: A }, second] = played.order.holders;
+  const [{ worker: A }, { worker: B }] = played.order.holders;
   const positions = positionsIn(played.result.statements, A, aroundFault(group, played, prepared));
   if (needsNoWorkers(group.lead)) return simulatedEvents(group, played, positions);
-  const workers: Readonly<Record<string, string | undefined>> = { A, B: second?.worker };
+  const workers: Readonly<Record<string, string | undefined>> = { A, B };
   let [grants, position] = [0, 0];
   return injected.map(({ evidence: _, ...event }) => {
     if (event.kind === 'release' && grants > 1) position = positions.end;

@@ -51,7 +51,7 @@ function draftOf(
   if (step.kind === 'wait') return waitEvent(step, report, fault);
   if (step.kind === 'fault') return faultEvent(step, report, fault);
   if (step.kind === 'end-fault') return { ...faultEndEvent(step, scenario), evidence: report.note };
-  const point = 'park' in step ? step.park?.replace('-', ' ') : undefined;
+  const point = 'park' in step ? step.park.replace('-', ' ') : undefined;
   const state = point === undefined ? 'without waiting for the reply' : `and stopped ${point}`;
   return {
     kind: 'note',

@@ -28,6 +28,7 @@ describe('placeLabels', () => {
         x: fc.integer({ min: -20, max: 620 }),
         width: fc.integer({ min: 5, max: 90 }),
         rank: fc.integer({ min: 0, max: 2 }),
+        rows: fc.constantFrom(2, 4),
       }),
       { maxLength: 40 },
     );
