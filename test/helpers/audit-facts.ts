@@ -16,6 +16,7 @@ const soundInfo = {
   redis_version: '7.4.2',
   uptime_in_seconds: '86400',
   used_memory: '10000000',
+  used_memory_rss: '12000000',
   maxmemory: '100000000',
   maxmemory_policy: 'noeviction',
   total_system_memory: '1000000000',
@@ -77,6 +78,7 @@ export function facts({
       at: '2026-12-01T10:00:00.000Z',
       encrypted: true,
       info: known(new Map(fields)),
+      databases: known(fields.map(([name]) => name).filter((name) => /^db\d+$/.test(name))),
       settings: new Map(auditedSettings.map((name) => [name, known(stringToText(values[name]))])),
       role: known('primary'),
       slowest: known('none'),
@@ -100,6 +102,7 @@ export function refusedFacts(): AuditFacts<RedisFacts> {
     redis: {
       encrypted: false,
       info: refused,
+      databases: refused,
       settings: new Map(auditedSettings.map((name) => [name, refused])),
       role: refused,
       slowest: refused,

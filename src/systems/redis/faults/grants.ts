@@ -15,15 +15,16 @@ import { redisServers, sentinelConnection } from '../client/routing.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';
 import { sentinelParams } from '../target.ts';
 import { replacesPrimary } from '../../../domain/faults/table.ts';
+import { requireClientCommands } from './client-commands.ts';
 import { missingPromotionGrants } from './sentinel-account.ts';
 import { addressIn, sentinelFields } from './sentinels.ts';
 import { connectionTo, faultClient } from './redis-servers.ts';
 
 /** In a probe, `KEY` is a key of a run that does not exist, and `?` is an invalid argument. */
 const probes = {
-  always: ['INFO server', 'TIME', 'CLIENT SETNAME fencepost-fault', 'CLIENT LIST TYPE ?'],
+  always: ['INFO server', 'TIME'],
+  clientCount: ['CLIENT SETNAME fencepost-fault', 'CLIENT LIST TYPE ?'],
   workers: [
-    'CLIENT ID',
     'SCAN ?',
     'EVAL return 1 KEY',
     'GET KEY',
@@ -37,19 +38,13 @@ const probes = {
   hash: ['EXISTS KEY', 'HSET KEY ? ? ?', 'HGET KEY ?'],
   serverFault: [`EVAL return 1 ${permissionKey}`, `GET ${permissionKey}`, `PTTL ${permissionKey}`],
   cluster: ['CLUSTER SLOTS', 'CLUSTER INFO'],
-  sentinel: [
-    'SENTINEL MASTER ?',
-    'SENTINEL GET-MASTER-ADDR-BY-NAME ?',
-    'CLIENT LIST TYPE ?',
-    'CLIENT ID',
-    'CLIENT SETNAME fencepost-fault',
-  ],
+  sentinel: ['SENTINEL MASTER ?', 'SENTINEL GET-MASTER-ADDR-BY-NAME ?'],
 } as const;
 
 /** Any other fault only has to find the lock's primary. */
 const faultProbes: Readonly<Record<string, readonly string[]>> = {
   'retry-herd': [],
-  'hold-replication': ['EXISTS KEY', 'CLIENT KILL TYPE ?'],
+  'hold-replication': ['EXISTS KEY', 'CLIENT LIST TYPE ?', 'CLIENT KILL TYPE ?'],
   partition: ['EXISTS KEY', 'SET KEY ? ?', 'EVAL return 1 KEY', 'DEL KEY', 'WAIT ? ?'],
   'kill-connections': ['CLIENT KILL TYPE ?'],
   'pause-writes': ['PING', 'CLIENT PAUSE ?', `DEL {${runKeyPrefix}probe}`],
@@ -86,6 +81,7 @@ export async function missingGrants(
     (await dataServers(target, use)).map((one) => [displayEndpoint(one), one]),
   );
   for (const sentinel of sentinels) servers.delete(displayEndpoint(sentinel));
+  for (const server of servers.values()) await requireClientCommands(target, server, use.faults);
   const onServers = [...servers.values()].map((one) => connectionTo(target, one));
   const onSentinels = sentinels.map((one) => sentinelConnection(faultClient(target), one));
   const [serverRules, sentinelRules] = await Promise.all([
@@ -134,6 +130,7 @@ function serverProbes({ kind }: Target, use: AccountUse): readonly string[] {
   const { protocols, faults } = use;
   return [
     ...probes.always,
+    ...(use.countsClients ? probes.clientCount : []),
     ...protocols.flatMap(protocolProbes),
     ...faults.flatMap((fault) => [
       ...probes.serverFault,
@@ -159,7 +156,13 @@ function protocolProbes(id: string): readonly string[] {
 
 function sentinelProbes(use: AccountUse): readonly string[] {
   const kills = use.faults.includes('kill-connections') ? ['CLIENT KILL TYPE ?'] : [];
-  return [...probes.sentinel, 'SENTINEL REPLICAS ?', ...kills, ...failoverProbes('SENTINEL', use)];
+  return [
+    ...probes.sentinel,
+    ...(use.countsClients ? probes.clientCount : []),
+    'SENTINEL REPLICAS ?',
+    ...kills,
+    ...failoverProbes('SENTINEL', use),
+  ];
 }
 
 function failoverProbes(
