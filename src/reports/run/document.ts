@@ -76,6 +76,8 @@ export function runDocument(whole: RunReport, pictureOf: PictureOf): ReportDocum
     title: `${[...names].join(', ')}: ${report.outcome}`,
     verdict: finding ?? summarySpan(report),
     blocks: blocksOf([
+      // The heading of a run without a finding does not say what the picture shows.
+      paragraph(finding ? undefined : opening && `${cellName(opening, report)}: ${opening.title}`),
       // A report of an earlier version has only the picture of its history.
       opening?.main && (cellPicture(opening) ?? timeline(opening.main, pictureOf)),
       paragraph(finding && summarySpan(report).text),
