@@ -91,28 +91,46 @@ const eventLabels: Readonly<Partial<Record<RunEvent['kind'], string>>> = {
 };
 const outcomeTones = { ok: 'ok', fail: 'refused', unknown: 'unknown' } as const;
 
-function eventStep(event: RunEvent, { situation, main }: TimelineSource): TimelineStep {
-  const { kind, worker, outcome, channel, conflict, evidence, atMs } = event;
-  // The orders of a fault may have run with the equivalent tokens of another fault.
-  const bound = situation && main?.statements?.find((one) => one.worker === worker)?.fence;
-  const token = event.fence && `token ${bound ?? event.fence}`;
-  const isRefused = outcome === 'fail' && channel !== undefined;
-  const reply = isRefused ? `refused: ${event.reply ?? ''}` : event.reply;
-  const text = withReply(event.text, [token, reply].filter(Boolean).join('; '));
-  const details = situation === undefined && evidence ? [evidence] : [];
-  const isGrant = kind === 'acquire' || (kind === 'release' && outcome === 'ok');
-  const subject = event.text.replace(/^tried to /, '');
-  const label = channel === 'lock' ? (subject.split(' ', 1)[0] ?? '') : shortLabel(subject);
+function eventStep(event: RunEvent, cell: TimelineSource): TimelineStep {
+  const { kind, worker, conflict, evidence, atMs } = event;
+  const text = eventText(event, cell);
+  const details = cell.situation === undefined && evidence ? [evidence] : [];
   return {
     line: { actor: worker, text, conflict, details },
     drawn: {
       kind: kind === 'fault' ? 'note' : kind,
-      label: kind === 'acquire' ? text.replace(/^acquired /, '') : (eventLabels[kind] ?? label),
-      channel: isGrant ? undefined : channel === 'lock' ? lockChannel : channel,
-      tone: outcome === undefined ? (kind === 'resume' ? 'ok' : 'gone') : outcomeTones[outcome],
+      label: kind === 'acquire' ? text.replace(/^acquired /, '') : eventLabel(event),
+      channel: laneOf(event),
+      tone: toneOf(event),
       atMs,
     },
   };
+}
+
+function eventText(event: RunEvent, { situation, main }: TimelineSource): string {
+  const { worker, text, fence, outcome, channel, reply = '' } = event;
+  // The orders of a fault may have run with the equivalent tokens of another fault.
+  const bound = situation && main?.statements?.find((one) => one.worker === worker)?.fence;
+  const token = fence && `token ${bound ?? fence}`;
+  const answer = outcome === 'fail' && channel !== undefined ? `refused: ${reply}` : reply;
+  return withReply(text, [token, answer].filter(Boolean).join('; '));
+}
+
+function eventLabel({ kind, text, channel }: RunEvent): string {
+  const subject = text.replace(/^tried to /, '');
+  const [verb = ''] = subject.split(' ', 1);
+  return eventLabels[kind] ?? (channel === 'lock' ? verb : shortLabel(subject));
+}
+
+/** A grant and its release are the ends of a bar, and so have no mark in the lane of the lock. */
+function laneOf({ kind, outcome, channel }: RunEvent): string | undefined {
+  if (kind === 'acquire' || (kind === 'release' && outcome === 'ok')) return undefined;
+  return channel === 'lock' ? lockChannel : channel;
+}
+
+function toneOf({ kind, outcome }: RunEvent): PictureEvent['tone'] {
+  if (outcome !== undefined) return outcomeTones[outcome];
+  return kind === 'resume' ? 'ok' : 'gone';
 }
 
 /** A single statement that commits at once needs no line for that. */

@@ -5,16 +5,7 @@ import { eventPhrases } from '../../domain/run/schedule-words.ts';
 import type { FaultReport, StepReport } from '../../domain/run/run-report.ts';
 import type { Scenario, Step } from '../../domain/run/scenario.ts';
 import { optionsText } from '../file/step-text.ts';
-import type { Performed } from './step-runner.ts';
-
-export interface FinishedStep {
-  readonly step: Step;
-  readonly report: StepReport;
-  /** The operation that ended in this step. An earlier step may have sent it. */
-  readonly performed: Performed | undefined;
-  /** The number of the user's statements and commits before the step. */
-  readonly position: number;
-}
+import type { FinishedStep, Performed } from './step-runner.ts';
 
 type EventDraft = Omit<RunEvent, 'atMs' | 'position'>;
 

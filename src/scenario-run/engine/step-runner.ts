@@ -24,7 +24,6 @@ import {
   type ResultMessage,
 } from '../workers/worker-protocol.ts';
 import { countWithCommits, type StatementReport } from '../../domain/run/sql-work.ts';
-import type { FinishedStep } from './step-events.ts';
 import { workCodes } from '../work/work-resource.ts';
 
 export interface StepsContext {
@@ -52,6 +51,15 @@ export interface Performed {
   readonly step: Step;
   readonly op: OpMessage;
   readonly result: ResultMessage;
+}
+
+export interface FinishedStep {
+  readonly step: Step;
+  readonly report: StepReport;
+  /** The operation that ended in this step. An earlier step may have sent it. */
+  readonly performed: Performed | undefined;
+  /** The number of the user's statements and commits before the step. */
+  readonly position: number;
 }
 
 export interface PerformedSteps {
