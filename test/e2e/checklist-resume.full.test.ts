@@ -7,7 +7,7 @@ import type { ChecklistReport } from '../../src/domain/audit/checklist.ts';
 import { pointIds } from '../../src/domain/audit/point-ids.ts';
 import type { AppReport } from '../../src/domain/run/app-report.ts';
 import { fencepost, inShell, program, start } from '../helpers/fencepost.ts';
-import { fixture, mailer, scratchFolder } from './app/harness.ts';
+import { fixture, mailer, scratchFolder } from '../helpers/app-harness.ts';
 
 /** With HANG, the second trial does not end, so the test is still running when it is killed. */
 const hangsOnRequest =

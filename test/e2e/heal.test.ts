@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { fencepost } from '../helpers/fencepost.ts';
 import { redisPort } from '../helpers/redis.ts';
 import { useLab } from '../helpers/servers.ts';
-import { scratchFolder } from './app/harness.ts';
+import { scratchFolder } from '../helpers/app-harness.ts';
 
 const lab = useLab({ system: 'redis', options: { requirepass: 'heal-secret' } });
 

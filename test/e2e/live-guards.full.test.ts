@@ -7,7 +7,7 @@ import { workSystem } from '../../src/systems/sql/mysql/resource/work.ts';
 import { inShell } from '../helpers/fencepost.ts';
 import { startTestLab } from '../helpers/lab.ts';
 import { labSpec } from '../helpers/servers.ts';
-import { scratchFolder } from './app/harness.ts';
+import { scratchFolder } from '../helpers/app-harness.ts';
 
 type Objection = readonly [kind: StagingKind, arrange: (staging: Staging) => unknown];
 

@@ -7,7 +7,7 @@ import { findPostgres } from '../../src/systems/sql/postgres/lab/program.ts';
 import { fencepost, program, start } from '../helpers/fencepost.ts';
 import { redisPort } from '../helpers/redis.ts';
 import { useLab } from '../helpers/servers.ts';
-import { fixture, scratchFolder } from './app/harness.ts';
+import { fixture, scratchFolder } from '../helpers/app-harness.ts';
 
 const other = useLab({ system: 'redis' });
 

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { scratchFolder } from './app/harness.ts';
+import { scratchFolder } from '../helpers/app-harness.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const stagesFile = 'test/soak/release-stages.json';

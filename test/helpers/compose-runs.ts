@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect } from 'vitest';
 import type { AppReport } from '../../src/domain/run/app-report.ts';
 import type { RunReport } from '../../src/domain/run/run-report.ts';
-import { allSavedText } from '../e2e/app/harness.ts';
+import { allSavedText } from './app-harness.ts';
 import { composeFile, startEngine, type Engine } from './container-engine.ts';
 import { program, start } from './fencepost.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { ChecklistReport } from '../../src/domain/audit/checklist.ts';
 import { inShell } from './fencepost.ts';
-import { fixture, mailer } from '../e2e/app/harness.ts';
+import { fixture, mailer } from './app-harness.ts';
 import { appFile, stateOf } from './live-runs.ts';
 import type { Staging } from './staging.ts';
 import { pointIds } from '../../src/domain/audit/point-ids.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { TargetError } from '../../../src/domain/errors.ts';
-import { scratchFolder } from '../../e2e/app/harness.ts';
+import { scratchFolder } from '../../helpers/app-harness.ts';
 import { catalog } from '../../helpers/chaos.ts';
 import { runShipped } from './run-classic.ts';
 

@@ -1,7 +1,7 @@
 /** Ticks and tasks as units of work. `soak/program-shapes/background-work` has more programs. */
 import { expect, it } from 'vitest';
 import { bonus, causesOf, keptTrials } from './background-work.ts';
-import { expectExit } from './harness.ts';
+import { expectExit } from '../../helpers/app-harness.ts';
 
 const singles = ['--max-pairs', '0', '--jobs', '1'];
 

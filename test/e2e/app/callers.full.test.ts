@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { allSavedText, expectExit, scratchFolder } from './harness.ts';
+import { allSavedText, expectExit, scratchFolder } from '../../helpers/app-harness.ts';
 import { login, passwords, secondCustomer, shop } from './shop.ts';
 
 it('logs in once, finds the pair that races, and shows no secret', async () => {

@@ -1,5 +1,5 @@
 /** Application files for carts.js. */
-import { fixture } from './harness.ts';
+import { fixture } from '../../helpers/app-harness.ts';
 
 /** @param forbidden a query that must return no row. Without one, the invariant is `serial`. */
 export function carts(type: 'postgres' | 'mysql', variants: string, forbidden?: string) {

@@ -1,6 +1,6 @@
 /** `value` in a command invariant. Each case fails before the program starts. */
 import { expect, it } from 'vitest';
-import { expectExit, mailer } from './harness.ts';
+import { expectExit, mailer } from '../../helpers/app-harness.ts';
 
 const check = (name: string, run: string, value: string | number) => ({
   command: { name, run, value, when: ['before', 'after'] },

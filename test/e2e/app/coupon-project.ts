@@ -9,7 +9,7 @@ import { listenOnLoopback } from '../../../src/proxy/listen.ts';
 import { shellQuote } from '../../../src/platform/terminal/escape.ts';
 import { inShell, program } from '../../helpers/fencepost.ts';
 import { onCommand } from '../../helpers/terminal.ts';
-import { fixture, scratchFolder } from './harness.ts';
+import { fixture, scratchFolder } from '../../helpers/app-harness.ts';
 
 export const apiKey = 'k-7a02be10c4d14f6b';
 

@@ -1,5 +1,5 @@
 /** Application files that run mailer.js under a stand-in engine, whose commands can be made to fail. */
-import { fixture, mailer, pidLog, scratchFolder } from './harness.ts';
+import { fixture, mailer, pidLog, scratchFolder } from '../../helpers/app-harness.ts';
 
 const engine = (verb: string) => ['sh', fixture('engine.sh'), verb, '${container}'];
 

@@ -6,7 +6,7 @@ import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import { readRecords, saveRecords } from '../../helpers/known-verdicts.ts';
 import { appFile } from '../../helpers/live-runs.ts';
 import { nsClusterForTest } from '../../helpers/nscluster-runs.ts';
-import { expectExit, mailer, fixture } from './harness.ts';
+import { expectExit, mailer, fixture } from '../../helpers/app-harness.ts';
 import { mailerOn } from './topology-apps.ts';
 import { appFaultNames } from '../../../src/domain/faults/table.ts';
 

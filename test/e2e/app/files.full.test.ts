@@ -2,7 +2,13 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { allSavedText, expectExit, fixture, scratchFolder, startTest } from './harness.ts';
+import {
+  allSavedText,
+  expectExit,
+  fixture,
+  scratchFolder,
+  startTest,
+} from '../../helpers/app-harness.ts';
 
 interface Start {
   readonly name: string;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { fencepost } from '../../helpers/fencepost.ts';
-import { scratchFolder, startTest } from './harness.ts';
+import { scratchFolder, startTest } from '../../helpers/app-harness.ts';
 
 it('writes a valid starter file, and does not overwrite it', async () => {
   const file = join(scratchFolder(), 'app.yaml');

@@ -5,7 +5,14 @@ import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { readProcesses } from '../../../src/platform/processes/pause-evidence.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
-import { allSavedText, expectExit, fixture, mailer, scratchFolder, startTest } from './harness.ts';
+import {
+  allSavedText,
+  expectExit,
+  fixture,
+  mailer,
+  scratchFolder,
+  startTest,
+} from '../../helpers/app-harness.ts';
 
 const server = useLab({ system: 'redis' });
 const password = 'redis-passphrase';

@@ -1,6 +1,6 @@
 /** A built-in invariant holds only with evidence. */
 import { expect, it } from 'vitest';
-import { expectExit, fixture, mailer, pointId } from './harness.ts';
+import { expectExit, fixture, mailer, pointId } from '../../helpers/app-harness.ts';
 import { claimer } from './sql-apps.ts';
 
 const verdictOf = ({ verdicts }: Awaited<ReturnType<typeof expectExit>>, name: string) =>

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { fencepost, onTerminal } from '../../helpers/fencepost.ts';
 import { useLab } from '../../helpers/servers.ts';
-import { fixture, mailer, scratchFolder } from './harness.ts';
+import { fixture, mailer, scratchFolder } from '../../helpers/app-harness.ts';
 
 const server = useLab({ system: 'redis' });
 let redis: Redis;

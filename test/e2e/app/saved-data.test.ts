@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { stringify } from 'yaml';
-import { fixture, mailer } from './harness.ts';
+import { fixture, mailer } from '../../helpers/app-harness.ts';
 import { savedProject, slowStep } from './saved-project.ts';
 
 it('a second test loads the data of "prepare", and says so', async () => {

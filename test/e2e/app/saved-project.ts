@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cacheFolder } from '../../../src/lab/folders.ts';
 import { project } from './coupon-project.ts';
-import { scratchFolder } from './harness.ts';
+import { scratchFolder } from '../../helpers/app-harness.ts';
 
 /** A step that counts its runs. */
 export const slowStep = 'echo >> steps.log; sleep 2';

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { fencepost } from '../../helpers/fencepost.ts';
-import { expectExit, racer } from './harness.ts';
+import { expectExit, racer } from '../../helpers/app-harness.ts';
 
 const overlap = ['--fault', 'overlap', '--fail-fast'];
 

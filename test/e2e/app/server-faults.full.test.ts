@@ -1,7 +1,7 @@
 /** The soak group `deployments` has the example and every topology. */
 import { existsSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { expectExit, mailer, startTest } from './harness.ts';
+import { expectExit, mailer, startTest } from '../../helpers/app-harness.ts';
 
 it('lets B acquire on the promoted replica while the lease of A is valid', async () => {
   const spec = mailer('flag no-key', { env: { LEASE_MS: 600_000 } });

@@ -9,7 +9,7 @@ import type { TrialShard } from '../../../src/chaos/shards/trials.ts';
 import type { AppReport, Finding } from '../../../src/domain/run/app-report.ts';
 import { mergeShards } from '../../../src/chaos/shards/merge.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
-import { mailer } from './harness.ts';
+import { mailer } from '../../helpers/app-harness.ts';
 import { codeSources } from '../../helpers/checklist.ts';
 import { resultOfTest } from '../../../src/domain/result/of-test.ts';
 import type { PointId } from '../../../src/domain/audit/point-ids.ts';

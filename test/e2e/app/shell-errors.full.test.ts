@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { expectExit } from './harness.ts';
+import { expectExit } from '../../helpers/app-harness.ts';
 
 it.each([
   ['postgres', 'if true; then', /syntax error/i],

@@ -6,7 +6,7 @@ import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll } from 'vitest';
 import { lightJvmOptions, mavenTimeoutMs } from '../../helpers/maven.ts';
-import { example } from './harness.ts';
+import { example } from '../../helpers/app-harness.ts';
 
 /** Registers hooks that build and remove the copy. The result gives the path of an application file. */
 export function useSpringOrders(): (name: string) => string {

@@ -1,5 +1,5 @@
 /** Application files for sql-lease.js. */
-import { fixture, pointId } from './harness.ts';
+import { fixture, pointId } from '../../helpers/app-harness.ts';
 
 const setup = `DROP TABLE IF EXISTS shedlock, claim, bill;
   CREATE TABLE shedlock (name varchar(64) PRIMARY KEY, lock_until timestamp(3) NULL, locked_at timestamp(3) NULL, locked_by varchar(255));

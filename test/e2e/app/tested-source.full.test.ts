@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { inShell } from '../../helpers/fencepost.ts';
-import { fixture, mailer, scratchFolder } from './harness.ts';
+import { fixture, mailer, scratchFolder } from '../../helpers/app-harness.ts';
 
 it('is stale once the application file or any tracked code has changed', async () => {
   const folder = scratchFolder();

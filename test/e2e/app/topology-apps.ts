@@ -1,5 +1,5 @@
 /** Application files for lock services with several servers. */
-import { fixture, mailer } from './harness.ts';
+import { fixture, mailer } from '../../helpers/app-harness.ts';
 
 const programs: Record<string, string> = { etcd: 'etcd-lock.js', zookeeper: 'zookeeper-queue.js' };
 

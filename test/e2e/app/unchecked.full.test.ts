@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { fencepost } from '../../helpers/fencepost.ts';
-import { expectExit, fixture, mailer, scratchFolder } from './harness.ts';
+import { expectExit, fixture, mailer, scratchFolder } from '../../helpers/app-harness.ts';
 
 const few = ['--max-points', '1', '--max-pairs', '1'];
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { allSavedText, expectExit, mailer } from './harness.ts';
+import { allSavedText, expectExit, mailer } from '../../helpers/app-harness.ts';
 
 it('runs B with its own command and environment', async () => {
   // Each version is correct alone, but their requests differ, so the mail is sent twice.

@@ -1,7 +1,7 @@
 /** Application files for wallet.js and slots.js. */
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
-import { fixture, pidLog } from './harness.ts';
+import { fixture, pidLog } from '../../helpers/app-harness.ts';
 
 interface Wallet {
   readonly app: { readonly env: object };

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import { applicationFile, pathOf, races } from '../../programs/anomalies/cases.ts';
-import { expectExit } from '../../e2e/app/harness.ts';
+import { expectExit } from '../../helpers/app-harness.ts';
 import { lightJvmOptions, mavenClasspath, mavenTimeoutMs } from '../../helpers/maven.ts';
 import { isFullSoak } from '../size.ts';
 

@@ -9,7 +9,7 @@ import { expect, it } from 'vitest';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import { shellQuote } from '../../../src/platform/terminal/escape.ts';
 import { listenOnLoopback } from '../../../src/proxy/listen.ts';
-import { scratchFolder } from '../../e2e/app/harness.ts';
+import { scratchFolder } from '../../helpers/app-harness.ts';
 import { inShell } from '../../helpers/fencepost.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { password, recordCheckout } from '../../programs/applications/oscar-checkout.ts';

@@ -1,7 +1,7 @@
 /** `test` gives the known verdict for four services, each with a bug and its fix. */
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import { expectExit } from '../../e2e/app/harness.ts';
+import { expectExit } from '../../helpers/app-harness.ts';
 import { buildService, expectedResults, withSetting } from '../../programs/services/catalog.ts';
 
 // The suites lower this limit to save time. These verdicts are those of the default.

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { fixture, mailer } from '../../e2e/app/harness.ts';
+import { fixture, mailer } from '../../helpers/app-harness.ts';
 import { appFile, payoutJob } from '../../helpers/live-runs.ts';
 import { compose, useEngine } from '../../helpers/compose-runs.ts';
 

@@ -5,7 +5,7 @@ import { listJournals } from '../../../src/chaos/recovery/undo-journal.ts';
 import { startFencepost } from '../../helpers/fencepost.ts';
 import { until } from '../../helpers/until.ts';
 import { inContainer } from '../../e2e/app/engine.ts';
-import { allSavedText, expectExit, startTest } from '../../e2e/app/harness.ts';
+import { allSavedText, expectExit, startTest } from '../../helpers/app-harness.ts';
 import { exitCodes } from '../../../src/domain/errors.ts';
 
 it('tests a container through the proxy address', async () => {

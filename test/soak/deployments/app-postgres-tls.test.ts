@@ -9,7 +9,7 @@ import { openProxy } from '../../../src/systems/sql/postgres/app/proxy.ts';
 import { makeAuthority, makeCertificate } from '../../helpers/certificates.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
-import { allSavedText, example, expectExit, fixture } from '../../e2e/app/harness.ts';
+import { allSavedText, example, expectExit, fixture } from '../../helpers/app-harness.ts';
 
 const password = 'db p@ss/phrase';
 const server = useLab({ system: 'postgres', options: { password } });

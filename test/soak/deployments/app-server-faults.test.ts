@@ -2,7 +2,13 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Etcd3 } from 'etcd3';
 import { describe, expect, it } from 'vitest';
-import { example, expectExit, mailer, scratchFolder, startTest } from '../../e2e/app/harness.ts';
+import {
+  example,
+  expectExit,
+  mailer,
+  scratchFolder,
+  startTest,
+} from '../../helpers/app-harness.ts';
 import { mailerOn } from '../../e2e/app/topology-apps.ts';
 import { useLab } from '../../helpers/servers.ts';
 

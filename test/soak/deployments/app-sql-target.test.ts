@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { openMysqlService } from '../../../src/systems/sql/mysql/app/app-service.ts';
-import { allSavedText, expectExit, startTest } from '../../e2e/app/harness.ts';
+import { allSavedText, expectExit, startTest } from '../../helpers/app-harness.ts';
 import { pauseBefore, payer } from '../../e2e/app/sql-apps.ts';
 import { useLab } from '../../helpers/servers.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { useLab } from '../../helpers/servers.ts';
-import { allSavedText, expectExit } from '../../e2e/app/harness.ts';
+import { allSavedText, expectExit } from '../../helpers/app-harness.ts';
 import { mailerOn } from '../../e2e/app/topology-apps.ts';
 
 const password = 'redis-passphrase';

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { trialId } from '../../../src/domain/run/app-report.ts';
-import { expectExit } from '../../e2e/app/harness.ts';
+import { expectExit } from '../../helpers/app-harness.ts';
 import { useSpringOrders } from '../../e2e/app/spring-orders.ts';
 
 const variant = useSpringOrders();

@@ -6,7 +6,7 @@ import { createConnection } from 'mysql2';
 import { expect, onTestFinished, test } from 'vitest';
 import { forever } from '../../contract/locks/backend/subject.ts';
 import { inspect, useDatabase } from '../../contract/systems/sql/database.ts';
-import { allSavedText, expectExit, fixture, scratchFolder } from '../../e2e/app/harness.ts';
+import { allSavedText, expectExit, fixture, scratchFolder } from '../../helpers/app-harness.ts';
 import { useCondaForgeServer } from '../../helpers/conda-forge.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
 import { until } from '../../helpers/until.ts';

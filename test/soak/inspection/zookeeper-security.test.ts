@@ -2,9 +2,9 @@
 import { describe, expect, test } from 'vitest';
 import { parseTarget } from '../../../src/systems/registry.ts';
 import { memberRole } from '../../../src/systems/zookeeper/faults/membership.ts';
-import { allSavedText, expectExit, fixture, mailer } from '../../e2e/app/harness.ts';
+import { allSavedText, expectExit, fixture, mailer } from '../../helpers/app-harness.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
-import { scratchFolder } from '../../e2e/app/harness.ts';
+import { scratchFolder } from '../../helpers/app-harness.ts';
 import { useLab } from '../../helpers/servers.ts';
 
 describe('a server that requires SASL', () => {

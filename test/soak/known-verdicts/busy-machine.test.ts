@@ -2,7 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { renewingClient, startTest } from '../../e2e/app/harness.ts';
+import { renewingClient, startTest } from '../../helpers/app-harness.ts';
 
 let busyLoops: readonly ChildProcess[] = [];
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { example, exampleViolations, expectExit } from '../../e2e/app/harness.ts';
+import { example, exampleViolations, expectExit } from '../../helpers/app-harness.ts';
 
 const fewPairs = ['--max-pairs', '4'];
 

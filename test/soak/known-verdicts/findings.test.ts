@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import { installApplication } from '../../programs/applications/catalog.ts';
-import { expectExit, fixture } from '../../e2e/app/harness.ts';
+import { expectExit, fixture } from '../../helpers/app-harness.ts';
 import { isFullSoak } from '../size.ts';
 
 let folder = '';

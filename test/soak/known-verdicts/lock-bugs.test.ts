@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { fencepost } from '../../helpers/fencepost.ts';
-import { expectExit, fixture, mailer } from '../../e2e/app/harness.ts';
+import { expectExit, fixture, mailer } from '../../helpers/app-harness.ts';
 
 it('passes a correct job that tries the lock once, whatever its exit code', async () => {
   const report = await expectExit(0, mailer('exit-1', { env: { LEASE_MS: 600_000 } }));

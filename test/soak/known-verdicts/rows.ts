@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
-import { expectExit, startTest } from '../../e2e/app/harness.ts';
+import { expectExit, startTest } from '../../helpers/app-harness.ts';
 import { knownVerdicts, readRecords, saveRecords } from '../../helpers/known-verdicts.ts';
 
 /** These rows use syntax that MySQL lacks, such as `WITH SYSTEM VERSIONING`. */

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { expectExit, fixture, mailer, pidLog, pointId, racer } from '../../e2e/app/harness.ts';
+import { expectExit, fixture, mailer, pidLog, pointId, racer } from '../../helpers/app-harness.ts';
 import { wallet } from '../../e2e/app/wallet.ts';
 
 const invariants = [{ serial: { name: 'same-as-serial' } }];

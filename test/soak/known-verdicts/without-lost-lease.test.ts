@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { sameOutput } from '../../helpers/console-session.ts';
 import { blocksOf, textOf } from '../../helpers/documents.ts';
-import { example, expectExit, fixture, racer } from '../../e2e/app/harness.ts';
+import { example, expectExit, fixture, racer } from '../../helpers/app-harness.ts';
 
 const service = { mode: 'service', trigger: { http: 'http://127.0.0.1:${port}/', method: 'POST' } };
 const asB = (variants: string) => ({ app: { b: { command: racer(variants).app.command } } });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
-import { expectExit } from '../../e2e/app/harness.ts';
+import { expectExit } from '../../helpers/app-harness.ts';
 import { readRecords, saveRecords } from '../../helpers/known-verdicts.ts';
 import { bugsFolder, publishedBugs } from '../../programs/libraries/published-bugs.ts';
 

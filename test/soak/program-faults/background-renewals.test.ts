@@ -1,6 +1,6 @@
 /** Renewals that only `slow-holder` sees, because the usual work ends before the first one. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { expectExit, pointId, renewingClient } from '../../e2e/app/harness.ts';
+import { expectExit, pointId, renewingClient } from '../../helpers/app-harness.ts';
 
 const slowHolder = ['--fault', 'slow-holder', '--fail-fast'];
 const firstTrial = ['--only', `slow-holder:${pointId('GET balance', 'data')}`];

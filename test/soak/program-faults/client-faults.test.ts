@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { trialId } from '../../../src/domain/run/app-report.ts';
-import { expectExit, fixture, mailer } from '../../e2e/app/harness.ts';
+import { expectExit, fixture, mailer } from '../../helpers/app-harness.ts';
 
 it('finds the commands that a client repeats after a lost reply', async () => {
   const command = [process.execPath, fixture('retrying.js')];

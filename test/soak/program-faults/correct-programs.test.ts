@@ -1,6 +1,6 @@
 /** Correct programs of every shape and lock system must pass every fault on an instance. */
 import { describe, expect, it } from 'vitest';
-import { example, expectExit, fixture, mailer } from '../../e2e/app/harness.ts';
+import { example, expectExit, fixture, mailer } from '../../helpers/app-harness.ts';
 import { mailerOn } from '../../e2e/app/topology-apps.ts';
 
 const job = (system: string, file: string, ...args: string[]) =>

@@ -1,6 +1,6 @@
 /** The faults `lock-request` and `slow-holder`, and trials that leave their plan. */
 import { expect, it } from 'vitest';
-import { expectExit, pointId, renewingClient } from '../../e2e/app/harness.ts';
+import { expectExit, pointId, renewingClient } from '../../helpers/app-harness.ts';
 
 const noPairs = ['--max-pairs', '0'];
 const atWrite = `lock-request:${pointId('SET balance', 'data')}`;

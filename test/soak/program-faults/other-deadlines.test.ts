@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { expectExit, fixture, renewingClient, pointId } from '../../e2e/app/harness.ts';
+import { expectExit, fixture, renewingClient, pointId } from '../../helpers/app-harness.ts';
 
 function scoredLock(variant = '') {
   const spec = renewingClient();

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { expectExit, mailer, pointId, trialBefore } from '../../e2e/app/harness.ts';
+import { expectExit, mailer, pointId, trialBefore } from '../../helpers/app-harness.ts';
 
 /** These tests never wait for it, and a busy machine cannot make it expire. */
 const longLease = { env: { LEASE_MS: 60_000 } };

@@ -1,6 +1,6 @@
 /** A program knows that its renewal was refused only once it has the reply. */
 import { expect, it } from 'vitest';
-import { expectExit, fixture, renewingClient } from '../../e2e/app/harness.ts';
+import { expectExit, fixture, renewingClient } from '../../helpers/app-harness.ts';
 
 function pipelinedWork(...variants: string[]) {
   const spec = renewingClient();

@@ -1,6 +1,6 @@
 /** Damage that a trial has seen fails the test, also if the trial left its plan. */
 import { expect, it } from 'vitest';
-import { expectExit, fixture, pointId } from '../../e2e/app/harness.ts';
+import { expectExit, fixture, pointId } from '../../helpers/app-harness.ts';
 
 it('finds a lost update although an unrelated write is repeated late', async () => {
   const spec = {

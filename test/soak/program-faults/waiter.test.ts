@@ -1,6 +1,6 @@
 /** The fault `waiter`, the two answers of a report, and long delays. */
 import { expect, it } from 'vitest';
-import { expectExit, fixture, mailer, pointId, service } from '../../e2e/app/harness.ts';
+import { expectExit, fixture, mailer, pointId, service } from '../../helpers/app-harness.ts';
 
 function waiter(system: string, variants = '') {
   return {

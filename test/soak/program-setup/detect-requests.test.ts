@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import { ownServer, project } from '../../e2e/app/coupon-project.ts';
-import { fixture } from '../../e2e/app/harness.ts';
+import { fixture } from '../../helpers/app-harness.ts';
 import { harOf, sanitized, type HarExchange } from '../../helpers/har.ts';
 
 const password = 'tulip&rain 41';

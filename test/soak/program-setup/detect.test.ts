@@ -1,7 +1,7 @@
 /** From a repository to a verdict, with no edit. */
 import { expect, it } from 'vitest';
 import { apiKey, couponProject, ownServer, project } from '../../e2e/app/coupon-project.ts';
-import { fixture } from '../../e2e/app/harness.ts';
+import { fixture } from '../../helpers/app-harness.ts';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import { rowsOf } from '../../helpers/postgres.ts';
 import { useLab } from '../../helpers/servers.ts';

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { expectExit, scratchFolder } from '../../e2e/app/harness.ts';
+import { expectExit, scratchFolder } from '../../helpers/app-harness.ts';
 import { useLab } from '../../helpers/servers.ts';
 
 const serial = { serial: { name: 'same-as-serial' } };

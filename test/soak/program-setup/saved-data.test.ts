@@ -1,7 +1,7 @@
 /** The saved data of `prepare` on each kind of server. */
 import { expect, it } from 'vitest';
 import { stringify } from 'yaml';
-import { mailer } from '../../e2e/app/harness.ts';
+import { mailer } from '../../helpers/app-harness.ts';
 import { savedProject, slowStep } from '../../e2e/app/saved-project.ts';
 
 const table = 'CREATE TABLE stock (n int, note text); INSERT INTO stock VALUES (7, NULL)';

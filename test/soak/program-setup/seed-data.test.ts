@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { mariaDb, postgres } from '../../contract/app-test/databases.ts';
 import { describeSqlChanges } from '../../contract/app-test/server-data.contract.ts';
-import { expectExit } from '../../e2e/app/harness.ts';
+import { expectExit } from '../../helpers/app-harness.ts';
 import { wallet } from '../../e2e/app/wallet.ts';
 import { useCondaForgeServer } from '../../helpers/conda-forge.ts';
 

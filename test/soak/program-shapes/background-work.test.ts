@@ -1,7 +1,7 @@
 /** Ticks and tasks: other queues, every default fault, caches, and a schedule with a long period. */
 import { describe, expect, it } from 'vitest';
 import { bonus, causesOf, keptTrials } from '../../e2e/app/background-work.ts';
-import { expectExit, pointId } from '../../e2e/app/harness.ts';
+import { expectExit, pointId } from '../../helpers/app-harness.ts';
 
 const singles = ['--max-pairs', '0', '--jobs', '1'];
 const findsFirst = ['--fault', 'pause', '--fail-fast'];

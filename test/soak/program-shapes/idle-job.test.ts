@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { expectExit, mailer } from '../../e2e/app/harness.ts';
+import { expectExit, mailer } from '../../helpers/app-harness.ts';
 
 const idle = (IDLE_MS: number, app = {}) => mailer('metrics-port', { env: { IDLE_MS }, app });
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { listenOnLoopback } from '../../../src/proxy/listen.ts';
-import { expectExit, mailer, trialBefore } from '../../e2e/app/harness.ts';
+import { expectExit, mailer, trialBefore } from '../../helpers/app-harness.ts';
 
 describe('invariants', () => {
   it('uses a real HTTP server for requests, setup and the check', async () => {

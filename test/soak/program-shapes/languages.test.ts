@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { compileCuratorClient } from '../../contract/locks/real-clients/java.ts';
-import { expectExit, fixture, mailer, pidLog, scratchFolder } from '../../e2e/app/harness.ts';
+import { expectExit, fixture, mailer, pidLog, scratchFolder } from '../../helpers/app-harness.ts';
 
 const oneTrial = ['--max-points', '1', '--max-pairs', '1', '--fail-fast'];
 

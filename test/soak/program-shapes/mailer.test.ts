@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { listenOnLoopback } from '../../../src/proxy/listen.ts';
-import { expectExit, mailer, trialBefore } from '../../e2e/app/harness.ts';
+import { expectExit, mailer, trialBefore } from '../../helpers/app-harness.ts';
 
 /** For tests that never wait for the lease: a busy machine cannot make this one expire. */
 const longLease = { env: { LEASE_MS: 60_000 } };

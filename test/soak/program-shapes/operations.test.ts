@@ -3,7 +3,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
-import { allSavedText, expectExit, scratchFolder } from '../../e2e/app/harness.ts';
+import { allSavedText, expectExit, scratchFolder } from '../../helpers/app-harness.ts';
 import {
   counters,
   edit,

@@ -12,7 +12,7 @@ import {
   fixture,
   scratchFolder,
   startTest,
-} from '../../e2e/app/harness.ts';
+} from '../../helpers/app-harness.ts';
 
 interface ServerEvent {
   readonly type: string;

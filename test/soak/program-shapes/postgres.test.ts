@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { databaseLock } from '../../../src/app-test/record/trial.ts';
-import { allSavedText, expectExit, fixture, trialBefore } from '../../e2e/app/harness.ts';
+import { allSavedText, expectExit, fixture, trialBefore } from '../../helpers/app-harness.ts';
 
 it('detects a B that waits for a row lock, and a held request that is never delivered', async () => {
   const report = await expectExit(

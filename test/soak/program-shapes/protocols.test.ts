@@ -7,7 +7,7 @@ import { listenOnLoopback } from '../../../src/proxy/listen.ts';
 import { openProxy } from '../../../src/systems/sql/postgres/app/proxy.ts';
 import { pythonWith } from '../../contract/locks/real-clients/python.ts';
 import { proxyTo } from '../../contract/proxy/fake-gate.ts';
-import { expectExit, fixture } from '../../e2e/app/harness.ts';
+import { expectExit, fixture } from '../../helpers/app-harness.ts';
 import { useLab } from '../../helpers/servers.ts';
 
 const python = () => pythonWith({ module: 'psycopg', debian: 'python3-psycopg', pypi: 'psycopg' });

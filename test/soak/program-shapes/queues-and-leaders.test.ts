@@ -1,6 +1,6 @@
 /** Queues, leaders and long leases, with small programs. The group `public-software` has real ones. */
 import { describe, expect, it } from 'vitest';
-import { expectExit, mailer, service, trialBefore } from '../../e2e/app/harness.ts';
+import { expectExit, mailer, service, trialBefore } from '../../helpers/app-harness.ts';
 
 describe('a queue', () => {
   it('has its built key found, and B is awaited although it looks at the job first', async () => {

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { databaseLock } from '../../../src/app-test/record/trial.ts';
-import { allSavedText, expectExit } from '../../e2e/app/harness.ts';
+import { allSavedText, expectExit } from '../../helpers/app-harness.ts';
 import { pauseBefore, payer } from '../../e2e/app/sql-apps.ts';
 
 const commit = pauseBefore('COMMIT');

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { example, expectExit } from '../../e2e/app/harness.ts';
+import { example, expectExit } from '../../helpers/app-harness.ts';
 import { claimer, payer } from '../../e2e/app/sql-apps.ts';
 
 it.each([

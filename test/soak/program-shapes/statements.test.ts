@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { channelText } from '../../../src/domain/run/app-report.ts';
-import { expectExit, fixture, pointId } from '../../e2e/app/harness.ts';
+import { expectExit, fixture, pointId } from '../../helpers/app-harness.ts';
 
 const schema = `CREATE TABLE t (id serial, name text, at timestamp);
   CREATE FUNCTION total() RETURNS int STABLE LANGUAGE sql AS 'SELECT 1';

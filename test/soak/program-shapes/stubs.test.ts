@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import { pythonWith } from '../../contract/locks/real-clients/python.ts';
-import { allSavedText, expectExit, fixture } from '../../e2e/app/harness.ts';
+import { allSavedText, expectExit, fixture } from '../../helpers/app-harness.ts';
 
 const python = () => pythonWith({ module: 'psycopg', debian: 'python3-psycopg', pypi: 'psycopg' });
 const oneMail = { 'at-most-once': { name: 'one-mail', on: 'mail' } };

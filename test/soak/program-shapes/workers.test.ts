@@ -1,6 +1,6 @@
 /** Programs without a trigger. The soak group `engine` has more of their variants. */
 import { expect, it } from 'vitest';
-import { expectExit, service } from '../../e2e/app/harness.ts';
+import { expectExit, service } from '../../helpers/app-harness.ts';
 
 it('finds the built key of a queue, and waits until B recovers the job', async () => {
   const spec = service('queue-worker.js', 'no-key');

@@ -1,7 +1,7 @@
 /** What is skipped or cut short to save time must hide no violation. */
 import { describe, expect, it } from 'vitest';
 import { carts, sawBothTouches } from '../../e2e/app/carts.ts';
-import { expectExit } from '../../e2e/app/harness.ts';
+import { expectExit } from '../../helpers/app-harness.ts';
 
 describe.each([
   ['postgres', ''],

@@ -12,7 +12,7 @@ import {
   scratchFolder,
   service,
   startTest,
-} from '../../e2e/app/harness.ts';
+} from '../../helpers/app-harness.ts';
 import { lastTen, slots, wallet } from '../../e2e/app/wallet.ts';
 
 const outcomes = ({ trials }: Pick<Awaited<ReturnType<typeof expectExit>>, 'trials'>) =>

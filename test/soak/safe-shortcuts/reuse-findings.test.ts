@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { expectExit } from '../../e2e/app/harness.ts';
+import { expectExit } from '../../helpers/app-harness.ts';
 import { lastTen, slots, wallet } from '../../e2e/app/wallet.ts';
 
 it('finds the same bug in a service with a cache, with and without reuse', async () => {

@@ -1,6 +1,6 @@
 /** test/soak/safe-shortcuts/reuse-and-snapshots.test.ts has more kinds of state, and the other servers. */
 import { expect, it } from 'vitest';
-import { expectExit } from '../../e2e/app/harness.ts';
+import { expectExit } from '../../helpers/app-harness.ts';
 import { slots, wallet } from '../../e2e/app/wallet.ts';
 
 it('runs a correct service in two sandboxes, without starting it for each trial', async () => {

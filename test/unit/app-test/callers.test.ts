@@ -14,7 +14,7 @@ import { appSystems } from '../../../src/systems/registry.ts';
 import { tableLinksOf } from '../../../src/systems/sql/app/table-links.ts';
 import { parseStatements } from '../../../src/systems/sql/postgres/app/parse.ts';
 import { describeStatements } from '../../../src/systems/sql/request.ts';
-import { scratchFolder } from '../../e2e/app/harness.ts';
+import { scratchFolder } from '../../helpers/app-harness.ts';
 
 const systems = await appSystems();
 

@@ -11,7 +11,7 @@ import {
 } from '../../../src/app-test/detect/commands.ts';
 import { likelyInputs } from '../../../src/app-test/detect/inputs.ts';
 import { readProject } from '../../../src/app-test/detect/project.ts';
-import { scratchFolder } from '../../e2e/app/harness.ts';
+import { scratchFolder } from '../../helpers/app-harness.ts';
 
 type Texts = Readonly<Record<string, string>>;
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { envFileEntry } from '../../../src/app-test/detect/env-file.ts';
 import { readProject } from '../../../src/app-test/detect/project.ts';
-import { scratchFolder } from '../../e2e/app/harness.ts';
+import { scratchFolder } from '../../helpers/app-harness.ts';
 
 it.each<[string[], string, unknown]>([
   [['.env'], '', '.env'],

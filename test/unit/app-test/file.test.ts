@@ -9,7 +9,7 @@ import { readAppFile } from '../../../src/app-test/file/read.ts';
 import { appJsonSchema } from '../../../src/app-test/file/schema.ts';
 import { expandCommand } from '../../../src/app-test/file/templates.ts';
 import { createRedactor } from '../../../src/app-test/testbed/redactor.ts';
-import { scratchFolder } from '../../e2e/app/harness.ts';
+import { scratchFolder } from '../../helpers/app-harness.ts';
 import { filesBelow } from '../../helpers/declarations.ts';
 import { appSystems } from '../../../src/systems/registry.ts';
 

@@ -8,7 +8,7 @@ import { readRecording } from '../../../src/app-test/detect/har/select.ts';
 import { SessionTranslator } from '../../../src/app-test/detect/har/translator.ts';
 import { expand } from '../../../src/app-test/file/templates.ts';
 import { captured } from '../../../src/app-test/instance/capture.ts';
-import { scratchFolder } from '../../e2e/app/harness.ts';
+import { scratchFolder } from '../../helpers/app-harness.ts';
 import { harOf, sanitized, type HarExchange } from '../../helpers/har.ts';
 import { planOf } from '../../../src/app-test/detect/har/plan.ts';
 

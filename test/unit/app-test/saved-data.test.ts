@@ -8,7 +8,7 @@ import { parseAppFile } from '../../../src/app-test/file/read.ts';
 import { DataStore } from '../../../src/lab/data-store.ts';
 import type { Lab } from '../../../src/lab/lab.ts';
 import { appSystems } from '../../../src/systems/registry.ts';
-import { scratchFolder } from '../../e2e/app/harness.ts';
+import { scratchFolder } from '../../helpers/app-harness.ts';
 
 const systems = await appSystems();
 const hourMs = 3_600_000;

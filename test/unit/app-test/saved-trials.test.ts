@@ -6,7 +6,7 @@ import type { FinishedTrial } from '../../../src/app-test/strategies/strategy.ts
 import { SavedTrials, type TrialKey } from '../../../src/app-test/sweep/saved-trials.ts';
 import { Secrets } from '../../../src/app-test/testbed/secrets.ts';
 import { readTrialLog, startTrialLog } from '../../../src/chaos/store/trial-log.ts';
-import { scratchFolder } from '../../e2e/app/harness.ts';
+import { scratchFolder } from '../../helpers/app-harness.ts';
 import { point } from './fake-executor.ts';
 
 const header = {

@@ -5,7 +5,7 @@ import { modelText, parseModel } from '../../../src/lab/compose/model.ts';
 import { planCopy } from '../../../src/lab/compose/plan.ts';
 import { copyServices, privateModel } from '../../../src/lab/compose/private-model.ts';
 import { labRecipes, targetKinds } from '../../../src/systems/registry.ts';
-import { scratchFolder } from '../../e2e/app/harness.ts';
+import { scratchFolder } from '../../helpers/app-harness.ts';
 import { copyMount } from '../../../src/lab/compose/copy-mount.ts';
 
 const supports = await Promise.all((await labRecipes()).flatMap((one) => one.compose?.() ?? []));

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { installAllServers, installServers } from '../../../src/lab/install/install.ts';
 import { startLab } from '../../../src/lab/start-lab.ts';
 import { labRecipe } from '../../../src/systems/registry.ts';
-import { scratchFolder } from '../../e2e/app/harness.ts';
+import { scratchFolder } from '../../helpers/app-harness.ts';
 import { labSpec } from '../../helpers/servers.ts';
 
 const [etcd, zookeeper] = [await labRecipe('etcd'), await labRecipe('zookeeper')];

@@ -10,7 +10,7 @@ import { executeRelease } from '../../../../src/inspect/release/execute.ts';
 import type { PlanRequest } from '../../../../src/inspect/release/plan.ts';
 import { executeUndo, loggedRelease, planUndo } from '../../../../src/inspect/release/undo.ts';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import { scratchFolder } from '../../../e2e/app/harness.ts';
+import { scratchFolder } from '../../../helpers/app-harness.ts';
 import { rowsOf, codesIn } from '../../../helpers/documents.ts';
 import { guardInput } from '../../../unit/inspect/release/guard-input.ts';
 import { forever } from '../../locks/backend/subject.ts';

@@ -6,7 +6,7 @@ import { TLSSocket } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { listenOnLoopback } from '../../../../src/proxy/listen.ts';
 import { ignoreErrors, readBytes } from '../../../../src/proxy/relay.ts';
-import { scratchFolder } from '../../../e2e/app/harness.ts';
+import { scratchFolder } from '../../../helpers/app-harness.ts';
 import { makeAuthority, makeCertificate } from '../../../helpers/certificates.ts';
 import { forever } from '../../locks/backend/subject.ts';
 import { openSql } from './database.ts';

@@ -5,16 +5,16 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished } from 'vitest';
 import { stringify } from 'yaml';
-import { Trace } from '../../../src/app-test/traffic/trace.ts';
-import type { AppReport } from '../../../src/domain/run/app-report.ts';
-import { readProcesses } from '../../../src/platform/processes/pause-evidence.ts';
-import { startFencepost } from '../../helpers/fencepost.ts';
-import { removeAfterCleanup } from '../../helpers/state-folder.ts';
+import { Trace } from '../../src/app-test/traffic/trace.ts';
+import type { AppReport } from '../../src/domain/run/app-report.ts';
+import { readProcesses } from '../../src/platform/processes/pause-evidence.ts';
+import { startFencepost } from './fencepost.ts';
+import { removeAfterCleanup } from './state-folder.ts';
 
 export const fixture = (name: string) =>
-  fileURLToPath(new URL(`../../programs/apps/${name}`, import.meta.url));
+  fileURLToPath(new URL(`../programs/apps/${name}`, import.meta.url));
 export const example = (name: string) =>
-  fileURLToPath(new URL(`../../../scenarios/apps/${name}.yaml`, import.meta.url));
+  fileURLToPath(new URL(`../../scenarios/apps/${name}.yaml`, import.meta.url));
 
 export function scratchFolder() {
   const folder = mkdtempSync(join(tmpdir(), 'fencepost-app-'));
