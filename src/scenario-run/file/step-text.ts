@@ -1,4 +1,5 @@
 /** Describes steps for plans, progress and timelines. */
+import { isCustomFault, isServerFault } from '../../domain/faults/table.ts';
 import type { Step } from '../../domain/run/scenario.ts';
 import { allWork } from '../../domain/run/sql-work.ts';
 
@@ -51,9 +52,28 @@ function businessText({
 }
 
 /** `A CUT way to-server`. */
-function faultText({ worker = '', fault, options }: Step & { kind: 'fault' }): string {
-  const given = Object.entries(options).map(([name, value]) => ` ${name} ${String(value)}`);
-  return `${worker} ${fault.toUpperCase()}${given.join('')}`.trim();
+function faultText(step: Step & { kind: 'fault' }): string {
+  return `${step.worker ?? ''} ${step.fault.toUpperCase()}${optionsText(step)}`.trim();
+}
+
+/** Each option of a fault, with a space before it. */
+export function optionsText({ options }: Step & { kind: 'fault' }): string {
+  return Object.entries(options)
+    .map(([name, value]) => ` ${name} ${String(value)}`)
+    .join('');
+}
+
+/**
+ * The text of a step for a reader, in which a server fault belongs to no worker. A plan keeps the
+ * worker, because its hash covers that text.
+ */
+export function shownStepText(text: string): string {
+  const [, begun] = /^\S+ ([A-Z][A-Z\d_-]*)(?: |$)/.exec(text) ?? [];
+  if (begun !== undefined && isServerFault(begun.toLowerCase()))
+    return text.replace(/^\S+/, 'servers:');
+  // By default, the ID of a step is its worker and its fault.
+  const [, ended = ''] = /^end of [^-]+-(\S+)$/.exec(text) ?? [];
+  return !isCustomFault(ended) && isServerFault(ended) ? `end of ${ended}` : text;
 }
 
 function doing(worker: string, action: string): string {

@@ -1,11 +1,11 @@
-/** In each stack of docs/reference/anomalies.md, the report names every anomaly, and its fix passes. */
+/** In each stack of docs/reference/fixing-violations.md, the report names every anomaly, and its fix passes. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import { applicationFile, pathOf, races } from '../../programs/anomalies/cases.ts';
-import { expectExit } from '../../e2e/app/harness.ts';
+import { expectExit } from '../../helpers/app-harness.ts';
 import { lightJvmOptions, mavenClasspath, mavenTimeoutMs } from '../../helpers/maven.ts';
 import { isFullSoak } from '../size.ts';
 

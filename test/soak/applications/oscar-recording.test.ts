@@ -1,4 +1,4 @@
-/** docs/reference/web-shop-example.md: from a checkout of Oscar in Chromium to its two races, and a fix. */
+/** docs/guides/web-shop.md: from a checkout of Oscar in Chromium to its two races, and a fix. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { expect, it } from 'vitest';
 import type { AppReport } from '../../../src/domain/run/app-report.ts';
 import { shellQuote } from '../../../src/platform/terminal/escape.ts';
 import { listenOnLoopback } from '../../../src/proxy/listen.ts';
-import { scratchFolder } from '../../e2e/app/harness.ts';
+import { scratchFolder } from '../../helpers/app-harness.ts';
 import { inShell } from '../../helpers/fencepost.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { password, recordCheckout } from '../../programs/applications/oscar-checkout.ts';
@@ -45,9 +45,7 @@ function applyFix(source: string, folder: string) {
   const packages = join(installed, readdirSync(installed)[0] ?? '', 'site-packages');
   cpSync(join(packages, 'oscar'), join(folder, 'oscar'), { recursive: true });
   const session = join(folder, 'oscar/apps/checkout/session.py');
-  const fix = blocksOf(sectionOf('docs/reference/web-shop-example.md', '6. Fix it'))[0]?.lines.join(
-    '\n',
-  );
+  const fix = blocksOf(sectionOf('docs/guides/web-shop.md', '6. Fix it'))[0]?.lines.join('\n');
   writeFileSync(
     session,
     readFileSync(session, 'utf8').replace(/^ +messages_list = \[\]/m, `${fix}\n$&`),

@@ -12,11 +12,21 @@ import type { StoredRun } from '../../../chaos/store/run-folder.ts';
 import { countedRun, countedTest } from '../../../domain/run/invariant-results.ts';
 import type { ChaosResult } from '../../../domain/result/result.ts';
 import { findScheme } from '../../../domain/target.ts';
-import { systemOf, targetKinds, urlSchemes } from '../../../systems/registry.ts';
+import { impossibleFaults } from '../../../services/server-faults.ts';
+import {
+  appSystems,
+  chaosSystems,
+  systemOf,
+  targetKinds,
+  urlSchemes,
+} from '../../../systems/registry.ts';
 import { readSavedAudits } from '../../config/saved-audit.ts';
 import { makeFolder } from '../../../platform/files/make-folder.ts';
 import { systemReason } from '../../../domain/errors.ts';
 import { usage } from '../run/lab-options.ts';
+import { testViolationPicture } from '../../../reports/app/document.ts';
+import type { Picture } from '../../../reports/model.ts';
+import { runViolationPicture } from '../../../reports/run/first-violation.ts';
 import type { Io } from '../../io.ts';
 
 /** Where `--collect` saves its audit. */
@@ -38,9 +48,30 @@ export async function readEvidence(
     audits,
     results,
     files,
+    impossibleFaults: await impossibleFaultsIn(results),
     identify: identifySystem,
     changeSince: (source) => changes.since(source),
     nowMs: Date.now(),
+  };
+}
+
+async function impossibleFaultsIn(
+  results: readonly ChaosResult[],
+): Promise<ReadonlyMap<string, readonly string[]>> {
+  const used = results.flatMap(({ cases }) => cases.map(({ servers }) => servers.kind));
+  const faults = new Map<string, readonly string[]>();
+  for (const kind of targetKinds().filter((one) => used.includes(one)))
+    faults.set(kind, await impossibleFaults(await appSystems(), await chaosSystems(), kind));
+  return faults;
+}
+
+/** Reads the runs only if a page asks for a picture. */
+export function violationPictures(runs: string): (runId: string) => Picture | undefined {
+  let saved: readonly StoredRun[] | undefined;
+  return (runId) => {
+    saved ??= readMergedRuns(runs);
+    const run = saved.find((one) => ('kind' in one ? one : one.report).runId === runId);
+    return run && ('kind' in run ? testViolationPicture(run) : runViolationPicture(run.report));
   };
 }
 
