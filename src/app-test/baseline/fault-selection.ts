@@ -8,7 +8,7 @@ import {
   appFaultsWith,
 } from '../../domain/run/app-faults.ts';
 import type { ServersRequest } from '../testbed/servers.ts';
-import { serverFaultsFor } from '../../services/server-faults.ts';
+import { impossibleFaults, serverFaultsFor } from '../../services/server-faults.ts';
 import { isLooping } from '../file/schema.ts';
 import { defaultAppFaults, testTraitsOf, isServerFault } from '../../domain/faults/table.ts';
 import { minServers } from '../../domain/faults/server-faults.ts';
@@ -97,7 +97,11 @@ async function skipOf(
   if (reason === undefined) return undefined;
   const permissions = request.permissions && { ...request.permissions, allowed: 'all' as const };
   const lacksPermission = (await whyNot(fault, { ...request, permissions })) === undefined;
-  return { fault, reason, lacksPermission };
+  const { lockSystem, systems, chaos } = request;
+  const isInapplicable =
+    lockSystem !== undefined &&
+    (await impossibleFaults(systems, chaos, lockSystem)).includes(fault);
+  return { fault, reason, lacksPermission, ...(isInapplicable && { isInapplicable }) };
 }
 
 function notApplicable(fault: AppFaultName, reason: string): UsageError {

@@ -6,25 +6,21 @@ import {
   type ScheduleStep,
   type TrialEvent,
 } from '../../domain/run/app-report.ts';
+import { eventPhrases } from '../../domain/run/schedule-words.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 import { groupBy } from '../../domain/group-by.ts';
 
 interface Line extends ScheduleStep {
   readonly atMs: number;
-  /** It is shown even among other requests. */
+  /** The line is never folded. */
   readonly matters: boolean;
 }
 
 /** Later grants, such as those of a batch, are folded unless they conflict. */
 const maxGrants = 6;
-/** More writes than these would hide the ones that conflict. */
+/** With more writes than this, only the conflicting ones are shown. */
 const maxWrites = 8;
-
-const expiryTexts: Readonly<Record<string, string>> = {
-  natural: 'its lease expired',
-  session: 'fencepost ended its database session',
-};
 
 /** @param conflictsMs the times of the steps to mark */
 export function stepsOf(
@@ -49,14 +45,14 @@ export function stepsOf(
           const request = conflictsMs.has(atMs) ? record.requests.findLast(isCause) : undefined;
           return { instance, atMs, text, point: request?.anyPoint?.id, matters: index < maxGrants };
         };
-        const acquire = lineOf('acquire', fromMs, `acquired ${name}`);
+        const acquire = lineOf('acquire', fromMs, eventPhrases.acquire(name));
         return end === 'released'
-          ? [acquire, lineOf('release', toMs, `released ${name}`)]
+          ? [acquire, lineOf('release', toMs, eventPhrases.release(name))]
           : acquire;
       }),
     ...record.events.map((event) => ({ ...event, text: phrase(event), matters: true })),
   ];
-  // A run that followed the others has one line. It did not remove the violation.
+  // An instance that was run again gets one line, because that run did not remove the violation.
   const rerunMs = record.requests.find(({ rerun }) => rerun)?.arrivedMs ?? Infinity;
   const eventsMs = new Set(record.events.map(({ atMs }) => atMs));
   const marked = lines
@@ -68,7 +64,10 @@ export function stepsOf(
   return fold(marked);
 }
 
-/** Grants and faults stand for their requests, and setup and timers are only in the record. */
+/**
+ * Whether a request has its own line. Grants and faults replace their requests. Setup and timers are only in the
+ * record.
+ */
 function isOwnStep({ role, lockEffect, reply }: RecordedRequest, { grants }: TrialRecord): boolean {
   const isGrant = grants.length > 0 && (lockEffect === 'acquire' || lockEffect === 'release');
   return role !== 'setup' && role !== 'timer' && !isGrant && reply?.injected !== true;
@@ -92,12 +91,13 @@ function requestLine(request: RecordedRequest, showsWrites: boolean): Line {
 
 function phrase({ kind, text }: TrialEvent): string {
   const short = shortRequest(text);
+  const earlyEnd = `fencepost ended its ${text === 'session' ? 'database session' : 'lease early'}`;
   const phrases: Partial<Record<TrialEvent['kind'], string>> = {
-    pause: `was paused before ${short}`,
-    expire: `lost the lock: ${expiryTexts[text] ?? 'fencepost ended its lease early'}`,
+    pause: `${eventPhrases.pause} before ${short}`,
+    expire: text === 'natural' ? eventPhrases.expire() : eventPhrases.expire(earlyEnd),
     hold: `was delayed before ${short}`,
     blocked: `waited for ${text}`,
-    resume: 'resumed',
+    resume: eventPhrases.resume,
   };
   return phrases[kind] ?? short;
 }
@@ -112,8 +112,14 @@ function fold(lines: readonly Line[]): readonly ScheduleStep[] {
   }
   return groups.flatMap((group) =>
     [...groupBy(group, ({ instance }) => instance)].map(([instance, own]): ScheduleStep => {
-      const [{ text, conflict, point } = { text: '' }] = own;
-      if (own.length === 1) return { instance, text, ...(conflict && { conflict, point }) };
+      const [{ text, conflict, point, isOnServers } = { text: '' }] = own;
+      if (own.length === 1)
+        return {
+          instance,
+          text,
+          ...(isOnServers && { isOnServers }),
+          ...(conflict && { conflict, point }),
+        };
       return { instance, text: `sent ${amount(own.length, 'other request')}`, folded: own.length };
     }),
   );

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { listenOnLoopback } from '../../../src/proxy/listen.ts';
-import { expectExit, mailer, trialBefore } from '../../e2e/app/harness.ts';
+import { expectExit, mailer, trialBefore } from '../../helpers/app-harness.ts';
 
 /** For tests that never wait for the lease: a busy machine cannot make this one expire. */
 const longLease = { env: { LEASE_MS: 60_000 } };
@@ -16,6 +16,12 @@ describe('lock bugs', () => {
   ])('%s violates %s', async (variants, invariant) => {
     const report = await expectExit(1, mailer(variants), '--fail-fast');
     expect(report.findings).toMatchObject([{ invariant, confirmed: true }]);
+  });
+
+  it('is inconclusive if A and B have the same owner only because they share a host', async () => {
+    const { problems } = await expectExit(3, mailer('host-token'));
+    expect(problems.map(({ message }) => message).join()).toContain('share a host name');
+    await expectExit(1, mailer('host-token blind-release'), '--fail-fast');
   });
 
   it('is inconclusive if a local deadline check fails only with a shortened lease', async () => {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { placeLabels } from '../../../src/reports/place-labels.ts';
 
-const mark = (x: number, rank = 2) => ({ lane: 0, x, width: 50, rank });
+const mark = (x: number, rank = 2) => ({ lane: 0, x, width: 50, rank, rows: 2 });
 const spot = (anchor: 'start' | 'end', row: 0 | 1) => ({ anchor, row });
 
 describe('placeLabels', () => {
@@ -28,6 +28,7 @@ describe('placeLabels', () => {
         x: fc.integer({ min: -20, max: 620 }),
         width: fc.integer({ min: 5, max: 90 }),
         rank: fc.integer({ min: 0, max: 2 }),
+        rows: fc.constantFrom(2, 4),
       }),
       { maxLength: 40 },
     );
