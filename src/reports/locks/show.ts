@@ -34,6 +34,7 @@ import { foldedTable } from './fitted-table.ts';
 import { introduced, nextLines, type NextSteps } from './show-next.ts';
 import { contentLines, firstLines, rowLines } from './show-record.ts';
 import type { LikelyClient } from '../../domain/lock/likely-client.ts';
+import { shownHold } from '../../domain/lock/times.ts';
 import { heldSentence, renewedSentence, waitSentence } from './times.ts';
 import { expectValue } from '../../domain/lock/grant-marks.ts';
 
@@ -336,7 +337,8 @@ function heldLine(lock: LockDetail): string {
   const { heldForMs, holders } = lock;
   if (valueOf(holders)?.length === 0) return 'not held';
   if (heldForMs.kind === 'unknown') return heldSentence(lock) ?? unknownSentence(heldForMs);
-  const reason = heldForMs.kind === 'partial' ? ` (${heldForMs.reason})` : '';
+  const isExplained = heldForMs.kind === 'partial' && shownHold(lock)?.isWait !== true;
+  const reason = isExplained ? ` (${heldForMs.reason})` : '';
   return `${heldSentence(lock) ?? ''}${reason}`;
 }
 

@@ -16,6 +16,8 @@ import { unwrapString } from '../../../locks/conventions/serialized-string.ts';
 
 const schedule = /framework\/schedule-[0-9a-f]{40}/;
 const cachePrefix = /(?:^|[-_:])cache[-_:]/;
+/** Older versions store a scheduler mutex as a cache entry, which has no owner. */
+const serializedTrue = 'b:1;';
 const slotKey = /\D\d{1,3}$/;
 
 const base = stringLock({
@@ -44,6 +46,7 @@ export const laravel: RedisConvention = {
 
 function matches(value: Text, key: Text): Confidence | undefined {
   if (isSlot(key, value)) return 'low';
+  if (value === serializedTrue && schedule.test(key)) return 'high';
   if (tokenShape(unwrapString(value)) !== 'alphanumeric-16') return undefined;
   if (key.includes(uniqueJobPrefix) || schedule.test(key)) return 'high';
   return cachePrefix.test(key) ? 'medium' : undefined;

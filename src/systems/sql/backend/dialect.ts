@@ -182,6 +182,8 @@ export interface SessionLocks {
   read(reader: Reader, name?: Text): Promise<Claims>;
   /** The claims of open transactions that have changed or locked a row that reads as free. */
   readUncommitted(reader: Reader, table: MigrationTable): Promise<readonly SessionClaim[]>;
+  /** A further risk of ending a session, for the plan. */
+  readonly endWarning?: string;
   mayEnd(reader: Reader, session: DatabaseSession): Promise<Preflight>;
   /** Ends the session if it still has the hold. Resolves with false if it does not. */
   end(

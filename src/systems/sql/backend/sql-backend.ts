@@ -235,7 +235,9 @@ export class SqlBackend implements Backend {
   }
 
   preview(seen: LockSnapshot, how: PreviewOptions): ReleasePreview {
-    return previewRelease(seen, how, this.#tableOf(seen), this.#changeOf(seen, how));
+    const preview = previewRelease(seen, how, this.#tableOf(seen), this.#changeOf(seen, how));
+    const warning = preview.endsSession ? this.#dialect.sessions.endWarning : undefined;
+    return { ...preview, warnings: [preview.warnings, warning ?? []].flat() };
   }
 
   async preflight(

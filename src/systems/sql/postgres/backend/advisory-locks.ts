@@ -94,6 +94,8 @@ export const advisoryLocks: SessionLocks = {
       toClaim(row, name, `l.transactionid::text = ${escapeLiteral(row[0] ?? '')}`),
     );
   },
+  endWarning:
+    'if the session came through Pgpool-II, ending it can start a failover there; send Pgpool-II `SELECT pg_terminate_backend(PID)` instead',
   async mayEnd({ connection, signal }, { id, incarnation }) {
     const [maySignal, needsSuperuser] = await connection.readRow(
       `SELECT pg_has_role(r.oid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE'), r.rolsuper AND current_setting('is_superuser') = 'off'

@@ -78,6 +78,7 @@ describe('recognition by key and value', () => {
       'aB3dE5fG7hI9jK1L',
       ['laravel', 'high'],
     ],
+    [`cache:framework/schedule-${'0a'.repeat(20)}`, 'b:1;', ['laravel', 'high']],
     ['throttle:mail3', 'aB3dE5fG7hI9jK1LmN2o', ['laravel', 'low', 'plain']],
   ])('%s → %s', (key, value, expected) => {
     expect(verdict(key, value)).toEqual(expected);
