@@ -58,14 +58,14 @@ export interface Exchange {
 /** What a service sends without a trigger: the replies that it then gets, by signature. */
 export type BackgroundTraffic = ReadonlyMap<string, ReadonlySet<string>>;
 
-export type Sent = Pick<Exchange, 'channel' | 'request' | 'signature'>;
+export type SentRequest = Pick<Exchange, 'channel' | 'request' | 'signature'>;
 
 /** Separates a tick or a task from the other requests of its process. */
 export interface UnitBounds {
   /** Whether the request begins the unit. */
-  opens(sent: Sent): boolean;
+  opens(sent: SentRequest): boolean;
   /** Unlike `background`, `bookkeeping` is a step that the unit causes, such as its acknowledgement. */
-  roleOf(sent: Sent): 'work' | 'bookkeeping' | 'background';
+  roleOf(sent: SentRequest): 'work' | 'bookkeeping' | 'background';
   /** By signature. The ordinals of the unit continue from them, also in a kept process. */
   readonly startupCounts: ReadonlyMap<string, number>;
 }
@@ -214,7 +214,7 @@ export class Trace {
     return (this.#bounds?.startupCounts.get(signature) ?? 0) + count(this.#ordinals, signature, 1);
   }
 
-  #roleOf(sent: Sent): ReturnType<UnitBounds['roleOf']> {
+  #roleOf(sent: SentRequest): ReturnType<UnitBounds['roleOf']> {
     if (this.#bounds === undefined) return 'work';
     this.startingUp &&= !this.#bounds.opens(sent);
     return this.startingUp ? 'bookkeeping' : this.#bounds.roleOf(sent);

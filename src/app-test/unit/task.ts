@@ -6,7 +6,7 @@ import type { WireRequest } from '../../proxy/wire.ts';
 import type { TaskCycle } from '../instance/cycle.ts';
 import type { Instance } from '../instance/instance.ts';
 import { drainMs, idleMs } from '../testbed/timing.ts';
-import { namesOf, signatureFor, type Sent, type UnitBounds } from '../traffic/trace.ts';
+import { namesOf, signatureFor, type SentRequest, type UnitBounds } from '../traffic/trace.ts';
 import { TaskSupply } from './task-supply.ts';
 import { noTraits, type UnitKind, type UnitOfWork } from './unit.ts';
 import type { WorkWatch } from './work-watch.ts';
@@ -24,7 +24,10 @@ export const taskKind: UnitKind = {
 };
 
 /** Whether a request asks the queue for a task, or waits until it has one. */
-export function asksForTask(cycle: TaskCycle, { channel, request, signature }: Sent): boolean {
+export function asksForTask(
+  cycle: TaskCycle,
+  { channel, request, signature }: SentRequest,
+): boolean {
   const waits = request.blocking && request.records?.some((one) => cycle.records.includes(one));
   return signature === cycle.opener || (channel === cycle.channel && waits === true);
 }

@@ -6,7 +6,7 @@ import type { TickCycle } from '../instance/cycle.ts';
 import type { Instance } from '../instance/instance.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 import { cronPeriodMs, idleMs } from '../testbed/timing.ts';
-import { signatureFor, type Sent, type UnitBounds } from '../traffic/trace.ts';
+import { signatureFor, type SentRequest, type UnitBounds } from '../traffic/trace.ts';
 import { noTraits, type UnitKind, type UnitOfWork } from './unit.ts';
 import type { WorkWatch } from './work-watch.ts';
 
@@ -87,7 +87,7 @@ class Tick implements UnitOfWork {
   #boundsOf({ name }: Instance, profile: TimingProfile, cycle: TickCycle): UnitBounds {
     const { acquires, releases, renewals, requests } = profile;
     const laterTokens = new Set<string>();
-    const isOfLaterTick = ({ signature, request: { tokens = [] } }: Sent): boolean => {
+    const isOfLaterTick = ({ signature, request: { tokens = [] } }: SentRequest): boolean => {
       if (!acquires.includes(signature))
         return releases.includes(signature) && tokens.some((one) => laterTokens.has(one));
       const [grant] = this.#watch.tracker.heldBy(name);

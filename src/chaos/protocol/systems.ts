@@ -46,7 +46,10 @@ export function combineSystems<Support extends ChaosSupport>(
       const message = isAlias
         ? `there is no ${name} protocol for ${kind}`
         : `protocol "${name}" does not run on ${kind}`;
-      const hint = `supported protocols: ${protocolIds(kind).join(', ') || 'none'}`;
+      const supported = `supported protocols: ${protocolIds(kind).join(', ') || 'none'}`;
+      const [other] = all.find(({ id }) => id === name)?.kinds ?? [];
+      const hint =
+        other === undefined ? supported : `${supported}; in the lab, add --matrix ${other}`;
       throw new UsageError(message, { code: 'protocol-target', hint });
     },
   };

@@ -4,12 +4,12 @@ import { symptomsOf, usualForJobs } from '../../domain/lock/diagnosis.ts';
 import { isJobLive } from '../../domain/lock/job.ts';
 import { standingRenewal, waiterMayRenew } from '../../domain/lock/liveness.ts';
 import { ttlMsOf } from '../../domain/lock/lock-now.ts';
-import type { ExplainedCounts, Explanation } from '../../reports/locks/stuck.ts';
+import type { ExplainedCounts, LockExplanation } from '../../reports/locks/stuck.ts';
 import type { Subject } from './observe.ts';
 
 const soonMs = 60_000;
 
-export function explanationOf(subject: Subject): Explanation | undefined {
+export function explanationOf(subject: Subject): LockExplanation | undefined {
   const { lock, job, marker } = subject;
   if (marker !== undefined) return undefined;
   if (subject.hasMoved === true || lock.state === 'free') return 'ended';

@@ -9,6 +9,7 @@ import type {
 } from '../../domain/run/app-report.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
 import type { Picture } from '../model.ts';
+import { orderSentence } from '../timeline/order.ts';
 import { requestLabel, timelinePicture, type PictureEvent } from '../timeline/picture.ts';
 import type { Schedule, ScheduleLine } from '../timeline/schedule.ts';
 
@@ -45,14 +46,19 @@ export function trialOf(
   );
 }
 
-/** Draws only the requests that the schedule of the trial shows. */
 export function schedulePicture(trial: TrialReport): Picture {
+  return timelinePicture(`timeline of ${trial.id}`, () => ({ actors, events: shownEvents(trial) }));
+}
+
+export function trialOrder(trial: TrialReport): string | undefined {
+  return orderSentence(shownEvents(trial));
+}
+
+/** Of the requests, only those that the schedule of the trial shows. */
+function shownEvents(trial: TrialReport): readonly PictureEvent[] {
   const isShown = (event: TrialEvent): boolean =>
     event.kind !== 'request' || (trial.steps?.some((step) => shows(step, event)) ?? true);
-  return timelinePicture(`timeline of ${trial.id}`, () => ({
-    actors,
-    events: trial.events.filter(isShown).map((event) => pictureEvent(event, trial)),
-  }));
+  return trial.events.filter(isShown).map((event) => pictureEvent(event, trial));
 }
 
 export function trialPicture(trial: TrialReport): Picture {

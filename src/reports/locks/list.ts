@@ -27,7 +27,7 @@ import { worstFirst } from '../../domain/lock/diagnosis.ts';
 import {
   markerLines,
   stuckHeadline,
-  type Explanation,
+  type LockExplanation,
   type StuckDiagnosis,
   type StuckSummary,
   unobservedLines,
@@ -45,7 +45,7 @@ export interface ListedLock {
   /** Only with `--stuck`. */
   readonly diagnosis?: StuckDiagnosis;
   readonly job?: LockJob | undefined;
-  readonly explanation?: Explanation | undefined;
+  readonly explanation?: LockExplanation | undefined;
 }
 
 export type TargetWord = 'target' | 'context';

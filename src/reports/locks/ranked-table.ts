@@ -18,7 +18,7 @@ import {
   unobservedLines,
   untimedLines,
   type DiagnosedLock,
-  type Explanation,
+  type LockExplanation,
 } from './stuck.ts';
 
 const minNameCells = 16;
@@ -119,7 +119,7 @@ function fitted(line: string, width: number | undefined, freeLines: number): rea
 }
 
 /** Singular and plural. */
-const explanationWords: Readonly<Record<Explanation, readonly [string, string]>> = {
+const explanationWords: Readonly<Record<LockExplanation, readonly [string, string]>> = {
   'live-job': ['has a live job', 'have a live job'],
   renewed: ['renews', 'renew'],
   'expires-soon': ['expires within a minute', 'expire within a minute'],
@@ -129,7 +129,7 @@ const explanationWords: Readonly<Record<Explanation, readonly [string, string]>>
 function otherLocksLines({ stuck }: ListSummary, table: RankedTable): readonly string[] {
   const { checked = 0, explained = {} } = stuck ?? {};
   const parts = Object.entries(explanationWords).flatMap(([code, [one, many]]) => {
-    const count = explained[code as Explanation] ?? 0;
+    const count = explained[code as LockExplanation] ?? 0;
     return count === 0 ? [] : `${countWord(count)} ${count === 1 ? one : many}`;
   });
   if (parts.length === 0) return [];

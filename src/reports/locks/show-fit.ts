@@ -2,7 +2,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { displayWidth, fitCells, hang } from '../../platform/terminal/width.ts';
 
-export type Section = readonly [label: string, lines: readonly string[]];
+export type ShowSection = readonly [label: string, lines: readonly string[]];
 
 /** The least useful first. A block that is not named here is never left out. */
 const optional: readonly string[] = ['history', 'recording', 'fence', 'server', 'renewed'];
@@ -17,13 +17,13 @@ export interface Room {
 
 /** @param omitted what has already been left out */
 export function fitSections(
-  all: readonly Section[],
+  all: readonly ShowSection[],
   omitted: readonly string[],
   room: Room,
-): readonly Section[] {
+): readonly ShowSection[] {
   let sections = all.filter(([, lines]) => lines.length > 0);
   const names = [...omitted];
-  const shown = (): readonly Section[] => [
+  const shown = (): readonly ShowSection[] => [
     ...sections,
     ['omitted', names.length === 0 ? [] : [`${names.join(', ')}; use --verbose`]],
   ];

@@ -27,7 +27,7 @@ import { renderTable } from '../../platform/terminal/table.ts';
 import { hang, hangFields } from '../../platform/terminal/width.ts';
 import { suspectLines } from './stuck.ts';
 import { jobLine } from './job.ts';
-import { fitSections, heightOf, type Room, type Section } from './show-fit.ts';
+import { fitSections, heightOf, type Room, type ShowSection } from './show-fit.ts';
 import { livenessLines } from './show-liveness.ts';
 import { noteLines, splitNotes, waiterLines } from './show-queue.ts';
 import { foldedTable } from './fitted-table.ts';
@@ -98,7 +98,7 @@ export async function showText(
       ? [expectValue(lock.identity, shown.sample?.outcome === 'renewed')]
       : [];
   const servers = await renderTable((lock.copies ?? []).map(copyRow));
-  const sections: readonly Section[] = [
+  const sections: readonly ShowSection[] = [
     ['warning', serverWarnings(lock.server).map((line) => paint.warn(line))],
     ...sectionsOf(shown, paint, columns && columns - blockCells),
     ['server', [serverSentence(lock)]],
@@ -129,10 +129,14 @@ const briefHolders = 6;
 const pipedRowWidth = 100;
 
 /** Without `--verbose`, long lists are cut, and unknown values are only named. */
-function sectionsOf(shown: ShownLock, paint: Paint, width: number | undefined): readonly Section[] {
+function sectionsOf(
+  shown: ShownLock,
+  paint: Paint,
+  width: number | undefined,
+): readonly ShowSection[] {
   const { lock, verbose } = shown;
   const ended = endedMeanwhile(shown);
-  const lease: Section = [
+  const lease: ShowSection = [
     'lease',
     [ended === undefined ? leaseLine(lock, verbose) : `ended: ${ended.note}`],
   ];
@@ -170,10 +174,10 @@ function sectionsOf(shown: ShownLock, paint: Paint, width: number | undefined): 
 }
 
 function briefSections(
-  sections: readonly Section[],
+  sections: readonly ShowSection[],
   { lock, history }: ShownLock,
   room: Room,
-): readonly Section[] {
+): readonly ShowSection[] {
   if (lock.content !== undefined) return sections;
   const { waiters, chain = [] } = lock;
   const unknowns = [

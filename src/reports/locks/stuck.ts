@@ -44,8 +44,8 @@ export interface Undecided {
 }
 
 /** Why a lock has no row. `ended`: it became free or changed hands. */
-export type Explanation = 'live-job' | 'renewed' | 'expires-soon' | 'ended';
-export type ExplainedCounts = Partial<Record<Explanation, number>>;
+export type LockExplanation = 'live-job' | 'renewed' | 'expires-soon' | 'ended';
+export type ExplainedCounts = Partial<Record<LockExplanation, number>>;
 
 export interface StuckSummary {
   readonly checked: number;
@@ -80,7 +80,7 @@ export interface DiagnosedLock {
   readonly lock: LockSnapshot;
   readonly diagnosis: StuckDiagnosis;
   readonly job?: LockJob | undefined;
-  readonly explanation?: Explanation | undefined;
+  readonly explanation?: LockExplanation | undefined;
 }
 
 interface RankedJson extends Pick<StuckDiagnosis, 'verdict' | 'evidence' | 'command'> {
@@ -89,7 +89,7 @@ interface RankedJson extends Pick<StuckDiagnosis, 'verdict' | 'evidence' | 'comm
   readonly times: ReturnType<typeof timesJson>;
   readonly waiters: Waiters;
   readonly job: object | undefined;
-  readonly explained: Explanation | undefined;
+  readonly explained: LockExplanation | undefined;
 }
 
 export function rankedJson(row: DiagnosedLock & { readonly target: string }): RankedJson {

@@ -6,6 +6,7 @@ import type { Table, TextSpan, TonedText } from '../model.ts';
 import { rowsOf, screen } from '../recap.ts';
 import { oneLine, tableLines } from '../writers/terminal.ts';
 import { coreLegend, coreResults, type CoreResult } from './core.ts';
+import { nextStep, resultSentences } from './recap.ts';
 import { deploymentLines, summarySpan, warningLines } from './words.ts';
 
 /** The path of the page and the shell's prompt follow the report. */
@@ -24,14 +25,15 @@ export function renderCore(
   const needsDetails = report.cells.some(({ outcome }) => outcome !== 'passed');
   // The title already names the copy of a Compose file.
   const compose = report.compose && { ...report.compose, deployments: [] };
+  const results = coreResults(report);
   const ending = [
+    ...(results.length > 1 ? [...resultSentences(report), ...nextStep(report)].flatMap(wrap) : []),
     ...[...warningLines(report), ...deploymentLines({ ...report, compose })].flatMap((line) =>
       hang(oneLine(line), 2, columns),
     ),
     ...(needsDetails ? wrap({ text: detailsHint, tone: 'faint' }) : []),
     ...wrap(summarySpan(report)),
   ];
-  const results = coreResults(report);
   // With one system, the ending shares its screen.
   const rows = results.length === 1 ? maxRows - rowsOf(ending, columns) : maxRows;
   return [

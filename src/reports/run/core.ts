@@ -16,7 +16,7 @@ import {
   type TextSpan,
   type TonedText,
 } from '../model.ts';
-import { omissionWord, unexpected } from './words.ts';
+import { expectedViolationAdvice, omissionWord, unexpected } from './words.ts';
 
 export interface CoreResult {
   readonly title: string;
@@ -142,10 +142,7 @@ function riskNotes(title: string, cell: CellReport): readonly TonedText[] {
   return [
     { text: `* Expected after ${title}: ${known.because ?? known.note}.`, tone: 'warn' },
     orderNote(cell),
-    {
-      text: 'Protect your data with conditional writes. To test them: fencepost run init',
-      tone: 'warn',
-    },
+    { text: expectedViolationAdvice, tone: 'warn' },
   ];
 }
 

@@ -4,7 +4,8 @@ import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { oneLine, tableLines } from '../writers/terminal.ts';
 import { invariantLines } from '../invariant-table.ts';
-import { invariantRecap, scrolls } from '../recap.ts';
+import { scrolls } from '../recap.ts';
+import { nextStep, orderOfViolation, resultSentences } from './recap.ts';
 import { faultsHeading, matrixNotes, survivalTable, verdictMatrix } from './tables.ts';
 import {
   byScenario,
@@ -66,8 +67,8 @@ export function renderRun(whole: RunReport, paint: Paint, columns?: number): rea
   ]);
   const verdict = wrapped([paint[tone](text)]);
   if (!scrolls([...body, ...verdict], columns)) return [...body, ...verdict];
-  const recap = groups.flatMap(({ heading, results }) =>
-    invariantRecap(`Invariants of ${heading}:`, results, paint, width),
+  const recap = [...resultSentences(whole), ...orderOfViolation(whole), ...nextStep(whole)].flatMap(
+    (one) => hang(oneLine(one.text), 2, width).map((line) => paint[one.tone](line)),
   );
   return [...body, ...recap, ...verdict];
 }

@@ -10,6 +10,7 @@ import {
   timelinePicture,
   type PictureEvent,
 } from '../timeline/picture.ts';
+import { orderSentence } from '../timeline/order.ts';
 import { scheduleTable, type Schedule, type ScheduleLine } from '../timeline/schedule.ts';
 
 /** A longer statement is shown in full only the first time. */
@@ -38,15 +39,19 @@ export function cellPicture(cell: CellReport): Picture | undefined {
   const { events = [], statements = [] } = cell.main ?? {};
   if (events.length + statements.length === 0) return undefined;
   return timelinePicture(`timeline of ${cell.scenario}`, () => {
-    const steps = stepsOf(cell);
-    return {
-      actors: actorsOf(steps.map(({ line }) => line)),
-      events: steps.map(({ line: { actor, text, conflict }, drawn }) => ({
-        ...drawn,
-        ...{ actor, conflict, about: text },
-      })),
-    };
+    return { actors: cellSchedule(cell).actors, events: pictureEvents(cell) };
   });
+}
+
+export function cellOrder(cell: CellReport): string | undefined {
+  return orderSentence(pictureEvents(cell));
+}
+
+function pictureEvents(cell: CellReport): readonly PictureEvent[] {
+  return stepsOf(cell).map(({ line: { actor, text, conflict }, drawn }) => ({
+    ...drawn,
+    ...{ actor, conflict, about: text },
+  }));
 }
 
 export function scheduleBlocks(cell: TimelineSource): Content {

@@ -8,7 +8,7 @@ import { stringToText } from '../../../domain/text.ts';
 import type { Command, RedisConnection, RequestOptions, Sender } from '../client/connection.ts';
 import { isAclRefusal, redirection } from '../client/errors.ts';
 import { slotOf } from '../client/hash-slot.ts';
-import { infoField, infoNumber, parseInfo, type Info } from '../client/info.ts';
+import { infoField, infoNumber, parseInfo, type InfoReply } from '../client/info.ts';
 import { asArray, pairsOf } from '../client/replies.ts';
 import { answered } from '../client/support.ts';
 import { serverMode } from '../audit/facts.ts';
@@ -23,7 +23,7 @@ export interface ServerFacts {
   /** `standalone`, `cluster` or `sentinel`; undefined where it is not reported. */
   readonly mode: string | undefined;
   /** The sections `server` and `replication`. */
-  readonly info: Info;
+  readonly info: InfoReply;
 }
 
 /**
@@ -51,7 +51,7 @@ export async function readServerFacts(sender: Sender, how: RequestOptions): Prom
 }
 
 function reportedBy(
-  info: Info,
+  info: InfoReply,
   role: unknown,
 ): Record<'role' | 'version' | 'mode', string | undefined> {
   const fields = valueOf(info);
@@ -133,12 +133,12 @@ export function toServerView(connection: RedisConnection, facts: ServerFacts): S
   };
 }
 
-export function linkOf(info: Info): 'up' | 'down' | 'unknown' {
+export function linkOf(info: InfoReply): 'up' | 'down' | 'unknown' {
   const status = valueOf(infoField(info, 'master_link_status'));
   return status === 'up' || status === 'down' ? status : 'unknown';
 }
 
-function lastHeard(info: Info): Known<number> {
+function lastHeard(info: InfoReply): Known<number> {
   const isDown = linkOf(info) === 'down';
   const field = isDown ? 'master_link_down_since_seconds' : 'master_last_io_seconds_ago';
   const seconds = infoNumber(info, field);
@@ -148,7 +148,7 @@ function lastHeard(info: Info): Known<number> {
 }
 
 /** Bytes received but not yet applied. A replica cannot see data that the primary has not sent. */
-function lag(info: Info): Known<number> {
+function lag(info: InfoReply): Known<number> {
   const received = valueOf(infoNumber(info, 'slave_read_repl_offset'));
   const applied = valueOf(infoNumber(info, 'slave_repl_offset'));
   if (linkOf(info) === 'down') {

@@ -4,10 +4,10 @@ import { asBuffer, parsePairs } from './replies.ts';
 import type { RequestOptions, Sender } from './session.ts';
 import { absent, answered } from './support.ts';
 
-export type Info = Known<ReadonlyMap<string, string>>;
+export type InfoReply = Known<ReadonlyMap<string, string>>;
 
 /** Joins the replies to INFO for several sections. Unknown if none was answered. */
-export function parseInfo(...replies: readonly unknown[]): Info {
+export function parseInfo(...replies: readonly unknown[]): InfoReply {
   const sections = replies.map((reply) =>
     answered(reply, 'INFO', (text) => parsePairs(asBuffer(text, 'INFO').toString(), /\r?\n/, ':')),
   );
@@ -20,7 +20,7 @@ export async function readInfo(
   server: Sender,
   section: string,
   how: RequestOptions,
-): Promise<Info> {
+): Promise<InfoReply> {
   return parseInfo(...(await server.sendAll([['INFO', section]], how)));
 }
 
@@ -30,7 +30,7 @@ export function infoField<T>(info: Known<ReadonlyMap<string, T>>, field: string)
   return value === undefined ? absent(`INFO has no ${field}`, field) : known(value);
 }
 
-export function infoNumber(info: Info, field: string): Known<number> {
+export function infoNumber(info: InfoReply, field: string): Known<number> {
   const text = infoField(info, field);
   if (text.kind === 'unknown') return text;
   return /^-?\d+$/.test(text.value)

@@ -9,7 +9,7 @@ import { asArray, asText } from '../client/replies.ts';
 import type { JobServers } from './servers.ts';
 
 /** Why a search was not complete. */
-export interface Gap {
+export interface SearchGap {
   readonly reason: string;
   readonly remedy?: string | undefined;
 }
@@ -89,7 +89,7 @@ export class JobReader {
 }
 
 /** @throws an interruption or an unexpected error */
-export function toGap(failure: unknown, key?: Text): Gap {
+export function toGap(failure: unknown, key?: Text): SearchGap {
   const error = tolerated(failure);
   if (isAclRefusal(error)) {
     return {

@@ -8,7 +8,7 @@ import type {
   StoredState,
 } from '../conventions/jobs/declaration.ts';
 import { JobIndex } from './job-index.ts';
-import { toGap, type Gap, type JobReader } from './job-reader.ts';
+import { toGap, type SearchGap, type JobReader } from './job-reader.ts';
 import { firstPageCommand, pagesAfter, toFirstPage, type QueuePage } from './queue-pages.ts';
 import type { SoughtJob } from './sought-job.ts';
 
@@ -22,7 +22,7 @@ export class QueueSearch {
   /** Whether a finder found a queue. */
   hasFoundQueue = false;
   /** The first reason why the pass is not complete. */
-  gap: Gap | undefined;
+  gap: SearchGap | undefined;
   readonly #reader: JobReader;
   readonly #declaration: JobDeclaration;
 

@@ -3,7 +3,7 @@ import type { LockJob } from '../../../domain/lock/job.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 import type { JobHolder, JobReading, StoredState } from '../conventions/jobs/declaration.ts';
 import type { RedisConvention } from '../conventions/types.ts';
-import type { Gap } from './job-reader.ts';
+import type { SearchGap } from './job-reader.ts';
 import { shortArguments } from './short-arguments.ts';
 
 export interface SoughtJob {
@@ -16,7 +16,7 @@ export interface SoughtJob {
   >;
   state?: StoredState | undefined;
   /** Why the job cannot be said to have ended. */
-  gap?: Gap | undefined;
+  gap?: SearchGap | undefined;
   /** Set when the search for this job is over. */
   result?: LockJob;
 }

@@ -6,7 +6,7 @@ import type { JobStatus } from '../../../domain/lock/job.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { JobDeclaration, JobQueue, JobStore } from '../conventions/jobs/declaration.ts';
 import { Heartbeats } from './heartbeats.ts';
-import { toGap, type Gap, type JobReader } from './job-reader.ts';
+import { toGap, type SearchGap, type JobReader } from './job-reader.ts';
 import { readRecords } from './read-records.ts';
 import { QueueSearch } from './search-queues.ts';
 import { isAlive, type SoughtJob } from './sought-job.ts';
@@ -95,7 +95,10 @@ export class StoreSearch {
   }
 
   /** Set if the framework has no keys in this database. */
-  async #absence(reader: JobReader, { hasFoundQueue }: QueueSearch): Promise<Gap | undefined> {
+  async #absence(
+    reader: JobReader,
+    { hasFoundQueue }: QueueSearch,
+  ): Promise<SearchGap | undefined> {
     const { signs } = this.#store;
     const { framework, blindSpot } = this.#declaration;
     if (signs.length === 0) {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { fitSections, heightOf, type Section } from '../../../../src/reports/locks/show-fit.ts';
+import { fitSections, heightOf, type ShowSection } from '../../../../src/reports/locks/show-fit.ts';
 
-const sections: readonly Section[] = [
+const sections: readonly ShowSection[] = [
   ['problem', ['the holder waits in its own queue']],
   ['owner', ['x'.repeat(900)]],
   ['lease', ['word '.repeat(200)]],

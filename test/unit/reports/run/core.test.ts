@@ -11,6 +11,7 @@ import { plainPaint } from '../../../../src/platform/terminal/paint.ts';
 import { rowsOf } from '../../../../src/reports/recap.ts';
 import { renderCore } from '../../../../src/reports/run/core-terminal.ts';
 import { coreResults } from '../../../../src/reports/run/core.ts';
+import { resultSentences } from '../../../../src/reports/run/recap.ts';
 
 const [pause = '', replica = '', primary = ''] = coreScenarios;
 const long = 'a long explanation '.repeat(40);
@@ -101,4 +102,25 @@ test('a run with another scenario, or one shard of a run, has the ordinary repor
   expect(isCoreRun(report)).toBe(true);
   expect(isCoreRun({ ...report, shard: {} })).toBe(false);
   expect(isCoreRun(reportOf([cell(pause, 'passed'), cell('other', 'passed')]))).toBe(false);
+});
+
+test('the end of a matrix says for each system what broke, and counts only what held throughout', () => {
+  const onEtcd = (one: CellReport): CellReport => ({ ...one, column: 'etcd', kind: 'etcd' });
+  const report = reportOf([
+    cell(pause, 'passed'),
+    cell(primary, 'passed', { verdict: 'violated', expected: 'violated' }),
+    onEtcd(cell(pause, 'failed', { verdict: 'violated' })),
+    onEtcd(cell(replica, 'inconclusive', { verdict: 'inconclusive' })),
+  ]);
+  expect(resultSentences(report)).toEqual([
+    {
+      text: `On redis: violated as expected in ${primary}: mutual-exclusion:level-0; 8 other invariants held`,
+      tone: 'warn',
+    },
+    {
+      text: `On etcd: VIOLATED in ${pause}: mutual-exclusion:level-0; 8 other invariants held; no verdict for 1 scenario`,
+      tone: 'bad',
+    },
+  ]);
+  expect(renderCore(report, plainPaint).slice(-22).join('\n')).toMatch(/On redis: .*\nOn etcd: /s);
 });
