@@ -98,8 +98,11 @@ async function runTest(
   tell: (text: string) => void,
 ): Promise<Sample> {
   const original = join(folder, file);
-  const path =
+  const scheduled =
     cron === undefined ? original : withSetting(original, ['app', 'env', 'INVOICE_CRON'], cron);
+  // With its default timeout, 0.8.0 gives up before the first tick.
+  const needsTime = cron !== undefined && build.name === earlierRelease.commit;
+  const path = needsTime ? withSetting(scheduled, ['app', 'timeout'], '90s') : scheduled;
   mkdirSync(join(folder, 'fencepost-runs'), { recursive: true });
   const out = mkdtempSync(join(folder, 'fencepost-runs', 'bench-'));
   const jvms = goal.starts === undefined ? undefined : countJvms(join(out, 'jvms'));
