@@ -31,8 +31,11 @@ test('long work that reads no clock runs each order once, and keeps each stateme
   const statements = results.flatMap((result) => result.statements);
   expect(statements).toHaveLength(65 * 8 + 8 * 12);
   expect(new Set(statements).size).toBe(new Set(statements.map((one) => JSON.stringify(one))).size);
-  // Each worker has four statements. The second reads 0 or 1 in A and B, and 1 or 2 in C.
-  expect(new Set(statements).size).toBe(18);
+  // Each of three workers has four statements. They vary by the value that they read or bind, and by a wait.
+  const contents = statements.map((one) => JSON.stringify({ ...one, commitPosition: undefined }));
+  expect(new Set(contents).size).toBe(22);
+  // A statement is also kept for each position of its commit.
+  expect(new Set(statements).size).toBe(113);
 });
 
 test('long work that reads a clock also runs with a pause', async () => {
