@@ -16,7 +16,7 @@ interface ServiceCase {
   readonly about: string;
   readonly project: string;
   readonly file: string;
-  /** Replaces the schedule of `billing`. */
+  /** Replaces the schedule of `billing` with one of once a minute. 0.8.0 cannot test that, so the peer is its period. */
   readonly cron?: string;
   /** The invariant that the test must find violated. Without one, the test must pass. */
   readonly violates?: string;
@@ -31,6 +31,7 @@ interface JvmCounter {
 
 const earlierRelease = { name: '0.8.0', commit: '8b5729f1' };
 const peakMib = 300;
+const onePeriod = { name: 'one period', measure: () => Promise.resolve({ ms: 60_000 }) };
 
 export const appBilling = besideEarlierBuild({
   name: 'billing',
@@ -67,10 +68,10 @@ export const appKeywords = besideEarlierBuild({
 });
 
 function besideEarlierBuild(service: ServiceCase): Bench {
-  const { name, about, project, file, goal } = service;
+  const { name, about, project, file, cron, goal } = service;
   return {
     name,
-    about: `${about}, beside fencepost ${earlierRelease.name}`,
+    about: cron === undefined ? `${about}, beside fencepost ${earlierRelease.name}` : about,
     async run(options) {
       const { tell } = options;
       const earlier = options.against ?? buildOf(earlierRelease.commit, tell);
@@ -80,7 +81,7 @@ function besideEarlierBuild(service: ServiceCase): Bench {
       const hasRuns = process.argv.some((arg) => /^--runs(?:=|$)/.test(arg));
       return compare(
         name,
-        { name: earlier.name, measure: () => test(earlier) },
+        cron === undefined ? { name: earlier.name, measure: () => test(earlier) } : onePeriod,
         // The targets refer to the earlier release.
         [{ name: file, goal: earlier.name === earlierRelease.commit ? goal : {}, measure: test }],
         // Each test starts its own servers, so it needs none of the warm-up that `against` adds.
@@ -98,11 +99,8 @@ async function runTest(
   tell: (text: string) => void,
 ): Promise<Sample> {
   const original = join(folder, file);
-  const scheduled =
+  const path =
     cron === undefined ? original : withSetting(original, ['app', 'env', 'INVOICE_CRON'], cron);
-  // With its default timeout, 0.8.0 gives up before the first tick.
-  const needsTime = cron !== undefined && build.name === earlierRelease.commit;
-  const path = needsTime ? withSetting(scheduled, ['app', 'timeout'], '90s') : scheduled;
   mkdirSync(join(folder, 'fencepost-runs'), { recursive: true });
   const out = mkdtempSync(join(folder, 'fencepost-runs', 'bench-'));
   const jvms = goal.starts === undefined ? undefined : countJvms(join(out, 'jvms'));
