@@ -258,7 +258,7 @@ function answerOf({ operations }: SerialRun): string {
     .join();
 }
 
-/** Whether A left the path of the baseline before its first hold, or a process worked before its trigger. */
+/** Whether A left the path of the baseline before its first hold or fault, or a process worked before its trigger. */
 export function hasKeptState({ instances, events }: TrialExecutor, cold: ColdBehavior): boolean {
   const reused = instances.filter(({ isReused }) => isReused);
   if (reused.length === 0) return false;
@@ -282,9 +282,7 @@ export function hasKeptState({ instances, events }: TrialExecutor, cold: ColdBeh
   if (reused.some(({ gate }) => gate.trace.exchanges.some(isLate))) return true;
   const [a] = instances;
   if (a?.isReused !== true) return false;
-  const untilMs = a.gate.hold
-    ? Math.min(a.gate.hold.fromMs, events[0]?.atMs ?? Infinity)
-    : Infinity;
+  const untilMs = Math.min(a.gate.hold?.fromMs ?? Infinity, events[0]?.atMs ?? Infinity);
   const before = a.gate.trace.exchanges.filter(({ arrivedMs }) => arrivedMs <= untilMs);
   return requestDifference('A', before, cold, true) !== undefined;
 }

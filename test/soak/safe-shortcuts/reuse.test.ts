@@ -14,6 +14,13 @@ it('runs a correct service in two sandboxes, without starting it for each trial'
   expect(await alive()).toEqual([]);
 });
 
+it('keeps a process that leaves its usual path only because its acquire has failed', async () => {
+  const { spec } = wallet('always-releases');
+  const { trials } = await expectExit(0, spec, '--fault', 'lock-request', '--jobs', '1');
+  const failed = trials.filter(({ id, delivered }) => id.includes(':holder-error') && !delivered);
+  expect(failed).toMatchObject([{ instances: [{ reused: true }, { reused: true }] }]);
+});
+
 it('runs no more trials for a poll whose reply takes time', async () => {
   const trialsOf = async (variants: string) =>
     (await expectExit(0, slots(variants).spec)).trials.map(({ id }) => id);
