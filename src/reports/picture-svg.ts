@@ -58,7 +58,8 @@ export function renderPicture(picture: RunPicture, label: string): string {
     ...picture.bars.map((bar) => barSvg(bar, place)),
     ...breaksSvg(place),
     ...picture.links.map((link) => linkSvg(link, place)),
-    ...marksSvg(picture.marks, place),
+    // A label extends to the right, and so must be drawn over the lines of later marks.
+    ...marksSvg(picture.marks, place).toReversed(),
     ...picture.arrows.map((arrow) => arrowSvg(arrow, place)),
     '</g>',
   ];

@@ -15,6 +15,7 @@ import type { Testbed } from '../testbed/testbed.ts';
 import type { CommandLine } from '../file/shapes.ts';
 import { expand, variablesUnder, type Variables } from '../file/templates.ts';
 import { endpointOf } from '../../services/services.ts';
+import { inheritedEnv } from '../file/read.ts';
 import { Program } from './program.ts';
 import { instanceTestbed } from './settings.ts';
 import { reactionMs, outputEndMs, readyPollMs } from '../testbed/timing.ts';
@@ -44,10 +45,26 @@ export async function runCommand(
   try {
     // The command is not an instance, so `app.env` gives it no name.
     const own = { ...workspace.variables, instance: undefined };
-    return await runToEnd(workspace.testbed, command, own, timeoutMs, workspace.container);
+    return await runToEnd(
+      stepTestbed(workspace.testbed),
+      command,
+      own,
+      timeoutMs,
+      workspace.container,
+    );
   } finally {
     await workspace.remove();
   }
+}
+
+/** A migration often validates the service's settings, so a step gets a port unless it inherits one. */
+function stepTestbed(testbed: Testbed): Testbed {
+  const { file } = testbed;
+  const inherited = inheritedEnv(file, testbed.env);
+  const settings = Object.entries(file.app.env).filter(
+    ([name, value]) => value !== '${port}' || inherited[name] === undefined,
+  );
+  return { ...testbed, file: { ...file, app: { ...file.app, env: Object.fromEntries(settings) } } };
 }
 
 /** Kills whatever the command left running. */

@@ -83,20 +83,16 @@ export class Program {
   #spawn(command: CommandLine, onEnd: (ended: string, exitCode?: number) => void): ChildProcess {
     const [{ file, env }, variables] = [this.#testbed, this.#variables];
     const [executable, ...args] = expandCommand(command, variables);
-    const inherited = inheritedEnv(file, env);
-    // A migration often validates the service's settings, so it gets a port unless it inherits one.
-    const getsPort = (name: string): boolean =>
-      variables['port'] !== undefined &&
-      (variables['instance'] !== undefined || inherited[name] === undefined);
+    // An empty port would fail where a program parses its settings.
     const settings = Object.entries(file.app.env).filter(
-      ([name, value]) => value !== '${port}' || getsPort(name),
+      ([, value]) => value !== '${port}' || variables['port'] !== undefined,
     );
     const child: ChildProcess = spawn(executable, args, {
       cwd: file.folder,
       // Python would lose buffered output when a service is killed.
       env: {
         PYTHONUNBUFFERED: '1',
-        ...inherited,
+        ...inheritedEnv(file, env),
         ...expandValues(Object.fromEntries(settings), variables),
         [tagVariable]: this.#tag,
       },

@@ -3,6 +3,7 @@ import { matrixLegend, operationMatrices, pairSentence } from './operations.ts';
 import { pairName } from '../../domain/run/operation-pairs.ts';
 import { warningsOf, isFailure } from '../../domain/run/app-verdicts.ts';
 import type { AppReport, Finding, TrialReport, TrialSpec } from '../../domain/run/app-report.ts';
+import type { InvariantResult } from '../../domain/run/invariant-results.ts';
 import { shortRequest } from '../../domain/run/short-request.ts';
 import {
   blocksOf,
@@ -18,11 +19,13 @@ import {
   type Picture,
   type ReportDocument,
   type TextSpan,
+  type TonedText,
 } from '../model.ts';
 import { problemText } from '../problem-text.ts';
 import { coveredLines } from './covered.ts';
 import {
   conflictLegend,
+  diagnosisLines,
   exhibitAdvice,
   exhibitTitle,
   frameText,
@@ -32,7 +35,7 @@ import {
 import { needGroups } from './findings.ts';
 import { gapDetails, gapLines } from './gaps.ts';
 import { testInvariants } from './results.ts';
-import { invariantTable } from '../invariant-table.ts';
+import { invariantSentences, invariantTable } from '../invariant-table.ts';
 import { scheduleTable } from '../timeline/schedule.ts';
 import { findingSchedule, schedulePicture, trialOf, trialPicture } from './timeline.ts';
 import {
@@ -72,6 +75,7 @@ export function appDocument(report: AppReport): ReportDocument {
     verdict: { text: finding ?? summary(report), tone: tones[outcome] },
     blocks: blocksOf([
       first && testViolationPicture(report),
+      ...(first ? openingLines(first, leading) : []).map((line) => paragraph(line)),
       paragraph(finding && summary(report)),
       paragraph({ text: about, tone: 'faint' }),
       invariantTable(leading),
@@ -118,6 +122,17 @@ function firstFailure(report: AppReport): Exhibit | undefined {
 function findingTitle(exhibit: Exhibit): string {
   const { invariant, summary: sentence, cause, detail } = exhibit.main;
   return `VIOLATED ${invariant} · ${exhibitTitle(exhibit) ?? sentence ?? cause?.text ?? detail}`;
+}
+
+/** What held, what broke and what to do next, which a tall picture would push out of view. */
+function openingLines(
+  { main }: Exhibit,
+  results: readonly InvariantResult[],
+): readonly TonedText[] {
+  return [
+    ...invariantSentences(results.filter(({ isDeclared }) => isDeclared)),
+    ...diagnosisLines(main).map((text): TonedText => ({ text, tone: 'warn' })),
+  ];
 }
 
 /** The timeline of the violation with which the page opens. */

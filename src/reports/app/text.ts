@@ -75,6 +75,7 @@ export function summary(report: AppReport, isDetailed = false): string {
     ),
   ).size;
   const warned = warningsOf(trials).length;
+  const isLockOnly = report.verdicts?.every(({ builtIn }) => builtIn) === true;
   return [
     `${outcome.toUpperCase()} ${[...new Set(violated)].join(', ')}`.trim(),
     ...(risks > 0 ? [amount(risks, 'accepted risk')] : []),
@@ -83,6 +84,7 @@ export function summary(report: AppReport, isDetailed = false): string {
     ...operationsSummary(report),
     amount(countedTrials(report), 'trial'),
     ...(isDetailed ? methodSummary(report) : []),
+    ...(outcome === 'passed' && isLockOnly ? ['no business invariant'] : []),
     ...(outcome === 'passed' ? notChecked.map((text) => `not checked: ${text}`) : []),
     formatDuration(tookMs),
   ].join(' · ');

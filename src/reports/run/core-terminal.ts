@@ -6,7 +6,8 @@ import type { Table, TextSpan, TonedText } from '../model.ts';
 import { rowsOf, screen } from '../recap.ts';
 import { oneLine, tableLines } from '../writers/terminal.ts';
 import { coreLegend, coreResults, type CoreResult } from './core.ts';
-import { nextStep, resultSentences } from './recap.ts';
+import { openingCell } from './first-violation.ts';
+import { nextStep, orderLine, resultSentences } from './recap.ts';
 import { deploymentLines, summarySpan, warningLines } from './words.ts';
 
 /** The path of the page and the shell's prompt follow the report. */
@@ -26,8 +27,12 @@ export function renderCore(
   // The title already names the copy of a Compose file.
   const compose = report.compose && { ...report.compose, deployments: [] };
   const results = coreResults(report);
+  const opening = openingCell(report);
   const ending = [
-    ...(results.length > 1 ? [...resultSentences(report), ...nextStep(report)].flatMap(wrap) : []),
+    ...(results.length > 1
+      ? [...resultSentences(report), ...orderLine(opening)].flatMap(wrap)
+      : []),
+    ...nextStep(report, opening).flatMap(wrap),
     ...[...warningLines(report), ...deploymentLines({ ...report, compose })].flatMap((line) =>
       hang(oneLine(line), 2, columns),
     ),

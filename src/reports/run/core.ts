@@ -6,7 +6,6 @@ import { isContrary } from '../../domain/result/outcome.ts';
 import { caseServersText, type Case } from '../../domain/result/result.ts';
 import { coreName, coreSituations, isCoreRun, kindOfColumn } from '../../domain/run/core.ts';
 import type { CellReport, NotApplicable, RunReport } from '../../domain/run/run-report.ts';
-import { describeFault } from '../invariant-table.ts';
 import {
   paragraph,
   section,
@@ -16,7 +15,9 @@ import {
   type TextSpan,
   type TonedText,
 } from '../model.ts';
-import { expectedViolationAdvice, omissionWord, unexpected } from './words.ts';
+import { violationsOf } from './first-violation.ts';
+import { orderLine } from './recap.ts';
+import { omissionWord, unexpected } from './words.ts';
 
 export interface CoreResult {
   readonly title: string;
@@ -120,7 +121,7 @@ function notesOf({ title, cells, cases, omission }: Situation): readonly TonedTe
     const [problem = 'evidence is missing'] = open.problems;
     return [{ text: `${name} (${open.outcome}): ${problem}`, tone: 'warn' }];
   }
-  return cells.flatMap((cell) => riskNotes(title, cell)).slice(0, 3);
+  return cells.map((cell) => riskNotes(title, cell)).find((notes) => notes.length > 0) ?? [];
 }
 
 function failureNotes(name: string, cell: CellReport, of: Case | undefined): readonly TonedText[] {
@@ -130,32 +131,15 @@ function failureNotes(name: string, cell: CellReport, of: Case | undefined): rea
     first?.verdict === 'violated'
       ? `${first.invariant} was violated: ${first.note}`
       : `${first?.invariant ?? 'an invariant'} held, but a violation was expected`;
-  return [{ text: `${name}: ${finding}.`, tone: 'bad' }, orderNote(cell)];
+  return [{ text: `${name}: ${finding}.`, tone: 'bad' }, ...orderLine(cell)];
 }
 
 /** A violation that the scenario expects is still a risk for the user's data. */
 function riskNotes(title: string, cell: CellReport): readonly TonedText[] {
-  const known = cell.main?.invariants.find(
-    ({ verdict, reportOnly }) => verdict === 'violated' && !reportOnly,
-  );
+  const [known] = violationsOf(cell);
   if (known === undefined) return [];
   return [
     { text: `* Expected after ${title}: ${known.because ?? known.note}.`, tone: 'warn' },
-    orderNote(cell),
-    { text: expectedViolationAdvice, tone: 'warn' },
+    ...orderLine(cell),
   ];
-}
-
-/** The steps that ran. A fault on a server belongs to neither worker. */
-function orderNote({ main }: CellReport): TonedText {
-  const events = (main?.steps ?? []).flatMap(({ id, text, status, atMs }) => {
-    const fault = main?.faults.find((one) => one.id === id);
-    if (status === 'not-reached') return [];
-    if (fault !== undefined) return describeFault(fault.fault) || [];
-    const isRefused = main?.timeline.some(
-      (one) => one.text === text && one.atMs === atMs && one.tone === 'refused',
-    );
-    return isRefused === true ? `${text} (refused)` : text;
-  });
-  return { text: `Order: ${events.join(', ')}.`, tone: 'faint' };
 }

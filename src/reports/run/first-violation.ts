@@ -23,12 +23,17 @@ export function firstViolation({ cells, outcome }: RunReport): Violation | undef
   const all = cells.flatMap((cell): Violation[] => {
     const execution = cell.main;
     if (execution === undefined) return [];
-    return execution.invariants
-      .filter(({ verdict, reportOnly }) => verdict === 'violated' && !reportOnly)
-      .sort((a, b) => completedAt(a) - completedAt(b))
-      .map((invariant) => ({ cell, execution, invariant }));
+    return violationsOf(cell).map((invariant) => ({ cell, execution, invariant }));
   });
   return all.find(({ invariant }) => outcome === 'passed' || invariant.expected !== 'violated');
+}
+
+/** The unexpected ones come first, and then those that happened first. */
+export function violationsOf({ main }: CellReport): readonly InvariantReport[] {
+  const isExpected = ({ expected }: InvariantReport): number => Number(expected === 'violated');
+  return (main?.invariants ?? [])
+    .filter(({ verdict, reportOnly }) => verdict === 'violated' && !reportOnly)
+    .sort((a, b) => isExpected(a) - isExpected(b) || completedAt(a) - completedAt(b));
 }
 
 /** The sequence number of the last event that is needed to show the violation. */

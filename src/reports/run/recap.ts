@@ -1,16 +1,25 @@
 /** What held, what broke, in which order, and what to do next: the end of a long report, and the top of its page. */
 import { amount, listOf } from '../../domain/amount.ts';
 import { groupBy } from '../../domain/group-by.ts';
+import { markOf, type CoverageMark } from '../../domain/result/coverage.ts';
+import { resultOfRun } from '../../domain/result/of-run.ts';
 import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
 import { invariantSentences } from '../invariant-table.ts';
 import type { TonedText } from '../model.ts';
 import { withoutReplays } from './fault-rows.ts';
-import { openingCell } from './first-violation.ts';
+import { violationsOf } from './first-violation.ts';
+import { remedyFor } from './remedies.ts';
 import { situationGroups, situationResults, withoutSituations } from './situations.ts';
-import { cellOrder } from './timeline.ts';
-import { expectedViolationAdvice, unexpected } from './words.ts';
+import { cellOrder, hasLateWrite } from './timeline.ts';
 
-const maxNames = 3;
+/** Longer lists are counted instead. */
+const maxNames = { scenario: 3, invariant: 8 } as const;
+const maxCauses = 2;
+
+const violationWords: readonly (readonly [CoverageMark, string])[] = [
+  ['violated', 'VIOLATED'],
+  ['accepted', 'violated as expected'],
+];
 
 export function resultSentences(whole: RunReport): readonly TonedText[] {
   const report = withoutReplays(whole);
@@ -20,53 +29,99 @@ export function resultSentences(whole: RunReport): readonly TonedText[] {
     ),
   );
   const columns = groupBy(withoutSituations(report).cells, ({ column }) => column);
-  return [...ofStatements, ...[...columns].map(([column, cells]) => columnSentence(column, cells))];
+  const ofScenarios = [...columns].map(([column, cells]) =>
+    columnSentence(column, { ...report, cells }),
+  );
+  return [...ofStatements, ...ofScenarios];
 }
 
-/** Such as `On redis: violated as expected in replica-lost: takeover; 2 other invariants held`. */
-function columnSentence(column: string, cells: readonly CellReport[]): TonedText {
-  const all = cells.flatMap(({ scenario, main }) =>
-    (main?.invariants ?? []).flatMap((one) => (one.reportOnly ? [] : { ...one, scenario })),
+/** Such as `On redis: violated as expected in replica-lost: takeover; held: progress`. */
+function columnSentence(column: string, report: RunReport): TonedText {
+  const all = resultOfRun(report).cases.flatMap((one) =>
+    one.verdicts.map((verdict) => ({
+      scenario: one.subject,
+      invariant: verdict.invariant,
+      mark: markOf(verdict, one),
+    })),
   );
-  const violated = all.filter(({ verdict }) => verdict === 'violated');
-  const byWord = groupBy(violated, ({ expected }) =>
-    expected === 'violated' ? 'violated as expected' : 'VIOLATED',
-  );
-  const broken = [...byWord].map(([word, same]) => {
-    const scenarios = same.map(({ scenario }) => scenario);
-    const invariants = same.map(({ invariant }) => invariant);
-    return `${word} in ${namesOr('scenario', scenarios)}: ${namesOr('invariant', invariants)}`;
+  const broken = violationWords.flatMap(([violation, word]) => {
+    const same = all.filter(({ mark }) => mark === violation);
+    const scenarios = namesOr(
+      'scenario',
+      same.map(({ scenario }) => scenario),
+    );
+    const invariants = namesOr(
+      'invariant',
+      same.map(({ invariant }) => invariant),
+    );
+    return same.length === 0 ? [] : `${word} in ${scenarios}: ${invariants}`;
   });
-  const held = [...groupBy(all, ({ invariant }) => invariant)].filter(
-    ([, same]) =>
-      same.some(({ verdict }) => verdict === 'held') && !same.some((one) => violated.includes(one)),
-  );
-  const open = cells.filter(({ outcome }) => outcome !== 'passed' && outcome !== 'failed');
+  const held = [...groupBy(all, ({ invariant }) => invariant)]
+    .filter(([, same]) => same.some(({ mark }) => mark === 'held'))
+    .filter(([, same]) => same.every(({ mark }) => mark !== 'violated' && mark !== 'accepted'))
+    .map(([invariant]) => invariant);
+  const open = report.cells.filter(({ outcome }) => outcome !== 'passed' && outcome !== 'failed');
+  const isGood = broken.length === 0 && report.cells.every(({ outcome }) => outcome === 'passed');
   const parts = [
-    ...broken,
-    `${amount(held.length, broken.length > 0 ? 'other invariant' : 'invariant')} held`,
+    ...(isGood ? ['no violation'] : broken),
+    `held: ${held.length === 0 ? 'none' : namesOr('invariant', held)}`,
     ...(open.length > 0 ? [`no verdict for ${amount(open.length, 'scenario')}`] : []),
   ];
-  const isGood = broken.length === 0 && cells.every(({ outcome }) => outcome === 'passed');
-  const tone = byWord.has('VIOLATED') ? 'bad' : isGood ? 'good' : 'warn';
-  return { text: `On ${column}: ${parts.join('; ')}`, tone };
+  const isBad = all.some(({ mark }) => mark === 'violated');
+  return {
+    text: `On ${column}: ${parts.join('; ')}`,
+    tone: isBad ? 'bad' : isGood ? 'good' : 'warn',
+  };
 }
 
-function namesOr(noun: string, names: readonly string[]): string {
+function namesOr(noun: keyof typeof maxNames, names: readonly string[]): string {
   const distinct = [...new Set(names)];
-  return distinct.length > maxNames ? amount(distinct.length, noun) : listOf(distinct);
+  return distinct.length > maxNames[noun] ? amount(distinct.length, noun) : listOf(distinct);
 }
 
-export function orderOfViolation(whole: RunReport): readonly TonedText[] {
-  const cell = openingCell(whole);
+export function orderLine(cell: CellReport | undefined): readonly TonedText[] {
   const text = cell && cellOrder(cell);
   return text === undefined ? [] : [{ text, tone: 'faint' }];
 }
 
-export function nextStep(whole: RunReport): readonly TonedText[] {
-  const cell = openingCell(whole);
-  if (cell === undefined) return [];
-  const isExpected = unexpected(cell).length === 0;
-  const advice = cell.main?.advice ?? (isExpected ? expectedViolationAdvice : undefined);
+/** The cell of a run that has one scenario with steps of its own. Its order matters even in a pass. */
+export function onlyScript({ cells }: RunReport): CellReport | undefined {
+  const [first] = cells;
+  const isOnly = cells.every((one) => one.scenario === first?.scenario && !one.situation);
+  return isOnly ? first : undefined;
+}
+
+/** The advice on the user's own statements includes their cause. */
+export function causeLines(cell: CellReport | undefined): readonly TonedText[] {
+  if (cell === undefined || cell.main?.advice !== undefined) return [];
+  return violationsOf(cell)
+    .slice(0, maxCauses)
+    .map(({ invariant, expected, because, note }) => ({
+      text: `Why ${invariant} was violated: ${expected === 'violated' ? (because ?? note) : note}.`,
+      tone: 'warn',
+    }));
+}
+
+/** @param cell has the violation that the report opens with */
+export function nextStep(report: RunReport, cell: CellReport | undefined): readonly TonedText[] {
+  const advice = cell === undefined ? passAdvice(report) : violationAdvice(cell);
   return advice === undefined ? [] : [{ text: `Next: ${advice}`, tone: 'warn' }];
+}
+
+function violationAdvice(cell: CellReport): string | undefined {
+  if (cell.main?.advice !== undefined) return cell.main.advice;
+  const violations = violationsOf(cell);
+  const remedy = remedyFor(violations, hasLateWrite(cell));
+  const isDemonstration = violations.every(({ expected }) => expected === 'violated');
+  return remedy !== undefined && isDemonstration && cell.main?.statements === undefined
+    ? `${remedy} To test yours: fencepost run init`
+    : remedy;
+}
+
+/** A scenario without the user's statements shows nothing about the user's data. */
+function passAdvice({ outcome, cells }: RunReport): string | undefined {
+  const hasStatements = cells.some(({ situation, main }) => situation ?? main?.statements);
+  return outcome === 'passed' && !hasStatements
+    ? 'Test your own data with "fencepost run init" or "fencepost test init".'
+    : undefined;
 }

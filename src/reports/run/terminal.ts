@@ -4,8 +4,10 @@ import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { oneLine, tableLines } from '../writers/terminal.ts';
 import { invariantLines } from '../invariant-table.ts';
+import type { TonedText } from '../model.ts';
 import { scrolls } from '../recap.ts';
-import { nextStep, orderOfViolation, resultSentences } from './recap.ts';
+import { openingCell } from './first-violation.ts';
+import { causeLines, nextStep, onlyScript, orderLine, resultSentences } from './recap.ts';
 import { faultsHeading, matrixNotes, survivalTable, verdictMatrix } from './tables.ts';
 import {
   byScenario,
@@ -66,11 +68,26 @@ export function renderRun(whole: RunReport, paint: Paint, columns?: number): rea
     ...deploymentLines(report).map(oneLine),
   ]);
   const verdict = wrapped([paint[tone](text)]);
-  if (!scrolls([...body, ...verdict], columns)) return [...body, ...verdict];
-  const recap = [...resultSentences(whole), ...orderOfViolation(whole), ...nextStep(whole)].flatMap(
-    (one) => hang(oneLine(one.text), 2, width).map((line) => paint[one.tone](line)),
-  );
-  return [...body, ...recap, ...verdict];
+  const opening = openingCell(whole);
+  const next = nextStep(report, opening);
+  const ending = (texts: readonly TonedText[]): readonly string[] => [
+    ...texts.flatMap((one) =>
+      hang(oneLine(one.text), 2, columns).map((line) => paint[one.tone](line)),
+    ),
+    ...verdict,
+  ];
+  // The body already has the advice on the user's statements.
+  const brief = [...body, ...ending(opening?.main?.advice === undefined ? next : [])];
+  if (!scrolls(brief, columns)) return brief;
+  return [
+    ...body,
+    ...ending([
+      ...resultSentences(whole),
+      ...orderLine(opening ?? onlyScript(report)),
+      ...causeLines(opening),
+      ...next,
+    ]),
+  ];
 }
 
 /** A wrapped line continues under the start of its last column. Without columns, it is indented further. */

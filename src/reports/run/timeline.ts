@@ -97,7 +97,8 @@ const eventLabels: Readonly<Partial<Record<RunEvent['kind'], string>>> = {
 const outcomeTones = { ok: 'ok', fail: 'refused', unknown: 'unknown' } as const;
 
 function eventStep(event: RunEvent, cell: TimelineSource): TimelineStep {
-  const { kind, worker, conflict, evidence, atMs } = event;
+  const { kind, worker, evidence, atMs } = event;
+  const conflict = event.conflict ?? isLateRequest(event, cell);
   const text = eventText(event, cell);
   const details = cell.situation === undefined && evidence ? [evidence] : [];
   return {
@@ -122,12 +123,12 @@ function eventText(event: RunEvent, { situation, main }: TimelineSource): string
 }
 
 function eventLabel({ kind, text, channel }: RunEvent): string {
-  const subject = text.replace(/^tried to /, '');
+  const [subject = ''] = text.replace(/^tried to /, '').split(', ', 1);
   const [verb = ''] = subject.split(' ', 1);
   return eventLabels[kind] ?? (channel === 'lock' ? verb : shortLabel(subject));
 }
 
-/** A grant and its release are the ends of a bar, and so have no mark in the lane of the lock. */
+/** A grant and its release are the ends of a bar in the lane of their worker. */
 function laneOf({ kind, outcome, channel }: RunEvent): string | undefined {
   if (kind === 'acquire' || (kind === 'release' && outcome === 'ok')) return undefined;
   return channel === 'lock' ? lockChannel : channel;
@@ -158,18 +159,38 @@ function statementSteps(
   });
 }
 
-/** Only a violation of an invariant about the data marks them. */
+/** Whether the timeline marks a write of a worker after another had acquired the lock. */
+export function hasLateWrite(cell: TimelineSource): boolean {
+  return marksLateWrites(cell) && stepsOf(cell).some(({ line }) => line.conflict);
+}
+
+/** An invariant about the data has no witness that could be marked instead. */
+function marksLateWrites({ main }: TimelineSource): boolean {
+  const { events = [], invariants = [] } = main ?? {};
+  const isViolated = invariants.some((one) => one.verdict === 'violated' && !one.reportOnly);
+  return isViolated && !events.some(({ conflict }) => conflict);
+}
+
+function isOvertaken(worker: string | undefined, earlier: readonly RunEvent[]): boolean {
+  const holder = earlier.findLast(({ kind }) => kind === 'acquire');
+  return holder !== undefined && holder.worker !== worker;
+}
+
 function isLateWrite(
   { worker, writes, outcome, rowCount }: StatementReport,
   at: number,
-  { main }: TimelineSource,
+  cell: TimelineSource,
 ): boolean {
-  const { events = [], invariants = [] } = main ?? {};
   if (writes !== true || outcome !== 'committed' || rowCount === 0) return false;
-  if (events.some(({ conflict }) => conflict)) return false;
-  const holder = events.findLast(({ kind, position }) => kind === 'acquire' && position <= at);
-  const isViolated = invariants.some((one) => one.verdict === 'violated' && !one.reportOnly);
-  return isViolated && holder !== undefined && holder.worker !== worker;
+  const earlier = (cell.main?.events ?? []).filter(({ position }) => position <= at);
+  return marksLateWrites(cell) && isOvertaken(worker, earlier);
+}
+
+/** Every request to the built-in resource is a write. */
+function isLateRequest(event: RunEvent, cell: TimelineSource): boolean {
+  if (event.channel !== 'resource' || event.outcome !== 'ok') return false;
+  const events = cell.main?.events ?? [];
+  return marksLateWrites(cell) && isOvertaken(event.worker, events.slice(0, events.indexOf(event)));
 }
 
 function statementStep(one: StatementReport, isRepeat: boolean, conflict: boolean): TimelineStep {
@@ -184,6 +205,7 @@ function statementStep(one: StatementReport, isRepeat: boolean, conflict: boolea
     outcome === 'committed' ? [] : outcome.replace('-', ' '),
     waited === true ? 'after waiting for a database lock' : [],
   ];
+  const read = `${one.writes === true ? 'returned ' : ''}${shortLabel(result)}`;
   return {
     line: {
       actor: worker,
@@ -193,7 +215,7 @@ function statementStep(one: StatementReport, isRepeat: boolean, conflict: boolea
     drawn: {
       kind: 'request',
       channel: 'database',
-      label: requestLabel(sql) + (result.includes(' = ') ? ` (${shortLabel(result)})` : ''),
+      label: requestLabel(sql) + (result.includes(' = ') ? ` (${read})` : ''),
       tone: outcome === 'committed' ? 'ok' : 'refused',
     },
   };

@@ -52,9 +52,6 @@ export function isControlPassed({ result }: ControlReport): boolean {
   return result === 'went-red' || result === 'not-needed' || result === 'prevented';
 }
 
-export const expectedViolationAdvice =
-  'Use conditional writes. To test your own: fencepost run init';
-
 export function seconds(ms: number): string {
   return (ms / 1000).toFixed(2);
 }

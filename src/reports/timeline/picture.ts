@@ -45,7 +45,7 @@ const legend = [
   '! conflict',
 ];
 
-const maxLabelCells = 22;
+const maxLabelCells = 28;
 
 export function timelinePicture(label: string, content: () => PictureContent): Picture {
   return { kind: 'picture', label, legend, draw: () => drawEvents(content()) };
@@ -103,7 +103,7 @@ function drawEvents({ actors, events, leftOut = [] }: PictureContent): RunPictur
         about,
         text: `${conflict ? '! ' : ''}${actor}: ${text}`,
       });
-    } else if (kind !== 'release') marks.push({ ...to, tone, text, about });
+    } else marks.push({ ...to, tone, text: kind === 'release' ? 'released' : text, about });
   }
   const durationMs = events.length + 2;
   return { ordinal: true, durationMs, lanes, bands, bars, links, marks, arrows: [], leftOut };

@@ -104,6 +104,13 @@ describe('a pass', () => {
     },
   );
 
+  test('says in its last line if the file has no invariant, unless the report is too old to tell', () => {
+    const lastLine = (report: AppReport) => screenOf(report).trimEnd().split('\n').at(-1);
+    expect(lastLine({ ...pass, verdicts: [] })).toContain('no business invariant');
+    expect(lastLine({ ...pass, verdicts: undefined })).not.toContain('no business invariant');
+    expect(lastLine(pass)).not.toContain('no business invariant');
+  });
+
   test('fits 24 lines, and leaves the other gaps to --verbose', () => {
     const notCovered = Array.from({ length: 30 }, (_, at) => `Gap ${at} is open.`);
     const report = { ...pass, notCovered };

@@ -11,9 +11,10 @@ import { plainPaint } from '../../../../src/platform/terminal/paint.ts';
 import { rowsOf } from '../../../../src/reports/recap.ts';
 import { renderCore } from '../../../../src/reports/run/core-terminal.ts';
 import { coreResults } from '../../../../src/reports/run/core.ts';
-import { resultSentences } from '../../../../src/reports/run/recap.ts';
+import { causeLines, nextStep, resultSentences } from '../../../../src/reports/run/recap.ts';
 
 const [pause = '', replica = '', primary = ''] = coreScenarios;
+const others = Array.from({ length: 8 }, (_, at) => `mutual-exclusion:level-${at + 1}`).join(', ');
 const long = 'a long explanation '.repeat(40);
 
 function cell(
@@ -114,13 +115,44 @@ test('the end of a matrix says for each system what broke, and counts only what 
   ]);
   expect(resultSentences(report)).toEqual([
     {
-      text: `On redis: violated as expected in ${primary}: mutual-exclusion:level-0; 8 other invariants held`,
+      text: `On redis: violated as expected in ${primary}: mutual-exclusion:level-0; held: ${others}`,
       tone: 'warn',
     },
     {
-      text: `On etcd: VIOLATED in ${pause}: mutual-exclusion:level-0; 8 other invariants held; no verdict for 1 scenario`,
+      text: `On etcd: VIOLATED in ${pause}: mutual-exclusion:level-0; held: ${others}; no verdict for 1 scenario`,
       tone: 'bad',
     },
   ]);
   expect(renderCore(report, plainPaint).slice(-22).join('\n')).toMatch(/On redis: .*\nOn etcd: /s);
+});
+
+test('a verdict of a scenario without complete evidence is not listed as held', () => {
+  expect(resultSentences(reportOf([cell(pause, 'inconclusive')]))).toEqual([
+    { text: 'On redis: held: none; no verdict for 1 scenario', tone: 'warn' },
+  ]);
+});
+
+test.each([
+  ['mutual-exclusion:effect', /reject stale writes/],
+  ['fence-strictly-grows', /token from the database/],
+  ['effect-at-most-once', /idempotency key/],
+  ['no-foreign-release', /Check the owner/],
+])('the next step after a violation of %s fits it', (invariant, remedy) => {
+  const broken = cell(pause, 'failed', { invariant, verdict: 'violated' });
+  expect(nextStep(reportOf([broken]), broken)[0]?.text).toMatch(remedy);
+});
+
+test('no next step is invented for an unknown invariant, or without a verdict', () => {
+  const broken = cell(pause, 'failed', { invariant: 'own-rule', verdict: 'violated' });
+  expect(nextStep(reportOf([broken]), broken)).toEqual([]);
+  expect(nextStep(reportOf([cell(pause, 'inconclusive')]), undefined)).toEqual([]);
+  expect(nextStep(reportOf([cell(pause, 'passed')]), undefined)[0]?.text).toContain('test init');
+});
+
+test('the reason why an invariant should hold is not given as the cause of its violation', () => {
+  const found = { verdict: 'violated', because: 'as planned', note: 'as seen' } as const;
+  const causeOf = (expected: 'held' | 'violated') =>
+    causeLines(cell(pause, 'failed', { ...found, expected }))[0]?.text;
+  expect(causeOf('held')).toContain('as seen');
+  expect(causeOf('violated')).toContain('as planned');
 });

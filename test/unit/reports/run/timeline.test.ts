@@ -104,3 +104,19 @@ test('bound values are shown as SQL literals', () => {
     id: '1, 2',
   });
 });
+
+test('a write to the built-in resource is marked if it was accepted after a takeover', () => {
+  const request = { kind: 'request', channel: 'resource', text: 'write n', position: 0 } as const;
+  const cell = cellOf(
+    [
+      { kind: 'acquire', worker: 'A', text: 'acquired k', position: 0 },
+      { ...request, worker: 'A', outcome: 'ok' },
+      { kind: 'acquire', worker: 'B', text: 'acquired k', position: 0 },
+      { ...request, worker: 'B', outcome: 'ok' },
+      { ...request, worker: 'A', outcome: 'fail' },
+      { ...request, worker: 'A', outcome: 'ok' },
+    ],
+    [],
+  );
+  expect(cellSchedule(cell).lines.flatMap(({ conflict }, at) => (conflict ? at : []))).toEqual([5]);
+});

@@ -8,7 +8,7 @@ import { PostgresConnection } from '../client/connection.ts';
 const queryTimeoutMs = 10_000;
 
 /**
- * Workers are told apart by their server sessions, and a session lock reserves the database.
+ * Workers are identified by their server sessions, and a session lock reserves the database.
  * @throws {UsageError} `bad-resource`
  * @throws {TargetError} if the server is unreachable
  */
