@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
+import { runReportShape } from '../../src/chaos/store/run-report-schema.ts';
 import { listRecords } from '../../src/lab/records.ts';
 import { openProcessReader } from '../../src/platform/processes/process-evidence.ts';
 import { fencepost, inShell, startFencepost, type Ran } from '../helpers/fencepost.ts';
@@ -209,6 +210,15 @@ describe('fencepost heal', () => {
     await until('it is gone', () => noneRuns([pid]));
     expect(await fencepost(['heal'], env)).toMatchObject({ code: 0, stdout: '' });
   });
+});
+
+test('a replica that needs a full synchronization confirms writes when the primary has been lost', async () => {
+  const out = join(folder, 'wait');
+  const ran = await run('wait-confirmed-elsewhere', '--lab', '--out', out, '-o', 'json');
+  expect(ran.code, ran.stdout).toBe(0);
+  const [cell] = runReportShape.parse(JSON.parse(ran.stdout)).cells;
+  expect(cell?.main?.protection).toBeUndefined();
+  expect(cell?.main?.invariants.map(({ verdict }) => verdict)).toEqual(['violated', 'violated']);
 });
 
 test('a bundled scenario is found by name from any directory', async () => {

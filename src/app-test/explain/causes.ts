@@ -119,11 +119,18 @@ function brokenLock({ record, race }: Case): Diagnosis | undefined {
   return cause && { cause, stepsMs: [atMs] };
 }
 
+/** Without a read, either write can be the one that the other instance did not wait for. */
 function commitAfterRelease({ record, race }: Case): Diagnosis | undefined {
-  const { instance, committedMs } = race.theirs;
-  const readMs = readMsOf(race) ?? Infinity;
-  const released = locksOf(record, race.theirs).find(
-    ({ end, toMs = Infinity }) => end === 'released' && toMs < committedMs && toMs < readMs,
+  const { own, theirs, read } = race;
+  if (read !== undefined) return releasedEarly(theirs, readMsOf(race) ?? Infinity, record);
+  return releasedEarly(theirs, own.sentMs, record) ?? releasedEarly(own, theirs.sentMs, record);
+}
+
+/** @param otherMs when the other instance used the data */
+function releasedEarly(write: Write, otherMs: number, record: TrialRecord): Diagnosis | undefined {
+  const { instance, committedMs } = write;
+  const released = locksOf(record, write).find(
+    ({ end, toMs = Infinity }) => end === 'released' && toMs < committedMs && toMs < otherMs,
   );
   if (released === undefined) return undefined;
   const text = `The COMMIT follows the release: ${instance} released ${released.name} while its write was not yet visible.`;

@@ -68,12 +68,18 @@ export class FaultLog {
     return new Map([...this.#entries].map(([id, { step }]) => [id, step]));
   }
 
-  /** What protects the lock, if an acquire that failed with this result waited for a replica in vain. */
-  protection({ code = '', detail = '' }: ResultMessage): string | undefined {
+  /**
+   * What protects the lock, if an acquire that failed with this result waited for a replica in vain.
+   * @param grantedAtMs when a worker last acquired. A grant during the fault was not protected.
+   */
+  protection(
+    { code = '', detail = '' }: ResultMessage,
+    grantedAtMs = -Infinity,
+  ): string | undefined {
     const hold = [...this.#entries.values()].find(({ step }) =>
       ['hold-replication', 'partition'].includes(step.fault),
     );
-    if (hold === undefined) return undefined;
+    if (hold === undefined || grantedAtMs > hold.report.beganAtMs) return undefined;
     if (this.#options.context.protocol.shortfallCodes?.includes(code) !== true) return undefined;
     return `WAIT protected the lock: ${stringToText(detail)}. It does not if one replica confirms the lock and another is promoted`;
   }

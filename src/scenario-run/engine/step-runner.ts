@@ -135,6 +135,7 @@ class StepRunner {
   protection: string | undefined;
   readonly #context: StepsContext;
   readonly #parked = new Map<string, Parked>();
+  #grantedAtMs: number | undefined;
 
   constructor(context: StepsContext) {
     this.#context = context;
@@ -255,6 +256,7 @@ class StepRunner {
     const result = await untilAborted(sent.result, this.#context.signal);
     this.performed.push({ step, op: sent.op, result });
     if (step.kind === 'acquire' && result.outcome === 'ok') {
+      this.#grantedAtMs = this.#context.recorder.reportMs();
       this.leaseMs = (result.grantedTtlMs ?? this.leaseMs) + this.#context.granularityMs;
     }
     await this.#pollLocks(step);
@@ -276,7 +278,8 @@ class StepRunner {
   ): Outcome {
     // The later steps are meaningless without the lock.
     const status = step.kind === 'acquire' && expect === undefined ? 'failed' : 'mismatch';
-    if (status === 'failed') this.protection = this.#context.faults.protection(result);
+    if (status === 'failed')
+      this.protection = this.#context.faults.protection(result, this.#grantedAtMs);
     if (this.protection !== undefined) return { status: 'done', note };
     return { status, note: `${note}; expected ${expectationText(expect)}` };
   }

@@ -123,6 +123,8 @@ async function expectPassed(name: string, ...args: readonly string[]) {
   const saved = readFileSync(join(out, 'latest', 'run.json'), 'utf8');
   const { cells } = runReportShape.parse(JSON.parse(saved));
   expect(cells.map(({ outcome }) => outcome)).toEqual(Array(repetitions).fill('passed'));
+  // A run that ended because its lock was refused has not shown what the scenario is for.
+  expect(cells.flatMap(({ main }) => main?.protection ?? [])).toEqual([]);
   return { stdout, cells };
 }
 

@@ -103,6 +103,12 @@ test.each([
   expect(explain(recordOf(steps)).violations[0]?.cause?.code).toBe(code);
 });
 
+test('of two writes without a read, the cause names the one that the other did not wait for', () => {
+  const steps =
+    'A acquire, A update, A release, B acquire, B update, B release, B commit, A commit';
+  expect(explain(recordOf(steps)).violations[0]?.cause?.text).toContain('A released x');
+});
+
 test('a check before the lock is not the cause if the data is read again under it', () => {
   const { violations } = explain(recordOf(`A read, B read, ${commitsLate}`));
   expect(violations[0]?.cause?.code).toBe('commit-after-release');

@@ -15,7 +15,7 @@ import {
   withServer,
   connectionTo,
 } from './redis-servers.ts';
-import { probeKey, writeProbe } from './probe-writes.ts';
+import { confirmProbe, probeKey, writeProbe } from './probe-writes.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
 export const redisCluster: ClusterAccess = {
@@ -54,19 +54,13 @@ export const redisCluster: ClusterAccess = {
   follow,
 };
 
-/** Short, because a primary that is cut off may soon refuse the worker's acquire. */
-const confirmMs = 300;
-
 /** A primary lists a silent replica for a minute, so it is asked to have a write confirmed. */
 async function isCutOff(connection: ServerConnection): Promise<boolean | undefined> {
   const { role, linkUp } = await factsOf(connection);
   if (role !== 'master') return linkUp ? false : undefined;
-  const pinned = await connection.pin();
-  const written = await writeProbe(pinned, await probeKey(pinned));
-  if (written.outcome !== 'ok')
-    return ['NOREPLICAS', 'CLUSTERDOWN'].includes(written.code) ? true : undefined;
-  const confirmed = await pinned.send('WAIT', 1, confirmMs);
-  return confirmed.outcome === 'ok' ? confirmed.value === 0n : undefined;
+  const confirmed = await confirmProbe(connection, 1);
+  if (confirmed.outcome === 'ok') return confirmed.value === 0n;
+  return ['NOREPLICAS', 'CLUSTERDOWN'].includes(confirmed.code) ? true : undefined;
 }
 
 async function discover(

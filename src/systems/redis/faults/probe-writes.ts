@@ -1,6 +1,6 @@
 /** Writes that show what a primary accepts and replicates. They leave no key behind. */
 import { runKeyPrefix } from '../../../chaos/protocol/cluster-access.ts';
-import type { RedisReply, RedisSender } from '../client/outcomes.ts';
+import type { RedisReply, RedisSender, ServerConnection } from '../client/outcomes.ts';
 
 type Sender = Pick<RedisSender, 'send'>;
 
@@ -22,6 +22,19 @@ export async function probeKey(connection: Sender): Promise<string> {
 /** Adds about this many bytes to the replication stream. */
 export function writeProbe(connection: Sender, key: string, bytes = 1): Promise<RedisReply> {
   return connection.send('EVAL', writeScript, 1, key, bytes);
+}
+
+/** Short, because a primary that is cut off may soon refuse the worker's acquire. */
+const confirmMs = 300;
+
+/** The reply to WAIT after a new write, or the failure of that write. */
+export async function confirmProbe(
+  connection: ServerConnection,
+  replicas: number,
+): Promise<RedisReply> {
+  const pinned = await connection.pin();
+  const written = await writeProbe(pinned, await probeKey(pinned));
+  return written.outcome === 'ok' ? pinned.send('WAIT', replicas, confirmMs) : written;
 }
 
 /** Whether `min-replicas-to-write` refuses writes now. */

@@ -15,6 +15,7 @@ import {
 import { items } from '../client/replies.ts';
 import { wholeServers, pollIntervalMs } from '../../../chaos/server-faults/effects.ts';
 import type { ServerDriver } from '../../../chaos/drivers/server-driver.ts';
+import { confirmProbe } from './probe-writes.ts';
 
 interface ReplicaLink {
   readonly isOnline: boolean;
@@ -295,12 +296,19 @@ export async function untilAcknowledged(
   count: number,
   signal: AbortSignal,
 ): Promise<void> {
+  if (count === 0) return;
   const { offset: written = 0n } = await factsOf(connection);
   const isAcknowledged = async (): Promise<boolean> => {
     const { links = [] } = await factsOf(connection);
     return links.filter(({ isOnline, offset }) => isOnline && offset >= written).length >= count;
   };
-  await untilTrue(isAcknowledged, acknowledgedWithinMs, signal, pollIntervalMs);
+  // After a diskless synchronization, a replica is online for up to a second before it gets new writes.
+  const isConfirmed = async (): Promise<boolean> => {
+    const reply = await confirmProbe(connection, count);
+    return reply.outcome !== 'ok' || Number(reply.value) >= count;
+  };
+  const isReady = async (): Promise<boolean> => (await isAcknowledged()) && isConfirmed();
+  await untilTrue(isReady, acknowledgedWithinMs, signal, pollIntervalMs);
 }
 
 /** The old primary's offset that the promoted server continues from, if they share a history. */

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import type { Actor } from '../../../../src/scenario-run/workers/actor.ts';
+import type { ResultMessage } from '../../../../src/scenario-run/workers/worker-protocol.ts';
 import { FaultLog } from '../../../../src/scenario-run/engine/fault-log.ts';
 import type { Fault } from '../../../../src/scenario-run/faults/fault.ts';
 import type { SharedFaultContext } from '../../../../src/chaos/server-faults/system-fault.ts';
@@ -27,7 +28,7 @@ const group = { pid: 1, startTime: 'never' };
 const undo = { type: 'kill-group', group } as const;
 /** Stubs suffice: the log only passes the worker, proxies and context to the fault. */
 const actor = { handle: { id: 'A' }, proxies: {}, owner: undefined } as unknown as Actor;
-const context = {} as unknown as SharedFaultContext;
+const context = { protocol: { shortfallCodes: ['too-few'] } } as unknown as SharedFaultContext;
 
 function faultNamed(name: string, end: () => Promise<readonly []>): Fault {
   return {
@@ -73,6 +74,16 @@ const step = (fault: string) =>
 const pending = () => readJournal(journal.file)?.pending.map(({ what }) => what);
 
 describe('FaultLog', () => {
+  test('an unconfirmed acquire shows no protection once a lock has been granted during the fault', async () => {
+    const log = logOf([faultNamed('hold-replication', () => Promise.resolve([]))]);
+    const { beganAtMs } = await log.begin(step('hold-replication'), actor, 60_000);
+    const refusal = { code: 'too-few' } as ResultMessage;
+    expect(log.protection(refusal, undefined)).toMatch(/^WAIT/);
+    expect(log.protection(refusal, beganAtMs - 1)).toMatch(/^WAIT/);
+    expect(log.protection(refusal, beganAtMs + 1)).toBeUndefined();
+    await log.endAll();
+  });
+
   test('ends all faults in reverse order and leaves a failed undo pending', async () => {
     const ended: string[] = [];
     let broken = true;
