@@ -108,10 +108,19 @@ export function invariantSentences(results: readonly InvariantResult[]): readonl
   return [...groupBy(sorted, ({ invariant }) => invariant)].map(([invariant, own]) => {
     const spans = own.map((one) => ({ ...briefSpan(one), fault: one.fault }));
     const texts = [...groupBy(spans, ({ text }) => text)].map(
-      ([text, same]) => `${text} under ${same.map(({ fault }) => fault).join(', ')}`,
+      ([text, same]) => `${text} ${underFaults(same.map(({ fault }) => fault))}`,
     );
     return { text: `${invariant}: ${texts.join('; ')}`, tone: spans[0]?.tone ?? 'faint' };
   });
+}
+
+/** Such as `without a fault and under pause, crash`. */
+function underFaults(faults: readonly string[]): string {
+  const injected = faults.filter((fault) => fault !== noFault);
+  return [
+    ...(injected.length < faults.length ? ['without a fault'] : []),
+    ...(injected.length > 0 ? [`under ${injected.join(', ')}`] : []),
+  ].join(' and ');
 }
 
 function fits(part: Table<TextSpan>, columns: number): boolean {

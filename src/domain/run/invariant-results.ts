@@ -23,7 +23,7 @@ export interface InvariantResult {
   readonly result: InvariantMark;
   /** How many trials, orders or runs checked the invariant under the fault, and found it true. */
   readonly count: number;
-  readonly unit: 'trial' | 'order' | 'run';
+  readonly unit: 'trial' | 'ordering' | 'run';
   /** A limit or an early end left out some trials of the fault. */
   readonly isPartial: boolean;
 }
@@ -87,7 +87,7 @@ export function countedRun(report: RunReport, ownWorkers: readonly string[] = []
     // The cell of a fault also counts the orders that have a cell of their own.
     const count = orders?.ran ?? orders?.count ?? 0;
     const counts = new Map(one.verdicts.map(({ invariant }) => [invariant, count]));
-    return { ...one, unit: 'order', counts };
+    return { ...one, unit: 'ordering', counts };
   });
   return { ...result, cases };
 }

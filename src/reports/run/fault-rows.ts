@@ -51,7 +51,7 @@ export function orderNotes(cells: readonly CellReport[]): readonly string[] {
       : [],
     pauseMs === 0
       ? []
-      : `Stalls of up to ${formatDuration(pauseMs)} were tested, in case your data has deadlines.`,
+      : `Stalls of up to ${formatDuration(pauseMs)} were simulated, in case your data has deadlines.`,
     orders.some(({ sessionsEnded = 0 }) => sessionsEnded > 0)
       ? 'A worker lost its advisory lock by the end of its session, and stopped at its next statement on that connection.'
       : [],

@@ -8,9 +8,9 @@ import { invariantSentences } from '../invariant-table.ts';
 import type { TonedText } from '../model.ts';
 import { withoutReplays } from './fault-rows.ts';
 import { violationsOf } from './first-violation.ts';
-import { remedyFor } from './remedies.ts';
+import { passAdvice, violationAdvice } from './advice.ts';
 import { situationGroups, situationResults, withoutSituations } from './situations.ts';
-import { cellOrder, hasLateWrite } from './timeline.ts';
+import { cellOrder } from './timeline.ts';
 
 /** Longer lists are counted instead. */
 const maxNames = { scenario: 3, invariant: 8 } as const;
@@ -106,22 +106,4 @@ export function causeLines(cell: CellReport | undefined): readonly TonedText[] {
 export function nextStep(report: RunReport, cell: CellReport | undefined): readonly TonedText[] {
   const advice = cell === undefined ? passAdvice(report) : violationAdvice(cell);
   return advice === undefined ? [] : [{ text: `Next: ${advice}`, tone: 'warn' }];
-}
-
-function violationAdvice(cell: CellReport): string | undefined {
-  if (cell.main?.advice !== undefined) return cell.main.advice;
-  const violations = violationsOf(cell);
-  const remedy = remedyFor(violations, hasLateWrite(cell));
-  const isDemonstration = violations.every(({ expected }) => expected === 'violated');
-  return remedy !== undefined && isDemonstration && cell.main?.statements === undefined
-    ? `${remedy} To test yours: fencepost run init`
-    : remedy;
-}
-
-/** A scenario without the user's statements shows nothing about the user's data. */
-function passAdvice({ outcome, cells }: RunReport): string | undefined {
-  const hasStatements = cells.some(({ situation, main }) => situation ?? main?.statements);
-  return outcome === 'passed' && !hasStatements
-    ? 'Test your own data with "fencepost run init" or "fencepost test init".'
-    : undefined;
 }

@@ -103,6 +103,7 @@ export function summarySpan(report: RunReport): TonedText {
   const result = resultOfRun(report);
   const risk = report.outcome === 'passed' ? riskText(result) : undefined;
   const isGood = report.outcome === 'passed' || report.outcome === 'empty';
+  const hasViolation = result.cases.some(({ verdicts }) => verdicts.some(isAcceptedViolation));
   const undo = report.undoFailed ? ' · a fault was not undone: run fencepost heal' : '';
   const took = `${(report.tookMs / 1000).toFixed(1)} s${undo}`;
   return {
@@ -112,7 +113,7 @@ export function summarySpan(report: RunReport): TonedText {
       ...omissionSummary({ ...result, omissions: omissionsOf(report) }),
       took,
     ].join(' · '),
-    tone: risk === undefined ? (isGood ? 'good' : 'bad') : 'warn',
+    tone: isGood ? (hasViolation ? 'warn' : 'good') : 'bad',
   };
 }
 

@@ -46,6 +46,8 @@ const legend = [
 ];
 
 const maxLabelCells = 28;
+/** The share of the width that stays free for the label of the last event. */
+const lastLabelShare = 0.12;
 
 export function timelinePicture(label: string, content: () => PictureContent): Picture {
   return { kind: 'picture', label, legend, draw: () => drawEvents(content()) };
@@ -105,7 +107,7 @@ function drawEvents({ actors, events, leftOut = [] }: PictureContent): RunPictur
       });
     } else marks.push({ ...to, tone, text: kind === 'release' ? 'released' : text, about });
   }
-  const durationMs = events.length + 2;
+  const durationMs = (events.length + 1) / (1 - lastLabelShare);
   return { ordinal: true, durationMs, lanes, bands, bars, links, marks, arrows: [], leftOut };
 }
 

@@ -93,7 +93,7 @@ async function beginEvict(
       {
         source: name,
         atNs: nowNs(),
-        fact: `maxmemory ${back.join(', policy ')}`,
+        fact: `afterwards maxmemory ${back.join(', policy ')}`,
         proves: 'the memory limit is restored',
         holds: back[0] === limit && back[1] === policy,
       },

@@ -142,6 +142,19 @@ test.each([
   expect(nextStep(reportOf([broken]), broken)[0]?.text).toMatch(remedy);
 });
 
+test('a resource that refused the stale write is not told to begin doing so', () => {
+  const broken = cell(pause, 'failed', {
+    invariant: 'mutual-exclusion:service',
+    verdict: 'violated',
+  });
+  const events = [
+    { kind: 'request', channel: 'resource', outcome: 'fail', text: 'write', position: 0 },
+  ] as const;
+  const saved = { ...broken, main: broken.main && { ...broken.main, events } };
+  expect(nextStep(reportOf([broken]), broken)[0]?.text).toContain('reject stale writes');
+  expect(nextStep(reportOf([saved]), saved)[0]?.text).toContain('fencepost audit');
+});
+
 test('no next step is invented for an unknown invariant, or without a verdict', () => {
   const broken = cell(pause, 'failed', { invariant: 'own-rule', verdict: 'violated' });
   expect(nextStep(reportOf([broken]), broken)).toEqual([]);
