@@ -23,7 +23,7 @@ import {
   type TableCell,
 } from '../model.ts';
 import { coreSections } from './core.ts';
-import { causeLines, nextStep, onlyScript, orderLine, resultSentences } from './recap.ts';
+import { recap } from './recap.ts';
 import { firstViolation, openingCell, violationCallout } from './first-violation.ts';
 import {
   controlSpan,
@@ -81,12 +81,7 @@ export function runDocument(whole: RunReport, pictureOf: PictureOf): ReportDocum
       paragraph(finding ? undefined : opening && `${cellName(opening, report)}: ${opening.title}`),
       // A report of an earlier version has only the picture of its history.
       opening?.main && (cellPicture(opening) ?? timeline(opening.main, pictureOf)),
-      ...[
-        ...resultSentences(whole),
-        ...orderLine(opening ? undefined : onlyScript(report)),
-        ...causeLines(opening),
-        ...nextStep(report, opening),
-      ].map((one) => paragraph(one)),
+      ...recap(whole, opening, true).map((one) => paragraph(one)),
       paragraph(finding && summarySpan(report).text),
       paragraph({ text: about, tone: 'faint' }),
       ...warnings(warningLines(report)),

@@ -21,6 +21,24 @@ const violationWords: readonly (readonly [CoverageMark, string])[] = [
   ['accepted', 'violated as expected'],
 ];
 
+/**
+ * @param opening the cell with the violation that the report opens with
+ * @param isDrawn a picture already shows the order of that violation
+ */
+export function recap(
+  whole: RunReport,
+  opening: CellReport | undefined,
+  isDrawn = false,
+): readonly TonedText[] {
+  const report = withoutReplays(whole);
+  return [
+    ...resultSentences(whole),
+    ...(opening !== undefined && isDrawn ? [] : orderLine(opening ?? onlyScript(report))),
+    ...causeLines(opening),
+    ...nextStep(report, opening),
+  ];
+}
+
 export function resultSentences(whole: RunReport): readonly TonedText[] {
   const report = withoutReplays(whole);
   const ofStatements = [...situationGroups(report)].flatMap(([heading, cells]) =>
@@ -85,7 +103,7 @@ export function orderLine(cell: CellReport | undefined): readonly TonedText[] {
 }
 
 /** The cell of a run that has one scenario with steps of its own. Its order matters even in a pass. */
-export function onlyScript({ cells }: RunReport): CellReport | undefined {
+function onlyScript({ cells }: RunReport): CellReport | undefined {
   const [first] = cells;
   const isOnly = cells.every((one) => one.scenario === first?.scenario && !one.situation);
   return isOnly ? first : undefined;

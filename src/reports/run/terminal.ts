@@ -7,7 +7,7 @@ import { invariantLines } from '../invariant-table.ts';
 import type { TonedText } from '../model.ts';
 import { scrolls } from '../recap.ts';
 import { openingCell } from './first-violation.ts';
-import { causeLines, nextStep, onlyScript, orderLine, resultSentences } from './recap.ts';
+import { nextStep, recap } from './recap.ts';
 import { faultsHeading, matrixNotes, survivalTable, verdictMatrix } from './tables.ts';
 import {
   byScenario,
@@ -69,7 +69,6 @@ export function renderRun(whole: RunReport, paint: Paint, columns?: number): rea
   ]);
   const verdict = wrapped([paint[tone](text)]);
   const opening = openingCell(whole);
-  const next = nextStep(report, opening);
   const ending = (texts: readonly TonedText[]): readonly string[] => [
     ...texts.flatMap((one) =>
       hang(oneLine(one.text), 2, columns).map((line) => paint[one.tone](line)),
@@ -77,17 +76,11 @@ export function renderRun(whole: RunReport, paint: Paint, columns?: number): rea
     ...verdict,
   ];
   // The body already has the advice on the user's statements.
-  const brief = [...body, ...ending(opening?.main?.advice === undefined ? next : [])];
-  if (!scrolls(brief, columns)) return brief;
-  return [
+  const brief = [
     ...body,
-    ...ending([
-      ...resultSentences(whole),
-      ...orderLine(opening ?? onlyScript(report)),
-      ...causeLines(opening),
-      ...next,
-    ]),
+    ...ending(opening?.main?.advice === undefined ? nextStep(report, opening) : []),
   ];
+  return scrolls(brief, columns) ? [...body, ...ending(recap(whole, opening))] : brief;
 }
 
 /** A wrapped line continues under the start of its last column. Without columns, it is indented further. */

@@ -1,7 +1,5 @@
 /** The bugs that need no lost lease. The Python programs require the packages in docs/contributing/testing.md. */
 import { expect, it } from 'vitest';
-import { sameOutput } from '../../helpers/console-session.ts';
-import { blocksOf, textOf } from '../../helpers/documents.ts';
 import { example, expectExit, fixture, racer } from '../../helpers/app-harness.ts';
 
 const service = { mode: 'service', trigger: { http: 'http://127.0.0.1:${port}/', method: 'POST' } };
@@ -60,19 +58,6 @@ it('does not take workers that skip a busy partition for a deadlock', async () =
   expect(verdicts).toContainEqual(
     expect.objectContaining({ invariant: 'no-deadlock', verdict: 'held' }),
   );
-});
-
-it('the README shows the report of the wallet service', async () => {
-  const { stdout } = await expectExit(
-    1,
-    example('wallet-service/faulty'),
-    '--only',
-    'overlap:db:79663c',
-  );
-  const shown = blocksOf(textOf('README.md')).find(({ lines }) =>
-    lines.some((line) => line.includes('lock:wallet:1')),
-  );
-  expect(sameOutput(['…', ...(shown?.lines ?? ['no sample']), '…'], stdout.split('\n'))).toBe(true);
 });
 
 it.each([

@@ -220,7 +220,7 @@ test.each([
   const ran = await fencepost(['run', file, '--lab', '--out', join(dirname(file), 'runs')]);
   expect(ran.code).toBe(code);
   const withoutCount = (line: string): string =>
-    line.replace(/\((?:\d+ orders?|redis had .*)\)/, '(…)');
+    line.replace(/\((?:\d+ orderings?|redis had .*)\)/, '(…)');
   expect(ran.stdout.split('\n').map(withoutCount)).toEqual(
     expect.arrayContaining(
       output?.lines.filter((line) => line.trim() !== '…').map(withoutCount) ?? [],
