@@ -121,6 +121,16 @@ module.exports = {
         ],
       },
     ),
+    rule(
+      'server-commands-stay-behind-the-driver',
+      { pathNot: '^src/chaos/(drivers/live|heal-servers)[.]ts$' },
+      { path: '^src/chaos/drivers/run-command[.]ts$' },
+    ),
+    rule(
+      'faults-start-no-process',
+      { path: '^src/(chaos/server-faults|systems/[^/]+/faults)/' },
+      { path: '^child_process$' },
+    ),
     rule('no-dev-package-in-src', { path: '^src' }, { dependencyTypes: ['npm-dev'] }),
   ],
   options: {

@@ -7,7 +7,7 @@ import type { LivePermissions } from './drivers/live-permissions.ts';
 import { contextSource, withEveryEntryPoint } from './drivers/live.ts';
 import type { ServerSource } from './drivers/server-source.ts';
 import { overridden, queryPermission, type LiveFinding } from './live/permission.ts';
-import { requireUnmarked } from './live/run-marker.ts';
+import { refuseIfMarked, requireHeld, takeMarker } from './live/run-marker.ts';
 import type { ChaosSystems } from './protocol/systems.ts';
 import {
   faultsIn,
@@ -16,6 +16,7 @@ import {
   type OutagePlan,
 } from './server-faults/outage-plan.ts';
 import {
+  dataFindings,
   membershipFinding,
   quorumFindings,
   readHealth,
@@ -77,18 +78,36 @@ export async function clearFaults(
   pass(...findings);
   const access = await systems.supportOf(target.kind).cluster?.();
   if (access === undefined || sequences.length === 0) return { permitted };
-  // The recovery commands are tried below, which would undo the fault of a concurrent run.
-  if (!isDryRun) await requireUnmarked(systems, target);
-  const source = await contextSource(target, access, permissions);
-  const outages = await checkCluster(request, source, pass, host);
-  const actions = recoveryActions(outages);
-  if (!isDryRun && actions.length > 0)
-    pass(overridden(await tryRecoveryCommands(source, actions, host.signal), overrides));
-  return {
-    permitted,
-    servers: { ...source, target: await withEveryEntryPoint(source), mostDown: outages.mostDown },
-    outages,
+  if (!isDryRun) await refuseIfMarked(systems, target);
+  const found = await contextSource(target, access, permissions);
+  const outages = await checkCluster(request, found, pass, host);
+  const servers = {
+    ...found,
+    target: await withEveryEntryPoint(found),
+    mostDown: outages.mostDown,
   };
+  if (!isDryRun && recoveryActions(outages).length > 0)
+    pass(overridden(await checkWayBack(systems, servers, outages, host.signal), overrides));
+  return { permitted, servers, outages };
+}
+
+/** Holds the marker meanwhile, because the recovery commands would undo the fault of another run. */
+async function checkWayBack(
+  systems: ChaosSystems,
+  source: ServerSource,
+  plan: OutagePlan,
+  signal: AbortSignal,
+): Promise<LiveFinding> {
+  const { target } = source;
+  const marker = requireHeld(
+    target,
+    await takeMarker(systems, target, 'preflight', undefined, true),
+  );
+  try {
+    return await tryRecoveryCommands(source, plan, signal);
+  } finally {
+    await marker.release();
+  }
 }
 
 async function checkCluster(
@@ -108,6 +127,7 @@ async function checkCluster(
   pass(overridden(membershipFinding(health, plan), overrides), ...quorumFindings(plan));
   const detectionMs = await source.access.detectionMs?.(source.target);
   requireSuitable(source, permissions, { faults: faultsIn(sequences), plan, health, detectionMs });
+  pass(...dataFindings(plan).map((finding) => overridden(finding, overrides)));
   return plan;
 }
 

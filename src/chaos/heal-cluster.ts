@@ -1,26 +1,35 @@
 /** Checks and repairs the cluster of a context. The journal of the run that broke it may be on another machine. */
 import { stateBefore, type RecoveryAction } from '../domain/run/server-command.ts';
-import { pollHealth, type ServerSource } from './drivers/server-source.ts';
+import { restoreCluster, type RestoreRequest } from './drivers/restore.ts';
+import type { ServerSource } from './drivers/server-source.ts';
 import { isAffected } from './drivers/server-state.ts';
-import { problemTexts } from './protocol/cluster-access.ts';
+import { findWitness, isWitnessKept } from './drivers/witness.ts';
+import { MarkerClaim } from './live/marker-claim.ts';
+import { problemTexts, type HealthProblem } from './protocol/cluster-access.ts';
+import type { ChaosSystems } from './protocol/systems.ts';
+
+export interface ClusterRepair {
+  /** Empty if the cluster is whole. */
+  readonly problems: readonly string[];
+  readonly safeSteps: readonly string[];
+  /** Whether a run had left a witness, so that the data could be checked too. */
+  readonly hasWitness: boolean;
+}
 
 /**
- * Changes nothing. @returns what keeps the cluster from being whole
+ * Changes nothing. @returns what keeps the servers from being whole
  * @param faults the names of the context's own faults, whose `proof` is run
  */
 export async function clusterProblems(
   source: ServerSource,
   faults: readonly string[],
-  withinMs: number,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
+): Promise<readonly HealthProblem[]> {
   const { access, target, members } = source;
-  const health = await pollHealth(() => access.health(target, members), withinMs, signal);
-  const problems = [...problemTexts(health)];
+  const problems = [...(await access.health(target, members)).problems];
   for (const member of members) {
     for (const undo of faults.map(endOf)) {
       if ((await isAffected(source, member, undo)) !== false)
-        problems.push(`${member.name} may be ${stateBefore(undo)}`);
+        problems.push({ subject: member.name, text: `may be ${stateBefore(undo)}` });
     }
   }
   return problems;
@@ -31,26 +40,51 @@ function endOf(fault: string): RecoveryAction {
 }
 
 /**
- * Runs the commands that undo a fault. `start` runs only for a silent server, because it may restart
- * a healthy one. @returns one line for each command
+ * Without a journal, any fault may be acting on any server.
+ * @throws {TargetError} `target-in-use`
  */
-export async function undoEverything(
+export async function healCluster(
+  systems: ChaosSystems,
   source: ServerSource,
   faults: readonly string[],
-): Promise<readonly string[]> {
-  const actions = [...faults.map(endOf), 'rejoin', 'thaw', 'start'] as const;
-  const lines: string[] = [];
-  // All at once, because an etcd member answers only when it has a quorum.
-  await Promise.all(
-    source.members.map(async (member) => {
-      for (const action of actions.filter((one) => source.can(one))) {
-        if (action === 'start' && (await isAffected(source, member, action)) === false) continue;
-        const failure = await source.act(action, member);
-        lines.push(
-          `"${action}" of ${member.name} ${failure === undefined ? 'ran' : `failed: ${failure}`}`,
-        );
-      }
-    }),
-  );
-  return lines;
+  { signal, onNote }: { readonly signal: AbortSignal; readonly onNote: (note: string) => void },
+): Promise<ClusterRepair> {
+  const { target, members, recoveryMs } = source;
+  const claim = new MarkerClaim(systems, target, { recoveryMs, signal, onNote });
+  const undos = [...faults.map(endOf), 'rejoin', 'thaw', 'start'] as const;
+  let hasWitness = false;
+  const request: Omit<RestoreRequest, 'suspects'> = {
+    takeMarker: claim.take,
+    whole: {
+      readProblems: () => clusterProblems(source, faults),
+      async isDataKept() {
+        const witness = await findWitness(source);
+        hasWitness = witness !== undefined;
+        return isWitnessKept(source, witness ?? []);
+      },
+    },
+    onCommand(action, { name }, failure) {
+      onNote(`"${action}" of ${name} ${failure === undefined ? 'ran' : `failed: ${failure}`}`);
+    },
+    onRepair(text) {
+      onNote(`had to ${text}`);
+    },
+    onNote,
+    signal,
+  };
+  try {
+    await claim.take();
+    const isWhole = (await clusterProblems(source, faults)).length === 0;
+    const suspects = (isWhole ? [] : members).flatMap((member) =>
+      undos.filter((undo) => source.can(undo)).map((undo) => ({ member, undo, isGuess: true })),
+    );
+    const { failures, problems, safeSteps } = await restoreCluster(source, {
+      ...request,
+      suspects,
+    });
+    const texts = [...failures.map(({ message }) => message), ...problemTexts({ problems })];
+    return { problems: texts, safeSteps, hasWitness };
+  } finally {
+    await claim.release();
+  }
 }

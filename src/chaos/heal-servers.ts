@@ -1,18 +1,67 @@
-/** Brings back the servers on which an interrupted run left a fault. */
-import type { RecoveryAction } from '../domain/run/server-command.ts';
+/** Restores the cluster on which an interrupted run left a fault. Its journal says where to look. */
+import type { FencepostError } from '../domain/errors.ts';
+import { safeStepsText } from '../domain/run/cluster-report.ts';
+import type { RecoveryAction, ServerAction } from '../domain/run/server-command.ts';
+import { stringToText } from '../domain/text.ts';
 import { untilTrue } from '../platform/until-true.ts';
 import { serverCommand, type LivePermissions } from './drivers/live-permissions.ts';
-import { commandLimitMs, runServerCommand } from './drivers/server-command.ts';
-import { intervalFor, isAffected, requireBack, type ServerReach } from './drivers/server-state.ts';
-import type { PendingUndo, Undo } from './recovery/undo-journal.ts';
+import type { RepairSource } from './drivers/repairer.ts';
+import {
+  restoreCluster,
+  type Restoration,
+  type Suspect,
+  type WholeCheck,
+} from './drivers/restore.ts';
+import { runServerCommand } from './drivers/run-command.ts';
+import { commandLimitMs } from './drivers/server-command.ts';
+import { intervalFor, isAffected, isAnswering, type ServerReach } from './drivers/server-state.ts';
+import { isWitnessKept, removeWitness } from './drivers/witness.ts';
+import { MarkerClaim } from './live/marker-claim.ts';
+import { problemTexts, type Member } from './protocol/cluster-access.ts';
+import type { ChaosSystems } from './protocol/systems.ts';
+import {
+  readJournal,
+  type JournalState,
+  type PendingUndo,
+  type Undo,
+} from './recovery/undo-journal.ts';
 
 /** How to reach the servers of a journal now. These commands replace those in the journal. */
 export type HealAccess = Omit<ServerReach, 'act'> & Pick<LivePermissions, 'servers' | 'faults'>;
 
-export type ServerUndo = Extract<Undo, { command: string }>;
+type ServerUndo = Extract<Undo, { command: string }>;
+type UndoOf<Type> = Extract<Undo, { type: Type }>;
+type Entry<Kind extends Undo> = PendingUndo & { readonly undo: Kind };
+
+/** The entries that `healServers` deals with. */
+export type ClusterUndo = ServerUndo | UndoOf<'restore-cluster' | 'check-witness'>;
+
+export interface ServersHealing {
+  /** The caller is the run's watchdog. */
+  readonly isWatchdog: boolean;
+  /** @param isSilent the entry recorded no change of its own */
+  onDone(entry: PendingUndo, isSilent: boolean): void;
+  onLeft(entry: PendingUndo, reason: string): void;
+  readonly onNote?: ((note: string) => void) | undefined;
+}
 
 export function isServerUndo(undo: Undo): undo is ServerUndo {
   return 'command' in undo;
+}
+
+export function isClusterUndo(undo: Undo): undo is ClusterUndo {
+  return isServerUndo(undo) || undo.type === 'restore-cluster' || undo.type === 'check-witness';
+}
+
+function entryOfType<Type extends Undo['type']>(
+  pending: readonly PendingUndo[],
+  type: Type,
+): Entry<UndoOf<Type>> | undefined {
+  return pending.find((entry): entry is Entry<UndoOf<Type>> => entry.undo.type === type);
+}
+
+function serverEntries(pending: readonly PendingUndo[]): readonly Entry<ServerUndo>[] {
+  return pending.filter((entry): entry is Entry<ServerUndo> => isServerUndo(entry.undo));
 }
 
 function actionOf({ type, fault = '' }: ServerUndo): RecoveryAction {
@@ -25,34 +74,172 @@ function actionOf({ type, fault = '' }: ServerUndo): RecoveryAction {
   return actions[type];
 }
 
-/** Resolves once the server is seen to be back. @throws {UndoFailed} */
-export async function healServer(
-  entry: ServerUndo,
+/** @throws {TargetError} `target-in-use` */
+export async function healServers(
+  systems: ChaosSystems,
+  journal: JournalState,
+  access: HealAccess,
+  healing: ServersHealing,
+): Promise<void> {
+  const { pending } = journal;
+  const source = journalSource(systems, pending, access);
+  const { target, recoveryMs } = source;
+  const owner = entryOfType(pending, 'release-marker')?.undo.owner;
+  const deadOwner = owner === undefined ? undefined : stringToText(owner);
+  const claim =
+    target &&
+    new MarkerClaim(systems, target, {
+      recoveryMs,
+      deadOwner,
+      isHeir: healing.isWatchdog,
+      onNote: healing.onNote,
+    });
+  try {
+    const restoration = await restoreCluster(source, {
+      suspects: serverEntries(pending).map((entry) => suspectOf(entry, pending, source, healing)),
+      takeMarker: claim?.take ?? (() => Promise.resolve(false)),
+      whole: wholeCheck(source, journal),
+      onRepair: (text) => healing.onNote?.(`had to ${text}`),
+      onNote: healing.onNote,
+    });
+    if (restoration.safeSteps.length > 0) healing.onNote?.(safeStepsText(restoration.safeSteps));
+    await closeEntries(source, pending, restoration, healing);
+  } finally {
+    await claim?.release();
+  }
+}
+
+/** The witness leaves the journal before the cluster, or a crash in between would look like a loss. */
+async function closeEntries(
+  { access, target }: RepairSource,
+  pending: readonly PendingUndo[],
+  { failures, problems }: Restoration,
+  healing: ServersHealing,
+): Promise<void> {
+  const cluster = entryOfType(pending, 'restore-cluster');
+  const witness = entryOfType(pending, 'check-witness');
+  if (cluster === undefined || access === undefined || target === undefined) return;
+  if (failures.length + problems.length > 0) {
+    healing.onLeft(cluster, `it is not whole: ${problemTexts({ problems }).join('; ')}`);
+    if (witness !== undefined) healing.onLeft(witness, 'it has not passed');
+    return;
+  }
+  if (witness !== undefined) {
+    healing.onDone(witness, true);
+    await removeWitness({ access, target }, witness.undo.keys);
+  }
+  healing.onDone(cluster, true);
+}
+
+/** Undefined for the journal of an earlier version, which does not list every member. */
+function wholeCheck(
+  { access, target, members }: RepairSource,
+  { file, pending }: JournalState,
+): WholeCheck | undefined {
+  if (!entryOfType(pending, 'restore-cluster') || !access || !target) return undefined;
+  const witness = entryOfType(pending, 'check-witness');
+  return {
+    readProblems: async () => (await access.health(target, members)).problems,
+    async isDataKept() {
+      if (await isWitnessKept({ access, target }, witness?.undo.keys ?? [])) return true;
+      // The watchdog and `heal` can work at the same time, and the first to finish removes the witness.
+      return entryOfType(readJournal(file)?.pending ?? [], 'check-witness') === undefined;
+    },
+  };
+}
+
+/** The journal of an earlier version lists only the servers with a fault, so the context adds the others. */
+function journalSource(
+  systems: ChaosSystems,
   pending: readonly PendingUndo[],
   access: HealAccess,
-): Promise<void> {
-  const { name, folder, host, port } = entry;
-  const { target, servers, recoveryMs } = access;
-  const undo = actionOf(entry);
-  const member = servers.find((one) => one.name === name) ?? { name, endpoint: { host, port } };
-  const reach: ServerReach = {
-    ...access,
-    act: (action) =>
-      runServerCommand(
-        serverCommand(access, action, name) ?? (action === undo ? entry.command : entry.proof),
-        { action, member, recoveryMs, folder, password: target?.password },
-      ),
+): RepairSource {
+  const cluster = entryOfType(pending, 'restore-cluster')?.undo;
+  const undos = serverEntries(pending).map(({ undo }) => undo);
+  const listed = [...(cluster?.servers ?? []), ...undos].map(({ name, host, port }) => ({
+    name,
+    endpoint: { host, port },
+  }));
+  const current = access.servers.filter(
+    ({ name }) => cluster === undefined || listed.some((one) => one.name === name),
+  );
+  const members = [...new Map([...listed, ...current].map((one) => [one.name, one])).values()];
+  const savedCommand = (action: ServerAction, name: string): string | undefined => {
+    if (action === 'promote') return cluster?.servers.find((one) => one.name === name)?.promote;
+    const undo = undos.find((one) => one.name === name);
+    return undo && action === actionOf(undo) ? undo.command : undo?.proof;
   };
-  // An undo that overtook the run's own command would do nothing.
+  const commandOf = (action: ServerAction, name: string): string | undefined =>
+    serverCommand(access, action, name) ?? savedCommand(action, name);
+  const { recoveryMs } = access;
+  const folder = (cluster ?? undos[0])?.folder;
+  const password = access.target?.password;
+  // The URL of the context may name only the server that is down.
+  const endpoints = cluster && systems.parseTarget(cluster.target).endpoints;
+  return {
+    access: access.access,
+    target: access.target && { ...access.target, ...(endpoints && { endpoints }) },
+    recoveryMs,
+    members,
+    protectsData: cluster?.isDestructive !== true,
+    can: (ability) =>
+      ability !== 'failover' && members.every(({ name }) => commandOf(ability, name) !== undefined),
+    act: (action, member) =>
+      runServerCommand(commandOf(action, member.name), {
+        action,
+        member,
+        recoveryMs,
+        password,
+        ...(folder !== undefined && { folder }),
+      }),
+  };
+}
+
+function suspectOf(
+  entry: Entry<ServerUndo>,
+  pending: readonly PendingUndo[],
+  source: RepairSource,
+  healing: ServersHealing,
+): Suspect {
+  const { name, host, port, isDurable } = entry.undo;
+  const member = source.members.find((one) => one.name === name) ?? {
+    name,
+    endpoint: { host, port },
+  };
+  return {
+    member,
+    undo: actionOf(entry.undo),
+    isDurable,
+    injection: untilCommandsEnd(entry.undo, pending, source),
+    onBack() {
+      healing.onDone(entry, false);
+    },
+    onFailure({ message }: FencepostError) {
+      healing.onLeft(entry, message);
+    },
+  };
+}
+
+/** Waits for those commands of the run that may still act on this server, or on the target's address. */
+async function untilCommandsEnd(
+  entry: ServerUndo,
+  pending: readonly PendingUndo[],
+  source: RepairSource,
+): Promise<void> {
+  const { name, host, port } = entry;
+  const undo = actionOf(entry);
+  const [address] = source.target?.endpoints ?? [];
   for (const { undo: command } of pending) {
     if (command.type !== 'await-command') continue;
     const { down, endsMs } = command;
     if (down !== undefined && (down.host !== host || down.port !== port)) continue;
     // Clamp the wait, because the wall clock may have changed.
-    const leftMs = Math.min(endsMs - Date.now(), commandLimitMs(recoveryMs));
+    const leftMs = Math.min(endsMs - Date.now(), commandLimitMs(source.recoveryMs));
+    const at = (endpoint: Member['endpoint']): Member => ({ name, endpoint });
     const isOver = async (): Promise<boolean> =>
-      down !== undefined && (await isAffected(reach, { name, endpoint: down }, undo)) === true;
+      down === undefined
+        ? address !== undefined && isAnswering(source, at(address))
+        : (await isAffected(source, at(down), undo)) === true;
     await untilTrue(isOver, leftMs, undefined, intervalFor(undo));
   }
-  await requireBack(reach, member, undo, await reach.act(undo, member));
 }

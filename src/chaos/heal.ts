@@ -1,7 +1,7 @@
 /** Undoes what interrupted runs left behind, from their journals: latest action first. */
 import { basename } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { errorMessage, TargetError, UndoFailed } from '../domain/errors.ts';
+import { errorMessage, expectedError, TargetError, UndoFailed } from '../domain/errors.ts';
 import type { Secret, Target } from '../domain/target.ts';
 import type { Environment } from '../domain/env.ts';
 import { stringToText } from '../domain/text.ts';
@@ -32,7 +32,13 @@ import {
 } from './recovery/undo-journal.ts';
 import type { ChaosSystems } from './protocol/systems.ts';
 import { entryId } from './recovery/forget.ts';
-import { healServer, isServerUndo, type HealAccess, type ServerUndo } from './heal-servers.ts';
+import {
+  healServers,
+  isClusterUndo,
+  isServerUndo,
+  type ClusterUndo,
+  type HealAccess,
+} from './heal-servers.ts';
 import { defaultRecoveryMs } from '../domain/run/server-command.ts';
 
 export interface HealResult {
@@ -57,6 +63,7 @@ export async function heal(
   env: Environment,
   secrets: HealSecrets,
   findContext?: (origin: LiveOrigin) => Promise<CurrentContext | undefined>,
+  onNote?: (note: string) => void,
 ): Promise<readonly HealResult[]> {
   const results: HealResult[] = [];
   for (const journal of listJournals(env)) {
@@ -65,12 +72,8 @@ export async function heal(
     const ended = owner === 'stopped' ? [await endStopped(journal)] : [];
     // Reread the journal to include the run's final entries.
     const final = readJournal(journal.file) ?? journal;
-    const result = await healJournal(
-      systems,
-      final,
-      secrets,
-      final.live && (await findContext?.(final.live)),
-    );
+    const context = final.live && (await findContext?.(final.live));
+    const result = await healJournal(systems, final, secrets, { context, onNote });
     results.push({ ...result, undone: [...ended, ...result.undone] });
   }
   return [...results, ...unknownJournals(env).map(notRead)];
@@ -101,42 +104,57 @@ export async function endStopped(journal: JournalState): Promise<string> {
   return `the run itself, which was stopped (pid ${pid})`;
 }
 
+interface Healer {
+  readonly context?: CurrentContext | undefined;
+  readonly isWatchdog?: boolean;
+  readonly onNote?: ((note: string) => void) | undefined;
+}
+
 /** Undoes one journal, the servers first. Idempotent. Failed entries stay in the journal. */
 export async function healJournal(
   systems: ChaosSystems,
   journal: JournalState,
   secrets: HealSecrets,
-  context?: CurrentContext,
+  { context, isWatchdog = false, onNote }: Healer = {},
 ): Promise<HealResult> {
   const { runId, file, pending } = journal;
   const result = { runId, undone: [] as string[], left: [] as string[], leftIds: [] as string[] };
-  const attempt = async (entry: PendingUndo, undoing: Promise<void>): Promise<void> => {
-    try {
-      await undoing;
-      markDone(file, entry.id);
-      result.undone.push(entry.what);
-    } catch (error) {
-      result.left.push(`${entry.what}: ${errorMessage(error)}`);
-      result.leftIds.push(entryId(journal, entry));
-    }
+  const open = new Set(pending);
+  const onDone = (entry: PendingUndo, isSilent: boolean): void => {
+    open.delete(entry);
+    markDone(file, entry.id);
+    if (!isSilent) result.undone.push(entry.what);
+  };
+  const onLeft = (entry: PendingUndo, reason: string): void => {
+    open.delete(entry);
+    result.left.push(`${entry.what}: ${reason}`);
+    result.leftIds.push(entryId(journal, entry));
   };
   const access = await accessTo(systems, journal, secrets, context);
-  // All at once, because an etcd member answers only when it has a quorum.
-  await Promise.all(
-    pending.flatMap((entry) =>
-      isServerUndo(entry.undo) ? [attempt(entry, healServer(entry.undo, pending, access))] : [],
-    ),
-  );
-  // Restarted servers need time to become ready, for example to elect a leader.
-  const deadline = performance.now() + (result.undone.length > 0 ? access.recoveryMs : 0);
   const targetOf = (url: string): Target =>
     access.target ?? { ...systems.parseTarget(url), password: secrets.password };
-  for (const entry of pending) {
-    const { undo } = entry;
-    if (undo.type === 'await-command' || undo.type === 'ends-with-run') markDone(file, entry.id);
-    else if (!isServerUndo(undo))
-      await attempt(entry, applyUntil(systems, deadline, undo, { ...secrets, targetOf }));
+  const cleanUp = async (isChosen: (undo: Undo) => boolean, withinMs: number): Promise<void> => {
+    const deadline = performance.now() + withinMs;
+    for (const entry of [...open].filter(({ undo }) => isChosen(undo))) {
+      const { undo } = entry;
+      try {
+        if (isCleanup(undo)) await applyUntil(systems, deadline, undo, { ...secrets, targetOf });
+        onDone(entry, !isCleanup(undo));
+      } catch (error) {
+        onLeft(entry, errorMessage(error));
+      }
+    }
+  };
+  // A paused server would keep the cluster from being restored.
+  if (!pending.some(({ undo }) => isServerUndo(undo))) await cleanUp(isServerChange, 0);
+  if (pending.some(({ undo }) => isClusterUndo(undo))) {
+    const healing = { isWatchdog, onDone, onLeft, onNote };
+    const refusal = await healServers(systems, journal, access, healing).catch(expectedError);
+    for (const entry of [...open].filter(({ undo }) => isClusterUndo(undo)))
+      onLeft(entry, refusal?.message ?? 'the cluster was not checked');
   }
+  // Restarted servers need time to become ready, for example to elect a leader.
+  await cleanUp(() => true, result.undone.length > 0 ? access.recoveryMs : 0);
   removeIfDone(file);
   return result;
 }
@@ -158,7 +176,11 @@ async function accessTo(
   };
 }
 
-type Cleanup = Exclude<Undo, ServerUndo | { type: 'await-command' | 'ends-with-run' }>;
+type Cleanup = Exclude<Undo, ClusterUndo | { type: 'await-command' | 'ends-with-run' }>;
+
+function isCleanup(undo: Undo): undo is Cleanup {
+  return !isClusterUndo(undo) && undo.type !== 'await-command' && undo.type !== 'ends-with-run';
+}
 
 interface Logins extends Pick<HealSecrets, 'resourceUrl'> {
   /** Adds the current account to the URL of an entry. */

@@ -93,10 +93,10 @@ export function runPath({ file: { pair } }: Pick<Testbed, 'file'>, path: string)
 /** Two runs that each take one server down could leave the cluster without a quorum. */
 async function markServers(
   { chaos, servers, runId, onNote }: TestbedRequest,
-  { journal, undoing }: Cleanup,
+  { journal, undoing, liveServers }: Cleanup,
 ): Promise<void> {
   if (servers === undefined) return;
-  const marker = await markTarget(chaos, servers.target, runId, journal, true);
+  const marker = await markTarget(chaos, servers.target, runId, journal, liveServers);
   undoing.push('the marker of the test', async () => {
     await marker.release();
     if (marker.doubt !== undefined) onNote?.(marker.doubt);

@@ -5,9 +5,10 @@ import {
   problemTexts,
   type ClusterHealth,
   type HealthProblem,
+  type ReplicaSet,
 } from '../protocol/cluster-access.ts';
 import { notApplied } from '../../domain/errors.ts';
-import { hazardsWithout, type AbsentServer } from '../protocol/survival.ts';
+import { hazardsWithout, replicaSetsOf, type AbsentServer } from '../protocol/survival.ts';
 import type { ServerSource } from './server-source.ts';
 
 export class ClusterWatch {
@@ -28,11 +29,16 @@ export class ClusterWatch {
     const problems = [...health.problems, ...faults];
     if (missing > 0)
       problems.push({ subject: 'the primary', text: `has lost ${amount(missing, 'replica')}` });
-    if (problems.length === 0) {
+    if (problems.every(({ isOpenSlot }) => isOpenSlot)) {
       this.#hiddenReplicas = health.hiddenReplicas ?? 0;
       this.#lastWhole = health;
     }
     return (this.#last = { ...health, problems });
+  }
+
+  /** The replica set that this server led when the cluster was last whole. */
+  setLedBy(name: string): ReplicaSet | undefined {
+    return this.#lastWhole && replicaSetsOf(this.#lastWhole).find((set) => set.primary === name);
   }
 
   /**

@@ -2,11 +2,12 @@
 import { lookup } from 'node:dns/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../domain/errors.ts';
+import { urlWithoutPassword } from '../../domain/full-url.ts';
 import { displayEndpoint, displayTarget, type Endpoint, type Target } from '../../domain/target.ts';
 import type { ClusterAccess, Member } from '../protocol/cluster-access.ts';
 import type { DeploymentDriver } from './driver.ts';
 import { hasAbility, serverCommand, type LivePermissions } from './live-permissions.ts';
-import { runServerCommand } from './server-command.ts';
+import { runServerCommand } from './run-command.ts';
 import type { ServerSource } from './server-source.ts';
 import { customFaultOf, type RecoveryAction } from '../../domain/run/server-command.ts';
 import type { Undo } from '../recovery/undo-journal.ts';
@@ -46,7 +47,18 @@ export async function contextSource(
         member,
       }),
     failover: () => runServerCommand(failover, { ...options, action: 'failover' }),
-    undoOf: (action, member) => undoEntry(action, member, permissions),
+    undoOf: (action, member, isDurable) => undoEntry(action, member, permissions, isDurable),
+    clusterUndo: (entered) => ({
+      type: 'restore-cluster',
+      target: urlWithoutPassword(entered),
+      servers: members.map(({ name, endpoint }) => ({
+        name,
+        ...endpoint,
+        promote: serverCommand(permissions, 'promote', name),
+      })),
+      folder: process.cwd(),
+      isDestructive: destructive,
+    }),
   };
 }
 
@@ -54,11 +66,12 @@ function undoEntry(
   action: RecoveryAction,
   { name, endpoint }: Member,
   permissions: LivePermissions,
+  isDurable: boolean,
 ): Undo {
   const command = serverCommand(permissions, action, name) ?? '';
   const entry = { name, command, folder: process.cwd(), ...endpoint };
-  if (action === 'start' || action === 'thaw' || action === 'rejoin')
-    return { type: `${action}-server`, ...entry };
+  if (action === 'start') return { type: 'start-server', ...entry, isDurable };
+  if (action === 'thaw' || action === 'rejoin') return { type: `${action}-server`, ...entry };
   const fault = permissions.faults.find((one) => one.name === customFaultOf(action));
   return { type: 'end-fault', fault: fault?.name, proof: fault?.proof, ...entry };
 }

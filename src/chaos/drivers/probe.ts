@@ -4,6 +4,7 @@
  */
 import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import { systemCode } from '../../domain/errors.ts';
 import type { Endpoint, TlsOptions } from '../../domain/target.ts';
 import { tlsOptions } from '../../platform/tls-options.ts';
 import { requestTimeoutMs } from '../protocol/timing.ts';
@@ -35,6 +36,21 @@ export function answers(
     socket.once('close', () => {
       clearTimeout(timer);
       resolve(hasAnswered);
+    });
+  });
+}
+
+/** Whether nothing listens at this address. A frozen server, and one that is cut off, stay silent instead. */
+export function refusesConnections({ host, port }: Endpoint): Promise<boolean> {
+  const socket = connect({ host, port });
+  const timer = setTimeout(() => socket.destroy(), requestTimeoutMs);
+  let isRefused = false;
+  socket.once('connect', () => socket.destroy());
+  socket.on('error', (error) => (isRefused = systemCode(error, '') === 'ECONNREFUSED'));
+  return new Promise((resolve) => {
+    socket.once('close', () => {
+      clearTimeout(timer);
+      resolve(isRefused);
     });
   });
 }

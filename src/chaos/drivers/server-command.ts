@@ -1,27 +1,8 @@
-/** Runs the user's commands for live servers. */
-import { spawn } from 'node:child_process';
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { formatDuration } from '../../domain/duration.ts';
+/** The time limit, the result and the display of a user's command for a live server. */
 import { blot, redactSecrets } from '../../domain/redact.ts';
-import { defaultRecoveryMs, type ServerAbility } from '../../domain/run/server-command.ts';
-import { displayEndpoint, type Secret } from '../../domain/target.ts';
-import { stringToText } from '../../domain/text.ts';
-import { killChildGroup } from '../../platform/processes/process-evidence.ts';
-import type { Member } from '../protocol/cluster-access.ts';
+import { defaultRecoveryMs } from '../../domain/run/server-command.ts';
+import type { Secret } from '../../domain/target.ts';
 import type { CommandFailure } from './server-source.ts';
-
-interface CommandOptions {
-  readonly action: ServerAbility;
-  /** Passed in FENCEPOST_SERVER and FENCEPOST_ADDRESS. */
-  readonly member?: Member;
-  readonly recoveryMs: number;
-  /** Removed from the command's output. */
-  readonly password: Secret | undefined;
-  /** The working directory, if it still exists. Default: the current one. */
-  readonly folder?: string;
-}
 
 export function commandLimitMs(recoveryMs: number): number {
   return Math.max(defaultRecoveryMs, recoveryMs);
@@ -43,63 +24,4 @@ export function redactCommand(text: string, password: Secret | undefined): strin
     secretArgument,
     `$1${blot}`,
   );
-}
-
-/**
- * Runs `command` with `sh -c`, if there is one. Ctrl-C interrupts neither it nor its background
- * children: it has its own process group, and no pipe to this process.
- */
-export async function runServerCommand(
-  command: string | undefined,
-  options: CommandOptions,
-): Promise<CommandFailure> {
-  if (command === undefined || command === '') return undefined;
-  const folder = mkdtempSync(join(tmpdir(), 'fencepost-command-'));
-  const outputFd = openSync(join(folder, 'output'), 'w+');
-  try {
-    const failure = await spawnCommand(command, outputFd, options);
-    if (failure === undefined) return undefined;
-    const line = readFileSync(join(folder, 'output'), 'utf8').trim().split('\n').at(-1) ?? '';
-    const output = redactCommand(line, options.password).slice(0, 200);
-    return stringToText(line === '' ? failure : `${failure}: ${output}`);
-  } finally {
-    closeSync(outputFd);
-    rmSync(folder, { recursive: true });
-  }
-}
-
-function spawnCommand(
-  command: string,
-  outputFd: number,
-  { action, member, recoveryMs, folder }: CommandOptions,
-): Promise<CommandFailure> {
-  const child = spawn('sh', ['-c', command], {
-    env: {
-      ...process.env,
-      FENCEPOST_SERVER: member?.name,
-      FENCEPOST_ADDRESS: member && displayEndpoint(member.endpoint),
-    },
-    stdio: ['ignore', outputFd, outputFd],
-    detached: true,
-    cwd: folder !== undefined && existsSync(folder) ? folder : undefined,
-  });
-  const limitMs = commandLimitMs(recoveryMs);
-  let timer: NodeJS.Timeout | undefined;
-  return new Promise<CommandFailure>((resolve) => {
-    child.once('error', (error) => {
-      resolve(error.message);
-    });
-    child.once('exit', (code, signal) => {
-      if (code === 0) resolve(undefined);
-      else resolve(code === null ? `it was terminated by ${signal ?? '?'}` : `exit code ${code}`);
-    });
-    timer = setTimeout(() => {
-      // The process group of `start` may contain the server.
-      if (action !== 'start') killChildGroup(child.pid);
-      child.unref();
-      resolve(`it took longer than ${formatDuration(limitMs)}`);
-    }, limitMs);
-  }).finally(() => {
-    clearTimeout(timer);
-  });
 }

@@ -1,23 +1,20 @@
 /**
- * Takes the servers of any source down, and brings them back. It judges each action by its effect,
- * writes the way back to the journal first, and injects nothing after an undo has failed.
+ * Takes the servers of any source down. It judges each action by its effect, prepares the way back
+ * first, and injects nothing after an undo has failed.
  */
 import { formatDuration } from '../../domain/duration.ts';
-import { errorMessage, notApplied, UndoFailed } from '../../domain/errors.ts';
-import type { ClusterReport } from '../../domain/run/cluster-report.ts';
-import { problemTexts, type ClusterHealth, type Member } from '../protocol/cluster-access.ts';
-import type { UndoJournal } from '../recovery/undo-journal.ts';
+import { expectedError, notApplied } from '../../domain/errors.ts';
+import { longestHoldMs, type ClusterReport } from '../../domain/run/cluster-report.ts';
+import type { ClusterHealth, Member } from '../protocol/cluster-access.ts';
 import { commandLimitMs } from './server-command.ts';
-import { pollHealth, type CommandFailure, type ServerSource } from './server-source.ts';
+import { pollHealth, type ServerSource } from './server-source.ts';
 import { commandFailed, watchEffect } from './command-effect.ts';
 import {
   recoveryOf,
   stateBefore,
   type Injection,
   type RecoveryAction,
-  type ServerAction,
 } from '../../domain/run/server-command.ts';
-import { ClusterWatch } from './cluster-watch.ts';
 import {
   intervalFor,
   isAffected,
@@ -29,26 +26,9 @@ import {
   watchAddress,
 } from './server-state.ts';
 import { neverAborted } from '../../domain/waiting.ts';
-
-/** The run that has to leave these servers whole. */
-export interface DriverOwner {
-  readonly journal: Pick<UndoJournal, 'will' | 'flush' | 'done'>;
-  /** When it aborts, the servers are brought back at once. */
-  readonly signal: AbortSignal;
-  readonly onNote?: ((note: string) => void) | undefined;
-}
-
-/** A server that this driver took down, or is taking down. */
-interface Outage {
-  readonly member: Member;
-  readonly undo: RecoveryAction;
-  /** When its command began, by `performance.now()`. */
-  readonly sinceMs: number;
-  readonly journalId: number | undefined;
-  /** An undo before this has settled would do nothing, and the server would go down after it. */
-  readonly injection: Promise<unknown>;
-  recovery?: Promise<void> | undefined;
-}
+import type { Outages } from './outages.ts';
+import { Repairer } from './repairer.ts';
+import { WayBack, type DriverOwner, type OwnMarker } from './way-back.ts';
 
 /** A partition may leave a server reachable from here, so the wait for its silence is short. */
 const frozenWithinMs = 15_000;
@@ -56,13 +36,11 @@ const frozenWithinMs = 15_000;
 export class ServerDriver {
   readonly source: ServerSource;
   readonly #owner: DriverOwner | undefined;
-  readonly #watch: ClusterWatch;
-  readonly #commandFailures = new Set<string>();
-  readonly #outages = new Map<string, Outage>();
-  #promoted: Member | undefined;
-  #failure: string | undefined;
+  readonly #wayBack: WayBack;
+  readonly #outages: Outages;
+  /** Present from a promotion until the cluster is whole. */
+  #repointer: Repairer | undefined;
   #isInUse = false;
-  #longestOutageMs = 0;
   #kills = 0;
   #mostKilledAtOnce = 0;
 
@@ -70,13 +48,14 @@ export class ServerDriver {
   constructor(source: ServerSource, owner?: DriverOwner) {
     this.source = source;
     this.#owner = owner;
-    this.#watch = new ClusterWatch(source);
+    this.#wayBack = new WayBack(source, owner);
+    this.#outages = this.#wayBack.outages;
     owner?.signal.addEventListener('abort', () => void this.#stop(), { once: true });
   }
 
   /** Why no further fault may be injected. */
   get failure(): string | undefined {
-    return this.#failure;
+    return this.#wayBack.failure;
   }
 
   get frozen(): readonly string[] {
@@ -90,6 +69,11 @@ export class ServerDriver {
   /** Aborts when the run is stopped, and the servers are brought back. */
   get stopSignal(): AbortSignal {
     return this.#owner?.signal ?? neverAborted();
+  }
+
+  /** From now on, a fault begins only while the run holds this marker. */
+  requireMarker(marker: OwnMarker): void {
+    this.#wayBack.marker = marker;
   }
 
   answers(name: string, timeoutMs?: number): Promise<boolean> {
@@ -114,11 +98,9 @@ export class ServerDriver {
 
   /** For a command that may have hit other servers without silencing them. All of them are undone. */
   distrust(action: Injection, reason: string): void {
-    this.#failure ??= reason;
-    this.#adopt(
-      action,
-      this.source.members.filter(({ name }) => !this.#outages.has(name)),
-    );
+    this.#wayBack.failure ??= reason;
+    for (const member of this.source.members)
+      if (!this.#outages.has(member.name)) this.#outages.begin(action, member);
   }
 
   /**
@@ -131,6 +113,7 @@ export class ServerDriver {
     const member = this.#member(name);
     const limit = formatDuration(recoveryMs);
     const hasEnded = await watchProcess(this.source, member);
+    this.#requireShortHold(name);
     if (!(await this.#takeDown('kill', member, hasEnded, recoveryMs)))
       throw notApplied(`${name} still answers ${limit} after its "kill" command`);
     this.#countKills(1);
@@ -157,12 +140,21 @@ export class ServerDriver {
    * Undoes the faults on these servers, all at once, and waits until they are back.
    * @throws {UndoFailed}
    */
-  async recover(names: readonly string[], { empty } = { empty: false }): Promise<void> {
-    const recoveries = names
-      .flatMap((name) => this.#outages.get(name) ?? [])
-      .map((outage) => (outage.recovery ??= this.#recover(outage, empty)));
-    await Promise.allSettled(recoveries);
-    await Promise.all(recoveries);
+  recover(names: readonly string[]): Promise<void> {
+    const outages = this.#outages.all.filter(({ member }) => names.includes(member.name));
+    return this.#wayBack.recover(outages);
+  }
+
+  /** Starts a killed server whose data a fault has changed on purpose, even if its replicas copy that. */
+  async restartInLab(name: string, { empty }: { readonly empty: boolean }): Promise<void> {
+    const { source } = this;
+    const outage = this.#outages.awaiting('start').find(({ member }) => member.name === name);
+    if (source.lab === undefined || outage === undefined)
+      throw notApplied(`${name} is not a killed server of the lab`);
+    const { member } = outage;
+    const failure = await (empty ? source.lab.startEmpty(member) : source.act('start', member));
+    await requireBack(source, member, 'start', failure);
+    this.#outages.end(outage);
   }
 
   /** Makes a replica the primary at the target's address. @throws {FaultNotApplied} */
@@ -172,12 +164,14 @@ export class ServerDriver {
     const what = `"promote" command for server ${name}`;
     const hasMoved = await watchAddress(this.source, member);
     this.#requireSafe();
-    const move = (): Promise<boolean> =>
-      watchEffect(what, this.#act('promote', member), hasMoved, recoveryMs);
-    if (!(await this.#journaled(what, undefined, move)))
+    const promotion = this.#journaled(what, undefined, () =>
+      watchEffect(what, this.#wayBack.act('promote', member), hasMoved, recoveryMs),
+    );
+    this.#wayBack.promotion = promotion;
+    if (!(await promotion))
       throw notApplied(`the target's address does not lead to ${name} after its "promote" command`);
-    this.#promoted = member;
-    await this.#followPromoted();
+    this.#repointer = new Repairer(this.source);
+    await this.#repoint();
   }
 
   /** @throws {FaultNotApplied} */
@@ -189,102 +183,93 @@ export class ServerDriver {
 
   /** Waits up to `recovery` for the cluster to be whole, unless a fault keeps a server down. */
   untilWhole(signal?: AbortSignal, lock?: string): Promise<ClusterHealth> {
-    const withinMs = this.#outages.size > 0 ? 0 : this.source.recoveryMs;
+    const withinMs = this.#outages.all.length > 0 ? 0 : this.source.recoveryMs;
     return pollHealth(() => this.#readHealth(lock), withinMs, signal);
   }
 
   /** Call it before a fault. One that builds on an active fault is let through. @throws {FaultNotApplied} */
-  async requireWhole(signal: AbortSignal): Promise<void> {
-    this.#requireSafe();
-    if (this.#outages.size > 0) return;
-    const health = await this.untilWhole(signal);
-    if (health.problems.length > 0) throw notApplied(this.#notWhole(health));
+  async prepareFault(signal: AbortSignal): Promise<void> {
+    await this.#requireWhole(signal);
+    if (this.#outages.all.length > 0) return;
+    await this.#wayBack.prepare(() => this.#requireWhole(signal));
   }
 
   /** Call it before each execution, and `restore` after it. @throws {FaultNotApplied} */
   async admit(signal: AbortSignal): Promise<void> {
-    await this.requireWhole(signal);
+    await this.#requireWhole(signal);
     this.#isInUse = true;
   }
 
-  /** Brings every server back, and waits until the cluster is whole. @throws {UndoFailed} */
+  /** Brings every server back, and waits until the cluster is whole and has its data. @throws {UndoFailed} */
   async restore(): Promise<void> {
     if (!this.#isInUse) return;
     this.#isInUse = false;
-    const wasDown = this.#outages.size > 0;
-    await Promise.allSettled([...this.#outages.values()].map(({ injection }) => injection));
-    const failure = await this.#recoverAll();
-    if (failure === undefined && (wasDown || this.#owner?.signal.aborted === true))
+    if (this.#outages.all.length > 0 || this.#owner?.signal.aborted === true)
       this.#owner?.onNote?.('waiting until every server answers and the replicas are in sync');
-    const health = await this.untilWhole();
-    if (failure === undefined && health.problems.length === 0) return;
-    throw new UndoFailed(failure ?? this.#notWhole(health), { code: 'server-not-back' });
+    await this.#wayBack.restore();
   }
 
   /** Undefined if the servers were never checked. */
   report(): ClusterReport | undefined {
-    const state = this.#watch.report();
-    if (state === undefined) return undefined;
-    const ongoingMs = [...this.#outages.values()].map(({ sinceMs }) => performance.now() - sinceMs);
-    return {
-      ...state,
-      kills: this.#kills,
-      mostKilledAtOnce: this.#mostKilledAtOnce,
-      longestOutageMs: Math.round(Math.max(this.#longestOutageMs, ...ongoingMs)),
-      commandFailures: [...this.#commandFailures],
-    };
+    const state = this.#wayBack.report();
+    return state && { ...state, kills: this.#kills, mostKilledAtOnce: this.#mostKilledAtOnce };
   }
 
+  /** A slot may be open for an active fault. `restore` closes it. */
   async #readHealth(lock: string | undefined): Promise<ClusterHealth> {
-    const unseen = [...this.#outages]
-      .filter(([, { undo }]) => undo !== 'start' && undo !== 'thaw')
-      .map(([subject, { undo }]) => ({ subject, text: `may still be ${stateBefore(undo)}` }));
-    const health = await this.#watch.read(lock, unseen);
-    if (health.problems.length > 0) await this.#followPromoted();
-    else this.#promoted = undefined;
-    return health;
-  }
-
-  async #act(action: ServerAction, member: Member): Promise<CommandFailure> {
-    const failure = await this.source.act(action, member);
-    if (failure !== undefined)
-      this.#commandFailures.add(`"${action}" command for server ${member.name} failed: ${failure}`);
-    return failure;
+    const health = await this.#wayBack.readHealth(lock);
+    const problems = health.problems.filter(({ isOpenSlot }) => isOpenSlot !== true);
+    if (problems.length > 0) await this.#repoint();
+    else this.#repointer = undefined;
+    return { ...health, problems };
   }
 
   async #stop(): Promise<void> {
-    for (const [name, { undo }] of this.#outages)
+    for (const { member, undo } of this.#outages.all)
       this.#owner?.onNote?.(
-        `stopping: ${name} is ${stateBefore(undo)}; "${undo}" runs as soon as its previous command has ended`,
+        `stopping: ${member.name} is ${stateBefore(undo)}; "${undo}" runs as soon as that is safe`,
       );
-    await this.#recoverAll();
+    // `restore` follows, and reports what is left.
+    await this.#wayBack.recover(this.#outages.all).catch(expectedError);
   }
 
   /** Without elections, nothing else tells the other servers about a new primary. */
-  async #followPromoted(): Promise<void> {
-    const { access, target, members, protectsData } = this.source;
-    if (this.#promoted === undefined || protectsData) return;
-    const others = members.filter((one) => one !== this.#promoted && !this.#outages.has(one.name));
-    await access.follow?.(target, others, this.#promoted);
+  async #repoint(): Promise<void> {
+    const repointer = this.#repointer;
+    if (repointer === undefined) return;
+    const { repairs } = await repointer.observe();
+    await repointer.advance(repairs.filter(({ kind }) => kind === 'follow'));
   }
 
-  #notWhole(health: ClusterHealth): string {
-    const message = `the cluster is not whole after ${formatDuration(this.source.recoveryMs)}: ${problemTexts(health).join('; ')}`;
-    this.#failure ??= message;
-    return message;
+  async #requireWhole(signal: AbortSignal): Promise<void> {
+    this.#requireSafe();
+    if (this.#outages.all.length > 0) return;
+    const { problems } = await this.untilWhole(signal);
+    if (problems.length > 0) throw notApplied(this.#wayBack.notWhole(problems));
   }
 
   #requireSafe(): void {
     this.#owner?.signal.throwIfAborted();
-    if (this.#failure !== undefined)
-      throw notApplied(`no further fault is injected: ${this.#failure}`);
+    if (this.failure !== undefined)
+      throw notApplied(`no further fault is injected: ${this.failure}`);
   }
 
   #requireSurvival(action: Injection, names: readonly string[]): void {
-    this.#watch.requireSurvival([
-      ...[...this.#outages].map(([name, { undo }]) => ({ name, isKilled: undo === 'start' })),
+    this.#wayBack.watch.requireSurvival([
+      ...this.#outages.all.map(({ member, undo }) => ({ ...member, isKilled: undo === 'start' })),
       ...names.map((name) => ({ name, isKilled: action === 'kill' })),
     ]);
+  }
+
+  /** What a primary has accepted since its replicas were frozen dies with it, and the plan has named a limit. */
+  #requireShortHold(name: string): void {
+    if (this.#owner === undefined || !this.#wayBack.watch.setLedBy(name)?.asynchronous) return;
+    const heldMs = this.#outages.awaiting('thaw').map(({ sinceMs }) => performance.now() - sinceMs);
+    if (Math.max(0, ...heldMs) <= longestHoldMs) return;
+    throw notApplied(
+      `${name} was not killed, because other clients would lose over ${formatDuration(longestHoldMs)} of writes`,
+      'shorten the steps between hold-replication and the loss of the primary, or use --lab',
+    );
   }
 
   async #takeDown(
@@ -298,47 +283,34 @@ export class ServerDriver {
     const { source } = this;
     this.#requireSafe();
     if (this.#outages.has(name)) throw notApplied(`${name} is already down`);
-    if (this.#outages.size >= (source.mostDown ?? Infinity))
+    if (this.#outages.all.length >= (source.mostDown ?? Infinity))
       throw notApplied(`without ${name}, more servers would be down than the plan allows`);
     const what = `"${action}" command for server ${name}`;
-    const outage = this.#planUndo(action, member);
+    const isDurable = this.#wayBack.watch.setLedBy(name)?.asynchronous?.isDurable;
+    const outage = this.#outages.begin(action, member, isDurable);
     const injection = this.#journaled(what, member, async () => {
       const hasEffect = async (): Promise<boolean> =>
         (await isDown()) || (await this.#silentOthers()).length > 0;
       try {
-        const command = this.#act(action, member).finally(onExit);
+        const command = this.#wayBack.act(action, member).finally(onExit);
         return await watchEffect(what, command, hasEffect, withinMs, intervalFor(outage.undo));
       } finally {
         await this.#requireOthersUp(action, what);
       }
     });
-    this.#outages.set(name, { ...outage, injection });
+    outage.injection = injection;
     return injection;
-  }
-
-  #planUndo(action: Injection, member: Member): Omit<Outage, 'injection'> {
-    const undo = recoveryOf(action);
-    const state = stateBefore(undo);
-    const entry = this.source.undoOf?.(undo, member);
-    const journalId = entry && this.#owner?.journal.will(`server ${member.name} ${state}`, entry);
-    return { member, undo, journalId, sinceMs: performance.now() };
-  }
-
-  #adopt(action: Injection, members: readonly Member[]): void {
-    const injection = Promise.resolve();
-    for (const member of members)
-      this.#outages.set(member.name, { ...this.#planUndo(action, member), injection });
   }
 
   /** A user's command can hit the wrong server, or several. They are brought back with the rest. */
   async #requireOthersUp(action: Injection, what: string): Promise<void> {
     const silent = await this.#silentOthers();
     if (silent.length === 0) return;
-    this.#adopt(action, silent);
+    for (const member of silent) this.#outages.begin(action, member);
     if (action === 'kill') this.#countKills(silent.length);
     const names = silent.map(({ name }) => name).join(', ');
-    this.#failure ??= `${names} stopped answering after the ${what}: check which server that command acts on`;
-    throw notApplied(this.#failure);
+    this.#wayBack.failure ??= `${names} stopped answering after the ${what}: check which server that command acts on`;
+    throw notApplied(this.#wayBack.failure);
   }
 
   #silentOthers(): Promise<readonly Member[]> {
@@ -364,31 +336,8 @@ export class ServerDriver {
     }
   }
 
-  async #recover(outage: Outage, empty: boolean): Promise<void> {
-    const { member, undo, journalId } = outage;
-    const { source } = this;
-    await Promise.allSettled([outage.injection]);
-    try {
-      const failure = await (empty && source.lab
-        ? source.lab.startEmpty(member)
-        : this.#act(undo, member));
-      await requireBack(source, member, undo, failure);
-    } catch (error) {
-      this.#failure ??= errorMessage(error);
-      outage.recovery = undefined;
-      throw error;
-    }
-    this.#longestOutageMs = Math.max(this.#longestOutageMs, performance.now() - outage.sinceMs);
-    this.#outages.delete(member.name);
-    if (journalId !== undefined) this.#owner?.journal.done(journalId);
-  }
-
-  #recoverAll(): Promise<CommandFailure> {
-    return this.recover([...this.#outages.keys()]).then(() => undefined, errorMessage);
-  }
-
   #awaiting(action: RecoveryAction): readonly string[] {
-    return [...this.#outages].filter(([, { undo }]) => undo === action).map(([name]) => name);
+    return this.#outages.awaiting(action).map(({ member }) => member.name);
   }
 
   #member(name: string): Member {

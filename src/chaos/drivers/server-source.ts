@@ -27,7 +27,9 @@ export interface ServerSource {
   act(action: ServerAction, member: Member): Promise<CommandFailure>;
   failover?(): Promise<CommandFailure>;
   /** How another process brings the server back. Absent if the server ends with the run. */
-  undoOf?(action: RecoveryAction, member: Member): Undo;
+  undoOf?(action: RecoveryAction, member: Member, isDurable: boolean): Undo;
+  /** How another process finds the members, and promotes one. Absent like `undoOf`. */
+  clusterUndo?(target: Target): Undo;
   /** Only the lab can touch data files and clocks. */
   readonly lab?: {
     startEmpty(member: Member): Promise<CommandFailure>;
@@ -38,7 +40,7 @@ export interface ServerSource {
 /** A command that failed may still take effect. */
 export const effectAfterFailureMs = 5000;
 export const probeIntervalMs = 50;
-const healthIntervalMs = 200;
+export const healthIntervalMs = 200;
 
 /** Reads the health until the cluster is whole, or the time is up. Returns the last reading. */
 export async function pollHealth(

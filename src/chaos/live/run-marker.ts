@@ -17,14 +17,18 @@ import { stringToText } from '../../domain/text.ts';
 import { withObserver } from '../protocol/observation.ts';
 import type { Grant, LockClient, LockProtocol } from '../protocol/protocol.ts';
 import { requestTimeoutMs } from '../protocol/timing.ts';
-import type { UndoJournal } from '../recovery/undo-journal.ts';
+import type { DriverJournal } from '../drivers/outages.ts';
+import type { ServerDriver } from '../drivers/server-driver.ts';
+import type { OwnMarker } from '../drivers/way-back.ts';
+import { untilTrue } from '../../platform/until-true.ts';
 import type { ChaosSystems } from '../protocol/systems.ts';
 
 /** The only record of a run that is not under its own prefix. */
 export const markerName = 'fencepost-run-marker';
 
-const leaseMs = 15_000;
-const renewEveryMs = 5000;
+export const markerLeaseMs = 15_000;
+export const renewEveryMs = 5000;
+const retryMs = 250;
 const clientName = 'fencepost-run-marker';
 
 export interface RunMarker {
@@ -34,37 +38,72 @@ export interface RunMarker {
   release(): Promise<void>;
 }
 
+type MarkerAttempt =
+  | { readonly kind: 'held'; readonly marker: HeldMarker }
+  | { readonly kind: 'busy'; readonly holder: OwnerToken | undefined }
+  | { readonly kind: 'unreadable'; readonly reason: string };
+
 /**
- * Records the marker in the journal, then acquires it. An unreachable target is left unmarked, with
- * a warning.
- * @param hasServerFaults the run's own faults can remove the marker
- * @throws {TargetError} `target-in-use` if another run holds the marker; nothing was changed
+ * Takes the marker for a run. Without server faults, an unreachable target is left unmarked, with a warning.
+ * @param servers injects faults only while the run holds the marker
+ * @throws {TargetError} `target-in-use`, or `target-unreachable` with `servers`; nothing was changed
  */
 export async function markTarget(
   systems: ChaosSystems,
   target: Target,
   runId: string,
-  journal: Pick<UndoJournal, 'will' | 'flush' | 'done'>,
-  hasServerFaults = false,
+  journal: DriverJournal | undefined,
+  servers?: Pick<ServerDriver, 'requireMarker'>,
 ): Promise<RunMarker> {
+  const attempt = await takeMarker(systems, target, runId, journal, servers !== undefined);
+  if (servers === undefined && attempt.kind === 'unreadable') return unmarked(attempt.reason);
+  const marker = requireHeld(target, attempt);
+  servers?.requireMarker(marker);
+  return marker;
+}
+
+/** @throws {TargetError} `target-in-use`, `target-unreachable` */
+export function requireHeld(target: Target, attempt: MarkerAttempt): HeldMarker {
+  if (attempt.kind === 'held') return attempt.marker;
+  if (attempt.kind === 'busy') throw inUse(target, attempt.holder);
+  throw new TargetError(
+    `no fault was injected, because another run may be active: ${attempt.reason}`,
+    {
+      code: 'target-unreachable',
+      hint: 'wait until the cluster accepts writes, and try again',
+      definite: true,
+    },
+  );
+}
+
+/**
+ * Records the marker in the journal, if there is one, and then tries once to acquire it.
+ * @param hasServerFaults the holder's own faults can remove the marker
+ */
+export async function takeMarker(
+  systems: ChaosSystems,
+  target: Target,
+  runId: string,
+  journal: DriverJournal | undefined,
+  hasServerFaults: boolean,
+): Promise<MarkerAttempt> {
   const protocol = await systems.openProtocol('unfenced', target.kind);
   let client: LockClient;
   try {
     client = await protocol.connect({ target, requestTimeoutMs, clientName, mutation: undefined });
   } catch (error) {
-    if (error instanceof TargetError || error instanceof PermissionError) {
-      return unmarked(error.message);
-    }
+    if (error instanceof TargetError || error instanceof PermissionError)
+      return { kind: 'unreadable', reason: error.message };
     throw error;
   }
   const nonce = randomBytes(4).toString('hex');
   const owner = stringToText(`${runId} on ${hostname()}, pid ${process.pid}, ${nonce}`);
   const what = `the marker of the run on ${displayTarget(target)}`;
   const url = urlWithoutPassword(target);
-  const entry = journal.will(what, { type: 'release-marker', target: url, owner });
-  await journal.flush(entry);
+  const entry = journal?.will(what, { type: 'release-marker', target: url, owner });
+  if (entry !== undefined) await journal?.flush(entry);
   const done = (): void => {
-    journal.done(entry);
+    if (entry !== undefined) journal?.done(entry);
   };
   const released = async (isGone: boolean): Promise<void> => {
     if (!isGone) await removeMarker(systems, target, owner).catch(expectedError);
@@ -72,19 +111,24 @@ export async function markTarget(
       await forgetRelease(protocol, target);
     done();
   };
-  const taken = await client.acquire({ lock: markerName, owner, leaseMs, waitMs: 0 });
-  if (taken.outcome === 'ok')
-    return new HeldMarker(client, taken.grant, {
-      released,
-      hasServerFaults,
-      holder: () => holderOf(protocol, target),
-    });
+  const holder = (): Promise<OwnerToken | undefined> => holderOf(protocol, target);
+  const taken = await client.acquire({
+    lock: markerName,
+    owner,
+    leaseMs: markerLeaseMs,
+    waitMs: 0,
+  });
+  if (taken.outcome === 'ok') {
+    const marker = new HeldMarker(client, taken.grant, { released, hasServerFaults, holder });
+    return { kind: 'held', marker };
+  }
   if (taken.outcome === 'fail') done();
   await client.close();
-  if (taken.code === 'busy') throw inUse(target, await holderOf(protocol, target));
-  return unmarked(
-    `the key "${markerName}", which marks the target as in use, could not be written: ${taken.code}`,
-  );
+  // A server that refuses writes may still show who has the marker.
+  const other = await holder();
+  if (taken.code === 'busy' || (other ?? owner) !== owner) return { kind: 'busy', holder: other };
+  const reason = `the key "${markerName}", which marks the target as in use, could not be written: ${taken.code}`;
+  return { kind: 'unreadable', reason };
 }
 
 /** Removes the marker of a finished run, if it still exists. */
@@ -115,8 +159,8 @@ function unmarked(why: string): RunMarker {
   return { doubt, release: () => Promise.resolve() };
 }
 
-/** @throws {TargetError} `target-in-use` */
-export async function requireUnmarked(systems: ChaosSystems, target: Target): Promise<void> {
+/** Only spares a run the wait for a cluster that another is using. @throws {TargetError} `target-in-use` */
+export async function refuseIfMarked(systems: ChaosSystems, target: Target): Promise<void> {
   const holder = await holderOf(await systems.openProtocol('unfenced', target.kind), target);
   if (holder !== undefined) throw inUse(target, holder);
 }
@@ -130,11 +174,11 @@ async function holderOf(protocol: LockProtocol, target: Target): Promise<OwnerTo
   return 'owner' in state ? state.owner : undefined;
 }
 
-function inUse(target: Target, holder: OwnerToken | undefined): TargetError {
+export function inUse(target: Target, holder: OwnerToken | undefined): TargetError {
   const who = holder === undefined ? 'another run, which is just ending,' : `run ${holder}`;
   return new TargetError(`${who} is active on ${displayTarget(target)}`, {
     code: 'target-in-use',
-    hint: `wait for that run to finish; if it was killed, try again after ${leaseMs / 1000} s`,
+    hint: `wait for that run to finish; if it was killed, try again after ${markerLeaseMs / 1000} s`,
     definite: true,
   });
 }
@@ -145,12 +189,13 @@ interface MarkerOptions {
   readonly released: (isGone: boolean) => Promise<void>;
 }
 
-class HeldMarker implements RunMarker {
+export class HeldMarker implements RunMarker, OwnMarker {
   readonly #client: LockClient;
   readonly #options: MarkerOptions;
   readonly #timer: NodeJS.Timeout;
   #grant: Grant;
-  #renewing: Promise<void> | undefined;
+  #renewing: Promise<boolean> | undefined;
+  #isTaken = false;
   #doubt: string | undefined;
   #releasing: Promise<void> | undefined;
 
@@ -158,9 +203,7 @@ class HeldMarker implements RunMarker {
     this.#options = options;
     this.#client = client;
     this.#grant = grant;
-    this.#timer = setInterval(() => {
-      this.#renewing ??= this.#renew().finally(() => (this.#renewing = undefined));
-    }, renewEveryMs);
+    this.#timer = setInterval(() => void this.#renewOnce(), renewEveryMs);
     this.#timer.unref();
   }
 
@@ -173,20 +216,39 @@ class HeldMarker implements RunMarker {
     return this.#releasing;
   }
 
-  /** A marker that is gone is taken again. A server that is down says nothing about it. */
-  async #renew(): Promise<void> {
-    const reply = await this.#client.renew(markerName, this.#grant, leaseMs);
-    if (reply.outcome !== 'fail') return;
+  get isTaken(): boolean {
+    return this.#isTaken;
+  }
+
+  /** Tries for a while, because the first request after a failover can find its connection gone. */
+  confirm(): Promise<boolean> {
+    return untilTrue(() => this.#renewOnce(), renewEveryMs, undefined, retryMs);
+  }
+
+  #renewOnce(): Promise<boolean> {
+    this.#renewing ??= this.#renew().finally(() => (this.#renewing = undefined));
+    return this.#renewing;
+  }
+
+  /** A marker that is gone is taken again. A server that is down says nothing about it. @returns whether it is held */
+  async #renew(): Promise<boolean> {
+    const reply = await this.#client.renew(markerName, this.#grant, markerLeaseMs);
+    if (reply.outcome !== 'fail') return reply.outcome === 'ok';
     const { owner } = this.#grant;
-    const taken = await this.#client.acquire({ lock: markerName, owner, leaseMs, waitMs: 0 });
+    const request = { lock: markerName, owner, leaseMs: markerLeaseMs, waitMs: 0 };
+    const taken = await this.#client.acquire(request);
     if (taken.outcome === 'ok') {
       this.#grant = taken.grant;
+      this.#isTaken = false;
       if (!this.#options.hasServerFaults)
         this.#doubt ??= `the key that marks the target as in use was lost (${reply.code}): another run may have used the target at the same time`;
-    } else if (taken.code === 'busy') {
-      const holder = (await this.#options.holder()) ?? owner;
-      if (holder !== owner) this.#doubt = `run ${holder} used the target at the same time`;
+      return true;
     }
+    const holder = taken.code === 'busy' ? await this.#options.holder() : undefined;
+    if (holder === undefined || holder === owner) return holder === owner;
+    this.#isTaken = true;
+    this.#doubt = `run ${holder} used the target at the same time`;
+    return false;
   }
 
   async #end(): Promise<void> {

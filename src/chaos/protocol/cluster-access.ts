@@ -17,6 +17,13 @@ export interface ReplicaSet {
   readonly whyNoFailover?: string | undefined;
   /** How many replicas the primary can lose and still accept writes. Absent if it needs none. */
   readonly spareReplicas?: Known<number> | undefined;
+  /** Present if the primary confirms a write before its replicas have it. */
+  readonly asynchronous?: {
+    /** The most that a replica of a whole cluster is behind. */
+    readonly lagMs: number;
+    /** The primary logs each write to disk, so it has its data after a restart. */
+    readonly isDurable: boolean;
+  };
 }
 
 export interface HealthProblem {
@@ -24,6 +31,8 @@ export interface HealthProblem {
   readonly subject: string;
   /** Completes a sentence about the subject. */
   readonly text: string;
+  /** A fault may keep a slot open on purpose, while the cluster serves every key. */
+  readonly isOpenSlot?: boolean;
 }
 
 export interface ClusterHealth {
@@ -71,6 +80,37 @@ export interface LeaseProbe {
   close(): unknown;
 }
 
+/** A change that a cluster needs before it is whole, and that it may not make by itself. */
+export interface Repair {
+  readonly kind: 'promote' | 'follow' | 'close-slot';
+  readonly member: Member;
+  /** In the imperative, such as `promote redis-2`. */
+  readonly text: string;
+  /** How an operator makes the change. */
+  readonly byHand: string;
+  /** How long the cluster gets to make the change by itself. */
+  readonly patienceMs: number;
+  /** Absent if only the context's `promote` command or an operator can. @throws {FencepostError} */
+  readonly run?: (() => Promise<void>) | undefined;
+}
+
+/** Who follows whom, in a system whose replicas copy whatever their primary has. */
+export interface Replication {
+  /** Why each of these members must not be started now, by name. */
+  readonly startHazards: ReadonlyMap<string, string>;
+  readonly repairs: readonly Repair[];
+}
+
+/** Keys without a lease, which show whether a cluster has kept its data. Each method @throws {FencepostError} */
+export interface WitnessStore {
+  /** A key with this prefix for each replica set. Absent if there is only one set. */
+  spread?(target: Target, prefix: string): Promise<readonly string[]>;
+  write(target: Target, key: string, value: string): Promise<void>;
+  /** Undefined if the key does not exist. */
+  read(target: Target, key: string): Promise<string | undefined>;
+  remove(target: Target, key: string): Promise<void>;
+}
+
 export interface ClusterAccess {
   /** A request to which a running server replies even without a login. */
   readonly greeting: string;
@@ -94,16 +134,20 @@ export interface ClusterAccess {
   detectionMs?(target: Target): Promise<number | undefined>;
   /** For a topology without elections: turns a replica into a primary. */
   promote?(target: Target, replica: Member): Promise<void>;
-  /** For such a topology: makes each server that answers a replica of `primary`. */
-  follow?(target: Target, servers: readonly Member[], primary: Member): Promise<void>;
+  /** Changes nothing. Absent if a server that starts can never make another lose data. */
+  replication?(target: Target, members: readonly Member[]): Promise<Replication>;
+  readonly witnesses: WitnessStore;
 }
 
 /** The start of every key that a run writes. */
 export const runKeyPrefix = 'fencepost-run-';
 
+/** Its value lists the keys of the latest witness. */
+export const witnessKey = `${runKeyPrefix}witness`;
+
 /** Its value is the time until which faults may act on the servers. */
 export const permissionKey = 'fencepost-chaos-until';
 
-export function problemTexts({ problems }: ClusterHealth): readonly string[] {
+export function problemTexts({ problems }: Pick<ClusterHealth, 'problems'>): readonly string[] {
   return problems.map(({ subject, text }) => `${subject} ${text}`);
 }

@@ -8,7 +8,7 @@ import type { ClusterHealth, ReplicaSet } from './cluster-access.ts';
 
 /** Why a cluster would not survive, or why that is unknown. */
 export interface Hazard {
-  readonly kind: 'no-quorum' | 'no-failover' | 'unknown';
+  readonly kind: 'no-quorum' | 'no-failover' | 'loses-data' | 'unknown';
   readonly reason: string;
   readonly remedy: string;
 }
@@ -41,6 +41,28 @@ export function hazardsWithout(
       names.includes(set.primary) ? failoverHazard(set) : writeHazard(set, killed),
     ),
   ].filter((hazard) => hazard !== undefined);
+}
+
+/** Why the kill of this primary would lose all its data, and not only its latest writes. */
+export function dataHazard(
+  { primary, replicas, asynchronous }: ReplicaSet,
+  { canStart, canPromote }: { readonly canStart: boolean; readonly canPromote: boolean },
+): Hazard | undefined {
+  if (asynchronous?.isDurable !== false) return undefined;
+  const hazard = (lack: string, remedy: string): Hazard => ({
+    kind: 'loses-data',
+    reason: `${primary} has no append-only file, and ${lack}, so its kill can lose all its data`,
+    remedy: `${remedy}, or set \`appendonly yes\``,
+  });
+  if (replicas.length === 0) return hazard('no known replica', 'add a replica to `servers`');
+  if (!canPromote)
+    return hazard('nothing promotes a replica', 'give each server a `promote` command');
+  return canStart
+    ? undefined
+    : hazard(
+        'may come back by itself before the failover',
+        'make `kill` keep the server down, and add a `start` command',
+      );
 }
 
 function electionHazard(health: ClusterHealth, absent: readonly string[]): Hazard | undefined {

@@ -64,6 +64,8 @@ const undoShape = z.discriminatedUnion('type', [
     /** For `end-fault`: the name of the custom fault, and its `proof` command. */
     fault: z.string().optional(),
     proof: z.string().optional(),
+    /** For `start-server`: before it was killed, the server logged each write to disk. */
+    isDurable: z.boolean().optional(),
     name: z.string(),
     command: z.string(),
     /** The command's working directory. */
@@ -71,6 +73,24 @@ const undoShape = z.discriminatedUnion('type', [
     host: z.string(),
     port: z.int(),
   }),
+  /** A fault may have begun on this cluster. `target` has every entry point, and no password. */
+  z.object({
+    type: z.literal('restore-cluster'),
+    target: z.string(),
+    servers: z.array(
+      z.object({
+        name: z.string(),
+        host: z.string(),
+        port: z.int(),
+        promote: z.string().optional(),
+      }),
+    ),
+    /** The working directory of the `promote` commands. */
+    folder: z.string(),
+    isDestructive: z.boolean(),
+  }),
+  /** Every server had these keys before the fault. */
+  z.object({ type: z.literal('check-witness'), keys: z.array(z.string()) }),
   /** Waits for a user command that may still be running, before its effect is undone. */
   z.object({
     type: z.literal('await-command'),
@@ -229,6 +249,10 @@ function withoutCommand(line: Line): Line {
   if (line.kind !== 'will') return line;
   if (line.undo.type === 'stop-container')
     return { ...line, undo: { ...line.undo, stop: { ...line.undo.stop, argv: [], env: {} } } };
+  if (line.undo.type === 'restore-cluster') {
+    const servers = line.undo.servers.map((server) => ({ ...server, promote: undefined }));
+    return { ...line, undo: { ...line.undo, servers } };
+  }
   if (!('command' in line.undo)) return line;
   return { ...line, undo: { ...line.undo, command: '', proof: undefined } };
 }

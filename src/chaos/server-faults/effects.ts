@@ -14,7 +14,7 @@ export const pollIntervalMs = 100;
 /** @throws {FaultNotApplied} if server faults are not allowed, or the cluster is not whole */
 export async function wholeServers({ servers, signal }: ServerFaultContext): Promise<ServerDriver> {
   if (servers === undefined) throw notApplied('faults are not allowed on these servers');
-  await servers.requireWhole(signal);
+  await servers.prepareFault(signal);
   return servers;
 }
 

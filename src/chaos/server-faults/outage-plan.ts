@@ -8,7 +8,8 @@ import {
 } from '../../domain/run/server-command.ts';
 import type { ServerSource } from '../drivers/server-source.ts';
 import type { ClusterHealth } from '../protocol/cluster-access.ts';
-import type { Hazard } from '../protocol/survival.ts';
+import { dataHazard, replicaSetsOf, type Hazard } from '../protocol/survival.ts';
+import { longestHoldMs } from '../../domain/run/cluster-report.ts';
 import {
   faultHazards,
   serversInRole,
@@ -42,6 +43,8 @@ export interface SequenceOutage {
   /** Those of one execution. */
   readonly actions: readonly PlannedAction[];
   readonly mostDown: number;
+  /** For how long before the kill of a primary its acknowledged writes can be lost. 0 if none can. */
+  readonly writeLossMs: number;
   /** Empty if the cluster survives each fault. */
   readonly hazards: readonly Hazard[];
 }
@@ -51,6 +54,9 @@ export interface OutagePlan {
   readonly kills: number;
   /** All the servers that a fault is acting on. */
   readonly mostDown: number;
+  readonly writeLossMs: number;
+  /** The current primaries whose replicas copy whatever they have after a restart. */
+  readonly copiedPrimaries: readonly string[];
 }
 
 type Source = Pick<ServerSource, 'target' | 'members' | 'can'>;
@@ -71,13 +77,16 @@ export function planOutages(
       else simulation.begin(step, sequence.name);
     }
     simulation.end(undefined);
-    const { actions, mostDown, hazards } = simulation;
-    return { name: sequence.name, executions: sequence.executions, actions, mostDown, hazards };
+    const { name, executions } = sequence;
+    const { actions, mostDown, writeLossMs, hazards } = simulation;
+    return { name, executions, actions, mostDown, writeLossMs, hazards };
   });
   return {
     sequences: planned.filter(({ actions }) => actions.length > 0),
     kills: planned.reduce((sum, one) => sum + one.executions * killsOf(one), 0),
     mostDown: Math.max(0, ...planned.map(({ mostDown }) => mostDown)),
+    writeLossMs: Math.max(0, ...planned.map(({ writeLossMs }) => writeLossMs)),
+    copiedPrimaries: replicaSetsOf(health).flatMap((set) => (set.asynchronous ? set.primary : [])),
   };
 }
 
@@ -94,6 +103,7 @@ function killsOf({ actions }: SequenceOutage): number {
 class Simulation {
   readonly actions: PlannedAction[] = [];
   mostDown = 0;
+  writeLossMs = 0;
   readonly hazards: Hazard[] = [];
   readonly #source: Source;
   readonly #health: ClusterHealth;
@@ -120,6 +130,7 @@ class Simulation {
       );
     }
     for (const [action, role] of actions) {
+      if (action === 'kill' && role === 'primary' && this.#source.can(action)) this.#killPrimary();
       if (role !== undefined)
         for (const server of this.#inRole(role)) this.#act(action, server, id);
       else if (this.#source.can(action)) this.actions.push({ action });
@@ -132,6 +143,22 @@ class Simulation {
   end(id: string | undefined): void {
     for (const [server, { undo, stepId }] of this.#down) {
       if (id === undefined || id === stepId) this.#act(undo, server, stepId);
+    }
+  }
+
+  #killPrimary(): void {
+    const { kind } = this.#source.target;
+    const isHeld = [...this.#down.values()].some(({ undo }) => undo === 'thaw');
+    const means = {
+      canStart: this.#source.can('start'),
+      canPromote: kind !== 'redis' || this.#source.can('promote'),
+    };
+    for (const set of replicaSetsOf(this.#health)) {
+      if (set.asynchronous === undefined) continue;
+      const lossMs = isHeld ? longestHoldMs : set.asynchronous.lagMs;
+      this.writeLossMs = Math.max(this.writeLossMs, lossMs);
+      const hazard = dataHazard(set, means);
+      if (hazard !== undefined) this.hazards.push(hazard);
     }
   }
 

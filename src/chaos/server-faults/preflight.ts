@@ -81,27 +81,45 @@ export function recoveryActions({ sequences }: OutagePlan): readonly RecoveryAct
   return [...new Set(planned.filter(isRecovery))].sort();
 }
 
+/** Empty if a restart or a failover brings back the data of every server that is killed. */
+export function dataFindings(plan: OutagePlan): readonly LiveFinding[] {
+  const hazard = hazardIn(plan, 'loses-data');
+  if (hazard === undefined) return [];
+  return [{ guard: 'way-back', state: 'refused', text: hazard.reason, remedy: hazard.remedy }];
+}
+
+/** The primaries come last, so that the replicas show first whether `start` restarts a server. */
+export function inCheckOrder(members: readonly Member[], plan: OutagePlan): readonly Member[] {
+  const rank = ({ name }: Member): number => Number(plan.copiedPrimaries.includes(name));
+  return members.toSorted((a, b) => rank(a) - rank(b));
+}
+
 /** Runs each recovery command against its healthy server, where it must exit 0 and do no harm. */
 export async function tryRecoveryCommands(
   source: ServerSource,
-  actions: readonly RecoveryAction[],
+  plan: OutagePlan,
   signal: AbortSignal,
 ): Promise<LiveFinding> {
   const guard = 'way-back';
+  const { access, target } = source;
+  const actions = recoveryActions(plan);
   const failures: string[] = [];
-  for (const member of source.members) {
-    for (const action of actions) {
-      const failure = await untilAborted(source.act(action, member), signal);
-      if (failure !== undefined) failures.push(`"${action}" of ${member.name} failed: ${failure}`);
-      failures.push(...(await proofFailures(source, member, action)));
-    }
+  let restarts = false;
+  for (const member of inCheckOrder(source.members, plan)) {
+    // A primary that restarts without its data would empty its replicas.
+    if (restarts && plan.copiedPrimaries.includes(member.name)) break;
+    const idBefore = await access.identify?.(target, member.endpoint);
+    for (const action of actions)
+      failures.push(...(await untilAborted(tryCommand(source, member, action), signal)));
     // A command that restarts its server must not be tried on the next one meanwhile.
     const whole = wholeFinding(source, await readHealth(source, source.recoveryMs, signal));
     if (whole.state !== 'ok')
       return { ...whole, text: `after the commands of ${member.name}: ${whole.text}` };
+    restarts ||= (await access.identify?.(target, member.endpoint)) !== idBefore;
   }
+  const tried = restarts ? 'and restarted a replica, so no primary was tried' : 'for every server';
   if (failures.length === 0)
-    return { guard, state: 'ok', text: `${actions.join(' and ')} exited 0 for every server` };
+    return { guard, state: 'ok', text: `${actions.join(' and ')} exited 0 ${tried}` };
   const example = failures.some((one) => one.startsWith('"thaw"'))
     ? ', as in: [ "$(docker inspect -f {{.State.Paused}} NAME)" = false ] || docker unpause NAME'
     : '';
@@ -173,17 +191,20 @@ function* failoverObstacles(
   }
 }
 
-/** The proof of a custom fault must fail on a server that does not have the fault. */
-async function proofFailures(
+/** @returns what went wrong. The proof of a custom fault must fail on a server that does not have the fault. */
+async function tryCommand(
   source: ServerSource,
   member: Member,
   undo: RecoveryAction,
 ): Promise<readonly string[]> {
+  const ran = await source.act(undo, member);
+  const failures = ran === undefined ? [] : [`"${undo}" of ${member.name} failed: ${ran}`];
   const fault = customFaultOf(undo);
-  if (fault === undefined) return [];
+  if (fault === undefined) return failures;
   const failure = await source.act(`proof ${fault}`, member);
-  if (failure !== undefined && isDenial(failure)) return [];
+  if (failure !== undefined && isDenial(failure)) return failures;
   return [
+    ...failures,
     `after "${undo}", the "proof" of ${member.name} must exit with a code from 1 to 125 (found: ${failure ?? 'exit code 0'})`,
   ];
 }

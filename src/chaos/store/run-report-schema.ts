@@ -206,6 +206,9 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
       mostKilledAtOnce: z.int(),
       longestOutageMs: maybeNumber,
       commandFailures: z.array(z.string()).optional(),
+      lostData: z.boolean().optional(),
+      repairs: z.array(z.string()).optional(),
+      safeSteps: z.array(z.string()).optional(),
     })
     .optional(),
   cells: z.array(

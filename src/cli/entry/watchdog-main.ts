@@ -50,7 +50,9 @@ async function main(file: string): Promise<void> {
   }
   const journal = readJournal(file);
   if (journal !== undefined)
-    await healJournal(await chaosSystems(), journal, secretsFrom(process.env));
+    await healJournal(await chaosSystems(), journal, secretsFrom(process.env), {
+      isWatchdog: true,
+    });
 }
 
 const [, , file] = process.argv;

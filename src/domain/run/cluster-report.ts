@@ -1,5 +1,5 @@
 /** The state in which a run or a test left the user's servers. */
-import { amount } from '../amount.ts';
+import { amount, listOf } from '../amount.ts';
 import { formatDuration } from '../duration.ts';
 
 export interface ClusterReport {
@@ -15,7 +15,16 @@ export interface ClusterReport {
   readonly longestOutageMs?: number | undefined;
   /** The commands that failed or timed out, whether or not they had their effect. */
   readonly commandFailures?: readonly string[] | undefined;
+  /** A key that every server had before a fault is gone. */
+  readonly lostData?: boolean | undefined;
+  /** What fencepost did because the cluster did not, such as `promote redis-2`. */
+  readonly repairs?: readonly string[] | undefined;
+  /** If the cluster is not whole: what an operator can do without losing data, in order. */
+  readonly safeSteps?: readonly string[] | undefined;
 }
+
+/** A live primary is not killed after its replicas have been frozen for longer. */
+export const longestHoldMs = 30_000;
 
 /** For how long the server that a partition cut off went on serving its clients. */
 export interface IsolationReport {
@@ -49,6 +58,7 @@ export function isLeftBroken(cluster: ClusterReport | undefined): boolean {
 
 export function clusterText(cluster: ClusterReport): string {
   const { servers, healthy, problems, longestOutageMs = 0, commandFailures = [] } = cluster;
+  const { repairs = [], safeSteps = [] } = cluster;
   const state = isLeftBroken(cluster)
     ? `NOT WHOLE: ${problems.join('; ')}`
     : `${healthy} of ${amount(servers, 'server')} ${healthy === 1 ? 'is' : 'are'} back and in sync`;
@@ -58,10 +68,17 @@ export function clusterText(cluster: ClusterReport): string {
       ? [`The longest fault on a server lasted ${formatDuration(longestOutageMs)}.`]
       : []),
     ...commandFailures.map((failure) => `The ${failure}.`),
+    ...(repairs.length > 0 ? [`fencepost had to ${listOf([...new Set(repairs)])}.`] : []),
+    ...(safeSteps.length > 0 ? [safeStepsText(safeSteps)] : []),
   ].join(' ');
+}
+
+export function safeStepsText(steps: readonly string[]): string {
+  const numbered = [...steps, 'Run fencepost heal'].map((step, at) => `${at + 1}. ${step}.`);
+  return `Safe steps: ${numbered.join(' ')}`;
 }
 
 function killsText({ kills, mostKilledAtOnce }: ClusterReport): string {
   if (kills < 2) return `${kills === 0 ? 'No' : '1'} server was killed`;
-  return `${kills} servers were killed, ${mostKilledAtOnce === 1 ? 'one' : `up to ${mostKilledAtOnce}`} at a time`;
+  return `There were ${kills} kills, of ${mostKilledAtOnce === 1 ? 'one server' : `up to ${mostKilledAtOnce} servers`} at a time`;
 }

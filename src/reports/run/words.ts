@@ -104,8 +104,7 @@ export function summarySpan(report: RunReport): TonedText {
   const risk = report.outcome === 'passed' ? riskText(result) : undefined;
   const isGood = report.outcome === 'passed' || report.outcome === 'empty';
   const hasViolation = result.cases.some(({ verdicts }) => verdicts.some(isAcceptedViolation));
-  const undo = report.undoFailed ? ' · a fault was not undone: run fencepost heal' : '';
-  const took = `${(report.tookMs / 1000).toFixed(1)} s${undo}`;
+  const took = `${(report.tookMs / 1000).toFixed(1)} s${undoText(report)}`;
   return {
     text: [
       risk ?? outcomeText(report, result),
@@ -115,6 +114,11 @@ export function summarySpan(report: RunReport): TonedText {
     ].join(' · '),
     tone: isGood ? (hasViolation ? 'warn' : 'good') : 'bad',
   };
+}
+
+function undoText({ undoFailed, cluster }: RunReport): string {
+  if (cluster?.lostData === true) return ' · THE CLUSTER HAS LOST DATA';
+  return undoFailed ? ' · a fault was not undone: run fencepost heal' : '';
 }
 
 /** In the lab, an expected violation is a demonstration. On the team's servers, it can happen in production. */

@@ -91,13 +91,7 @@ async function runAndUndo(
   try {
     marker =
       context.target &&
-      (await markTarget(
-        request.catalog,
-        context.target,
-        context.runId,
-        journal,
-        servers !== undefined,
-      ));
+      (await markTarget(request.catalog, context.target, context.runId, journal, servers));
     reports = await runCells(cells, { runner: run, request, context, end });
   } finally {
     end.close();

@@ -2,11 +2,13 @@
 import { contextSource } from '../../../chaos/drivers/live.ts';
 import type { ServerSource } from '../../../chaos/drivers/server-source.ts';
 import { isAnswering } from '../../../chaos/drivers/server-state.ts';
-import { clusterProblems, undoEverything } from '../../../chaos/heal-cluster.ts';
-import { requireUnmarked } from '../../../chaos/live/run-marker.ts';
+import { clusterProblems, healCluster } from '../../../chaos/heal-cluster.ts';
+import { problemTexts } from '../../../chaos/protocol/cluster-access.ts';
 import type { ChaosSystems } from '../../../chaos/protocol/systems.ts';
 import { listJournals } from '../../../chaos/recovery/undo-journal.ts';
 import { expectedError, TargetError, UsageError } from '../../../domain/errors.ts';
+import { safeStepsText } from '../../../domain/run/cluster-report.ts';
+import { readHealth } from '../../../chaos/server-faults/preflight.ts';
 import { sharesEndpoint } from '../../../domain/target.ts';
 import { printable, shellQuote } from '../../../platform/terminal/escape.ts';
 import type { ContextsFile } from '../../config/contexts-file.ts';
@@ -21,6 +23,8 @@ export interface ClusterState {
   readonly context: string;
   readonly state: 'whole' | 'not-whole' | 'unknown';
   readonly problems: readonly string[];
+  /** What an operator can do without losing data, in order. */
+  readonly safeSteps?: readonly string[];
 }
 
 interface Healing {
@@ -51,7 +55,7 @@ export function checkClusters(
     if (!answers.includes(true))
       throw new TargetError('no server answers from here', { code: 'target-unreachable' });
     const withinMs = hasUndone ? source.recoveryMs : 0;
-    return stateOf(context, await clusterProblems(source, [], withinMs, io.signal));
+    return stateOf(context, problemTexts(await readHealth(source, withinMs, io.signal)));
   };
   return Promise.all(
     [...file.byName.values()]
@@ -84,12 +88,22 @@ export async function repairCluster(name: string, healing: Healing): Promise<Clu
   requireCustomCommands(context, file);
   const source = await openSource(context, healing);
   const faults = context.faults.map((fault) => fault.name);
-  if ((await clusterProblems(source, faults, 0, io.signal)).length === 0)
+  const onNote = (note: string): void => {
+    io.err(`fencepost: ${printable(note)}\n`);
+  };
+  const host = { signal: io.signal, onNote };
+  const repair = await healCluster(systems, source, faults, host).catch(expectedError);
+  if (repair instanceof Error) {
+    // An active run keeps nothing from being healed if the cluster is whole.
+    if (repair.code !== 'target-in-use' || (await clusterProblems(source, faults)).length > 0)
+      throw repair;
+    onNote(`nothing was changed: ${repair.message}`);
     return stateOf(context, []);
-  await requireUnmarked(systems, source.target);
-  for (const line of await undoEverything(source, faults))
-    io.err(`fencepost: ${printable(line)}\n`);
-  return stateOf(context, await clusterProblems(source, faults, source.recoveryMs, io.signal));
+  }
+  const { problems, safeSteps, hasWitness } = repair;
+  if (problems.length === 0 && !hasWitness)
+    onNote('no run has left a witness on this cluster, so only its servers were checked');
+  return { ...stateOf(context, problems), ...(safeSteps.length > 0 && { safeSteps }) };
 }
 
 async function openSource(context: Context, { systems, file, io }: Healing): Promise<ServerSource> {
@@ -114,14 +128,14 @@ function stateOf({ name }: Context, problems: readonly string[]): ClusterState {
 
 /** @param wasRepaired the context's commands have been run */
 export function clusterLine(
-  { context, state, problems }: ClusterState,
+  { context, state, problems, safeSteps }: ClusterState,
   wasRepaired: boolean,
 ): string {
   const subject = `the cluster of context ${context}`;
   if (state === 'whole') return `${subject} is whole`;
-  if (state === 'unknown') return `warning: ${subject} was not checked: ${problems.join('; ')}`;
   const remedy = wasRepaired
     ? 'Correct its commands, or repair the servers yourself'
-    : `To run its undo commands, repeat this command with --context ${shellQuote(context)}`;
-  return `${subject} is NOT WHOLE: ${problems.join('; ')}. ${remedy}`;
+    : `To restore it, repeat this command with --context ${shellQuote(context)}`;
+  const verdict = state === 'unknown' ? 'was NOT CHECKED' : 'is NOT WHOLE';
+  return `${subject} ${verdict}: ${problems.join('; ')}. ${safeSteps ? safeStepsText(safeSteps) : remedy}`;
 }

@@ -11,8 +11,8 @@ Examples:
   fencepost heal --forget 20261202-031500-k3f9 --reason 'cluster deleted'
 
 The exit code is 7 if a change could not be undone, or if the cluster of a
-context is not whole. Correct the context or repair the server, and run the
-command again.`;
+context is not whole or could not be checked. Follow the printed steps, and
+run the command again.`;
 
 export const registerHeal: RegisterCommand = (program, io, setExit) => {
   const command = program
@@ -23,7 +23,7 @@ export const registerHeal: RegisterCommand = (program, io, setExit) => {
         "the run's context, or else FENCEPOST_PASSWORD and FENCEPOST_RESOURCE.",
     )
     .option('--config <file>', 'file of contexts (default: the one that the run used)')
-    .option('--context <name>', 'if its cluster is not whole, run all its undo commands')
+    .option('--context <name>', 'restore its cluster, also without the journal of the run')
     .option('--forget <entry>', 'drop an entry, or all entries of a run, without undoing anything')
     .option('--reason <text>', 'why it can be forgotten; required with --forget');
   addOutputOption(command, ['table', 'json']).addHelpText('after', details);

@@ -31,38 +31,50 @@ export async function runHeal(options: HealOptions, io: Io): Promise<ExitCode> {
   if ((options.forget ?? options.reason) !== undefined) return forget(options, io);
   // A file that the user names must be usable. Any other must not keep a server down.
   if (options.config !== undefined) await contextsOf(options, io);
-  const runs = await heal(await chaosSystems(), io.env, secretsFrom(io.env), (origin) =>
-    orWarn(currentContext(origin, options, io), io),
+  const runs = await heal(
+    await chaosSystems(),
+    io.env,
+    secretsFrom(io.env),
+    (origin) => orWarn(currentContext(origin, options, io), io),
+    (note) => {
+      io.err(`fencepost: ${printable(note)}\n`);
+    },
   );
   const { lines: labs, isComplete } = await tidyLabs(io.env);
   for (const line of labs) io.err(`fencepost: ${line}\n`);
-  const clusters = await healClusters(runs.length > 0, options, io);
-  for (const one of clusters)
-    io.err(`fencepost: ${printable(clusterLine(one, options.context !== undefined))}\n`);
-  if (runs.length + labs.length + clusters.length === 0 && options.output !== 'json')
-    io.err('fencepost: nothing to heal\n');
+  const { clusters, areWhole } = await healClusters(runs.length > 0, options, io);
+  const isIdle = areWhole && runs.length + labs.length + clusters.length === 0;
+  if (isIdle && options.output !== 'json') io.err('fencepost: nothing to heal\n');
   await print(runs, options, io, clusters);
   if (runs.some(({ leftIds }) => leftIds.length > 0))
     io.err(
       'fencepost: fix the cause and run heal again, or drop an entry: fencepost heal --forget ID --reason TEXT\n',
     );
-  const isLeft =
-    runs.some(({ left }) => left.length > 0) || clusters.some(({ state }) => state === 'not-whole');
-  return !isComplete || isLeft ? exitCodes.undo : exitCodes.ok;
+  const isUndone = isComplete && runs.every(({ left }) => left.length === 0);
+  return areWhole && isUndone ? exitCodes.ok : exitCodes.undo;
 }
 
+/** Prints the state of each cluster. One that was not checked does not count as whole. */
 async function healClusters(
   hasUndone: boolean,
   options: HealOptions,
   io: Io,
-): Promise<readonly ClusterState[]> {
-  const systems = await chaosSystems();
-  if (options.context !== undefined)
-    return [
-      await repairCluster(options.context, { systems, file: await contextsOf(options, io), io }),
-    ];
-  const file = await orWarn(contextsOf(options, io), io);
-  return file === undefined ? [] : checkClusters({ systems, file, io }, hasUndone);
+): Promise<{ readonly clusters: readonly ClusterState[]; readonly areWhole: boolean }> {
+  const { context } = options;
+  const reading = contextsOf(options, io);
+  const file = await (context === undefined ? orWarn(reading, io) : reading);
+  if (file === undefined) {
+    io.err('fencepost: the clusters were NOT CHECKED, because the config file cannot be used\n');
+    return { clusters: [], areWhole: false };
+  }
+  const healing = { systems: await chaosSystems(), file, io };
+  const clusters =
+    context === undefined
+      ? await checkClusters(healing, hasUndone)
+      : [await repairCluster(context, healing)];
+  for (const one of clusters)
+    io.err(`fencepost: ${printable(clusterLine(one, context !== undefined))}\n`);
+  return { clusters, areWhole: clusters.every(({ state }) => state === 'whole') };
 }
 
 async function forget(options: HealOptions, io: Io): Promise<ExitCode> {

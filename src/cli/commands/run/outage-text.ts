@@ -3,8 +3,9 @@ import { serverCommand, type LivePermissions } from '../../../chaos/drivers/live
 import { redactCommand } from '../../../chaos/drivers/server-command.ts';
 import type { ServerSource } from '../../../chaos/drivers/server-source.ts';
 import type { OutagePlan, PlannedAction } from '../../../chaos/server-faults/outage-plan.ts';
-import { recoveryActions } from '../../../chaos/server-faults/preflight.ts';
+import { inCheckOrder, recoveryActions } from '../../../chaos/server-faults/preflight.ts';
 import { amount } from '../../../domain/amount.ts';
+import { formatDuration } from '../../../domain/duration.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { padCells } from '../../../platform/terminal/width.ts';
 
@@ -15,6 +16,8 @@ export interface CommandPlan {
   readonly servers: number;
   readonly kills: number;
   readonly mostDown: number;
+  /** The kill of a primary can lose what it acknowledged in this time before. 0 if no write can be lost. */
+  readonly writeLossMs: number;
   /** These run once against the healthy servers. */
   readonly checks: readonly ShownCommand[];
   readonly scripts: readonly {
@@ -39,7 +42,8 @@ export function commandPlan(
     servers: members.length,
     kills: plan.kills,
     mostDown: plan.mostDown,
-    checks: members.flatMap(({ name }) =>
+    writeLossMs: plan.writeLossMs,
+    checks: inCheckOrder(members, plan).flatMap(({ name }) =>
       recoveryActions(plan).map((action) => shown({ action, server: name })),
     ),
     scripts: plan.sequences.map(({ name, executions, actions }) => ({
@@ -52,7 +56,7 @@ export function commandPlan(
 
 /** @param unit `trial`: their number is known only after the program has run */
 export function outageSummary(
-  { servers, kills, mostDown, checks }: CommandPlan,
+  { servers, kills, mostDown, writeLossMs, checks }: CommandPlan,
   unit: 'execution' | 'trial',
 ): string {
   const count =
@@ -63,7 +67,11 @@ export function outageSummary(
   const warning = isSupervised
     ? '; there is no "start" command, so a killed server must come back by itself'
     : '';
-  return `${count}; at most ${mostDown} of ${amount(servers, 'server')} down or cut off at once${warning}`;
+  const cost =
+    writeLossMs > 0
+      ? `; each kill of a primary can cost other clients up to ${formatDuration(writeLossMs)} of acknowledged writes`
+      : '';
+  return `${count}; at most ${mostDown} of ${amount(servers, 'server')} down or cut off at once${cost}${warning}`;
 }
 
 /** Ends with a line break, unless it is empty. */

@@ -30,7 +30,7 @@ import { identityOf } from './identity.ts';
 import { openSavedTrials } from './resume.ts';
 import { appSystems, chaosSystems, labRecipe, parseTarget } from '../../../systems/registry.ts';
 import { preflight, type Clearance } from '../run/preflight.ts';
-import { renderCommands } from '../run/outage-text.ts';
+import { outageSummary, renderCommands } from '../run/outage-text.ts';
 import { serverFaultsFor, trialSequence } from '../../../services/server-faults.ts';
 import type { ProgressLine } from '../../output.ts';
 import { faultsIn } from '../../../chaos/server-faults/outage-plan.ts';
@@ -84,6 +84,7 @@ async function runRequest(
     await io.out(options.output === 'json' ? planJson({ serverCommands: commands }) : text);
     return 0;
   }
+  if (commands && commands.mostDown > 0) io.err(`fencepost: ${outageSummary(commands, 'trial')}\n`);
   const runId = newRunId(new Date());
   const folder = makeRunFolder(options.out, runId);
   writeRunFile(folder, 'plan.json', planJson());

@@ -15,6 +15,7 @@ import type { Call } from '../client/member.ts';
 import { rangeCall, writeProbeCall, grantCall } from '../client/reads.ts';
 import { connectTo, discover, entryPoints, health } from './membership.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
+import { etcdWitnesses } from './witnesses.ts';
 import { keepAlive } from '../protocols/client.ts';
 
 export const etcdCluster: ClusterAccess = {
@@ -25,6 +26,7 @@ export const etcdCluster: ClusterAccess = {
   health,
   isCutOff,
   openLeaseProbe,
+  witnesses: etcdWitnesses,
 };
 
 const probeLeaseMs = 5000;
@@ -59,7 +61,7 @@ async function missingGrants(
   { protocols, faults }: AccountUse,
 ): Promise<readonly MissingGrant[]> {
   const needs = new Map<string, Call<unknown>>();
-  if (protocols.length > 0)
+  if (protocols.length + faults.length > 0)
     needs.set(
       `--prefix=true readwrite ${runKeyPrefix}`,
       writeProbeCall(prefixRange(Buffer.from(runKeyPrefix))),

@@ -1,20 +1,14 @@
 /** Finds the servers of a Redis deployment for the server driver, and points them at a primary. */
 import { isDeepStrictEqual } from 'node:util';
-import type { ClusterAccess, Member } from '../../../chaos/protocol/cluster-access.ts';
+import type { ClusterAccess } from '../../../chaos/protocol/cluster-access.ts';
 import type { Endpoint, Target } from '../../../domain/target.ts';
 import { redisServers } from '../client/routing.ts';
 import { missingGrants } from './grants.ts';
 import { readHealth } from './health.ts';
-import { everySentinel, sentinelFields } from './sentinels.ts';
-import {
-  announcedAddress,
-  factsAt,
-  factsOf,
-  faultClient,
-  order,
-  withServer,
-  connectionTo,
-} from './redis-servers.ts';
+import { readReplication } from './replication.ts';
+import { redisWitnesses } from './witnesses.ts';
+import { everySentinel, sentinelDetectionMs } from './sentinels.ts';
+import { factsAt, factsOf, faultClient, order, withServer, connectionTo } from './redis-servers.ts';
 import { confirmProbe, probeKey, writeProbe } from './probe-writes.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
@@ -40,18 +34,14 @@ export const redisCluster: ClusterAccess = {
     };
   },
   identify: async (target, server) => (await factsAt(target, server)).runId,
-  async detectionMs(target) {
-    if (target.kind !== 'redis-sentinel') return undefined;
-    const views = await Promise.all(
-      target.endpoints.map((one) => sentinelFields(target, one, 'MASTER')),
-    );
-    return Math.min(...views.map(([view]) => Number(view?.get('down-after-milliseconds') ?? 0)));
-  },
+  detectionMs: async (target) =>
+    target.kind === 'redis-sentinel' ? sentinelDetectionMs(target) : undefined,
   promote: (target, { name, endpoint }) =>
     withServer(target, endpoint, (connection) =>
       order({ name, connection }, 'REPLICAOF', 'NO', 'ONE'),
     ),
-  follow,
+  replication: readReplication,
+  witnesses: redisWitnesses,
 };
 
 /** A primary lists a silent replica for a minute, so it is asked to have a write confirmed. */
@@ -92,18 +82,4 @@ async function replicating(
   return candidates.filter(
     (_, at) => replicationId !== undefined && all[at]?.replicationId === replicationId,
   );
-}
-
-async function follow(target: Target, servers: readonly Member[], primary: Member): Promise<void> {
-  const { role, replicationId } = await factsAt(target, primary.endpoint);
-  if (role !== 'master') return;
-  const { host, port } = announcedAddress(target, primary.endpoint);
-  for (const { endpoint } of servers) {
-    await withServer(target, endpoint, async (connection) => {
-      const facts = await factsOf(connection);
-      const isFollowing = facts.linkUp && facts.replicationId === replicationId;
-      // The context's commands may have named the primary by another address. Redis ignores a repetition.
-      if (!isFollowing && !facts.isSyncing) await connection.send('REPLICAOF', host, String(port));
-    });
-  }
 }

@@ -52,7 +52,9 @@ async function beginCrash(nodes: Replicated, context: ServerFaultContext): Promi
   return context.withoutPolling(async () => {
     const sinceMs = performance.now();
     await killPrimary(nodes);
-    if (replicas.length > 0) await awaitSuccessor(nodes, before, context);
+    // A failover that the way back has to force is not one that the cluster made.
+    if (canFailOver(nodes)) await requireSuccessor(nodes, before, context);
+    else if (replicas.length > 0) await awaitSuccessor(nodes, before, context);
     const elapsed = elapsedText(sinceMs);
     const isSupervised = !servers.source.can('start') || (await servers.answers(primary.name));
     await servers.recover([primary.name]);
@@ -73,6 +75,10 @@ async function beginCrash(nodes: Replicated, context: ServerFaultContext): Promi
     };
     return { target: primary.name, evidence: [crashed, whole], end: () => Promise.resolve([]) };
   });
+}
+
+function canFailOver({ replicas, servers: { source } }: Replicated): boolean {
+  return replicas.length > 0 && (source.target.kind !== 'redis' || source.can('promote'));
 }
 
 /** A primary that restarts empty also empties its replicas. During a rewrite, the file may lack data. */

@@ -37,6 +37,7 @@ const probes = {
   fenced: ['INCR KEY', 'XADD KEY ? ? ?', 'XLEN KEY', 'XRANGE KEY ? ?'],
   hash: ['EXISTS KEY', 'HSET KEY ? ? ?', 'HGET KEY ?'],
   serverFault: [`EVAL return 1 ${permissionKey}`, `GET ${permissionKey}`, `PTTL ${permissionKey}`],
+  witness: ['SET KEY ? ?', 'GET KEY', 'DEL KEY'],
   cluster: ['CLUSTER SLOTS', 'CLUSTER INFO'],
   sentinel: ['SENTINEL MASTER ?', 'SENTINEL GET-MASTER-ADDR-BY-NAME ?'],
 } as const;
@@ -134,6 +135,7 @@ function serverProbes({ kind }: Target, use: AccountUse): readonly string[] {
     ...protocols.flatMap(protocolProbes),
     ...faults.flatMap((fault) => [
       ...probes.serverFault,
+      ...probes.witness,
       ...(faultProbes[fault] ?? ['EXISTS KEY']),
     ]),
     ...(kind === 'redis-cluster' ? [...probes.cluster, ...failoverProbes('CLUSTER', use)] : []),

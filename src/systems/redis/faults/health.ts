@@ -11,6 +11,7 @@ import { connectionTo, factsAt, factsOf, ownersOfSlot, replyText } from './redis
 import { settingOf } from '../client/setting.ts';
 import { addressIn, sentinelFields } from './sentinels.ts';
 import { known, unknown } from '../../../domain/known.ts';
+import { openSlotsIn } from './cluster-nodes.ts';
 import { readElections, type Elections, type Server } from './elections.ts';
 
 /** On a busy primary, a replica is always a little behind. */
@@ -65,6 +66,7 @@ async function replicaSetOf(
     replicas: replicas.map(({ name }) => name),
     whyNoFailover: isReplicated ? whyNoFailover?.(replicas) : undefined,
     spareReplicas: await spareReplicasOf(primary),
+    asynchronous: { lagMs: catchUpMs, isDurable: primary.isDurable },
   };
 }
 
@@ -149,7 +151,12 @@ async function gossipProblems(all: readonly Server[]): Promise<readonly HealthPr
   const problems = all.map(async ({ name, connection }) => {
     const nodes = await replyText(connection, 'CLUSTER', 'NODES');
     const text = nodes === '' ? undefined : gossipProblem(nodes, all.length, replicas);
-    return text === undefined ? [] : [{ subject: name, text }];
+    const open = openSlotsIn(nodes).map(({ slot }) => ({
+      subject: name,
+      text: `has not finished the migration of slot ${slot}`,
+      isOpenSlot: true,
+    }));
+    return text === undefined ? open : [{ subject: name, text }, ...open];
   });
   return (await Promise.all(problems)).flat();
 }

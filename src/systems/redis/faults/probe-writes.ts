@@ -11,9 +11,12 @@ redis.call('SET', KEYS[1], string.rep('0', ARGV[1]), 'PX', 1000)
 return redis.call('DEL', KEYS[1])`;
 
 /** A key of the run that this server does not redirect to another. */
-export async function probeKey(connection: Sender): Promise<string> {
+export async function probeKey(
+  connection: Sender,
+  prefix = `${runKeyPrefix}probe-`,
+): Promise<string> {
   for (let number = 0; ; number += 1) {
-    const key = `${runKeyPrefix}probe-${number}`;
+    const key = `${prefix}${number}`;
     const reply = await connection.send('EXISTS', key);
     if (reply.outcome === 'ok' || reply.code !== 'MOVED' || number === maxKeysTried) return key;
   }

@@ -33,6 +33,10 @@ export interface ReplicationFacts {
   readonly failure: string | undefined;
   readonly uptimeMs: number | undefined;
   readonly isLoading: boolean;
+  /** It answers, and none of its databases has a key. */
+  readonly isEmpty: boolean;
+  /** It writes an append-only file, and its last write succeeded. */
+  readonly isDurable: boolean;
   /** A replica is receiving a snapshot. */
   readonly isSyncing: boolean;
   /** The connected replicas. */
@@ -245,6 +249,8 @@ export async function factsOf(
     failure: reply.outcome === 'ok' ? undefined : (reply.detail ?? reply.code),
     uptimeMs: role === undefined ? undefined : Number(field(/uptime_in_seconds:(\d+)/)) * 1000,
     isLoading: text.includes('loading:1'),
+    isEmpty: text.includes('# Keyspace') && !/loading:1|db\d+:keys=/.test(text),
+    isDurable: text.includes('aof_enabled:1') && text.includes('aof_last_write_status:ok'),
     isSyncing: text.includes('master_sync_in_progress:1'),
     links: role === undefined ? undefined : links,
     linkUp: field(/master_link_status:([a-z]+)/) === 'up',

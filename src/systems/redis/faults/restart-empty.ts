@@ -20,7 +20,7 @@ export type Restarter = (one: OneRedis, downMs: number, signal: AbortSignal) => 
 const byKilling: Restarter = async ({ servers, name }, downMs, signal) => {
   await servers.kill(name);
   await delay(downMs, undefined, { signal });
-  await servers.recover([name], { empty: true });
+  await servers.restartInLab(name, { empty: true });
 };
 
 const answersWithinMs = 10_000;

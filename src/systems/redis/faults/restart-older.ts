@@ -67,7 +67,7 @@ async function beginRestart(context: SystemFaultContext, age: Ager): Promise<Act
   return context.withoutPolling(async () => {
     await servers.kill(name);
     const lostBytes = age(data, route);
-    await servers.recover([name]);
+    await servers.restartInLab(name, { empty: false });
     const connection = one.connect();
     let after = await tellsOf(connection, held.key, lock);
     await untilTrue(

@@ -30,6 +30,15 @@ export async function sentinelFields(
   return (subject === 'MASTER' ? [reply.value] : items(reply.value)).map(fieldsOf);
 }
 
+/** How long the quickest sentinel waits for a silent primary. One that does not answer is left out. */
+export async function sentinelDetectionMs(target: Target): Promise<number> {
+  const views = await Promise.all(
+    target.endpoints.map((one) => sentinelFields(target, one, 'MASTER')),
+  );
+  const waitsMs = views.flat().map((view) => Number(view.get('down-after-milliseconds') ?? 0));
+  return waitsMs.length === 0 ? 0 : Math.min(...waitsMs);
+}
+
 export function addressIn(target: Target, fields: Fields): Endpoint {
   return reachableAt(target, { host: fields.get('ip') ?? '', port: Number(fields.get('port')) });
 }

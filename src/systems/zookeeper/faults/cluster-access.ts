@@ -16,6 +16,7 @@ import { isRefused } from '../client/errors.ts';
 import { LeaseSession } from '../protocols/lease.ts';
 import { serverPath } from '../target.ts';
 import { discover, entryPoints, health, sessionMs, onMember } from './membership.ts';
+import { zooKeeperWitnesses } from './witnesses.ts';
 import { attach } from '../client/attach.ts';
 import { sendFourLetterWord } from '../client/four-letter-words.ts';
 
@@ -27,6 +28,7 @@ export const zooKeeperCluster: ClusterAccess = {
   health,
   isCutOff,
   openLeaseProbe,
+  witnesses: zooKeeperWitnesses,
 };
 
 /** A member keeps its mode until `syncLimit` has passed, so only a new session shows its quorum. */
@@ -76,7 +78,7 @@ async function missingGrants(
   });
   const grants: MissingGrant[] = [];
   if (
-    protocols.length > 0 &&
+    protocols.length + faults.length > 0 &&
     ((await isDenied((connection) => connection.create('/.', Buffer.alloc(0), 'persistent'))) ||
       (await isDenied((connection) => connection.remove(`/${runKeyPrefix}probe`, -1))))
   )

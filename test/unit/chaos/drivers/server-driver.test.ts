@@ -48,6 +48,11 @@ function openDriver(
     can: () => true,
     access: {
       greeting: 'hello',
+      witnesses: {
+        write: () => Promise.resolve(),
+        read: () => Promise.resolve('1'),
+        remove: () => Promise.resolve(),
+      },
       missingGrants: () => Promise.resolve([]),
       discover: () => Promise.resolve([]),
       entryPoints: () => Promise.resolve([]),

@@ -1,0 +1,80 @@
+/** The servers that a run has taken down, each with its entry in the journal. */
+import {
+  recoveryOf,
+  stateBefore,
+  type Injection,
+  type RecoveryAction,
+} from '../../domain/run/server-command.ts';
+import type { Member } from '../protocol/cluster-access.ts';
+import type { UndoJournal } from '../recovery/undo-journal.ts';
+import type { ServerSource } from './server-source.ts';
+
+export type DriverJournal = Pick<UndoJournal, 'will' | 'flush' | 'done'>;
+
+/** A server that is down, or is being taken down. */
+export interface Outage {
+  readonly member: Member;
+  readonly undo: RecoveryAction;
+  readonly isDurable: boolean;
+  /** When its command began, by `performance.now()`. */
+  readonly sinceMs: number;
+  readonly journalId: number | undefined;
+  /** An undo before this has settled would do nothing, and the server would go down after it. */
+  injection: Promise<unknown>;
+  /** The attempt to bring it back that is in progress. It gives the reason if it fails. */
+  recovery?: Promise<Error | undefined> | undefined;
+}
+
+export class Outages {
+  readonly #source: ServerSource;
+  readonly #journal: DriverJournal | undefined;
+  readonly #byName = new Map<string, Outage>();
+  #longestEndedMs = 0;
+
+  constructor(source: ServerSource, journal: DriverJournal | undefined) {
+    this.#source = source;
+    this.#journal = journal;
+  }
+
+  get all(): readonly Outage[] {
+    return [...this.#byName.values()];
+  }
+
+  /** Counts those that have not ended, too. */
+  get longestMs(): number {
+    const ongoingMs = this.all.map(({ sinceMs }) => performance.now() - sinceMs);
+    return Math.max(this.#longestEndedMs, ...ongoingMs);
+  }
+
+  has(name: string): boolean {
+    return this.#byName.has(name);
+  }
+
+  awaiting(action: RecoveryAction): readonly Outage[] {
+    return this.all.filter(({ undo }) => undo === action);
+  }
+
+  /** Call it before the command runs. */
+  begin(action: Injection, member: Member, isDurable = false): Outage {
+    const undo = recoveryOf(action);
+    const entry = this.#source.undoOf?.(undo, member, isDurable);
+    const what = `server ${member.name} ${stateBefore(undo)}`;
+    const outage = {
+      member,
+      undo,
+      isDurable,
+      sinceMs: performance.now(),
+      journalId: entry && this.#journal?.will(what, entry),
+      injection: Promise.resolve(),
+    };
+    this.#byName.set(member.name, outage);
+    return outage;
+  }
+
+  /** Call it once the server is seen to be back. */
+  end({ member, sinceMs, journalId }: Outage): void {
+    this.#longestEndedMs = Math.max(this.#longestEndedMs, performance.now() - sinceMs);
+    this.#byName.delete(member.name);
+    if (journalId !== undefined) this.#journal?.done(journalId);
+  }
+}

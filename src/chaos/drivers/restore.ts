@@ -1,0 +1,192 @@
+/**
+ * The one way back. The end of a fault, a signal, the deadline, the watchdog and `heal` all restore a
+ * cluster here. It acts on what it observes: the caller only says where to look.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import { expectedError, FencepostError, UndoFailed } from '../../domain/errors.ts';
+import { groupBy } from '../../domain/group-by.ts';
+import type { RecoveryAction } from '../../domain/run/server-command.ts';
+import { displayEndpoint } from '../../domain/target.ts';
+import type { HealthProblem, Member, Repair, Replication } from '../protocol/cluster-access.ts';
+import { Repairer, type RepairSource } from './repairer.ts';
+import { healthIntervalMs, type CommandFailure } from './server-source.ts';
+import { isAnswering, requireBack } from './server-state.ts';
+import { dataLoss } from './witness.ts';
+
+/** A server on which a fault may be acting. */
+export interface Suspect {
+  readonly member: Member;
+  readonly undo: RecoveryAction;
+  /** No run is known to have injected this fault. */
+  readonly isGuess?: boolean;
+  /** Before it was killed, the server was seen to log each write to disk. */
+  readonly isDurable?: boolean | undefined;
+  /** The command that injects the fault. An undo that overtook it would do nothing. */
+  readonly injection?: Promise<unknown>;
+  /** Called once the server is seen to be back. */
+  onBack?(): void;
+  onFailure?(error: FencepostError): void;
+}
+
+export interface WholeCheck {
+  readProblems(): Promise<readonly HealthProblem[]>;
+  /** Whether the data from before the fault is there. @throws {FencepostError} if that is unknown */
+  isDataKept(): Promise<boolean>;
+}
+
+export interface RestoreRequest {
+  readonly suspects: readonly Suspect[];
+  /**
+   * Takes the run marker. Without it, another run may be active, so only steps that can lose nothing are taken.
+   * @returns whether it is held @throws {TargetError} `target-in-use`
+   */
+  readonly takeMarker: () => Promise<boolean>;
+  /** Absent at the end of one fault, because another may still be active. */
+  readonly whole?: WholeCheck | undefined;
+  readonly onCommand?: (action: RecoveryAction, member: Member, failure: CommandFailure) => void;
+  readonly onRepair?: (text: string) => void;
+  readonly onNote?: ((note: string) => void) | undefined;
+  /** Ends the waiting. A run has none, because it must not leave a server down. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface Restoration {
+  /** One for each suspect that is not back. */
+  readonly failures: readonly FencepostError[];
+  /** What keeps the cluster from being whole, if that was asked. */
+  readonly problems: readonly HealthProblem[];
+  /** What an operator can do without losing data, in order. */
+  readonly safeSteps: readonly string[];
+}
+
+/** @throws {TargetError} `target-in-use` */
+export async function restoreCluster(
+  source: RepairSource,
+  request: RestoreRequest,
+): Promise<Restoration> {
+  await request.takeMarker();
+  const restorer = new Restorer(source, request);
+  // All servers at once, because an etcd member answers only when it has a quorum.
+  const byServer = [...groupBy(request.suspects, ({ member }) => member.name).values()];
+  const failures = (await Promise.all(byServer.map((own) => restorer.bringBack(own)))).flat();
+  const problems = request.whole ? await restorer.settle(request.whole, failures.length === 0) : [];
+  const isRestored = failures.length + problems.length === 0;
+  return { failures, problems, safeSteps: isRestored ? [] : await restorer.safeSteps() };
+}
+
+/** A frozen server cannot show whether it needs a start. */
+function startsLast(a: Suspect, b: Suspect): number {
+  return Number(a.undo === 'start') - Number(b.undo === 'start');
+}
+
+class Restorer {
+  readonly #source: RepairSource;
+  readonly #request: RestoreRequest;
+  readonly #repairer: Repairer;
+  readonly #leftDown: string[] = [];
+
+  constructor(source: RepairSource, request: RestoreRequest) {
+    this.#source = source;
+    this.#request = request;
+    this.#repairer = new Repairer(source, request.onRepair);
+  }
+
+  /** @param suspects those of one server */
+  async bringBack(suspects: readonly Suspect[]): Promise<readonly FencepostError[]> {
+    const failures: FencepostError[] = [];
+    for (const suspect of suspects.toSorted(startsLast)) {
+      await Promise.allSettled([suspect.injection]);
+      try {
+        await (suspect.undo === 'start' ? this.#start(suspect) : this.#undo(suspect));
+        suspect.onBack?.();
+      } catch (error) {
+        if (!(error instanceof UndoFailed)) throw error;
+        failures.push(error);
+        suspect.onFailure?.(error);
+      }
+    }
+    return failures;
+  }
+
+  /** Waits until the cluster is whole and has its data. @param hasHope every server is back */
+  async settle(whole: WholeCheck, hasHope: boolean): Promise<readonly HealthProblem[]> {
+    const sinceMs = performance.now();
+    for (;;) {
+      const found = await whole.readProblems();
+      const problems = found.length > 0 ? found : await dataProblems(whole);
+      const isFinal = problems.length === 0 || problems.includes(dataLoss);
+      if (isFinal || !hasHope || this.#isOverdue(sinceMs)) return problems;
+      await this.#repair(await this.#observe());
+    }
+  }
+
+  async safeSteps(): Promise<readonly string[]> {
+    const { repairs } = await this.#repairer.observe();
+    return [
+      ...this.#leftDown.map((name) => `Do not start ${name} while a replica follows it`),
+      ...new Set(repairs.map((repair) => this.#repairer.byHand(repair))),
+    ];
+  }
+
+  async #undo({ member, undo, isGuess = false }: Suspect): Promise<void> {
+    const failure = await this.#source.act(undo, member);
+    this.#request.onCommand?.(undo, member, failure);
+    // A thaw that was a guess cannot bring back a server that is dead.
+    if (!isGuess || undo === 'start') await requireBack(this.#source, member, undo, failure);
+  }
+
+  async #start(suspect: Suspect): Promise<void> {
+    const { member, isGuess = false } = suspect;
+    const sinceMs = performance.now();
+    for (let round = 0; ; round += 1) {
+      // The order matters: a server that answers by now may have been silent when it was observed.
+      const seen = await this.#observe();
+      const hazard = seen.startHazards.get(member.name);
+      const isOptional = isGuess || hazard !== undefined;
+      if (isOptional && (await isAnswering(this.#source, member))) return;
+      if (hazard === undefined || this.#mustTrustDisk(suspect, seen)) return this.#undo(suspect);
+      if (this.#isOverdue(sinceMs)) throw this.#leaveDown(member, hazard);
+      if (round === 0) this.#request.onNote?.(`${member.name} stays down for now: ${hazard}`);
+      await this.#repair(seen);
+    }
+  }
+
+  /** Nothing can replace this primary, so its own log is the only way back. */
+  #mustTrustDisk({ isDurable }: Suspect, { repairs }: Replication): boolean {
+    const hasFixedPrimary = this.#source.target?.kind === 'redis' && !this.#source.can('promote');
+    return isDurable === true && hasFixedPrimary && repairs.some(({ kind }) => kind === 'promote');
+  }
+
+  /** The marker comes first, because taking it can outlast an observation. */
+  async #observe(): Promise<Replication & { readonly hasMarker: boolean }> {
+    const hasMarker = await this.#request.takeMarker();
+    return { ...(await this.#repairer.observe()), hasMarker };
+  }
+
+  async #repair(seen: { repairs: readonly Repair[]; hasMarker: boolean }): Promise<void> {
+    const { whole, signal } = this.#request;
+    const wanted = seen.repairs.filter(({ kind }) => whole !== undefined || kind !== 'close-slot');
+    if (seen.hasMarker) await this.#repairer.advance(wanted);
+    await delay(healthIntervalMs, undefined, { signal });
+  }
+
+  #isOverdue(sinceMs: number): boolean {
+    const limitMs = Math.max(sinceMs, this.#repairer.lastDueMs) + this.#source.recoveryMs;
+    return performance.now() >= limitMs;
+  }
+
+  #leaveDown({ name, endpoint }: Member, hazard: string): UndoFailed {
+    this.#leftDown.push(name);
+    return new UndoFailed(
+      `server ${name} at ${displayEndpoint(endpoint)} was left down: ${hazard}`,
+      { code: 'server-not-back', hint: 'have a replica promoted, then run: fencepost heal' },
+    );
+  }
+}
+
+async function dataProblems(whole: WholeCheck): Promise<readonly HealthProblem[]> {
+  const isKept = await whole.isDataKept().catch(expectedError);
+  if (isKept instanceof FencepostError)
+    return [{ subject: 'data', text: `was not checked: ${isKept.message}` }];
+  return isKept ? [] : [dataLoss];
+}

@@ -1,0 +1,37 @@
+/** Reads what a node says about itself in its reply to CLUSTER NODES, whose line endings are escaped. */
+
+export interface OpenSlot {
+  readonly slot: string;
+  /** The node is the source of the migration, and not its destination. */
+  readonly isLeaving: boolean;
+  /** The ID of the node at the other end. */
+  readonly peerId: string;
+}
+
+export const slotCount = 16_384;
+
+function ownFields(nodes: string): readonly string[] {
+  return (nodes.split('\\n').find((line) => line.includes(' myself,')) ?? '').split(' ');
+}
+
+export function ownIdIn(nodes: string): string | undefined {
+  return ownFields(nodes)[0];
+}
+
+export function countOwnSlots(nodes: string): number {
+  const firstSlotField = 8;
+  let count = 0;
+  for (const field of ownFields(nodes).slice(firstSlotField)) {
+    const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(field) ?? [];
+    if (first !== undefined) count += Number(last) - Number(first) + 1;
+  }
+  return count;
+}
+
+export function openSlotsIn(nodes: string): readonly OpenSlot[] {
+  return ownFields(nodes).flatMap((field) => {
+    const [, slot, direction, peerId] = /^\[(\d+)-([<>])-(\w+)\]$/.exec(field) ?? [];
+    if (slot === undefined || peerId === undefined) return [];
+    return { slot, isLeaving: direction === '>', peerId };
+  });
+}
