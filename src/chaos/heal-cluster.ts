@@ -66,7 +66,7 @@ export async function healCluster(
     onCommand(action, { name }, failure) {
       onNote(`"${action}" of ${name} ${failure === undefined ? 'ran' : `failed: ${failure}`}`);
     },
-    onRepair(text) {
+    onRepair({ text }) {
       onNote(`had to ${text}`);
     },
     onNote,

@@ -99,7 +99,7 @@ export async function healServers(
       suspects: serverEntries(pending).map((entry) => suspectOf(entry, pending, source, healing)),
       takeMarker: claim?.take ?? (() => Promise.resolve(false)),
       whole: wholeCheck(source, journal),
-      onRepair: (text) => healing.onNote?.(`had to ${text}`),
+      onRepair: ({ text }) => healing.onNote?.(`had to ${text}`),
       onNote: healing.onNote,
     });
     if (restoration.safeSteps.length > 0) healing.onNote?.(safeStepsText(restoration.safeSteps));

@@ -82,7 +82,11 @@ test('calls nothing undone while the server is down, and forgets an entry only w
   expect((await run('heal', '--forget', 'old/2', '--reason', 'replaced')).code).toBe(0);
   expect((await run('run', 'busy-skipped', '--context', 'staging')).code).toBe(7);
   expect((await run('heal', '--forget', 'old', '--reason', 'deleted')).code).toBe(0);
-  expect((await run('heal')).code).toBe(0);
+  const unchecked = await run('heal', '-o', 'json');
+  expect([unchecked.code, JSON.parse(unchecked.stdout)]).toMatchObject([
+    7,
+    { runs: [], clusters: [{ state: 'unknown' }] },
+  ]);
   expect(readFileSync(join(folder, 'fencepost/forgotten.jsonl'), 'utf8')).toMatch(
     /replaced.*\n.*deleted/,
   );
@@ -91,6 +95,5 @@ test('calls nothing undone while the server is down, and forgets an entry only w
 test('still runs the saved command if the config file is invalid, as a destructive production context is', async () => {
   const { run, ran } = leaveJournal(redisPort(lab), { production: true, chaos: 'destructive' });
   expect((await run('context', 'ls')).code).toBe(2);
-  await run('heal');
-  expect(ran()).toEqual(['old']);
+  expect([(await run('heal')).code, ran()]).toEqual([7, ['old']]);
 });

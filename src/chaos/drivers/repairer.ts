@@ -19,11 +19,11 @@ const retryMs = 1000;
 
 export class Repairer {
   readonly #source: RepairSource;
-  readonly #onRepair: (text: string) => void;
+  readonly #onRepair: (repair: Repair) => void;
   readonly #attempts = new Map<string, Attempt>();
   #lastDueMs = 0;
 
-  constructor(source: RepairSource, onRepair: (text: string) => void = () => undefined) {
+  constructor(source: RepairSource, onRepair: (repair: Repair) => void = () => undefined) {
     this.#source = source;
     this.#onRepair = onRepair;
   }
@@ -56,7 +56,7 @@ export class Repairer {
       const isRetried = attempt.failure !== undefined && repair.run !== undefined;
       attempt.state = isRetried ? 'waiting' : 'over';
       attempt.dueMs = performance.now() + retryMs;
-      if (attempt.failure === undefined) this.#onRepair(repair.text);
+      if (attempt.failure === undefined) this.#onRepair(repair);
     }
   }
 

@@ -44,7 +44,7 @@ export interface RestoreRequest {
   /** Absent at the end of one fault, because another may still be active. */
   readonly whole?: WholeCheck | undefined;
   readonly onCommand?: (action: RecoveryAction, member: Member, failure: CommandFailure) => void;
-  readonly onRepair?: (text: string) => void;
+  readonly onRepair?: (repair: Repair) => void;
   readonly onNote?: ((note: string) => void) | undefined;
   /** Ends the waiting. A run has none, because it must not leave a server down. */
   readonly signal?: AbortSignal | undefined;

@@ -163,7 +163,10 @@ export class WayBack {
         suspects,
         whole,
         takeMarker: () => Promise.resolve(this.marker?.isTaken !== true),
-        onRepair: (text) => this.#repairs.push(text),
+        onRepair: ({ kind, text }) => {
+          // Every loss of a primary ends with a server that must follow its successor.
+          if (kind !== 'follow') this.#repairs.push(text);
+        },
         onNote: this.#owner?.onNote,
       },
     );

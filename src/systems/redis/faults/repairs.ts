@@ -1,7 +1,7 @@
 /** The changes that bring a Redis deployment back to one primary for each key, without losing its data. */
 import { witnessKey, type Repair } from '../../../chaos/protocol/cluster-access.ts';
 import { notApplied } from '../../../domain/errors.ts';
-import type { Target } from '../../../domain/target.ts';
+import type { Endpoint, Target } from '../../../domain/target.ts';
 import { sentinelConnection } from '../client/routing.ts';
 import { settingOf } from '../client/setting.ts';
 import { primaryNameOf } from '../target.ts';
@@ -32,7 +32,7 @@ export interface Layout {
 /** An election takes up to this long once the primary is known to be down. */
 const electionMs = 8000;
 const defaultNodeTimeoutMs = 15_000;
-/** Sentinel repoints a server after about ten seconds, and also saves that in its configuration. */
+/** Sentinel repoints a server after about ten seconds. */
 const repointMs = 20_000;
 /** A failover that is in progress may be about to move the target's address. */
 const moveAddressMs = 5000;
@@ -145,6 +145,8 @@ async function followRepairs(
     const command = `REPLICAOF ${host} ${port} on ${member.name}`;
     // A replica that has just started is an orphan until its own primary has sent it the data.
     const staysAstray = target.kind === 'redis' && (member.role === 'master' || isReplaced);
+    // A client that finds an empty primary sees every lock as free.
+    const isUrgent = member.role === 'master' && member.isEmpty;
     return {
       kind: 'follow',
       member,
@@ -152,10 +154,17 @@ async function followRepairs(
       byHand: isSafe
         ? `Run ${command}`
         : `Compare the data of ${member.name} and ${primary.name}. If ${primary.name} has all that you need, run ${command}`,
-      patienceMs: staysAstray ? 0 : repointMs,
-      run: isSafe ? () => sendTo(target, member, 'REPLICAOF', host, String(port)) : undefined,
+      patienceMs: staysAstray || isUrgent ? 0 : repointMs,
+      run: isSafe ? () => follow(target, member, { host, port }) : undefined,
     };
   });
+}
+
+async function follow(target: Target, member: Server, { host, port }: Endpoint): Promise<void> {
+  await sendTo(target, member, 'REPLICAOF', host, String(port));
+  // Sentinel saves each role that it assigns, and ignores a refusal too.
+  if (target.kind === 'redis-sentinel')
+    await withServer(target, member.endpoint, (connection) => connection.send('CONFIG', 'REWRITE'));
 }
 
 async function slotRepairs(target: Target, { nodeLists }: Layout): Promise<readonly Repair[]> {

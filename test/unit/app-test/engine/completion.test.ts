@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { KnownEnds } from '../../../../src/app-test/testbed/known-ends.ts';
 import { acquire, renew, signature } from './fake-program.ts';
-import { sleep } from './virtual-clock.ts';
+import { sleep } from '../../../helpers/virtual-clock.ts';
 import {
   looping,
   triggered,

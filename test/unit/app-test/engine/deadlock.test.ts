@@ -5,7 +5,7 @@ import {
   observedViolations,
 } from '../../../../src/app-test/verdict/observations.ts';
 import type { FakeProgram } from './fake-program.ts';
-import { sleep } from './virtual-clock.ts';
+import { sleep } from '../../../helpers/virtual-clock.ts';
 import { VirtualTrial, write, type ProgramScript, type TrialSetup } from './virtual-trial.ts';
 
 type SecondLock = (program: FakeProgram, record: string) => Promise<unknown>;

@@ -1,6 +1,6 @@
 /** A fault ends with the event that proves it, or at its limit. A is held at 5 ms. */
 import { expect, it } from 'vitest';
-import { sleep } from './virtual-clock.ts';
+import { sleep } from '../../../helpers/virtual-clock.ts';
 import { before, VirtualTrial, work, write, type ProgramScript } from './virtual-trial.ts';
 
 it.each([

@@ -5,7 +5,7 @@ import type { GateSwitch } from '../../../../src/app-test/instance/gate-switch.t
 import type { LockEntry, LockStore } from '../../../../src/services/services.ts';
 import { Trace } from '../../../../src/app-test/traffic/trace.ts';
 import type { WireReply, WireRequest } from '../../../../src/proxy/wire.ts';
-import { sleep } from './virtual-clock.ts';
+import { sleep } from '../../../helpers/virtual-clock.ts';
 
 /** The time that a server takes to answer. */
 const latencyMs = 1;

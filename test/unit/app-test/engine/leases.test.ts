@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { observedViolations } from '../../../../src/app-test/verdict/observations.ts';
 import { disturbanceOf } from '../../../../src/app-test/engine/disturbance.ts';
-import { sleep } from './virtual-clock.ts';
+import { sleep } from '../../../helpers/virtual-clock.ts';
 import {
   looping,
   VirtualTrial,

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { observedViolations } from '../../../../src/app-test/verdict/observations.ts';
 import { separateTriggers } from '../../../../src/app-test/engine/same-process.ts';
 import { acquire, release, signature, type FakeProgram } from './fake-program.ts';
-import { advanceUntil, sleep } from './virtual-clock.ts';
+import { advanceUntil, sleep } from '../../../helpers/virtual-clock.ts';
 import {
   triggered,
   VirtualTrial,

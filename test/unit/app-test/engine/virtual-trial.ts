@@ -18,7 +18,7 @@ import type { Action, Breakpoint, Condition } from '../../../../src/app-test/rec
 import type { TrialState } from '../../../../src/app-test/strategies/state.ts';
 import type { InstanceName } from '../../../../src/domain/run/app-report.ts';
 import { acquire, FakeLockServer, FakeProgram, release, signature } from './fake-program.ts';
-import { advanceUntil, sleep, useVirtualClock } from './virtual-clock.ts';
+import { advanceUntil, sleep, useVirtualClock } from '../../../helpers/virtual-clock.ts';
 import { recordTrial } from '../../../../src/app-test/engine/recorder.ts';
 
 export type ProgramScript = (program: FakeProgram) => Promise<unknown>;

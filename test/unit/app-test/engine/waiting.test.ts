@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { Condition } from '../../../../src/app-test/record/action.ts';
 import { signature } from './fake-program.ts';
-import { sleep } from './virtual-clock.ts';
+import { sleep } from '../../../helpers/virtual-clock.ts';
 import {
   triggered,
   VirtualTrial,

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Wakeups } from '../../../../src/app-test/engine/wakeups.ts';
 import { neverAborted } from '../../../../src/domain/waiting.ts';
-import { advanceUntil, sleep, useVirtualClock } from './virtual-clock.ts';
+import { advanceUntil, sleep, useVirtualClock } from '../../../helpers/virtual-clock.ts';
 
 it.each([
   ['when its time has passed', [], [0, 2000]],

@@ -1,10 +1,11 @@
 /** Vitest's fake timers for one test. `performance.now()` starts at 0. */
 import { syncBuiltinESMExports } from 'node:module';
+import type { TimerOptions } from 'node:timers';
 import timers from 'node:timers/promises';
 import { onTestFinished, vi } from 'vitest';
 
-export function useVirtualClock(): void {
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date'] });
+export function useVirtualClock(...more: ('setInterval' | 'clearInterval')[]): void {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date', ...more] });
   // The fake timers do not cover node:timers/promises. Its named imports change only after a sync.
   const real = { setTimeout: timers.setTimeout };
   Object.assign(timers, { setTimeout: sleep });
@@ -31,6 +32,18 @@ export async function advanceUntil<T>(work: Promise<T>): Promise<T> {
   }
 }
 
-export function sleep(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
+export function sleep(ms: number, _value?: undefined, options?: TimerOptions): Promise<void> {
+  const signal = options?.signal;
+  return new Promise((resolve, reject) => {
+    const abort = (): void => {
+      clearTimeout(timer);
+      reject(new DOMException('The operation was aborted', 'AbortError'));
+    };
+    const timer = setTimeout(() => {
+      signal?.removeEventListener('abort', abort);
+      resolve();
+    }, ms);
+    if (signal?.aborted === true) abort();
+    else signal?.addEventListener('abort', abort, { once: true });
+  });
 }

@@ -1,0 +1,280 @@
+/** Runs one case of the table: a run without workers, its ending, and whatever heals after it. */
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { clearFaults } from '../../../../src/chaos/clear-faults.ts';
+import type { LivePermissions } from '../../../../src/chaos/drivers/live-permissions.ts';
+import { ServerDriver } from '../../../../src/chaos/drivers/server-driver.ts';
+import { EarlyEnd } from '../../../../src/chaos/early-end.ts';
+import { healJournal } from '../../../../src/chaos/heal.ts';
+import { markTarget } from '../../../../src/chaos/live/run-marker.ts';
+import { permissionKey } from '../../../../src/chaos/protocol/cluster-access.ts';
+import type { ChaosSystems } from '../../../../src/chaos/protocol/systems.ts';
+import { readJournal, UndoJournal } from '../../../../src/chaos/recovery/undo-journal.ts';
+import type { ActiveFault } from '../../../../src/chaos/server-faults/fault.ts';
+import { clusterLine, repairCluster } from '../../../../src/cli/commands/heal/clusters.ts';
+import type { ContextsFile } from '../../../../src/cli/config/contexts-file.ts';
+import type { Io } from '../../../../src/cli/io.ts';
+import { deferred } from '../../../../src/domain/deferred.ts';
+import { expectedError, FaultNotApplied } from '../../../../src/domain/errors.ts';
+import { urlWithoutPassword } from '../../../../src/domain/full-url.ts';
+import { withRunOutcome } from '../../../../src/domain/result/of-run.ts';
+import { isLeftBroken } from '../../../../src/domain/run/cluster-report.ts';
+import type { RunReport } from '../../../../src/domain/run/run-report.ts';
+import { neverAborted } from '../../../../src/domain/waiting.ts';
+import { summarySpan } from '../../../../src/reports/run/words.ts';
+import type { FaultContext } from '../../../../src/scenario-run/faults/fault.ts';
+import { catalog } from '../../../helpers/chaos.ts';
+import { advanceUntil, sleep } from '../../../helpers/virtual-clock.ts';
+import type { Aftermath, Ending, Subject } from '../../../helpers/way-back.ts';
+import { addressPort, found, sentinelPorts, SimulatedCluster, type Topology } from './cluster.ts';
+import type { Machine } from './machine.ts';
+import { host } from './redis-commands.ts';
+
+const recoveryMs = 6000;
+const lock = 'fencepost-run-lock';
+const noSecrets = { password: undefined, resourceUrl: undefined };
+
+export function contextOf(topology: Topology) {
+  const hosts = (ports: number[]) => ports.map((port) => `${host}:${port}`).join();
+  const url = {
+    sentinel: `redis+sentinel://${hosts(sentinelPorts)}/main`,
+    cluster: `redis+cluster://${hosts([1])}`,
+    moving: `redis://${hosts([addressPort])}`,
+    fixed: `redis://${hosts([1])}`,
+    ensemble: `etcd://${hosts([1])}`,
+  }[topology];
+  const actions = ['kill', 'start', 'freeze', 'thaw', 'isolate', 'rejoin'];
+  if (topology === 'moving') actions.push('promote');
+  const hooks = Object.fromEntries(actions.map((action) => [action, action]));
+  const permissions: LivePermissions = {
+    allowed: [...catalog.faultNames, 'own-fault'],
+    context: 'staging',
+    destructive: true,
+    recoveryMs,
+    servers: new SimulatedCluster(topology).servers.map(({ name, port }) => ({
+      name,
+      endpoint: { host, port },
+      hooks,
+    })),
+    faults: [{ name: 'own-fault', begin: 'begin', end: 'end', proof: 'proof', server: 'primary' }],
+    failover: topology === 'moving' ? 'failover' : undefined,
+  };
+  return { target: catalog.parseTarget(url), permissions };
+}
+
+export interface Stage {
+  readonly machine: Machine;
+  readonly systems: ChaosSystems;
+  readonly topology: Topology;
+  readonly subject: Subject;
+  readonly folder: string;
+  /** Changes the cluster before the run. */
+  readonly arrange?: (cluster: SimulatedCluster) => void;
+}
+
+type Ended = Pick<Aftermath, 'exitCode' | 'lastLine'> & { readonly report?: RunReport };
+
+/** @param point the number of the event after which the ending is applied */
+export async function runCase(stage: Stage, ending: Ending, point = -1) {
+  const { machine, topology, folder } = stage;
+  machine.reset(topology);
+  const { cluster } = machine;
+  const until = new Date(Date.now() + 3_600_000).toISOString();
+  cluster.write(found(cluster.primaryFor(permissionKey)), permissionKey, until);
+  stage.arrange?.(cluster);
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder);
+  const [first, second] = [await newRun(stage, 'first'), await newRun(stage, 'second')];
+  const death = deferred<undefined>();
+  let secondEnd: Promise<Ended> | undefined;
+  const apply: Record<Ending, () => unknown> = {
+    none: () => undefined,
+    'no-failover': () => (cluster.failsOver = false),
+    deadline: () => first.deadline.abort(),
+    sigterm: () => first.signal.abort('SIGTERM'),
+    'kill-9': () => machine.kill().then(() => death.resolve(undefined)),
+    'lost-runner': () => apply['kill-9'](),
+    'second-run': () => (secondEnd = second.run(() => undefined)),
+  };
+  const events: string[] = [];
+  const onEvent = (event: string) => {
+    if (first.isActive && events.push(event) - 1 === point) apply[ending]();
+  };
+  machine.onEvent = onEvent;
+  const play = async (): Promise<Ended> => {
+    const ended = await Promise.race([first.run(onEvent), death.promise]);
+    first.isActive = false;
+    await secondEnd;
+    if (ended !== undefined) return ended;
+    return ending === 'lost-runner' ? healByContext(stage) : healByWatchdog(stage, first.file);
+  };
+  const ended = await advanceUntil(play());
+  const isWhole = cluster.isWhole();
+  // A replica needs a moment to copy an empty primary, and a pause ends by itself.
+  await advanceUntil(sleep(3000));
+  const aftermath: Aftermath = {
+    ...ended,
+    isWhole,
+    hasCanary: cluster.hasCanary(),
+    changedSettings: cluster.changedSettings,
+    didOverlap: second.injectedAtMs < first.restoredAtMs,
+  };
+  return { ...aftermath, events, report: ended.report };
+}
+
+async function healByWatchdog({ systems }: Stage, file: string): Promise<Ended> {
+  const journal = found(readJournal(file));
+  const { left } = await healJournal(systems, journal, noSecrets, { isWatchdog: true });
+  return left.length === 0
+    ? { exitCode: 0, lastLine: '' }
+    : { exitCode: 7, lastLine: `not undone: ${left.join('; ')}` };
+}
+
+async function healByContext({ systems, topology }: Stage): Promise<Ended> {
+  const { target, permissions } = contextOf(topology);
+  const context = { ...permissions, name: 'staging', target, chaosAllowed: true };
+  const file = { byName: new Map([['staging', context]]) } as unknown as ContextsFile;
+  const io = { env: {}, signal: neverAborted(), err: () => undefined } as unknown as Io;
+  const state = await repairCluster('staging', { systems, file, io });
+  return { exitCode: state.state === 'whole' ? 0 : 7, lastLine: clusterLine(state, true) };
+}
+
+/** The journal is opened first, because the virtual clock does not wait for a disk. */
+async function newRun(stage: Stage, runId: string) {
+  const origin = { target: urlWithoutPassword(contextOf(stage.topology).target), recoveryMs };
+  const env = { XDG_STATE_HOME: stage.folder };
+  return new Run(stage, runId, await UndoJournal.open(env, runId, stage.folder, origin));
+}
+
+/** Follows `runAndUndo` and the end of an execution in src/scenario-run/engine. */
+class Run {
+  readonly signal = new AbortController();
+  readonly deadline = new AbortController();
+  /** From the marker to the end. */
+  isActive = false;
+  injectedAtMs = Infinity;
+  restoredAtMs = 0;
+  readonly #stage: Stage;
+  readonly #runId: string;
+  readonly #journal: UndoJournal;
+
+  constructor(stage: Stage, runId: string, journal: UndoJournal) {
+    this.#stage = stage;
+    this.#runId = runId;
+    this.#journal = journal;
+  }
+
+  get file() {
+    return this.#journal.file;
+  }
+
+  run(onEvent: (event: string) => void): Promise<Ended> {
+    return this.#run(onEvent).catch((error: unknown) => {
+      const { exitCode, message } = expectedError(error);
+      return { exitCode, lastLine: message };
+    });
+  }
+
+  async #run(onEvent: (event: string) => void): Promise<Ended> {
+    const { systems, topology, subject, machine } = this.#stage;
+    const end = new EarlyEnd(this.signal.signal, { limitMs: 1, signal: this.deadline.signal });
+    const steps = subject.steps.map((step) => ({ ...step, id: step.fault.name }));
+    const { servers: source } = await clearFaults(
+      {
+        ...contextOf(topology),
+        systems,
+        faults: steps.map(({ id }) => id),
+        sequences: [{ name: subject.name, steps, executions: 1 }],
+        overrides: new Map(),
+        isDryRun: false,
+      },
+      { signal: end.signal, onNote: () => undefined, onFindings: () => undefined },
+    );
+    const whats: string[] = [];
+    const journal: Pick<UndoJournal, 'will' | 'flush' | 'done'> = {
+      will: (what, undo) => {
+        if (machine.isHalted) return -1;
+        const id = this.#journal.will(what, undo);
+        onEvent((whats[id] = `journal: ${what}`));
+        return id;
+      },
+      flush: async () => machine.whileAlive(),
+      done: (id) => {
+        if (machine.isHalted) return;
+        this.#journal.done(id);
+        onEvent(`done with ${whats[id]}`);
+      },
+    };
+    const servers = new ServerDriver(found(source), { journal, signal: end.signal });
+    const marker = await markTarget(systems, servers.source.target, this.#runId, journal, servers);
+    this.isActive = true;
+    const isUndone = await this.#execute(servers, journal, end.signal);
+    this.isActive = false;
+    this.restoredAtMs = performance.now();
+    await marker.release();
+    await machine.whileAlive();
+    const cluster = servers.report();
+    const report = withRunOutcome({
+      tookMs: 0,
+      undoFailed: !this.#journal.close() || !isUndone || isLeftBroken(cluster),
+      cluster,
+      cells: [{ outcome: end.result?.outcome ?? 'inconclusive', problems: [], controls: [] }],
+      notApplicable: [],
+    } as unknown as RunReport);
+    return { exitCode: report.exitCode, lastLine: summarySpan(report).text, report };
+  }
+
+  /** @returns whether every undo succeeded */
+  async #execute(
+    servers: ServerDriver,
+    journal: Pick<UndoJournal, 'will' | 'flush' | 'done'>,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { systems, subject, machine } = this.#stage;
+    const { target } = servers.source;
+    const protocol = await systems.openProtocol('unfenced', target.kind);
+    const observer = await protocol.observe({ target, requestTimeoutMs: 0, clientName: '' });
+    const ends: (() => Promise<void>)[] = [];
+    const begin = async ({ fault, options }: Subject['steps'][number]) => {
+      const ids: number[] = [];
+      const done = () => ids.splice(0).map(journal.done);
+      const context: Partial<FaultContext> = {
+        ...{ support: systems.supportOf(target.kind), target, lock, observer, servers, options },
+        worker: { id: 'A' } as FaultContext['worker'],
+        signal,
+        nowNs: () => 0n,
+        divideClients: () => undefined,
+        withoutPolling: (work) => work(),
+        willDo: (what, undo) => journal.flush(ids.push(journal.will(what, undo))),
+      };
+      const active: ActiveFault = await fault
+        .begin(context as FaultContext)
+        .catch((error: unknown) => {
+          if (error instanceof FaultNotApplied) done();
+          throw error;
+        });
+      ends.unshift(() =>
+        active
+          .end()
+          .then(done)
+          .then(() => undefined),
+      );
+    };
+    try {
+      await servers.admit(signal);
+      this.injectedAtMs = performance.now();
+      for (const step of subject.steps) {
+        const primary = machine.cluster.primaryFor(lock);
+        if (step === subject.steps.at(-1) && primary) machine.cluster.write(primary, lock, 'A');
+        await begin(step);
+      }
+      await sleep(500, undefined, { signal });
+      for (const end of ends) await end();
+    } catch (error) {
+      if (!signal.aborted) expectedError(error);
+    }
+    const failures = [await servers.restore().catch(expectedError)];
+    for (const end of ends) failures.push(await end().catch(expectedError));
+    return failures.every((failure) => failure === undefined);
+  }
+}

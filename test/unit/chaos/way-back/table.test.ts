@@ -1,0 +1,98 @@
+/** The whole table of endings, on a simulated cluster. The soak group `way-back` uses real servers. */
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { traitsOf } from '../../../../src/domain/faults/table.ts';
+import { scratchFolder } from '../../../helpers/app-harness.ts';
+import {
+  endings,
+  objections,
+  serverFaultNames,
+  subjectsOn,
+  type Ending,
+} from '../../../helpers/way-back.ts';
+import { found, topologies, type Topology } from './cluster.ts';
+import { Machine } from './machine.ts';
+import { contextOf, runCase, type Stage } from './simulated-case.ts';
+import { simulatedSystems } from './systems.ts';
+
+const table = await Promise.all(
+  topologies.map(async (topology) => {
+    const { target, permissions } = contextOf(topology);
+    return { topology, subjects: await subjectsOn(target.kind, permissions) };
+  }),
+);
+
+function stageOf(topology: Topology, fault: string): Stage {
+  const { subjects } = found(table.find((row) => row.topology === topology));
+  const subject = found(subjects.find(({ name }) => name === fault));
+  const folder = join(scratchFolder(), 'state');
+  const machine = new Machine();
+  return { machine, systems: simulatedSystems(machine), topology, subject, folder };
+}
+
+test('every fault that may act on a live server is in the table', () => {
+  const tested = table.flatMap(({ subjects }) => subjects.map(({ name }) => name));
+  const place = { kind: 'redis', hasFailoverCommand: false, movesLeaderByRequest: false } as const;
+  const isLabOnly = (name: string) => typeof traitsOf(name).servers?.live(place) === 'string';
+  expect(serverFaultNames.filter((name) => !tested.includes(name) && !isLabOnly(name))).toEqual([]);
+});
+
+describe.each(table)('on $topology', ({ topology, subjects }) => {
+  test.each(subjects)('$name is survived wherever and however it ends', async ({ name }) => {
+    const stage = stageOf(topology, name);
+    const plain = await runCase(stage, 'none');
+    expect([objections(plain), plain.isWhole], plain.lastLine).toEqual([[], true]);
+    expect(plain.events.filter((event) => !event.includes('journal: '))).not.toEqual([]);
+    const wrong: string[] = [];
+    for (const [point, event] of plain.events.entries()) {
+      for (const ending of endings) {
+        const seen = await runCase(stage, ending, point);
+        // To give up is safe, but right only if nothing may or can replace the primary.
+        const mayGiveUp =
+          (['moving', 'fixed'].includes(topology) && ending === 'lost-runner') ||
+          (['moving', 'ensemble'].includes(topology) && ending === 'no-failover');
+        const gaveUp = seen.exitCode === 7 && !mayGiveUp ? [seen.lastLine] : [];
+        wrong.push(
+          ...[...objections(seen), ...gaveUp].map((one) => `${ending} after ${event}: ${one}`),
+        );
+      }
+    }
+    expect(wrong).toEqual([]);
+  });
+});
+
+/** Applies the ending once the primary is dead. @param changes apply only then */
+async function afterKill(stage: Stage, ending: Ending, changes: Partial<Stage>) {
+  const { events } = await runCase(stage, 'none');
+  const point = events.findIndex((event) => event.startsWith('kill'));
+  return runCase({ ...stage, ...changes }, ending, point);
+}
+
+describe.each(['sentinel', 'cluster', 'moving'] as const)('after a kill on %s', (topology) => {
+  test.each(['sigterm', 'kill-9'] as const)(
+    'a restart that does not look at the replicas empties them on %s, and the witness shows it',
+    async (ending) => {
+      const stage = stageOf(topology, 'crash-primary');
+      const supportOf: Stage['systems']['supportOf'] = (kind) => {
+        const support = stage.systems.supportOf(kind);
+        const replication = () => Promise.resolve({ startHazards: new Map(), repairs: [] });
+        return {
+          ...support,
+          cluster: async () => ({ ...found(await support.cluster?.()), replication }),
+        };
+      };
+      const seen = await afterKill(stage, ending, { systems: { ...stage.systems, supportOf } });
+      expect([seen.exitCode, objections(seen)[0]]).toEqual([7, 'the canary data is gone']);
+    },
+  );
+
+  test('a primary that nothing can replace stays down, and the report has the safe steps', async () => {
+    const arrange: Stage['arrange'] = (cluster) => (cluster.obeysForcedFailover = false);
+    const seen = await afterKill(stageOf(topology, 'crash-primary'), 'no-failover', { arrange });
+    expect([seen.exitCode, objections(seen)]).toEqual([7, []]);
+    expect(seen.report?.cluster?.safeSteps).toEqual([
+      expect.stringMatching(/^Do not start r\d/),
+      expect.stringMatching(/FAILOVER|REPLICAOF NO ONE/),
+    ]);
+  });
+});
