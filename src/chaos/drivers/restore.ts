@@ -59,6 +59,9 @@ export interface Restoration {
   readonly safeSteps: readonly string[];
 }
 
+/** After every failover, the replicas need a moment to follow the new primary. */
+const quietWaitMs = 2000;
+
 /** @throws {TargetError} `target-in-use` */
 export async function restoreCluster(
   source: RepairSource,
@@ -138,7 +141,8 @@ class Restorer {
   async #start(suspect: Suspect): Promise<void> {
     const { member, isGuess = false } = suspect;
     const sinceMs = performance.now();
-    for (let round = 0; ; round += 1) {
+    let isAnnounced = false;
+    for (;;) {
       // The order matters: a server that answers by now may have been silent when it was observed.
       const seen = await this.#observe();
       const hazard = seen.startHazards.get(member.name);
@@ -146,7 +150,10 @@ class Restorer {
       if (isOptional && (await isAnswering(this.#source, member))) return;
       if (hazard === undefined || this.#mustTrustDisk(suspect, seen)) return this.#undo(suspect);
       if (this.#isOverdue(sinceMs)) throw this.#leaveDown(member, hazard);
-      if (round === 0) this.#request.onNote?.(`${member.name} stays down for now: ${hazard}`);
+      if (!isAnnounced && performance.now() - sinceMs > quietWaitMs) {
+        isAnnounced = true;
+        this.#request.onNote?.(`${member.name} stays down for now: ${hazard}`);
+      }
       await this.#repair(seen);
     }
   }

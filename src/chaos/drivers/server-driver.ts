@@ -41,6 +41,7 @@ export class ServerDriver {
   /** Present from a promotion until the cluster is whole. */
   #repointer: Repairer | undefined;
   #isInUse = false;
+  #isSupervised = false;
   #kills = 0;
   #mostKilledAtOnce = 0;
 
@@ -96,6 +97,11 @@ export class ServerDriver {
     return this.#takeDown(action, this.#member(name), hasEffect, this.source.recoveryMs, onExit);
   }
 
+  /** Call it when a killed server has come back by itself. */
+  noteSupervisor(): void {
+    this.#isSupervised = true;
+  }
+
   /** For a command that may have hit other servers without silencing them. All of them are undone. */
   distrust(action: Injection, reason: string): void {
     this.#wayBack.failure ??= reason;
@@ -113,7 +119,7 @@ export class ServerDriver {
     const member = this.#member(name);
     const limit = formatDuration(recoveryMs);
     const hasEnded = await watchProcess(this.source, member);
-    this.#requireShortHold(name);
+    this.#requireAffordable(name);
     if (!(await this.#takeDown('kill', member, hasEnded, recoveryMs)))
       throw notApplied(`${name} still answers ${limit} after its "kill" command`);
     this.#countKills(1);
@@ -261,9 +267,16 @@ export class ServerDriver {
     ]);
   }
 
-  /** What a primary has accepted since its replicas were frozen dies with it, and the plan has named a limit. */
-  #requireShortHold(name: string): void {
-    if (this.#owner === undefined || !this.#wayBack.watch.setLedBy(name)?.asynchronous) return;
+  /** The kill of a live primary may cost no more than the plan has said. */
+  #requireAffordable(name: string): void {
+    const replication = this.#wayBack.watch.setLedBy(name)?.asynchronous;
+    if (this.#owner === undefined || replication === undefined) return;
+    if (this.#isSupervised && !replication.isDurable)
+      throw notApplied(
+        `${name} was not killed, because it would come back by itself, empty, and its replicas would copy it`,
+        'make `kill` keep the server down, or set `appendonly yes`',
+      );
+    // What it has accepted since its replicas were frozen dies with it.
     const heldMs = this.#outages.awaiting('thaw').map(({ sinceMs }) => performance.now() - sinceMs);
     if (Math.max(0, ...heldMs) <= longestHoldMs) return;
     throw notApplied(

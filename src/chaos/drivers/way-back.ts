@@ -157,12 +157,14 @@ export class WayBack {
         this.outages.end(outage);
       },
     }));
+    // What is wrong with a cluster that has had no fault is not this run's to repair.
+    const hasFault = outages.length > 0 || this.#guarding !== undefined;
     const restoration = await restoreCluster(
       { ...this.#source, act: this.act },
       {
         suspects,
         whole,
-        takeMarker: () => Promise.resolve(this.marker?.isTaken !== true),
+        takeMarker: () => Promise.resolve(hasFault && this.marker?.isTaken !== true),
         onRepair: ({ kind, text }) => {
           // Every loss of a primary ends with a server that must follow its successor.
           if (kind !== 'follow') this.#repairs.push(text);

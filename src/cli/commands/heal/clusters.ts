@@ -1,5 +1,5 @@
 /** The part of `heal` that needs no journal: it checks the clusters that the contexts describe. */
-import { contextSource } from '../../../chaos/drivers/live.ts';
+import { contextSource, withEveryEntryPoint } from '../../../chaos/drivers/live.ts';
 import type { ServerSource } from '../../../chaos/drivers/server-source.ts';
 import { isAnswering } from '../../../chaos/drivers/server-state.ts';
 import { clusterProblems, healCluster } from '../../../chaos/heal-cluster.ts';
@@ -86,7 +86,8 @@ export async function repairCluster(name: string, healing: Healing): Promise<Clu
     });
   }
   requireCustomCommands(context, file);
-  const source = await openSource(context, healing);
+  const found = await openSource(context, healing);
+  const source = { ...found, target: await withEveryEntryPoint(found) };
   const faults = context.faults.map((fault) => fault.name);
   const onNote = (note: string): void => {
     io.err(`fencepost: ${printable(note)}\n`);

@@ -2,17 +2,19 @@
 import type { WitnessStore } from '../../../chaos/protocol/cluster-access.ts';
 import { observationFailed } from '../../../chaos/protocol/observation.ts';
 import type { Target } from '../../../domain/target.ts';
-import type { RedisCommand, TargetConnection } from '../client/outcomes.ts';
+import type { TargetConnection } from '../client/outcomes.ts';
 import type { RedisValue } from '../client/replies.ts';
 import { connectToTarget } from '../client/routing.ts';
 import { probeKey } from './probe-writes.ts';
 import { faultClient } from './redis-servers.ts';
 
 export const redisWitnesses: WitnessStore = {
-  spread: (target, prefix) =>
-    withTarget(target, async (connection) =>
+  async spread(target, prefix) {
+    if (target.kind === 'redlock') return target.endpoints.map((_, at) => `${prefix}${at}`);
+    return withTarget(target, async (connection) =>
       Promise.all((await connection.primaries()).map((primary) => probeKey(primary, prefix))),
-    ),
+    );
+  },
   async write(target, key, value) {
     await request(target, 'SET', key, value);
   },
@@ -37,8 +39,19 @@ async function withTarget<T>(
   }
 }
 
-async function request(target: Target, ...command: RedisCommand): Promise<RedisValue> {
-  const reply = await withTarget(target, (connection) => connection.send(...command));
+/** Redlock's servers are independent, so the number at the end of a key chooses one. */
+function holderOf(target: Target, key: string): Target {
+  if (target.kind !== 'redlock') return target;
+  const endpoint = target.endpoints[Number(/\d*$/.exec(key)?.[0])] ?? target.endpoints[0];
+  return { ...target, kind: 'redis', endpoints: [endpoint] };
+}
+
+async function request(
+  target: Target,
+  ...command: [name: string, key: string, ...string[]]
+): Promise<RedisValue> {
+  const [name, key] = command;
+  const reply = await withTarget(holderOf(target, key), (one) => one.send(...command));
   if (reply.outcome === 'ok') return reply.value;
-  throw observationFailed(`${command[0]} failed: ${reply.detail ?? reply.code}`);
+  throw observationFailed(`${name} failed: ${reply.detail ?? reply.code}`);
 }
