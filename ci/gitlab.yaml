@@ -48,10 +48,13 @@ locks-staging:
     - { key: fencepost-staging, paths: [fencepost-runs/], when: always }
     - { key: fencepost-servers, paths: [.cache/fencepost/servers/], when: always }
   script:
-    - chmod 600 "$FENCEPOST_CONFIG" && chaos/permit # Your script that sets the permission key.
+    # Restore the cluster if the runner of an earlier job was lost.
+    - chmod 600 "$FENCEPOST_CONFIG" && fencepost heal --context staging
+    - chaos/permit # Your script that sets the permission key.
     - fencepost checklist --collect --context staging --allow "$FAULTS" --deadline 30m -o junit > fencepost-runs/checklist.xml
   after_script:
-    - fencepost heal
+    # Restore the cluster, also if this job was cancelled. GitLab ignores the exit code here, so the next job checks again.
+    - fencepost heal --context staging
 release:
   stage: deploy
   needs: [locks-staging]

@@ -29,10 +29,13 @@ jobs:
           restore-keys: fencepost-staging-
       - name: Delete old results
         run: mkdir -p fencepost-runs && find fencepost-runs -mindepth 1 -maxdepth 1 -mtime +14 -exec rm -r {} +
-      - run: chmod 600 "$FENCEPOST_CONFIG" && chaos/permit # Your script that sets the permission key.
+      - name: Restore the cluster if the runner of an earlier job was lost
+        run: chmod 600 "$FENCEPOST_CONFIG" && fencepost heal --context staging
+      - run: chaos/permit # Your script that sets the permission key.
       - run: fencepost checklist --collect --context staging --allow "$FAULTS" --deadline 30m -o md >> "$GITHUB_STEP_SUMMARY"
-      - if: always()
-        run: fencepost heal
+      - name: Restore the cluster, also if this job was cancelled
+        if: always()
+        run: fencepost heal --context staging
       - if: always()
         uses: actions/cache/save@v4
         with:

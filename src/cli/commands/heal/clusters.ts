@@ -33,8 +33,8 @@ interface Healing {
   readonly io: Io;
 }
 
-function hasCommands({ chaosAllowed, servers, faults }: Context): boolean {
-  return chaosAllowed && servers.length + faults.length > 0;
+function hasCommands({ chaosAllowed, servers, faults, failover }: Context): boolean {
+  return chaosAllowed && (servers.length + faults.length > 0 || failover !== undefined);
 }
 
 /**
