@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { describeConcurrently } from '../helpers/concurrent-suites.ts';
 import { fencepost } from '../helpers/fencepost.ts';
-import { documentedAccount, expectOn, stateOf, useStaging } from '../helpers/live-runs.ts';
+import { documentedAccount, expectOn, startOn, stateOf, useStaging } from '../helpers/live-runs.ts';
 import { until } from '../helpers/until.ts';
 
 describeConcurrently(
@@ -22,7 +22,7 @@ describeConcurrently(
         action,
       }));
       expect(JSON.parse(stdout)).toMatchObject({
-        serverCommands: { kills: 1, mostDown: 3, scripts: [{ commands }] },
+        serverCommands: { kills: 1, mostDown: 3, writeLossMs: 30_000, scripts: [{ commands }] },
       });
       expect(actions).toEqual([]);
     });
@@ -53,6 +53,17 @@ describeConcurrently(
       ]);
       expect(stderr).not.toContain('used the target');
       expect(await staging().admin(['KEYS', '*'])).toBe('fencepost-chaos-until');
+    });
+
+    test('keeps its data if the run is cancelled just after the kill', async () => {
+      await staging().admin(['SET', 'canary', 'alive']);
+      const { child, actions, result } = startOn(staging(), ...loss);
+      await until('the primary is dead', () => actions().join().includes('kill'), 90_000);
+      child.kill('SIGTERM');
+      const { code, output } = await result;
+      expect([code, await staging().isWhole()], output).toEqual([130, true]);
+      for (const { name } of staging().servers)
+        expect(await staging().admin(['GET', 'canary'], name)).toBe('alive');
     });
   },
 );

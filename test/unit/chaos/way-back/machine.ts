@@ -165,7 +165,8 @@ function act(cluster: SimulatedCluster, action: string, server: Server): boolean
     end: { hasOwnFault: false },
   };
   Object.assign(server, states[action]);
-  if (action === 'start') cluster.start(server);
+  if (action === 'restart') server.isDead = true;
+  if (action === 'start' || action === 'restart') cluster.start(server);
   if (action !== 'promote' && action !== 'failover')
     return action !== 'proof' || server.hasOwnFault;
   if (!cluster.failsOver || !server.answers) return false;

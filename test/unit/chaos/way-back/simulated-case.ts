@@ -34,7 +34,10 @@ const recoveryMs = 6000;
 const lock = 'fencepost-run-lock';
 const noSecrets = { password: undefined, resourceUrl: undefined };
 
-export function contextOf(topology: Topology) {
+/** Replace the commands of each server. */
+type Hooks = Readonly<Record<string, string | undefined>>;
+
+export function contextOf(topology: Topology, changes: Hooks = {}) {
   const hosts = (ports: number[]) => ports.map((port) => `${host}:${port}`).join();
   const url = {
     sentinel: `redis+sentinel://${hosts(sentinelPorts)}/main`,
@@ -45,7 +48,7 @@ export function contextOf(topology: Topology) {
   }[topology];
   const actions = ['kill', 'start', 'freeze', 'thaw', 'isolate', 'rejoin'];
   if (topology === 'moving') actions.push('promote');
-  const hooks = Object.fromEntries(actions.map((action) => [action, action]));
+  const hooks = { ...Object.fromEntries(actions.map((action) => [action, action])), ...changes };
   const permissions: LivePermissions = {
     allowed: [...catalog.faultNames, 'own-fault'],
     context: 'staging',
@@ -68,6 +71,9 @@ export interface Stage {
   readonly topology: Topology;
   readonly subject: Subject;
   readonly folder: string;
+  readonly hooks?: Hooks;
+  /** The time between two steps. */
+  readonly pauseMs?: number;
   /** Changes the cluster before the run. */
   readonly arrange?: (cluster: SimulatedCluster) => void;
 }
@@ -139,6 +145,11 @@ async function healByContext({ systems, topology }: Stage): Promise<Ended> {
   return { exitCode: state.state === 'whole' ? 0 : 7, lastLine: clusterLine(state, true) };
 }
 
+/** A fault that prepares the last one lasts until that has ended. */
+function endsAtOnce({ steps }: Subject, { fault }: Subject['steps'][number]): boolean {
+  return steps.at(-1)?.fault.preparedBy !== fault.name;
+}
+
 /** The journal is opened first, because the virtual clock does not wait for a disk. */
 async function newRun(stage: Stage, runId: string) {
   const origin = { target: urlWithoutPassword(contextOf(stage.topology).target), recoveryMs };
@@ -179,12 +190,15 @@ class Run {
     const { systems, topology, subject, machine } = this.#stage;
     const end = new EarlyEnd(this.signal.signal, { limitMs: 1, signal: this.deadline.signal });
     const steps = subject.steps.map((step) => ({ ...step, id: step.fault.name }));
+    const planned = steps.flatMap((step) =>
+      endsAtOnce(subject, step) ? [step, { ends: step.id }] : step,
+    );
     const { servers: source } = await clearFaults(
       {
-        ...contextOf(topology),
+        ...contextOf(topology, this.#stage.hooks),
         systems,
         faults: steps.map(({ id }) => id),
-        sequences: [{ name: subject.name, steps, executions: 1 }],
+        sequences: [{ name: subject.name, steps: planned, executions: 1 }],
         overrides: new Map(),
         isDryRun: false,
       },
@@ -267,9 +281,9 @@ class Run {
         const primary = machine.cluster.primaryFor(lock);
         if (step === subject.steps.at(-1) && primary) machine.cluster.write(primary, lock, 'A');
         await begin(step);
+        await sleep(this.#stage.pauseMs ?? 200, undefined, { signal });
+        if (endsAtOnce(subject, step)) for (const end of ends) await end();
       }
-      await sleep(500, undefined, { signal });
-      for (const end of ends) await end();
     } catch (error) {
       if (!signal.aborted) expectedError(error);
     }

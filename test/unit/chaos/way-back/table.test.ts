@@ -22,9 +22,13 @@ const table = await Promise.all(
   }),
 );
 
-function stageOf(topology: Topology, fault: string): Stage {
+function subjectOf(topology: Topology, fault: string) {
   const { subjects } = found(table.find((row) => row.topology === topology));
-  const subject = found(subjects.find(({ name }) => name === fault));
+  return found(subjects.find(({ name }) => name === fault));
+}
+
+function stageOf(topology: Topology, fault: string): Stage {
+  const subject = subjectOf(topology, fault);
   const folder = join(scratchFolder(), 'state');
   const machine = new Machine();
   return { machine, systems: simulatedSystems(machine), topology, subject, folder };
@@ -94,5 +98,42 @@ describe.each(['sentinel', 'cluster', 'moving'] as const)('after a kill on %s', 
       expect.stringMatching(/^Do not start r\d/),
       expect.stringMatching(/FAILOVER|REPLICAOF NO ONE/),
     ]);
+  });
+});
+
+describe('a Redis without persistence', () => {
+  const kills = ({ events }: { events: string[] }) =>
+    events.filter((one) => one.startsWith('kill'));
+
+  test.each([
+    ['sentinel', 'start'],
+    ['cluster', 'start'],
+    ['moving', 'promote'],
+  ] as const)('keeps its primary on %s if the context has no `%s`', async (topology, action) => {
+    const hooks = { [action]: undefined };
+    const seen = await runCase({ ...stageOf(topology, 'crash-primary'), hooks }, 'none');
+    expect([seen.exitCode, seen.events]).toEqual([5, []]);
+    expect(seen.lastLine).toContain('refused by way-back');
+  });
+
+  test('survives the trial of a `start` command that restarts a running server', async () => {
+    const hooks = { start: 'restart' };
+    const seen = await runCase({ ...stageOf('sentinel', 'crash-primary'), hooks }, 'none');
+    expect([objections(seen), seen.isWhole, kills(seen)]).toEqual([[], true, ['kill r1']]);
+  });
+
+  test('keeps its primary once a killed replica has come back by itself', async () => {
+    const stage = stageOf('sentinel', 'lose-replica');
+    const subject = {
+      name: '',
+      steps: [...stage.subject.steps, ...subjectOf('sentinel', 'crash-primary').steps],
+    };
+    const seen = await runCase({ ...stage, subject, hooks: { kill: 'restart' } }, 'none');
+    expect([objections(seen), seen.report?.cluster?.kills]).toEqual([[], 1]);
+  });
+
+  test('keeps its primary if more writes would be lost than the plan said', async () => {
+    const seen = await runCase({ ...stageOf('sentinel', 'lose-primary'), pauseMs: 31_000 }, 'none');
+    expect([objections(seen), seen.isWhole, kills(seen)]).toEqual([[], true, []]);
   });
 });
