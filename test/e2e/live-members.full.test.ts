@@ -174,7 +174,8 @@ describeConcurrently("a context's own fault", () => {
   });
 
   test('is proven and undone', async () => {
-    const { cells } = await expectOn(staging(), 3, ...run());
+    const { cells, cluster } = await expectOn(staging(), 3, ...run());
+    expect(cluster?.commandFailures).toEqual([]);
     expect(cells?.[0]?.main).toMatchObject({
       problems: [],
       faults: [{ fault: 'slow', target: 'r2', proven: true }],

@@ -61,10 +61,10 @@ export class WayBack {
     this.watch = new ClusterWatch(source);
   }
 
-  /** Runs a command, and keeps its failure for the report. */
+  /** Runs a command, and keeps its failure for the report. A `proof` is meant to fail once its fault has ended. */
   readonly act = async (action: ServerAction, member: Member): Promise<CommandFailure> => {
     const failure = await this.#source.act(action, member);
-    if (failure !== undefined)
+    if (failure !== undefined && !action.startsWith('proof '))
       this.#commandFailures.add(`"${action}" command for server ${member.name} failed: ${failure}`);
     return failure;
   };
