@@ -1,4 +1,3 @@
-DROP TABLE IF EXISTS wallet, credit;
 CREATE TABLE wallet (id int PRIMARY KEY, balance int NOT NULL, fence bigint NOT NULL);
 CREATE TABLE credit (worker varchar(40) NOT NULL, amount int NOT NULL);
 INSERT INTO wallet VALUES (1, 0, 0);

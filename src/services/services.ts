@@ -14,6 +14,7 @@ import type {
   WireRequest,
   OpenWireProxy,
 } from '../proxy/wire.ts';
+import type { ReadContents } from './server-contents.ts';
 import type { ServerData } from './server-data.ts';
 import type { ServerFault } from '../chaos/server-faults/fault.ts';
 
@@ -36,6 +37,8 @@ export interface DirectConnection {
   url(...proxies: readonly Endpoint[]): string;
   /** Deletes all data. Called only on lab servers. */
   erase(): Promise<void>;
+  /** Counts the data on the user's server. An HTTP or SMTP dependency has none. */
+  readonly readContents: ReadContents;
   /** Absent for an HTTP or SMTP dependency. */
   readonly data?: ServerData;
   /** Absent if its records cannot be read as leases. */

@@ -1,5 +1,6 @@
 /** What the user's own statements require of a database. `systems/sql/` implements it. */
 import type { WorkRejection } from '../domain/run/sql-work.ts';
+import type { ReadContents } from './server-contents.ts';
 import type { RestoreData } from './server-data.ts';
 import type { ServerDescription, SqlAccess, SqlRow } from './services.ts';
 
@@ -40,10 +41,16 @@ export interface WorkSession {
 }
 
 export interface WorkDatabase extends Pick<SqlAccess, 'describeLocation'> {
+  readonly readContents: ReadContents;
   /** The URL for other clients. It selects the same schema. */
   url(): string;
   /** The message of a failed statement begins with `line N: `. */
   execute(script: string, signal: AbortSignal): Promise<void>;
+  /** Drops the tables that these scripts created earlier, and marks those that `runScripts` then creates. */
+  readonly withoutOwnTables: (
+    scripts: readonly string[],
+    runScripts: () => Promise<void>,
+  ) => Promise<void>;
   /** Runs one statement in a read-only transaction. */
   query(statement: string, clockAheadMs?: number): Promise<readonly SqlRow[]>;
   /** Whether it waits for a lock of `holderIds`. Undefined if the account may not see that. */

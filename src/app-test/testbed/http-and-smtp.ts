@@ -8,6 +8,7 @@ import { endpointOf, type Service } from '../../services/services.ts';
 import { openStubAddress } from './stub-address.ts';
 
 const nothing = (): Promise<undefined> => Promise.resolve(undefined);
+const noContents = (): Promise<readonly never[]> => Promise.resolve([]);
 
 /** Each proxy answers by itself. The requests of setup steps and invariants are not recorded. */
 export async function openStub(
@@ -26,6 +27,7 @@ export async function openStub(
     url: (proxy?: Endpoint) => `${dependency.type}://${displayEndpoint(proxy ?? direct.endpoint)}`,
     openProxy,
     erase: nothing,
+    readContents: noContents,
     async close() {
       await direct.close();
       await unrecorded.close();
@@ -52,6 +54,7 @@ export function httpServer(url: string): Service {
         : url.replace(/^https?:\/\/([^/?#]*@)?[^/?#]*/i, `http://$1${displayEndpoint(proxy)}`),
     openProxy: (gate) => startHttpProxy({ upstream, gate }),
     erase: nothing,
+    readContents: noContents,
     close: nothing,
   };
 }

@@ -31,15 +31,15 @@ export function scriptDigest(path: string): string | undefined {
   return bytes && sha256(bytes);
 }
 
-export function scriptText(path: string): string | undefined {
-  return scriptBytes(path)?.toString();
+export function scriptText(path: string, maxBytes = maxScriptBytes): string | undefined {
+  return scriptBytes(path, maxBytes)?.toString();
 }
 
 /** @returns undefined unless the path is a small text file */
-function scriptBytes(path: string): Buffer | undefined {
+function scriptBytes(path: string, maxBytes = maxScriptBytes): Buffer | undefined {
   try {
     const stats = statSync(path);
-    if (!stats.isFile() || stats.size > maxScriptBytes) return undefined;
+    if (!stats.isFile() || stats.size > maxBytes) return undefined;
     const bytes = readFileSync(path);
     return bytes.includes(0) ? undefined : bytes;
   } catch (error) {

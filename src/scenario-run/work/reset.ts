@@ -50,13 +50,20 @@ export async function resetData(open: OpenWork, signal: AbortSignal): Promise<vo
 }
 
 /** @throws {InputFileError} at the statement that failed */
-export async function runSetup(
-  { work, database, temporary, startEpochMs }: OpenWork,
-  signal: AbortSignal,
-): Promise<void> {
+export async function runSetup(open: OpenWork, signal: AbortSignal): Promise<void> {
+  const { work, database, temporary, startEpochMs } = open;
   snapshots.delete(database);
   database.setTime?.(startEpochMs);
-  if (temporary) await database.erase();
+  if (temporary) {
+    await database.erase();
+    await runScripts(open, signal);
+  } else {
+    const scripts = work.setup.map(({ text }) => text);
+    await database.withoutOwnTables(scripts, () => runScripts(open, signal));
+  }
+}
+
+async function runScripts({ work, database }: OpenWork, signal: AbortSignal): Promise<void> {
   for (const { file, text } of work.setup) {
     try {
       signal.throwIfAborted();
@@ -69,7 +76,7 @@ export async function runSetup(
       throw badWork(
         `setup failed: ${reason}`,
         { file, line: Number(line), column: 1 },
-        `correct the statement for ${work.database}, or change \`resource.database\`; setup runs before each order, so it must be repeatable`,
+        `correct the statement for ${work.database}, or change \`resource.database\`; setup runs before each order, so it must be repeatable, and it does not replace a table that it did not create`,
       );
     }
   }

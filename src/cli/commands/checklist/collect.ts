@@ -11,6 +11,8 @@ import { idleJobs } from '../../../platform/processes/idle-cores.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { reportError } from '../../exit.ts';
 import type { Io } from '../../io.ts';
+import { serverNameOf } from '../run/write-check.ts';
+import { runServerNames } from '../run/written-servers.ts';
 import { run } from '../run/run.ts';
 import type { TestOptions } from '../test/options.ts';
 import { runTest } from '../test/run.ts';
@@ -160,8 +162,14 @@ function runStep(
     out: options.runs,
     output: 'table',
   } as const;
-  if (!isApplication)
-    return run([file], { ...common, matrix: column ?? kind, repeat: 1, controls: true }, stepIo);
+  if (!isApplication) {
+    // The other names are the dependencies of application files.
+    const allowWrites = (options.allowWrites ?? []).filter((word) =>
+      runServerNames.includes(serverNameOf(word)),
+    );
+    const settings = { allowWrites, matrix: column ?? kind, repeat: 1, controls: true };
+    return run([file], { ...common, ...settings }, stepIo);
+  }
   // Some faults are only for scenarios.
   const allow = common.allow?.filter((one) => traitsOf(one).test !== undefined);
   const selection = trials ? { only: trials.join() } : ({ fault: faults, failFast: true } as const);

@@ -106,6 +106,11 @@ function addRunOptions(command: Command): void {
       wordsValue,
     )
     .option(
+      '--allow-writes <name>',
+      'allow your statements or worker to write to a server with much data or a production name: "resource" or "lock"; NAME/DATABASE allows another database there',
+      wordsValue,
+    )
+    .option(
       '--no-controls',
       'skip the control runs, which remove one protection to confirm that a violation is detected; the result is then at best inconclusive',
     )

@@ -25,6 +25,8 @@ export interface RunOptions extends TargetOptions, ComposeOptions {
   readonly allow?: readonly string[];
   /** `GUARD=REASON`. */
   readonly override?: readonly string[];
+  /** `NAME` or `NAME/DATABASE`. */
+  readonly allowWrites?: readonly string[];
   readonly controls: boolean;
   readonly plan?: string;
   readonly shrink?: true;

@@ -29,6 +29,8 @@ import { chaosCatalog } from '../../chaos-catalog.ts';
 import { preflight } from './preflight.ts';
 import { outageSummary, renderCommands, type CommandPlan } from './outage-text.ts';
 import { announceSetup, workHost } from './sql-work.ts';
+import { checkWrites } from './write-check.ts';
+import { writesOfRun } from './written-servers.ts';
 import { type ChaosCatalog, withCustomFaults } from '../../../scenario-run/faults/catalog.ts';
 import { composePlanText } from '../../../domain/run/compose-report.ts';
 import { placedName } from '../../../reports/run/words.ts';
@@ -83,7 +85,8 @@ async function runOn(
     ...fresh,
     plan: requireSamePlan(options.plan ?? '', chosen.played, fresh.plan),
   };
-  await announceSetup(prepared.works, resourceUrl, options, io);
+  await checkWrites(writesOfRun(prepared, deployment), options, io);
+  announceSetup(prepared.works, resourceUrl, io);
   await confirmLiveServers(target, resourceUrl, options, io);
   const { commands, ...clearance } = await preflight(
     { systems: catalog, target, permissions, resourceUrl, ...prepared.serverUse },

@@ -6,9 +6,7 @@ import type { WorkSystem } from '../../../services/work-database.ts';
 import type { WorkHost, Works } from '../../../scenario-run/work/databases.ts';
 import { labRecipe, systemOf } from '../../../systems/registry.ts';
 import type { Io } from '../../io.ts';
-import type { TargetOptions } from '../../target-options.ts';
 import { serverAddress } from './live-servers.ts';
-import { dependencyTarget, refuseProduction } from './production.ts';
 
 export function workHost(io: Io): WorkHost {
   const onNote = (note: string): void => {
@@ -24,24 +22,13 @@ export function workHost(io: Io): WorkHost {
   };
 }
 
-function workSystem(kind: WorkDatabaseKind): Promise<WorkSystem> {
+export function workSystem(kind: WorkDatabaseKind): Promise<WorkSystem> {
   const { work = { unsupported: 'it is not an SQL database' }, title } = systemOf(kind);
   return loadFeature(work, `run statements on ${title}`);
 }
 
-/** @throws {UsageError} `chaos-not-allowed` if the database belongs to a production context */
-export async function announceSetup(
-  works: Works,
-  resourceUrl: string | undefined,
-  options: TargetOptions,
-  io: Io,
-): Promise<void> {
-  if (resourceUrl === undefined || works.size === 0) return;
-  await refuseProduction(
-    { target: dependencyTarget(resourceUrl, true), context: undefined },
-    options,
-    io,
-  );
+export function announceSetup(works: Works, resourceUrl: string | undefined, io: Io): void {
+  if (resourceUrl === undefined) return;
   for (const { setup, file } of works.values()) {
     const files = setup.map((one) => one.file).join(', ');
     const line = `${files} and the statements of ${file} run on ${serverAddress(resourceUrl)} for each order; their changes are not undone`;

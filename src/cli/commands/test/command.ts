@@ -152,7 +152,7 @@ function addTestOptions(command: Command): void {
     .option('--natural-expiry', 'wait for every lease to expire instead of ending it early')
     .option(
       '--allow-writes <name>',
-      'allow the test to write to your own server: a dependency name from the application file, or "lock" for the lock database',
+      'allow the test to write to your own server: a dependency name from the application file, or "lock" for the lock service; NAME/DATABASE allows another database there',
       wordsValue,
     )
     .addOption(

@@ -1,8 +1,7 @@
 /** Decides which servers a test may use, before anything is started. */
-import { inheritedEnv, type AppFile } from '../../../app-test/file/read.ts';
-import { environmentVariables, expand, variablesIn } from '../../../app-test/file/templates.ts';
+import type { AppFile } from '../../../app-test/file/read.ts';
+import { variablesIn } from '../../../app-test/file/templates.ts';
 import type { ServersRequest } from '../../../app-test/testbed/servers.ts';
-import { systemsFor } from '../../../services/services.ts';
 import { lockChannel } from '../../../domain/run/app-report.ts';
 import type { LivePermissions } from '../../../chaos/drivers/live-permissions.ts';
 import type { Target } from '../../../domain/target.ts';
@@ -12,7 +11,7 @@ import { namedTarget } from '../../target-options.ts';
 import { namesServers, refuseLiveServerOptions, usage } from '../run/lab-options.ts';
 import { permissionsOf } from '../run/permission.ts';
 import type { TestOptions } from './options.ts';
-import { dependencyTarget, refuseProduction } from '../run/production.ts';
+import { refuseProduction } from '../run/production.ts';
 import type { ComposeReport } from '../../../domain/run/compose-report.ts';
 import { appFaultNames } from '../../../domain/faults/table.ts';
 
@@ -93,49 +92,4 @@ export function usesLockService({
     Object.keys(dependencies).length === 0 ||
     templates.some((name) => name.startsWith(`${lockChannel}.`))
   );
-}
-
-/** @throws {UsageError} a dependency is the user's own server, and writes to it are not allowed */
-export async function requireWriteConsent(
-  { file, systems, target: lockTarget }: Pick<ServersRequest, 'file' | 'systems' | 'target'>,
-  options: TestOptions,
-  io: Io,
-): Promise<void> {
-  const { allowWrites = [] } = options;
-  const { dependencies } = file;
-  const databases = systemsFor(systems, 'sql');
-  // The database of a lease table usually holds the business data too.
-  const ownDatabase = databases.some((kind) => kind === lockTarget?.kind) ? [lockChannel] : [];
-  const names = [...ownDatabase, ...Object.keys(dependencies)];
-  const unknown = allowWrites.find((name) => !names.includes(name));
-  if (unknown !== undefined) {
-    throw usage(
-      'unknown-dependency',
-      `--allow-writes: there is no dependency "${unknown}"`,
-      `The file declares: ${names.join(', ') || 'none'}.`,
-    );
-  }
-  const missing = names.filter(
-    (name) =>
-      (name === lockChannel || dependencies[name]?.url !== undefined) &&
-      !allowWrites.includes(name),
-  );
-  if (missing.length > 0 && options.dryRun !== true) {
-    throw usage(
-      'writes-not-allowed',
-      `the test would write to your own server: ${missing.join(', ')}`,
-      `If it holds only test data, add --allow-writes ${missing.join(',')}. To use a temporary server, ${missing.includes(lockChannel) ? 'use --lab' : 'remove "url"'}.`,
-    );
-  }
-  for (const { type, url } of Object.values(dependencies)) {
-    if (
-      !systemsFor(systems, 'lock').includes(type) ||
-      url === undefined ||
-      variablesIn(url).some((name) => name.startsWith('lock.'))
-    )
-      continue;
-    const address = expand(url, environmentVariables(inheritedEnv(file, io.env))).trim();
-    const target = dependencyTarget(address, databases.includes(type));
-    await refuseProduction({ target, context: undefined }, options, io);
-  }
 }

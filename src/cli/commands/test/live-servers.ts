@@ -1,7 +1,5 @@
 /** Names every server that a test may change, and asks or refuses if the user may not have meant it. */
 import type { ServersRequest } from '../../../app-test/testbed/servers.ts';
-import { inheritedEnv } from '../../../app-test/file/read.ts';
-import { environmentVariables, expand, variablesIn } from '../../../app-test/file/templates.ts';
 import { databaseAddresses } from '../../../domain/database-addresses.ts';
 import { GuardRefused } from '../../../domain/errors.ts';
 import { displayTarget } from '../../../domain/target.ts';
@@ -18,8 +16,9 @@ import { overridesOf } from '../run/permission.ts';
 import type { TestOptions } from './options.ts';
 import { erasesLocks, findOtherLocks, stepsOnLockService } from './other-locks.ts';
 import { strayAddresses } from './stray-addresses.ts';
+import { dependencyUrls } from './written-servers.ts';
 
-type Request = Pick<ServersRequest, 'file' | 'systems' | 'lockSystem' | 'target'>;
+type Request = Pick<ServersRequest, 'file' | 'systems' | 'lockSystem' | 'target' | 'env'>;
 
 /** @throws {UsageError | GuardRefused} */
 export async function confirmLiveServers(
@@ -28,14 +27,14 @@ export async function confirmLiveServers(
   io: Io,
 ): Promise<void> {
   const { target } = request;
-  const urls = dependencyUrls(request, io);
+  const urls = dependencyUrls(request);
   const lockService = target && liveLockService(target, options, io);
   const dependencies = Object.entries(urls).map(([name, url]) => ({
     role: `dependency "${name}"`,
     address: serverAddress(url),
   }));
   announceServers([...(lockService ? [lockService] : []), ...dependencies], io);
-  const stray = strayAddresses({ ...request, env: io.env }, [
+  const stray = strayAddresses(request, [
     ...(target?.endpoints ?? []),
     ...databaseAddresses(urls).map(({ endpoint }) => endpoint),
   ]);
@@ -51,17 +50,6 @@ export async function confirmLiveServers(
       'Declare each server under "dependencies", and pass it in app.env.',
       io,
     );
-}
-
-/** Omits a dependency that is on the lock service. */
-function dependencyUrls({ file }: Request, io: Io): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(file.dependencies).flatMap(([name, { url }]) =>
-      url === undefined || variablesIn(url).some((variable) => variable.startsWith('lock.'))
-        ? []
-        : [[name, expand(url, environmentVariables(inheritedEnv(file, io.env))).trim()]],
-    ),
-  );
 }
 
 /**

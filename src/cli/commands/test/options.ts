@@ -14,6 +14,7 @@ export interface TestOptions
       RunOptions,
       | 'shard'
       | 'allow'
+      | 'allowWrites'
       | 'override'
       | 'lab'
       | 'compose'
@@ -35,7 +36,6 @@ export interface TestOptions
   readonly naturalExpiry?: true;
   readonly verbose?: true;
   readonly refreshData?: true;
-  readonly allowWrites?: readonly string[];
   readonly maxPoints?: number;
   readonly maxPairs?: number;
   readonly jobs?: number;

@@ -21,7 +21,9 @@ import { targetFlag } from '../../target-options.ts';
 import { version } from '../../version.ts';
 import { publishReport, requirePlaces } from '../report/files.ts';
 import { savePermission } from '../../../chaos/clear-faults.ts';
-import { chooseLockService, requireWriteConsent, type ChosenServers } from './consent.ts';
+import { chooseLockService, type ChosenServers } from './consent.ts';
+import { checkWrites } from '../run/write-check.ts';
+import { writesOfTest } from './written-servers.ts';
 import { confirmLiveServers } from './live-servers.ts';
 import { defaultAppFile, type TestOptions } from './options.ts';
 import { timedProgress } from '../../progress.ts';
@@ -73,6 +75,7 @@ async function runRequest(
   { options, io, progress }: { options: TestOptions; io: Io; progress: ProgressLine },
 ): Promise<ExitCode> {
   const { file, compose } = request;
+  await checkWrites(writesOfTest(request), options, io);
   await confirmLiveServers(request, options, io);
   const { permitted, servers, commands } = await checkServers(request, options, io);
   const plan = planOf(request, options);
@@ -129,7 +132,7 @@ async function runRequest(
   }
 }
 
-/** Checks the consent, and chooses the faults. */
+/** Chooses the faults. */
 async function readRequest(
   chosen: ChosenServers & Pick<Request, 'file' | 'systems'>,
   options: TestOptions,
@@ -137,7 +140,6 @@ async function readRequest(
   progress: ProgressLine,
 ): Promise<Request> {
   const { file } = chosen;
-  await requireWriteConsent(chosen, options, io);
   const base = {
     ...chosen,
     chaos: await chaosSystems(),
@@ -235,7 +237,7 @@ function replayCommand(path: string, request: Request, options: TestOptions): st
     ...(path === defaultAppFile ? [] : [shellQuote(path)]),
     ...((options.lab ?? options.compose) ? temporaryFlags(options) : targetFlag(options)),
     ...(options.lab === true ? labFlags(request, options) : []),
-    ...(options.allowWrites === undefined ? [] : ['--allow-writes', options.allowWrites.join(',')]),
+    ...(options.allowWrites === undefined ? [] : ['--allow-writes', shellQuote(options.allowWrites.join(','))]),
     ...(options.allow === undefined ? [] : ['--allow', options.allow.join(',')]),
     ...(options.override ?? []).flatMap((override) => ['--override', shellQuote(override)]),
     ...(options.naturalExpiry === true ? ['--natural-expiry'] : []),

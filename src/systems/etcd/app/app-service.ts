@@ -6,6 +6,7 @@ import {
   type LockConnection,
   type RecordKind,
 } from '../../../services/services.ts';
+import { notCounted, type DatabaseContents } from '../../../services/server-contents.ts';
 import type { RestoreData } from '../../../services/server-data.ts';
 import { rangeCall, statusCall, grantCall } from '../client/reads.ts';
 import { type EtcdConnection, openEtcdConnection } from '../client/connection.ts';
@@ -16,7 +17,7 @@ import { tlsOptions } from '../../../platform/tls-options.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { neverAborted } from '../../../domain/waiting.ts';
 import { recordOf } from '../wire.ts';
-import { prefixRange, everyKey } from '../client/key-range.ts';
+import { prefixRange, everyKey, rangeFields } from '../client/key-range.ts';
 import { etcdConventions } from '../conventions/built-in.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 import { readQueue, readTtlMs, deleteKeys, endLease } from '../lock-reader.ts';
@@ -41,6 +42,7 @@ export async function openEtcd(target: Target): Promise<LockConnection> {
     store: new EtcdLockStore(connection),
     erase: () => erase(connection),
     data: { snapshot: () => snapshot(connection) },
+    readContents: () => readContents(connection),
     async describe() {
       const { version } = await connection.read(statusCall, { signal: neverAborted() });
       return { product: 'etcd', version };
@@ -50,6 +52,15 @@ export async function openEtcd(target: Target): Promise<LockConnection> {
       return Promise.resolve();
     },
   };
+}
+
+/** A prefix is a setting of the client, so a step can reach every key. The count reads only the index. */
+async function readContents(connection: EtcdConnection): Promise<readonly DatabaseContents[]> {
+  const request = { ...rangeFields(everyKey), count_only: true };
+  const keys = await connection
+    .read((api, options) => api.kv.range(request, options), { signal: neverAborted() })
+    .then(({ count }) => ({ count: Number(count) }), notCounted);
+  return [{ ...keys, database: '', reach: 'url', unit: 'key' }];
 }
 
 async function erase(connection: EtcdConnection): Promise<void> {

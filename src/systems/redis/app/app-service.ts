@@ -17,6 +17,7 @@ import { serverConnection, type ClientOptions, type RedisSender } from '../clien
 import { fieldsOf, items } from '../client/replies.ts';
 import { connectToTarget, sentinelConnection } from '../client/routing.ts';
 import { openLoginRelay, type AnyLogin } from './any-login.ts';
+import { redisContents } from './contents.ts';
 import { RedisExpiryLog } from './expiry-log.ts';
 import { RedisLockStore } from './lock-store.ts';
 import { majorityStore } from './majority-store.ts';
@@ -24,7 +25,7 @@ import { redisData, redisWatch } from './server-data.ts';
 
 type Servers = Pick<
   LockConnection,
-  'topology' | 'store' | 'erase' | 'data' | 'describe' | 'watchWrites' | 'close'
+  'topology' | 'store' | 'erase' | 'data' | 'readContents' | 'describe' | 'watchWrites' | 'close'
 >;
 
 export async function openRedis(
@@ -120,6 +121,7 @@ async function openRouted(options: ClientOptions): Promise<Servers> {
       return store.erase();
     },
     data,
+    readContents: (writers) => redisContents(target, [connection], writers),
     describe: async () => describeServer((await connection.primaries())[0] ?? connection),
     watchWrites: redisWatch([connection]),
     close() {
@@ -179,6 +181,7 @@ async function openIndependent(options: ClientOptions): Promise<Servers> {
     store: majorityStore(stores),
     erase,
     data,
+    readContents: (writers) => redisContents(target, [first, ...rest], writers),
     describe: () => describeServer(first),
     watchWrites: redisWatch([first, ...rest]),
     close,

@@ -23,6 +23,7 @@ import { expectedError } from '../../../domain/errors.ts';
 import { sequenceSuffix } from '../wire.ts';
 import { childPaths, closeOtherSession, readLockNodes, removeTree } from '../lock-reader.ts';
 import { isConnectionLost } from '../client/answers.ts';
+import { zooKeeperContents } from './contents.ts';
 import { retryWhile } from '../../../platform/retry.ts';
 
 const maxChildren = 200;
@@ -45,6 +46,7 @@ export async function openZooKeeper(target: Target): Promise<LockConnection> {
     store,
     erase: () => store.erase(),
     data: { snapshot: () => store.snapshot() },
+    readContents: (writers) => zooKeeperContents(connection, chroot, writers),
     async describe() {
       const index = endpoints.indexOf(connection.member);
       const reply = await fourLetterWord(ensemble, index, 'srvr', serviceTimeoutMs);

@@ -13,6 +13,7 @@ import { parseTargetUrl } from '../../../../domain/parse-target.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../../domain/target.ts';
 import { neverAborted } from '../../../../domain/waiting.ts';
 import { mysqlScheme } from '../target.ts';
+import { mysqlContents } from './contents.ts';
 import { eraseMysql } from './erase.ts';
 import type { FunctionCatalog } from '../../app/proxy.ts';
 import { mysqlData } from './server-data.ts';
@@ -74,6 +75,7 @@ export async function openMysqlService(
       return withSession(false, (send) => eraseMysql(send, target));
     },
     data,
+    readContents: (writers) => mysqlContents({ withSession }, waits === mariaDbWaits, writers),
     describe: () => describeServer(query),
     close: () => Promise.resolve(),
     sql: {

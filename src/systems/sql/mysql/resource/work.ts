@@ -23,6 +23,8 @@ import { isWaiting } from './waits.ts';
 import { within } from '../../../../domain/deferred.ts';
 import { serviceTimeoutMs } from '../../../../services/services.ts';
 import { locksTable } from './table-locks.ts';
+import { ownTables } from '../../app/own-tables.ts';
+import { tableMarks } from './table-marks.ts';
 
 /** These have a general SQLSTATE, or the one that SIGNAL chose. */
 const rejections: ReadonlyMap<unknown, WorkRejection> = new Map([
@@ -74,6 +76,7 @@ export const workSystem: WorkSystem = {
         readers.closeAll();
         return service.sql.execute(script, signal);
       },
+      withoutOwnTables: ownTables(service.sql, tableMarks),
       query: (statement, clockAheadMs = 0) =>
         withReader(readers, async (send) => {
           for (const setting of ['SET SESSION TRANSACTION READ ONLY', ...clockAhead(clockAheadMs)])

@@ -19,6 +19,7 @@ import type { Endpoint } from '../../../../domain/target.ts';
 import { neverAborted, untilAborted } from '../../../../domain/waiting.ts';
 import { cannotConnect, statementFailed } from '../../client/failures.ts';
 import { PostgresPool, type PostgresConnection, type PostgresWork } from '../client/connection.ts';
+import { postgresContents } from './contents.ts';
 import { rowsOf, withDatabase, type UseDatabase } from './databases.ts';
 import { erasePostgres } from './erase.ts';
 import { describeLocation, urlInSchema } from './location.ts';
@@ -74,6 +75,7 @@ export async function openPostgresDatabase(
       return erasePostgres(useDatabase);
     },
     data,
+    readContents: (writers) => postgresContents(useDatabase, writers),
     describe: () => use(describeServer),
     readFunctions: () => readFunctions(use),
     watchWrites: postgresWatch(use),

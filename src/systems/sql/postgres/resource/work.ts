@@ -5,6 +5,7 @@ import {
   type WorkSession,
   type WorkSystem,
 } from '../../../../services/work-database.ts';
+import { ownTables } from '../../app/own-tables.ts';
 import { cannotConnect } from '../../client/failures.ts';
 import { clientConfig, openPostgresDatabase } from '../app/app-service.ts';
 import { syntax } from '../app/run-script.ts';
@@ -14,6 +15,7 @@ import { isClockFree } from './clock-free.ts';
 import { findFixedClock, withClockAhead } from './clock.ts';
 import { DeadlockDetector } from './deadlocks.ts';
 import { requireOwnSessions } from './own-sessions.ts';
+import { tableMarks } from './table-marks.ts';
 import { WorkSessions } from './work-sessions.ts';
 
 const tableLocks = `SELECT pid FROM pg_locks JOIN pg_class c ON c.oid = relation
@@ -47,12 +49,14 @@ export const workSystem: WorkSystem = {
       });
     return {
       url: () => service.url(),
+      readContents: service.readContents,
       describeLocation: () => sql.describeLocation(),
       async execute(script, signal) {
         // A script may change the settings of new sessions.
         await sessions.closeIdle();
         await sql.execute(script, signal);
       },
+      withoutOwnTables: ownTables(sql, tableMarks),
       query: (statement, clockAheadMs = 0) => sql.query(withClockAhead(statement, clockAheadMs)),
       isWaiting: async (sessionId, holderIds) =>
         (await sql.blockers([sessionId])).some((id) => holderIds.includes(id)),

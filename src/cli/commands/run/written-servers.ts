@@ -1,0 +1,65 @@
+/** The user's servers to which the user's own code writes in a `run`. */
+import { loadFeature } from '../../../domain/feature.ts';
+import { lockChannel } from '../../../domain/run/app-report.ts';
+import { allStatements } from '../../../domain/run/sql-work.ts';
+import { displayTarget, type Target } from '../../../domain/target.ts';
+import type { PreparedRun } from '../../../scenario-run/prepare-run.ts';
+import { systemOf } from '../../../systems/registry.ts';
+import { serverAddress } from './live-servers.ts';
+import { dependencyTarget } from './production.ts';
+import { workSystem } from './sql-work.ts';
+import type { CountedStore, WriteRequest, WrittenServer } from './write-check.ts';
+import type { ChosenDeployment } from './deployment.ts';
+
+const resourceName = 'resource';
+export const runServerNames: readonly string[] = [lockChannel, resourceName];
+
+/** Built-in workers are left out. They write only under the run's prefix, and in the run's own schema. */
+export function writesOfRun(prepared: PreparedRun, deployment: ChosenDeployment): WriteRequest {
+  return {
+    servers: [...lockService(prepared, deployment), ...database(prepared)],
+    otherNames: runServerNames,
+  };
+}
+
+function lockService(
+  { request }: PreparedRun,
+  { target, permissions }: ChosenDeployment,
+): readonly WrittenServer[] {
+  const program = request.scenarios.flatMap(({ worker }) => worker?.command.join(' ') ?? []);
+  if (target === undefined || program.length === 0) return [];
+  const store = {
+    ...lockStore(target, permissions?.origin?.context),
+    writers: { scripts: [], commands: [], commandFiles: [], program },
+  };
+  return [{ name: lockChannel, requiresConsent: false, store }];
+}
+
+export function lockStore(
+  target: Target,
+  context: string | undefined,
+): Omit<CountedStore, 'writers'> {
+  const { app, title } = systemOf(target.kind);
+  return {
+    target,
+    address: displayTarget(target),
+    context,
+    isContextChecked: true,
+    open: async () =>
+      (await loadFeature(app, `count the records of ${title}`)).openLock(target, undefined, 'user'),
+  };
+}
+
+function database({ works, request: { resourceUrl } }: PreparedRun): readonly WrittenServer[] {
+  const all = [...works.values()];
+  const [first] = all;
+  if (resourceUrl === undefined || first === undefined) return [];
+  const scripts = all.flatMap((work) => [...work.setup, ...allStatements(work)]);
+  const store = {
+    target: dependencyTarget(resourceUrl, true),
+    address: serverAddress(resourceUrl),
+    writers: { scripts: scripts.map(({ text }) => text), commands: [], commandFiles: [], program: [] },
+    open: async () => (await workSystem(first.database)).open(resourceUrl, 'user'),
+  };
+  return [{ name: resourceName, requiresConsent: false, store }];
+}

@@ -1,0 +1,34 @@
+/** Counts the rows of a user's database. */
+import {
+  countWithinMs,
+  manyRecords,
+  type RecordCount,
+} from '../../../services/server-contents.ts';
+import { amount } from '../../../domain/amount.ts';
+import type { SendSql } from './read-tables.ts';
+
+export const maxTables = 2000;
+export const maxDatabases = 10_000;
+const maxRowsPerTable = 100_000;
+
+/**
+ * Stops after the table that exceeds `manyRecords`.
+ * @param tables quoted names. More than `maxTables` mean that the list is incomplete.
+ */
+export async function countRows(send: SendSql, tables: readonly string[]): Promise<RecordCount> {
+  const endsAtMs = performance.now() + countWithinMs;
+  let count = 0;
+  for (const [index, table] of tables.entries()) {
+    if (index === maxTables || performance.now() > endsAtMs)
+      return { count, gap: `the search ended after ${amount(index, 'table')}` };
+    const [row] = await send(
+      `SELECT count(*) AS n FROM (SELECT 1 AS one FROM ${table} LIMIT ${maxRowsPerTable}) AS sample`,
+    );
+    const rows = Number(row?.['n']);
+    count += rows;
+    if (count > manyRecords)
+      return { count, isLowerBound: rows === maxRowsPerTable || index < tables.length - 1 };
+  }
+  return { count };
+}
+

@@ -1,0 +1,49 @@
+/** Counts the nodes that the user's code can reach on the user's ZooKeeper ensemble. */
+import {
+  countWithinMs,
+  manyRecords,
+  notCounted,
+  otherDatabases,
+  type DatabaseContents,
+  type RecordCount,
+  type Writers,
+} from '../../../services/server-contents.ts';
+import { amount } from '../../../domain/amount.ts';
+import type { LeanConnection } from '../client/connection.ts';
+import { childPaths } from '../lock-reader.ts';
+
+const systemNode = '/zookeeper';
+
+/** A chroot is a setting of the client, so a step can leave it. */
+export async function zooKeeperContents(
+  connection: LeanConnection,
+  chroot: string,
+  { commands }: Writers,
+): Promise<readonly DatabaseContents[]> {
+  const inside = await countNodes(connection, chroot || '/', [systemNode]).catch(notCounted);
+  const given = { ...inside, database: '', reach: 'url', unit: 'node' } as const;
+  if (chroot === '' || commands.length === 0) return [given];
+  const outside = await countNodes(connection, '/', [systemNode, chroot]).catch(notCounted);
+  return [given, { ...outside, database: otherDatabases, reach: 'shared', unit: 'node' }];
+}
+
+/** A node reports how many children it has, so a long list of them is never requested. */
+async function countNodes(
+  connection: LeanConnection,
+  root: string,
+  skipped: readonly string[],
+): Promise<RecordCount> {
+  const endsAtMs = performance.now() + countWithinMs;
+  const paths = [root];
+  for (const path of paths) {
+    const count = paths.length - 1;
+    if (performance.now() > endsAtMs)
+      return { count, gap: `the search ended after ${amount(count, 'node')}` };
+    const children = (await connection.exists(path))?.numChildren ?? 0;
+    const atLeast = count + children - (path === '/' ? skipped.length : 0);
+    if (atLeast > manyRecords) return { count: atLeast, isLowerBound: true };
+    if (children === 0) continue;
+    paths.push(...(await childPaths(connection, path)).filter((one) => !skipped.includes(one)));
+  }
+  return { count: paths.length - 1 };
+}
