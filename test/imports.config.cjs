@@ -62,11 +62,44 @@ const conventions = '^src/(locks|systems/.+)/conventions/';
 /** These parse the conventions file, and so use its schema library. */
 const conventionSyntax = '/conventions/(catalog|custom/entry|jobs/syntax)[.]ts$';
 
+/** The only callers of the engines. Each calls `checkWrites` first. */
+const checkedCommands = '^src/cli/commands/(run|test)/run[.]ts$';
+
+/** Each module that runs the user's steps, statements or program, and who may import it. */
+const waysToWrite = {
+  'scenario-run/execute-run': [checkedCommands],
+  'scenario-run/engine/(runner|rehearsal|shrink-run)': [checkedCommands, '^src/scenario-run/'],
+  'scenario-run/work/.+': ['^src/scenario-run/'],
+  'app-test/sweep/runner': [checkedCommands],
+  'app-test/engine/.+': ['^src/app-test/'],
+  'app-test/engine/setup-steps': ['^src/app-test/engine/reset[.]ts$'],
+  'app-test/testbed/(testbed|servers)': ['^src/app-test/'],
+  // Detection uses only temporary servers.
+  'app-test/detect/session': ['^src/app-test/detect/', '^src/cli/commands/test/detect[.]ts$'],
+};
+
+const writeRules = Object.entries(waysToWrite).map(([module, importers]) =>
+  rule(
+    'writes-follow-the-write-check',
+    { pathNot: importers },
+    { path: `^src/${module}[.]ts$`, dependencyTypesNot: ['type-only'] },
+  ),
+);
+
 module.exports = {
+  required: [
+    {
+      name: 'commands-check-their-writes',
+      severity: 'error',
+      module: { path: checkedCommands },
+      to: { path: '^src/cli/commands/run/write-check[.]ts$' },
+    },
+  ],
   forbidden: [
     rule('no-circular', {}, { circular: true }),
     ...layerRules,
     ...subfolderRules,
+    ...writeRules,
     rule(
       'only-cli-imports-the-registry',
       { pathNot: '^src/cli/' },

@@ -1,15 +1,16 @@
 /**
  * Removes lab folders that have no known record: the starter was killed before writing it, or its
- * state folder is different or deleted. A note in each folder identifies the starter.
+ * state folder is different or deleted. A note in each folder identifies the starter. A folder
+ * without that note is not ours, whatever its name.
  */
 import { existsSync, lstatSync, readdirSync, readlinkSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { z } from 'zod';
 import { parseJson } from '../domain/json.ts';
 import { readIfPresent } from '../platform/files/read-file.ts';
 import { labFolderParents, labFolderPrefix, removeLabFolder } from './folders.ts';
 import type { Environment } from '../domain/env.ts';
-import { isRunning, killLabProcesses, processesOf } from './kill.ts';
+import { isRunning, killLabProcesses } from './kill.ts';
 import {
   adoptedProcesses,
   identityShape,
@@ -23,16 +24,22 @@ import type { ProcessIdentity } from '../platform/processes/process-evidence.ts'
 import { UndoFailed } from '../domain/errors.ts';
 import { userId } from '../platform/user.ts';
 
-const noteShape = z.object({ starter: identityShape, record: z.string(), pids: z.string() });
+const noteShape = z.object({
+  starter: identityShape,
+  record: z.string(),
+  pids: z.string(),
+  /** Its name, which a copy does not have. Versions up to 0.9.0 omit it. */
+  folder: z.string().optional(),
+});
 
 type Note = z.infer<typeof noteShape>;
 
-/** If an older folder has no note, its starter died before writing one. */
-const noteWithinMs = 60_000;
+/** What `mkdtemp` appends to the prefix. */
+const randomSuffix = /^[A-Za-z\d]{6}$/;
 
 /** Records the starter. Call immediately after creating the folder. */
 export function noteStarter(folder: string, starter: ProcessIdentity, record: string): void {
-  const note = { starter, record, pids: pidNamespace() } satisfies Note;
+  const note = { starter, record, pids: pidNamespace(), folder: basename(folder) } satisfies Note;
   writeFileSync(noteFile(folder), JSON.stringify(note), { mode: 0o600 });
 }
 
@@ -69,9 +76,9 @@ export async function tidyLabs(
  */
 async function removeIfLeft(folder: string): Promise<boolean> {
   const note = readNote(folder);
-  if (note === undefined ? await mayBeInUse(folder) : await isKept(folder, note)) return false;
-  const record = note && readRecord(note.record);
-  if (note !== undefined && record?.folder === folder) await removeLab(note.record, record);
+  if (note === undefined || !isAbout(folder, note) || (await isKept(folder, note))) return false;
+  const record = readRecord(note.record);
+  if (record?.folder === folder) await removeLab(note.record, record);
   else {
     await killLabProcesses(adoptedProcesses(folder), folder);
     removeLabFolder(folder);
@@ -79,10 +86,12 @@ async function removeIfLeft(folder: string): Promise<boolean> {
   return true;
 }
 
-/** A folder without a note may be new, or created by another version. */
-async function mayBeInUse(folder: string): Promise<boolean> {
-  const ageMs = Date.now() - (madeAtMs(folder) ?? Date.now());
-  return ageMs < noteWithinMs || (await processesOf(folder))?.length !== 0;
+/** A copy of a lab's folder, which somebody keeps for its logs, has the note too. */
+function isAbout(folder: string, note: Note): boolean {
+  const name = basename(folder);
+  return note.folder === undefined
+    ? randomSuffix.test(name.slice(labFolderPrefix.length))
+    : note.folder === name;
 }
 
 async function isKept(folder: string, note: Note): Promise<boolean> {
@@ -123,15 +132,6 @@ function isOwnFolder(path: string): boolean {
   } catch {
     // Removed concurrently.
     return false;
-  }
-}
-
-function madeAtMs(folder: string): number | undefined {
-  try {
-    return lstatSync(folder).mtimeMs;
-  } catch {
-    // Removed concurrently.
-    return undefined;
   }
 }
 

@@ -1,9 +1,9 @@
 /** Shortens the starts of a JVM under test, with two options and an archive of the classes that it loads. */
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { removeFolder } from '../../chaos/recovery/remove-folder.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { runToEnd } from './actions.ts';
@@ -31,7 +31,7 @@ export class JvmTuning {
     if (java === undefined) return undefined;
     const path = resolve(tmpdir(), `fencepost-files-${randomBytes(8).toString('hex')}`);
     undoing.announce(`folder ${path}`, { type: 'remove-folder', path, tag: `${runId}/` }, () =>
-      rm(path, { recursive: true, force: true, maxRetries: 3 }),
+      removeFolder(path),
     );
     mkdirSync(path, 0o700);
     return new JvmTuning(java, path);

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import {
   closeSync,
   existsSync,
+  lstatSync,
   openSync,
   readdirSync,
   renameSync,
@@ -18,7 +19,7 @@ import type { History } from '../../domain/run/event.ts';
 import { failedPath, systemReason, UsageError } from '../../domain/errors.ts';
 import type { RunReport } from '../../domain/run/run-report.ts';
 import type { ServerLog } from '../drivers/driver.ts';
-import { runMark } from './own-folders.ts';
+import { isRunLink, runMark } from './own-folders.ts';
 import { reportPieces } from './report-pieces.ts';
 import { runReportShape } from './run-report-schema.ts';
 import { checkSeal, unsealAppReport, type SealedAppReport } from './run-seal.ts';
@@ -50,13 +51,18 @@ export function makeRunFolder(out: string, runId: string): string {
 /**
  * Points `OUT/latest` to a finished run. The replacement is atomic, so concurrent runs always leave
  * a link.
- * @throws {Error} a file system error, for example if `latest` is a folder
+ * @returns false if `latest` is something else than a link to a run, and therefore stays
+ * @throws {Error} a file system error
  */
-export function pointLatest(folder: string): void {
+export function pointLatest(folder: string): boolean {
   const [out, runId] = [dirname(folder), basename(folder)];
+  const latest = join(out, 'latest');
+  if (lstatSync(latest, { throwIfNoEntry: false }) !== undefined && !isRunLink(latest))
+    return false;
   const draft = join(out, `.latest-${runId}`);
   symlinkSync(runId, draft);
-  renameSync(draft, join(out, 'latest'));
+  renameSync(draft, latest);
+  return true;
 }
 
 /** Writes a file of the run, creating parent folders as needed. */

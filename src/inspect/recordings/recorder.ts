@@ -6,7 +6,7 @@ import { systemCode, systemReason, UsageError } from '../../domain/errors.ts';
 import type { TrackingStatus } from '../../locks/backend.ts';
 import type { Change } from '../watch/changes.ts';
 import { CarriedLines } from './carried-lines.ts';
-import { defaultLimitBytes, firstChars, RecordingFile } from './recording-file.ts';
+import { defaultLimitBytes, firstChars, RecordingFile, rotatedFiles } from './recording-file.ts';
 import { formatLine } from '../../platform/jsonl.ts';
 import {
   isKept,
@@ -71,7 +71,7 @@ export class WatchRecorder {
     facts: RecorderFacts,
     options: RecorderOptions = {},
   ): Promise<WatchRecorder> {
-    await refuseForeign(file);
+    for (const one of [file, ...rotatedFiles(file)]) await refuseForeign(one);
     const recorder = new WatchRecorder(file, facts, options);
     recorder.#push({ kind: 'alive', at: new Date().toISOString() });
     try {
@@ -182,7 +182,7 @@ export class WatchRecorder {
   }
 }
 
-/** Refuses to append to a file that is not a recording. */
+/** Refuses to append to or replace a file that is not a recording. */
 async function refuseForeign(file: string): Promise<void> {
   let start: string;
   try {

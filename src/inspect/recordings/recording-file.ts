@@ -24,6 +24,15 @@ export function excerptFile(file: string): string {
   return `${file}.2`;
 }
 
+/** Returns the paths that a rotation replaces. */
+export function rotatedFiles(file: string): readonly string[] {
+  return [olderFile(file), excerptFile(file), draftFile(file)];
+}
+
+function draftFile(file: string): string {
+  return `${excerptFile(file)}.new`;
+}
+
 export class RecordingFile {
   readonly #file: string;
   readonly #halfBytes: number;
@@ -63,7 +72,7 @@ export class RecordingFile {
   async #keepLastHolders(mode: number): Promise<void> {
     const { lastHolders } = await import('./last-holders.ts');
     const file = excerptFile(this.#file);
-    const temporary = `${file}.new`;
+    const temporary = draftFile(this.#file);
     try {
       const text = await lastHolders([file, olderFile(this.#file)], this.#halfBytes / 4);
       if (text === '') {

@@ -6,7 +6,7 @@ import { link, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** The age at which a lock file with no local owner (e.g. empty after a crash) is stale. */
+/** The age at which a lock file is stale if its owner is on another host, or if it is empty after a crash. */
 const namelessMs = 10_000;
 const noRoom: ReadonlySet<unknown> = new Set(['ENOSPC', 'EDQUOT', 'EFBIG', 'EIO']);
 
@@ -83,6 +83,8 @@ async function staleOwner(file: string, isStale: typeof isOwnerDead): Promise<st
 async function isOwnerDead(owner: string, file: string): Promise<boolean> {
   const [, host, pid] = /^(\S+) (\d+)$/.exec(owner) ?? [];
   if (host === hostname()) return !isAlive(Number(pid));
+  // Other programs have files with such names too, like yarn.lock.
+  if (host === undefined && owner !== '') return false;
   return Date.now() - (await stat(file)).mtimeMs > namelessMs;
 }
 

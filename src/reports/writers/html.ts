@@ -19,17 +19,20 @@ import { placeLabels } from '../place-labels.ts';
 import { pictureDefinitions, renderPicture } from '../picture-svg.ts';
 import { axisTicks } from '../time-axis.ts';
 
+/** Every version begins its pages with this text, which marks a page as ours. */
+export const pageStart = `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'`;
+
 export function writeHtml({ title, verdict, blocks }: ReportDocument): string {
   const content = sectionHtml({ kind: 'section', title: verdict, blocks }, 1);
   // The script zooms timelines and unfolds sections for printing. Other pages allow no script.
   const isScripted = /<svg|<details>/.test(content);
-  const policy = `default-src 'none'; style-src 'unsafe-inline'${isScripted ? "; script-src 'unsafe-inline'" : ''}`;
+  const scriptPolicy = isScripted ? "; script-src 'unsafe-inline'" : '';
   const script = [placeLabels.toString(), axisTicks.toString(), asset('page.js')].join('\n');
-  return `<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta http-equiv="Content-Security-Policy" content="${policy}">
+  return `${pageStart}${scriptPolicy}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>${escapeXml(title)}</title>
 <style>${asset('page.css')}</style>

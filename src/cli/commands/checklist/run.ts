@@ -12,7 +12,9 @@ import {
   checklistTestResults,
   renderChecklist,
 } from '../../../reports/audit/checklist.ts';
-import { writeHtml } from '../../../reports/writers/html.ts';
+import { readIfPresent } from '../../../platform/files/read-file.ts';
+import { usage } from '../run/lab-options.ts';
+import { pageStart, writeHtml } from '../../../reports/writers/html.ts';
 import { writeJunit } from '../../../reports/writers/junit.ts';
 import { writeMarkdown } from '../../../reports/writers/markdown.ts';
 import type { Io } from '../../io.ts';
@@ -28,7 +30,6 @@ import type { SavedEvidence } from '../../../audit/checklist/evidence.ts';
 import { commitText } from '../../../chaos/store/tested-source.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
 import { checklistDocument } from '../../../reports/audit/checklist-page.ts';
-import { existsSync } from 'node:fs';
 import { remedyFor } from './remedy.ts';
 
 const unfinished = 'No decision: the last collection of evidence has not finished';
@@ -43,9 +44,7 @@ export async function checklist(
   io: Io,
 ): Promise<ExitCode> {
   const page = join(options.runs, 'checklist.html');
-  // An error must not leave an earlier decision in place.
-  if (options.collect === true && existsSync(page))
-    saveInRuns(page, writeHtml({ title: unfinished, verdict: unfinished, blocks: [] }), io);
+  if (options.collect === true) clearPage(page, io);
   const nowMs = Date.now();
   const suites = await auditSuites();
   const given = parseChecklist(await readChecklist(file), file, combineChecks(suites), nowMs);
@@ -127,4 +126,18 @@ async function rendered(
         '\n',
       );
   }
+}
+
+/** An error must not leave an earlier decision in place. @throws {UsageError} `bad-out` */
+function clearPage(page: string, io: Io): void {
+  const earlier = readIfPresent(page);
+  if (earlier === undefined) return;
+  // A full disk can leave only the first characters.
+  if (!pageStart.startsWith(earlier.slice(0, pageStart.length)))
+    throw usage(
+      'bad-out',
+      `"${page}" is not a page of fencepost; nothing was run`,
+      'Move that file, or choose another folder with --runs.',
+    );
+  saveInRuns(page, writeHtml({ title: unfinished, verdict: unfinished, blocks: [] }), io);
 }

@@ -109,8 +109,11 @@ function printFiles(folder: string, unwritten: readonly string[], io: Io): void 
   const page = join(folder, 'report.html');
   if (existsSync(page)) io.err(`fencepost: report in ${page}\n`);
   // The run is saved even if the link cannot be updated.
-  const unnamed = whyLost('the "latest" link was not updated', () => {
-    pointLatest(folder);
+  const notUpdated = 'the "latest" link was not updated';
+  const unnamed = whyLost(notUpdated, () => {
+    if (pointLatest(folder)) return;
+    const latest = join(dirname(folder), 'latest');
+    io.err(`fencepost: ${notUpdated}: fencepost did not create ${latest}\n`);
   });
   for (const problem of [...unwritten, ...unnamed]) io.err(`fencepost: ${problem}\n`);
 }

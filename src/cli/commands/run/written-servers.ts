@@ -58,7 +58,12 @@ function database({ works, request: { resourceUrl } }: PreparedRun): readonly Wr
   const store = {
     target: dependencyTarget(resourceUrl, true),
     address: serverAddress(resourceUrl),
-    writers: { scripts: scripts.map(({ text }) => text), commands: [], commandFiles: [], program: [] },
+    writers: {
+      scripts: scripts.map(({ text }) => text),
+      commands: [],
+      commandFiles: [],
+      program: [],
+    },
     open: async () => (await workSystem(first.database)).open(resourceUrl, 'user'),
   };
   return [{ name: resourceName, requiresConsent: false, store }];

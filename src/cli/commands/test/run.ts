@@ -75,8 +75,6 @@ async function runRequest(
   { options, io, progress }: { options: TestOptions; io: Io; progress: ProgressLine },
 ): Promise<ExitCode> {
   const { file, compose } = request;
-  await checkWrites(writesOfTest(request), options, io);
-  await confirmLiveServers(request, options, io);
   const { permitted, servers, commands } = await checkServers(request, options, io);
   const plan = planOf(request, options);
   const planJson = (more?: object): string =>
@@ -159,12 +157,14 @@ async function readRequest(
   return { ...base, ...(await selection) };
 }
 
-/** Checks that the lab can start the servers, or that the target permits the faults that act on them. */
+/** Checks that the servers may be written to, that the lab can start them, and that the target permits their faults. */
 async function checkServers(
   request: ServersRequest & FaultSelection,
   options: TestOptions,
   io: Io,
 ): Promise<Clearance> {
+  await checkWrites(writesOfTest(request), options, io);
+  await confirmLiveServers(request, options, io);
   for (const entry of labServersFor(request)) await labSpecOf(request, entry);
   const { chaos, systems, target, permissions } = request;
   const wanted = request.faults.filter(isServerFault);
@@ -237,7 +237,9 @@ function replayCommand(path: string, request: Request, options: TestOptions): st
     ...(path === defaultAppFile ? [] : [shellQuote(path)]),
     ...((options.lab ?? options.compose) ? temporaryFlags(options) : targetFlag(options)),
     ...(options.lab === true ? labFlags(request, options) : []),
-    ...(options.allowWrites === undefined ? [] : ['--allow-writes', shellQuote(options.allowWrites.join(','))]),
+    ...(options.allowWrites === undefined
+      ? []
+      : ['--allow-writes', shellQuote(options.allowWrites.join(','))]),
     ...(options.allow === undefined ? [] : ['--allow', options.allow.join(',')]),
     ...(options.override ?? []).flatMap((override) => ['--override', shellQuote(override)]),
     ...(options.naturalExpiry === true ? ['--natural-expiry'] : []),

@@ -1,5 +1,6 @@
 /** The user's servers to which the steps and the program of a `test` write. */
 import { resolve } from 'node:path';
+import { actionLists } from '../../../app-test/file/actions.ts';
 import { inheritedEnv, type AppFile } from '../../../app-test/file/read.ts';
 import { allSteps } from '../../../app-test/file/schema.ts';
 import { environmentVariables, expand, variablesIn } from '../../../app-test/file/templates.ts';
@@ -85,7 +86,8 @@ function dependency(name: string, request: Request): WrittenServer {
 function writersOf(file: AppFile, channels: readonly string[]): Writers {
   const steps = allSteps(file);
   const commands = commandsOf(steps);
-  const programs = commandsOf([file.app, file.app.b ?? {}]);
+  const actions = actionLists(file.app).flatMap(([, list]) => list);
+  const programs = commandsOf([file.app, file.app.b ?? {}, ...actions]);
   return {
     scripts: steps.flatMap(({ sql }) =>
       sql !== undefined && channels.includes(sql.on) ? (sql.query ?? []) : [],

@@ -1,9 +1,5 @@
 /** Counts the rows of a user's database. */
-import {
-  countWithinMs,
-  manyRecords,
-  type RecordCount,
-} from '../../../services/server-contents.ts';
+import { countWithinMs, manyRecords, type RecordCount } from '../../../services/server-contents.ts';
 import { amount } from '../../../domain/amount.ts';
 import type { SendSql } from './read-tables.ts';
 
@@ -31,4 +27,3 @@ export async function countRows(send: SendSql, tables: readonly string[]): Promi
   }
   return { count };
 }
-

@@ -44,7 +44,7 @@ export function selectsDatabase(writers: Writers, name: string): boolean {
 /** Whether the name qualifies a table, as in `shop.orders`. Outside SQL, most dots have another meaning. */
 export function qualifiesTable(writers: Writers, name: string): boolean {
   return (
-    occurs(writers.scripts, String.raw`(?:^|[\s,(=/])(?!')`, name, qualifiedTable) ||
+    occurs(writers.scripts, String.raw`(?:^|[\s,(=\x60]|\*/)(?!')`, name, qualifiedTable) ||
     occurs([...stepTexts(writers), ...writers.program], writeStatement, name, qualifiedTable)
   );
 }

@@ -43,7 +43,8 @@ export function ownTables(
       if (comment === ownTableComment) own.push(table);
       else if (comment === undefined) absent.push(table);
     }
-    if (own.length > 0) await sql.execute(marks.dropStatement(own), timeoutSignal(statementTimeoutMs));
+    if (own.length > 0)
+      await sql.execute(marks.dropStatement(own), timeoutSignal(statementTimeoutMs));
     try {
       await runScripts();
     } finally {
@@ -51,7 +52,11 @@ export function ownTables(
       const created: string[] = [];
       for (const table of [...own, ...absent])
         if ((await commentOf(table)) !== undefined) created.push(table);
-      if (created.length > 0) await sql.execute(created.map(marks.markStatement).join(';\n'), timeoutSignal(statementTimeoutMs));
+      if (created.length > 0)
+        await sql.execute(
+          created.map(marks.markStatement).join(';\n'),
+          timeoutSignal(statementTimeoutMs),
+        );
     }
   };
 }

@@ -133,6 +133,12 @@ describe('one recorder', () => {
     expect(await readFile(file, 'utf8')).toBe('{"kind":"header"}\n');
   });
 
+  test.each(['1', '2', '2.new'])('never rotates over a FILE.%s of another kind', async (suffix) => {
+    await writeFile(`${file}.${suffix}`, 'my notes\n');
+    await expect(record()).rejects.toMatchObject({ code: 'not-a-recording' });
+    expect(await readFile(`${file}.${suffix}`, 'utf8')).toBe('my notes\n');
+  });
+
   test('creates the file with mode 0600 because it contains owner tokens', async () => {
     await record();
     expect((await stat(file)).mode & 0o777).toBe(0o600);

@@ -150,6 +150,14 @@ describe('a lock file', () => {
     await expect(waiting).rejects.toThrow(/another process has locked .+\.lock/);
   });
 
+  test('of another program is never taken over', async () => {
+    await writeFile(lockFile(), '# yarn lockfile v1\n');
+    await utimes(lockFile(), new Date(0), new Date(0));
+    const waiting = withFileLock(lockFile(), () => Promise.resolve(), { timeoutMs: 0 });
+    await expect(waiting).rejects.toMatchObject({ code: 'EBUSY' });
+    expect(await readFile(lockFile(), 'utf8')).toBe('# yarn lockfile v1\n');
+  });
+
   test('without an owner is taken over only when it is old', async () => {
     await mkdir(folder, { recursive: true });
     await writeFile(lockFile(), '');
