@@ -124,8 +124,10 @@ describe('Redis', () => {
 
   test('run checks a custom worker, but not the built-in ones', async () => {
     const args = ['--target', server.target, '--no-controls', '--out', scratchFolder()];
-    const custom = await fencepost(['run', 'redis-py-paused-holder', ...args]);
-    expect([custom.code, custom.stderr]).toEqual([5, expect.stringContaining('5,000 keys')]);
+    for (const flags of [[], ['--dry-run']]) {
+      const custom = await fencepost(['run', 'redis-py-paused-holder', ...args, ...flags]);
+      expect([custom.code, custom.stderr]).toEqual([5, expect.stringContaining('5,000 keys')]);
+    }
     expect((await fencepost(['run', 'check-then-delete', ...args])).code).toBe(3);
     expect(await redis.dbsize()).toBe(5000);
   });
@@ -136,7 +138,9 @@ describe('Redis Cluster', () => {
 
   test('counts the keys of every primary', async () => {
     const cluster = new Cluster([...parseTarget(server.target).endpoints]);
-    onTestFinished(async () => void (await cluster.quit()));
+    onTestFinished(() => {
+      cluster.disconnect();
+    });
     const run = testWith({ lock: { system: 'redis-cluster' } }, [{ command: 'true' }]);
     await Promise.all(numbers(1001).map((index) => cluster.set(`cart:${index}`, 'x')));
     expect(await run('--target', server.target)).toMatchObject(refused('has 1,001 keys'));
@@ -249,7 +253,7 @@ describe.each(['postgres', 'mysql'] as const)('%s', (type) => {
     }
   });
 
-  const reaching = {
+  const reaching: Record<typeof type, object[]> = {
     postgres: [
       { sql: { on: 'db', query: 'DROP DATABASE shop' } },
       { command: 'psql ${db.url} -f dump.sql' },

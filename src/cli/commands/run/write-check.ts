@@ -1,4 +1,5 @@
 /** The check of `run` and `test` before the user's code writes to a server that fencepost did not start. */
+import { requireCleanJournals } from '../../../chaos/dirty-journals.ts';
 import { amount, countWord } from '../../../domain/amount.ts';
 import { GuardRefused } from '../../../domain/errors.ts';
 import { looksLikeProduction } from '../../../domain/production-name.ts';
@@ -12,6 +13,7 @@ import {
   type Writers,
 } from '../../../services/server-contents.ts';
 import type { DirectConnection } from '../../../services/services.ts';
+import { parseTarget } from '../../../systems/registry.ts';
 import type { Io } from '../../io.ts';
 import type { TargetOptions } from '../../target-options.ts';
 import { usage } from './lab-options.ts';
@@ -36,8 +38,10 @@ export interface CountedStore {
   readonly context?: string | undefined;
   /** The choice of this server has applied the rules of a production context. */
   readonly isContextChecked?: boolean;
-  /** Its other databases that the user has allowed under the name of a dependency. */
+  /** Values of `--allow-writes` that follow from the consent for a dependency on this server. */
   readonly alsoAllowed?: readonly string[];
+  /** A dry run starts a custom worker. */
+  readonly isUsedInDryRun?: boolean;
   readonly writers: Writers;
   readonly open: () => Promise<Pick<DirectConnection, 'readContents' | 'close'>>;
 }
@@ -56,8 +60,9 @@ interface CountedDatabase extends DatabaseContents {
 }
 
 /**
- * Only reads. A dry run contacts no server.
+ * Only reads.
  * @throws {UsageError} `unknown-dependency`, `writes-not-allowed`, `chaos-not-allowed`
+ * @throws {UndoFailed} an earlier run left changes on a server
  * @throws {GuardRefused} `foreign-data`
  * @throws {TargetError | PermissionError} a server is unreachable, or refuses the login
  */
@@ -66,10 +71,13 @@ export async function checkWrites(request: WriteRequest, options: Options, io: I
   const stores = request.servers.flatMap(({ name, store }) => (store ? { name, store } : []));
   for (const { store } of stores.filter((one) => one.store.isContextChecked !== true))
     await refuseProduction({ target: store.target, context: undefined }, options, io);
-  if (options.dryRun === true) return;
+  const counted = stores.filter(({ store }) => options.dryRun !== true || store.isUsedInDryRun);
   const databases: CountedDatabase[] = [];
-  for (const { name, store } of stores)
+  for (const { name, store } of counted) {
+    // A server that an earlier run left down calls for `heal`, and is not merely unreachable.
+    await requireCleanJournals(io.env, parseTarget, { target: store.target });
     databases.push(...(await readContents(store)).map((one) => ({ ...one, name, store })));
+  }
   const allowed = new Set(databases.filter((one) => isAllowed(one, options)).map(placeOf));
   const refused = databases
     .filter((one) => !allowed.has(placeOf(one)))
@@ -126,13 +134,10 @@ function placeOf({ store, database }: CountedDatabase): string {
 }
 
 function isAllowed(one: CountedDatabase, { allowWrites = [] }: Options): boolean {
-  const { name, database, reach, store } = one;
-  const words = [`${name}/${database}`, `${name}/${otherDatabases}`, wordFor(one)];
-  return (
-    words.some((word) => allowWrites.includes(word)) ||
-    (store.alsoAllowed ?? []).includes(reach === 'url' ? '' : database) ||
-    (store.alsoAllowed ?? []).includes(database)
-  );
+  const { name, database, store } = one;
+  const given = [...allowWrites, ...(store.alsoAllowed ?? [])];
+  const words = [wordFor(one), `${name}/${database}`, `${name}/${otherDatabases}`];
+  return words.some((word) => given.includes(word));
 }
 
 function wordFor({ name, database, reach }: CountedDatabase): string {

@@ -30,6 +30,7 @@ function lockService(
   if (target === undefined || program.length === 0) return [];
   const store = {
     ...lockStore(target, permissions?.origin?.context),
+    isUsedInDryRun: true,
     writers: { scripts: [], commands: [], commandFiles: [], program },
   };
   return [{ name: lockChannel, requiresConsent: false, store }];

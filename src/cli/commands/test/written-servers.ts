@@ -54,7 +54,7 @@ function lockService({ file, systems, target, permissions }: Request): readonly 
   const store = {
     ...lockStore(target, permissions?.origin?.context),
     // Each of these requires its own consent.
-    alsoAllowed: guests.flatMap(({ type, url }) => (type === 'http' ? [] : databaseIn(url))),
+    alsoAllowed: guests.flatMap(({ type, url }) => (type === 'http' ? [] : consentFor(url))),
     writers: writersOf(file, [lockChannel, ...guests.map(({ name }) => name)]),
   };
   // The database of a lease table usually holds the business data too.
@@ -62,10 +62,11 @@ function lockService({ file, systems, target, permissions }: Request): readonly 
   return [{ name: lockChannel, requiresConsent, store }];
 }
 
-/** @returns an empty string for the lock service's own database */
-function databaseIn(url: string): readonly string[] {
-  if (url === `\${${lockChannel}.url}`) return [''];
-  return /\}\/([\w-]+)(?:\?|$)/.exec(url)?.slice(1) ?? [];
+/** @returns the value of `--allow-writes` for the database of this URL, if its text shows that */
+function consentFor(url: string): readonly string[] {
+  if (url === `\${${lockChannel}.url}`) return [lockChannel];
+  const database = /\}\/([\w-]+)(?:\?|$)/.exec(url)?.[1];
+  return database === undefined ? [] : [`${lockChannel}/${database}`];
 }
 
 function dependency(name: string, request: Request): WrittenServer {

@@ -37,6 +37,10 @@ export async function openZooKeeper(target: Target): Promise<LockConnection> {
   const ensemble: Target = { ...target, path: '' };
   const connection = await connect(ensemble);
   const store = new ZooKeeperLockStore(connection, ensemble, chroot);
+  const readStatus = async (): Promise<string> => {
+    const index = endpoints.indexOf(connection.member);
+    return valueOf(await fourLetterWord(ensemble, index, 'srvr', serviceTimeoutMs)) ?? '';
+  };
   return {
     endpoint: endpoints[0],
     topology: { seeds: endpoints },
@@ -46,11 +50,9 @@ export async function openZooKeeper(target: Target): Promise<LockConnection> {
     store,
     erase: () => store.erase(),
     data: { snapshot: () => store.snapshot() },
-    readContents: (writers) => zooKeeperContents(connection, chroot, writers),
+    readContents: (writers) => zooKeeperContents(connection, { chroot, readStatus }, writers),
     async describe() {
-      const index = endpoints.indexOf(connection.member);
-      const reply = await fourLetterWord(ensemble, index, 'srvr', serviceTimeoutMs);
-      return { product: 'ZooKeeper', version: valueOf(parseServer(valueOf(reply) ?? '').version) };
+      return { product: 'ZooKeeper', version: valueOf(parseServer(await readStatus()).version) };
     },
     close() {
       store.close();

@@ -14,16 +14,26 @@ import { childPaths } from '../lock-reader.ts';
 
 const systemNode = '/zookeeper';
 
-/** A chroot is a setting of the client, so a step can leave it. */
+/**
+ * A chroot is a setting of the client, so a step can leave it.
+ * @param readStatus returns the reply to `srvr`
+ */
 export async function zooKeeperContents(
   connection: LeanConnection,
-  chroot: string,
+  { chroot, readStatus }: { readonly chroot: string; readonly readStatus: () => Promise<string> },
   { commands }: Writers,
 ): Promise<readonly DatabaseContents[]> {
-  const inside = await countNodes(connection, chroot || '/', [systemNode]).catch(notCounted);
+  const count = async (root: string, skipped: readonly string[]): Promise<RecordCount> => {
+    const found = await countNodes(connection, root, skipped).catch(notCounted);
+    if (found.gap === undefined) return found;
+    // An ACL can hide nodes. The ensemble's total still shows whether they are few.
+    const total = Number(/^Node count: (\d+)/m.exec(await readStatus())?.[1]);
+    return total <= manyRecords ? { count: total } : found;
+  };
+  const inside = await count(chroot || '/', [systemNode]);
   const given = { ...inside, database: '', reach: 'url', unit: 'node' } as const;
   if (chroot === '' || commands.length === 0) return [given];
-  const outside = await countNodes(connection, '/', [systemNode, chroot]).catch(notCounted);
+  const outside = await count('/', [systemNode, chroot]);
   return [given, { ...outside, database: otherDatabases, reach: 'shared', unit: 'node' }];
 }
 

@@ -32,6 +32,8 @@ function recordingDatabase(orders: string[][]): WorkDatabase {
   return {
     url: () => '',
     describeLocation: () => Promise.resolve(''),
+    readContents: () => Promise.resolve([]),
+    withoutOwnTables: (_scripts, runScripts) => runScripts(),
     execute() {
       orders.push([]);
       return done();
