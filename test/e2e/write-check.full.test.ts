@@ -8,6 +8,7 @@ import { openEtcdConnection } from '../../src/systems/etcd/client/connection.ts'
 import { appSystems, parseTarget } from '../../src/systems/registry.ts';
 import { attach } from '../../src/systems/zookeeper/client/attach.ts';
 import { neverAborted } from '../../src/domain/waiting.ts';
+import { aclOf, RawZooKeeper } from '../contract/systems/zookeeper/zookeeper-seeder.ts';
 import { scratchFolder } from '../helpers/app-harness.ts';
 import { fencepost, inShell } from '../helpers/fencepost.ts';
 import { useLab, usePatientLab } from '../helpers/servers.ts';
@@ -171,6 +172,22 @@ describe('etcd', () => {
 describe('ZooKeeper', () => {
   const server = useLab({ system: 'zookeeper' });
 
+  test('nodes that an ACL hides are few only if the ensemble has few', async () => {
+    const auth = 'owner:secret';
+    const owner = await RawZooKeeper.open(server.target, { auth, acl: aclOf(auth, 'nobody') });
+    onTestFinished(() => owner.close());
+    const run = () => testWith({ lock: { system: 'zookeeper' } }, [])('--target', server.target);
+    await owner.create('/hidden', '', 'persistent');
+    await owner.create('/hidden/all', '', 'persistent');
+    expect(await run()).toMatchObject(started);
+    for (const index of numbers(1001)) await owner.create(`/hidden/all/${index}`, '', 'ephemeral');
+    expect(await run()).toMatchObject(refused('could not be counted'));
+  });
+});
+
+describe('ZooKeeper with a chroot', () => {
+  const server = useLab({ system: 'zookeeper' });
+
   test('counts the chroot, and for a step also the rest', async () => {
     const target = parseTarget(server.target);
     const zk = await attach({ target, requestedTimeoutMs: 30_000, requestTimeoutMs: 30_000 });
@@ -222,7 +239,7 @@ describe.each(['postgres', 'mysql'] as const)('%s', (type) => {
   const runTemplate = (url: string, flags = '', edit = 'true') =>
     inShell(`cd ${scratchFolder()}; export XDG_STATE_HOME=$PWD
       fencepost run init --database ${type} && ${edit} &&
-      sed -i '/^faults:/d; s/^protocol: .*/protocol: none/; s/[$]{fence}/0/g' wallet.yaml && echo 'faults: [crash]' >>wallet.yaml &&
+      sed -i '/^faults:/d' wallet.yaml && echo 'faults: [crash]' >>wallet.yaml &&
       fencepost run wallet.yaml --lab --resource '${url}' ${flags}`);
   const addDrop = "sed -i '1a DROP TABLE IF EXISTS wallet, credit;' setup.sql";
 
