@@ -1,8 +1,6 @@
 /** What a server of the user holds, in each database that the user's code can reach. */
 import { expectedError } from '../domain/errors.ts';
 
-/** A server for tests has no more keys, nodes or rows. */
-export const manyRecords = 1000;
 /** The time limit for counting one database. */
 export const countWithinMs = 10_000;
 /** Stands for every database that the URL does not select. */

@@ -11,6 +11,7 @@ import type { ChaosSupport } from '../protocol/support.ts';
 import type { ChaosSystems } from '../protocol/systems.ts';
 import { permissionKey } from '../protocol/cluster-access.ts';
 import type { LivePermissions } from '../drivers/live-permissions.ts';
+import { looksLikeProduction, manyRecords } from '../../domain/real-use.ts';
 import { amount } from '../../domain/amount.ts';
 
 /** Guards that the user can override with a recorded reason. */
@@ -40,8 +41,6 @@ interface LivePermission {
 }
 
 const longestMs = 24 * 3_600_000;
-/** A throwaway service for tests has fewer records. */
-const manyRecords = 1000;
 
 /**
  * Evaluates the permission key and the guards.
@@ -184,12 +183,10 @@ function recordsOf({ records }: Surroundings): Seen {
   return { guard, state, text: `the lock service stores ${amount(records, 'record')}` };
 }
 
-const ofProduction = /(?:^|[^a-z])(?:prod|production|prd|live)(?:[^a-z]|$)/i;
-
 function nameOf({ endpoints, path }: Target, context: string): Seen {
   const guard = 'production-name';
   const names = [context, path, ...endpoints.map(displayEndpoint)];
-  const found = names.find((name) => ofProduction.test(name));
+  const found = names.find(looksLikeProduction);
   if (found === undefined)
     return {
       guard,

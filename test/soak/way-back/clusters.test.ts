@@ -49,7 +49,9 @@ const titleOf = ({ subject, ending, point }: Case) => `${subject.name} ${ending}
 /** The cases mostly wait, so several clusters share them. One that a case has left broken is replaced. */
 function openPool(kind: NsKind, size: number) {
   const clusters: (RealCluster | undefined)[] = Array.from({ length: size }, () => undefined);
-  onTestFinished(async () => void (await Promise.all(clusters.map(async (one) => one?.stop()))));
+  onTestFinished(async () => {
+    await Promise.all(clusters.map(async (one) => one?.stop()));
+  });
   const wrong: string[] = [];
   const play = async (one: Case, lane: number) => {
     const cluster = (clusters[lane] ??= await startCluster(kind));
@@ -92,7 +94,7 @@ test.for(nsKinds)(
   async (kind) => {
     mkdirSync('build/way-back', { recursive: true });
     const isRedis = kind === 'sentinel' || kind === 'cluster';
-    const { playAll, wrong } = openPool(kind, isWholeTable && isRedis ? 10 : 2);
+    const { playAll, wrong } = openPool(kind, isWholeTable && isRedis ? 8 : 2);
     const all = await subjectsOn(targetKinds[kind], permissions);
     const subjects = isWholeTable ? all : sampleOf(all, 2);
     const rehearsals = await playAll(

@@ -2,16 +2,15 @@
 import { requireCleanJournals } from '../../../chaos/dirty-journals.ts';
 import { amount, countWord } from '../../../domain/amount.ts';
 import { GuardRefused } from '../../../domain/errors.ts';
-import { looksLikeProduction } from '../../../domain/production-name.ts';
 import { lockChannel } from '../../../domain/run/app-report.ts';
 import type { Target } from '../../../domain/target.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 import {
-  manyRecords,
   otherDatabases,
   type DatabaseContents,
   type Writers,
 } from '../../../services/server-contents.ts';
+import { looksLikeProduction, manyRecords } from '../../../domain/real-use.ts';
 import type { DirectConnection } from '../../../services/services.ts';
 import { parseTarget } from '../../../systems/registry.ts';
 import type { Io } from '../../io.ts';

@@ -1,5 +1,6 @@
 /** Counts the rows of a user's database. */
-import { countWithinMs, manyRecords, type RecordCount } from '../../../services/server-contents.ts';
+import { countWithinMs, type RecordCount } from '../../../services/server-contents.ts';
+import { manyRecords } from '../../../domain/real-use.ts';
 import { amount } from '../../../domain/amount.ts';
 import type { SendSql } from './read-tables.ts';
 

@@ -1,13 +1,13 @@
 /** Counts the nodes that the user's code can reach on the user's ZooKeeper ensemble. */
 import {
   countWithinMs,
-  manyRecords,
   notCounted,
   otherDatabases,
   type DatabaseContents,
   type RecordCount,
   type Writers,
 } from '../../../services/server-contents.ts';
+import { manyRecords } from '../../../domain/real-use.ts';
 import { amount } from '../../../domain/amount.ts';
 import type { LeanConnection } from '../client/connection.ts';
 import { childPaths } from '../lock-reader.ts';

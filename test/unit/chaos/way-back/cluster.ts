@@ -235,6 +235,10 @@ export class SimulatedCluster {
     const isDue = this.failsOver && this.#nowMs - shard.missedSinceMs > detectionMs;
     if (isDue && successor && (!this.isEnsemble || this.hasQuorum(successor)))
       this.promote(successor);
+    this.#repoint(shard);
+  }
+
+  #repoint(shard: Shard) {
     for (const one of shard.members) {
       const isAstray = one !== shard.primary && one.follows !== shard.primary;
       if (!isAstray || !one.reachesPeers || !shard.primary.reachesPeers)

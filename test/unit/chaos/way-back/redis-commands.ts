@@ -60,14 +60,19 @@ export function isWrite([name = '']: string[]): boolean {
   return ['SET', 'DEL', 'EVAL'].includes(name);
 }
 
+function redirection(cluster: SimulatedCluster, server: Server, key: string): Error | undefined {
+  if (cluster.topology !== 'cluster') return undefined;
+  const slot = cluster.slotOf(key);
+  const { members, primary } = cluster.shardOfSlot(slot);
+  const isOwner = members.includes(server) && server.follows === undefined;
+  return isOwner ? undefined : refusal(`MOVED ${slot} ${host}:${primary.port}`);
+}
+
 function keyReply(cluster: SimulatedCluster, server: Server, command: string[]): Reply {
   const [name, ...args] = command;
   const [key = '', value = '', ...flags] = name === 'EVAL' ? args.slice(2) : args;
-  const slot = cluster.slotOf(key);
-  const shard = cluster.shardOfSlot(slot);
-  const isOwner = shard.members.includes(server) && server.follows === undefined;
-  if (cluster.topology === 'cluster' && !isOwner)
-    return refusal(`MOVED ${slot} ${host}:${shard.primary.port}`);
+  const moved = redirection(cluster, server, key);
+  if (moved !== undefined) return moved;
   const stored = cluster.read(server, key);
   if (!isWrite(command)) return name === 'GET' ? (stored ?? null) : Number(stored !== undefined);
   if (server.follows !== undefined) return refusal('READONLY it is a replica');
@@ -172,10 +177,7 @@ function slotRanges(cluster: SimulatedCluster) {
   }));
 }
 
-function nodeLine(cluster: SimulatedCluster, server: Server, asked: Server): string {
-  const { nodeId, port, follows } = server;
-  const isSeen = server === asked || (server.reachesPeers && asked.reachesPeers);
-  const flags = `${server === asked ? 'myself,' : ''}${follows ? 'slave' : 'master'}${isSeen ? '' : ',fail'}`;
+function slotsOf(cluster: SimulatedCluster, server: Server): string[] {
   const slots = slotRanges(cluster)
     .filter(({ shard }) => shard.primary === server)
     .map(({ first, last }) => `${first}-${last}`);
@@ -184,6 +186,14 @@ function nodeLine(cluster: SimulatedCluster, server: Server, asked: Server): str
   const destination = cluster.shards.find(({ primary }) => primary !== leaving)?.primary;
   if (leaving === server) slots.push(`[${slot}->-${destination?.nodeId}]`);
   if (arriving === server) slots.push(`[${slot}-<-${source.nodeId}]`);
+  return slots;
+}
+
+function nodeLine(cluster: SimulatedCluster, server: Server, asked: Server): string {
+  const { nodeId, port, follows } = server;
+  const isSeen = server === asked || (server.reachesPeers && asked.reachesPeers);
+  const flags = `${server === asked ? 'myself,' : ''}${follows ? 'slave' : 'master'}${isSeen ? '' : ',fail'}`;
+  const slots = slotsOf(cluster, server);
   const line = `${nodeId} ${host}:${port}@0 ${flags} ${follows?.nodeId ?? '-'} 0 0 1`;
   return [line, isSeen ? 'connected' : 'disconnected', ...slots].join(' ');
 }

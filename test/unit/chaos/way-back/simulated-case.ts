@@ -1,6 +1,5 @@
 /** Runs one case of the table: a run without workers, its ending, and whatever heals after it. */
 import { mkdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
 import { clearFaults } from '../../../../src/chaos/clear-faults.ts';
 import type { LivePermissions } from '../../../../src/chaos/drivers/live-permissions.ts';
 import { ServerDriver } from '../../../../src/chaos/drivers/server-driver.ts';
@@ -96,9 +95,16 @@ export async function runCase(stage: Stage, ending: Ending, point = -1) {
   const apply: Record<Ending, () => unknown> = {
     none: () => undefined,
     'no-failover': () => (cluster.failsOver = false),
-    deadline: () => first.deadline.abort(),
-    sigterm: () => first.signal.abort('SIGTERM'),
-    'kill-9': () => machine.kill().then(() => death.resolve(undefined)),
+    deadline: () => {
+      first.deadline.abort();
+    },
+    sigterm: () => {
+      first.signal.abort('SIGTERM');
+    },
+    'kill-9': () =>
+      machine.kill().then(() => {
+        death.resolve(undefined);
+      }),
     'lost-runner': () => apply['kill-9'](),
     'second-run': () => (secondEnd = second.run(() => undefined)),
   };
