@@ -15,10 +15,10 @@ export interface SavedDataOptions {
   readonly env: Environment;
   /** The application file and the run folder. They may be in the project, but are not part of it. */
   readonly ownPaths: readonly string[];
-  /** `jobs`: a test that prepares several sets of servers. */
+  /** `jobs`: a test with `--jobs`. Any other test may choose further servers later. */
   readonly use: 'detection' | 'test' | 'jobs';
   readonly refresh?: boolean | undefined;
-  /** Faster steps are not worth a restart of the servers. */
+  /** Faster steps are not worth a hint, or a restart of the servers of a detection. */
   readonly minStepsMs?: number;
 }
 
@@ -56,10 +56,8 @@ export class SavedData implements DataKeeper {
         ? this.#privateKey(readSources(file).digest)
         : await (this.#testKey ??= this.#openTestKey(request));
     if (await this.#load(key, preparation)) return;
-    this.#hasRunSteps = true;
-    if (this.#options.use !== 'test' || file.inputFiles !== undefined)
-      return this.#runAndSave(key, preparation);
-    if ((await durationMsOf(run)) > slowStepsMs)
+    const stepsMs = await this.#runAndSave(key, preparation);
+    if (this.#options.use === 'test' && file.inputFiles === undefined && stepsMs > slowStepsMs)
       this.#hint(
         'To reuse the data of "prepare", list the files that it reads in "prepareInputs".',
       );
@@ -142,12 +140,20 @@ export class SavedData implements DataKeeper {
     return false;
   }
 
-  async #runAndSave(key: string, preparation: Preparation): Promise<void> {
+  /**
+   * A test saves even fast steps. It compares the data of all its servers, and a second run of the
+   * steps would write other times and random IDs.
+   * @returns the duration of the steps
+   */
+  async #runAndSave(key: string, preparation: Preparation): Promise<number> {
     const { request, labs, run } = preparation;
-    const { minStepsMs = 2000 } = this.#options;
+    const { use, minStepsMs = 2000 } = this.#options;
+    const isRepeated = this.#hasRunSteps;
+    this.#hasRunSteps = true;
     const project = this.#stamp(request.file);
     const state = await uncopiedState(labs);
-    if ((await durationMsOf(run)) < minStepsMs) return;
+    const stepsMs = await durationMsOf(run);
+    if (use === 'detection' && stepsMs < minStepsMs) return stepsMs;
     try {
       const after = await uncopiedState(labs);
       const [lost] = [...state, ...after].find(([id]) => state.get(id) !== after.get(id)) ?? [];
@@ -156,8 +162,10 @@ export class SavedData implements DataKeeper {
       await this.#store.save(key, labs, files, addressCheck(preparation));
     } catch (error) {
       if (!(error instanceof NotSaved)) throw error;
-      this.#hint(`The data of "prepare" was not saved, because ${error.message}.`);
+      if (isRepeated || stepsMs >= minStepsMs)
+        this.#hint(`The data of "prepare" was not saved, because ${error.message}.`);
     }
+    return stepsMs;
   }
 
   #stamp({ folder }: AppFile): Project {

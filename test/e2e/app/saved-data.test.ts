@@ -18,3 +18,13 @@ it('a second test loads the data of "prepare", and says so', async () => {
   expect(stdout).toContain('--refresh-data');
   expect(stepRuns()).toBe(1);
 });
+
+it('fast steps run once for all sets of servers', async () => {
+  const spec = mailer('', { prepare: ['echo >> steps.log'] });
+  const { run, stepRuns } = savedProject({ 'fencepost.app.yaml': stringify(spec) });
+  const { code, stdout, stderr } = await run(
+    'fencepost test --lab --jobs 2 --fault overlap --max-pairs 0',
+  );
+  expect(code, stdout + stderr).toBe(0);
+  expect(stepRuns()).toBe(1);
+});

@@ -84,12 +84,13 @@ function shop(text = withInputs) {
     await saved.prepare(preparation as unknown as Preparation);
     expect(fs.readFileSync(rows, 'utf8')).toBe(state.rows);
   };
-  /** One command. Only a plain test has one set of servers. */
-  const command = async (use: SavedDataOptions['use'] = 'test', options = {}) => {
+  /** One command. Only a plain test has one set of servers. With `jobs`, it chooses a second one later. */
+  const command = async (kind: SavedDataOptions['use'] = 'test', options = {}) => {
+    const use = kind === 'jobs' ? 'test' : kind;
     const saved = new SavedData({ env, ownPaths, use, minStepsMs: 0, ...options });
     const before = state.runs;
     await prepare(saved);
-    if (use !== 'test') await prepare(saved);
+    if (kind !== 'test') await prepare(saved);
     if (use === 'detection') await saved.handOver(request);
     saved.close();
     return { runs: state.runs - before, said: [...saved.reuseNotes, ...saved.speedHints].join() };
@@ -196,8 +197,22 @@ it.each<[string, Change]>([
   expect(runs).toBe(2);
 });
 
-it('fast steps are not saved', async () => {
-  expect(await shop().command('jobs', { minStepsMs: hourMs })).toEqual({ runs: 2, said: '' });
+it.each([withInputs, withoutInputs])(
+  'the second servers of a test get the data of the first, however fast the steps are',
+  async (text) => {
+    expect(await shop(text).command('jobs', { minStepsMs: hourMs })).toEqual({ runs: 1, said: '' });
+  },
+);
+
+it('fast steps that cannot be saved get a hint only if they run twice', async () => {
+  const { command, state } = shop();
+  state.rows = 'http://localhost:4567/hook';
+  expect(await command('test', { minStepsMs: hourMs })).toEqual({ runs: 1, said: '' });
+  expect((await command('jobs', { minStepsMs: hourMs })).said).toContain('was not saved');
+});
+
+it('a detection does not save fast steps', async () => {
+  expect(await shop().command('detection', { minStepsMs: hourMs })).toEqual({ runs: 2, said: '' });
 });
 
 it('the oldest entries make room', async () => {
