@@ -62,9 +62,10 @@ test('an unknown job leaves the question to the operator', async () => {
   expect((await stage.release(...consent, ...stopped)).code).toBe(0);
 });
 
-test('a bulk release takes only the locks whose jobs are gone', async () => {
-  const [lost, queued] = [sidekiqJob(1), sidekiqJob(2)];
-  await seed(...lost.lock, ...queued.lock, ['LPUSH', 'queue:default', queued.payload]);
+test('a bulk release takes only the locks whose jobs have finished', async () => {
+  const [dead, queued, elsewhere] = [sidekiqJob(1), sidekiqJob(2), sidekiqJob(3)];
+  await seed(...dead.lock, ...queued.lock, ...elsewhere.lock);
+  await seed(['ZADD', 'dead', 1, dead.payload], ['LPUSH', 'queue:default', queued.payload]);
   const file = join(dirname(dirname(stage.auditFile)), 'locks.jsonl');
   await fencepost(['ls', '--save', file, '--target', stage.lab.target]);
   const ran = await stage.release(
@@ -72,19 +73,21 @@ test('a bulk release takes only the locks whose jobs are gone', async () => {
     file,
     '--execute',
     '--confirm',
-    '2',
+    '3',
     ...briefly,
     '-o',
     'json',
   );
   expect(ran.code).toBe(5);
-  expect(JSON.parse(ran.stdout)).toMatchObject({
-    locks: [
-      { lock: lost.name, outcome: 'released', job: { state: 'gone' } },
-      { lock: queued.name, refusedBy: ['no-live-job'], job: { state: 'queued' } },
-    ],
-  });
-  expect(await stage.raw.keys('*:LOCKED')).toEqual([`${queued.name}:LOCKED`]);
+  const { locks } = JSON.parse(ran.stdout) as { locks: { lock: string }[] };
+  const jobs = [dead, queued, elsewhere];
+  expect(jobs.map(({ name }) => locks.find(({ lock }) => lock === name))).toMatchObject([
+    { outcome: 'released', job: { state: 'finished' } },
+    { refusedBy: ['no-live-job'], job: { state: 'queued' } },
+    { refusedBy: ['owner-connection'], job: { state: 'unknown', missing: true } },
+  ]);
+  const held = jobs.map(({ name }) => stage.raw.exists(`${name}:LOCKED`));
+  expect(await Promise.all(held)).toEqual([0, 1, 1]);
 });
 
 test('a Sidekiq lock is one row, although its digest is a key too', async () => {

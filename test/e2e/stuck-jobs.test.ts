@@ -32,6 +32,18 @@ test('the table has the lock of a finished job, and only counts that of a queued
   expect(stderr).toContain('1 other lock: 1 has a live job');
 });
 
+test('a job that is not found ranks its lock first, and does not make it stuck', async () => {
+  const missing = asynqTask(3);
+  for (const [command, ...rest] of missing.lock) await stage.raw.call(command, rest);
+  await stage.raw.set('lock:report', 'worker-3f9c2a77');
+  const rows = (await run('ls', '--stuck')).stdout.trimEnd().split('\n').slice(1);
+  expect(rows).toEqual([
+    expect.stringContaining('STUCK'),
+    expect.stringMatching(/^asynq(?!.*STUCK).*not found here/),
+    expect.stringContaining('lock:report'),
+  ]);
+});
+
 test('JSON has both', async () => {
   expect(JSON.parse((await run('ls', '--stuck', '-o', 'json')).stdout)).toMatchObject({
     locks: [{ name: ended.name, job: { state: 'finished' }, diagnosis: { cause: 'job-ended' } }],

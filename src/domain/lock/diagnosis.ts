@@ -158,9 +158,7 @@ export const usualForJobs: readonly string[] = ['no-ttl', 'implausible-ttl'];
 
 /** The note leaves out the job's arguments, because captures store it. */
 export function withJobNote<L extends LockSnapshot>(lock: L, job: LockJob | undefined): L {
-  if (!hasJobEnded(job)) return lock;
-  const text = job?.state === 'gone' ? 'its job is gone' : 'its job has finished';
-  return withNotes(lock, [warning('job-ended', text)]);
+  return hasJobEnded(job) ? withNotes(lock, [warning('job-ended', 'its job has finished')]) : lock;
 }
 
 const deadHolder = warning('dead-holder', 'the holder has probably stopped');

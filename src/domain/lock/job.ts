@@ -14,14 +14,16 @@ export interface JobFacts {
 }
 
 export type JobStatus =
-  | { readonly state: 'queued' | 'scheduled' | 'finished' | 'gone' }
+  | { readonly state: 'queued' | 'scheduled' | 'finished' }
   | { readonly state: 'running'; readonly host?: Text | undefined }
   | {
       readonly state: 'unknown';
       readonly reason: string;
       readonly remedy?: string | undefined;
-      /** A complete search did not find the job, but it may be running without a record. */
+      /** A complete search did not find the job. It may be on another server, or run without a record. */
       readonly isMissing?: boolean | undefined;
+      /** Its record states an end, but the worker that runs it need not have stopped. */
+      readonly mayHaveEnded?: boolean | undefined;
     };
 
 /** Of a lock with several holders: a live job if there is one, and an ended job only if all have ended. */
@@ -30,7 +32,7 @@ export type LockJob = JobFacts & JobStatus;
 export interface JobSearchOptions {
   /**
    * How long to wait for workers to report what they run. The search waits only while a job is
-   * missing. If the time runs out, that job is `unknown` instead of `gone`.
+   * missing.
    */
   readonly maxWaitMs: number;
   /** Called once, before the search starts to wait. */
@@ -42,7 +44,12 @@ export function isJobLive(job: LockJob | undefined): boolean {
   return job?.state === 'queued' || job?.state === 'scheduled' || job?.state === 'running';
 }
 
-/** The job will never release its lock. */
+/** The job's own record shows that it will never release its lock. */
 export function hasJobEnded(job: LockJob | undefined): boolean {
-  return job?.state === 'finished' || job?.state === 'gone';
+  return job?.state === 'finished';
+}
+
+/** The lock may have lost its job. That ranks the lock, and proves nothing. */
+export function isJobDoubtful(job: LockJob | undefined): boolean {
+  return job?.state === 'unknown' && (job.isMissing === true || job.mayHaveEnded === true);
 }

@@ -25,7 +25,7 @@ export async function addJobs(
 /** Call it after the observation, which replaces the snapshots. */
 export function noteJobs(subjects: readonly Subject[]): void {
   for (const subject of subjects) {
-    // The job of a grant that has ended is gone too.
+    // The job of a grant that has ended says nothing about the lock.
     if ((subject.hasMoved ?? subject.seemsMoved) === true) subject.job = undefined;
     subject.lock = withJobNote(subject.lock, subject.job);
   }

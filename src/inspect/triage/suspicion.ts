@@ -8,7 +8,7 @@ import { waiterMayRenew } from '../../domain/lock/liveness.ts';
 import { ttlMsOf } from '../../domain/lock/lock-now.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import { timesOf } from '../../domain/lock/times.ts';
-import { isJobLive } from '../../domain/lock/job.ts';
+import { isJobDoubtful, isJobLive } from '../../domain/lock/job.ts';
 import { namesWork } from '../../locks/conventions/lock-names.ts';
 import { doubtOf } from '../../locks/markers.ts';
 import { statedAgeMs } from './age.ts';
@@ -21,7 +21,7 @@ const points = {
   unusualHold: 10,
   missedRenewal: 5,
   symptom: 3,
-  missingJob: 3,
+  doubtfulJob: 3,
   waiters: 2,
   severalWaiters: 1,
   doubtfulWaiters: -1,
@@ -48,17 +48,13 @@ export function tierOf(subject: Subject): number {
   if (explanationOf(subject) !== undefined) return -1;
   if (hasEnded(subject) || isElection(lock) || isJobLive(subject.job)) return 0;
   if (isUnusualHold(lock)) return 2;
-  if (isJobMissing(subject)) return 1;
+  if (isJobDoubtful(subject.job)) return 1;
   return hasOwnDemand(lock) && !isRenewed(subject) && compareHold(lock) !== 'usual' ? 1 : 0;
 }
 
 /** Clients that ask for a key are evidence that it is a lock. A setting is read too, but holds no token. */
 export function tierOfMarker({ lock, marker }: Subject): number {
   return hasOwnDemand(lock) && (marker?.holds === 'owner' || namesWork(lock.ref.name)) ? 1 : 0;
-}
-
-function isJobMissing({ job }: Subject): boolean {
-  return job?.state === 'unknown' && job.isMissing === true;
 }
 
 /** A sign that fits other locks equally well would raise them all. */
@@ -90,7 +86,7 @@ export function suspicionOf(subject: Subject, peers = noPeers): number {
     unusualHold: isUnusualHold(lock),
     missedRenewal: hasMissedRenewal(subject),
     symptom: symptomsOf(lock).some((code) => !queueSymptoms.includes(code)),
-    missingJob: isJobMissing(subject),
+    doubtfulJob: isJobDoubtful(subject.job),
     waiters: isWanted(lock),
     severalWaiters: (demandOf(lock.waiters)?.count ?? waiterCount(lock)) > 1,
     doubtfulWaiters: !hasOwnDemand(lock) && isWanted(lock),

@@ -9,8 +9,7 @@ export function jobCell({ className, shortArguments }: LockJob): string | undefi
 
 /** For example, `its job is running on web-1`. */
 export function jobStateCell(job: LockJob): string {
-  const isMissing = job.state === 'unknown' && job.isMissing === true;
-  return `its job ${isMissing ? 'was not found' : predicate(job)}`;
+  return `its job ${predicate(job)}`;
 }
 
 /** For example, `Sidekiq job SyncLedger(42) is queued in queue:default`. */
@@ -18,8 +17,7 @@ export function jobLine(job: LockJob): string {
   const subject = [job.framework, 'job', jobCell(job) ?? job.id].filter(Boolean).join(' ');
   if (job.state === 'unknown') {
     const remedy = job.remedy === undefined ? '' : `; ${job.remedy}`;
-    const verb = job.isMissing === true ? 'was not found' : 'has an unknown state';
-    return `${subject} ${verb}: ${job.reason}${remedy}`;
+    return `${subject} ${predicate(job)}: ${job.reason}${remedy}`;
   }
   const isWaiting = job.state === 'queued' || job.state === 'scheduled';
   const place = isWaiting && job.foundIn !== undefined ? ` in ${job.foundIn}` : '';
@@ -28,7 +26,10 @@ export function jobLine(job: LockJob): string {
 
 function predicate(job: LockJob): string {
   if (job.state === 'finished') return 'has finished';
-  if (job.state === 'unknown') return 'has an unknown state';
+  if (job.state === 'unknown') {
+    if (job.isMissing === true) return 'was not found here';
+    return job.mayHaveEnded === true ? 'may have ended' : 'has an unknown state';
+  }
   const host = job.state === 'running' ? job.host : undefined;
   return host === undefined ? `is ${job.state}` : `is running on ${host}`;
 }
@@ -47,6 +48,7 @@ export function jobJson(job: LockJob): object {
       reason: job.reason,
       remedy: job.remedy,
       missing: job.isMissing,
+      mayHaveEnded: job.mayHaveEnded,
     }),
   };
 }

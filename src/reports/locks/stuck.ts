@@ -142,7 +142,8 @@ function briefProof({ lock, job, diagnosis: { cause, evidence } }: DiagnosedLock
 }
 
 function briefJob(job: LockJob): string {
-  if (job.state === 'unknown' && job.isMissing === true) return 'job not found';
+  if (job.state === 'unknown' && job.isMissing === true) return 'job not found here';
+  if (job.state === 'unknown' && job.mayHaveEnded === true) return 'job may have ended';
   const host = job.state === 'running' && job.host !== undefined ? ` on ${job.host}` : '';
   return `job ${job.state}${host}`;
 }

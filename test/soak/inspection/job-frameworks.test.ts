@@ -1,4 +1,4 @@
-/** Looks up the jobs of real frameworks under steady load. Each program has lost exactly one job. */
+/** Looks up the jobs of real frameworks: under steady load with one lost job, and in set-ups that hide a live one. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
@@ -15,6 +15,7 @@ import {
 import { cache, install, run } from '../../contract/locks/release-contract/drivers.ts';
 import { statesOf } from '../../contract/systems/redis/jobs/job-stage.ts';
 import { useRedis } from '../../contract/systems/redis/restricted/server.ts';
+import { fencepost } from '../../helpers/fencepost.ts';
 import { redisPort } from '../../helpers/redis.ts';
 
 const server = useRedis();
@@ -38,6 +39,8 @@ interface Framework {
   readonly live: readonly string[];
   /** The state of the job that it has lost. */
   readonly lost: string;
+  /** The values of `SET_UP` in which a live job has no record here, or one that states an end. */
+  readonly setUps?: readonly string[];
 }
 
 const everyState = ['queued', 'running', 'scheduled'];
@@ -50,16 +53,17 @@ const frameworks: readonly Framework[] = [
       args: ['-r', program('sidekiq.rb'), '-c', '15'],
       env: { REDIS_URL: `redis://127.0.0.1:${port}` },
     }),
+    setUps: ['pool', 'inline'],
     className: 'Sync',
     live: everyState,
-    lost: 'gone',
+    lost: 'missing',
   },
   {
     name: 'BullMQ',
     command: (port) => nodeClient('job-frameworks/bullmq.mjs', [port]),
     className: 'sync',
     live: everyState,
-    lost: 'gone',
+    lost: 'missing',
   },
   {
     name: 'asynq',
@@ -68,6 +72,7 @@ const frameworks: readonly Framework[] = [
       await run('go', ['build', '-buildvcs=false', '-o', file], program('asynq'));
       return { file, args: [port] };
     },
+    setUps: ['group', 'timeout'],
     className: 'account:sync',
     live: everyState,
     lost: 'finished',
@@ -75,6 +80,7 @@ const frameworks: readonly Framework[] = [
   {
     name: 'Laravel',
     command: (port) => ({ file: 'php', args: [program('laravel.php'), port] }),
+    setUps: ['onConnection', 'afterResponse'],
     className: 'Sync',
     live: everyState,
     lost: 'missing',
@@ -84,19 +90,20 @@ const frameworks: readonly Framework[] = [
     command: celery('singleton'),
     className: 'shop.sync',
     live: ['queued', 'scheduled'],
-    lost: 'finished',
+    lost: 'unproven',
+    setUps: ['revoked'],
   },
   {
     name: 'celery-once',
     command: celery('once'),
     className: 'shop.sync',
     live: ['queued', 'scheduled'],
-    lost: 'unknown',
+    lost: 'missing',
   },
 ];
 
 test.each(frameworks)(
-  '$name: no live job is called gone or finished',
+  '$name: no live job is called finished',
   async ({ command, className, live, lost }) => {
     const lostName = await start(await command(String(redisPort(server.lab)))).says('lost ');
     const backend = await open(server.lab.target);
@@ -119,6 +126,30 @@ test.each(frameworks)(
       expect(job.className).toBe(className);
       expect(job.shortArguments).toMatch(/\d$/);
     }
+  },
+  600_000,
+);
+
+test.each(
+  frameworks.flatMap(({ setUps = [], ...rest }) => setUps.map((setUp) => ({ ...rest, setUp }))),
+)(
+  '$name with $setUp: live work is not stuck, and its release asks about the holder',
+  async ({ command, setUp }) => {
+    const client = await command(String(redisPort(server.lab)));
+    if (setUp === 'revoked') start({ ...client, env: { ...client.env, SET_UP: 'idle' } });
+    const name = await start({ ...client, env: { ...client.env, SET_UP: setUp } }).says('live ');
+    const json = async (...args: readonly string[]): Promise<unknown> =>
+      JSON.parse((await fencepost([...args, '-o', 'json', '--target', server.lab.target])).stdout);
+    const { job, expectGrant } = (await json('show', name)) as { job: object; expectGrant: string };
+    expect(job).toMatchObject({ state: 'unknown' });
+    const listing = await json('ls', '--stuck');
+    expect(listing).toHaveProperty('summary.stuck.confirmed', 0);
+    expect(listing).toHaveProperty('summary.stuck.ranking.0.name', name);
+    const consent = ['--expect', expectGrant, '--confirm', name, '--reason', 'drill', '--execute'];
+    expect(await json('release', name, ...consent)).toMatchObject({
+      executed: false,
+      refusedBy: expect.arrayContaining(['owner-connection']) as unknown,
+    });
   },
   600_000,
 );

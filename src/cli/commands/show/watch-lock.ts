@@ -42,7 +42,7 @@ export function watchLock(
       sampleWithWaiters(backend, lock, observe, io.signal, watchLease),
       lookUpJobs(backend, [lock], io.signal, observe === 'off' ? { maxWaitMs: 0 } : { onWait }),
     ]);
-    // The job of a grant that has ended is gone too.
+    // The job of a grant that has ended says nothing about the lock.
     const hasEnded = ['gone', 'changed-hands'].includes(observed.sample?.outcome ?? '');
     return { ...observed, job: hasEnded ? undefined : job };
   });

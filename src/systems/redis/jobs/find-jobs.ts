@@ -5,7 +5,6 @@ import { groupBy } from '../../../domain/group-by.ts';
 import { valueOf } from '../../../domain/known.ts';
 import { isJobLive, type JobSearchOptions, type LockJob } from '../../../domain/lock/job.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import { timesOf } from '../../../domain/lock/times.ts';
 import { sleep } from '../../../domain/waiting.ts';
 import { isMasked } from '../../../locks/owner-secrets.ts';
 import type { RedisConventions } from '../backend/recognize.ts';
@@ -37,14 +36,12 @@ function jobsOf(lock: LockSnapshot, convention: RedisConvention | undefined): So
   const { ref, holders, lease, recognition } = lock;
   if (convention?.job?.scopeOf(ref.name) === undefined || recognition.mismatch === true) return [];
   const shared = { name: ref.name, hasTtl: lease.kind === 'ttl', nowMs: Date.now() };
-  const minHeldMs = timesOf(lock).held?.minMs ?? 0;
   const isPartial = holders.kind !== 'known' && ref.holder === undefined;
   return (valueOf(holders) ?? [])
     .filter(({ owner }) => (ref.holder ?? owner) === owner)
     .map(({ owner }) => ({
       holder: { ...shared, owner },
       convention,
-      minHeldMs,
       facts: {},
       gap: isPartial || isMasked(owner) ? { reason: 'its ID was not read in full' } : undefined,
     }));
@@ -81,12 +78,12 @@ async function search(
   };
   await each((store, reader) => store.firstPass(reader));
   const startedAtMs = performance.now();
-  const waitedMs = (): number => performance.now() - startedAtMs;
   const poll = async (pauseMs: number): Promise<void> => {
     await sleep(pauseMs, signal);
-    await each((store, reader) => store.poll(reader, waitedMs()));
+    await each((store, reader) => store.poll(reader));
   };
-  const waits = (): boolean => waitedMs() < maxWaitMs && open().some(({ needsTime }) => needsTime);
+  const waits = (): boolean =>
+    performance.now() - startedAtMs < maxWaitMs && open().some(({ needsTime }) => needsTime);
   if (open().length > 0) await poll(transitMs);
   if (waits()) onWait?.();
   while (waits()) await poll(pollMs);

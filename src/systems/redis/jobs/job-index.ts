@@ -5,12 +5,8 @@ import type { JobDeclaration, JobEntry, JobQueue } from '../conventions/jobs/dec
 import { unescaped } from '../conventions/jobs/documents.ts';
 import { isAlive, noteReading, type SoughtJob } from './sought-job.ts';
 
-/** The jobs of one class that were seen. */
-interface ClassIndex {
-  readonly byArgument: ReadonlyMap<string, readonly SoughtJob[]>;
-  /** One of them does not say which lock it owns. */
-  hasUnidentified: boolean;
-}
+/** The jobs whose locks name one class, by what their names say about the arguments. */
+type ClassIndex = ReadonlyMap<string, readonly SoughtJob[]>;
 
 export class JobIndex {
   readonly #declaration: JobDeclaration;
@@ -36,10 +32,9 @@ export class JobIndex {
   add(entry: JobEntry, queue: JobQueue): void {
     const { id, argumentIds = [] } = entry;
     const ofClass = this.#classOf(entry);
-    if (ofClass !== undefined && id === undefined) ofClass.hasUnidentified = true;
     const owners =
       id === undefined
-        ? argumentIds.flatMap((one) => ofClass?.byArgument.get(one) ?? [])
+        ? argumentIds.flatMap((one) => ofClass?.get(one) ?? [])
         : (this.#byId.get(id) ?? []);
     for (const job of owners) {
       if (!this.#unfound.has(job)) continue;
@@ -53,26 +48,11 @@ export class JobIndex {
     }
   }
 
-  /** For each job of a class that was seen: whether all entries of the class name their locks. */
-  siblings(): ReadonlyMap<SoughtJob, 'identified' | 'unidentified'> {
-    const found = new Map<SoughtJob, 'identified' | 'unidentified'>();
-    for (const { byArgument, hasUnidentified } of this.#classes.values()) {
-      for (const job of [...byArgument.values()].flat()) {
-        if (hasUnidentified || !found.has(job))
-          found.set(job, hasUnidentified ? 'unidentified' : 'identified');
-      }
-    }
-    return found;
-  }
-
   #classOf({ className }: JobEntry): ClassIndex | undefined {
     const declaration = this.#declaration;
     if (className === undefined || declaration.argumentOf === undefined) return undefined;
-    return getOrInsert(this.#classes, className, () => ({
-      byArgument: groupBy(this.#jobs, ({ holder }) =>
-        declaration.argumentOf?.(holder.name, className),
-      ),
-      hasUnidentified: false,
-    }));
+    return getOrInsert(this.#classes, className, () =>
+      groupBy(this.#jobs, ({ holder }) => declaration.argumentOf?.(holder.name, className)),
+    );
   }
 }

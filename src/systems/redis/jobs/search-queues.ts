@@ -16,13 +16,11 @@ import type { SoughtJob } from './sought-job.ts';
 const flow: readonly StoredState[] = ['scheduled', 'queued', 'running', 'finished'];
 
 export class QueueSearch {
-  readonly index: JobIndex;
   /** The queues that were found, by key. */
   readonly queues: Map<Text, JobQueue>;
-  /** Whether a finder found a queue. */
-  hasFoundQueue = false;
   /** The first reason why the pass is not complete. */
   gap: SearchGap | undefined;
+  readonly #index: JobIndex;
   readonly #reader: JobReader;
   readonly #declaration: JobDeclaration;
 
@@ -35,13 +33,13 @@ export class QueueSearch {
   ) {
     this.#reader = reader;
     this.#declaration = declaration;
-    this.index = new JobIndex(declaration, jobs);
+    this.#index = new JobIndex(declaration, jobs);
     this.queues = new Map([...known].map((queue) => [queue.key, queue]));
   }
 
   /** Scans the keyspace for more queues only if a job is in none of those that are listed. */
   async readAll({ finders = [] }: JobStore): Promise<void> {
-    if (this.index.isDone) return;
+    if (this.#index.isDone) return;
     for (const finder of finders) if ('set' in finder) await this.#find(finder);
     await this.#read([...this.queues.values()]);
     const listed = new Set(this.queues.keys());
@@ -53,7 +51,7 @@ export class QueueSearch {
   async readFirstPages(
     queues: readonly JobQueue[] = [...this.queues.values()],
   ): Promise<readonly (readonly [JobQueue, QueuePage])[]> {
-    if (this.index.isDone) return [];
+    if (this.#index.isDone) return [];
     const ordered = queues.toSorted((a, b) => flow.indexOf(a.state) - flow.indexOf(b.state));
     const replies = await this.#reader.sendAll(ordered.map(firstPageCommand));
     return ordered.flatMap((queue, at) => {
@@ -76,7 +74,7 @@ export class QueueSearch {
 
   async #readRest(queue: JobQueue, first: QueuePage): Promise<void> {
     const pages = pagesAfter(this.#reader, queue, first);
-    while (!this.index.isDone) {
+    while (!this.#index.isDone) {
       const page = await pages.next();
       if (page.done === true) return;
       this.#add(queue, page.value);
@@ -86,17 +84,16 @@ export class QueueSearch {
   #add(queue: JobQueue, { entries }: QueuePage): void {
     for (const { value, field } of entries) {
       const entry = this.#declaration.parseEntry?.(value.toString(), queue, field?.toString());
-      if (entry !== undefined) this.index.add(entry, queue);
+      if (entry !== undefined) this.#index.add(entry, queue);
       else this.gap ??= { reason: `${queue.key} has an entry in an unknown format` };
     }
   }
 
   async #find(finder: QueueFinder): Promise<void> {
-    if (this.index.isDone) return;
+    if (this.#index.isDone) return;
     try {
       for (const queue of (await this.#names(finder)).flatMap(finder.queuesOf)) {
         this.queues.set(queue.key, this.queues.get(queue.key) ?? queue);
-        this.hasFoundQueue = true;
       }
     } catch (error) {
       this.gap ??= toGap(error, 'set' in finder ? finder.set : undefined);

@@ -9,13 +9,13 @@ import { shortArguments } from './short-arguments.ts';
 export interface SoughtJob {
   readonly holder: JobHolder;
   readonly convention: RedisConvention;
-  /** The lock had been held for at least this long when the search began. */
-  readonly minHeldMs: number;
   readonly facts: Partial<
     Record<'className' | 'shortArguments' | 'host' | 'foundIn', Text | undefined>
   >;
   state?: StoredState | undefined;
-  /** Why the job cannot be said to have ended. */
+  /** See `JobReading`. */
+  unprovenEnd?: string | undefined;
+  /** Why the job cannot be called finished or missing. */
   gap?: SearchGap | undefined;
   /** Set when the search for this job is over. */
   result?: LockJob;
@@ -27,6 +27,7 @@ const maxNameCharacters = 100;
 export function noteReading(job: SoughtJob, reading: JobReading, key: Text): void {
   const { state, doubt } = reading;
   if (doubt !== undefined) job.gap ??= { reason: doubt };
+  job.unprovenEnd ??= reading.unprovenEnd;
   const isNew = state !== undefined && (job.state === undefined || job.state === 'finished');
   if (isNew) job.state = state;
   const { facts } = job;

@@ -1,18 +1,15 @@
 /**
- * The search for the jobs that share one store. A job is gone only if two complete passes miss it,
- * every worker has reported between them, and it still holds its lock after both.
+ * The search for the jobs that share one store. A job has finished only if two passes find that in
+ * its record, and it still holds its lock after both. A job that is not found may be anywhere else.
  */
 import type { JobStatus } from '../../../domain/lock/job.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
 import type { JobDeclaration, JobQueue, JobStore } from '../conventions/jobs/declaration.ts';
 import { Heartbeats } from './heartbeats.ts';
-import { toGap, type SearchGap, type JobReader } from './job-reader.ts';
+import { toGap, type JobReader } from './job-reader.ts';
 import { readRecords } from './read-records.ts';
 import { QueueSearch } from './search-queues.ts';
 import { isAlive, type SoughtJob } from './sought-job.ts';
 
-/** The time that a client gets to enqueue a job after it has taken the lock. */
-const enqueueMs = 5000;
 /** While waiting, more locks than this are not polled. */
 const maxPolledLocks = 300;
 
@@ -24,7 +21,6 @@ export class StoreSearch {
   #open: readonly SoughtJob[];
   #queues: readonly JobQueue[];
   #finishedAtFirst = new Set<SoughtJob>();
-  #waitedMs = 0;
 
   constructor(declaration: JobDeclaration, store: JobStore, jobs: readonly SoughtJob[]) {
     this.#declaration = declaration;
@@ -38,9 +34,9 @@ export class StoreSearch {
     return this.#open.length > 0;
   }
 
-  /** Whether more time can still turn a missing job into a running or a gone one. */
+  /** Whether a worker that has yet to report may be running a missing job. */
   get needsTime(): boolean {
-    return this.#open.some((job) => job.state === undefined && this.#tooEarly(job) !== undefined);
+    return this.#heartbeats?.silent !== undefined && this.#open.some(({ state }) => !state);
   }
 
   async firstPass(reader: JobReader): Promise<void> {
@@ -50,8 +46,7 @@ export class StoreSearch {
   }
 
   /** A worker's jobs are read after its heartbeat, because it writes them before. */
-  async poll(reader: JobReader, waitedMs: number): Promise<void> {
-    this.#waitedMs = waitedMs;
+  async poll(reader: JobReader): Promise<void> {
     if (this.#heartbeats === undefined || !this.isOpen) return;
     await this.#heartbeats.poll(reader);
     await new QueueSearch(reader, this.#declaration, this.#open, this.#queues).readFirstPages();
@@ -65,9 +60,7 @@ export class StoreSearch {
     this.#settle((job) => {
       if ((job.state === 'finished') !== this.#finishedAtFirst.has(job))
         return { state: 'unknown', reason: 'its state changed during the search' };
-      if (job.state === 'finished') return { state: 'finished' };
-      const early = this.#tooEarly(job);
-      return early === undefined ? { state: 'gone' } : missing(early);
+      return this.#lastStatus(job);
     });
   }
 
@@ -84,33 +77,8 @@ export class StoreSearch {
     this.#queues = [...search.queues.values()];
     const unfound = this.#open.filter((job) => !isAlive(job));
     await readRecords(reader, unfound, true);
-    const gap =
-      unfound.length === 0 ? undefined : (search.gap ?? (await this.#absence(reader, search)));
-    const siblings = search.index.siblings();
-    this.#settle((job) => {
-      if (job.state === undefined) job.gap ??= gap;
-      else job.gap ??= search.gap;
-      return this.#certain(job) ?? (job.state ? undefined : this.#unprovable(siblings.get(job)));
-    });
-  }
-
-  /** Set if the framework has no keys in this database. */
-  async #absence(
-    reader: JobReader,
-    { hasFoundQueue }: QueueSearch,
-  ): Promise<SearchGap | undefined> {
-    const { signs } = this.#store;
-    const { framework, blindSpot } = this.#declaration;
-    if (signs.length === 0) {
-      const hasNoQueues = this.#store.finders?.length === 0;
-      if (hasFoundQueue || (hasNoQueues && blindSpot !== undefined)) return undefined;
-    }
-    const replies = await reader.sendAll(signs.map((key) => ['EXISTS', textToBuffer(key)]));
-    if (replies.includes(1)) return undefined;
-    const refused = replies.findIndex((reply) => reply instanceof Error);
-    return refused === -1
-      ? { reason: `no ${framework} queue was found in this database` }
-      : toGap(replies[refused], signs[refused]);
+    for (const job of unfound) job.gap ??= search.gap;
+    this.#settle((job) => this.#certain(job));
   }
 
   /** The status that no further read can change. */
@@ -121,23 +89,17 @@ export class StoreSearch {
     return gap && { state: 'unknown', ...gap };
   }
 
-  /** Why the absence of a job proves nothing, however often it is confirmed. */
-  #unprovable(siblings: 'identified' | 'unidentified' | undefined): JobStatus | undefined {
-    const { blindSpot, routesByClass } = this.#declaration;
-    if (siblings === 'unidentified')
-      return { state: 'unknown', reason: 'other jobs of its class do not say which lock they own' };
-    if (blindSpot !== undefined) return missing(blindSpot);
-    return routesByClass === true && siblings === undefined
-      ? missing('no job of its class is in these queues, so the class may use another connection')
-      : undefined;
-  }
-
-  #tooEarly({ minHeldMs }: SoughtJob): string | undefined {
+  /** The status of a job that a complete search has not found alive. */
+  #lastStatus({ state, unprovenEnd }: SoughtJob): JobStatus {
+    if (unprovenEnd !== undefined)
+      return { state: 'unknown', reason: unprovenEnd, mayHaveEnded: true };
+    if (state === 'finished') return { state };
     const silent = this.#heartbeats?.silent;
-    if (silent !== undefined) return `the worker ${silent} has not reported its running jobs yet`;
-    return this.#declaration.locksFirst === true && minHeldMs + this.#waitedMs < enqueueMs
-      ? 'the lock may be so new that its job is not enqueued yet'
-      : undefined;
+    const reason =
+      silent === undefined
+        ? this.#declaration.blindSpot
+        : `the worker ${silent} has not reported its running jobs yet`;
+    return { state: 'unknown', reason, isMissing: true };
   }
 
   #settle(statusOf: (job: SoughtJob) => JobStatus | undefined): void {
@@ -157,8 +119,4 @@ export class StoreSearch {
       return false;
     });
   }
-}
-
-function missing(reason: string): JobStatus {
-  return { state: 'unknown', reason, isMissing: true };
 }

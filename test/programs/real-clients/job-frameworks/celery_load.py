@@ -1,4 +1,9 @@
-"""Steady load on Celery: PORT once|singleton. Prints the lock of a task that it has revoked."""
+"""Steady load on Celery: PORT once|singleton. Prints the lock of a task that it has revoked.
+
+With SET_UP=revoked, it prints the lock of one task that was revoked while it runs.
+Another worker stores that state: the one with SET_UP=idle.
+"""
+import os
 import random
 import sys
 import threading
@@ -10,6 +15,7 @@ from celery_once import QueueOnce
 from celery_singleton import Singleton
 
 url, library = f"redis://127.0.0.1:{sys.argv[1]}", sys.argv[2]
+set_up = os.environ.get("SET_UP")
 app = Celery("shop", broker=url, backend=url)
 app.conf.ONCE = {"backend": "celery_once.backends.Redis", "settings": {"url": url}}
 app.conf.worker_redirect_stdouts = False
@@ -18,6 +24,16 @@ app.conf.worker_redirect_stdouts = False
 @app.task(name="shop.sync", base={"once": QueueOnce, "singleton": Singleton}[library], once={"graceful": True})
 def sync(account_id):
     time.sleep(random.random() * 0.4)
+
+
+@app.task(name="shop.slow", base=Singleton, bind=True)
+def slow(self):
+    task = self.AsyncResult(self.request.id)
+    while task.state != "REVOKED":
+        task.revoke()
+        time.sleep(0.1)
+    print("live", self.generate_lock(self.name), flush=True)
+    time.sleep(600)
 
 
 def produce():
@@ -33,7 +49,9 @@ def produce():
 
 @worker_ready.connect
 def start(**_):
-    threading.Thread(target=produce, daemon=True).start()
+    if set_up != "idle":
+        threading.Thread(target=slow.delay if set_up else produce, daemon=True).start()
 
 
-app.worker_main(["--quiet", "worker", "--pool=threads", "--concurrency=6", "--without-gossip", "--without-mingle"])
+role = ["--hostname=idle", "--queues=idle"] if set_up == "idle" else []
+app.worker_main(["--quiet", "worker", "--pool=threads", "--concurrency=6", "--without-gossip", "--without-mingle", *role])

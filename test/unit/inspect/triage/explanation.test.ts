@@ -35,10 +35,10 @@ test.each([
   expect(explanationOf(one)).toBe(explanation);
 });
 
-test('a lock whose job is gone leads, however young it is among many with live jobs', async () => {
+test('a lock whose job has finished leads, however young it is among many with live jobs', async () => {
   const jobs: Readonly<Record<string, LockJob>> = {
     'job:298': { framework: 'Celery', state: 'unknown', reason: 'may run', isMissing: true },
-    'job:299': { framework: 'Sidekiq', state: 'gone' },
+    'job:299': { framework: 'Sidekiq', state: 'finished' },
   };
   const backend: Pick<Backend, 'findJobs' | 'follow'> = {
     findJobs: (locks) => Promise.resolve(locks.map(({ ref }) => jobs[ref.name] ?? queued)),

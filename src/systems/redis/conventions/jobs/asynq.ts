@@ -1,6 +1,6 @@
 /**
  * asynq's tasks. `asynq:{<queue>}:unique:<type>:<md5>` holds the ID of the task `asynq:{<queue>}:t:<id>`.
- * @see hibiken/asynq v0.26.0 internal/base/base.go, internal/rdb/rdb.go
+ * @see hibiken/asynq v0.26.0 internal/base/base.go, internal/rdb/rdb.go, processor.go, recoverer.go
  */
 import { parseJson } from '../../../../domain/json.ts';
 import { parseText } from '../../../../domain/text.ts';
@@ -20,10 +20,14 @@ const states = new Map<string, StoredState>([
   ['completed', 'finished'],
 ]);
 
+/** With these errors, asynq archives a task without waiting for its handler. */
+const interruptions = ['task lease expired', 'context deadline exceeded', 'context canceled'];
+
 export const asynqJobs: JobDeclaration = {
   framework: 'asynq',
   scopeOf: (name) => asynqUniqueKey.exec(name)?.[1]?.replace(/\{.*/, ''),
-  storeOf: (name) => ({ signs: [parseText(name.replace(/asynq:\{.*/, 'asynq:queues'))] }),
+  blindSpot: 'a task of a group loses its record when the group is aggregated',
+  storeOf: () => ({}),
   classOf: (name) => parseText(asynqUniqueKey.exec(name)?.[2] ?? ''),
   recordsOf: ({ name, owner }) => [
     {
@@ -34,7 +38,11 @@ export const asynqJobs: JobDeclaration = {
         const state = states.get(String(stored));
         if (state === undefined) return { doubt: 'its record has a state that is not known' };
         const payload = message && payloadOf(message);
-        return { state, arguments: payload && (parseJson(payload) ?? payload) };
+        const facts = { arguments: payload && (parseJson(payload) ?? payload) };
+        const error = interruptions.find((text) => message?.includes(text));
+        if (String(stored) !== 'archived' || error === undefined) return { ...facts, state };
+        const unprovenEnd = `it was archived with "${error}", and its handler may still be running`;
+        return { ...facts, unprovenEnd };
       },
     },
   ],

@@ -4,7 +4,7 @@
  */
 import { parseJson } from '../../../../domain/json.ts';
 import { parseText, type Text } from '../../../../domain/text.ts';
-import type { JobDeclaration } from './declaration.ts';
+import type { JobDeclaration, JobReading } from './declaration.ts';
 
 const throttled = 'a deduplication key with a TTL outlives its job on purpose (throttle mode)';
 
@@ -16,10 +16,18 @@ function keyIn(name: Text, suffix: string): Text {
   return parseText(`${queueOf(name) ?? ''}:${suffix}`);
 }
 
+/** Another worker fails a job whose own worker has not renewed its lock. */
+function endOf(failedReason: Buffer | undefined): JobReading {
+  return failedReason?.includes('job stalled') === true
+    ? { unprovenEnd: 'it failed because it stalled, and its worker may still be running it' }
+    : { state: 'finished' };
+}
+
 export const bullmqJobs: JobDeclaration = {
   framework: 'BullMQ',
   scopeOf: queueOf,
-  storeOf: (name) => ({ signs: [keyIn(name, 'meta'), keyIn(name, 'id')] }),
+  blindSpot: 'a worker may still be running a job whose record was deleted',
+  storeOf: () => ({}),
   recordsOf: ({ name, owner, hasTtl }) => [
     { key: keyIn(name, `${owner}:lock`), type: 'string', read: () => ({ state: 'running' }) },
     {
@@ -34,9 +42,9 @@ export const bullmqJobs: JobDeclaration = {
     {
       key: keyIn(name, owner),
       type: 'hash',
-      fields: ['name', 'data', 'finishedOn'],
-      read: ([className, data, finishedOn]) => ({
-        state: finishedOn === undefined ? 'queued' : 'finished',
+      fields: ['name', 'data', 'finishedOn', 'failedReason'],
+      read: ([className, data, finishedOn, failedReason]) => ({
+        ...(finishedOn === undefined ? { state: 'queued' } : endOf(failedReason)),
         className: className?.toString(),
         arguments: data && parseJson(data.toString()),
       }),

@@ -2,6 +2,7 @@
  * Celery's tasks in a Redis broker. A celery-singleton lock holds a task ID. A celery-once lock is
  * named `qo_<task>_<parameter>-<value>_…`.
  * @see kombu 5.7.0 transport/redis.py, celery-singleton 0.3.1, celery-once 3.0.1 helpers.py
+ * @see celery 5.7.0 worker/control.py
  */
 import { parseJson } from '../../../../domain/json.ts';
 import { parseText, type Text } from '../../../../domain/text.ts';
@@ -11,7 +12,7 @@ import { stringAt, unescaped, valueAt } from './documents.ts';
 const separator = String.raw`\x06\x16`;
 const prioritySuffixes = ['', ...[1, 2, 3, 4, 5, 6, 7, 8, 9].map((step) => `${separator}${step}`)];
 const randomUuid = /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[\da-f]{4}-[\da-f]{12}$/;
-const finishedStatuses: readonly string[] = ['SUCCESS', 'FAILURE', 'REVOKED'];
+const finishedStatuses: readonly string[] = ['SUCCESS', 'FAILURE'];
 
 /** A binding is a routing key, a pattern and a queue. Those of events and replies have no tasks. */
 function queuesOf(binding: Text): readonly JobQueue[] {
@@ -47,7 +48,6 @@ const celery = {
   blindSpot: 'a running task has usually left the broker',
   scopeOf: () => '',
   storeOf: () => ({
-    signs: [],
     queues: [{ key: parseText('unacked'), type: 'hash', state: 'queued' }],
     finders: [
       { set: parseText('_kombu.binding.celery'), queuesOf },
@@ -76,6 +76,9 @@ export const celerySingletonJobs: JobDeclaration = {
 function readResult(value: Buffer, taskId: Text): JobReading {
   const text = value.toString();
   const status = /^\{"status": ?"(\w+)"/.exec(text)?.[1] ?? '';
+  // Every worker that hears of a revocation stores it, whichever of them runs the task.
+  if (status === 'REVOKED')
+    return { unprovenEnd: 'it was revoked, which does not stop a task that has started' };
   if (!finishedStatuses.includes(status)) return {};
   if (!randomUuid.test(taskId))
     return { doubt: 'its ID is not random, so its result may be that of an earlier run' };

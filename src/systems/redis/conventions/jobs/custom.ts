@@ -49,7 +49,6 @@ export interface CustomJobs {
   readonly record: { readonly key: Template; readonly type: 'string' | 'hash' } | undefined;
   /** The state for each value of `fields.status`. */
   readonly states: ReadonlyMap<string, StoredState>;
-  readonly completeIfExists: Template | undefined;
 }
 
 export interface CustomQueue {
@@ -61,33 +60,24 @@ export interface CustomQueue {
 }
 
 export function customJobs(lockKey: Template, jobs: CustomJobs): JobDeclaration {
-  const { framework, queues, record, completeIfExists } = jobs;
+  const { framework, queues, record } = jobs;
   const fill = (template: Template, name: Text, owner = parseText('')): Text => {
     const captures = new Map(matchTemplate(lockKey, name)).set(ownerPlaceholder, owner);
     return fillTemplate(template, captures) ?? parseText('');
   };
-  const signs = completeIfExists === undefined ? [] : [completeIfExists];
-  const shared = [...queues.map(({ key }) => key), ...signs];
   return {
     framework,
-    locksFirst: true,
-    blindSpot: signs.length > 0 ? undefined : 'the convention does not set complete-if-exists',
+    blindSpot: 'it may be in a place that the convention does not list',
     scopeOf: (name) =>
-      matchTemplate(lockKey, name) && shared.map((key) => fill(key, name)).join('\n'),
-    storeOf: (name) => ({
-      signs: signs.map((key) => fill(key, name)),
-      ...queuesOf(queues, (key) => fill(key, name)),
-    }),
+      matchTemplate(lockKey, name) && queues.map(({ key }) => fill(key, name)).join('\n'),
+    storeOf: (name) => queuesOf(queues, (key) => fill(key, name)),
     recordsOf: ({ name, owner }: JobHolder) =>
       record === undefined ? [] : [recordOf(jobs, fill(record.key, name, owner))],
     parseEntry: (text, _queue, field) => entryOf(jobs.fields, text, field),
   };
 }
 
-function queuesOf(
-  queues: readonly CustomQueue[],
-  fill: (key: Template) => Text,
-): Pick<JobStore, 'queues' | 'finders'> {
+function queuesOf(queues: readonly CustomQueue[], fill: (key: Template) => Text): JobStore {
   const hasWildcard = ({ key }: CustomQueue): boolean => key.source.includes('*');
   return {
     queues: queues.flatMap((one) => (hasWildcard(one) ? [] : { ...one, key: fill(one.key) })),

@@ -1,6 +1,7 @@
 /** How a convention says where the job that owns a lock is stored. `../../jobs/` does the search. */
 import type { Text } from '../../../../domain/text.ts';
 
+/** `finished` requires a state that is stored only after the job's work has stopped. */
 export type StoredState = 'scheduled' | 'queued' | 'running' | 'finished';
 
 /** One holder of a lock. */
@@ -20,6 +21,8 @@ export interface JobReading {
   readonly host?: string | undefined;
   /** Unless the job is found alive, its state is unknown for this reason. */
   readonly doubt?: string | undefined;
+  /** The record states an end, and this is why the job may be running nevertheless. */
+  readonly unprovenEnd?: string | undefined;
 }
 
 /** A key that is read for one job. */
@@ -76,8 +79,6 @@ export interface JobStore {
   readonly queues?: readonly JobQueue[];
   readonly finders?: readonly QueueFinder[];
   readonly workers?: JobWorkers;
-  /** One of these keys exists, or a finder finds a key, if the framework uses this database. */
-  readonly signs: readonly Text[];
 }
 
 export interface JobDeclaration {
@@ -98,10 +99,6 @@ export interface JobDeclaration {
   argumentOf?(name: Text, className: string): string | undefined;
   /** The job's class, if the lock's name has it. */
   classOf?(name: Text): Text | undefined;
-  /** The lock is written before its job, so a new lock may have no job yet. */
-  readonly locksFirst?: true;
-  /** Each class chooses its queue service, so only another job of the class shows that it is this one. */
-  readonly routesByClass?: true;
-  /** Why a job that is not found may still be running. Such a job is never gone. */
-  readonly blindSpot?: string | undefined;
+  /** Where a live job can be, although a complete search does not find it. */
+  readonly blindSpot: string;
 }

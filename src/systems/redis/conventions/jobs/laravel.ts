@@ -26,11 +26,9 @@ function idOf(name: Text): string {
 
 export const laravelJobs: JobDeclaration = {
   framework: 'Laravel',
-  locksFirst: true,
-  routesByClass: true,
+  blindSpot: 'it may use another connection, wait for a commit, or run without a queue',
   scopeOf: (name) => (name.includes(uniqueJobPrefix) ? prefixOf(name) : undefined),
   storeOf: (name) => ({
-    signs: [],
     finders: [{ glob: parseText('*queues:*'), queuesOf: (key) => queuesOf(key, prefixOf(name)) }],
   }),
   idOf,

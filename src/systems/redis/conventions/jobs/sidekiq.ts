@@ -19,7 +19,7 @@ function namespaceOf(name: Text): string {
 
 export const sidekiqJobs: JobDeclaration = {
   framework: 'Sidekiq',
-  locksFirst: true,
+  blindSpot: 'it may be on another Redis, or run inline',
   scopeOf: namespaceOf,
   storeOf(name) {
     const namespace = namespaceOf(name);
@@ -39,7 +39,6 @@ export const sidekiqJobs: JobDeclaration = {
         host: identity.replace(/:\d+:[^:]+$/, ''),
       }));
     return {
-      signs: [at('queues'), at('schedule'), at('processes')],
       queues: [
         { key: at('schedule'), type: 'zset', state: 'scheduled' },
         { key: at('retry'), type: 'zset', state: 'scheduled' },
@@ -61,8 +60,7 @@ export const sidekiqJobs: JobDeclaration = {
       workers: { set: at('processes'), keyOf: at, heartbeatField: 'beat' },
     };
   },
-  recordsOf: (holder) =>
-    holder.hasTtl || !holder.name.includes(lockPrefix) ? [digestRecord(holder)] : [],
+  recordsOf: (holder) => (holder.hasTtl ? [digestRecord(holder)] : []),
   parseEntry(text, queue) {
     const entry = parseJson(text);
     const payload = queue.type === 'hash' ? valueAt(entry, 'payload') : entry;
@@ -77,20 +75,15 @@ export const sidekiqJobs: JobDeclaration = {
   },
 };
 
-/**
- * The index of locks shows that a lock with a custom prefix has no namespace. An `until_expired`
- * lock is not in the index or, from version 9, has a future score.
- */
-function digestRecord({ name, hasTtl, nowMs }: JobHolder): JobRecord {
+/** An `until_expired` lock is not in the index of locks or, from version 9, has a future score. */
+function digestRecord({ name, nowMs }: JobHolder): JobRecord {
   const namespace = namespaceOf(name);
   const key = parseText(`${namespace}${lockPrefix}digests`);
-  const doubt = hasTtl
-    ? 'an until_expired lock outlives its job on purpose, and this may be one'
-    : `${key} does not list the lock, so its jobs may be in another namespace`;
+  const doubt = 'an until_expired lock outlives its job on purpose, and this may be one';
   return {
     key,
     type: 'zset',
     member: parseText(name.slice(namespace.length)),
-    read: (score) => (score === undefined || (hasTtl && score * 1000 > nowMs) ? { doubt } : {}),
+    read: (score) => (score === undefined || score * 1000 > nowMs ? { doubt } : {}),
   };
 }

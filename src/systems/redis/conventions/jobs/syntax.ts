@@ -30,6 +30,7 @@ const jobShape = z.strictObject({
       states: z.record(z.string(), state),
     })
     .optional(),
+  // Has no effect. Files of earlier versions may have it.
   'complete-if-exists': templateShape.optional(),
 });
 
@@ -46,14 +47,12 @@ export function parseJob(
   const { queues = [], record, fields = {} } = job;
   checkQueues(entry, job, lock.key);
   checkRecord(entry, job, lock.key);
-  checkPlaceholders(entry, job['complete-if-exists'], lock.key.captures, ['complete-if-exists']);
   return customJobs(lock.key, {
     framework: stringToText(job.framework ?? lock.name),
     fields,
     queues: queues.map((queue) => ({ ...queue, takenFrom: queue['taken-from'] ?? 'tail' })),
     record,
     states: new Map(Object.entries(record?.states ?? {})),
-    completeIfExists: job['complete-if-exists'],
   });
 }
 
@@ -101,11 +100,11 @@ function checkRecord(entry: FileEntry, { record, fields }: Job, lockKey: Templat
 
 function checkPlaceholders(
   entry: FileEntry,
-  template: Template | undefined,
+  template: Template,
   known: readonly string[],
   path: readonly PropertyKey[],
 ): void {
-  for (const name of template?.captures ?? []) {
+  for (const name of template.captures) {
     if (known.includes(name)) continue;
     const hint = known.length === 0 ? 'remove it' : `known: <${known.join('>, <')}>`;
     entry.report(['job', ...path], `the placeholder <${name}> is not defined here`, hint);

@@ -41,7 +41,7 @@ test('queues of documents', async () => {
     { state: 'unknown', isMissing: true },
   ]);
   const complete = parse({ ...job, 'complete-if-exists': 'acme:<app>:version' });
-  expect(statesOf(await stage.jobsOf(locks, { conventions: complete }))[3]).toBe('gone');
+  expect(statesOf(await stage.jobsOf(locks, { conventions: complete }))[3]).toBe('missing');
 });
 
 test.each([
@@ -80,7 +80,6 @@ test.each([
   [{ queues: [{ ...queue, type: 'list' }] }, 'taken-from'],
   [{ queues: [{ ...queue, 'taken-from': 'head' }] }, 'only to a list'],
   [{ queues: [{ ...queue, key: 'q:<owner>' }] }, '<owner>'],
-  [{ queues: [queue], 'complete-if-exists': '<tenant>' }, '<tenant>'],
   [{ record }, 'fields.status'],
   [{ record: { ...record, key: 'job' }, fields: { status: 's' } }, 'one job'],
 ])('the job %j is rejected', (job, word) => {

@@ -44,7 +44,7 @@ export function describeJobLookup(title: string, lab: LabHandle): void {
         'scheduled',
         'finished',
         'running',
-        'gone',
+        'missing',
       ]);
       expect(found[0]).toMatchObject({ className: 'SyncLedger', shortArguments: '1' });
     });
@@ -71,7 +71,7 @@ export function describeJobLookup(title: string, lab: LabHandle): void {
         'scheduled',
         'running',
         'finished',
-        'gone',
+        'missing',
         'unknown',
       ]);
       expect(found[2]).toMatchObject({ className: 'welcome', shortArguments: 'user: 3' });
@@ -91,15 +91,12 @@ export function describeJobLookup(title: string, lab: LabHandle): void {
         'running',
         'finished',
         'unknown',
-        'gone',
+        'missing',
       ]);
       expect(found[0]).toMatchObject({ className: 'email:send', shortArguments: 'user: 1' });
     });
 
-    test.each([
-      { version: 12, lost: 'gone' },
-      { version: 8, lost: 'unknown' },
-    ] as const)('Laravel $version', async ({ version, lost }) => {
+    test.each([12, 8] as const)('Laravel %i', async (version) => {
       // 3 is also the number of tries of every job.
       const jobs = [11, 12, 13, 3].map((id) => laravelJob(id, version));
       const elsewhere = laravelJob(11, version, 'App\\Jobs\\SyncAll');
@@ -113,22 +110,22 @@ export function describeJobLookup(title: string, lab: LabHandle): void {
         ['RPUSH', 'blog_database_queues:default', elsewhere.payload],
       );
       const states = statesOf(await lookUp([...jobs, elsewhere]));
-      expect(states.slice(0, 4)).toEqual(['queued', 'scheduled', 'running', lost]);
-      expect(states[4]).toBe(version === 12 ? 'missing' : 'unknown');
+      expect(states).toEqual(['queued', 'scheduled', 'running', 'missing', 'missing']);
     });
 
     test('celery-singleton', async () => {
       const task = (id: number) => celeryTask(id, 'singleton');
-      const jobs = [task(1), task(2), task(3), task(4), task(5)] as const;
+      const jobs = [task(1), task(2), task(3), task(4), task(5), task(6)] as const;
       await stage.seed(
         ...locksOf(jobs),
         ['LPUSH', 'reports\x06\x163', jobs[0].payload],
         ['HSET', 'unacked', 'tag', `[${jobs[1].payload}, "", "reports"]`],
-        jobs[2].result('REVOKED'),
+        jobs[2].result('FAILURE'),
+        jobs[5].result('REVOKED'),
         jobs[3].result('STARTED'),
       );
       const states = statesOf(await lookUp(jobs));
-      expect(states).toEqual(['queued', 'queued', 'finished', 'missing', 'missing']);
+      expect(states).toEqual(['queued', 'queued', 'finished', 'missing', 'missing', 'unproven']);
     });
 
     test('celery-once', async () => {
@@ -138,7 +135,7 @@ export function describeJobLookup(title: string, lab: LabHandle): void {
       await stage.seed(['LPUSH', 'reports', queued.payload]);
       expect(await lookUp([queued, other])).toMatchObject([
         { state: 'queued', className: 'tasks.sync', shortArguments: '1' },
-        { state: 'unknown' },
+        { state: 'unknown', isMissing: true },
       ]);
     });
 
@@ -151,11 +148,22 @@ export function describeJobLookup(title: string, lab: LabHandle): void {
       for (const job of found) expect(job).toHaveProperty('remedy');
     });
 
-    test('nothing is gone if the framework has no keys in this database', async () => {
-      const jobs = [sidekiqJob(1), bullmqJob(2), asynqTask(3), laravelJob(4, 12)];
-      await stage.seed(...locksOf(jobs));
-      await stage.seed(['DEL', 'queues'], ['DEL', 'bull:mail:meta'], ['DEL', 'asynq:queues']);
-      expect(statesOf(await lookUp(jobs))).toEqual(['unknown', 'unknown', 'unknown', 'unknown']);
+    test('a state that is stored while the job may be running proves no end', async () => {
+      const errors = ['asynq: task lease expired', 'context deadline exceeded', 'context canceled'];
+      const tasks = errors.map((_, id) => asynqTask(id));
+      const stalled = bullmqJob(1);
+      await stage.seed(
+        ...locksOf([...tasks, stalled]),
+        ...tasks.map((task, at) => task.record('archived', errors[at])),
+        [
+          ...stalled.record,
+          'finishedOn',
+          1,
+          'failedReason',
+          'job stalled more than allowable limit',
+        ],
+      );
+      expect(new Set(statesOf(await lookUp([...tasks, stalled])))).toEqual(new Set(['unproven']));
     });
   });
 }

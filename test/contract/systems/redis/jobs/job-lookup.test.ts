@@ -1,4 +1,4 @@
-/** The job lookup on one server, and the evidence that "gone" requires. */
+/** The job lookup on one server, and the jobs that must not be called missing. */
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { useRedis } from '../restricted/server.ts';
 import { describeJobLookup } from './job-lookup.contract.ts';
@@ -11,20 +11,17 @@ describeJobLookup('Redis', server.lab);
 const filler = (count: number): string[] =>
   Array.from({ length: count }, (_, at) => `{"class":"Mail","job":"mail","jid":"${at}"}`);
 
-describe('a job is not gone', () => {
+describe('a job is not missing', () => {
   const stage = useJobStage(server.lab);
-
-  test('while a worker has not reported', async () => {
-    const job = sidekiqJob(1);
-    await stage.seed(...job.lock, ...sidekiqHeartbeat());
-    expect(statesOf(await stage.jobsOf([job], { maxWaitMs: 0 }))).toEqual(['missing']);
-  });
 
   test('if the next heartbeat reports it', async () => {
     const [running, lost] = [sidekiqJob(1), sidekiqJob(2)];
     await stage.seed(...running.lock, ...lost.lock, ...sidekiqHeartbeat());
     const onWait = () => void stage.seed(...sidekiqHeartbeat(running.payload));
-    expect(statesOf(await stage.jobsOf([running, lost], { onWait }))).toEqual(['running', 'gone']);
+    expect(statesOf(await stage.jobsOf([running, lost], { onWait }))).toEqual([
+      'running',
+      'missing',
+    ]);
   });
 
   test('if it has released its lock since the listing', async () => {
@@ -37,8 +34,13 @@ describe('a job is not gone', () => {
   test('if it is enqueued a moment after its lock', async () => {
     const job = sidekiqJob(1, { ageS: 0 });
     await stage.seed(...job.lock);
-    const onWait = () => void stage.seed(['LPUSH', 'queue:default', job.payload]);
-    expect(statesOf(await stage.jobsOf([job], { onWait }))).toEqual(['queued']);
+    let passes = 0;
+    const url = await server.proxy(async ([command, key]) => {
+      if (command === 'SSCAN' && key === 'queues' && ++passes === 2)
+        await stage.seed(['LPUSH', 'queue:default', job.payload]);
+      return undefined;
+    });
+    expect(statesOf(await stage.jobsOf([job], { url }))).toEqual(['queued']);
   });
 
   test('if its lock lasts until it expires', async () => {
@@ -48,7 +50,7 @@ describe('a job is not gone', () => {
       ['ZREM', 'uniquejobs:digests', jobs[0].name],
       ['ZADD', 'uniquejobs:digests', Date.now() / 1000 + 600_000, jobs[1].name],
     );
-    expect(statesOf(await stage.jobsOf(jobs))).toEqual(['unknown', 'unknown', 'gone']);
+    expect(statesOf(await stage.jobsOf(jobs))).toEqual(['unknown', 'unknown', 'missing']);
   });
 
   test.each<{ problem: string; seed: Seed }>([
@@ -132,6 +134,14 @@ describe('the search', () => {
     const meanwhile = () => Promise.resolve((commands = []));
     expect(await stage.jobsOf([{ name: 'lock:report' }], { url, meanwhile })).toEqual([undefined]);
     expect(commands).toEqual([]);
+  });
+
+  test('names a worker that has not reported', async () => {
+    const job = sidekiqJob(1);
+    await stage.seed(...job.lock, ...sidekiqHeartbeat());
+    const [found] = await stage.jobsOf([job], { maxWaitMs: 0 });
+    expect(found).toMatchObject({ isMissing: true });
+    expect(found).toHaveProperty('reason', expect.stringContaining('web-1'));
   });
 
   test('reads fewer entries at once if they are large', async () => {

@@ -61,13 +61,13 @@ export function asynqTask(id: number) {
     ['SET', name, owner, 'EX', 3600],
     ['SADD', 'asynq:queues', 'default'],
   ];
-  const record = (state: string): Seed => [
+  const record = (state: string, error = 'no such user'): Seed => [
     'HSET',
     `asynq:{default}:t:${owner}`,
     'state',
     state,
     'msg',
-    message,
+    `${message}\x3a${String.fromCharCode(error.length)}${error}`,
   ];
   return { name, owner, lock, record };
 }

@@ -65,7 +65,10 @@ export function useJobStage(lab: LabHandle) {
   };
 }
 
-/** The state of each job, with `missing` for an unknown job that a complete search did not find. */
+/** The state of each job, with `missing` and `unproven` for the unknown jobs that rank their locks. */
 export function statesOf(jobs: readonly (LockJob | undefined)[]): readonly (string | undefined)[] {
-  return jobs.map((job) => (job?.state === 'unknown' && job.isMissing ? 'missing' : job?.state));
+  return jobs.map((job) => {
+    if (job?.state !== 'unknown') return job?.state;
+    return job.isMissing ? 'missing' : job.mayHaveEnded ? 'unproven' : job.state;
+  });
 }

@@ -146,14 +146,14 @@ test('client tracking uses RESP3 where REDIRECT is not supported', async () => {
 describe('a job', () => {
   const stage = useJobStage(server.lab);
 
-  test('is not gone on one node of a cluster, whose scan misses the other nodes', async () => {
+  test('is not missing on one node of a cluster, whose scan misses the other nodes', async () => {
     const job = sidekiqJob(1);
     await stage.seed(...job.lock);
     const { url } = await hosted({
       info: (field, value) => (field.endsWith('_mode') ? 'cluster' : value),
     });
     const found = await Promise.all([stage.jobsOf([job], { url }), stage.jobsOf([job])]);
-    expect(statesOf(found.flat())).toEqual(['unknown', 'gone']);
+    expect(statesOf(found.flat())).toEqual(['unknown', 'missing']);
   });
 });
 
