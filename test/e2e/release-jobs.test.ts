@@ -11,6 +11,7 @@ import {
 } from '../contract/systems/redis/jobs/job-seeds.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import { refusingGuards } from '../helpers/refusals.ts';
+import { answer, operatorOf } from './release-dialogue.ts';
 import { briefly, useReleaseStage } from './release-stage.ts';
 
 const stage = useReleaseStage();
@@ -88,6 +89,33 @@ test('a bulk release takes only the locks whose jobs have finished', async () =>
   ]);
   const held = jobs.map(({ name }) => stage.raw.exists(`${name}:LOCKED`));
   expect(await Promise.all(held)).toEqual([0, 1, 1]);
+});
+
+test.each([
+  { change: 'is queued again', isQueued: true },
+  { change: 'is taken by a worker that has not reported it', isQueued: false },
+])('a dead job that $change during the prompt keeps its lock', async ({ isQueued }) => {
+  const { name, lock, payload } = sidekiqJob(1);
+  await seed(...lock, ['ZADD', 'dead', 1, payload]);
+  const session = stage.releaseOnTerminal(name, '--execute', '--reason', 'drill', ...briefly);
+  await session.shows('Type the ');
+  await seed(['ZREM', 'dead', payload]);
+  if (isQueued) await seed(['LPUSH', 'queue:default', payload]);
+  session.type(`${name}\r`);
+  expect([await session.ended(), await stage.raw.exists(`${name}:LOCKED`)]).toEqual([5, 1]);
+});
+
+test('a bulk release spares the one missing job that appears during the prompt', async () => {
+  const jobs = [sidekiqJob(1), sidekiqJob(2), sidekiqJob(3)] as const;
+  await seed(...jobs.flatMap(({ lock }) => lock));
+  const operator = operatorOf(stage.lab.target);
+  await operator.save();
+  const session = operator.bulk(...briefly);
+  await session.shows('[y/N]');
+  await seed(['LPUSH', 'queue:default', jobs[1].payload]);
+  await answer(session, '3');
+  expect(await session.ended()).toBe(5);
+  expect(await stage.raw.keys('*:LOCKED')).toEqual([`${jobs[1].name}:LOCKED`]);
 });
 
 test('a Sidekiq lock is one row, although its digest is a key too', async () => {

@@ -37,6 +37,8 @@ export interface JobSearchOptions {
   readonly maxWaitMs: number;
   /** Called once, before the search starts to wait. */
   readonly onWait?: (() => void) | undefined;
+  /** One pass without any wait, to see whether an earlier result still holds. */
+  readonly isRecheck?: boolean | undefined;
 }
 
 /** The job still needs its lock. */

@@ -17,6 +17,6 @@ export async function lookUpJobs(
   signal: AbortSignal,
   options: Partial<JobSearchOptions> = {},
 ): Promise<readonly (LockJob | undefined)[]> {
-  const search = { maxWaitMs: options.maxWaitMs ?? defaultWaitMs, onWait: options.onWait };
+  const search = { ...options, maxWaitMs: options.maxWaitMs ?? defaultWaitMs };
   return (await backend.findJobs?.(locks, search, signal)) ?? locks.map(() => undefined);
 }

@@ -13,6 +13,7 @@ import {
   type ExecuteOptions,
   type ReleaseReport,
 } from './execute.ts';
+import { JobRecheck } from './job-recheck.ts';
 import { clusterIdOf, type ReleasePlan } from './plan.ts';
 import { freeNote, verifyRelease, withRemainingBlocker } from './verify.ts';
 
@@ -35,7 +36,8 @@ export async function executeBulkRelease(
 ): Promise<BulkReport> {
   const { backend, log, signal, verifyMs, onProgress } = options;
   const reports = new Map<ReleasePlan, ReleaseReport>();
-  const immediate = { ...options, verifyMs: 0, checksWaitersLater: true };
+  const jobs = new JobRecheck(backend, plans);
+  const immediate = { ...options, verifyMs: 0, checksWaitersLater: true, jobs };
   try {
     for (const plan of plans) {
       onProgress(`releasing lock ${reports.size + 1} of ${plans.length}…`);

@@ -29,7 +29,8 @@ import {
 import type { AuditLog } from './audit-log.ts';
 import { leaseMove } from './deadline.ts';
 import { hasMaskedOwner, unplannedEffect } from './effects.ts';
-import { signsOfWork } from './guards/owner.ts';
+import { ownerGone, signsOfWork } from './guards/owner.ts';
+import { JobRecheck } from './job-recheck.ts';
 import { floorNotice, notify, type Notified } from './notify.ts';
 import { changeSince, changeWords } from './expected-grant.ts';
 import { clusterIdOf, releaseOptions, type ReleasePlan } from './plan.ts';
@@ -49,6 +50,8 @@ export interface ExecuteOptions {
   readonly onPoll?: OnPoll;
   /** The caller verifies the release again, and looks for blocked waiters then. */
   readonly checksWaitersLater?: boolean;
+  /** Shared by the releases of one command, so that each does not search the queues. */
+  readonly jobs?: JobRecheck;
 }
 
 export interface ReleaseReport {
@@ -86,7 +89,8 @@ export async function executeRelease(
   signal: AbortSignal,
 ): Promise<ReleaseReport> {
   requireUnrefused([...plan.refusedBy, ...plan.unanswered]);
-  const notBegun = await pollAgain(backend, plan, signal);
+  const jobs = options.jobs ?? new JobRecheck(backend, [plan]);
+  const notBegun = await pollAgain(backend, plan, jobs, signal);
   if (notBegun !== undefined) return withoutAct(notBegun);
   const begun = await recordIntent(log, auditFacts(plan, options.operator));
   if ('outcome' in begun) return withoutAct(begun);
@@ -152,14 +156,17 @@ export function exitCodeOf(
   return signal.aborted && code === exitCodes.ok ? exitCodes.interrupted : code;
 }
 
-/** The server's role or the lock's owner may have changed while the operator reviewed the plan. */
+/** The server's role, the lock's owner or its job may have changed while the operator reviewed the plan. */
 async function pollAgain(
   backend: Backend,
   plan: ReleasePlan,
+  jobs: JobRecheck,
   signal: AbortSignal,
 ): Promise<ReleaseResult | undefined> {
   const otherServer = await changedServer(backend, plan.probe, signal);
   if (otherServer !== undefined) return otherServer;
+  // A search can take seconds, so the lock is read after it.
+  const jobChange = await jobs.objection(plan, signal);
   const sentAtMs = performance.now();
   const now = await inspectAgain(backend, plan.detail, signal);
   if (now === undefined || isAbsent(now, plan.detail.ref.holder)) return alreadyGone(noRequestSent);
@@ -173,7 +180,9 @@ async function pollAgain(
     return (
       (await lateGrant(plan, now)) ??
       lateRenewal(plan, now, sentAtMs) ??
+      (jobChange === undefined ? undefined : lateRefusal(jobChange)) ??
       lateActivity(plan, now) ??
+      lateDoubt(plan, now) ??
       lateEffect(backend, plan, signal)
     );
   return holderChanged(changeWords(plan.detail, now), noRequestSent);
@@ -222,6 +231,17 @@ function lateActivity(
     !guards.some((one) => one.name === name && one.state === 'refused');
   const objection = signsOfWork(now).find(({ name }) => isNew(name));
   return objection && lateRefusal(objection.text);
+}
+
+/** Evidence that the holder is gone has spared the operator a question, so it must still be there. */
+function lateDoubt(
+  { request, guards, sample }: ReleasePlan,
+  now: LockDetail,
+): ReleaseResult | undefined {
+  const { name, state, text } = ownerGone({ detail: now, sample });
+  const wasProven = guards.some((one) => one.name === name && one.state === 'ok');
+  const isVouchedFor = request.holderStopped !== undefined || request.overrides.has(name);
+  return wasProven && state !== 'ok' && !isVouchedFor ? lateRefusal(text) : undefined;
 }
 
 /** The time spent on the confirmation extends the observation. */

@@ -62,7 +62,7 @@ function storesOf(jobs: readonly SoughtJob[]): readonly StoreSearch[] {
 async function search(
   servers: JobServers,
   stores: readonly StoreSearch[],
-  { maxWaitMs, onWait }: JobSearchOptions,
+  { maxWaitMs, onWait, isRecheck }: JobSearchOptions,
   signal: AbortSignal,
 ): Promise<void> {
   const open = (): readonly StoreSearch[] => stores.filter(({ isOpen }) => isOpen);
@@ -76,6 +76,7 @@ async function search(
       }),
     );
   };
+  if (isRecheck === true) return each((store, reader) => store.onlyPass(reader));
   await each((store, reader) => store.firstPass(reader));
   const startedAtMs = performance.now();
   const poll = async (pauseMs: number): Promise<void> => {

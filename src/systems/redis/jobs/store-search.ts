@@ -64,6 +64,11 @@ export class StoreSearch {
     });
   }
 
+  async onlyPass(reader: JobReader): Promise<void> {
+    await this.firstPass(reader);
+    this.#settle((job) => this.#lastStatus(job));
+  }
+
   /** Ends the search, because a request has failed. */
   fail(error: unknown): void {
     const gap = toGap(error);

@@ -103,3 +103,18 @@ test('member status is read from a server that requires a token for it', async (
     healthy: { kind: 'known', value: { can: true } },
   });
 });
+
+test.each([
+  { waiter: 'stays', outcome: 'taken-over-by' },
+  { waiter: 'leaves', outcome: 'refused' },
+])('evidence of a dead holder is read again: its waiter $waiter', async ({ waiter, outcome }) => {
+  const name = parseText(`/detached/${waiter}`);
+  const holder = await enter(raw, name, token(1), 600);
+  await raw.put(holder.key).value(token(1));
+  await raw.leaseClient.leaseRevoke({ ID: holder.lease });
+  // Only the waiter's key shows that the holder's key is named after a lease.
+  const { key } = await enter(raw, name, token(2), 600);
+  const meanwhile = async () => waiter === 'leaves' && (await raw.delete().key(key));
+  expect(await release(await open(as('root')), name, { meanwhile })).toBe(outcome);
+  expect(await raw.get(holder.key).exists()).toBe(outcome === 'refused');
+});
