@@ -6,7 +6,7 @@ import type { ObservationWindow, RenewalSample } from '../../domain/lock/lease.t
 import { watchedLease } from '../../domain/lock/lock-now.ts';
 import type { LockDetail, LockSnapshot } from '../../domain/lock/lock.ts';
 import type { Backend } from '../../locks/backend.ts';
-import { everyThird } from '../../locks/conventions/renewal.ts';
+import { anyRenewalFractions } from '../../locks/conventions/renewal.ts';
 import type { Sightings } from '../sightings/sightings.ts';
 import { changed, grantWords, type GrantRequest } from './expected-grant.ts';
 import type { ReleaseRequest } from './guard.ts';
@@ -37,6 +37,7 @@ const maxDelayMs = 2000;
 /**
  * For how much longer to watch, until the holder has renewed by the schedule of its library. Of
  * several libraries, the latest one counts that is not too far off. Zero if there is none.
+ * An unknown library counts as all of them.
  * If the server does not store the lease, it is at least the TTL plus the silence.
  * That gives the latest possible renewal, because a longer lease is due sooner.
  * @param silentMs for how long the lease has been seen not to be renewed
@@ -45,15 +46,18 @@ export function untilRenewalMs(lock: LockSnapshot, silentMs: number): number {
   const lease = watchedLease(lock);
   const windowMs = (leaseMs: number, dueInMs: number): number =>
     dueInMs > maxDueInMs ? 0 : Math.max(0, Math.ceil(dueInMs + Math.min(maxDelayMs, leaseMs / 10)));
+  const { renewalFractions = anyRenewalFractions } = lock;
+  const latestMs = (leaseMs: number, leftMs: number): number =>
+    Math.max(
+      0,
+      ...renewalFractions.map((one) => windowMs(leaseMs, Math.round(leftMs - (1 - one) * leaseMs))),
+    );
   if (lease.kind === 'session') {
     const timeoutMs = valueOf(lease.timeoutMs) ?? 0;
-    return windowMs(timeoutMs, timeoutMs / 3 - silentMs);
+    return latestMs(timeoutMs, timeoutMs - silentMs);
   }
   if (lease.kind !== 'ttl' || lease.ttlMs <= 0) return 0;
-  const leaseMs = Math.max(valueOf(lease.grantedMs) ?? 0, lease.ttlMs + silentMs);
-  const { renewalFractions = [everyThird.afterFraction] } = lock;
-  const dueInMs = (fraction: number): number => Math.round(lease.ttlMs - (1 - fraction) * leaseMs);
-  return Math.max(...renewalFractions.map((fraction) => windowMs(leaseMs, dueInMs(fraction))));
+  return latestMs(Math.max(valueOf(lease.grantedMs) ?? 0, lease.ttlMs + silentMs), lease.ttlMs);
 }
 
 /** For `show`, which does not wait so long: a period that includes a renewal, whenever it begins. */

@@ -14,7 +14,7 @@ import type {
   LockState,
 } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
-import type { RenewalSchedule } from './renewal.ts';
+import type { Renewal } from './renewal.ts';
 
 /** A decoded record. The backend supplies the lease, unless a holder has its own. */
 export interface Decoded {
@@ -48,8 +48,8 @@ export interface ConventionInfo {
   readonly wakes?: string;
   /** If set, the reason why these locks must never be force-released. */
   readonly forbidden?: string;
-  /** Undefined: unknown, so the absence of renewals says nothing about the holder. */
-  readonly renewal?: RenewalSchedule;
+  /** From the library's source. It decides for how long a release waits for a renewal. */
+  readonly renewal: Renewal;
 }
 
 export interface Convention<R> extends ConventionInfo {

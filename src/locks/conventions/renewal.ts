@@ -3,7 +3,13 @@ import { formatDuration } from '../../domain/duration.ts';
 import { known, partial, unknown, type Known } from '../../domain/known.ts';
 import type { Recognition } from '../../domain/lock/lock.ts';
 
-/** Declared only for libraries that have a timer which renews. */
+/**
+ * `never`: the library cannot extend a lease. `unknown`: the application decides when, or the
+ * library is not known.
+ */
+export type Renewal = RenewalSchedule | 'never' | 'unknown';
+
+/** The timer with which a library renews. */
 export interface RenewalSchedule {
   /** The library renews when this fraction of the lease has elapsed. */
   readonly afterFraction: number;
@@ -11,6 +17,8 @@ export interface RenewalSchedule {
   readonly maxLeaseMs?: number;
   /** Some holders never renew, and the record does not show which. */
   readonly mayBeFixedLease?: true;
+  /** Applications also renew at other times. A release waits for this point, but silence proves nothing. */
+  readonly isOnlyUsual?: true;
 }
 
 export const everyThird: RenewalSchedule = { afterFraction: 1 / 3 };
@@ -21,6 +29,23 @@ export const redissonWatchdog: RenewalSchedule = {
   ...everyThirdOrNever,
   maxLeaseMs: 30_000,
 };
+
+/** A ZooKeeper client pings after a third of its session timeout, whichever recipe uses it. */
+export const sessionPings: RenewalSchedule = everyThird;
+/** `KeepAliveLockProvider` is optional, and `LockExtender` extends at any time. */
+export const shedLockKeepAlive: RenewalSchedule = usuallyAfter(1 / 2);
+
+/** The points at which known libraries renew. The latest is that of node-redlock, just before expiry. */
+export const anyRenewalFractions: readonly number[] = [1 / 3, 1 / 2, 2 / 3, 0.8, 1];
+
+export function usuallyAfter(afterFraction: number): RenewalSchedule {
+  return { afterFraction, isOnlyUsual: true };
+}
+
+/** The schedule by which a missing renewal is evidence about the holder, if there is one. */
+export function bindingSchedule(renewal: Renewal | undefined): RenewalSchedule | undefined {
+  return typeof renewal === 'object' && renewal.isOnlyUsual !== true ? renewal : undefined;
+}
 
 /**
  * Time until a renewal is overdue: halfway between the library's renewal point and expiry. Without
@@ -50,9 +75,13 @@ export function overdueAfterMs(
     : known(waitMs);
 }
 
-/** The points at which the libraries that fit a record renew. Most clients renew after a third. */
+/** The points at which the libraries that fit a record may renew. Empty if none of them ever does. */
 export function renewalFractionsOf(
-  libraries: readonly { readonly renewal?: RenewalSchedule }[],
+  libraries: readonly { readonly renewal: Renewal }[],
 ): readonly number[] {
-  return [...new Set(libraries.map(({ renewal = everyThird }) => renewal.afterFraction))];
+  const fractions = libraries.flatMap(({ renewal }) => {
+    if (renewal === 'never') return [];
+    return renewal === 'unknown' ? anyRenewalFractions : [renewal.afterFraction];
+  });
+  return [...new Set(fractions)];
 }

@@ -18,6 +18,7 @@ import type { EtcdContext } from './context.ts';
 import { withNamedHolder } from '../../../locks/named-holder.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 import { maskSecrets } from '../../../locks/owner-secrets.ts';
+import { renewalFractionsOf } from '../../../locks/conventions/renewal.ts';
 
 /** @throws {UsageError} `wrong-type`, `unknown-convention` */
 export async function inspectLock(
@@ -36,6 +37,12 @@ export async function inspectLock(
   const holder = holderOf(record, recognized);
   return {
     ...withNamedHolder(snapshot, ref.holder),
+    renewalFractions:
+      recognized &&
+      renewalFractionsOf([
+        recognized.convention,
+        ...recognized.candidates.map((id) => context.conventions.byId(id)),
+      ]),
     evidence: evidenceOf(snapshot, holder, record, states),
     facts: factsOf(found, holder),
   };

@@ -8,7 +8,7 @@ import { noSample } from '../../../domain/lock/liveness.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { minWindowMsOf, resolutionMsOf } from '../../../domain/lock/renewal.ts';
 import { leaseHex } from '../conventions/queue.ts';
-import { overdueAfterMs } from '../../../locks/conventions/renewal.ts';
+import { bindingSchedule, overdueAfterMs } from '../../../locks/conventions/renewal.ts';
 import {
   changedHands,
   gone,
@@ -36,7 +36,7 @@ export async function sampleLease(
     );
   }
   const grant = readIdentity(seen.identity.record);
-  const { renewal } = context.conventions.byId(grant.convention);
+  const renewal = bindingSchedule(context.conventions.byId(grant.convention).renewal);
   const grantedMs = valueOf(seen.lease.grantedMs);
   const resolutionMs = resolutionMsOf(seen.lease);
   const minWindowMs = minWindowMsOf(seen.lease);

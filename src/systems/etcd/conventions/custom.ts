@@ -12,6 +12,7 @@ export function customEtcd(description: CustomEtcd): EtcdConvention {
     id,
     title,
     system: 'etcd',
+    renewal: 'unknown',
     recognises: type === 'queue' ? `${description.key.source}/<lease id>` : description.key.source,
     layout: type === 'queue' ? 'prefix' : 'key',
     warnings,

@@ -8,6 +8,7 @@ const address = /^(?:\w+:\/\/)?[\w.:[\]-]+:\d{2,5}\/?$|"(?:addr|address|endpoint
 export const leaseQueue: EtcdConvention = {
   id: 'lease-queue',
   title: 'queue of leased keys',
+  renewal: 'unknown',
   recognises: '<name>/<lease id in decimal, padded or labeled>: Vitess',
   resemblesRegistration: true,
   system: 'etcd',

@@ -11,7 +11,7 @@ import {
   isLeaderPath,
   patroniWitness,
 } from '../../../locks/conventions/patroni.ts';
-import { everyThird } from '../../../locks/conventions/renewal.ts';
+import { everyThird, usuallyAfter } from '../../../locks/conventions/renewal.ts';
 import type { EtcdConvention, EtcdKey, EtcdRecord } from './types.ts';
 
 /** Returns the record's only key, if it has the record's name. */
@@ -58,6 +58,7 @@ function leaseOwner(record: EtcdRecord): Text {
 export const pythonEtcd3: EtcdConvention = {
   id: 'python-etcd3',
   title: 'python-etcd3 lock',
+  renewal: 'unknown',
   recognises: '/locks/<name> → 16 bytes of a UUID',
   system: 'etcd',
   layout: 'key',
@@ -89,6 +90,7 @@ const shedLockValue = /^[A-Z]+:(\d{4}-\d\d-\d\dT[^@]+)@(.+)$/;
 export const shedLockEtcd: EtcdConvention = {
   id: 'shedlock-etcd',
   title: 'ShedLock',
+  renewal: 'never',
   recognises: 'shedlock:<env>:<name> → ADDED:<time>@<host>',
   system: 'etcd',
   layout: 'key',
@@ -120,6 +122,8 @@ export const shedLockEtcd: EtcdConvention = {
 export const patroniEtcd: EtcdConvention = {
   id: 'patroni',
   title: 'Patroni leader',
+  // The defaults of loop_wait and ttl.
+  renewal: usuallyAfter(1 / 3),
   recognises: '/<namespace>/<scope>/leader → member',
   system: 'etcd',
   layout: 'key',
@@ -139,6 +143,7 @@ export const patroniEtcd: EtcdConvention = {
 export const plainEtcd: EtcdConvention = {
   id: 'plain',
   title: 'plain key',
+  renewal: 'unknown',
   recognises: 'any key with a lease and a lock-like name',
   system: 'etcd',
   layout: 'key',

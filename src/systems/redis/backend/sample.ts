@@ -4,7 +4,7 @@ import type { RenewalSample } from '../../../domain/lock/lease.ts';
 import { noSample } from '../../../domain/lock/liveness.ts';
 import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { watchedLease } from '../../../domain/lock/lock-now.ts';
-import { overdueAfterMs } from '../../../locks/conventions/renewal.ts';
+import { bindingSchedule, overdueAfterMs } from '../../../locks/conventions/renewal.ts';
 import {
   changedHands,
   gone,
@@ -65,18 +65,19 @@ export async function sampleLease(
     signal,
     socketNumber: (await server.connection.session(signal)).number,
   };
+  const schedule = bindingSchedule(stored.convention.renewal);
   const source: LeaseSource = {
     inspected: {
       ttlMs: inspectedTtlMs,
       epoch: 'copies' in seen ? undefined : epochOf(stored.runId, role),
     },
-    mayBeFixedLease: stored.convention.renewal?.mayBeFixedLease,
+    mayBeFixedLease: schedule?.mayBeFixedLease,
     isReplica: role === 'replica',
     minIntervalMs: 50,
     neededMs: (ttlMs) =>
       role === 'replica'
         ? unknown('this server is a replica, which may not have received the latest renewal')
-        : overdueAfterMs(stored.convention.renewal, seen.recognition, { ttlMs, grantedMs }),
+        : overdueAfterMs(schedule, seen.recognition, { ttlMs, grantedMs }),
     async read() {
       let reading = lastRead && (await readUnchanged(context, stored, lastRead));
       if (reading === undefined) {

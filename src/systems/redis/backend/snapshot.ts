@@ -18,6 +18,7 @@ import { decodeRead, unreadHolders } from './unread.ts';
 import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
 import { maskSecrets, withMaskedOwners } from '../../../locks/owner-secrets.ts';
 import { atLeast } from '../../../domain/lock/times.ts';
+import { bindingSchedule } from '../../../locks/conventions/renewal.ts';
 import { minIdleMs, mayOverstateIdle } from './idle-time.ts';
 
 export interface SnapshotContext extends GrantSource {
@@ -52,7 +53,7 @@ export function toSnapshot(
     heldForMs: decoded.heldForMs,
     ...idleTimes(context, record, decoded, recognized),
     hasEstimatedAge: true,
-    mayRenewIrregularly: recognized?.convention.renewal === undefined,
+    mayRenewIrregularly: bindingSchedule(recognized?.convention.renewal) === undefined,
     helpers: decoded.helpers,
     notes: [...decoded.notes, ...notes, ...splitNotes(context, record, decoded)],
     // The leftovers of an ended hold are not a grant.

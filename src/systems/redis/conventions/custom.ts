@@ -24,6 +24,7 @@ export function customRedis(description: CustomRedis): RedisConvention {
     id: description.id,
     title: description.title,
     system: 'redis',
+    renewal: 'unknown',
     recognises: `${description.type} ${description.key.source}`,
     ...(description.wake.length === 0 ? {} : { wakes: description.wake.map(wakeWords).join(', ') }),
     ...(description.neverRelease === undefined ? {} : { forbidden: description.neverRelease }),

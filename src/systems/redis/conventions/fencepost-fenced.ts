@@ -30,6 +30,7 @@ const field = {
 export const fencepostFenced: RedisConvention = {
   id: 'fencepost-fenced',
   title: 'fencepost fenced lock',
+  renewal: 'unknown',
   recognises: 'fencepost:{<name>}:lock, hash with owner and fence',
   system: 'redis',
   types: ['hash', 'none'],

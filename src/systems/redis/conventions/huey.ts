@@ -14,6 +14,7 @@ const infix = '.lock.';
 const base = stringLock({
   id: 'huey',
   title: 'Huey task lock',
+  renewal: 'never',
   recognises: 'the field <app>.lock.<name> of the hash huey.results.<app>',
   matches: (_value, key) => (key.startsWith('huey.r.') && key.includes(infix) ? 'high' : undefined),
   fits: () => false,

@@ -10,6 +10,7 @@ import type { RedisConvention } from './types.ts';
 export const jobLockStems: readonly string[] = [':de:', '}:unique:'];
 
 const jobLock = {
+  renewal: 'never',
   waiters: { hidden: 'duplicate jobs do not wait: they are dropped' },
   hold: { as: 'nothing', reason: '--hold cannot take over this lock: only a job can hold it' },
 } as const satisfies Partial<StringLayout>;

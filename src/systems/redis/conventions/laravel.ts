@@ -23,6 +23,7 @@ const slotKey = /\D\d{1,3}$/;
 const base = stringLock({
   id: 'laravel',
   title: 'Laravel lock',
+  renewal: 'unknown',
   shapeOnly: { confidence: 'medium' },
   recognises: '<cache prefix><name> → 16 letters and digits',
   matches,

@@ -25,6 +25,7 @@ export function mayLimitWork({ key, type }: RedisRecord): boolean {
 export const anyMember: RedisConvention = {
   id: 'member',
   title: 'collection of holders',
+  renewal: 'unknown',
   recognises: 'any set, sorted set or hash; only with --convention',
   system: 'redis',
   isReplaceable: true,

@@ -14,6 +14,7 @@ function fits({ members = [] }: RedisRecord): boolean {
 export const ownerSet: RedisConvention = {
   id: 'owner-set',
   title: 'set of owners',
+  renewal: 'unknown',
   recognises: 'a set of process names, named like a lock',
   system: 'redis',
   isReplaceable: true,

@@ -9,6 +9,7 @@ import type { RedisConvention } from './types.ts';
 const anyString = stringLock({
   id: 'plain',
   title: 'plain string',
+  renewal: 'unknown',
   recognises: 'a string key with a lock-like name or a random value',
   matches: () => 'low',
   warnings: [mayReappear],

@@ -20,6 +20,7 @@ const latchChannel = (name: Text): Text => parseText(`redisson_countdownlatch__c
 export const redissonSemaphore: RedisConvention = {
   id: 'redisson-semaphore',
   title: 'Redisson semaphore',
+  renewal: 'unknown',
   recognises: 'an integer value; requires waiters or --convention, and cannot be released',
   system: 'redis',
   types: ['string', 'none'],
@@ -49,6 +50,7 @@ export const redissonSemaphore: RedisConvention = {
 export const redissonLatch: RedisConvention = {
   id: 'redisson-latch',
   title: 'Redisson count-down latch',
+  renewal: 'unknown',
   recognises: 'an integer value; requires waiters or --convention',
   wakes: 'PUBLISH redisson_countdownlatch__channel__{<name>} 0',
   system: 'redis',

@@ -28,6 +28,7 @@ const channelPrefix = 'redisson_sc';
 export const redissonPermits: RedisConvention = {
   id: 'redisson-permits',
   title: 'Redisson permit semaphore',
+  renewal: 'unknown',
   recognises: '{<name>}:timeout, sorted set of permit ids',
   wakes: 'PUBLISH redisson_sc:{<name>} and the new count',
   system: 'redis',

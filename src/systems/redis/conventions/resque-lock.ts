@@ -13,6 +13,7 @@ const jobKey = /^(?:.+:)?lock:[A-Z][\w:]*-/;
 export const resqueLock = stringLock({
   id: 'resque-lock',
   title: 'resque-lock',
+  renewal: 'never',
   recognises: 'lock:<Class>-<args> → true',
   matches,
   // A job can override the key name.

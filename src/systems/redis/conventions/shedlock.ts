@@ -6,6 +6,7 @@
 import { known, unknown } from '../../../domain/known.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
+import { shedLockKeepAlive } from '../../../locks/conventions/renewal.ts';
 import { stringLock } from './string-lock.ts';
 import type { RedisConvention } from './types.ts';
 
@@ -14,6 +15,7 @@ const shape = /^ADDED:(\d{4}-\d\d-\d\dT[0-9:.]+Z?)@([^:]+)(?::(.+))?$/;
 const base = stringLock({
   id: 'shedlock-redis',
   title: 'ShedLock job lock',
+  renewal: shedLockKeepAlive,
   recognises: '<name> → ADDED:<time>@<host>:<uuid>',
   fits: () => false,
   matches: (value) => (value.startsWith('ADDED:') && shape.test(value) ? 'high' : undefined),

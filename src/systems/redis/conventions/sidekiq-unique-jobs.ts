@@ -24,6 +24,7 @@ const olderParts = ['QUEUED', 'PRIMED', 'INFO'];
 export const sidekiqUniqueJobs: RedisConvention = {
   id: 'sidekiq-unique-jobs',
   title: 'sidekiq-unique-jobs lock',
+  renewal: 'never',
   shapeOnly: { confidence: 'medium' },
   recognises: '<digest>:LOCKED, hash of job ids',
   system: 'redis',

@@ -5,6 +5,7 @@
  */
 import { parseText, type Text } from '../../../domain/text.ts';
 import { tokenShape } from '../../../locks/conventions/token-shapes.ts';
+import { usuallyAfter } from '../../../locks/conventions/renewal.ts';
 import { bareRelease } from './parts.ts';
 import { stringLock } from './string-lock.ts';
 import type { RedisConvention, RedisMessage } from './types.ts';
@@ -13,6 +14,8 @@ export const springIntegration: RedisConvention = {
   ...stringLock({
     id: 'spring-integration',
     title: 'Spring Integration lock',
+    // Only with a renewalTaskScheduler.
+    renewal: usuallyAfter(1 / 3),
     recognises: '<registry>:<name> → uuid',
     wakes: 'PUBLISH <registry>-channel:<registry>:<name> and the key',
     matches: (value, key) =>

@@ -54,7 +54,7 @@ export function stringLock(layout: StringLayout): RedisConvention {
     title: layout.title,
     recognises: layout.recognises,
     ...(layout.wakes === undefined ? {} : { wakes: layout.wakes }),
-    ...(layout.renewal === undefined ? {} : { renewal: layout.renewal }),
+    renewal: layout.renewal,
     ...(layout.shapeOnly === undefined ? {} : { shapeOnly: layout.shapeOnly }),
     system: 'redis',
     types: ['string'],

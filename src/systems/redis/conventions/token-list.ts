@@ -22,6 +22,7 @@ const grabsOf = ({ fields }: RedisRecord): readonly Grab[] => [...(fields ?? [])
 export const tokenList: RedisConvention = {
   id: 'token-list',
   title: 'redis-semaphore (Ruby, Python)',
+  renewal: 'unknown',
   recognises: '<name>:GRABBED, hash of tokens and times',
   wakes: 'LPUSH <name>:AVAILABLE and the token',
   system: 'redis',

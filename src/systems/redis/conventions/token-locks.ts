@@ -13,7 +13,7 @@ import {
   tokenShape,
   type TokenShape,
 } from '../../../locks/conventions/token-shapes.ts';
-import { everyHalf } from '../../../locks/conventions/renewal.ts';
+import { everyHalf, usuallyAfter } from '../../../locks/conventions/renewal.ts';
 import type { RedisConvention } from './types.ts';
 
 /** Matches a token of this shape in a key that has `prefix` and a nonempty name. */
@@ -38,6 +38,7 @@ const redlockNet = stringLock({
 const pottery = stringLock({
   id: 'pottery',
   title: 'pottery Redlock',
+  renewal: 'unknown',
   recognises: 'redlock:<name> → uuid',
   matches: shaped('uuid', 'medium', 'redlock:'),
   warnings: [oneOfSeveral],
@@ -47,6 +48,7 @@ const pottery = stringLock({
 const hangfire = stringLock({
   id: 'hangfire',
   title: 'Hangfire lock',
+  renewal: usuallyAfter(1 / 2),
   recognises: '{hangfire}:<name> → uuid',
   matches: shaped('uuid', 'high', '{hangfire}:'),
   shared: "is shared by all threads of the holder's process",
@@ -56,6 +58,7 @@ const hangfire = stringLock({
 const uuidString = stringLock({
   id: 'uuid-string',
   title: 'uuid string lock',
+  renewal: 'unknown',
   recognises: '<name> → uuid, from any library',
   matches: shaped('uuid', 'low'),
   warnings: ['the client library is unknown; it may recreate the deleted key when it renews'],
@@ -65,6 +68,7 @@ const uuidString = stringLock({
 const redlockRb = stringLock({
   id: 'redlock-rb',
   title: 'redlock-rb lock',
+  renewal: 'unknown',
   recognises: '<name> → uuid',
   matches: shaped('uuid', 'low'),
   warnings: [recreates, oneOfSeveral],
@@ -98,6 +102,8 @@ const timeToken = {
 const redbeat = stringLock({
   id: 'redbeat',
   title: 'redbeat scheduler lock',
+  // It extends at every tick, and the lease is a separate setting.
+  renewal: 'unknown',
   recognises: 'redbeat::lock → uuid in hex',
   matches: (value, key) =>
     key.endsWith('::lock') && isRedisPyToken(value)
@@ -112,6 +118,7 @@ const redbeat = stringLock({
 const celeryOnce = stringLock({
   id: 'celery-once',
   title: 'celery-once lock',
+  renewal: 'never',
   recognises: 'qo_<task> → uuid in hex',
   matches: (value, key) => (key.startsWith('qo_') && isRedisPyToken(value) ? 'medium' : undefined),
   ...timeToken,
@@ -124,6 +131,7 @@ const celeryOnce = stringLock({
 const redisPy = stringLock({
   id: 'redis-py',
   title: 'redis-py lock',
+  renewal: 'unknown',
   // The lease often covers a whole job, because the library does not renew.
   shapeOnly: { confidence: 'medium', maxTtlMs: 86_400_000 },
   recognises: '<name> → uuid in hex',
@@ -139,6 +147,8 @@ const redisPy = stringLock({
 const nodeRedlock = stringLock({
   id: 'node-redlock',
   title: 'node-redlock lock',
+  // `using` extends 500 ms before expiry.
+  renewal: usuallyAfter(1),
   recognises: '<name> → 32 hex digits',
   matches: shaped('hex-32', 'low'),
   warnings: [
@@ -151,6 +161,7 @@ const nodeRedlock = stringLock({
 const redsync = stringLock({
   id: 'redsync',
   title: 'redsync mutex',
+  renewal: 'unknown',
   shapeOnly: { confidence: 'medium' },
   recognises: '<name> → 24 base64 characters that end in ==',
   matches: shaped('base64-16', 'medium'),
@@ -167,6 +178,7 @@ const redsync = stringLock({
 const bsmRedislock = stringLock({
   id: 'bsm-redislock',
   title: 'bsm/redislock lock',
+  renewal: 'unknown',
   shapeOnly: { confidence: 'medium' },
   recognises: '<name> → 22 url-safe base64 characters and optional metadata',
   matches(value) {
@@ -180,6 +192,7 @@ const bsmRedislock = stringLock({
 const verrou = stringLock({
   id: 'verrou',
   title: 'Verrou lock',
+  renewal: 'unknown',
   recognises: '<name> → 10 to 13 lower-case letters and digits',
   matches: (value) =>
     /^[\da-z]{10,13}$/.test(value) && /\d[a-z]/.test(value) && /[g-z]/.test(value)

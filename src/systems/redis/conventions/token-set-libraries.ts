@@ -6,7 +6,7 @@ import { valueOf } from '../../../domain/known.ts';
 import { parseText, type Text } from '../../../domain/text.ts';
 import { hasLockWord, namesData } from '../../../locks/conventions/lock-names.ts';
 import { looksLikeOwner } from '../../../locks/conventions/owner-shape.ts';
-import { everyThird } from '../../../locks/conventions/renewal.ts';
+import { everyThird, usuallyAfter } from '../../../locks/conventions/renewal.ts';
 import { tokenShape } from '../../../locks/conventions/token-shapes.ts';
 import { handlePlace, isHandle } from './distributed-lock-mutex.ts';
 import { expiresAt } from './string-lock.ts';
@@ -63,6 +63,7 @@ const libraries: readonly TokenSetLibrary[] = [
   {
     id: 'symfony-lock',
     title: 'Symfony lock',
+    renewal: 'unknown',
     recognises: '<name>, sorted set of 44 base64 characters; __write__ for a writer',
     score: 'expiry-ms',
     writeMarker,
@@ -78,6 +79,7 @@ const libraries: readonly TokenSetLibrary[] = [
   {
     id: 'symfony-semaphore',
     title: 'Symfony semaphore',
+    renewal: 'unknown',
     recognises: '{<name>}:time, sorted set of 44 base64 characters',
     score: 'expiry-seconds',
     companionOf: (key) => parseText(`${key.replace(/:time$/, '')}:weight`),
@@ -90,6 +92,7 @@ const libraries: readonly TokenSetLibrary[] = [
   {
     id: 'redis-semaphore',
     title: 'redis-semaphore permits',
+    renewal: usuallyAfter(0.8),
     recognises: 'semaphore:<name>, sorted set of <uuid> or <uuid>_<n>',
     score: 'activity',
     ownerOf: withoutPermitNumber,
@@ -103,6 +106,7 @@ const libraries: readonly TokenSetLibrary[] = [
   {
     id: 'token-set',
     title: 'sorted set of tokens',
+    renewal: 'unknown',
     recognises: 'a sorted set of tokens and times, named like a lock or semaphore',
     score: 'activity',
     shapeOnly: { confidence: 'medium', maxTtlMs: -1, names: semaphoreName },

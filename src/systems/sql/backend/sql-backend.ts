@@ -31,6 +31,7 @@ import {
 import { refusedRelease } from '../../../locks/release-results.ts';
 import type { Restoration } from '../../../locks/restoration.ts';
 import { flatten } from '../../../locks/streams.ts';
+import { renewalFractionsOf } from '../../../locks/conventions/renewal.ts';
 import { SqlConnection } from '../client/connection.ts';
 import { blockerConvention, builtInConventions, sessionLockId } from '../conventions/built-in.ts';
 import type { SqlConvention } from '../conventions/lease-table.ts';
@@ -175,7 +176,8 @@ export class SqlBackend implements Backend {
       (convention ?? key) === undefined && (lock === undefined || lock instanceof PermissionError);
     const found = (mayBeClaim ? await inspectClaim(context, name, false) : undefined) ?? lock;
     if (found instanceof Error) throw found;
-    return found;
+    const library = this.#conventions.every.find(({ id }) => id === found?.recognition.convention);
+    return found && { ...found, renewalFractions: library && renewalFractionsOf([library]) };
   }
 
   async locate(name: Text, signal: AbortSignal): Promise<string | undefined> {

@@ -1,3 +1,4 @@
+import { shedLockKeepAlive } from '../../../locks/conventions/renewal.ts';
 import { jobTables } from './job-tables.ts';
 import { tableConvention, type SqlConvention, type TableDescription } from './lease-table.ts';
 import { migrationTables } from './migration-tables.ts';
@@ -22,6 +23,7 @@ const tables: readonly TableDescription[] = [
   {
     name: 'shedlock',
     title: 'ShedLock',
+    renewal: shedLockKeepAlive,
     table: ['shedlock', '*'],
     columns: { name: ['name'], owner: 'locked_by', expiry: 'lock_until', acquired: 'locked_at' },
     usual: { names: ['*shedlock*', '*shed_lock*'] },
@@ -132,11 +134,13 @@ export function builtInConventions(system: string): readonly SqlConvention[] {
       id: sessionLockId,
       title: 'session lock',
       system,
+      renewal: 'never',
       recognises: 'an advisory lock or GET_LOCK name that a session holds',
     },
     {
       ...blockerConvention,
       system,
+      renewal: 'never',
       recognises: 'a session that others wait for, on a row, table or metadata lock',
       isReplaceable: true,
     },

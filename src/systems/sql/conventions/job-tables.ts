@@ -1,4 +1,5 @@
 /** The tables of job queues. A claimed job is a lock. */
+import { usuallyAfter } from '../../../locks/conventions/renewal.ts';
 import type { TableDescription } from './lease-table.ts';
 
 const minuteMs = 60_000;
@@ -96,6 +97,7 @@ export const jobTables: readonly TableDescription[] = [
     usual: { names: ['*jobs'], otherColumns: ['queue', 'payload', 'available_at', 'created_at'] },
     recovery: [{ set: { reserved_at: 'NULL' } }],
     lease: 90_000,
+    renewal: 'never',
     clock: 'client',
     warnings: ['another worker will run the job again, or fail it if it has no attempts left'],
   },
@@ -135,6 +137,7 @@ export const jobTables: readonly TableDescription[] = [
   },
   {
     name: 'procrastinate',
+    renewal: usuallyAfter(1 / 3),
     title: 'Procrastinate job',
     table: ['*procrastinate_jobs'],
     columns: {

@@ -1,4 +1,5 @@
 /** The lock rows and failure flags of migration tools. */
+import { usuallyAfter } from '../../../locks/conventions/renewal.ts';
 import type { TableDescription } from './lease-table.ts';
 
 const failureFlag = { 'row-is-lock': true, isFailureFlag: true } as const;
@@ -43,6 +44,7 @@ export const migrationTables: readonly TableDescription[] = [
   },
   {
     name: 'goose',
+    renewal: usuallyAfter(1 / 6),
     title: 'goose migration lock',
     table: ['goose_lock', '*goose*lock*'],
     columns: {

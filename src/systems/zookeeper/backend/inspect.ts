@@ -24,6 +24,7 @@ import type { ZooKeeperRecord } from '../conventions/types.ts';
 import { maskOf } from '../../../domain/secret-values.ts';
 import { silenceMs } from './times.ts';
 import { formatDuration } from '../../../domain/duration.ts';
+import { renewalFractionsOf } from '../../../locks/conventions/renewal.ts';
 
 export interface InspectContext extends FindContext {
   readonly target: Target;
@@ -73,6 +74,7 @@ export async function inspectLock(
   const shared = await withSharedSession(context, watched, watches.chroot);
   const lock = {
     ...shared,
+    renewalFractions: convention && renewalFractionsOf([convention]),
     evidence: evidenceOf(shared, record, connections),
     ...deadSuccessorsOf(shared, connections),
     ...(recognized.recognition.convention === unrecognized && { content: contentOf(record) }),

@@ -6,6 +6,7 @@ import { plainEphemeral } from './plain-ephemeral.ts';
 import { decodeQueue } from './queue.ts';
 import { readOwner, withOwners } from '../../../locks/conventions/custom/owner.ts';
 import { matchTemplate } from '../../../locks/conventions/custom/template.ts';
+import { sessionPings } from '../../../locks/conventions/renewal.ts';
 import type {
   ContenderName,
   ZooKeeperChild,
@@ -22,6 +23,7 @@ export function customZooKeeper(description: CustomZooKeeper): ZooKeeperConventi
     id,
     title,
     system: 'zookeeper',
+    renewal: sessionPings,
     recognises:
       description.contender === undefined
         ? description.key.source

@@ -8,6 +8,7 @@ import { known, unknown } from '../../../domain/known.ts';
 import type { LockNote } from '../../../domain/lock/lock.ts';
 import { parseText } from '../../../domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
+import { sessionPings } from '../../../locks/conventions/renewal.ts';
 import { ownerOf } from './queue.ts';
 import type { ZooKeeperChild, ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
 
@@ -19,6 +20,7 @@ export const hadoopElector: ZooKeeperConvention = {
   title: 'Hadoop active/standby elector',
   recognises: 'ActiveStandbyElectorLock with a sibling ActiveBreadCrumb',
   system: 'zookeeper',
+  renewal: sessionPings,
   uniqueNames: false,
   contender: (child) => (child === lockName ? { kind: 'exclusive', sequence: 0 } : undefined),
   helper: (child) => child === breadcrumbName,

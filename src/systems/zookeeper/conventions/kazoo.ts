@@ -5,6 +5,7 @@
  * @see python-zk/kazoo@4476a3b kazoo/recipe/lock.py
  */
 import { parseText, type Text } from '../../../domain/text.ts';
+import { sessionPings } from '../../../locks/conventions/renewal.ts';
 import { sequenceSuffix } from './sequence.ts';
 import { queueConvention } from './layout.ts';
 import { decodePermits } from './permits.ts';
@@ -39,6 +40,7 @@ export const kazooSemaphore: ZooKeeperConvention = {
   title: 'kazoo semaphore',
   recognises: '<32 hex>; the parent znode stores the permit count; waiters at <path>-__lock__',
   system: 'zookeeper',
+  renewal: sessionPings,
   uniqueNames: true,
   contender: permit,
   needsData: ({ children }) => children.some(({ name }) => permitName.test(name)),

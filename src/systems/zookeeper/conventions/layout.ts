@@ -1,6 +1,7 @@
 /** Builds a queue convention from one pattern of child names. */
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
+import { sessionPings } from '../../../locks/conventions/renewal.ts';
 import { parseSequence } from './sequence.ts';
 import { decodeQueue } from './queue.ts';
 import type { ContenderName, ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
@@ -22,6 +23,7 @@ export function queueConvention(layout: QueueLayout): ZooKeeperConvention {
     title: layout.title,
     recognises: layout.recognises,
     system: 'zookeeper',
+    renewal: sessionPings,
     uniqueNames: layout.uniqueNames,
     sortKey: layout.sortKey,
     contender: read,

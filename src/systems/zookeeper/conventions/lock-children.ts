@@ -1,6 +1,7 @@
 /** Sequential children with a lock word in their own names, such as Hive's `LOCK-SHARED-`. */
 import type { Text } from '../../../domain/text.ts';
 import { hasLockWord, wordsOf } from '../../../locks/conventions/lock-names.ts';
+import { sessionPings } from '../../../locks/conventions/renewal.ts';
 import { bareLock, sequentialNodes } from './plain.ts';
 import { decodeQueue } from './queue.ts';
 import type { ContenderName, ZooKeeperConvention } from './types.ts';
@@ -27,6 +28,7 @@ export const lockChildren: ZooKeeperConvention = {
   title: 'sequential lock nodes',
   recognises: '<prefix with a lock word><seq>: Hive’s LOCK-SHARED-, LOCK-EXCLUSIVE-',
   system: 'zookeeper',
+  renewal: sessionPings,
   uniqueNames: false,
   contender,
   matches: ({ children, cversion }) =>

@@ -9,6 +9,7 @@ import {
   namesRegistration,
 } from '../../../locks/conventions/lock-names.ts';
 import { looksLikeOwner } from '../../../locks/conventions/owner-shape.ts';
+import { sessionPings } from '../../../locks/conventions/renewal.ts';
 import { isWeakOwner } from './queue.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
 
@@ -17,6 +18,7 @@ export const plainEphemeral: ZooKeeperConvention = {
   title: 'one ephemeral node',
   recognises: 'one ephemeral znode with a lock-like name',
   system: 'zookeeper',
+  renewal: sessionPings,
   uniqueNames: false,
   contender: () => undefined,
   matches: (record) =>
@@ -52,6 +54,7 @@ export const plainPersistent: ZooKeeperConvention = {
   ...plainEphemeral,
   id: 'plain-persistent',
   title: 'one persistent node',
+  renewal: 'never',
   isReplaceable: true,
   recognises: 'one persistent znode with a lock or barrier name, or with only a client address',
   needsData: (names) =>

@@ -18,6 +18,7 @@ export const shedLockZooKeeper: ZooKeeperConvention = {
   title: 'ShedLock',
   recognises: '/shedlock/<name> → expiry timestamp',
   system: 'zookeeper',
+  renewal: 'never',
   uniqueNames: false,
   contender: () => undefined,
   needsData: (names) => isLeaf(names) && usualPlace.test(names.path),

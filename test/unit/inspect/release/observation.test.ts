@@ -11,7 +11,8 @@ import {
 import { sample } from './guard-input.ts';
 
 const ref = { name: parseText('lock:job') };
-const lockWith = (lease: Lease) => ({ ref, holders: known([]), lease }) as unknown as LockDetail;
+const lockWith = (lease: Lease) =>
+  ({ ref, holders: known([]), lease, renewalFractions: [1 / 3] }) as unknown as LockDetail;
 const ttl = (leftS: number, grantedS?: number): Lease => ({
   kind: 'ttl',
   ttlMs: leftS * 1000,
@@ -30,7 +31,7 @@ test.each([
   ['300 s left of 600 s', ttl(300, 600), 0, 0],
   ['a session of 90 s', session, 20, 12],
   ['no TTL', { kind: 'never' } as const, 0, 0],
-])('the wait for a renewal with %s', (_what, lease, silentS, waitS) => {
+])('the wait for a renewal after a third, with %s', (_what, lease, silentS, waitS) => {
   expect(untilRenewalMs(lockWith(lease), silentS * 1000)).toBe(waitS * 1000);
 });
 
@@ -40,6 +41,12 @@ test.each([
   [[1 / 3, 2 / 3], 60, 42],
   [[1 / 3, 2 / 3], 90, 32],
   [[2 / 3], 90, 0],
+  [[], 30, 0],
+  [undefined, 30, 32],
+  [undefined, 50, 42],
+  [undefined, 60, 42],
+  [undefined, 80, 42],
+  [undefined, 120, 42],
 ])(
   'libraries that renew after %j of a %i s lease are awaited for %i s',
   (fractions, leftS, waitS) => {
