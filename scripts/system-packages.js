@@ -28,6 +28,7 @@ const requirements = [
   ['default-jdk-headless', 'compiling Java clients', hasCommand('javac')],
   ['maven', 'installing Java libraries', hasCommand('mvn')],
   ['pgbouncer', 'session locks behind a pooler', existsSync('/usr/sbin/pgbouncer')],
+  ['pgpool2', 'ending a session behind Pgpool-II', existsSync('/usr/sbin/pgpool')],
   ['chromium', 'the HTML report', hasBrowser],
   ['prometheus', 'validating metrics and alert rules with promtool', hasCommand('promtool')],
   ['libxml2-utils', 'validating JUnit reports with xmllint', hasCommand('xmllint')],

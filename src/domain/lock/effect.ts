@@ -21,6 +21,7 @@ export interface ReleaseEffect {
     | 'foreign-value'
     | 'shared-record'
     | 'session'
+    | 'failover'
     | 'progress'
     | 'still-blocked'
     | 'unknown';
@@ -32,5 +33,5 @@ export interface ReleaseEffect {
   /** An undo leaves nothing of it. */
   readonly isReversible: boolean;
   /** Set if the effect requires a confirmation or an override. */
-  readonly harm?: 'loses-data' | 'loses-work' | 'strands-job' | undefined;
+  readonly harm?: 'loses-data' | 'loses-work' | 'strands-job' | 'detaches-server' | undefined;
 }

@@ -22,10 +22,11 @@ const decisions: readonly string[] = [
 
 /** Whether the operator's answers can settle every refusal of the plan. */
 export function canAsk(
-  { request, refusedBy }: ReleasePlan,
+  { request, refusedBy, preview }: ReleasePlan,
   { asksForOverrides }: ReleaseCommandOptions,
 ): boolean {
-  if (asksForOverrides) return false;
+  // A failover has a safe alternative, so it takes an override and not only a keystroke.
+  if (asksForOverrides || preview.effects?.some(({ kind }) => kind === 'failover')) return false;
   const isQuestion = ({ name, state }: Guard): boolean =>
     decisions.includes(name) || (state === 'unknown' && name !== 'no-renewal');
   return request.dialogue === true && request.execute && refusedBy.every(isQuestion);

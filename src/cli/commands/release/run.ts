@@ -84,7 +84,12 @@ async function carryOut(
 ): Promise<ExitCode> {
   if (options.execute !== true || (plan.refusedBy.length > 0 && !canAsk(plan, options)))
     return showPlanOnly(plan, options, io);
-  if (!mustType(plan.request, options, io)) return execute(backend, plan, log, options, io);
+  if (!mustType(plan.request, options, io)) {
+    // No plan is shown here, and no guard can see every risk of ending a session.
+    for (const warning of plan.preview.endsSession === true ? plan.preview.warnings : [])
+      io.err(`fencepost: warning: ${warning}\n`);
+    return execute(backend, plan, log, options, io);
+  }
   if (options.output !== 'json') await showPlan(plan, options, io);
   const answered = await askWhileWatching(backend, plan, log, options, io);
   if ('watchMs' in answered) {

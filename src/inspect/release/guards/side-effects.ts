@@ -1,4 +1,5 @@
-/** Objects to the effects that lose data or strand a job. */
+/** Objects to the effects that lose data, strand a job or start a failover. */
+import type { ReleaseEffect } from '../../../domain/lock/effect.ts';
 import type { ReleasePreview } from '../../../domain/lock/release.ts';
 import type { Guard } from '../guard.ts';
 
@@ -15,8 +16,14 @@ export function sideEffects({
     level: 'soft',
     state: 'refused',
     text: harmful.map(({ text }) => text).join('; '),
-    remedy: harmful.some(({ harm }) => harm === 'loses-data')
-      ? 'confirm that this data is no longer needed'
-      : 'confirm that the application accepts this value',
+    remedy: remedyFor(harmful.map(({ harm }) => harm)),
   };
+}
+
+function remedyFor(harms: readonly ReleaseEffect['harm'][]): string {
+  if (harms.includes('detaches-server'))
+    return 'turn that setting off, or send the pooler `SELECT pg_terminate_backend(PID)` with a literal number';
+  return harms.includes('loses-data')
+    ? 'confirm that this data is no longer needed'
+    : 'confirm that the application accepts this value';
 }

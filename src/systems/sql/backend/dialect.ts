@@ -1,5 +1,6 @@
 /** What differs between the databases. Everything else in this folder is shared. */
 import type { Known } from '../../../domain/known.ts';
+import type { ReleaseEffect } from '../../../domain/lock/effect.ts';
 import type { Preflight } from '../../../domain/lock/release.ts';
 import type { Text } from '../../../domain/text.ts';
 import type { Result, Row, SqlConnection, SqlDriver } from '../client/connection.ts';
@@ -184,6 +185,8 @@ export interface SessionLocks {
   readUncommitted(reader: Reader, table: MigrationTable): Promise<readonly SessionClaim[]>;
   /** A further risk of ending a session, for the plan. */
   readonly endWarning?: string;
+  /** What ending any session through this connection would do to the servers. */
+  endEffects?(reader: Reader): Promise<readonly ReleaseEffect[]>;
   mayEnd(reader: Reader, session: DatabaseSession): Promise<Preflight>;
   /** Ends the session if it still has the hold. Resolves with false if it does not. */
   end(

@@ -266,6 +266,9 @@ export class SqlBackend implements Backend {
     signal: AbortSignal,
   ): Promise<readonly ReleaseEffect[]> {
     const context = await this.#contextOfRead(signal);
+    const grant = GrantIdentity.of(seen);
+    if (grant !== undefined && 'session' in grant)
+      return (await this.#dialect.sessions.endEffects?.(context)) ?? [];
     const [described, change] = [this.#describedRow(seen), this.#changeOf(seen, how)];
     if (change !== undefined) return changeEffects(context, change);
     return described === undefined ? [] : conventionEffects(context, described);

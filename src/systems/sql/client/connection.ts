@@ -25,11 +25,14 @@ export interface Result {
   readonly changedRows: number;
 }
 
+/** `alone`: a read that is sent without any other statement, and so without the server's timeouts. */
+type Access = 'read' | 'write' | 'alone';
+
 /** A client library's connection. Statements run with statement and lock timeouts. */
 export interface Client {
   /** Resolves with the session ID from the handshake. */
   connect(): Promise<string>;
-  query(statement: string, access: 'read' | 'write'): Promise<Result>;
+  query(statement: string, access: Access): Promise<Result>;
   close(): void;
 }
 
@@ -114,9 +117,13 @@ export class SqlConnection {
     return new SqlConnection(this.#driver, this.#target, this.#options);
   }
 
-  async read(statement: string, signal: AbortSignal): Promise<readonly Row[]> {
+  async read(
+    statement: string,
+    signal: AbortSignal,
+    access: Exclude<Access, 'write'> = 'read',
+  ): Promise<readonly Row[]> {
     const result = this.#serial(async () =>
-      this.#send(await this.#ready(signal), statement, 'read'),
+      this.#send(await this.#ready(signal), statement, access),
     );
     return (await untilAborted(result, signal)).rows;
   }
@@ -124,6 +131,11 @@ export class SqlConnection {
   /** The first row, or an empty row. */
   async readRow(statement: string, signal: AbortSignal): Promise<Row> {
     return (await this.read(statement, signal))[0] ?? [];
+  }
+
+  /** For the commands of a pooler, which answers them only if nothing else is in the message. */
+  async readAlone(statement: string, signal: AbortSignal): Promise<Row> {
+    return (await this.read(statement, signal, 'alone'))[0] ?? [];
   }
 
   /**
@@ -240,7 +252,7 @@ export class SqlConnection {
     });
   }
 
-  async #send(client: Client, statement: string, access: 'read' | 'write'): Promise<Result> {
+  async #send(client: Client, statement: string, access: Access): Promise<Result> {
     try {
       return await withDeadline(
         client.query(statement, access),
@@ -251,7 +263,7 @@ export class SqlConnection {
       if (rejection !== undefined)
         throw new Rejected(messageOf(error), rejection.kind, rejection.code);
       this.#discard();
-      throw this.#unreachable(messageOf(error), access === 'read');
+      throw this.#unreachable(messageOf(error), access !== 'write');
     }
   }
 

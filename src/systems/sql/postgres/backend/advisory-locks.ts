@@ -10,6 +10,7 @@ import { golangMigrateKey, railsKey } from '../../backend/known-keys.ts';
 import type { Row } from '../../client/connection.ts';
 import { escapeLiteral } from '../client/connection.ts';
 import { sessionColumns, sessionStart, toSession, waitStart } from './activity.ts';
+import { pgpoolEffects, pgpoolWarning } from './pgpool.ts';
 
 /** The bytes of "Flyway", to which Flyway adds a 32-bit hash. */
 const flywayBase = 0x46_6c_79_77_61_79;
@@ -94,8 +95,8 @@ export const advisoryLocks: SessionLocks = {
       toClaim(row, name, `l.transactionid::text = ${escapeLiteral(row[0] ?? '')}`),
     );
   },
-  endWarning:
-    'if the session came through Pgpool-II, ending it can start a failover there; send Pgpool-II `SELECT pg_terminate_backend(PID)` instead',
+  endWarning: pgpoolWarning,
+  endEffects: ({ connection, signal }) => pgpoolEffects(connection, signal),
   async mayEnd({ connection, signal }, { id, incarnation }) {
     const [maySignal, needsSuperuser] = await connection.readRow(
       `SELECT pg_has_role(r.oid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE'), r.rolsuper AND current_setting('is_superuser') = 'off'

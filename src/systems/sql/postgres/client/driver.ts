@@ -28,6 +28,7 @@ export const driver: SqlDriver = {
     const settings = {
       read: `SET TRANSACTION READ ONLY; SET LOCAL row_security = off; ${limits}`,
       write: limits,
+      alone: '',
     };
     return {
       async connect() {
