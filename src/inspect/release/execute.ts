@@ -176,16 +176,23 @@ async function pollAgain(
       'run the command again',
     );
   }
-  if (now.identity?.expect === plan.detail.identity?.expect)
-    return (
-      (await lateGrant(plan, now)) ??
-      lateRenewal(plan, now, sentAtMs) ??
-      (jobChange === undefined ? undefined : lateRefusal(jobChange)) ??
-      lateActivity(plan, now) ??
-      lateDoubt(plan, now) ??
-      lateEffect(backend, plan, signal)
-    );
-  return holderChanged(changeWords(plan.detail, now), noRequestSent);
+  if (now.identity?.expect !== plan.detail.identity?.expect)
+    return holderChanged(changeWords(plan.detail, now), noRequestSent);
+  return (
+    (await lateGrant(plan, now)) ??
+    lateRenewal(plan, now, sentAtMs) ??
+    lateEvidence(plan, now, jobChange) ??
+    lateEffect(backend, plan, signal)
+  );
+}
+
+function lateEvidence(
+  plan: ReleasePlan,
+  now: LockDetail,
+  jobChange: string | undefined,
+): ReleaseResult | undefined {
+  if (jobChange !== undefined) return lateRefusal(jobChange);
+  return lateActivity(plan, now) ?? lateDoubt(plan, now);
 }
 
 /** The record is unchanged, but its owner may have written it again. */

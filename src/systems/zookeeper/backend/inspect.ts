@@ -74,7 +74,7 @@ export async function inspectLock(
   const shared = await withSharedSession(context, watched, watches.chroot);
   const lock = {
     ...shared,
-    renewalFractions: convention && renewalFractionsOf([convention]),
+    renewalFractions: renewalFractionsOf([convention]),
     evidence: evidenceOf(shared, record, connections),
     ...deadSuccessorsOf(shared, connections),
     ...(recognized.recognition.convention === unrecognized && { content: contentOf(record) }),
