@@ -31,7 +31,7 @@ export const redissonWatchdog: RenewalSchedule = {
 };
 
 /** A ZooKeeper client pings after a third of its session timeout, whichever recipe uses it. */
-export const sessionPings: RenewalSchedule = everyThird;
+export const sessionPings: RenewalSchedule = { afterFraction: 1 / 3 };
 /** `KeepAliveLockProvider` is optional, and `LockExtender` extends at any time. */
 export const shedLockKeepAlive: RenewalSchedule = usuallyAfter(1 / 2);
 
