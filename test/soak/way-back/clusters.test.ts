@@ -6,6 +6,7 @@ import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import type { LivePermissions } from '../../../src/chaos/drivers/live-permissions.ts';
+import { groupBy } from '../../../src/domain/group-by.ts';
 import { catalog } from '../../helpers/chaos.ts';
 import { nsKinds, type NsKind } from '../../helpers/nscluster.ts';
 import {
@@ -19,7 +20,7 @@ import { ownFault, runCase, startCluster, type RealCluster } from './real-case.t
 
 const { SOAK_FULL, WAY_BACK_CASES } = process.env;
 const isWholeTable = (SOAK_FULL ?? WAY_BACK_CASES) !== undefined;
-const sampleSize = 4;
+const sampleSize = 6;
 const targetKinds = {
   sentinel: 'redis-sentinel',
   cluster: 'redis-cluster',
@@ -94,9 +95,12 @@ test.for(nsKinds)(
   async (kind) => {
     mkdirSync('build/way-back', { recursive: true });
     const isRedis = kind === 'sentinel' || kind === 'cluster';
-    const { playAll, wrong } = openPool(kind, isWholeTable && isRedis ? 8 : 2);
+    const { playAll, wrong } = openPool(kind, isWholeTable && isRedis ? 8 : 3);
     const all = await subjectsOn(targetKinds[kind], permissions);
-    const subjects = isWholeTable ? all : sampleOf(all, 2);
+    const killsPrimary = ({ steps }: Subject) =>
+      steps.at(-1)?.fault.actions?.(targetKinds[kind], {}).join().includes('kill,primary') === true;
+    const groups = [...groupBy(all, killsPrimary).values()];
+    const subjects = isWholeTable ? all : groups.flatMap((group) => sampleOf(group, 1));
     const rehearsals = await playAll(
       subjects.map((subject) => ({ subject, ending: 'none', point: -1 })),
     );
