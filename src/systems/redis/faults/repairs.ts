@@ -135,7 +135,10 @@ async function followRepairs(
   { primaries, orphans }: Layout,
   primary: Server,
 ): Promise<readonly Repair[]> {
-  const strays = [...primaries, ...orphans].filter((one) => one !== primary && !one.isSyncing);
+  // The address of a killed primary can lead to its successor, which then answers under two names.
+  const strays = [...primaries, ...orphans].filter(
+    ({ runId, isSyncing }) => runId !== primary.runId && !isSyncing,
+  );
   if (strays.length === 0) return [];
   const hasWitness = (await keyExists(primary.connection, witnessKey)) === true;
   const { host, port } = announcedAddress(target, primary.endpoint);
