@@ -106,7 +106,9 @@ function ownerProblems({ scenario, grantOwners, steps }: ExecutionFacts): readon
   if (grantOwners === undefined) return [];
   const wanted = new Set(
     scenario.steps.flatMap((step) =>
-      step.kind === 'acquire' && step.optional !== true ? [step.worker] : [],
+      step.kind === 'acquire' && step.optional !== true && step.expect?.outcome !== 'fail'
+        ? [step.worker]
+        : [],
     ),
   ).size;
   const seen = new Set(grantOwners).size;

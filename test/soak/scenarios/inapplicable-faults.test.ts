@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { fencepost, type Ran } from '../../helpers/fencepost.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { scenarioFile } from '../../helpers/shipped-scenarios.ts';
+import type { RunReport } from '../../../src/domain/run/run-report.ts';
 import { queryRedis } from '../../../src/systems/redis/lab/query.ts';
 
 const shipped = scenarioFile('primary-lost-unreplicated');
@@ -28,6 +29,28 @@ test('lose-primary is not proven if the promoted replica has the lock', async ()
   const ran = await run(file, '--lab');
   expect(ran.code, ran.stdout).toBe(3);
   expect(ran.stdout).toMatch(/fault lose-primary \(A-lose-primary\) is not proven/);
+});
+
+test.each([
+  ['is proven if replication was held before the release', '- hold-replication: A', true],
+  ['is not proven if the release was replicated', '', false],
+])('the loss of a release %s', async (_title, hold, isProven) => {
+  const file = join(folder, 'lost-release.yaml');
+  const steps = `steps:
+  - A: acquire
+  ${hold}
+  - A: release
+  - lose-primary: { worker: A, of: release }
+  - B: acquire
+    expect: { outcome: fail, code: busy }
+invariants: [no-false-busy]
+expect: { no-false-busy: { verdict: violated, because: the replica never received the release } }
+`;
+  writeFileSync(file, readFileSync(shipped, 'utf8').replace(/^steps:[^]*/m, steps));
+  const { code, stdout } = await run(file, '--lab', '-o', 'json');
+  const { cells } = JSON.parse(stdout) as RunReport;
+  const loss = cells[0]?.main?.faults.find(({ fault }) => fault === 'lose-primary');
+  expect([code, loss?.proven], stdout).toEqual([isProven ? 0 : 3, isProven]);
 });
 
 describe('lose-primary on user-managed servers', () => {

@@ -34,7 +34,7 @@ import {
 export const losePrimary: ServerFault = {
   ...declaredFault('lose-primary'),
   title: 'kill the primary, so that a replica without the lock is promoted',
-  options: z.strictObject(replicaOption),
+  options: z.strictObject({ ...replicaOption, of: z.enum(['acquire', 'release']).optional() }),
   unavailable: (place, options) =>
     place.kind === 'redis-sentinel' && options['replica'] !== undefined
       ? 'with Sentinel, the promoted replica cannot be chosen'
@@ -48,13 +48,15 @@ async function beginLoss(nodes: Replicated, context: ServerFaultContext): Promis
   const { primary, replicas } = nodes;
   const sinceMs = performance.now();
   const held = await context.observer.state(context.lock);
-  if (held.kind === 'absent') throw notApplied(`${primary.name} has no holder of the lock`);
+  const isFree = held.kind === 'absent';
+  if (isFree !== (context.options['of'] === 'release'))
+    throw notApplied(`${primary.name} has ${isFree ? 'no' : 'a'} holder of the lock`);
   const before = await factsOf(primary.connection);
   const granted: Evidence = {
     source: 'observer',
     atNs: context.nowNs(),
-    fact: `${primary.name} had the lock`,
-    proves: 'the primary had granted the lock',
+    fact: `${primary.name} had ${isFree ? 'no holder' : 'the lock'}`,
+    proves: isFree ? 'the lock was free on the primary' : 'the primary had granted the lock',
     holds: before.role === 'master',
   };
   await context.willDo(`${primary.name} killed`, { type: 'ends-with-run' });
@@ -62,13 +64,14 @@ async function beginLoss(nodes: Replicated, context: ServerFaultContext): Promis
     await killPrimary(nodes);
     const successor = await requireSuccessor(nodes, before, context);
     const how = successor.name === primary.name ? 'came back by itself' : 'was promoted';
-    const hasLeaseLeft = performance.now() - sinceMs < (held.ttlMs ?? Infinity);
-    const { fact, holds } = lossOf(before, successor, hasLeaseLeft);
+    const { fact, holds } = isFree
+      ? lostReleaseOf(successor)
+      : lossOf(before, successor, performance.now() - sinceMs < (held.ttlMs ?? Infinity));
     const lost: Evidence = {
       source: successor.name,
       atNs: context.nowNs(),
       fact: `${successor.name} ${how} after ${elapsedText(sinceMs)} and ${fact}`,
-      proves: 'the grant was lost with the primary',
+      proves: `the ${isFree ? 'release' : 'grant'} was lost with the primary`,
       holds,
     };
     // A client that waits for a replica could not acquire before one follows the new primary.
@@ -95,4 +98,10 @@ function lossOf(
   return hasLeaseLeft || (shared !== undefined && shared < (before.offset ?? 0n))
     ? { fact: 'does not have the lock', holds: true }
     : { fact: 'may have had the lock until its lease ended', holds: false };
+}
+
+function lostReleaseOf({ state }: Successor): Pick<Evidence, 'fact' | 'holds'> {
+  return state.kind === 'held'
+    ? { fact: 'still has the lock', holds: true }
+    : { fact: 'has no holder either: nothing was lost', holds: false };
 }
