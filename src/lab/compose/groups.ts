@@ -23,6 +23,8 @@ export interface ServerNeed {
   readonly kinds: readonly TargetKind[];
   /** Used if the file has none of `kinds`. */
   readonly otherKinds?: readonly TargetKind[];
+  /** How to use a deployment of another kind instead, if that is possible. */
+  readonly remedyFor?: (kind: TargetKind) => string | undefined;
   /** If the file has no such server, the lab starts one. */
   readonly isOptional?: boolean;
 }
@@ -117,11 +119,15 @@ function noServer(
 ): UsageError {
   const wanted = new Set(needs.map(({ name, kinds }) => (kinds.length > 1 ? name : kinds.join())));
   const found = groups.map((group) => `${group.kind} (${servicesOf(group).join(', ')})`);
+  const remedies = groups.flatMap(({ kind }) =>
+    needs.flatMap((one) => one.remedyFor?.(kind) ?? []),
+  );
+  const otherwise = `if a server was not recognized, name its services: --compose ${shellQuote(file)}:SERVICE,…; otherwise use --lab`;
   return new UsageError(
     `${file} has no ${[...wanted].join(' or ')} server${found.length === 0 ? '' : `, only ${found.join(' and ')}`}`,
     {
       code: 'no-compose-server',
-      hint: `if a server was not recognized, name its services: --compose ${shellQuote(file)}:SERVICE,…; otherwise use --lab`,
+      hint: [...new Set(remedies), otherwise].join('\n'),
     },
   );
 }

@@ -30,25 +30,35 @@ export function inputsOf(
     captures(text, /(\/[\w./-]+)/g).filter((path) => read(path) !== undefined);
   const scripts = filesIn(line).filter((path) => !configFile.test(path));
   const command = withoutComments([line, ...scripts.map(read)].join('\n'));
-  // A folder may hold the files of several servers, so those that the command names come first.
-  const named = filesIn(command).filter((path) => configFile.test(path));
-  const configs =
-    named.length > 0
-      ? named
-      : [...given.keys(), ...mountedFiles(service)].filter((path) => configFile.test(path));
-  const included = filesIn(withoutComments(configs.map(read).join('\n'))).filter((path) =>
+  const configsIn = (text: string): readonly string[] =>
+    filesIn(text).filter((path) => configFile.test(path));
+  const mounted = [...given.keys(), ...mountedFiles(service)].filter((path) =>
     configFile.test(path),
   );
-  const text = [
-    command,
-    ...Object.entries(variables).map((entry) => entry.join('=')),
-    withoutComments([...[...configs, ...included].map(read), built.text].join('\n')),
-  ].join('\n');
+  // A folder may hold the files of several servers, so those that the command names come first.
+  const words = command.split(/[\s"';]+/).map((word) => word.replace(/^\.\//, ''));
+  const named = [
+    ...configsIn(command),
+    ...mounted.filter((path) => words.some((word) => path.endsWith(`/${word}`))),
+  ];
+  const unnamedFiles = named.length > 0 ? [] : mounted;
+  const textWith = (configs: readonly string[]): string => {
+    const included = configsIn(withoutComments(configs.map(read).join('\n')));
+    return [
+      command,
+      ...Object.entries(variables).map((entry) => entry.join('=')),
+      withoutComments([...[...configs, ...included].map(read), built.text].join('\n')),
+    ]
+      .join('\n')
+      .replace(/\$\{?(\w+)\}?/g, (whole, name: string) => variables[name] ?? whole);
+  };
   return {
     image: posix.basename(built.base ?? service.image ?? '').replace(/[:@].*/, ''),
     command,
     variables,
-    text: text.replace(/\$\{?(\w+)\}?/g, (whole, name: string) => variables[name] ?? whole),
+    text: textWith([...named, ...unnamedFiles]),
+    unnamedFiles,
+    namedText: textWith(named),
     secrets: [
       ...Object.entries(variables).flatMap(([name, value]) =>
         passwordVariable.test(name) ? value : [],

@@ -11,6 +11,10 @@ export interface ServiceSettings {
   readonly variables: Readonly<Record<string, string>>;
   /** The command, the variables as `NAME=VALUE`, and the configuration files without their comments. */
   readonly text: string;
+  /** The mounted configuration files that are in `text`, although the command names none. */
+  readonly unnamedFiles: readonly string[];
+  /** `text` without those. */
+  readonly namedText: string;
 }
 
 /** `node` is a member of a Redis Cluster, an etcd cluster or a ZooKeeper ensemble. */

@@ -104,6 +104,24 @@ it.each([
   expect(plan({ locks: redis(), other }).services).toEqual(['locks']);
 });
 
+it.each([
+  ['redis-server --appendonly yes', 'primary'],
+  ['--appendonly yes', 'primary'],
+  ['', 'primary'],
+  ['redis-server --replicaof one 6379', 'replica'],
+  ['redis-server replica.conf', 'replica'],
+  ['redis-server /conf/replica.conf', 'replica'],
+  ['redis-sentinel /conf/sentinel.conf', 'sentinel'],
+  ['/opt/start', 'sentinel'],
+])('with a folder that all services share, `%s` is a %s', (command, role) => {
+  const folder = scratchFolder();
+  writeFileSync(join(folder, 'sentinel.conf'), 'port 26379\nsentinel monitor main one 6379 2\n');
+  writeFileSync(join(folder, 'replica.conf'), 'replicaof one 6379\n');
+  const { candidates } = plan({ one: redis(command, bind(folder, '/conf')) });
+  expect(candidates[0]?.hints.role).toBe(role);
+  expect(candidates[0]?.hints.ports[0]).toBe(role === 'sentinel' ? 26_379 : 6379);
+});
+
 it('asks which of two deployments is meant, unless they are for Redlock', () => {
   const services = { a: redis(), b: redis(), c: redis('--replicaof b 6379') };
   expect(() => plan(services)).toThrow(failure('which-compose-server'));

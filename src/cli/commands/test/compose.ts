@@ -54,13 +54,15 @@ export async function withTestCopy<T>(
 function needsOf({ file, systems }: Application): readonly ServerNeed[] {
   const databases = systemsFor(systems, 'sql');
   const { system } = file.lock;
-  const kinds =
-    system === undefined
-      ? systemsFor(systems, 'lock').filter((kind) => !databases.includes(kind))
-      : [system];
+  const lockKinds = systemsFor(systems, 'lock').filter((kind) => !databases.includes(kind));
+  const kinds = system === undefined ? lockKinds : [system];
+  const remedyFor = (kind: string): string | undefined =>
+    lockKinds.includes(kind)
+      ? `to use that ${kind}, write \`system: ${kind}\` under \`lock\` in the application file`
+      : undefined;
   const dependencies = temporaryServersFor({ file, lockSystem: undefined, target: undefined });
   return [
-    ...(usesLockService(file) ? [{ name: lockChannel, kinds }] : []),
+    ...(usesLockService(file) ? [{ name: lockChannel, kinds, remedyFor }] : []),
     ...[...dependencies].map(([name, kind]) => ({ name, kinds: [kind], isOptional: true })),
   ];
 }

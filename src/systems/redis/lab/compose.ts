@@ -51,11 +51,20 @@ function valuesOf(text: string, name: string): readonly string[] {
   );
 }
 
+/** The server reads only a file that its command names. An image or a script can hide that name. */
+function mayReadUnnamedFiles({ image, command, unnamedFiles }: ServiceSettings): boolean {
+  const runsServer =
+    /(?:redis|valkey|keydb)-server\b/.test(command) ||
+    (/^(?:redis|valkey)$/.test(image) && /^\s*(?:--|$)/.test(command));
+  const mayNameFile = /\.conf\b|-server\s+["']?[$/]/.test(command);
+  return !runsServer || mayNameFile || unnamedFiles.some((path) => path.includes('/bitnami/'));
+}
+
 function hints(service: ServiceSettings): ServerHints {
-  const { text } = service;
+  const text = mayReadUnnamedFiles(service) ? service.text : service.namedText;
   const variables = (name: string): readonly string[] =>
     captures(text, new RegExp(`^(?:REDIS|VALKEY)_(?:${name})=(.+)`, 'gm'));
-  const role = roleOf(service);
+  const role = roleOf({ ...service, text });
   const isSentinel = role === 'sentinel';
   const ports = valuesOf(text, 'port').map(Number);
   const primaries = [
