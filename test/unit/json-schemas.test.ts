@@ -5,6 +5,11 @@ import { parse } from 'yaml';
 import { draftChecklist } from '../../src/audit/checklist/draft.ts';
 import { checklistJsonSchema } from '../../src/cli/config/checklist-schema.ts';
 import { contextsJsonSchema } from '../../src/cli/config/contexts-schema.ts';
+import { conventionsJsonSchema } from '../../src/cli/config/conventions-schema.ts';
+import { profileJsonSchema } from '../../src/cli/config/profile-schema.ts';
+import { waiversJsonSchema } from '../../src/cli/config/waivers-schema.ts';
+import { combineChecks } from '../../src/audit/registry.ts';
+import { auditSuites, conventionCatalogs } from '../../src/systems/registry.ts';
 import { invariantLevels } from '../../src/history/invariants/registry.ts';
 import { scenarioJsonSchema } from '../../src/scenario-run/file/json-schema.ts';
 import { catalog } from '../helpers/chaos.ts';
@@ -14,7 +19,9 @@ import { formatted } from '../helpers/formatted.ts';
 
 const examples = [
   ...filesBelow('scenarios', /^(?!.*apps\/).*\.yaml$/).values(),
-  ...filesBelow('test/compat/fixtures', /\.yaml$/).values(),
+  ...[...filesBelow('test/compat/fixtures', /\.yaml$/).values()].map((text) =>
+    text.replace('{{expires}}', '2027-01-31'),
+  ),
   ...pages.flatMap(({ text }) =>
     blocksOf(text).flatMap(({ language, lines }) => (language === 'yaml' ? lines.join('\n') : [])),
   ),
@@ -50,6 +57,34 @@ describe.each([
     mistakes: [
       [' checks: ', ' check: '],
       ['\npoints:\n', '\npoints:\n  unknown: {}\n'],
+    ],
+  },
+  {
+    kind: 'conventions',
+    schema: conventionsJsonSchema(await conventionCatalogs()),
+    key: /^conventions:/m,
+    mistakes: [
+      ['type: string', 'type: text'],
+      [' columns:', ' colums:'],
+      ['system: redis', 'system: memcached'],
+    ],
+  },
+  {
+    kind: 'profile',
+    schema: profileJsonSchema(await auditSuites()),
+    key: /^(?:thresholds|locks):/m,
+    mistakes: [
+      [' fenceSource: ', ' fence: '],
+      ['\nthresholds:\n', '\nthresholds:\n  Z99: {}\n'],
+    ],
+  },
+  {
+    kind: 'waivers',
+    schema: waiversJsonSchema(combineChecks(await auditSuites())),
+    key: /^waivers:/m,
+    mistakes: [
+      [' expires: ', ' until: '],
+      [' id: ', ' id: Z'],
     ],
   },
 ])('the JSON Schema of a $kind file', ({ kind, schema, key, mistakes }) => {

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import type { ConventionCatalogs } from '../../locks/conventions/catalog.ts';
 import type { ConventionInfo } from '../../locks/conventions/convention.ts';
 import { FileEntry } from '../../locks/conventions/custom/entry.ts';
+import { jsonSchemaOf } from '../../platform/files/json-schema.ts';
 import { checkShape } from '../../platform/files/shapes.ts';
 import {
   readYaml,
@@ -51,4 +52,12 @@ export function parseConventions(
   }
   throwProblems(problems, source, conventionsFile);
   return conventions;
+}
+
+export function conventionsJsonSchema(catalogs: ConventionCatalogs): object {
+  const entries = [...catalogs].map(([system, { entryShape }]) =>
+    z.strictObject({ ...entryShape.shape, system: z.literal(system) }),
+  );
+  const conventions = z.array(z.union(entries)).min(1);
+  return jsonSchemaOf('fencepost conventions', fileShape.extend({ conventions }));
 }

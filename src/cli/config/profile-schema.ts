@@ -9,6 +9,7 @@ import {
   type AuditProfile,
   type Threshold,
 } from '../../domain/audit/profile.ts';
+import { jsonSchemaOf } from '../../platform/files/json-schema.ts';
 import { checkShape, durationShape, unknownWord, reject } from '../../platform/files/shapes.ts';
 import {
   readYaml,
@@ -129,4 +130,22 @@ function readValues(
     const parsed = checkShape(valueShapes[threshold.unit], value, path, problems);
     if (parsed !== undefined) overrides.set(threshold, parsed);
   }
+}
+
+export function profileJsonSchema(suites: readonly AuditSuite[]): object {
+  const ofCheck = (thresholds: readonly Threshold[]): z.ZodType =>
+    z.strictObject(
+      Object.fromEntries(thresholds.map(({ name, unit }) => [name, valueShapes[unit].optional()])),
+    );
+  const byCheck = combineChecks(suites).flatMap(({ id, thresholds = [] }) =>
+    thresholds.length === 0 ? [] : [[id, ofCheck(thresholds).optional()] as const],
+  );
+  const group = groupShape(suites.flatMap(({ fenceSource }) => fenceSource ?? []));
+  return jsonSchemaOf(
+    'fencepost audit profile',
+    fileShape.extend({
+      thresholds: z.strictObject(Object.fromEntries(byCheck)).optional(),
+      locks: z.array(group).optional(),
+    }),
+  );
 }

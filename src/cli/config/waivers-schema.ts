@@ -3,6 +3,7 @@ import { z } from 'zod';
 import type { CheckDescription } from '../../domain/audit/audit-report.ts';
 import { dayStartMs, normalDay, daysUntil } from '../../domain/day.ts';
 import type { Waiver } from '../../domain/audit/waiver.ts';
+import { jsonSchemaOf } from '../../platform/files/json-schema.ts';
 import { checkShape, unknownWord } from '../../platform/files/shapes.ts';
 import {
   readYaml,
@@ -70,4 +71,9 @@ function wrongExpiry(expires: string, nowMs: number): Omit<FileProblem, 'path'> 
     message: `the expiry date "${expires}" is ${days} days from now`,
     hint: `a waiver can last at most ${maxDays} days: choose an earlier date`,
   };
+}
+
+export function waiversJsonSchema(checks: readonly CheckDescription[]): object {
+  const waiver = waiverShape.extend({ id: z.enum(checks.map(({ id }) => id)) });
+  return jsonSchemaOf('fencepost waivers', fileShape.extend({ waivers: z.array(waiver) }));
 }

@@ -8,6 +8,7 @@ const entryShape = z.strictObject({ ...commonFields, type: z.enum(['key', 'queue
 
 export const catalog: ConventionCatalog = {
   builtIn: etcdConventions,
+  entryShape,
   parseCustom(value, entry) {
     const file = entry.check(entryShape, value);
     if (file === undefined) return undefined;

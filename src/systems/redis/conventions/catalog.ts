@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { redisConventions } from './built-in.ts';
 import { customRedis } from './custom.ts';
-import { parseJob } from './jobs/syntax.ts';
+import { jobShape, parseJob } from './jobs/syntax.ts';
 import type { Wake } from './types.ts';
 import { parseText } from '../../../domain/text.ts';
 import type { Template } from '../../../locks/conventions/custom/template.ts';
@@ -40,6 +40,13 @@ const entryShape = z.strictObject({
 
 export const catalog: ConventionCatalog = {
   builtIn: redisConventions,
+  entryShape: entryShape.extend({
+    wake: z
+      .array(z.union([publishShape, pushShape]))
+      .max(10)
+      .optional(),
+    job: z.union([z.string(), jobShape]).optional(),
+  }),
   parseCustom(value, entry) {
     const file = entry.check(entryShape, value);
     if (file === undefined) return undefined;

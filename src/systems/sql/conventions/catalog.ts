@@ -1,16 +1,19 @@
 import { z } from 'zod';
 import type { ConventionCatalog } from '../../../locks/conventions/catalog.ts';
 import { commonFields } from '../../../locks/conventions/custom/entry.ts';
+import { singleOrList } from '../../../platform/files/json-schema.ts';
 import { durationShape } from '../../../platform/files/shapes.ts';
 import { builtInConventions } from './built-in.ts';
 import { deletesRow, tableConvention } from './lease-table.ts';
 import { isZoneSetting } from './time-zones.ts';
 
 const identifier = z.string().min(1).max(200);
-const identifiers = z.preprocess(
-  (value) => (typeof value === 'string' ? [value] : value),
-  z.array(identifier).min(1).max(3),
-);
+const identifiers = z
+  .preprocess(
+    (value) => (typeof value === 'string' ? [value] : value),
+    z.array(identifier).min(1).max(3),
+  )
+  .register(singleOrList);
 const statusValue = z.union([identifier, z.int().transform(String)]);
 const column = identifier.optional();
 const filterValue = z.union([z.string().max(200), z.int().transform(String)]);
@@ -104,6 +107,7 @@ const entryShape = z
 export function sqlCatalog(system: string): ConventionCatalog {
   return {
     builtIn: builtInConventions(system),
+    entryShape,
     parseCustom(value, entry) {
       const description = entry.check(entryShape, value);
       if (description === undefined) return undefined;

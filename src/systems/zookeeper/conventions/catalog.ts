@@ -12,6 +12,7 @@ const entryShape = z.strictObject({
 
 export const catalog: ConventionCatalog = {
   builtIn: zookeeperConventions,
+  entryShape,
   parseCustom(value, entry) {
     const file = entry.check(entryShape, value);
     if (file === undefined) return undefined;

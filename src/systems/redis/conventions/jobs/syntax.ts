@@ -17,7 +17,7 @@ const queueShape = z.strictObject({
   state,
 });
 
-const jobShape = z.strictObject({
+export const jobShape = z.strictObject({
   framework: z.string().min(1).max(60).optional(),
   fields: z
     .strictObject({ id: field, class: field, arguments: field, host: field, status: field })
