@@ -4,11 +4,17 @@ import { freemem, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { InternalError } from '../domain/errors.ts';
 import type { Environment } from '../domain/env.ts';
-import { inUsableHome, userId } from '../platform/user.ts';
+import { homeFolder, inUsableHome, userId } from '../platform/user.ts';
 
 /** Servers unpacked by `lab install`. */
 export function cacheFolder(env: Environment): string {
   return ownFolder(env['XDG_CACHE_HOME'], '.cache');
+}
+
+/** The cache in its usual place, even if that is read-only, as in an image that was built with its servers. */
+export function usualCacheFolder(env: Environment): string {
+  const base = env['XDG_CACHE_HOME'];
+  return join(base?.startsWith('/') === true ? base : join(homeFolder(), '.cache'), 'fencepost');
 }
 
 /** Files that must outlive a command: undo journals and the records of labs. */

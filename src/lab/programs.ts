@@ -2,7 +2,7 @@
 import { accessSync, constants, existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { delimiter, join, resolve, sep } from 'node:path';
 import { TargetError, UsageError } from '../domain/errors.ts';
-import { cacheFolder } from './folders.ts';
+import { cacheFolder, usualCacheFolder } from './folders.ts';
 import type { Environment } from '../domain/env.ts';
 import { runProgram } from './install/run-program.ts';
 
@@ -21,7 +21,9 @@ export interface LabProgram {
  * machines that need different builds.
  */
 export function treeFolder(env: Environment, tree: string): string {
-  return join(cacheFolder(env), 'servers', platformName(), tree);
+  const path = join('servers', platformName(), tree);
+  const usual = join(usualCacheFolder(env), path);
+  return existsSync(usual) ? usual : join(cacheFolder(env), path);
 }
 
 function platformName(): string {
@@ -120,10 +122,10 @@ export function findInHomebrew(
 
 /** Finds an executable on PATH. Skips unpacked programs, which require extra setup. */
 export function findOnPath(env: Environment, name: string): string | undefined {
-  const ours = join(cacheFolder(env), 'servers', sep);
+  const ours = [cacheFolder(env), usualCacheFolder(env)].map((one) => join(one, 'servers', sep));
   return (env['PATH'] ?? '')
     .split(delimiter)
-    .filter((folder) => folder.startsWith('/') && !folder.startsWith(ours))
+    .filter((folder) => folder.startsWith('/') && !ours.some((one) => folder.startsWith(one)))
     .map((folder) => join(folder, name))
     .find(isExecutable);
 }

@@ -44,6 +44,8 @@ export interface ServerProgram {
   /** The oldest version that the lab can start. The first needed package has the same version. */
   readonly minVersion?: string;
   readonly homebrewName: string;
+  /** Its package on conda-forge, if there is one, and the program in the `bin` folder of that. */
+  readonly conda?: { readonly name: string; readonly file: string };
   /** Where `find` looks, such as `etcd on PATH`. */
   readonly location: string;
   find(env: Environment): LabProgram | undefined;

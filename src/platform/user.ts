@@ -27,29 +27,29 @@ export function homeFolder(): string {
 }
 
 /**
- * A path in the home directory. If it cannot be created there, it is in a private temporary one.
+ * A path in the home directory. If it cannot be written there, it is in a private temporary one.
  * @throws {UsageError} `no-home`
  */
 export function inUsableHome(path: string): string {
   const usual = join(homeFolder(), path);
-  if (existsSync(usual) || canCreate(usual)) return usual;
+  if (canWrite(usual)) return usual;
   const home = join(tmpdir(), `fencepost-home-${userId()}`);
-  if (!existsSync(home) && canCreate(home)) mkdirSync(home, { recursive: true, mode: 0o700 });
+  if (!existsSync(home) && canWrite(home)) mkdirSync(home, { recursive: true, mode: 0o700 });
   // Programs and undo commands are run from it, so nobody else may have written there.
   const stats = lstatSync(home, { throwIfNoEntry: false });
   if (stats?.isDirectory() === true && stats.uid === userId() && (stats.mode & 0o077) === 0)
     return join(home, path);
-  throw new UsageError(`cannot create ${usual}, and ${home} is not a private directory`, {
+  throw new UsageError(`cannot write to ${usual}, and ${home} is not a private directory`, {
     code: 'no-home',
     hint: 'set HOME to a writable directory',
   });
 }
 
-function canCreate(path: string): boolean {
-  const parent = dirname(path);
-  if (!existsSync(parent)) return parent !== path && canCreate(parent);
+/** Whether this folder can be written, or created. */
+function canWrite(folder: string): boolean {
+  if (!existsSync(folder)) return dirname(folder) !== folder && canWrite(dirname(folder));
   try {
-    accessSync(parent, constants.W_OK | constants.X_OK);
+    accessSync(folder, constants.W_OK | constants.X_OK);
     return true;
   } catch {
     return false;

@@ -3,6 +3,8 @@ import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import { treeFolder } from '../../src/lab/programs.ts';
+import { findRedis } from '../../src/systems/redis/lab/program.ts';
 import { findPostgres } from '../../src/systems/sql/postgres/lab/program.ts';
 import { fencepost, program, start } from '../helpers/fencepost.ts';
 import { redisPort } from '../helpers/redis.ts';
@@ -68,6 +70,32 @@ test('a temporary home replaces a read-only one, unless others can write to it',
   expect((await asNamelessUser(env, 'lab', 'status')).code).toBe(0);
   chmodSync(join(env.TMPDIR, 'fencepost-home-54321'), 0o777);
   expect((await asNamelessUser(env, 'lab', 'status')).code).toBe(2);
+});
+
+test("a read-only home that has fencepost's folders keeps its servers, and gets no new files", async () => {
+  const env = {
+    HOME: scratchFolder(),
+    XDG_STATE_HOME: '',
+    XDG_CACHE_HOME: '',
+    TMPDIR: scratchFolder(),
+  };
+  const tree = treeFolder({ XDG_CACHE_HOME: join(env.HOME, '.cache') }, 'etcd');
+  mkdirSync(join(tree, 'usr/bin'), { recursive: true });
+  writeFileSync(join(tree, 'usr/bin/etcd'), '#!/bin/sh\necho etcd Version: 3.5.99', {
+    mode: 0o755,
+  });
+  const folders = ['.cache/fencepost', '.local/state/fencepost'].map((one) => join(env.HOME, one));
+  for (const folder of folders) mkdirSync(folder, { recursive: true });
+  for (const folder of folders) chmodSync(folder, 0o500);
+  const withoutPath = ['--map-user=54321', 'env', 'PATH=', process.execPath, program];
+  const found = await start('unshare', [...withoutPath, 'lab', 'install', 'etcd'], env).ended;
+  expect(found.stdout, found.stderr).toContain('3.5.99');
+
+  const redis = findRedis(process.env);
+  const withRedis = { ...env, ...redis?.env, FENCEPOST_LAB_REDIS: redis?.file ?? '' };
+  const up = await asNamelessUser(withRedis, 'lab', 'up', 'redis');
+  const down = await asNamelessUser(withRedis, 'lab', 'down');
+  expect([up.code, down.code], up.stderr + down.stderr).toEqual([0, 0]);
 });
 
 test("finds the newest of Homebrew's PostgreSQL versions", () => {

@@ -9,7 +9,7 @@ import { TargetError } from '../../domain/errors.ts';
 import { cacheFolder } from '../folders.ts';
 import type { Environment } from '../../domain/env.ts';
 import type { LabRecipe, ServerProgram } from '../recipe.ts';
-import { findOnPath, treeFolder } from '../programs.ts';
+import { findOnPath, programVariable, treeFolder } from '../programs.ts';
 import { openApt, type Apt } from './apt.ts';
 import { checkLibraries } from './check-libraries.ts';
 import { withInstallLock } from './install-lock.ts';
@@ -39,7 +39,7 @@ export async function installServers(
   recipes: readonly LabRecipe[],
   options: InstallOptions,
 ): Promise<readonly FoundServer[]> {
-  const programs = recipes.flatMap((recipe) => recipe.programs);
+  const programs = [...new Set(recipes.flatMap((recipe) => recipe.programs))];
   const working = await findAllWorking(programs, options);
   const missing = programs.filter((program) => !working.has(program));
   if (missing.length === 0) {
@@ -165,9 +165,26 @@ function refuseWithoutApt(
     hint:
       platform === 'darwin'
         ? `run: brew install ${missing.map(({ homebrewName }) => homebrewName).join(' ')}`
-        : `install ${what} with your package manager; fencepost looks for ${missing.map(({ location }) => location).join(', ')}`,
+        : [
+            `install ${what} with your package manager; fencepost looks for ${missing.map(({ location }) => location).join(', ')}`,
+            ...condaLines(missing),
+          ].join('\n'),
     definite: true,
   });
+}
+
+/** The packages of conda-forge have the same names on every Linux, and need no root. */
+function condaLines(missing: readonly ServerProgram[]): readonly string[] {
+  const packages = missing.flatMap(({ name, conda }) =>
+    conda ? { ...conda, variable: programVariable(name) } : [],
+  );
+  if (packages.length === 0) return [];
+  const prefix = '~/fencepost-servers';
+  return [
+    'or, without root:',
+    `  micromamba create -y -p ${prefix} -c conda-forge ${packages.map(({ name }) => name).join(' ')}`,
+    ...packages.map(({ variable, file }) => `  export ${variable}=${prefix}/bin/${file}`),
+  ];
 }
 
 async function unpackAll(

@@ -43,6 +43,14 @@ describe('finding server programs', () => {
     expect(findRedis(env)).toEqual({ file: onPath, env: {}, from: 'PATH' });
   });
 
+  test('Valkey is used if there is no Redis', () => {
+    const env = { PATH: join(folder, 'bin'), XDG_CACHE_HOME: join(folder, 'cache') };
+    const valkey = place('bin/valkey-server');
+    expect(findRedis(env)?.file).toBe(valkey);
+    const redis = place('bin/redis-server');
+    expect(findRedis(env)?.file).toBe(redis);
+  });
+
   test('an unpacked server on PATH is still treated as installed', () => {
     const env = { PATH: '', XDG_CACHE_HOME: join(folder, 'cache') };
     const tree = treeFolder(env, 'redis');

@@ -16,6 +16,7 @@ import { version } from '../../version.ts';
 import type { Io } from '../../io.ts';
 import { progressOn } from '../../output.ts';
 import { publishReport } from '../report/files.ts';
+import { installLabServers } from './lab-servers.ts';
 import { confirmLiveServers } from './live-servers.ts';
 import type { RunOptions } from './options.ts';
 import {
@@ -94,6 +95,7 @@ async function runOn(
     io,
   );
   if (options.dryRun === true) return dryRun(prepared, deployment, commands, options, io);
+  if (options.lab === true) await installLabServers(prepared, io);
   if (commands && commands.mostDown > 0)
     io.err(`fencepost: ${outageSummary(commands, 'execution')}\n`);
   for (const line of estimateLines(prepared.estimate)) io.err(`fencepost: ${line}\n`);

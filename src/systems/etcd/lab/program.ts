@@ -7,6 +7,7 @@ export const etcdProgram: ServerProgram = {
   debianPackages: { needed: ['etcd-server'], wanted: ['etcd-client'], dependencies: true },
   minVersion: '3.4',
   homebrewName: 'etcd',
+  conda: { name: 'etcd', file: 'etcd' },
   location: 'etcd on PATH',
   find: findEtcd,
   version: (program) => queryVersion(program, ['--version'], /Version: (\S+)/),

@@ -15,14 +15,15 @@ export const redisProgram: ServerProgram = {
   // The binary is in redis-tools. redis-server contains a link to it.
   debianPackages: { needed: ['redis-server', 'redis-tools'], wanted: [], dependencies: true },
   homebrewName: 'redis',
-  location: 'redis-server on PATH',
+  conda: { name: 'redis-server', file: 'redis-server' },
+  location: 'redis-server or valkey-server on PATH',
   find: findRedis,
   version: (program) => queryVersion(program, ['--version'], /v=(\S+)/),
   linkedFiles: (root) => ({ files: [join(root, 'usr/bin/redis-server')] }),
 };
 
 export function findRedis(env: Environment): LabProgram | undefined {
-  return findProgram(env, 'redis', 'redis-server');
+  return findProgram(env, 'redis', 'redis-server') ?? findProgram(env, 'redis', 'valkey-server');
 }
 
 /**

@@ -18,6 +18,7 @@ export const javaProgram: ServerProgram = {
   name: 'java',
   debianPackages: { needed: ['default-jre-headless'], wanted: [], dependencies: true },
   homebrewName: 'openjdk',
+  conda: { name: 'openjdk', file: 'java' },
   location: 'java on PATH (or JAVA_HOME)',
   find: findJava,
   version: (program) =>

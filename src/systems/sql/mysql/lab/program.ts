@@ -27,6 +27,7 @@ export const mariaDbProgram: ServerProgram = {
     omit: /perl|^galera|^mariadb-client$|^(?:rsync|socat|lsof|gawk|iproute2|psmisc)$/,
   },
   homebrewName: 'mariadb',
+  conda: { name: 'mysql-server', file: 'mysqld' },
   location: 'mariadbd on PATH',
   find: findMariaDb,
   version: (program) => queryVersion(program, ['--no-defaults', '--version'], /Ver ([\d.]+)/),

@@ -24,6 +24,7 @@ export const postgresProgram: ServerProgram = {
     omit: /llvm|^libz3|perl|^locales|^libc-l10n$/,
   },
   homebrewName: 'postgresql',
+  conda: { name: 'postgresql', file: 'postgres' },
   location: 'postgres on PATH',
   find: findPostgres,
   version: (program) => queryVersion(program, ['--version'], /\(PostgreSQL\) (\S+)/),
