@@ -156,8 +156,12 @@ function instant(ns: number): string {
 function sightedOverlap(lock: IndexedLock, history: HistoryIndex): string | undefined {
   const seen = sightings(history, lock);
   if (seen.length === 0) return undefined;
+  // A token from the resource's database is not in the lock's record.
+  const storesTokens = lock.observations.some(
+    ({ fact, fence }) => fact === 'lock-state' && fence !== undefined,
+  );
   const cores = lock.grants.map((grant) =>
-    holdOf(grant, grant.endNs, recordIdentity(grant.owner, grant.fence)),
+    holdOf(grant, grant.endNs, recordIdentity(grant.owner, storesTokens ? grant.fence : undefined)),
   );
   const pair = findOverlap([...cores, ...seen]);
   return (
@@ -169,8 +173,8 @@ function sightedOverlap(lock: IndexedLock, history: HistoryIndex): string | unde
 function judgeEffect(lock: IndexedLock): Findings {
   // Work under shared holds is unordered.
   const attempts = lock.attempts.filter(({ operation }) => operation.grant?.sharing === undefined);
-  const fenced = attempts.every(({ token }) => token !== undefined);
-  // Rank by token, or by grant order if tokens are missing.
+  // Rank by token, or by grant order if tokens are missing or have gone back.
+  const fenced = attempts.every(({ token }) => token !== undefined) && !hasLostCounter(attempts);
   const rankOf = ({ token, operation }: Attempt): ExactNumber =>
     (fenced ? token : operation.grant?.index) ?? -1;
   const ranked = fenced ? attempts : attempts.filter(({ operation }) => operation.grant);
@@ -195,6 +199,23 @@ function judgeEffect(lock: IndexedLock): Findings {
     held: `the resource received writes under ${count(grants.size, 'grant')}, and accepted them in the order of the grants`,
     idle: `fewer than two ${lock.shared ? 'exclusive ' : ''}lock holders wrote to the resource, so no overlap was possible`,
   };
+}
+
+/** Whether all work ran under grants, and a later one of those had no larger token than the one before. */
+function hasLostCounter(attempts: readonly Attempt[]): boolean {
+  const grants = new Set<HistoryGrant>();
+  for (const { operation } of attempts) {
+    if (operation.grant === undefined) return false;
+    grants.add(operation.grant);
+  }
+  return [...grants]
+    .sort((a, b) => a.index - b.index)
+    .some(({ startNs, token = Infinity }, at, sorted) => {
+      const previous = sorted[at - 1];
+      return (
+        previous?.token !== undefined && previous.grantedNs < startNs && token <= previous.token
+      );
+    });
 }
 
 function workerName({ operation }: Attempt): string {

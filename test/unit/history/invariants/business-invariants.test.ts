@@ -100,6 +100,19 @@ describe('mutual exclusion of effects', () => {
     });
   });
 
+  test.each([1n, 2n])('uses grant order when the token goes from %i to 1', (first) => {
+    const lostCounter = () =>
+      new HistoryBuilder().granted('A', [0, 5], first).granted('B', [1100, 1105], 1n);
+    const late = lostCounter()
+      .write('B', [1110, 1120], 1n, 'accepted')
+      .write('A', [1200, 1210], first, 'accepted');
+    expect(resultOf(late, 'mutual-exclusion:effect').verdict).toBe('violated');
+    const inTurn = lostCounter()
+      .write('A', [900, 910], first, 'accepted')
+      .write('B', [1110, 1120], 1n, 'accepted');
+    expect(resultOf(inTurn, 'mutual-exclusion:effect').verdict).toBe('held');
+  });
+
   test('uses grant order when writes have no token', () => {
     const history = new HistoryBuilder()
       .op('acquire', 'A', [0, 5], 'ok', { complete: { grantedTtlMs: 1000 } })
