@@ -9,16 +9,20 @@ import type { Io } from './io.ts';
 import { groupOptions } from './option-groups.ts';
 import { version } from './version.ts';
 
-const firstSteps = `On call, to find and release a stuck lock (redis, etcd, zk, postgres, mysql):
+const firstSteps = `Chaos in CI: a lock, then your own invariant, then your own cluster:
+  fencepost run core --lab
+  fencepost run init && fencepost run core wallet.yaml --lab
+  fencepost run core wallet.yaml --context staging \\
+    --allow lose-replica,lose-primary
+
+The same for your unmodified program:
+  fencepost test init --detect -- npm start
+  fencepost test --lab
+
+On call, to find and release a stuck lock (redis, etcd, zk, postgres, mysql):
   export FENCEPOST_TARGET=redis://HOST
   fencepost ls --stuck
   fencepost release NAME --execute
-
-Chaos in CI, on temporary servers or on your own cluster:
-  fencepost run paused-holder-resumes --lab
-  fencepost run replica-lost --context staging --allow lose-replica
-  fencepost test init --detect -- npm start
-  fencepost test --lab
 
 The release checklist:
   fencepost checklist init --context staging

@@ -1,48 +1,87 @@
-/** Benchmarks `run core` against its scenarios named one by one, and counts the kills of both. */
-import { readFileSync } from 'node:fs';
+/** Benchmarks `run core` against its scenarios named one by one, or against another build, and counts the kills of both. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { coreSituations } from '../../src/domain/run/core.ts';
+import { coreSituationsOn, databaseTokenScenario } from '../../src/domain/run/core.ts';
 import type { RunReport } from '../../src/domain/run/run-report.ts';
 import { startStaging, type StagingKind } from '../helpers/staging.ts';
-import { compare, type Bench, type Build, type Row, type Sample } from './bench.ts';
+import {
+  compare,
+  type Bench,
+  type BenchOptions,
+  type Build,
+  type Contestant,
+  type Row,
+  type Sample,
+} from './bench.ts';
 import { fencepost, measure } from './child.ts';
 
 export const core: Bench = {
   name: 'core',
-  about: 'run core on a live Sentinel and a live etcd, beside one run for each of its scenarios',
-  async run(options) {
-    const rows: Row[] = [];
-    for (const kind of ['sentinel', 'etcd'] as const) {
-      const kills = { core: 0, named: 0 };
-      const contestant = (side: keyof typeof kills, name: string, runs: readonly string[]) => ({
-        name,
-        async measure(build: Build): Promise<Sample> {
-          const result = await onNewCluster(kind, runs, build);
-          kills[side] = Math.max(kills[side], result.kills);
-          return result;
-        },
-      });
-      const scenarios = coreSituations(kind).map(({ scenario }) => scenario);
-      const found = await compare(
-        'core',
-        contestant('named', 'one by one', scenarios),
-        [{ ...contestant('core', `run core on ${kind}`, ['core']), goal: { ratio: 1 } }],
-        options,
-      );
-      const hasPeer = options.against === undefined;
-      if (hasPeer && kills.core > kills.named)
-        throw new Error(`core killed ${kills.core} servers, and its scenarios ${kills.named}`);
-      rows.push(
-        ...found.map((row) => ({
-          ...row,
-          subject: `${row.subject} (${kills.core} kills)`,
-          peer: hasPeer ? `${row.peer} (${kills.named} kills)` : row.peer,
-        })),
-      );
-    }
-    return rows;
-  },
+  about:
+    'run core in the lab, on a live Sentinel and on a live etcd, beside one run for each of its scenarios',
+  run: async (options) => [
+    ...(await compareInLab(options)),
+    ...(await compareLive('sentinel', options)),
+    ...(await compareLive('etcd', options)),
+  ],
 };
+
+function scenariosOn(kind: string): readonly string[] {
+  const names = coreSituationsOn(kind).map(({ scenario }) => scenario);
+  return kind === 'etcd' ? names : [...names, databaseTokenScenario];
+}
+
+function compareInLab(options: BenchOptions): Promise<readonly Row[]> {
+  const contestant = (name: string, runs: readonly string[]): Contestant => ({
+    name,
+    measure: (build) => inLab(runs, build),
+  });
+  return compare(
+    'core',
+    contestant('one by one', scenariosOn('redis')),
+    [{ ...contestant('run core --lab', ['core']), goal: { ratio: 1 } }],
+    options,
+  );
+}
+
+async function inLab(runs: readonly string[], build: Build): Promise<Sample> {
+  const out = mkdtempSync(join(tmpdir(), 'fencepost-bench-core-'));
+  try {
+    let ms = 0;
+    for (const name of runs)
+      ms += (await measure(fencepost(build, ['run', name, '--lab', '--out', out]))).ms;
+    return { ms };
+  } finally {
+    rmSync(out, { recursive: true });
+  }
+}
+
+async function compareLive(kind: StagingKind, options: BenchOptions): Promise<readonly Row[]> {
+  const kills = { subject: 0, peer: 0 };
+  const contestant = (name: string, runs: readonly string[]): Contestant => ({
+    name,
+    async measure(build) {
+      const result = await onNewCluster(kind, runs, build);
+      const side = runs.includes('core') && build === options.build ? 'subject' : 'peer';
+      kills[side] = Math.max(kills[side], result.kills);
+      return result;
+    },
+  });
+  const rows = await compare(
+    'core',
+    contestant('one by one', scenariosOn(kind)),
+    [{ ...contestant(`run core on ${kind}`, ['core']), goal: { ratio: 1 } }],
+    options,
+  );
+  if (options.against === undefined && kills.subject > kills.peer)
+    throw new Error(`core killed ${kills.subject} servers, and its scenarios ${kills.peer}`);
+  return rows.map((row) => ({
+    ...row,
+    subject: `${row.subject} (${kills.subject} kills)`,
+    peer: `${row.peer} (${kills.peer} kills)`,
+  }));
+}
 
 async function onNewCluster(
   kind: StagingKind,

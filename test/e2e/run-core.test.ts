@@ -1,5 +1,5 @@
 /** Which scenarios `run core` selects. Only plans are made. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -30,6 +30,7 @@ test('each system gets the scenarios that fit it, once each', async () => {
     'etcd leader-changed',
     'etcd paused-holder-resumes',
     'etcd replica-lost',
+    'redis fence-survives-primary',
     'redis paused-holder-resumes',
     'redis primary-lost-unreplicated',
     'redis replica-lost',
@@ -39,7 +40,7 @@ test('each system gets the scenarios that fit it, once each', async () => {
 test('without permission, only the paused holder is planned', async () => {
   const { cells, notApplicable } = await planIn(root, 'core', '--target', redis.target);
   expect(cells.map(({ scenario }) => scenario)).toEqual(['paused-holder-resumes']);
-  expect(notApplicable.map(({ requested }) => requested)).toEqual([true, true, undefined]);
+  expect(notApplicable.map(({ requested }) => requested)).toEqual([true, true, undefined, true]);
   expect(notApplicable.slice(0, 2).map(({ reason }) => reason.match(/--allow \S+/g))).toEqual([
     ['--allow lose-replica'],
     ['--allow lose-primary'],
@@ -53,5 +54,50 @@ test("the user's folder named core comes first", async () => {
   expect((await planIn(project, 'core', '--lab')).cells).toMatchObject([
     { scenario: 'written-twice' },
   ]);
-  expect((await planIn(project, 'scenarios/core', '--lab')).cells).toHaveLength(3);
+  expect((await planIn(project, 'scenarios/core', '--lab')).cells).toHaveLength(4);
+});
+
+test('a protocol with a token leaves out the scenario for tokens from the database', async () => {
+  const { cells } = await planIn(root, 'core', '--lab', '--matrix', 'redis-wait-fenced');
+  expect(cells.map(({ protocol }) => protocol)).toEqual(Array(3).fill('redis-wait-fenced'));
+});
+
+test('the situations of core and the faults of `run init` are requested, but not those of an older file', async () => {
+  const project = mkdtempSync(join(root, 'wallet-'));
+  await runIn(project, 'init');
+  const text = readFileSync(join(project, 'wallet.yaml'), 'utf8');
+  writeFileSync(join(project, 'older.yaml'), text.replace(/^faults: .*/m, ''));
+  const omitted = async (...args: readonly string[]) =>
+    (await planIn(project, ...args, '--target', redis.target)).notApplicable;
+  const requested = ['wallet.lose-replica', 'wallet.lose-primary'].map((scenario) => ({
+    scenario,
+    requested: true,
+  }));
+  expect(await omitted('wallet.yaml')).toMatchObject(requested);
+  expect((await omitted('core', 'older.yaml')).filter((one) => one.requested)).toMatchObject(
+    requested,
+  );
+  const older = await omitted('older.yaml');
+  expect(older.filter(({ lacksPermission }) => lacksPermission)).not.toEqual([]);
+  expect(older.filter((one) => one.requested)).toEqual([]);
+});
+
+test('all missing servers are reported at once, before anything starts', async () => {
+  const env = { PATH: '/nowhere', XDG_CACHE_HOME: join(root, 'empty') };
+  const out = join(root, 'no-runs');
+  const args = [
+    program,
+    'run',
+    'core',
+    '--lab',
+    '--matrix',
+    'redis,redis-sentinel,etcd',
+    '--out',
+    out,
+  ];
+  const { code, stderr } = await start(process.execPath, args, env).ended;
+  expect([code, existsSync(out)], stderr).toEqual([4, false]);
+  expect(stderr.match(/micromamba create .*/g)).toEqual([
+    expect.stringMatching(/conda-forge redis-server etcd$/),
+  ]);
 });

@@ -4,6 +4,7 @@ import type { AppReport } from '../../src/domain/run/app-report.ts';
 import type { RunReport } from '../../src/domain/run/run-report.ts';
 import { program } from './fencepost.ts';
 import { nsContext, startNsCluster, type NsKind, type NsOptions } from './nscluster.ts';
+import { withFaults } from './shipped-scenarios.ts';
 
 export async function nsClusterForTest(kind: NsKind, options?: NsOptions) {
   const cluster = await startNsCluster(kind, options);
@@ -32,7 +33,7 @@ export async function nsClusterForTest(kind: NsKind, options?: NsOptions) {
   /** @returns the outcomes of the partitions */
   const partitionWallet = async (exitCode: number) => {
     await bare('run', 'init');
-    cluster.edit('wallet.yaml', (text) => `${text}faults: [partition]\n`);
+    cluster.edit('wallet.yaml', (text) => withFaults(text, 'partition'));
     const { cells, output } = await expectExit(
       exitCode,
       'run',

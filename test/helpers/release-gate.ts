@@ -1,11 +1,12 @@
 /** Folders with a signed checklist, for a staging cluster. */
-import { appendFileSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { ChecklistReport } from '../../src/domain/audit/checklist.ts';
 import { inShell } from './fencepost.ts';
 import { fixture, mailer } from './app-harness.ts';
 import { appFile, stateOf } from './live-runs.ts';
+import { withFaults } from './shipped-scenarios.ts';
 import type { Staging } from './staging.ts';
 import { pointIds } from '../../src/domain/audit/point-ids.ts';
 
@@ -67,7 +68,7 @@ export async function walletGate(staging: Staging, faults: string) {
   const gate = gateFolder(staging);
   await gate.expectExit(0, 'run init');
   const wallet = join(gate.folder, 'wallet.yaml');
-  appendFileSync(wallet, `faults: [${faults}]\n`);
+  writeFileSync(wallet, withFaults(readFileSync(wallet, 'utf8'), faults));
   await gate.sign(pointIds.filter((id) => id !== 'fault-tests'));
   return {
     ...gate,

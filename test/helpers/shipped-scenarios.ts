@@ -56,3 +56,8 @@ export function describeScenarios(columns: Readonly<Record<string, readonly stri
     },
   );
 }
+
+/** Replaces the list in the file that `run init` writes. */
+export function withFaults(text: string, faults: string): string {
+  return text.replace(/^faults: .*/m, `faults: [${faults}]`);
+}

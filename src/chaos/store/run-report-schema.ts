@@ -60,6 +60,7 @@ const invariant = z.object({
   expected: verdict,
   because: z.string().optional(),
   reportOnly: z.boolean(),
+  origin: z.enum(['custom', 'added']).optional(),
   exercised: z.number(),
   note: z.string(),
   witness: z.array(z.number()),
@@ -180,6 +181,7 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
   outcome: outcome.or(z.literal('empty')),
   exitCode: z.number(),
   undoFailed: z.boolean(),
+  isCore: z.literal(true).optional(),
   deployment: provenanceShape.optional(),
   compose: z
     .object({

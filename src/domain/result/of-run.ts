@@ -104,14 +104,15 @@ function builtInWorkerCode({ situation, main }: CellReport): TestedCode {
 export function caseVerdicts(main: ExecutionReport): readonly CaseVerdict[] {
   return main.invariants
     .filter(({ reportOnly }) => !reportOnly)
-    .map(({ invariant, verdict, expected, because, rows }) => {
+    .map(({ invariant, verdict, expected, because, rows, origin }) => {
       const counts =
         main.problems.length === 0 ||
         !isContrary({ verdict, expected }) ||
         (verdict === 'violated' && main.clockStepMs === undefined);
       const counted = counts ? verdict : 'inconclusive';
       const finding = findingText(rows?.[0], verdict === 'violated' ? main.advice : undefined);
-      return { invariant, isDeclared: true, verdict: counted, expected, because, finding };
+      const isDeclared = origin !== 'added';
+      return { invariant, isDeclared, verdict: counted, expected, because, finding };
     });
 }
 
@@ -136,7 +137,9 @@ function circumstancesOf({ main, situation }: CellReport): readonly Circumstance
   const proven = (circumstance: Circumstance): boolean =>
     main.faults.some((one) => one.proven && traitsOf(one.fault).standsFor.includes(circumstance));
   const decided = (name: string, verdicts = ['held', 'violated']): boolean =>
-    main.invariants.some((one) => one.invariant === name && verdicts.includes(one.verdict));
+    main.invariants.some(
+      (one) => one.invariant === name && one.origin !== 'custom' && verdicts.includes(one.verdict),
+    );
   // The generated steps of these faults wait for the lease to end, let B acquire, and let A go on.
   const outlived =
     situation?.fault !== undefined &&

@@ -22,7 +22,7 @@ export type TestedCode = 'program' | 'worker' | 'statements' | 'example';
 
 export interface CaseVerdict {
   readonly invariant: string;
-  /** False for the checks of the lock that `test` adds by itself. */
+  /** False for the checks of the lock that `test` or `core` adds by itself. */
   readonly isDeclared: boolean;
   readonly verdict: Verdict;
   readonly expected: Verdict;

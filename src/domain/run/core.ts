@@ -1,63 +1,67 @@
-/** `run core`: the built-in scenarios for the situations that every lock must survive. */
-import type { RunReport } from './run-report.ts';
+/** `run core`: the situations that every lock must survive, whatever the work under it. */
+import type { CellReport, RunReport } from './run-report.ts';
 
 export const coreName = 'core';
 
+export const coreFaults = ['pause', 'lose-replica', 'lose-primary', 'change-leader'] as const;
+export type CoreFault = (typeof coreFaults)[number];
+
 export interface CoreSituation {
+  readonly fault: CoreFault;
   readonly title: string;
+  /** Its name with the default work. It has the faults of the built-in scenario of that name. */
   readonly scenario: string;
 }
 
-const takeover = {
-  title: 'pause, expiry, takeover, resumption',
-  scenario: 'paused-holder-resumes',
+export const coreSituations: Readonly<Record<CoreFault, CoreSituation>> = {
+  pause: { fault: 'pause', title: 'pause', scenario: 'paused-holder-resumes' },
+  'lose-replica': { fault: 'lose-replica', title: 'replica loss', scenario: 'replica-lost' },
+  'lose-primary': {
+    fault: 'lose-primary',
+    title: 'primary loss',
+    scenario: 'primary-lost-unreplicated',
+  },
+  'change-leader': { fault: 'change-leader', title: 'leader loss', scenario: 'leader-changed' },
 };
-const replicaLoss = { title: 'replica loss', scenario: 'replica-lost' };
-const primaryLoss = { title: 'primary loss', scenario: 'primary-lost-unreplicated' };
-const leaderLoss = { title: 'leader loss', scenario: 'leader-changed' };
 
-export const coreScenarios: readonly string[] = [
-  takeover,
-  replicaLoss,
-  primaryLoss,
-  leaderLoss,
-].map(({ scenario }) => scenario);
+/** The default work loses the primary once more, with tokens from the database, to test the advice. */
+export const databaseTokenScenario = 'fence-survives-primary';
+
+export function isCoreFault(fault: string | undefined): fault is CoreFault {
+  return coreFaults.some((one) => one === fault);
+}
 
 /** A system has either a primary or an elected leader. */
-export function coreSituations(kind: string | undefined): readonly CoreSituation[] {
+export function coreSituationsOn(kind: string | undefined): readonly CoreSituation[] {
   const hasLeader = kind === 'etcd' || kind === 'zookeeper';
-  return [takeover, replicaLoss, hasLeader ? leaderLoss : primaryLoss];
+  const counterpart = hasLeader ? 'lose-primary' : 'change-leader';
+  return Object.values(coreSituations).filter(({ fault }) => fault !== counterpart);
 }
 
-type Named = readonly { readonly scenario: string }[];
-
-/** Whether a plan or a report has exactly the core scenarios, however the user named them. */
+/** A single shard has only a part of the table. */
 export function isCoreRun({
-  cells,
-  notApplicable,
+  isCore,
   shard,
 }: {
-  readonly cells: Named;
-  readonly notApplicable: Named;
+  readonly isCore?: true | undefined;
   readonly shard?: object | undefined;
 }): boolean {
-  const names = new Set([...cells, ...notApplicable].map(({ scenario }) => scenario));
-  return (
-    shard === undefined &&
-    names.size === coreScenarios.length &&
-    coreScenarios.every((name) => names.has(name))
-  );
+  return isCore === true && shard === undefined;
 }
 
-/** Drops the entries of the scenario that a system has no need for, because its counterpart fits. */
+/** Drops the entries of the default work that a system has no need for, because a counterpart fits. */
 export function withoutCounterparts(report: RunReport): RunReport {
   if (!isCoreRun(report)) return report;
-  const notApplicable = report.notApplicable.filter(({ scenario, column }) =>
-    coreSituations(kindOfColumn(report, column)).some((one) => one.scenario === scenario),
-  );
+  const notApplicable = report.notApplicable.filter(({ scenario, column }) => {
+    const fitting = coreSituationsOn(kindOfColumn(report.cells, column));
+    const situation = Object.values(coreSituations).find((one) => one.scenario === scenario);
+    return situation === undefined
+      ? scenario !== databaseTokenScenario
+      : fitting.includes(situation);
+  });
   return { ...report, notApplicable };
 }
 
-export function kindOfColumn({ cells }: RunReport, column: string): string | undefined {
+export function kindOfColumn(cells: readonly CellReport[], column: string): string | undefined {
   return cells.find((cell) => cell.column === column && cell.kind !== undefined)?.kind;
 }

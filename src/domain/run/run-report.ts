@@ -85,6 +85,8 @@ export interface InvariantReport {
   /** The scenario's reason for expecting a verdict other than `held`. */
   readonly because?: string | undefined;
   readonly reportOnly: boolean;
+  /** `custom`: the user's own check. `added`: `core` added it to a file. Absent otherwise, and in older reports. */
+  readonly origin?: 'custom' | 'added' | undefined;
   readonly exercised: number;
   readonly note: string;
   /** The fewest events that show the violation, by seq in history.jsonl and as readable lines. */
@@ -222,6 +224,8 @@ export interface RunReport extends Sharded<PlannedCell> {
   readonly seed: string;
   /** SHA-256 of the plan; equal for an equal scenario, seed and set of columns. */
   readonly planHash: string;
+  /** Every scenario belongs to `core`. Absent in older reports. */
+  readonly isCore?: true | undefined;
   /** `empty`: a shard that was assigned no work. */
   readonly outcome: RunOutcome | 'empty';
   readonly exitCode: number;

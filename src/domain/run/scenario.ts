@@ -116,6 +116,8 @@ export interface InvariantSpec {
   readonly options: Readonly<Record<string, string | number | boolean>>;
   /** The check of a custom invariant. */
   readonly probe?: CustomCheck;
+  /** `core` added it to those of the file. */
+  readonly isAdded?: true;
 }
 
 export interface ControlSpec {
@@ -169,6 +171,8 @@ export interface Scenario {
   readonly reasons: Readonly<Record<string, string>>;
   /** The kinds of target to which an entry of `expect` is limited. */
   readonly expectOn?: Readonly<Record<string, readonly string[]>>;
+  /** It is the work of `run core`: the default work, or the statements of a file. */
+  readonly isCore?: true;
   /** The user's statements bind the lock's token. */
   readonly needsFence?: boolean;
   /** Scenarios are generated for each column of the matrix, because its faults differ. */

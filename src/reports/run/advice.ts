@@ -1,4 +1,5 @@
 /** What to do after a run. */
+import { databaseTokenScenario, isCoreRun } from '../../domain/run/core.ts';
 import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
 import { violationsOf } from './first-violation.ts';
 import { hasLateWrite } from './timeline.ts';
@@ -27,10 +28,16 @@ const remedies: readonly (readonly [invariants: readonly string[], remedy: strin
 /** Undefined if no violated invariant has a known remedy. */
 export function violationAdvice(cell: CellReport): string | undefined {
   if (cell.main?.advice !== undefined) return cell.main.advice;
+  // The user's data may be safe from what `core` expects of the lock.
+  const violations = violationsOf(cell).filter(
+    ({ origin, expected }) => origin !== 'added' || expected !== 'violated',
+  );
+  if (violations.length === 0) return undefined;
   if (wasSavedByResource(cell))
     return 'Keep the check that refused the stale write. To see how your servers can lose a lock: fencepost audit';
-  const violations = violationsOf(cell);
-  const names = violations.map(({ invariant }) => invariant.split(':', 1)[0]);
+  const names = violations
+    .filter(({ origin }) => origin !== 'custom')
+    .map(({ invariant }) => invariant.split(':', 1)[0]);
   const known = remedies.find(([invariants]) => invariants.some((one) => names.includes(one)));
   const remedy = known?.[1] ?? (hasLateWrite(cell) ? staleWriteRemedy : undefined);
   const isDemonstration = violations.every(({ expected }) => expected === 'violated');
@@ -46,6 +53,28 @@ function wasSavedByResource(cell: CellReport): boolean {
     violationsOf(cell).every(({ invariant }) => invariant === 'mutual-exclusion:service') &&
     events.some(({ channel, outcome }) => channel === 'resource' && outcome === 'fail')
   );
+}
+
+/**
+ * After `core` has passed, each step leads to the next: your own statements, your own servers, your program.
+ * @param cell has the violation that the report opens with
+ */
+export function coreAdvice(report: RunReport, cell: CellReport | undefined): string | undefined {
+  if (!isCoreRun(report)) return undefined;
+  const { cells, outcome, deployment } = report;
+  if (cells.some(({ situation }) => situation !== undefined)) {
+    if (outcome !== 'passed') return undefined;
+    const usesLab = deployment?.place === 'lab' && cells.some((one) => one.protocol !== 'none');
+    return usesLab
+      ? 'Test your own servers: replace --lab with --context or --compose.'
+      : 'Only these statements ran. To test your program: fencepost test init';
+  }
+  const remedy = cells.find(
+    ({ scenario, column }) => scenario === databaseTokenScenario && column === cell?.column,
+  );
+  if (outcome !== 'passed' || remedy?.main === undefined) return undefined;
+  const names = violationsOf(remedy).map(({ invariant }) => invariant);
+  return `Take the tokens from your database. With those, a second primary loss violated only ${names.join(', ')}. To test your SQL: fencepost run init`;
 }
 
 /** A scenario without the user's statements shows nothing about the user's data. */

@@ -1,18 +1,24 @@
 /** Lays out the result of `run core` so that each system fits on one screen. */
 import type { RunReport } from '../../domain/run/run-report.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
-import { fitCells, fitMiddle, hang } from '../../platform/terminal/width.ts';
-import type { Table, TextSpan, TonedText } from '../model.ts';
+import {
+  displayWidth,
+  fitCells,
+  fitMiddle,
+  hang,
+  padCells,
+} from '../../platform/terminal/width.ts';
+import type { TonedText } from '../model.ts';
 import { rowsOf, screen } from '../recap.ts';
-import { oneLine, tableLines } from '../writers/terminal.ts';
+import { oneLine } from '../writers/terminal.ts';
 import { coreLegend, coreResults, type CoreResult } from './core.ts';
 import { openingCell } from './first-violation.ts';
-import { nextStep, orderLine, resultSentences } from './recap.ts';
+import { nextStep, resultSentences } from './recap.ts';
 import { deploymentLines, summarySpan, warningLines } from './words.ts';
 
 /** The path of the page and the shell's prompt follow the report. */
 const maxRows = screen.rows - 2;
-const maxHeadCells = 20;
+const gap = '  ';
 const detailsHint = 'For every step and its evidence: fencepost report --verbose';
 
 /** Returns the report, one string per line. */
@@ -23,15 +29,15 @@ export function renderCore(
 ): readonly string[] {
   const wrap = ({ text, tone }: TonedText): readonly string[] =>
     hang(oneLine(text), 2, columns).map((line) => paint[tone](line));
-  const needsDetails = report.cells.some(({ outcome }) => outcome !== 'passed');
+  const needsDetails = report.cells.some(
+    ({ outcome, situation }) => outcome !== 'passed' || situation !== undefined,
+  );
   // The title already names the copy of a Compose file.
   const compose = report.compose && { ...report.compose, deployments: [] };
   const results = coreResults(report);
   const opening = openingCell(report);
   const ending = [
-    ...(results.length > 1
-      ? [...resultSentences(report), ...orderLine(opening)].flatMap(wrap)
-      : []),
+    ...(results.length > 1 ? resultSentences(report).flatMap(wrap) : []),
     ...nextStep(report, opening).flatMap(wrap),
     ...[...warningLines(report), ...deploymentLines({ ...report, compose })].flatMap((line) =>
       hang(oneLine(line), 2, columns),
@@ -55,25 +61,40 @@ interface Room {
   readonly columns: number;
 }
 
-function systemLines(
-  { title, table, notes }: CoreResult,
-  paint: Paint,
-  { rows, columns }: Room,
-): readonly string[] {
-  const hasDash = table?.rows.flat().some(({ text }) => text === '-') === true;
+function systemLines(result: CoreResult, paint: Paint, { rows, columns }: Room): readonly string[] {
   const top = [
-    paint.heading(fitMiddle(oneLine(title), columns)),
-    ...tableLines(table && withTwoHeadRows(table), paint),
-    hasDash ? paint.faint(`  ${coreLegend}`) : '',
+    paint.heading(fitMiddle(oneLine(result.title), columns)),
+    ...tableLines(result, paint, columns),
+    ...hang(coreLegend(result), 2, columns).map((line) => paint.faint(line)),
   ];
-  return [...top, ...noteLines(notes, paint, { rows: rows - rowsOf(top, columns), columns })];
+  const left = { rows: rows - rowsOf(top, columns), columns };
+  return [...top, ...noteLines(result.notes, paint, left)];
 }
 
-/** A long head continues in the first row. */
-function withTwoHeadRows(table: Table<TextSpan>): Table<TextSpan> {
-  const parts = table.heads.map((head) => hang(head, 0, maxHeadCells));
-  const second = parts.map(([, ...rest]) => ({ text: rest.join(' ') }));
-  return { ...table, heads: parts.map(([first = '']) => first), rows: [second, ...table.rows] };
+/** A name and its meaning share the first column, so a short name leaves room for more words. */
+function tableLines(
+  { situations, rows }: CoreResult,
+  paint: Paint,
+  columns: number,
+): readonly string[] {
+  const widest = (texts: readonly string[]): number => Math.max(...texts.map(displayWidth));
+  const widths = situations.map((title, at) =>
+    widest([title, ...rows.map(({ results }) => results[at]?.text ?? '')]),
+  );
+  const room = columns - widths.reduce((sum, width) => sum + gap.length + width, 0);
+  const names = rows.map(({ invariant }) => oneLine(invariant));
+  const wanted = widest(rows.map(({ meaning }, at) => `${names[at]}${gap}${meaning}`));
+  const firstWidth = Math.max(widest(['invariant', ...names]), Math.min(wanted, room));
+  const padded = (text: string, at: number): string =>
+    at === widths.length - 1 ? text : padCells(text, widths[at] ?? 0);
+  const lines = rows.map(({ meaning, results }, row) => {
+    const name = names[row] ?? '';
+    const left = firstWidth - displayWidth(name);
+    const fits = meaning !== '' && gap.length + meaning.length <= left;
+    const head = fits ? name + paint.faint(meaning.padStart(left)) : padCells(name, firstWidth);
+    return [head, ...results.map(({ text, tone }, at) => paint[tone](padded(text, at)))].join(gap);
+  });
+  return [[padCells('invariant', firstWidth), ...situations.map(padded)].join(gap), ...lines];
 }
 
 /** Shortens the longest note until all fit. Each situation keeps at least one line. */

@@ -8,9 +8,10 @@ import { invariantSentences } from '../invariant-table.ts';
 import type { TonedText } from '../model.ts';
 import { withoutReplays } from './fault-rows.ts';
 import { violationsOf } from './first-violation.ts';
-import { passAdvice, violationAdvice } from './advice.ts';
+import { coreAdvice, passAdvice, violationAdvice } from './advice.ts';
+import { coreResults, coreSentence } from './core.ts';
 import { situationGroups, situationResults, withoutSituations } from './situations.ts';
-import { cellOrder } from './timeline.ts';
+import { orderLine } from './timeline.ts';
 
 /** Longer lists are counted instead. */
 const maxNames = { scenario: 3, invariant: 8 } as const;
@@ -40,6 +41,8 @@ export function recap(
 }
 
 export function resultSentences(whole: RunReport): readonly TonedText[] {
+  const ofCore = coreResults(whole).map(coreSentence);
+  if (ofCore.length > 0) return ofCore;
   const report = withoutReplays(whole);
   const ofStatements = [...situationGroups(report)].flatMap(([heading, cells]) =>
     invariantSentences(situationResults(cells, whole).filter(({ isDeclared }) => isDeclared)).map(
@@ -75,8 +78,7 @@ function columnSentence(column: string, report: RunReport): TonedText {
     return same.length === 0 ? [] : `${word} in ${scenarios}: ${invariants}`;
   });
   const held = [...groupBy(all, ({ invariant }) => invariant)]
-    .filter(([, same]) => same.some(({ mark }) => mark === 'held'))
-    .filter(([, same]) => same.every(({ mark }) => mark !== 'violated' && mark !== 'accepted'))
+    .filter(([, same]) => same.every(({ mark }) => mark === 'held'))
     .map(([invariant]) => invariant);
   const open = report.cells.filter(({ outcome }) => outcome !== 'passed' && outcome !== 'failed');
   const isGood = broken.length === 0 && report.cells.every(({ outcome }) => outcome === 'passed');
@@ -95,11 +97,6 @@ function columnSentence(column: string, report: RunReport): TonedText {
 function namesOr(noun: keyof typeof maxNames, names: readonly string[]): string {
   const distinct = [...new Set(names)];
   return distinct.length > maxNames[noun] ? amount(distinct.length, noun) : listOf(distinct);
-}
-
-export function orderLine(cell: CellReport | undefined): readonly TonedText[] {
-  const text = cell && cellOrder(cell);
-  return text === undefined ? [] : [{ text, tone: 'faint' }];
 }
 
 /** The cell of a run that has one scenario with steps of its own. Its order matters even in a pass. */
@@ -122,6 +119,7 @@ export function causeLines(cell: CellReport | undefined): readonly TonedText[] {
 
 /** @param cell has the violation that the report opens with */
 export function nextStep(report: RunReport, cell: CellReport | undefined): readonly TonedText[] {
-  const advice = cell === undefined ? passAdvice(report) : violationAdvice(cell);
+  const advice =
+    coreAdvice(report, cell) ?? (cell === undefined ? passAdvice(report) : violationAdvice(cell));
   return advice === undefined ? [] : [{ text: `Next: ${advice}`, tone: 'warn' }];
 }

@@ -3,7 +3,7 @@ import { lockChannel } from '../../domain/run/app-report.ts';
 import type { RunEvent } from '../../domain/run/run-event.ts';
 import type { CellReport, ExecutionReport } from '../../domain/run/run-report.ts';
 import { withCommits, type StatementReport } from '../../domain/run/sql-work.ts';
-import { paragraph, type Content, type Picture } from '../model.ts';
+import { paragraph, type Content, type Picture, type TonedText } from '../model.ts';
 import {
   requestLabel,
   shortLabel,
@@ -43,8 +43,13 @@ export function cellPicture(cell: CellReport): Picture | undefined {
   });
 }
 
-export function cellOrder(cell: CellReport): string | undefined {
+function cellOrder(cell: CellReport): string | undefined {
   return orderSentence(pictureEvents(cell));
+}
+
+export function orderLine(cell: CellReport | undefined): readonly TonedText[] {
+  const text = cell && cellOrder(cell);
+  return text === undefined ? [] : [{ text, tone: 'faint' }];
 }
 
 function pictureEvents(cell: CellReport): readonly PictureEvent[] {

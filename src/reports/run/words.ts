@@ -14,7 +14,7 @@ import { clusterText, isolationLines } from '../../domain/run/cluster-report.ts'
 import { composeLines } from '../../domain/run/compose-report.ts';
 import { resultOfRun } from '../../domain/result/of-run.ts';
 import { isAcceptedViolation, isContrary } from '../../domain/result/outcome.ts';
-import { listOf } from '../../domain/amount.ts';
+import { amount, listOf } from '../../domain/amount.ts';
 import type { CaseVerdict, ChaosResult, Omission } from '../../domain/result/result.ts';
 import { groupBy } from '../../domain/group-by.ts';
 import { withoutCounterparts } from '../../domain/run/core.ts';
@@ -107,7 +107,7 @@ export function summarySpan(report: RunReport): TonedText {
   const took = `${(report.tookMs / 1000).toFixed(1)} s${undoText(report)}`;
   return {
     text: [
-      risk ?? outcomeText(report, result),
+      ...(risk === undefined ? [outcomeText(report, result)] : [risk, ...untestedText(report)]),
       ...shardSummary(report),
       ...omissionSummary({ ...result, omissions: omissionsOf(report) }),
       took,
@@ -143,11 +143,25 @@ export function findingSpan({ cases }: ChaosResult): TonedText | undefined {
   return texts[0] === undefined ? undefined : { text: texts[0], tone: 'bad' };
 }
 
+/** Counts what a pass left out for lack of a permission. Empty if there is nothing. */
+function untestedText({ cells, notApplicable }: RunReport): readonly string[] {
+  const files = new Set(cells.map(({ situation }) => situation?.scenario));
+  const nouns = groupBy(
+    notApplicable.filter(({ lacksPermission }) => lacksPermission === true),
+    ({ scenario }) => (files.has(scenario.split('.')[0]) ? 'fault' : 'scenario'),
+  );
+  const counts = [...nouns].map(([noun, all]) => amount(all.length, noun));
+  return counts.length === 0 ? [] : [`${counts.join(' and ')} NOT TESTED, for lack of permission`];
+}
+
 /** Statements without a lock service run with no workers, so no fault is injected. */
-function faultsText({ cells }: RunReport): string {
+function faultsText(report: RunReport): string {
+  const { cells } = report;
   const simulated = cells.filter(
     ({ situation, main }) => situation !== undefined && main?.steps.length === 0,
   );
+  const [untested] = untestedText(report);
+  if (untested !== undefined) return untested;
   if (simulated.length === 0) return 'every fault took effect';
   if (simulated.length === cells.length) return 'faults were simulated by the order of statements';
   const names = new Set(simulated.flatMap(({ situation }) => situation?.scenario ?? []));

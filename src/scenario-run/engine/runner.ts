@@ -24,8 +24,9 @@ export async function planScenarios(
   request: CellRequest & Pick<RunRequest, 'seed' | 'varySeed'>,
 ): Promise<RunPlan> {
   const { cells, notApplicable } = await chooseCells({ ...request, repeat: 1 });
+  const isCore = request.scenarios.every((one) => one.isCore) || undefined;
   return planRun(
-    request,
+    { ...request, isCore },
     cells.map(({ scenario, column, protocol }) =>
       planCell(scenario, column, protocol, request.catalog.findFault),
     ),
@@ -54,6 +55,7 @@ export async function runScenarios(
     tookMs: Date.now() - startedAt.getTime(),
     seed: request.seed,
     planHash: plan.hash,
+    isCore: plan.isCore,
     undoFailed,
     cluster,
     cells: reports,

@@ -39,6 +39,7 @@ export function invariantReports(
       expected: scenario.expect[invariant] ?? 'held',
       because: scenario.reasons[invariant],
       reportOnly,
+      origin: originOf(spec),
       exercised: mine.reduce((sum, { exercised }) => sum + exercised, 0),
       note: worst?.note ?? 'the checker returned no result',
       witness,
@@ -50,6 +51,11 @@ export function invariantReports(
     ...scenario.invariants.map((spec) => toReport(spec, false)),
     ...scenario.reportOnly.map((spec) => toReport(spec, true)),
   ];
+}
+
+function originOf({ probe, isAdded }: InvariantSpec): InvariantReport['origin'] {
+  if (probe !== undefined) return 'custom';
+  return isAdded ? 'added' : undefined;
 }
 
 /** Ignores the locks that did not exercise the invariant, unless none did. */

@@ -12,12 +12,7 @@ import {
   unknownWord,
 } from '../../platform/files/shapes.ts';
 import type { Path, FileProblem } from '../../platform/files/yaml-source.ts';
-import {
-  isCustomCheckKind,
-  parseCustomCheck,
-  customCheckKinds,
-  type CustomCheckKind,
-} from './custom-check-schema.ts';
+import { isCustomCheckKind, parseCustomCheck, customCheckKinds } from './custom-check-schema.ts';
 
 /** The available invariant names, each with its levels, if any. */
 export type InvariantNames = Readonly<Record<string, readonly string[]>>;
@@ -62,8 +57,10 @@ function parseInvariant(
   }
   const [name, detail] = entry;
   const place = typeof value === 'string' ? path : [...path, name];
-  if (isCustomCheckKind(name))
-    return customInvariant(name, detail, { path: place, folder }, known, problems);
+  if (isCustomCheckKind(name)) {
+    const custom = parseCustomCheck(name, detail, { path: place, folder }, problems);
+    return custom && { ...custom, options: {} };
+  }
   const levels = Object.hasOwn(known, name) ? known[name] : undefined;
   if (levels === undefined) {
     const problem = unknownWord(
@@ -85,22 +82,6 @@ function parseInvariant(
 function nameAndLevel(text: string, known: InvariantNames): readonly [string, unknown] {
   const [name = '', level] = text.split(':');
   return level !== undefined && Object.hasOwn(known, name) ? [name, level] : [text, {}];
-}
-
-function customInvariant(
-  kind: CustomCheckKind,
-  detail: unknown,
-  place: { readonly path: Path; readonly folder: string },
-  known: InvariantNames,
-  problems: FileProblem[],
-): InvariantSpec | undefined {
-  const custom = parseCustomCheck(kind, detail, place, problems);
-  if (custom === undefined || !Object.hasOwn(known, custom.name)) {
-    return custom === undefined ? undefined : { ...custom, options: {} };
-  }
-  const message = `a custom invariant cannot be named "${custom.name}", which is a built-in invariant; choose another name`;
-  problems.push({ path: [...place.path, 'name'], message, hint: 'choose another name' });
-  return undefined;
 }
 
 function toSpec(

@@ -283,8 +283,10 @@ function checkWorkers(
 }
 
 function checkCustomNames(specs: readonly InvariantSpec[], problems: FileProblem[]): void {
-  const custom = specs.filter(({ probe }) => probe !== undefined).map(({ name }) => name);
-  const twice = custom.find((name, index) => custom.indexOf(name) !== index);
+  const ids = specs.map(invariantId);
+  const twice = specs.find(
+    ({ name, probe }) => probe !== undefined && ids.indexOf(name) !== ids.lastIndexOf(name),
+  )?.name;
   if (twice === undefined) return;
   problems.push({
     path: ['invariants'],

@@ -7,8 +7,9 @@ import type { InvariantSpec, Scenario, Step } from '../../domain/run/scenario.ts
 import { policyInvariant } from './policy.ts';
 
 /** Matches the invariants about mutual exclusion and waiting. */
-const exclusion = ({ name, level }: InvariantSpec): boolean =>
-  name === 'mutual-exclusion' || (name === policyInvariant && level !== 'onServiceDown');
+const exclusion = ({ name, level, probe }: InvariantSpec): boolean =>
+  probe === undefined &&
+  (name === 'mutual-exclusion' || (name === policyInvariant && level !== 'onServiceDown'));
 
 /** @throws {UsageError} `protocol-target` if the scenario requires mutual exclusion */
 export function withoutExclusion(scenario: Scenario): Scenario {

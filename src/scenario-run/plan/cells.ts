@@ -131,6 +131,7 @@ export async function onColumn(
     const protocol = await catalog.openProtocol(column.protocol ?? scenario.protocol, kind);
     requireSpoken(scenario, kind);
     requireFence(scenario, protocol);
+    requireOneToken(scenario, protocol);
     if (isRunDatabase(kind))
       requireRunDatabase(scenario, live !== undefined && column !== noLockColumn);
     const support = catalog.supportOf(kind);
@@ -173,6 +174,15 @@ function requireFence({ name, needsFence, lock }: Scenario, { id, fenced }: Lock
   throw new UsageError(`the statements of ${name} use \${fence}, but protocol ${id} has no token`, {
     code: 'protocol-target',
     hint: 'use `protocol: fenced`, or add `fence: resource` to `lock`',
+  });
+}
+
+/** `--matrix` can give `core` a protocol with a token. Its scenario for the other token then does not apply. */
+function requireOneToken({ name, isCore, resource, lock }: Scenario, protocol: LockProtocol): void {
+  const isDefaultWork = isCore === true && resource.work === undefined;
+  if (!isDefaultWork || lock.fence === undefined || !protocol.fenced) return;
+  throw new UsageError(`${name} needs a protocol without a token, but ${protocol.id} has one`, {
+    code: 'protocol-target',
   });
 }
 

@@ -7,13 +7,16 @@ import {
 import { UsageError } from '../../domain/errors.ts';
 import type { NotApplicable } from '../../domain/run/run-report.ts';
 import type { Scenario } from '../../domain/run/scenario.ts';
+import type { TargetKind } from '../../domain/target.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import { usesValue, type CompiledWork } from '../work/compile.ts';
 import { onColumn, type CellRequest, noLockColumn } from './cells.ts';
 import type { MatrixColumn } from './plan.ts';
 import { scenariosOf } from './generated-scenarios.ts';
 import { allPermissions } from '../../chaos/drivers/live-permissions.ts';
-import { situationsOf, inTurnSituation } from './situation-steps.ts';
+import { inTurnSituation } from './situation-steps.ts';
+import { situationsFor, withLockInvariants } from './core-situations.ts';
+import { coreSituationsOn } from '../../domain/run/core.ts';
 import {
   statementFaults,
   runsInLab,
@@ -79,20 +82,24 @@ async function situationsOn(
   const situations = [inTurnSituation];
   const leftOut: NotApplicable[] = [];
   const faults = [...statementFaults, ...(catalog.customFaultNames ?? [])];
-  for (const fault of faults.filter(
-    (one) => work.faults?.includes(one) ?? statementTraitsOf(one).isDefault,
-  )) {
+  const named = namedFaults(scenario, work, kind);
+  const isDefault = (fault: string): boolean =>
+    work.faults === undefined && statementTraitsOf(fault).isDefault;
+  for (const fault of faults.filter((one) => named.includes(one) || isDefault(one))) {
     const reason = whyNot(fault, place, catalog);
     if (reason === undefined)
-      situations.push(...situationsOf(fault, place.support.members !== undefined));
-    // Unless the file asks for it, a fault that this kind of target never has is not worth a line.
-    else if (work.faults !== undefined || couldApply(fault, place, catalog))
+      situations.push(...situationsFor(scenario, fault, place.support.members !== undefined));
+    // Unless the user asks for it, a fault that this kind of target never has is not worth a line.
+    else if (
+      (named.includes(fault) && !hasCounterpart(fault, named, kind)) ||
+      couldApply(fault, place, catalog)
+    )
       leftOut.push({
         scenario: `${scenario.name}.${fault}`,
         title: scenario.title,
         column: column.name,
         reason,
-        ...permissionFacts(fault, work, place, catalog),
+        ...permissionFacts(fault, named, place, catalog),
       });
   }
   if (situations.length === 1) {
@@ -104,22 +111,46 @@ async function situationsOn(
   const fullest = situations.find(({ fault }) => fault === 'pause') ?? situations.at(-1);
   return {
     scenarios: situations.flatMap((situation) =>
-      scenariosOf(scenario, work, { ...situation, exercisesAll: situation === fullest }, catalog),
+      scenariosOf(
+        withLockInvariants(scenario, situation.fault, chosen.protocol),
+        work,
+        { ...situation, exercisesAll: situation === fullest },
+        catalog,
+      ),
     ),
     leftOut,
   };
 }
 
-/** Whether an opt-in or a command would let the fault run, and whether the file or `--allow` names it. */
+/** The faults that the file lists, and those of `core`. */
+function namedFaults(
+  { isCore }: Scenario,
+  { faults = [] }: CompiledWork,
+  kind: TargetKind,
+): readonly string[] {
+  return [...faults, ...(isCore ? coreSituationsOn(kind).map(({ fault }) => fault) : [])];
+}
+
+/** A file for any system lists the loss of both the primary and the leader, and one of them fits. */
+function hasCounterpart(fault: string, named: readonly string[], kind: TargetKind): boolean {
+  const pair = ['lose-primary', 'change-leader'];
+  return (
+    pair.includes(fault) &&
+    pair.every((one) => named.includes(one)) &&
+    coreSituationsOn(kind).every((one) => one.fault !== fault)
+  );
+}
+
+/** Whether an opt-in or a command would let the fault run, and whether the file, `core` or `--allow` names it. */
 function permissionFacts(
   fault: string,
-  { faults = [] }: CompiledWork,
+  named: readonly string[],
   place: FaultPlace,
   catalog: ChaosCatalog,
 ): Pick<NotApplicable, 'requested' | 'lacksPermission'> {
   const found = catalog.findFault(fault);
   const lacksPermission = found !== undefined && runsIfPermitted(found, place);
-  const isNamed = [faults, place.live?.allowed ?? []].flat().includes(fault);
+  const isNamed = [named, place.live?.allowed ?? []].flat().includes(fault);
   return { ...(lacksPermission && isNamed && { requested: true }), lacksPermission };
 }
 

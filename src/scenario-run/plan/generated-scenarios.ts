@@ -93,27 +93,33 @@ export function isBareInjection({ generated, steps }: Scenario): boolean {
 type Timing = Pick<Scenario, 'lock' | 'limits'>;
 
 function timingOf(
-  { lock, limits }: Scenario,
-  { fault, awaitsExpiry, stopsRenewal }: Situation,
+  { lock, limits, worker }: Scenario,
+  { fault, awaitsExpiry, stopsRenewal, renewsUntilPaused }: Situation,
   { findFault }: ChaosCatalog,
 ): Timing {
   const serverLeaseMs = awaitsExpiry ? awaitedLeaseMs : serverFaultLeaseMs;
   const actsOnServers = findFault(fault ?? '')?.needsServers !== undefined;
   const leaseMs = actsOnServers ? Math.max(lock.leaseMs, serverLeaseMs) : lock.leaseMs;
+  // A custom worker may have no timer.
+  const addedRenewalMs =
+    renewsUntilPaused && worker === undefined ? Math.round(leaseMs / 4) : undefined;
+  const renewEveryMs = stopsRenewal ? undefined : (lock.renewEveryMs ?? addedRenewalMs);
+  const longestMs = renewsUntilPaused ? Math.max(leaseMs, serverFaultLeaseMs) : leaseMs;
   return {
-    lock: { ...lock, leaseMs, renewEveryMs: stopsRenewal ? undefined : lock.renewEveryMs },
+    lock: { ...lock, leaseMs, renewEveryMs },
     limits: {
-      runMs: Math.max(limits.runMs, 5 * leaseMs),
-      faultMs: Math.max(limits.faultMs, 3 * leaseMs),
+      runMs: Math.max(limits.runMs, 5 * longestMs),
+      faultMs: Math.max(limits.faultMs, 3 * longestMs),
     },
   };
 }
 
 /** What a file needs besides the steps, to run the same scenario. */
 function changedKeys(before: Timing, { lock, limits }: Timing): readonly string[] {
+  const renewal = lock.renewEveryMs === undefined ? 'off' : exactDuration(lock.renewEveryMs);
   const changed = [
     lock.leaseMs !== before.lock.leaseMs && `lock.lease: ${exactDuration(lock.leaseMs)}`,
-    lock.renewEveryMs !== before.lock.renewEveryMs && 'lock.renew: off',
+    lock.renewEveryMs !== before.lock.renewEveryMs && `lock.renew: ${renewal}`,
     limits.runMs !== before.limits.runMs && `limits.run: ${exactDuration(limits.runMs)}`,
     limits.faultMs !== before.limits.faultMs && `limits.fault: ${exactDuration(limits.faultMs)}`,
   ].filter(Boolean);

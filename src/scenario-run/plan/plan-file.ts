@@ -19,7 +19,7 @@ import { shardShape } from '../../chaos/store/run-report-schema.ts';
 export interface ScenarioSource {
   readonly scenario: Scenario;
   readonly text: string;
-  /** Absent in a replay. */
+  /** Absent in a replay, and for the default work of `core`. */
   readonly file?: string;
   /** The user named it, and not its folder. */
   readonly isNamed?: boolean | undefined;
@@ -51,6 +51,7 @@ const fileShape = z.object({
       folder: z.string().optional(),
       file: z.string().optional(),
       named: z.boolean().optional(),
+      core: z.literal(true).optional(),
     }),
   ),
 });
@@ -76,6 +77,7 @@ export function planFileText(
   const stored = sources.map(({ scenario, text, isNamed }) => ({
     name: scenario.name,
     named: isNamed,
+    core: scenario.isCore,
     text,
     ...(scenario.worker === undefined ? {} : { folder: scenario.worker.folder }),
     // Its setup files are read again.
@@ -106,10 +108,13 @@ export function readPlanFile(
     shard,
     wording: cells,
     columns: columns.map(({ name, kind, protocol }) => ({ name, kind, protocol })),
-    scenarios: sources.map(({ name, text, folder = '.', file: original, named }) => ({
+    scenarios: sources.map(({ name, text, folder = '.', file: original, named, core }) => ({
       text,
       isNamed: named,
-      scenario: parse(text, original ?? join(folder, `${name}.yaml`)),
+      scenario: {
+        ...parse(text, original ?? join(folder, `${name}.yaml`)),
+        ...(core && { isCore: core }),
+      },
     })),
   };
 }

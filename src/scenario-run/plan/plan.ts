@@ -80,6 +80,8 @@ export interface RunPlan {
   readonly varySeed?: boolean;
   /** If set, `cells` holds only this shard's cells. */
   readonly shard?: Shard | undefined;
+  /** Every scenario belongs to `core`. */
+  readonly isCore?: true | undefined;
   readonly cells: readonly CellPlan[];
   readonly notApplicable: readonly NotApplicable[];
 }
@@ -159,10 +161,11 @@ export function planControl({ mutate }: ControlSpec, protocol: LockProtocol): Pl
 
 /** Combines cell plans into a run plan. */
 export function planRun(
-  { seed, repeat, varySeed, shard }: Pick<RunPlan, 'shard' | 'seed' | 'repeat' | 'varySeed'>,
+  settings: Pick<RunPlan, 'shard' | 'seed' | 'repeat' | 'varySeed' | 'isCore'>,
   cells: readonly CellPlan[],
   notApplicable: readonly NotApplicable[] = [],
 ): RunPlan {
+  const { seed, repeat, varySeed, shard, isCore } = settings;
   const what = {
     seed,
     repeat,
@@ -172,7 +175,7 @@ export function planRun(
   };
   const hashed = { ...what, cells: cells.filter(({ isSummary }) => isSummary !== true) };
   const hash = createHash('sha256').update(JSON.stringify(hashed)).digest('hex');
-  return { schemaVersion: 1, hash, ...what, notApplicable };
+  return { schemaVersion: 1, hash, ...what, ...(isCore && { isCore }), notApplicable };
 }
 
 /** Returns the seed of a round. A single run with this seed reproduces the round. */

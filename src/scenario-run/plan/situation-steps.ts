@@ -33,6 +33,8 @@ export interface Situation {
   /** It waits for A's lease, which therefore need not outlast a server fault. */
   readonly awaitsExpiry?: true;
   readonly stopsRenewal?: true;
+  /** A keeps its short lease through a server fault, and loses it by a pause. */
+  readonly renewsUntilPaused?: true;
   /** Without a lock service, it ends the database session in which A holds an advisory lock. */
   readonly endsSession?: true;
   readonly steps: (parts: WorkSteps) => WrittenSteps;
@@ -69,12 +71,12 @@ export function handOver(from: string, to: string): WrittenSteps {
   return [{ [from]: 'release', expect: {} }, { [to]: { do: 'acquire', wait: '2x lease' } }];
 }
 
-function begin({ A, first }: WorkSteps): WrittenSteps {
+export function begin({ A, first }: WorkSteps): WrittenSteps {
   return [{ [A]: 'acquire' }, ...first];
 }
 
 /** A's release may have any result, because it may have lost the lock or its connection. */
-function finish({ A, B, C = B, rest }: WorkSteps, lastStep = {}): WrittenSteps {
+export function finish({ A, B, C = B, rest }: WorkSteps, lastStep = {}): WrittenSteps {
   return [...rest, { [A]: 'release', expect: {} }, { [C]: 'release', ...lastStep }];
 }
 

@@ -34,8 +34,8 @@ export function isDataCheck({ probe }: InvariantSpec): boolean {
 export function endToEndInvariants({ invariants, reportOnly }: Scenario): readonly string[] {
   return [...invariants, ...reportOnly]
     .filter((spec) => !isDataCheck(spec))
-    .map(invariantId)
-    .filter((id) => !lockInvariants.includes(id));
+    .filter((spec) => spec.probe !== undefined || !lockInvariants.includes(invariantId(spec)))
+    .map(invariantId);
 }
 
 export function withInvariants(

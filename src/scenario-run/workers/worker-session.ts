@@ -116,7 +116,9 @@ export class WorkerSession {
     await this.#beforeSend(op);
     if (op.action === 'renew') {
       while (this.#renewing !== undefined) await this.#renewing;
-      return this.#renew(op.id, grant, false);
+      await this.#renew(op.id, grant, false);
+      // The next automatic renewal is due one interval after this one.
+      return void this.#timer?.refresh();
     }
     await this.#park(op, 'before-release');
     this.#stopTimer();

@@ -1,15 +1,17 @@
-import { appendFileSync, readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { ChecklistReport } from '../../../src/domain/audit/checklist.ts';
 import { compose, useEngine } from '../../helpers/compose-runs.ts';
+import { withFaults } from '../../helpers/shipped-scenarios.ts';
 
 const { expectIn, newFolder } = useEngine();
 
 it('collects the audit and the run of a checklist on a copy, once', async () => {
   const folder = newFolder();
   await expectIn(folder, 0, 'run', 'init');
-  appendFileSync(join(folder, 'wallet.yaml'), 'faults: [lose-primary]\n');
+  const wallet = join(folder, 'wallet.yaml');
+  writeFileSync(wallet, withFaults(readFileSync(wallet, 'utf8'), 'lose-primary'));
   await expectIn(folder, 0, 'checklist', 'init', '--service', 'wallet', '--for', 'redis');
   const collect = () =>
     expectIn(folder, 1, 'checklist', '--collect', ...compose('replicas'), '-o', 'json');

@@ -54,6 +54,9 @@ it.each([
 ])("runs a team's statements on %s and %s", async (database, lock, failing, product) => {
   const folder = newFolder();
   await expectIn(folder, 0, 'run', 'init', '--database', database);
+  // Without `faults`, every default fault that applies runs.
+  const wallet = join(folder, 'wallet.yaml');
+  writeFileSync(wallet, readFileSync(wallet, 'utf8').replace(/^faults: .*\n/m, ''));
   const { cells = [], compose: copy } = await expectIn(
     folder,
     failing.length > 0 ? 1 : 0,
@@ -123,7 +126,7 @@ it('uses the MySQL that accepts writes', async () => {
 });
 
 it.each([
-  ['sentinel', 3],
+  ['sentinel', 4],
   ['single', 1],
 ])('core on %s runs %i scenarios, and fits on a screen', async (file, count) => {
   const { cells, stdout } = await expectExit(0, 'run', 'core', ...compose(file));

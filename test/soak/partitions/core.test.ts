@@ -20,15 +20,34 @@ test.each(nsKinds)('core on %s kills only with permission, and fits on a screen'
 
   const ran = await cluster.expectExit(0, 'run', 'core', '--allow', `lose-replica,${fault}`);
   expect(ran.cells.map((cell) => [cell.scenario, cell.outcome])).toEqual(
-    ['paused-holder-resumes', 'replica-lost', scenario].map((name) => [name, 'passed']),
+    ['paused-holder-resumes', 'replica-lost', scenario]
+      .concat(isRedis ? 'fence-survives-primary' : [])
+      .map((name) => [name, 'passed']),
   );
-  // Each execution of a server fault kills one server. Only the loss of the primary has no control.
-  expect((await commands()).output.match(/ kill /g)).toHaveLength(isRedis ? 3 : 4);
+  // Each execution of a server fault kills one server. Only the two losses of the primary have no control.
+  expect((await commands()).output.match(/ kill /g)).toHaveLength(4);
 
   const lines = (await cluster.bare('report')).output.trimEnd().split('\n');
   expect(lines.length).toBeLessThanOrEqual(22);
   expect(lines.filter((line) => line.length > 80)).toEqual([]);
-  expect(lines.find((line) => line.includes(' mutual-exclusion:service  '))).toMatch(
-    isRedis ? /held +held +violated \*$/ : /held +held +held$/,
-  );
+  expect(lines[2]).toMatch(/^order-closed-once .* held +held +held$/);
+  for (const name of ['mutual-exclusion:service', 'fence-strictly-grows'])
+    expect(lines.find((line) => line.startsWith(`${name} `))).toMatch(
+      isRedis ? /held +held +violated \*$/ : /held +held +held$/,
+    );
+});
+
+test.each(nsKinds)('core on %s puts the wallet in its table', async (kind) => {
+  const cluster = await nsClusterForTest(kind);
+  const isRedis = kind === 'sentinel' || kind === 'cluster';
+  const allowed = `lose-replica,${isRedis ? 'lose-primary' : 'change-leader'}`;
+  await cluster.bare('run', 'init');
+
+  await cluster.expectExit(isRedis ? 1 : 0, 'run', 'core', 'wallet.yaml', '--allow', allowed);
+  const lines = (await cluster.bare('report')).output.trimEnd().split('\n');
+  expect(lines.length).toBeLessThanOrEqual(22);
+  expect(lines[2]?.split(/ +/)).toEqual([
+    'balance-matches-credits',
+    ...['held', 'held', isRedis ? 'VIOLATED' : 'held'],
+  ]);
 });

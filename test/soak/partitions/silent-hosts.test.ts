@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { nsClusterForTest } from '../../helpers/nscluster-runs.ts';
 import { nsKinds, type NsKind } from '../../helpers/nscluster.ts';
+import { withFaults } from '../../helpers/shipped-scenarios.ts';
 import { until } from '../../helpers/until.ts';
 
 const owner = 'a1'.repeat(16);
@@ -32,13 +33,23 @@ test.each<[string, NsKind, string]>([
   expect(code, output).toBe(0);
 });
 
+test.each<[NsKind, string]>([
+  ['sentinel', 'lose-primary'],
+  ['etcd', 'change-leader'],
+  ['zk', 'change-leader'],
+])('core passes on %s', async (kind, fault) => {
+  const { fencepost } = await startCluster(kind);
+  const { code, output } = await fencepost('run', 'core', '--allow', `lose-replica,${fault}`);
+  expect(code, output).toBe(0);
+});
+
 test.each<[NsKind, string, number]>([
   ['sentinel', 'lose-primary', 1],
   ['etcd', 'change-leader', 0],
 ])('the wallet on %s under %s exits %i', async (kind, fault, expected) => {
   const { bare, edit, fencepost } = await startCluster(kind);
   await bare('run', 'init');
-  edit('wallet.yaml', (text) => `${text}faults: [${fault}]\n`);
+  edit('wallet.yaml', (text) => withFaults(text, fault));
   const { code, output } = await fencepost('run', 'wallet.yaml', '--allow', fault);
   expect(code, output).toBe(expected);
   expect(output).not.toContain('INCONCLUSIVE');

@@ -12,9 +12,9 @@ import type { RunInitOptions } from './init.ts';
 const examples = `
 Examples:
   fencepost run core --lab
+  fencepost run init && fencepost run core wallet.yaml --lab
   fencepost run core --context staging --allow lose-replica,lose-primary
   fencepost run --list
-  fencepost run init && fencepost run wallet.yaml --lab
   fencepost run scenarios/paused-holder-resumes.yaml --lab \\
     --matrix redis,etcd,zookeeper
   fencepost run --plan fencepost-runs/latest/plan.json --lab --shrink
@@ -23,8 +23,9 @@ Examples:
   fencepost run scenarios/paused-holder-resumes.yaml --lab --dry-run
   fencepost run primary-lost-unreplicated --compose compose.yaml
 
-\`core\` runs the built-in scenarios for a paused holder, expiry, takeover,
-resumption, a lost replica, and a lost primary or leader.
+\`core\` checks one lock and one piece of work under a pause, expiry, takeover,
+resumption, a lost replica, and a lost primary or leader. The work closes an
+order. With a file, it is that file's SQL statements and invariants.
 
 A run passes if every invariant has its expected result, every fault is proven,
 and every control run (the scenario without one protection) fails as expected.

@@ -37,6 +37,8 @@ version: 1
 name: ${name?.[0] ?? 'wallet'}
 protocol: fenced
 lock: { name: wallet/1, lease: 2s }
+# A run exits 3 if one of these is not permitted on your servers. Others: failover, partition, …
+faults: [pause, expiry, crash, lose-replica, lose-primary, change-leader]
 resource:
   kind: sql
   database: ${database} # the temporary database; --resource overrides it
@@ -87,7 +89,7 @@ export async function writeStarterScenario(options: RunInitOptions, io: Io): Pro
   }
   await io.out(
     printable(
-      `Wrote ${file} and ${setup}. To run them:\n  fencepost run ${shellQuote(file)} --lab\n`,
+      `Wrote ${file} and ${setup}. To run them:\n  fencepost run core ${shellQuote(file)} --lab\n`,
     ),
   );
 }

@@ -1,6 +1,6 @@
 /** Resolves scenario arguments: files, folders, or names of built-in scenarios. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ScenarioSource } from '../../../scenario-run/plan/plan-file.ts';
 import { parseScenario } from '../../../scenario-run/file/schema.ts';
@@ -8,11 +8,12 @@ import { checkers } from '../../../history/invariants/registry.ts';
 import { systemReason, UsageError } from '../../../domain/errors.ts';
 import { globMatcher } from '../../../domain/glob.ts';
 import { nearestName } from '../../../domain/nearest.ts';
-import { coreName, coreScenarios } from '../../../domain/run/core.ts';
+import { coreName } from '../../../domain/run/core.ts';
 import type { Scenario } from '../../../domain/run/scenario.ts';
 import { stringToText } from '../../../domain/text.ts';
 import { readTextSync, writtenByHand } from '../../../platform/files/bounded-text.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
+import { defaultWorkFiles } from '../../../scenario-run/plan/core-work.ts';
 import type { ChaosCatalog } from '../../../scenario-run/faults/catalog.ts';
 
 /** The folder of built-in scenarios. */
@@ -28,16 +29,16 @@ export function readScenarios(
   paths: readonly string[],
   filter: string | undefined,
 ): readonly ScenarioSource[] {
-  const named = paths.filter((path) => !isCore(path)).flatMap(filesOf);
-  const core = paths.some(isCore) ? coreScenarios.flatMap((name) => shippedFile(name) ?? []) : [];
-  const files = [...core.filter((file) => !named.includes(file)), ...named];
-  const scenarios = files.map((file) => ({
-    ...readScenario(catalog, file),
-    file,
-    isNamed:
-      core.includes(file) || paths.some((path) => file === path || file === shippedFile(path)),
-  }));
-  requireUniqueNames(scenarios, files);
+  const named = paths
+    .filter((path) => !isCore(path))
+    .flatMap(filesOf)
+    .map((file) => ({
+      ...readScenario(catalog, file),
+      file,
+      isNamed: paths.some((path) => file === path || file === shippedFile(path)),
+    }));
+  const scenarios = paths.some(isCore) ? withCore(catalog, named) : named;
+  requireUniqueNames(scenarios);
   if (filter === undefined) return scenarios;
   const wanted = globMatcher([stringToText(filter)]);
   const chosen = scenarios.filter(({ scenario: { name } }) => wanted(stringToText(name)));
@@ -49,11 +50,28 @@ export function readScenarios(
   });
 }
 
+/** A file with statements and no steps is the work of `core`. Without one, `core` has its default work. */
+function withCore(
+  catalog: ChaosCatalog,
+  named: readonly ScenarioSource[],
+): readonly ScenarioSource[] {
+  const isWork = ({ scenario }: ScenarioSource): boolean => scenario.steps.length === 0;
+  const asCore = (source: ScenarioSource): ScenarioSource => ({
+    ...source,
+    scenario: { ...source.scenario, isCore: true },
+  });
+  if (named.some(isWork)) return named.map((source) => (isWork(source) ? asCore(source) : source));
+  const defaults = defaultWorkFiles().map((text) =>
+    asCore({ text, scenario: toScenario(catalog, text, coreName), isNamed: true }),
+  );
+  const covered = defaults.map(({ scenario }) => shippedFile(scenario.name));
+  return [...defaults, ...named.filter(({ file = '' }) => !covered.includes(resolve(file)))];
+}
+
 /** A run saves each scenario's results under its name. */
-function requireUniqueNames(scenarios: readonly ScenarioSource[], files: readonly string[]): void {
+function requireUniqueNames(scenarios: readonly ScenarioSource[]): void {
   const byName = new Map<string, string>();
-  scenarios.forEach(({ scenario: { name } }, at) => {
-    const file = files[at] ?? '';
+  scenarios.forEach(({ scenario: { name }, file = coreName }) => {
     const other = byName.get(name);
     byName.set(name, file);
     if (other === undefined) return;

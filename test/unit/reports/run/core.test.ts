@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { withRunOutcome } from '../../../../src/domain/result/of-run.ts';
-import { coreScenarios, isCoreRun } from '../../../../src/domain/run/core.ts';
+import { coreSituations, isCoreRun } from '../../../../src/domain/run/core.ts';
 import type {
   CellReport,
   InvariantReport,
@@ -13,6 +13,7 @@ import { renderCore } from '../../../../src/reports/run/core-terminal.ts';
 import { coreResults } from '../../../../src/reports/run/core.ts';
 import { causeLines, nextStep, resultSentences } from '../../../../src/reports/run/recap.ts';
 
+const coreScenarios = Object.values(coreSituations).map(({ scenario }) => scenario);
 const [pause = '', replica = '', primary = ''] = coreScenarios;
 const others = Array.from({ length: 8 }, (_, at) => `mutual-exclusion:level-${at + 1}`).join(', ');
 const long = 'a long explanation '.repeat(40);
@@ -55,13 +56,18 @@ function reportOf(cells: readonly CellReport[], rest: Partial<NotApplicable> = {
     .filter((name) => cells.every(({ scenario }) => scenario !== name))
     .map((scenario) => ({ scenario, title: 't', column: 'redis', reason: 'the reason', ...rest }));
   const header = { runId: 'r', tool: '0', startedAt: '', tookMs: 1, seed: '1', planHash: '' };
-  return withRunOutcome({ schemaVersion: 1, ...header, undoFailed: false, cells, notApplicable });
+  return withRunOutcome({
+    schemaVersion: 1,
+    ...header,
+    isCore: true,
+    undoFailed: false,
+    cells,
+    notApplicable,
+  });
 }
 
 function firstRow(report: RunReport): readonly string[] | undefined {
-  return coreResults(report)[0]
-    ?.table?.rows[0]?.slice(1)
-    .map(({ text }) => text);
+  return coreResults(report)[0]?.rows[0]?.results.map(({ text }) => text);
 }
 
 test('an invariant is held only with complete evidence, in every round', () => {
@@ -94,32 +100,33 @@ test('long explanations are shortened to one screen, and each situation keeps it
   const lines = renderCore(report, plainPaint, 80);
   expect(rowsOf(lines)).toBe(lines.length);
   expect(lines.length).toBeLessThanOrEqual(22);
-  const notes = lines.flatMap((line) => /^(?:Pause|Replica|Primary)/.exec(line) ?? []);
+  const notes = lines.flatMap((line) => /^(?:Pause(?=:)|Replica|Primary)/.exec(line) ?? []);
   expect(notes).toEqual(['Pause', 'Replica', 'Primary']);
 });
 
-test('a run with another scenario, or one shard of a run, has the ordinary report', () => {
+test('a run of an earlier version, or one shard of a run, has the ordinary report', () => {
   const report = reportOf([cell(pause, 'passed')]);
   expect(isCoreRun(report)).toBe(true);
   expect(isCoreRun({ ...report, shard: {} })).toBe(false);
-  expect(isCoreRun(reportOf([cell(pause, 'passed'), cell('other', 'passed')]))).toBe(false);
+  expect(isCoreRun({ ...report, isCore: undefined })).toBe(false);
 });
 
 test('the end of a matrix says for each system what broke, and counts only what held throughout', () => {
   const onEtcd = (one: CellReport): CellReport => ({ ...one, column: 'etcd', kind: 'etcd' });
   const report = reportOf([
     cell(pause, 'passed'),
+    cell(replica, 'passed'),
     cell(primary, 'passed', { verdict: 'violated', expected: 'violated' }),
     onEtcd(cell(pause, 'failed', { verdict: 'violated' })),
     onEtcd(cell(replica, 'inconclusive', { verdict: 'inconclusive' })),
   ]);
   expect(resultSentences(report)).toEqual([
     {
-      text: `On redis: violated as expected in ${primary}: mutual-exclusion:level-0; held: ${others}`,
+      text: `On redis: violated as expected in primary loss: mutual-exclusion:level-0; held throughout: ${others}`,
       tone: 'warn',
     },
     {
-      text: `On etcd: VIOLATED in ${pause}: mutual-exclusion:level-0; held: ${others}; no verdict for 1 scenario`,
+      text: 'On etcd: VIOLATED in pause: mutual-exclusion:level-0',
       tone: 'bad',
     },
   ]);
@@ -127,9 +134,26 @@ test('the end of a matrix says for each system what broke, and counts only what 
 });
 
 test('a verdict of a scenario without complete evidence is not listed as held', () => {
-  expect(resultSentences(reportOf([cell(pause, 'inconclusive')]))).toEqual([
+  const report = reportOf([cell(pause, 'passed'), cell(replica, 'inconclusive')]);
+  expect(resultSentences({ ...report, isCore: undefined })).toEqual([
     { text: 'On redis: held: none; no verdict for 1 scenario', tone: 'warn' },
   ]);
+});
+
+test('an invariant that one situation does not check, or may not test, is not listed as held', () => {
+  const rest = [cell(replica, 'passed'), cell(primary, 'passed')];
+  const partial = reportOf([cell(pause, 'passed', { invariant: 'takeover' }), ...rest]);
+  expect(resultSentences(partial)[0]?.text).toBe(`On redis: held throughout: ${others}`);
+  const denied = reportOf([cell(pause, 'passed')], { lacksPermission: true });
+  expect(resultSentences(denied)[0]?.text).not.toContain('held');
+});
+
+test("the user's invariant comes first, and takes no meaning or advice from a built-in namesake", () => {
+  const own = { invariant: 'fence-strictly-grows', origin: 'custom', verdict: 'violated' } as const;
+  const broken = cell(replica, 'failed', own);
+  const report = reportOf([cell(pause, 'passed'), broken]);
+  expect(coreResults(report)[0]?.rows[0]).toMatchObject({ invariant: own.invariant, meaning: '' });
+  expect(nextStep(report, broken)).toEqual([]);
 });
 
 test.each([

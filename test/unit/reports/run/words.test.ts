@@ -103,6 +103,15 @@ describe('survivalTable', () => {
     expect(omitted('c', false)).toContain(' · left out: c · ');
   });
 
+  test('a pass counts the faults that were not permitted', () => {
+    const cells = [ran({ situation: { scenario: 'a', fault: 'pause' } })];
+    const notApplicable = ['a.lose-replica', 'a.lose-primary'].map((scenario) => ({
+      ...{ scenario, title: 't', column: 'redis' },
+      ...{ reason: 'r', lacksPermission: true },
+    }));
+    expect(summarySpan({ ...report, cells, notApplicable }).text).toContain('2 faults NOT TESTED');
+  });
+
   test('a pass says that faults took effect only if workers ran', () => {
     const situation = { scenario: 'a', fault: 'pause' } as CellReport['situation'];
     const simulated = { ...report, cells: [ran({ situation })], notApplicable: [] };

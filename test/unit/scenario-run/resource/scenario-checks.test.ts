@@ -104,7 +104,7 @@ describe('a custom invariant', () => {
   test.each([
     ['sql: { name: x, query: some }', 'rows'],
     ['sql: { name: x, query: some, rows: 1, value: 2 }', 'specify either rows'],
-    ['sql: { name: progress, query: some, rows: 1 }', 'is a built-in invariant'],
+    ['progress\n  - sql: { name: progress, query: some, rows: 1 }', 'two invariants'],
     ['http: { name: x, url: "ftp://h/" }', 'must be a URL'],
     ['comand: { name: x, run: [sh] }', 'unknown invariant'],
   ])('%s is rejected', (invariant, word) => {
