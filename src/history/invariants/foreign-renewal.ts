@@ -32,7 +32,7 @@ function judge(history: HistoryIndex, lock: IndexedLock): Findings {
     );
     return [{ renewal, victim: containing ?? first }];
   });
-  const unknown = foreign.filter(({ renewal }) => renewal.outcome === 'unknown').length;
+  const unknown = countUndecided(foreign);
   const taken = foreign.find(acceptedInside);
   return {
     violation: (taken && accepted(taken)) ?? prolonged(history, lock) ?? recreated(lock),
@@ -42,7 +42,7 @@ function judge(history: HistoryIndex, lock: IndexedLock): Findings {
         : `${count(unknown, 'renewal')} got no reply while another worker held the lock, so the outcome is unknown`,
     onlyUnobserved: true,
     exercised: foreign.length,
-    held: `${count(foreign.length, 'renewal')} by a non-holder, each refused`,
+    held: `${count(foreign.length, 'renewal')} by a non-holder, none accepted`,
     idle: 'no worker renewed while another held the lock',
   };
 }
@@ -55,6 +55,23 @@ function isOwn(grant: HistoryGrant, { grant: renewed }: Operation): boolean {
 interface ForeignRenewal {
   readonly renewal: Operation;
   readonly victim: HistoryGrant;
+}
+
+/** A renewal without a reply is harmless if the service refused one of the same grant during the same hold. */
+function countUndecided(foreign: readonly ForeignRenewal[]): number {
+  const keyOf = ({ renewal, victim }: ForeignRenewal): string =>
+    `${renewal.grant?.index} ${victim.index}`;
+  const refused = new Set(
+    foreign
+      .filter(({ renewal }) => renewal.grant && renewal.complete?.code === 'not-owner')
+      .filter(
+        ({ renewal, victim }) =>
+          renewal.startNs > victim.grantedNs && renewal.replyNs < victim.endNs,
+      )
+      .map(keyOf),
+  );
+  return foreign.filter((one) => one.renewal.outcome === 'unknown' && !refused.has(keyOf(one)))
+    .length;
 }
 
 /** Whether the renewal succeeded entirely within the victim's hold. */

@@ -300,6 +300,19 @@ describe('foreign renewal', () => {
     );
   });
 
+  test('holds without a reply if a renewal of the same grant was refused during that hold', () => {
+    const lost = (refusedAtMs: number) =>
+      start()
+        .granted('A', [0, 5], 1n)
+        .op('renew', 'A', [500, 900], 'unknown')
+        .granted('B', [1100, 1105], 2n)
+        .op('renew', 'A', [refusedAtMs, refusedAtMs + 1], 'fail', {
+          complete: { code: 'not-owner' },
+        });
+    expect(resultOf(lost(1200), 'no-foreign-renewal').verdict).toBe('held');
+    expect(resultOf(lost(5000), 'no-foreign-renewal').verdict).toBe('inconclusive');
+  });
+
   test("is violated when another worker's renewal increases the holder's TTL", () => {
     const history = start()
       .granted('A', [0, 5], 1n)
