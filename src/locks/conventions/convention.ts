@@ -14,7 +14,7 @@ import type {
   LockState,
 } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
-import type { Renewal } from './renewal.ts';
+import type { RenewalPolicy } from './renewal.ts';
 
 /** A decoded record. The backend supplies the lease, unless a holder has its own. */
 export interface Decoded {
@@ -49,7 +49,7 @@ export interface ConventionInfo {
   /** If set, the reason why these locks must never be force-released. */
   readonly forbidden?: string;
   /** From the library's source. It decides for how long a release waits for a renewal. */
-  readonly renewal: Renewal;
+  readonly renewal: RenewalPolicy;
 }
 
 export interface Convention<R> extends ConventionInfo {

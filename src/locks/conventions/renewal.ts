@@ -7,7 +7,7 @@ import type { Recognition } from '../../domain/lock/lock.ts';
  * `never`: the library cannot extend a lease. `unknown`: the application decides when, or the
  * library is not known.
  */
-export type Renewal = RenewalSchedule | 'never' | 'unknown';
+export type RenewalPolicy = RenewalSchedule | 'never' | 'unknown';
 
 /** The timer with which a library renews. */
 export interface RenewalSchedule {
@@ -43,7 +43,7 @@ export function usuallyAfter(afterFraction: number): RenewalSchedule {
 }
 
 /** The schedule by which a missing renewal is evidence about the holder, if there is one. */
-export function bindingSchedule(renewal: Renewal | undefined): RenewalSchedule | undefined {
+export function bindingSchedule(renewal: RenewalPolicy | undefined): RenewalSchedule | undefined {
   return typeof renewal === 'object' && renewal.isOnlyUsual !== true ? renewal : undefined;
 }
 
@@ -77,7 +77,7 @@ export function overdueAfterMs(
 
 /** The points at which the libraries that fit a record may renew. Empty if none of them ever does. */
 export function renewalFractionsOf(
-  libraries: readonly { readonly renewal: Renewal }[],
+  libraries: readonly { readonly renewal: RenewalPolicy }[],
 ): readonly number[] {
   const fractions = libraries.flatMap(({ renewal }) => {
     if (renewal === 'never') return [];

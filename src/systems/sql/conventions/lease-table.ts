@@ -1,7 +1,7 @@
 /** A lease table is described as data. The built-in ones have the same form as a user's. */
 import { stringToText } from '../../../domain/text.ts';
 import type { ConventionInfo } from '../../../locks/conventions/convention.ts';
-import type { Renewal } from '../../../locks/conventions/renewal.ts';
+import type { RenewalPolicy } from '../../../locks/conventions/renewal.ts';
 
 /** The optional columns of a lease table, by their meaning. docs/reference/sql.md describes each. */
 export const columnRoles = [
@@ -51,7 +51,7 @@ export interface TableDescription {
   /** How long a grant lasts after its heartbeat or its start, in ms. `columns.lease` is added to it. */
   readonly lease?: number | undefined;
   /** When the library extends a lease. Default: unknown. */
-  readonly renewal?: Renewal;
+  readonly renewal?: RenewalPolicy;
   /** The unit of a numeric `columns.lease`. Default: seconds. */
   readonly 'lease-unit'?: 's' | 'ms' | undefined;
   /** A table with one row per owner. It has `columns.heartbeat` and `columns.lease`. */
