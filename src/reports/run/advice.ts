@@ -1,4 +1,5 @@
 /** What to do after a run. */
+import { packageFile } from '../../platform/package-files.ts';
 import { databaseTokenScenario, isCoreRun } from '../../domain/run/core.ts';
 import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
 import { violationsOf } from './first-violation.ts';
@@ -63,6 +64,7 @@ export function coreAdvice(report: RunReport, cell: CellReport | undefined): str
   if (!isCoreRun(report)) return undefined;
   const { cells, outcome, deployment } = report;
   if (cells.some(({ situation }) => situation !== undefined)) {
+    if (outcome === 'failed') return (cell && violationAdvice(cell)) ?? unknownCauseAdvice();
     if (outcome !== 'passed') return undefined;
     const usesLab = deployment?.place === 'lab' && cells.some((one) => one.protocol !== 'none');
     return usesLab
@@ -75,6 +77,10 @@ export function coreAdvice(report: RunReport, cell: CellReport | undefined): str
   if (outcome !== 'passed' || remedy?.main === undefined) return undefined;
   const names = violationsOf(remedy).map(({ invariant }) => invariant);
   return `Take the tokens from your database. With those, a second primary loss violated only ${names.join(', ')}. To test your SQL: fencepost run init`;
+}
+
+function unknownCauseAdvice(): string {
+  return `Compare the order in fencepost report --verbose with the fixes in ${packageFile('docs/reference/fixing-violations.md')}`;
 }
 
 /** A scenario without the user's statements shows nothing about the user's data. */

@@ -34,6 +34,15 @@ export function situationNotes(
   return [...problemNotes(() => name, cells), ...(risks ?? [])];
 }
 
+/** Statements that fail by themselves fail in every situation, so no fault is to blame. */
+export function faultlessNotes(cells: readonly CellReport[]): readonly TonedText[] {
+  const isBroken = cells.some(
+    ({ situation, outcome }) => situation && situation.fault === undefined && outcome === 'failed',
+  );
+  const text = 'These statements violate an invariant even without a fault. Fix that first.';
+  return isBroken ? [{ text, tone: 'bad' }] : [];
+}
+
 /** For the cells without a column: the other faults of a file, or the test of tokens from the database. */
 export function otherNotes(others: RunReport): readonly TonedText[] {
   const nameOf = ({ situation, scenario }: CellReport): string => {

@@ -17,7 +17,7 @@ import type {
   RunReport,
 } from '../../domain/run/run-report.ts';
 import { paragraph, section, table, type Content, type TonedText } from '../model.ts';
-import { isShown, otherNotes, situationNotes } from './core-notes.ts';
+import { faultlessNotes, isShown, otherNotes, situationNotes } from './core-notes.ts';
 import { omissionWord, placedName } from './words.ts';
 
 export interface CoreRow {
@@ -90,8 +90,12 @@ export function coreResults(report: RunReport): readonly CoreResult[] {
 }
 
 export function coreLegend({ rows }: CoreResult): string {
-  const hasEmptyCell = rows.some(({ results }) => results.includes(emptyCell));
-  return `Pause includes expiry, takeover and resumption.${hasEmptyCell ? ' "-" means "cannot apply".' : ''}`;
+  const has = (span: TonedText): boolean => rows.some(({ results }) => results.includes(span));
+  return [
+    'Pause includes expiry, takeover and resumption. Each loss has a takeover too.',
+    ...(has(markSpans.accepted) ? ['"*" is expected of these servers.'] : []),
+    ...(has(emptyCell) ? ['"-" cannot apply.'] : []),
+  ].join(' ');
 }
 
 export function coreSections(report: RunReport): Content {
@@ -126,6 +130,7 @@ function resultOf(own: RunReport, column: string, file: string | undefined): Cor
       results: columns.map((one) => resultSpan(head.invariant, one)),
     })),
     notes: [
+      faultlessNotes(others),
       ...columns.map(({ title, cells, omission }) => situationNotes(title, cells, omission)),
       otherNotes({ ...own, cells: others }),
     ].filter((notes) => notes.length > 0),

@@ -52,7 +52,21 @@ export function situationResults(
   const skipped = whole.notApplicable
     .filter(({ scenario, column }) => scenario.startsWith(prefix) && column === first.column)
     .map(({ scenario }) => scenario.slice(prefix.length));
-  return invariantResults([countedRun({ ...whole, cells: own })], skipped);
+  const results = invariantResults([countedRun({ ...whole, cells: own })], skipped);
+  return results.map((one) => withReportedVerdict(one, own));
+}
+
+/** A property of the lock that `core` only reports under a fault has no say in the result, but was tested. */
+function withReportedVerdict(one: InvariantResult, cells: readonly CellReport[]): InvariantResult {
+  const verdicts = cells
+    .filter(({ situation }) => situation?.fault === one.fault)
+    .flatMap(({ main }) => main?.invariants ?? [])
+    .filter(({ invariant, reportOnly }) => reportOnly && invariant === one.invariant)
+    .map(({ verdict }) => verdict);
+  if (one.isDeclared || verdicts.length === 0) return one;
+  if (verdicts.includes('violated')) return { ...one, result: 'accepted' };
+  const isHeld = verdicts.every((verdict) => verdict === 'held');
+  return isHeld ? { ...one, result: 'held', count: verdicts.length, unit: 'run' } : one;
 }
 
 /** Says what the injection of a fault showed, or else what the fault is. */

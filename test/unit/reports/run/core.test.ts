@@ -193,3 +193,13 @@ test('the reason why an invariant should hold is not given as the cause of its v
   expect(causeOf('held')).toContain('as seen');
   expect(causeOf('violated')).toContain('as planned');
 });
+
+test('statements that fail without a fault say so first, and always get a next step', () => {
+  const broken = (fault: string | undefined): CellReport => ({
+    ...cell(`shop.${fault ?? 'in-turn'}`, 'failed', { verdict: 'violated', origin: 'custom' }),
+    situation: { scenario: 'shop', fault },
+  });
+  const report = { ...reportOf([broken(undefined), broken('pause')]), notApplicable: [] };
+  expect(coreResults(report)[0]?.notes[0]?.[0]?.text).toContain('even without a fault');
+  expect(nextStep(report, report.cells[0])[0]?.text).toContain('fixing-violations.md');
+});
