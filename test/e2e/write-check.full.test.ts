@@ -301,6 +301,12 @@ describe.each(['postgres', 'mysql'] as const)('%s', (type) => {
     await create('shop_test', 5000);
     const own = testOnShopTest({ sql: { on: 'db', query: 'DELETE FROM wallet' } });
     expect(await own('--lab')).toMatchObject({ code: 2, hasStarted: false });
+    const forAnother = await own('--lab', '--allow-writes', 'db/shop');
+    expect(forAnother).toMatchObject({ code: 2, hasStarted: false });
+    expect(await own('--lab', '--allow-writes', 'db/shop_test')).toMatchObject({
+      ...started,
+      stderr: expect.stringMatching(/warning: .* has 5,?000 rows/) as unknown,
+    });
     expect(await own('--lab', '--allow-writes', 'db')).toMatchObject(started);
     expect([await walletRows('shop_test'), await walletRows('shop')]).toEqual([0, 5000]);
     const other = testOnShopTest(reaching[type][1] ?? {});

@@ -4,7 +4,7 @@ import { amount, countWord } from '../../../domain/amount.ts';
 import { GuardRefused } from '../../../domain/errors.ts';
 import { lockChannel } from '../../../domain/run/app-report.ts';
 import type { Target } from '../../../domain/target.ts';
-import { shellQuote } from '../../../platform/terminal/escape.ts';
+import { printable, shellQuote } from '../../../platform/terminal/escape.ts';
 import {
   otherDatabases,
   type DatabaseContents,
@@ -45,7 +45,7 @@ export interface CountedStore {
   readonly open: () => Promise<Pick<DirectConnection, 'readContents' | 'close'>>;
 }
 
-export interface WriteRequest {
+export interface PlannedWrites {
   readonly servers: readonly WrittenServer[];
   /** Temporary servers, which `--allow-writes` may also name. */
   readonly otherNames: readonly string[];
@@ -65,7 +65,7 @@ interface CountedDatabase extends DatabaseContents {
  * @throws {GuardRefused} `foreign-data`
  * @throws {TargetError | PermissionError} a server is unreachable, or refuses the login
  */
-export async function checkWrites(request: WriteRequest, options: Options, io: Io): Promise<void> {
+export async function checkWrites(request: PlannedWrites, options: Options, io: Io): Promise<void> {
   requireConsent(request, options);
   const stores = request.servers.flatMap(({ name, store }) => (store ? { name, store } : []));
   for (const { store } of stores.filter((one) => one.store.isContextChecked !== true))
@@ -78,15 +78,19 @@ export async function checkWrites(request: WriteRequest, options: Options, io: I
     databases.push(...(await readContents(store)).map((one) => ({ ...one, name, store })));
   }
   const allowed = new Set(databases.filter((one) => isAllowed(one, options)).map(placeOf));
-  const refused = databases
-    .filter((one) => !allowed.has(placeOf(one)))
+  const doubtful = databases
     .map((one) => ({ ...one, reasons: reasonsToRefuse(one, options) }))
     .filter(({ reasons }) => reasons.length > 0);
+  const refused = doubtful.filter((one) => !allowed.has(placeOf(one)));
   if (refused.length > 0) throw refusal(refused);
+  for (const one of doubtful) {
+    const text = `${contentsText(one)} (${one.reasons.join('; ')}), and --allow-writes allows the run to change or delete that data`;
+    io.err(`fencepost: warning: ${printable(text)}\n`);
+  }
 }
 
 function requireConsent(
-  { servers, otherNames }: WriteRequest,
+  { servers, otherNames }: PlannedWrites,
   { allowWrites = [], dryRun }: Options,
 ): void {
   const names = [...new Set([...servers.map(({ name }) => name), ...otherNames])];
@@ -98,14 +102,18 @@ function requireConsent(
       `The names are: ${names.join(', ') || 'none'}.`,
     );
   }
-  const missing = servers
-    .filter(({ name, requiresConsent }) => requiresConsent && !allowsUrl(name, allowWrites))
-    .map(({ name }) => name);
+  const missing = servers.filter((one) => one.requiresConsent && !allowsUrl(one, allowWrites));
   if (missing.length === 0 || dryRun === true) return;
+  const missingNames = missing.map(({ name }) => name);
+  const pinned = missing.map(pinnedWord).join(',');
+  const safer =
+    pinned === missingNames.join(',')
+      ? ''
+      : ` Or add --allow-writes ${shellQuote(pinned)}, which stops allowing it if the URL changes.`;
   throw usage(
     'writes-not-allowed',
-    `the test would write to your own server: ${missing.join(', ')}`,
-    `If it holds only test data, add --allow-writes ${missing.join(',')}. To use a temporary server, ${missing.includes(lockChannel) ? 'use --lab' : 'remove "url"'}.`,
+    `the test would write to your own server: ${missingNames.join(', ')}`,
+    `If it holds only test data, add --allow-writes ${missingNames.join(',')}.${safer} To use a temporary server, ${missingNames.includes(lockChannel) ? 'use --lab' : 'remove "url"'}.`,
   );
 }
 
@@ -114,8 +122,17 @@ export function serverNameOf(word: string): string {
   return word.replace(/\/.*/s, '');
 }
 
-function allowsUrl(name: string, allowWrites: readonly string[]): boolean {
-  return allowWrites.includes(name) || allowWrites.includes(`${name}/${otherDatabases}`);
+/** The value of `--allow-writes` that allows the database of today's URL, and no other. */
+function pinnedWord({ name, store }: WrittenServer): string {
+  const database = store?.target.path.split('/')[0] ?? '';
+  return database === '' ? name : `${name}/${database}`;
+}
+
+function allowsUrl(server: WrittenServer, allowWrites: readonly string[]): boolean {
+  const { name } = server;
+  return [name, pinnedWord(server), `${name}/${otherDatabases}`].some((word) =>
+    allowWrites.includes(word),
+  );
 }
 
 async function readContents({ open, writers }: CountedStore): Promise<readonly DatabaseContents[]> {

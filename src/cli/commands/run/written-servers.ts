@@ -8,14 +8,14 @@ import { systemOf } from '../../../systems/registry.ts';
 import { serverAddress } from './live-servers.ts';
 import { dependencyTarget } from './production.ts';
 import { workSystem } from './sql-work.ts';
-import type { CountedStore, WriteRequest, WrittenServer } from './write-check.ts';
+import type { CountedStore, PlannedWrites, WrittenServer } from './write-check.ts';
 import type { ChosenDeployment } from './deployment.ts';
 
 const resourceName = 'resource';
 export const runServerNames: readonly string[] = [lockChannel, resourceName];
 
 /** Built-in workers are left out. They write only under the run's prefix, and in the run's own schema. */
-export function writesOfRun(prepared: PreparedRun, deployment: ChosenDeployment): WriteRequest {
+export function writesOfRun(prepared: PreparedRun, deployment: ChosenDeployment): PlannedWrites {
   return {
     servers: [...lockService(prepared, deployment), ...database(prepared)],
     otherNames: runServerNames,

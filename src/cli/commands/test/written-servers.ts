@@ -11,7 +11,7 @@ import type { Writers } from '../../../services/server-contents.ts';
 import { systemsFor } from '../../../services/services.ts';
 import { serverAddress } from '../run/live-servers.ts';
 import { dependencyTarget } from '../run/production.ts';
-import type { WriteRequest, WrittenServer } from '../run/write-check.ts';
+import type { PlannedWrites, WrittenServer } from '../run/write-check.ts';
 import { lockStore } from '../run/written-servers.ts';
 
 type Request = Pick<ServersRequest, 'file' | 'systems' | 'target' | 'permissions' | 'env'>;
@@ -19,7 +19,7 @@ type Request = Pick<ServersRequest, 'file' | 'systems' | 'target' | 'permissions
 /** A dump can select its database anywhere in its text. */
 const maxSourceBytes = 256 * 1024 ** 2;
 
-export function writesOfTest(request: Request): WriteRequest {
+export function writesOfTest(request: Request): PlannedWrites {
   const { dependencies } = request.file;
   const own = Object.keys(dependencies).filter((name) => dependencies[name]?.url !== undefined);
   return {
