@@ -52,6 +52,7 @@ export async function healCluster(
   const { target, members, recoveryMs } = source;
   const claim = new MarkerClaim(systems, target, { recoveryMs, signal, onNote });
   const undos = [...faults.map(endOf), 'rejoin', 'thaw', 'start'] as const;
+  const commandFailures: string[] = [];
   let hasWitness = false;
   const request: Omit<RestoreRequest, 'suspects'> = {
     takeMarker: claim.take,
@@ -64,10 +65,11 @@ export async function healCluster(
       },
     },
     onCommand(action, { name }, failure) {
-      onNote(`"${action}" of ${name} ${failure === undefined ? 'ran' : `failed: ${failure}`}`);
+      if (failure === undefined) onNote(`"${action}" of ${name} ran`);
+      else commandFailures.push(`"${action}" of ${name} failed: ${failure}`);
     },
     onRepair({ text }) {
-      onNote(`had to ${text}`);
+      onNote(`asked the cluster to ${text}`);
     },
     onNote,
     signal,
@@ -83,6 +85,8 @@ export async function healCluster(
       suspects,
     });
     const texts = [...failures.map(({ message }) => message), ...problemTexts({ problems })];
+    // A thaw of a dead server may fail without harm.
+    if (texts.length > 0) for (const failure of commandFailures) onNote(failure);
     return { problems: texts, safeSteps, hasWitness };
   } finally {
     await claim.release();

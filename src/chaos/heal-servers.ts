@@ -8,7 +8,7 @@ import { serverCommand, type LivePermissions } from './drivers/live-permissions.
 import type { RepairSource } from './drivers/repairer.ts';
 import {
   restoreCluster,
-  type Restoration,
+  type RestoreResult,
   type Suspect,
   type WholeCheck,
 } from './drivers/restore.ts';
@@ -99,7 +99,7 @@ export async function healServers(
       suspects: serverEntries(pending).map((entry) => suspectOf(entry, pending, source, healing)),
       takeMarker: claim?.take ?? (() => Promise.resolve(false)),
       whole: wholeCheck(source, journal),
-      onRepair: ({ text }) => healing.onNote?.(`had to ${text}`),
+      onRepair: ({ text }) => healing.onNote?.(`asked the cluster to ${text}`),
       onNote: healing.onNote,
     });
     if (restoration.safeSteps.length > 0) healing.onNote?.(safeStepsText(restoration.safeSteps));
@@ -113,7 +113,7 @@ export async function healServers(
 async function closeEntries(
   { access, target }: RepairSource,
   pending: readonly PendingUndo[],
-  { failures, problems }: Restoration,
+  { failures, problems }: RestoreResult,
   healing: ServersHealing,
 ): Promise<void> {
   const cluster = entryOfType(pending, 'restore-cluster');

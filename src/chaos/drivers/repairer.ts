@@ -62,8 +62,10 @@ export class Repairer {
 
   /** What an operator has to do instead. */
   byHand(repair: Repair): string {
-    const failure = this.#attempts.get(keyOf(repair))?.failure;
+    const { state, failure } = this.#attempts.get(keyOf(repair)) ?? {};
     if (failure !== undefined) return `${repair.byHand} (fencepost tried, but ${failure})`;
+    if (state === 'over')
+      return `Find in the logs of the cluster why it did not ${repair.text} when it was asked to, and correct that. ${repair.byHand}`;
     return repair.kind === 'promote' && this.#hasPromoteCommand()
       ? `Run the "promote" command of ${repair.member.name}`
       : repair.byHand;

@@ -50,7 +50,7 @@ export interface RestoreRequest {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface Restoration {
+export interface RestoreResult {
   /** One for each suspect that is not back. */
   readonly failures: readonly FencepostError[];
   /** What keeps the cluster from being whole, if that was asked. */
@@ -66,7 +66,7 @@ const quietWaitMs = 2000;
 export async function restoreCluster(
   source: RepairSource,
   request: RestoreRequest,
-): Promise<Restoration> {
+): Promise<RestoreResult> {
   await request.takeMarker();
   const restorer = new Restorer(source, request);
   // All servers at once, because an etcd member answers only when it has a quorum.
@@ -126,7 +126,10 @@ class Restorer {
   async safeSteps(): Promise<readonly string[]> {
     const { repairs } = await this.#repairer.observe();
     return [
-      ...this.#leftDown.map((name) => `Do not start ${name} while a replica follows it`),
+      ...this.#leftDown.map(
+        (name) =>
+          `Do not start ${name} while a replica follows it, and do not restart a replica before it has saved its data`,
+      ),
       ...new Set(repairs.map((repair) => this.#repairer.byHand(repair))),
     ];
   }

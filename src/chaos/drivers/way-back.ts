@@ -11,7 +11,7 @@ import {
 } from '../protocol/cluster-access.ts';
 import { ClusterWatch } from './cluster-watch.ts';
 import { Outages, type DriverJournal, type Outage } from './outages.ts';
-import { restoreCluster, type Restoration, type WholeCheck } from './restore.ts';
+import { restoreCluster, type RestoreResult, type WholeCheck } from './restore.ts';
 import type { CommandFailure, ServerSource } from './server-source.ts';
 import { dataLoss, isWitnessKept, removeWitness, writeWitness, type Witness } from './witness.ts';
 
@@ -149,7 +149,10 @@ export class WayBack {
     };
   }
 
-  async #restore(outages: readonly Outage[], whole: WholeCheck | undefined): Promise<Restoration> {
+  async #restore(
+    outages: readonly Outage[],
+    whole: WholeCheck | undefined,
+  ): Promise<RestoreResult> {
     const suspects = outages.map((outage) => ({
       ...outage,
       injection: Promise.allSettled([outage.injection, this.promotion]),

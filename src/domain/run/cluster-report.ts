@@ -17,7 +17,7 @@ export interface ClusterReport {
   readonly commandFailures?: readonly string[] | undefined;
   /** A key that every server had before a fault is gone. */
   readonly lostData?: boolean | undefined;
-  /** What fencepost did because the cluster did not, such as `promote redis-2`. */
+  /** What fencepost asked for because the cluster did not do it, such as `promote redis-2`. */
   readonly repairs?: readonly string[] | undefined;
   /** If the cluster is not whole: what an operator can do without losing data, in order. */
   readonly safeSteps?: readonly string[] | undefined;
@@ -68,7 +68,9 @@ export function clusterText(cluster: ClusterReport): string {
       ? [`The longest fault on a server lasted ${formatDuration(longestOutageMs)}.`]
       : []),
     ...commandFailures.map((failure) => `The ${failure}.`),
-    ...(repairs.length > 0 ? [`fencepost had to ${listOf([...new Set(repairs)])}.`] : []),
+    ...(repairs.length > 0
+      ? [`fencepost asked the cluster to ${listOf([...new Set(repairs)])}.`]
+      : []),
     ...(safeSteps.length > 0 ? [safeStepsText(safeSteps)] : []),
   ].join(' ');
 }

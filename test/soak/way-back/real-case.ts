@@ -27,7 +27,9 @@ export async function startCluster(kind: NsKind) {
   const { name, ...commands } = ownFault;
   const more = `    recovery: 25s\n    faults: ${JSON.stringify({ [name]: commands })}\n`;
   cluster.edit('config.yaml', (text) => text + more);
-  const observe = async (what: string) => (await cluster.act('x', oracle, what)).output.trim();
+  // A setting without a value ends with a tab, also on the last line.
+  const observe = async (what: string) =>
+    (await cluster.act('x', oracle, what)).output.replace(/\n$/, '');
   await observe('seed');
   await until(
     'every server has the canary',

@@ -86,7 +86,7 @@ async function sentinelPromotion(target: Target, layout: Layout): Promise<readon
     {
       kind: 'promote',
       member,
-      text: 'have Sentinel promote a replica',
+      text: 'promote a replica',
       byHand: isAnySafe
         ? `Run ${command} on a sentinel`
         : `Stop each replica that lacks the data of ${member.name}, and run ${command} on a sentinel`,
