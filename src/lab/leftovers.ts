@@ -86,7 +86,7 @@ async function removeIfLeft(folder: string): Promise<boolean> {
   return true;
 }
 
-/** A copy of a lab's folder, which somebody keeps for its logs, has the note too. */
+/** A copy of a lab's folder, kept for its logs, has the note too. */
 function isAbout(folder: string, note: Note): boolean {
   const name = basename(folder);
   return note.folder === undefined

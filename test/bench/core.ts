@@ -22,8 +22,8 @@ export const core: Bench = {
     'run core in the lab, on a live Sentinel and on a live etcd, beside one run for each of its scenarios',
   run: async (options) => [
     ...(await compareInLab(options)),
-    ...(await compareLive('sentinel', options)),
-    ...(await compareLive('etcd', options)),
+    ...(await compareOnCluster('sentinel', options)),
+    ...(await compareOnCluster('etcd', options)),
   ],
 };
 
@@ -57,21 +57,36 @@ async function inLab(runs: readonly string[], build: Build): Promise<Sample> {
   }
 }
 
-async function compareLive(kind: StagingKind, options: BenchOptions): Promise<readonly Row[]> {
+/** Another build may have another `core`, so the built-in scenarios of its situations are compared too. */
+async function compareOnCluster(kind: StagingKind, options: BenchOptions): Promise<readonly Row[]> {
+  const rows = await compareLive(kind, `run core on ${kind}`, ['core'], options);
+  if (options.against === undefined) return rows;
+  const builtIn = coreSituationsOn(kind).map(({ scenario }) => scenario);
+  return [...rows, ...(await compareLive(kind, `its scenarios on ${kind}`, builtIn, options))];
+}
+
+/** @param scenarios those of the subject, which names them in one run */
+async function compareLive(
+  kind: StagingKind,
+  title: string,
+  scenarios: readonly string[],
+  options: BenchOptions,
+): Promise<readonly Row[]> {
   const kills = { subject: 0, peer: 0 };
-  const contestant = (name: string, runs: readonly string[]): Contestant => ({
+  const contestant = (name: string, runs: readonly (readonly string[])[]): Contestant => ({
     name,
     async measure(build) {
       const result = await onNewCluster(kind, runs, build);
-      const side = runs.includes('core') && build === options.build ? 'subject' : 'peer';
+      const side = name === title && build === options.build ? 'subject' : 'peer';
       kills[side] = Math.max(kills[side], result.kills);
       return result;
     },
   });
+  const oneByOne = scenariosOn(kind).map((name) => [name]);
   const rows = await compare(
     'core',
-    contestant('one by one', scenariosOn(kind)),
-    [{ ...contestant(`run core on ${kind}`, ['core']), goal: { ratio: 1 } }],
+    contestant('one by one', oneByOne),
+    [{ ...contestant(title, [scenarios]), goal: { ratio: 1 } }],
     options,
   );
   if (options.against === undefined && kills.subject > kills.peer)
@@ -85,7 +100,7 @@ async function compareLive(kind: StagingKind, options: BenchOptions): Promise<re
 
 async function onNewCluster(
   kind: StagingKind,
-  runs: readonly string[],
+  runs: readonly (readonly string[])[],
   build: Build,
 ): Promise<Sample & { readonly kills: number }> {
   const staging = await startStaging(kind);
@@ -94,8 +109,14 @@ async function onNewCluster(
     const out = join(staging.folder, 'runs');
     const options = ['--config', staging.writeConfig(), '--context', 'staging', '--out', out];
     const total = { ms: 0, kills: 0 };
-    for (const name of runs) {
-      const args = ['run', name, '--allow', 'lose-replica,lose-primary,change-leader', ...options];
+    for (const names of runs) {
+      const args = [
+        'run',
+        ...names,
+        '--allow',
+        'lose-replica,lose-primary,change-leader',
+        ...options,
+      ];
       total.ms += (await measure({ ...fencepost(build, args), env: staging.env })).ms;
       const report = JSON.parse(readFileSync(join(out, 'latest/run.json'), 'utf8')) as RunReport;
       total.kills += report.cluster?.kills ?? 0;

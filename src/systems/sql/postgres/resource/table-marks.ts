@@ -8,6 +8,6 @@ export const tableMarks: TableMarks = {
   commentQuery: (table) => `SELECT obj_description(oid, 'pg_class') AS comment
     FROM pg_class WHERE oid = to_regclass(${escapeLiteral(table)})`,
   markStatement: (table) => `COMMENT ON TABLE ${table} IS '${ownTableComment}'`,
-  // Without CASCADE, it fails if an object of somebody else depends on a table.
+  // Without CASCADE, it fails if an object of another user depends on a table.
   dropStatement: (tables) => `DROP TABLE ${tables.join(', ')}`,
 };
