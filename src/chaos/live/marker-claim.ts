@@ -61,7 +61,7 @@ export class MarkerClaim {
     const { deadOwner, isHeir = false, signal, onNote } = this.#claimant;
     const sinceMs = performance.now();
     await this.release();
-    let hasWaited = false;
+    let holder: OwnerToken | undefined;
     for (;;) {
       if (deadOwner !== undefined)
         await removeMarker(this.#systems, this.#target, deadOwner).catch(expectedError);
@@ -71,11 +71,12 @@ export class MarkerClaim {
         return isHeir;
       }
       if (attempt.kind === 'busy') {
-        if (performance.now() - sinceMs > this.#patienceMs(attempt.holder))
-          throw inUse(this.#target, attempt.holder);
-        if (!hasWaited)
-          onNote?.(`waiting to see whether run ${attempt.holder ?? '?'} is still active`);
-        hasWaited = true;
+        if (holder === undefined && attempt.holder !== undefined)
+          onNote?.(`waiting to see whether run ${attempt.holder} is still active`);
+        // A marker that is released just after the attempt shows no holder.
+        holder = attempt.holder ?? holder;
+        if (performance.now() - sinceMs > this.#patienceMs(holder))
+          throw inUse(this.#target, holder);
         await delay(pollIntervalMs, undefined, { signal });
       } else if (this.#wasUnreadable && !isHeir) {
         // A long outage outlasts the marker of a live run, which takes it again at its next renewal.
