@@ -58,13 +58,12 @@ export class MarkerClaim {
   }
 
   async #take(): Promise<boolean> {
-    const { deadOwner, isHeir = false, signal, onNote } = this.#claimant;
+    const { isHeir = false, signal, onNote } = this.#claimant;
     const sinceMs = performance.now();
     await this.release();
     let holder: OwnerToken | undefined;
     for (;;) {
-      if (deadOwner !== undefined)
-        await removeMarker(this.#systems, this.#target, deadOwner).catch(expectedError);
+      await this.#removeDeadMarker();
       const attempt = await takeMarker(this.#systems, this.#target, healerId, undefined, true);
       if (attempt.kind === 'unreadable') {
         this.#wasUnreadable = true;
@@ -88,6 +87,12 @@ export class MarkerClaim {
         return true;
       }
     }
+  }
+
+  async #removeDeadMarker(): Promise<void> {
+    const { deadOwner } = this.#claimant;
+    if (deadOwner === undefined) return;
+    await removeMarker(this.#systems, this.#target, deadOwner).catch(expectedError);
   }
 
   /** etcd gives every lease its full time again when it elects a leader. */

@@ -62,15 +62,8 @@ function wasSavedByResource(cell: CellReport): boolean {
  */
 export function coreAdvice(report: RunReport, cell: CellReport | undefined): string | undefined {
   if (!isCoreRun(report)) return undefined;
-  const { cells, outcome, deployment } = report;
-  if (cells.some(({ situation }) => situation !== undefined)) {
-    if (outcome === 'failed') return (cell && violationAdvice(cell)) ?? unknownCauseAdvice();
-    if (outcome !== 'passed') return undefined;
-    const usesLab = deployment?.place === 'lab' && cells.some((one) => one.protocol !== 'none');
-    return usesLab
-      ? 'Test your own servers: replace --lab with --context or --compose.'
-      : 'Only these statements ran. To test your program: fencepost test init';
-  }
+  const { cells, outcome } = report;
+  if (cells.some(({ situation }) => situation !== undefined)) return statementsAdvice(report, cell);
   const remedy = cells.find(
     ({ scenario, column }) => scenario === databaseTokenScenario && column === cell?.column,
   );
@@ -79,8 +72,20 @@ export function coreAdvice(report: RunReport, cell: CellReport | undefined): str
   return `Take the tokens from your database. With those, a second primary loss violated only ${names.join(', ')}. To test your SQL: fencepost run init`;
 }
 
-function unknownCauseAdvice(): string {
-  return `Compare the order in fencepost report --verbose with the fixes in ${packageFile('docs/reference/fixing-violations.md')}`;
+function statementsAdvice(
+  { cells, outcome, deployment }: RunReport,
+  cell: CellReport | undefined,
+): string | undefined {
+  if (outcome === 'failed')
+    return (
+      (cell && violationAdvice(cell)) ??
+      `Compare the order in fencepost report --verbose with the fixes in ${packageFile('docs/reference/fixing-violations.md')}`
+    );
+  if (outcome !== 'passed') return undefined;
+  const usesLab = deployment?.place === 'lab' && cells.some((one) => one.protocol !== 'none');
+  return usesLab
+    ? 'Test your own servers: replace --lab with --context or --compose.'
+    : 'Only these statements ran. To test your program: fencepost test init';
 }
 
 /** A scenario without the user's statements shows nothing about the user's data. */
