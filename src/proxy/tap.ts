@@ -34,6 +34,10 @@ export class Tap {
   /** Received since the codec last returned a frame. */
   readonly #heldBytes = { request: 0, reply: 0 };
   #onIdle: (() => void) | undefined;
+  /** The latest frame from the client, if it is a blocking request. */
+  #blocking: ClientFrame | undefined;
+  /** Later requests wait behind one that is admitted again. */
+  #repeating: Promise<void> | undefined;
   #serverClosed = false;
   #dropping = false;
   /** Once it is set, it takes the requests in place of the server. */
@@ -47,7 +51,14 @@ export class Tap {
   }
 
   async fromClient(chunk: Buffer): Promise<void> {
+    this.#blocking = undefined;
+    if (this.#repeating !== undefined) await this.#repeating;
+    await this.#forward(chunk);
+  }
+
+  async #forward(chunk: Buffer): Promise<void> {
     for (const frame of this.#decode('request', chunk, () => this.#codec.fromClient(chunk))) {
+      this.#blocking = frame.request?.blocking === true ? frame : undefined;
       if (frame.request !== undefined) this.#queue?.(frame.request);
       const bytes = this.#queue === undefined ? await this.#admit(frame) : undefined;
       if (this.#dropping) return;
@@ -59,9 +70,18 @@ export class Tap {
     const frames = this.#decode('reply', chunk, () => this.#codec.fromServer(chunk));
     for (const { bytes, completed } of frames) {
       for (const [request, reply] of completed) await this.#complete(request, reply);
+      if (completed.some(([request]) => this.#repeat(request))) continue;
       await this.#gate.untilReachable?.();
       this.#output.toClient(bytes);
     }
+  }
+
+  /** A request with another one behind it is not repeated, because that would change their order. */
+  #repeat(request: WireRequest): boolean {
+    const frame = this.#blocking;
+    if (frame?.request !== request || this.#gate.repeats?.(request) !== true) return false;
+    this.#repeating = this.#forward(frame.bytes);
+    return true;
   }
 
   /** @param reply the result of the requests in flight, if the server gave one as it closed */

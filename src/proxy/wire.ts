@@ -205,6 +205,11 @@ export interface RequestGate {
    * @returns a function that is told of the later requests there, none of which is forwarded
    */
   queueBehind?(request: WireRequest): ((later: WireRequest) => void) | undefined;
+  /**
+   * Called after the reply to a blocking request. If true, the client does not get that reply, and the
+   * request is admitted again.
+   */
+  repeats?(request: WireRequest): boolean;
   /** Resolves when the client may receive what the server has sent, or learn that it has closed. */
   untilReachable?(): Promise<void>;
   /** Reports a connection of the client, possibly more than once. */

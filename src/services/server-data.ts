@@ -49,23 +49,19 @@ export interface ExpiryLog {
   read(): Promise<readonly string[]>;
 }
 
-/** A key as it was when it was read. */
-export interface SavedKey extends DataTable {
-  readonly record: string;
-  /** It is a list or a set, from which a client can take one row. */
-  readonly isQueue: boolean;
-  restore(): Promise<void>;
-  remove(): Promise<void>;
+/** A key that may hold tasks: a list, a set, a sorted set, or a stream that a group has not finished. */
+export interface Collection {
+  readonly name: string;
+  /** A stream: whether its entries wait for a consumer, or for an acknowledgement. */
+  readonly state?: 'unread' | 'unacknowledged';
+  /** A sorted set: its lowest score. */
+  readonly score?: number;
 }
 
-/** Reads the keys that have one of these names, or begin with one. */
-export type SaveKeys = (
-  names: readonly string[],
-  match: 'exact' | 'prefix',
-) => Promise<readonly SavedKey[]>;
-
 export interface ServerData {
-  readonly saveKeys?: SaveKeys;
+  readonly collections?: () => Promise<readonly Collection[]>;
+  /** Ends every blocking read, as if its timeout had passed. */
+  readonly unblock?: () => Promise<void>;
   readonly expiries?: ExpiryLog;
   readonly counters?: Counters;
   /**

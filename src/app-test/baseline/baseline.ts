@@ -43,7 +43,6 @@ import type { Exchange } from '../traffic/trace.ts';
 import { joinScopes } from '../lock/grant.ts';
 import { requireEffectivePause } from './pause-check.ts';
 import { wantsReuse } from '../instance/sharing.ts';
-import { warmUpWithinLease } from './warm-up.ts';
 import { serialSettings, type FurtherRuns, chooseSecondStart } from './further-runs.ts';
 import { comparesData } from '../record/result.ts';
 import { type SerialModel, baselineRun } from './serial-sequences.ts';
@@ -57,7 +56,7 @@ import { waiterFacts } from './waiter-facts.ts';
 import { testTraitsOf } from '../../domain/faults/table.ts';
 import { withLeftLock } from './left-lock.ts';
 import { CycleRefuted, requireCycle, sameCycles } from './cycle-check.ts';
-import { withCycle, withoutCycle } from './find-cycle.ts';
+import { firstRunOf, withoutCycle } from './find-cycle.ts';
 import { unitTraitsOf } from '../unit/kinds.ts';
 
 export interface Baseline
@@ -117,23 +116,27 @@ export class BaselineRuns {
   async run(selection: FaultSelection, surveyed?: SurveyedPair): Promise<Baseline> {
     if (surveyed) return this.#study(selection, { ...surveyed, ...selection }, true);
     const first = await this.#firstRuns(selection);
-    const asTerms = { ...first, a: withoutCycle(first.a), b: first.b && withoutCycle(first.b) };
+    const asTerms = async (): Promise<typeof first> => ({
+      ...first,
+      a: await withoutCycle(this.#testbed, first.a),
+      b: first.b && (await withoutCycle(this.#testbed, first.b)),
+    });
     if (selection.includesStartup === true || !sameCycles(first.a, first.b))
-      return this.#study(selection, asTerms, false);
+      return this.#study(selection, await asTerms(), false);
     return this.#study(selection, first, false).catch(async (error: unknown) => {
       if (!(error instanceof CycleRefuted)) throw error;
       await this.#pool.clear();
       this.#runs = new PlainRuns(this.#pool);
-      return this.#study(selection, asTerms, false, error.note);
+      return this.#study(selection, await asTerms(), false, error);
     });
   }
 
-  /** @param whyNoCopy why the second worker cannot be given a copy of the task @throws {Inconclusive} */
+  /** @param refuted set if this is the second attempt, as a term @throws {Inconclusive} */
   async #study(
     selection: FaultSelection,
     { a, b, faults, skippedFaults, problem }: SurveyedPair & RunnableFaults,
     surveyed: boolean,
-    whyNoCopy?: string,
+    refuted?: CycleRefuted,
   ): Promise<Baseline> {
     const { file, direct, redact } = this.#testbed;
     const both = b === undefined ? [a] : [a, b];
@@ -159,7 +162,7 @@ export class BaselineRuns {
       ...replyPoints(first, instance),
       ...this.#facts(),
       unit: unitTraitsOf(file, model.profile),
-      lacksWork: missingTask(this.#testbed, model, sequence, whyNoCopy),
+      lacksWork: missingTask(this.#testbed, model, sequence, refuted),
       ...failoverFacts(this.#testbed, first),
       ...waiterFacts(this.#testbed, model, faultFree),
       namedFaults: selection.namedFaults,
@@ -188,10 +191,8 @@ export class BaselineRuns {
   /** @throws {Inconclusive} */
   async #firstRuns(selection: FaultSelection): Promise<SurveyedPair & RunnableFaults> {
     const { file } = this.#testbed;
-    const firstRun = async (name: InstanceName): Promise<SurveyRun> =>
-      withCycle(this.#testbed, await warmUpWithinLease(this.#testbed, name));
-    const a = await withLeftLock(this.#testbed, await firstRun('A'));
-    const b = file.app.b && (await firstRun('B'));
+    const a = await withLeftLock(this.#testbed, await firstRunOf(this.#testbed, 'A'));
+    const b = file.app.b && (await firstRunOf(this.#testbed, 'B'));
     if (b !== undefined && file.pair !== undefined)
       requireBothCallers([[a.instance, b.instance]], this.#testbed);
     const runnable = missingLock(this.#testbed, selection, a, b ?? a);

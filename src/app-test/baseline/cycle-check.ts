@@ -1,16 +1,20 @@
 /** Checks a cycle against the first run with two instances. A refuted one is tested as a term. */
 import { Inconclusive } from '../../services/inconclusive.ts';
+import type { TaskCycle } from '../instance/cycle.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { Sequence } from './plain-runs.ts';
 import type { WarmUp } from './warm-up.ts';
 
 export class CycleRefuted extends Error {
-  /** Why the second worker cannot be given a copy of the task. */
+  /** Why the second worker cannot be given a task of its own. */
   readonly note: string | undefined;
+  /** Without one, it cannot test the lock. */
+  readonly needsTask: boolean;
 
-  constructor(note?: string) {
+  constructor(note?: string, needsTask = false) {
     super('the service does not work in ticks or tasks');
     this.note = note;
+    this.needsTask = needsTask;
   }
 }
 
@@ -20,20 +24,48 @@ export function sameCycles(a: WarmUp, b: WarmUp = a): boolean {
 
 /** @throws {CycleRefuted} @throws {Inconclusive} */
 export async function requireCycle(
-  { store, signal }: Testbed,
+  { file, store, signal }: Testbed,
   { profile: { cycle } }: WarmUp,
   running: Promise<Sequence>,
 ): Promise<Sequence> {
   if (cycle === undefined) return running;
+  if (cycle.kind === 'task') return requireTwoTasks(file, cycle, running);
   const sequence = await running.catch((error: unknown) => {
     const isTimeout = error instanceof Inconclusive && error.problem.code === 'timeout';
     throw isTimeout && !signal.aborted ? new CycleRefuted() : error;
   });
-  const [violation] = sequence.violations;
-  if (cycle.kind === 'task' && cycle.needsCopy && violation !== undefined)
-    throw new CycleRefuted(`a copy of the task violates ${violation.invariant} without any fault`);
   // A row that only the first instance can lock is a job, and not the lock of a timer.
-  if (cycle.kind === 'tick' && store.tables !== undefined && !sequence.sharesLock)
-    throw new CycleRefuted();
+  if (store.tables !== undefined && !sequence.sharesLock) throw new CycleRefuted();
   return sequence;
+}
+
+/** A claim can be tested with one task. The last step of a file without `app.enqueue` may have enqueued two. */
+async function requireTwoTasks(
+  { app }: Testbed['file'],
+  { isClaimed }: TaskCycle,
+  running: Promise<Sequence>,
+): Promise<Sequence> {
+  const mayBeTerm = isClaimed || app.enqueue === undefined;
+  const sequence = await running.catch((error: unknown) => {
+    const { code = '', message } = error instanceof Inconclusive ? error.problem : {};
+    if (!mayBeTerm || !['timeout', 'setup-failed', 'not-drained'].includes(code)) throw error;
+    throw new CycleRefuted(message, !isClaimed);
+  });
+  const [violation] = sequence.violations;
+  if (violation !== undefined && mayBeTerm)
+    throw new CycleRefuted(
+      `a second task violates ${violation.invariant} without any fault`,
+      !isClaimed,
+    );
+  if (!sequence.hasSecond || sequence.second.some(({ ordinal }) => ordinal > 0)) return sequence;
+  const reason = 'it did no work after the second task was enqueued';
+  throw mayBeTerm ? new CycleRefuted(reason, !isClaimed) : noWorkForB(reason);
+}
+
+export function noWorkForB(reason: string): Inconclusive {
+  return new Inconclusive(
+    'no-work',
+    `B has no task of its own, because ${reason}`,
+    "Let app.enqueue add one task each time that it runs; ${task} is 1 for A, and 2 for B. To test one task with the queue's own redelivery instead, set app.takeover.",
+  );
 }

@@ -1,35 +1,54 @@
 /** Finds out whether a service without a trigger works in ticks or tasks, and what belongs to neither. */
 import type { InstanceName } from '../../domain/run/app-report.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
-import type { TaskCycle, TickCycle } from '../instance/cycle.ts';
+import { maskName } from '../../proxy/mask.ts';
+import type { TickCycle } from '../instance/cycle.ts';
 import { profileOf } from '../instance/profile.ts';
 import type { Testbed } from '../testbed/testbed.ts';
+import { lateTimerMs } from '../testbed/timing.ts';
 import { namesOf, type Exchange } from '../traffic/trace.ts';
 import { isDataWrite } from '../traffic/transactions.ts';
 import { unitTraitsOf } from '../unit/kinds.ts';
 import { ignoreMatcher } from '../verdict/tables.ts';
-import { ownLockOf, studyTask } from './find-task.ts';
+import { findTask } from './find-task.ts';
 import { findTick } from './find-tick.ts';
 import { isLocked, warmUpWithinLease, type WarmUp } from './warm-up.ts';
 
 type Found = Pick<WarmUp, 'instance' | 'grants' | 'startup'> & {
-  readonly cycle: TickCycle | TaskCycle;
+  readonly cycle: TickCycle;
 };
 
-/** @returns the first run of an instance, with its cycle if it has one @throws {Inconclusive} */
-export async function withCycle(testbed: Testbed, first: WarmUp): Promise<WarmUp> {
+/** The first run of an instance, with its cycle if it has one. @throws {Inconclusive} */
+export async function firstRunOf(testbed: Testbed, name: InstanceName): Promise<WarmUp> {
   const { file } = testbed;
-  const { name } = first.instance;
-  if (!unitTraitsOf(file).isUnprompted || first.profile.releases.length === 0) return first;
-  if (first.takes.length === 0) return withTick(testbed, name, first, true);
-  const task = ownLockOf(first);
+  const { enqueue, takeover, rounds } = file.app;
   // With `takeover`, the user tests the queue's own recovery.
-  if (task === undefined || file.app.takeover !== undefined || file.app.rounds > 1) return first;
-  const found = await studyTask(testbed, name, task).catch((error: unknown) => {
-    if (!(error instanceof Inconclusive) || testbed.signal.aborted) throw error;
-  });
-  if (found === undefined || found.grants.length === 0) return first;
-  return { ...bounded(task.run, found), asTerm: first };
+  const hasOneTask = takeover !== undefined || rounds > 1;
+  const declared = enqueue === undefined ? undefined : await findTask(testbed, name);
+  if (declared !== undefined && !hasOneTask) return declared;
+  const first = await warmUpWithinLease(testbed, name);
+  if (!unitTraitsOf(file).isUnprompted) return first;
+  const mayHaveTask = enqueue === undefined && mayBeWorker(first);
+  const worker = mayHaveTask ? await findTask(testbed, name, first) : declared;
+  if (worker === undefined)
+    return first.profile.releases.length === 0 ? first : withTick(testbed, name, first, true);
+  return hasOneTask ? asTermOf(first, worker) : { ...worker, asTerm: first };
+}
+
+/** Only an experiment decides. It is spared a leader, and a timer that writes nothing just before its lock. */
+function mayBeWorker(first: WarmUp): boolean {
+  const { instance, grants, profile, scope, lockNames } = first;
+  if (profile.takesLock && scope.guessed !== true && profile.releases.length === 0) return false;
+  const acquire = grants[0]?.acquiredBy;
+  const mayTake = (one: Exchange): boolean =>
+    one.arrivedMs < (acquire?.arrivedMs ?? 0) &&
+    (one.repliedMs ?? 0) > (acquire?.arrivedMs ?? 0) - lateTimerMs &&
+    one.request.setup !== true &&
+    isDataWrite(one);
+  const mayBeJobRow =
+    acquire?.tableUse !== undefined && lockNames.some((name) => maskName(name) !== name);
+  return (
+    findTick(first) === undefined || mayBeJobRow || instance.gate.trace.exchanges.some(mayTake)
+  );
 }
 
 async function withTick(
@@ -45,22 +64,26 @@ async function withTick(
   return { ...bounded(first, { ...first, ...found }), asTerm: first };
 }
 
-/** The first run as a term, for a cycle that a later run has refuted. Its queue is still no data. */
-export function withoutCycle(run: WarmUp): WarmUp {
-  const { asTerm, profile } = run;
-  return asTerm ? { ...asTerm, profile: { ...asTerm.profile, leftOut: profile.leftOut } } : run;
+/** The first run as a term, for a cycle that a later run has refuted. @throws {Inconclusive} */
+export async function withoutCycle(testbed: Testbed, run: WarmUp): Promise<WarmUp> {
+  if (run.profile.cycle === undefined) return run;
+  return asTermOf(run.asTerm ?? (await warmUpWithinLease(testbed, run.instance.name)), run);
+}
+
+/** The queue and the start-up of a term are no data either. */
+function asTermOf(term: WarmUp, { profile }: WarmUp): WarmUp {
+  const { leftOut, queueColumns, enqueueing } = profile;
+  return { ...term, profile: { ...term.profile, leftOut, queueColumns, enqueueing } };
 }
 
 /** Describes the run again, without the requests that belong to no unit. */
 function bounded(first: WarmUp, { cycle, instance, grants, startup }: Found): WarmUp {
   const { exchanges } = instance.gate.trace;
-  const isWork = (one: Exchange): boolean =>
-    !startup.includes(one) && (cycle.kind === 'tick' || cycle.work.has(one.signature));
+  const isWork = (one: Exchange): boolean => !startup.includes(one);
   const work = exchanges.filter((one) => one.ordinal > 0 && isWork(one));
   const profile = profileOf(instance, grants, undefined, exchanges.filter(isWork));
-  const queueKeys = cycle.kind === 'task' ? [...cycle.keys] : [];
   const writes = startup.filter((one) => isDataWrite(one) && one.request.setup !== true);
-  const leftOut = unusedNames([...queueKeys, ...writes.flatMap(writtenNames)], queueKeys, work);
+  const leftOut = unusedNames(writes.flatMap(writtenNames), work);
   const isLeftOut = (one: Exchange): boolean =>
     one.request.sql === undefined && writtenNames(one).every((name) => leftOut.includes(name));
   return {
@@ -79,17 +102,11 @@ function writtenNames({ request }: Exchange): readonly string[] {
 }
 
 /** The names are used as globs, so each must match nothing that the work uses. */
-function unusedNames(
-  names: readonly string[],
-  queueKeys: readonly string[],
-  work: readonly Exchange[],
-): readonly string[] {
-  const used = work
-    .flatMap(({ request }) => namesOf(request))
-    .filter((name) => !queueKeys.includes(name));
+function unusedNames(names: readonly string[], work: readonly Exchange[]): readonly string[] {
+  const used = work.flatMap(({ request }) => namesOf(request));
   const isOpaque = work.some(({ request }) => request.sql && request.access?.opaque);
   return [...new Set(names)].filter((name) => {
-    if (name.includes('\\') || (isOpaque && !queueKeys.includes(name))) return false;
+    if (name.includes('\\') || isOpaque) return false;
     const matches = ignoreMatcher([name]);
     return !used.some((one) => matches('', one));
   });

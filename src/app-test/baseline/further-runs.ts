@@ -5,6 +5,7 @@ import type { Testbed } from '../testbed/testbed.ts';
 import { isData, type LockModel } from '../engine/lock-model.ts';
 import type { ObservedRun } from '../engine/serial-runs.ts';
 import type { AppFile } from '../file/read.ts';
+import { areTasksAlike } from '../file/enqueue.ts';
 import { serialRules } from '../file/schema.ts';
 import { variablesUnder } from '../file/templates.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
@@ -40,11 +41,19 @@ export function serialSettings(
       (one) => routine?.recurring.includes(one) && !renewals.includes(one),
     ),
   );
+  const { cycle, queueColumns = [] } = model.profile;
+  const hasOwnWork =
+    variablesUnder(app).includes('instance') ||
+    (cycle?.kind === 'task' && !areTasksAlike(cycle.enqueueing));
   return {
-    serial: serialRules(file),
+    serial: serialRules(file).map((rule) => ({
+      ...rule,
+      ignore: [...rule.ignore, ...queueColumns],
+      queueColumns,
+    })),
     noErrors: invariants.flatMap((one) => one['no-errors']?.name ?? []),
     // A sends `after` before B does, whichever of them ran first.
-    symmetric: (app.b ?? app.after) === undefined && !variablesUnder(app).includes('instance'),
+    symmetric: (app.b ?? app.after) === undefined && !hasOwnWork,
     lock:
       model.lockNames.length === 0
         ? 'none'
@@ -152,7 +161,7 @@ export class FurtherRuns {
       if (kind === 'again') runs.push(await recordRun(executor, model, first));
       const afterExpiryOf = gap && (await awaitExpiry(executor, gap));
       if (kind !== 'alone' && admitsSecond(executor, model.profile, first)) {
-        if (kind === 'one-process') executor.triggerAgain(second);
+        if (kind === 'one-process') await executor.triggerAgain(second);
         else await executor.start(second);
         await executor.finish();
       }

@@ -1,6 +1,6 @@
 /** Finds the leases that a worker keeps in a dependency, such as its job table, if the file declares no lock. */
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
-import { resetServers } from '../engine/reset.ts';
+import { resetServers, withStepsOf } from '../engine/reset.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { leaseDatabases } from './fault-selection.ts';
 import { warmUp } from './warm-up.ts';
@@ -9,7 +9,7 @@ import { warmUp } from './warm-up.ts';
 export async function withJobLeases(testbed: Testbed, undoing: Undoing): Promise<Testbed> {
   const { file, variables, systems, parseTarget } = testbed;
   for (const channel of leaseDatabases(testbed)) {
-    await resetServers(testbed);
+    await resetServers(withStepsOf(testbed, { profile: undefined }));
     const target = parseTarget(variables[`${channel}.url`] ?? '');
     const leases = await systems
       .get(file.dependencies[channel]?.type ?? '')

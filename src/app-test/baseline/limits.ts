@@ -9,6 +9,9 @@ import type { LockModel } from '../engine/lock-model.ts';
 import { defaultTakeoverMs } from '../testbed/timing.ts';
 import { unitTraitsOf } from '../unit/kinds.ts';
 import { ignoreMatcher } from '../verdict/tables.ts';
+import type { Exchange } from '../traffic/trace.ts';
+import { effectOf } from '../traffic/transactions.ts';
+import { noWorkForB, type CycleRefuted } from './cycle-check.ts';
 import type { Sequence } from './plain-runs.ts';
 import type { WarmUp } from './warm-up.ts';
 import type { Testbed } from '../testbed/testbed.ts';
@@ -37,17 +40,22 @@ export function* limitsOf(
   yield* app.mode === 'service' ? serviceLimits(a.profile, app) : jobLimits(a);
 }
 
-/** @param reason why B cannot be given a copy of the task */
+/** @throws {Inconclusive} B never has work, and the lock is no claim that a queue could give it */
 export function missingTask(
   { file }: Testbed,
   { profile }: LockModel,
   { second }: Sequence,
-  reason?: string,
+  { note: reason, needsTask }: Partial<CycleRefuted> = {},
 ): string | undefined {
+  const isWork = (one: Exchange): boolean =>
+    one.lockEffect === 'acquire' ||
+    (effectOf(one) === 'wrote' && profile.routine?.once.includes(one.signature) === true);
+  const hasWorked = second.some(isWork);
+  if (needsTask === true && reason !== undefined && !hasWorked) throw noWorkForB(reason);
   const isWorker = unitTraitsOf(file, profile).kind === 'term' && profile.releases.length > 0;
   if (!isWorker || second.some(({ lockEffect }) => lockEffect === 'acquire')) return undefined;
   const wait = formatDuration(file.app.takeover ?? defaultTakeoverMs);
-  return `B has no task of its own${reason === undefined ? '' : `, because ${reason}`}. After a fault, it waits up to ${wait} (app.takeover) for the queue to deliver the task of A again. If the queue does not do that, enqueue two tasks.`;
+  return `B has no task of its own${reason === undefined ? '' : `, because ${reason}`}. After a fault, it waits up to ${wait} (app.takeover) for the queue to deliver the task of A again. If the queue does not do that, set app.enqueue.`;
 }
 
 function shortList(names: readonly string[]): string {
@@ -103,7 +111,7 @@ function* serviceLimits(
 
 function cycleLimit(cycle: NonNullable<TimingProfile['cycle']>, rounds: number): string {
   if (cycle.kind === 'task')
-    return `Each worker ran one task${cycle.needsCopy ? ', and B got a copy of the task of A' : ''}. No fault was injected into the start-up or the queue's own requests. To test the queue's recovery instead, set app.takeover.`;
+    return `Each worker got one task, and both ran until nothing was pending in ${cycle.source}. No fault was injected into the start-up or the queue's own requests. Work that waits only in memory is not seen, and the task of a killed worker may return later than a trial lasts.`;
   const startup = cycle.startupCounts.size > 0 ? ' No fault was injected into its start-up.' : '';
   return `fencepost stopped the service after ${amount(rounds, 'critical section')} (app.rounds).${startup}`;
 }

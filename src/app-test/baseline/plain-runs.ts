@@ -27,12 +27,16 @@ import { maxSlowdownMs } from '../testbed/timing.ts';
 import { FurtherRuns } from './further-runs.ts';
 import type { ObservedRun } from '../engine/serial-runs.ts';
 import { processTable } from '../../platform/processes/system-table.ts';
+import { findTokens } from './find-tokens.ts';
+import { workOf } from '../traffic/transactions.ts';
 import { admitsSecond } from './left-lock.ts';
 
 export interface Sequence {
   /** The requests of the first instance, before the second started. */
   readonly first: readonly Exchange[];
   readonly second: readonly Exchange[];
+  /** False if the first instance kept its lock, so that the second did not start. */
+  readonly hasSecond: boolean;
   readonly instance: Instance;
   readonly faultFree: readonly Exchange[];
   readonly violations: readonly Violation[];
@@ -85,6 +89,7 @@ export class PlainRuns {
       if (this.further.secondStart === 'at-once') await executor.launchAll([name, other]);
       const [instance, alone] = await this.#runAlone(executor, model, name);
       const first = [...instance.gate.trace.exchanges];
+      model.serialRuns.leaveOut(findTokens(workOf(first), alone.state), 'tokens');
       if (admitsSecond(executor, model.profile, name)) {
         const second = await startWatched(executor, other);
         await executor.finish();
@@ -109,7 +114,8 @@ export class PlainRuns {
         this.cold.coldSeconds[one].push({ exchanges: second, result });
       const [own, others] = [name, other].map((one) => executor.tracker.grantsOf(one));
       const sharesLock = own?.some(({ record }) => others?.some((one) => one.record === record));
-      return { first, second, instance, faultFree, violations, sharesLock: sharesLock === true };
+      const facts = { sharesLock: sharesLock === true, hasSecond: executor.instances.length > 1 };
+      return { first, second, instance, faultFree, violations, ...facts };
     });
   }
 

@@ -139,7 +139,8 @@ export function replyPoints(
 ): Pick<ProgramFacts, 'acquirePoints' | 'keepalivePoints'> {
   const acquire = exchanges.find(({ lockEffect }) => lockEffect === 'acquire');
   return {
-    acquirePoints: acquire === undefined ? [] : [pointOf(acquire)],
+    // A poll that acquires a claim is no point.
+    acquirePoints: acquire === undefined || acquire.isBackground === true ? [] : [pointOf(acquire)],
     keepalivePoints: keepalive === undefined ? [] : [pointOf(keepalive)],
   };
 }

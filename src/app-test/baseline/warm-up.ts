@@ -20,7 +20,7 @@ import { checkInvariants } from '../engine/invariants.ts';
 import { LockDiscovery } from '../lock/discovery.ts';
 import type { InstanceGrant, LockScope } from '../lock/grant.ts';
 import { baselineRun } from './serial-sequences.ts';
-import { watchTakes, type Take } from './takes.ts';
+import type { Enqueueing } from '../file/enqueue.ts';
 import { awaitNextTick, awaitSchedule, watchSleep } from './first-tick.ts';
 
 export interface WarmUp {
@@ -40,9 +40,7 @@ export interface WarmUp {
   readonly noLock: Inconclusive | undefined;
   /** The requests that were sent under the lock or, without one, all of its work. */
   readonly section: readonly Exchange[];
-  /** The requests of a service without a trigger that took something from a queue before its first grant. */
-  readonly takes: readonly Take[];
-  /** For how long such a service slept in one piece before its first grant. */
+  /** For how long a service without a trigger slept in one piece before its first grant. */
   readonly sleptMs: number;
   /** The lock that the run would have shown with only some of its grants. */
   readonly lockAmong: (
@@ -58,6 +56,13 @@ interface SurveyedRun {
   readonly patienceMs: number;
 }
 
+/** A run that gives a worker its task. */
+interface TaskRun {
+  readonly enqueueing: Enqueueing;
+  /** Starts the worker, and waits until it has finished. */
+  readonly watch: (executor: Executor) => Promise<Instance>;
+}
+
 /** A service that sends this many requests without a release is taken to keep its lock. */
 const maxRequests = 5000;
 
@@ -65,7 +70,7 @@ const maxRequests = 5000;
 export async function warmUp(
   testbed: Testbed,
   name: InstanceName,
-  { label: operation, patienceMs }: Partial<SurveyedRun> = {},
+  { label: operation, patienceMs, enqueueing, watch }: Partial<SurveyedRun & TaskRun> = {},
 ): Promise<WarmUp> {
   const { file, store } = testbed;
   const label = ['warm-up', operation, name === 'B' && 'b'].filter(Boolean).join('-');
@@ -75,6 +80,7 @@ export async function warmUp(
     scope: await discovery.initialScope(),
     profile: undefined,
     patienceMs,
+    enqueueing,
     choose(grants) {
       const { revision } = executor.tracker;
       if (revision !== choice.revision)
@@ -86,9 +92,9 @@ export async function warmUp(
   try {
     await executor.setUp([name]);
     requireNone(await checkInvariants(testbed, 'before'), 'before the program started');
-    const { instance, startup, startupLeavesData } = await begin(executor, name);
-    const service = watchForService(testbed, instance);
-    const { isInTime, takes, sleptMs } = await watchRun(executor, instance, service.poll);
+    const { instance, startup, startupLeavesData, service, isInTime, sleptMs } = await (watch
+      ? runWith(watch, executor)
+      : runPlainly(executor, name));
     await requireProxies(testbed, [...testbed.direct, ...directConnections(instance)]);
     const work = instance.gate.trace.exchanges.filter(({ ordinal }) => ordinal > 0);
     const lockAmong: WarmUp['lockAmong'] = (isCandidate) => {
@@ -107,12 +113,27 @@ export async function warmUp(
     if (!isInTime) throw service.explain(executor.timeoutOf(instance));
     return {
       profile: { ...profileOf(instance, lock.grants), startupLeavesData },
-      ...{ ...lock, lockAmong, noLock, instance, startup, takes, sleptMs },
+      ...{ ...lock, lockAmong, noLock, instance, startup, sleptMs },
       result: wantsReuse(file) ? await executor.readResult(false) : undefined,
     };
   } finally {
     await executor.close(discovery.identify(executor.tracker.grants).scope);
   }
+}
+
+type WatchedRun = Awaited<ReturnType<typeof begin>> &
+  Awaited<ReturnType<typeof watchRun>> & { readonly service: ReturnType<typeof watchForService> };
+
+async function runPlainly(executor: Executor, name: InstanceName): Promise<WatchedRun> {
+  const begun = await begin(executor, name);
+  const service = watchForService(executor.testbed, begun.instance);
+  return { ...begun, service, ...(await watchRun(executor, begun.instance, service.poll)) };
+}
+
+async function runWith(watch: TaskRun['watch'], executor: Executor): Promise<WatchedRun> {
+  const instance = await watch(executor);
+  const service = watchForService(executor.testbed, instance);
+  return { instance, service, startup: [], startupLeavesData: true, isInTime: true, sleptMs: 0 };
 }
 
 /** The first run is the slowest. If that cost the program its lease, a second one shows its usual requests. @throws {Inconclusive} */
@@ -136,19 +157,16 @@ async function watchRun(
   executor: Executor,
   instance: Instance,
   poll: () => Promise<void>,
-): Promise<Pick<WarmUp, 'takes' | 'sleptMs'> & { readonly isInTime: boolean }> {
+): Promise<Pick<WarmUp, 'sleptMs'> & { readonly isInTime: boolean }> {
   if (!executor.completion.traits.isUnprompted)
-    return { isInTime: await untilFinished(executor, instance, poll), takes: [], sleptMs: 0 };
-  const allTakes = watchTakes(executor.testbed, instance);
+    return { isInTime: await untilFinished(executor, instance, poll), sleptMs: 0 };
   const sleep = watchSleep(executor, instance);
   const isInTime = await untilFinished(executor, instance, () => {
     sleep.poll();
     return poll();
   });
-  const fromMs = executor.completion.watch.grantsOf(instance.name)[0]?.fromMs ?? 0;
-  const takes = allTakes.filter(({ exchange }) => exchange.arrivedMs < fromMs);
-  if (takes.length === 0) await awaitNextTick(executor, instance, sleep);
-  return { isInTime, takes, sleptMs: sleep.longestMs };
+  await awaitNextTick(executor, instance, sleep);
+  return { isInTime, sleptMs: sleep.longestMs };
 }
 
 /** @returns false after a timeout */

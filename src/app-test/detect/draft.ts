@@ -32,6 +32,8 @@ export interface AppFileDraft extends Omit<Addresses, 'candidates'> {
   /** Other variables that the program needs. */
   readonly defaults: Readonly<Record<string, string>>;
   readonly steps: readonly string[];
+  /** The command that enqueues one task. It was the last of the steps. */
+  readonly enqueue?: string | undefined;
   /** The files that the steps depend on, if they are known. */
   readonly prepareInputs?: readonly string[] | undefined;
   /** The service creates the tables that the steps fill. */
@@ -150,13 +152,15 @@ function contentOf(draft: AppFileDraft): object {
       env_file: envFile && [envFile],
       env,
       ...callerContent(draft),
+      enqueue: draft.enqueue && literal(draft.enqueue),
       timeout,
     },
     lock: lockSystem && { system: lockSystem, name: lockName },
     dependencies: dependencies.length === 0 ? undefined : Object.fromEntries(dependencies),
     prepare:
       steps.length === 0 ? undefined : [...(draft.startsFirst ? [{ start: 'app' }] : []), ...steps],
-    prepareInputs: draft.startsFirst ? undefined : draft.prepareInputs,
+    prepareInputs:
+      draft.startsFirst === true || steps.length === 0 ? undefined : draft.prepareInputs,
     invariants: [
       {
         serial: {
@@ -177,6 +181,8 @@ const comments: Readonly<Record<string, string>> = {
   trigger: 'Sent once to each instance. To give the second another request, set b.trigger.',
   before: 'What each caller does before the race. It keeps its cookies and its captured values.',
   operations: 'Any two of them that conflict are tested, and each against itself.',
+  enqueue:
+    'Adds one task, and runs once for each instance. For two different tasks, use ${task}: 1 or 2.',
   timeout: 'The longest wait for a start or a request.',
   lock: 'The server of the lock. Without "name", fencepost finds the lock.',
   dependencies: 'Temporary servers. An HTTP stub answers 200 and {}; change that with "respond".',

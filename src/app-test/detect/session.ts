@@ -1,4 +1,5 @@
 /** Runs a draft on temporary servers, and ends it at once if it connects to any other database. */
+import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { AppProblem } from '../../domain/run/app-report.ts';
 import { displayEndpoint, isLoopback, type Endpoint } from '../../domain/target.ts';
 import { watchConnections } from '../../platform/processes/connections.ts';
@@ -13,7 +14,7 @@ import { processTable } from '../../platform/processes/system-table.ts';
 /** @throws {Inconclusive} */
 export async function withTestbed<T>(
   request: TestbedRequest,
-  work: (testbed: Testbed) => Promise<T>,
+  work: (testbed: Testbed, undoing: Undoing) => Promise<T>,
 ): Promise<T> {
   const stray = new AbortController();
   const watched = { ...request, signal: AbortSignal.any([request.signal, stray.signal]) };
@@ -24,7 +25,7 @@ export async function withTestbed<T>(
       killProcesses(testbed);
       stray.abort(error);
     });
-    return await work(testbed).finally(endWatch);
+    return await work(testbed, cleanup.undoing).finally(endWatch);
   } finally {
     const failures = await cleanup.run();
     stray.signal.throwIfAborted();

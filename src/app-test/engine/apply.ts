@@ -57,7 +57,10 @@ export async function apply<Type extends ActionType>(
 
 async function start(trial: TrialExecutor, action: Action<'start'>): Promise<void> {
   const { instance: name, sameProcess = false } = action;
-  trial.actors.set(name, sameProcess ? trial.triggerAgain(name) : await trial.start(name, action));
+  trial.actors.set(
+    name,
+    await (sameProcess ? trial.triggerAgain(name) : trial.start(name, action)),
+  );
 }
 
 async function rerun(trial: TrialExecutor, { instance: name }: Action<'rerun'>): Promise<void> {

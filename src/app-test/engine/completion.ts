@@ -52,6 +52,7 @@ export class Completion {
 
   /** Whether a run is over, once its instances seem to have finished. A service may yet send more. */
   isOver(instances: readonly Instance[]): boolean {
+    if (this.unit.isDrained?.(instances) === false) return false;
     const running = instances.filter(
       ({ name, program }) => !program.closed && this.watch.profileOf(name)?.routine === undefined,
     );

@@ -10,7 +10,8 @@ import type { Exchange } from '../traffic/trace.ts';
 import type { CellEncoder } from '../record/cells.ts';
 import { tableId, type EncodedRow, type RunResult, type TableChange } from '../record/result.ts';
 import { encodeRow, keyColumn } from '../record/rows.ts';
-import type { DataChanges, DataRow, DataTable, ServerData } from '../../services/server-data.ts';
+import { maxStateRows, readServer } from '../testbed/read-server.ts';
+import type { DataRow, DataTable } from '../../services/server-data.ts';
 import type { LockStore } from '../../services/services.ts';
 import { without } from '../../domain/multiset.ts';
 import { ignoreMatcher, type TableName } from '../verdict/tables.ts';
@@ -35,9 +36,6 @@ export interface DataState extends ReadonlyMap<string, StateTable>, Pick<RunResu
   /** The channels whose tables include the rows of `prepare`. */
   readonly whole?: readonly string[];
 }
-
-/** The limit for the rows that differ from those of `prepare`. */
-export const maxStateRows = 100_000;
 
 interface RunSoFar {
   readonly testbed: Testbed;
@@ -97,16 +95,6 @@ export async function readExpired({
     for (const name of new Set(names)) expired.push({ channel, name });
   }
   return expired.length > 0 ? expired : undefined;
-}
-
-/** Without `prepare`, only some runs begin at a snapshot, so all are compared with empty servers. */
-async function readServer(
-  { file }: Testbed,
-  { read, changes }: Partial<ServerData> = {},
-  isIgnored: (name: string) => boolean,
-): Promise<DataChanges> {
-  const found = file.prepare.length > 0 ? await changes?.(maxStateRows, isIgnored) : undefined;
-  return found ?? { tables: (await read?.(maxStateRows, isIgnored)) ?? [], prepared: undefined };
 }
 
 type ReadTable = DataTable & StateTable;

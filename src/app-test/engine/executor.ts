@@ -9,12 +9,11 @@ import {
   type InstanceName,
   type InstanceReport,
 } from '../../domain/run/app-report.ts';
-import { exactDuration, formatDuration } from '../../domain/duration.ts';
 import { Wakeups } from './wakeups.ts';
 import { untilTrue, untilEvent } from '../../platform/until-true.ts';
 import { runPath, type Testbed } from '../testbed/testbed.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
-import { resetServers, restartExpiryLogs } from './reset.ts';
+import { resetServers, restartExpiryLogs, withStepsOf } from './reset.ts';
 import { readDataState, type DataState } from './data-state.ts';
 import { Completion } from './completion.ts';
 import { awaitLeaseEnd } from './lease-end.ts';
@@ -31,7 +30,7 @@ import { tickMs } from '../testbed/timing.ts';
 import type { RunData } from './serial-runs.ts';
 import type { SideOf } from '../../chaos/server-faults/fault.ts';
 import { RequestTrap } from '../instance/request-trap.ts';
-import { shortRequest } from '../../domain/run/short-request.ts';
+import { crashedAtStart, timedOut } from './instance-problems.ts';
 
 /** What earlier runs found out about the program. */
 export interface ProgramModel extends ProgramKnowledge {
@@ -51,7 +50,7 @@ export interface InstanceOptions {
 /** The processes that outlive a run. */
 export interface ProcessPool {
   /** Resets the servers for the processes that it has. @throws {Inconclusive} */
-  reset(names: readonly InstanceName[]): Promise<void>;
+  reset(testbed: Testbed, names: readonly InstanceName[]): Promise<void>;
   has(name: InstanceName): boolean;
   take(name: InstanceName): AppProcess | undefined;
   /** @returns whether it keeps the process of an instance that has finished */
@@ -83,7 +82,8 @@ export class Executor {
   #sideOf: SideOf | undefined;
 
   /** @param folder for the output of the instances, relative to the run folder */
-  constructor(testbed: Testbed, model: ProgramModel, folder: string, pool?: ProcessPool) {
+  constructor(shared: Testbed, model: ProgramModel, folder: string, pool?: ProcessPool) {
+    const testbed = withStepsOf(shared, model);
     const { scope, profile } = model;
     const { store, live } = testbed;
     this.callers = new Callers(testbed);
@@ -126,10 +126,10 @@ export class Executor {
 
   /** @param names the processes that the run will use, in the order in which they begin @throws {Inconclusive} */
   async setUp(names: readonly InstanceName[] = ['A', 'B']): Promise<void> {
-    await (this.#pool?.reset(names) ?? resetServers(this.testbed));
+    await (this.#pool?.reset(this.testbed, names) ?? resetServers(this.testbed));
     await restartExpiryLogs(this.testbed);
     await this.testbed.store.tables?.discover();
-    await this.completion.unit.prepare?.();
+    this.completion.unit.prepare?.(names);
     await this.#catchTicks(names);
     const [name, other] = names;
     if (name === undefined || !this.callers.needLogin) return;
@@ -222,12 +222,12 @@ export class Executor {
       process.divide(sideOf);
   }
 
-  /** Sends the trigger of `name` to the process of the other instance. */
-  triggerAgain(name: InstanceName): Instance {
-    const [host, trigger] = [this.instances.at(-1), triggerOf(this.testbed.file.app, name)];
-    if (host === undefined || trigger === undefined)
-      throw new InternalError('there is no process to trigger', { code: 'bug' });
-    host.triggerAs(name, trigger);
+  /** Sends the trigger or the task of `name` to the process of the other instance. */
+  async triggerAgain(name: InstanceName): Promise<Instance> {
+    const host = this.instances.at(-1);
+    if (host === undefined) throw new InternalError('there is no process', { code: 'bug' });
+    host.triggerAs(name, triggerOf(this.testbed.file.app, name));
+    await this.completion.unit.deliverTo?.(host, name);
     return host;
   }
 
@@ -346,15 +346,8 @@ export class Executor {
     if (running !== undefined) throw this.timeoutOf(running);
   }
 
-  timeoutOf({ name, summary, gate }: Instance): Inconclusive {
-    const { timeout } = this.testbed.file.app;
-    const last = gate.trace.exchanges.at(-1)?.request.text;
-    const place = last === undefined ? '' : `; last request: ${shortRequest(last)}`;
-    return new Inconclusive(
-      'timeout',
-      `program instance ${name} did not finish within ${formatDuration(timeout)} (${summary}${place})`,
-      `Raise app.timeout, such as "timeout: ${exactDuration(4 * timeout)}"${this.completion.traits.endsWithExit ? ', or set "mode: service" if the program does not exit' : ''}.`,
-    );
+  timeoutOf(instance: Instance): Inconclusive {
+    return timedOut(instance, this.testbed.file.app.timeout, this.completion.traits.endsWithExit);
   }
 
   /** Waits until a read shows that `owner` no longer holds these records. @throws {Inconclusive} */
@@ -378,7 +371,7 @@ export class Executor {
   async close(scope = this.#scope): Promise<void> {
     this.instances.push(...this.#waiting.values());
     this.#waiting.clear();
-    await this.stop();
+    await Promise.all([this.stop(), this.completion.unit.close?.()]);
     if (!this.testbed.live) return;
     for (const { name } of this.instances) {
       await this.tracker.endLeases(name, (_, record) => scope.includes(record));
@@ -389,12 +382,4 @@ export class Executor {
       await this.waitForExpiry(name, records);
     }
   }
-}
-
-function crashedAtStart({ name, summary }: Instance): Inconclusive {
-  return new Inconclusive(
-    'program-crashed',
-    `the program crashed while it started (instance ${name}, ${summary})`,
-    'Check app.command, pass the variables that it needs in app.env, and create its tables in "prepare". Its output is in the run folder.',
-  );
 }

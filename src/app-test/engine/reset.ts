@@ -4,10 +4,19 @@ import { untilAborted } from '../../domain/waiting.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { processServers } from '../instance/process-server.ts';
 import type { RestoreData } from '../../services/server-data.ts';
+import { withStepsFor } from '../file/enqueue.ts';
+import type { ProgramKnowledge } from '../unit/work-watch.ts';
 import { runSteps } from './setup-steps.ts';
 
 /** With `--jobs`, the steps run for several sets of servers, and a migration may also build files. */
 const oneAtATime = pLimit(1);
+
+/** The testbed with the steps that precede a run of this program. A run that delivers tasks enqueues them itself. */
+export function withStepsOf(testbed: Testbed, { profile, enqueueing }: ProgramKnowledge): Testbed {
+  const ofCycle = profile?.cycle?.kind === 'task' ? profile.cycle.enqueueing : undefined;
+  const file = withStepsFor(testbed.file, enqueueing ?? ofCycle);
+  return file === testbed.file ? testbed : { ...testbed, file };
+}
 
 /** Restores the snapshot of `prepare`, or else makes a new one, and runs `setup`. @throws {Inconclusive} */
 export async function resetServers(testbed: Testbed): Promise<void> {
@@ -16,13 +25,14 @@ export async function resetServers(testbed: Testbed): Promise<void> {
     await untilAborted(Promise.all(temporary.map((service) => service.erase())), signal);
   };
   const run = (): Promise<void> => oneAtATime(() => runPrepare(testbed));
-  if (prepared.restore === undefined || !(await untilAborted(prepared.restore(), signal))) {
+  const isFirst = prepared.stepCount !== file.prepare.length;
+  const restore = isFirst ? undefined : prepared.restore;
+  if (restore === undefined || !(await untilAborted(restore(), signal))) {
     prepared.callers = prepared.restore = undefined;
+    prepared.stepCount = file.prepare.length;
     await erase();
     if (file.prepare.length > 0) {
-      const { first } = prepared;
-      prepared.first = undefined;
-      await (first?.({ run, erase }) ?? run());
+      await ((isFirst ? prepared.first?.({ run, erase }, file) : undefined) ?? run());
       prepared.restore = await takeSnapshot(testbed);
       testbed.onProgress('the data is prepared; running the program');
     }

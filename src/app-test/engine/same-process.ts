@@ -4,14 +4,19 @@
  */
 import { connectionOf, type Exchange } from '../traffic/trace.ts';
 import type { InstanceName } from '../../domain/run/app-report.ts';
-import { profileFor } from '../instance/profile.ts';
+import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import { foreignWrite } from '../lock/foreign-write.ts';
 import type { LockObservation } from '../record/observation.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 
-/** If B was still waiting when A resumed, its requests begin with the next acquire or A's answer. */
-export function separateTriggers(trial: TrialExecutor): void {
+export function separateActors(trial: TrialExecutor): void {
   if (!trial.sharesProcess) return;
+  if (trial.completion.traits.isQueued) separateTasks(trial.exchanges, trial.baseline.profile);
+  else separateTriggers(trial);
+}
+
+/** If B was still waiting when A resumed, its requests begin with the next acquire or A's answer. */
+function separateTriggers(trial: TrialExecutor): void {
   const { gate, triggers } = trial.instance('A');
   const resumedMs = gate.hold?.toMs ?? Infinity;
   const answeredMs = (name: InstanceName): number => triggers.get(name)?.atMs ?? Infinity;
@@ -29,6 +34,15 @@ export function separateTriggers(trial: TrialExecutor): void {
     exchange.actorUncertain = arrivedMs < firstAnswerMs;
   }
   followTransactions(gate.trace.exchanges, resumedMs);
+}
+
+/** Nothing marks the end of a task. The first task is taken to be ahead, and to send only its usual requests. */
+function separateTasks(exchanges: readonly Exchange[], { requests }: TimingProfile): void {
+  for (const exchange of exchanges.filter(({ ordinal }) => ordinal > 0)) {
+    exchange.actor = exchange.ordinal <= (requests.get(exchange.signature) ?? 0) ? 'A' : 'B';
+    exchange.actorUncertain = true;
+  }
+  followTransactions(exchanges, 0);
 }
 
 /** A transaction belongs to the trigger that began it. */

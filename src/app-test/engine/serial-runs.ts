@@ -39,8 +39,8 @@ export class SerialRuns {
     this.#basis = undefined;
   }
 
-  /** Stops comparing the tables or keys that only a new process declares. */
-  leaveOut(names: readonly string[]): void {
+  /** Stops comparing these tables, columns or keys. @param reason the list of `SerialRule` that explains them */
+  leaveOut(names: readonly string[], reason: 'declared' | 'tokens' = 'declared'): void {
     const serial = this.#settings.serial.map((rule) => {
       const added = names.filter((name) => !rule.ignore.includes(name));
       if (added.length === 0) return rule;
@@ -48,7 +48,7 @@ export class SerialRuns {
       return {
         ...rule,
         ignore: [...rule.ignore, ...added],
-        declared: added.concat(rule.declared ?? []),
+        [reason]: added.concat(rule[reason] ?? []),
       };
     });
     this.#settings = { ...this.#settings, serial };

@@ -6,6 +6,7 @@ import { FencepostError } from '../../domain/errors.ts';
 import { exactDuration } from '../../domain/duration.ts';
 import { timeoutSignal } from '../../domain/waiting.ts';
 import type { Testbed } from '../testbed/testbed.ts';
+import { taskNumbers } from '../file/enqueue.ts';
 import type { AppSpec } from '../file/schema.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { runCommand, startAndStop } from '../instance/actions.ts';
@@ -51,7 +52,12 @@ async function runStep(
   const { file, variables } = testbed;
   const app = { ...file.app, timeout: timeoutMs };
   if (command === undefined) return startAndStop({ ...testbed, file: { ...file, app } });
-  const { exitCode, summary, output } = await runCommand(testbed, command, variables, timeoutMs);
+  const { exitCode, summary, output } = await runCommand(
+    testbed,
+    command,
+    { ...variables, task: taskNumbers.A },
+    timeoutMs,
+  );
   if (exitCode === 0) return undefined;
   if (!output.trim().includes('\n')) return summary;
   const log = 'failed-step.log';

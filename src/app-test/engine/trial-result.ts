@@ -6,7 +6,7 @@ import { disturbanceOf } from './disturbance.ts';
 import { judgeVacancy } from './leases.ts';
 import { recordOperation } from './operations.ts';
 import { instanceEnds } from './recorder.ts';
-import { separateTriggers } from './same-process.ts';
+import { separateActors } from './same-process.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import { type RunResult, comparesData } from '../record/result.ts';
 
@@ -51,7 +51,7 @@ async function recordOperations(trial: TrialExecutor): Promise<RunResult> {
   const { actors, baseline, fromEpochMs } = trial;
   trial.disturbance = disturbanceOf(trial);
   trial.instanceEnds = instanceEnds(trial);
-  separateTriggers(trial);
+  separateActors(trial);
   if (isCompared(trial)) await trial.sendAfter();
   const operations = [...actors].map(
     ([name, instance]) => [name, recordOperation(name, instance, baseline, trial.encoder)] as const,
@@ -63,7 +63,7 @@ async function recordOperations(trial: TrialExecutor): Promise<RunResult> {
 /** @throws {Inconclusive} */
 async function recordData(trial: TrialExecutor, told: RunResult): Promise<void> {
   const { actors, sharesProcess, basis, violations } = trial;
-  const mayRerun = violations.after.length > 0;
+  const mayRerun = violations.after.length > 0 && !trial.completion.traits.isQueued;
   if (!isCompared(trial) && !mayRerun) return;
   const state = await trial.readData(isCompared(trial));
   const changes = state && basis.changesOf(state, trial.encoder);

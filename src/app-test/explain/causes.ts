@@ -1,5 +1,6 @@
 /** Names the cause of a race from where its requests lie relative to the lock. */
 import type { ViolationCause, CauseCode } from '../../domain/run/violation.ts';
+import { otherInstance } from '../../domain/run/app-report.ts';
 import type { TrialRecord } from '../record/trial.ts';
 import type { Diagnosis } from './diagnosis.ts';
 import type { Race, Write } from './races.ts';
@@ -155,8 +156,10 @@ function afterRefusal({ instance, sentMs }: Write, { record }: Case): Diagnosis 
     const text = `${instance} worked without the lock: it continued after its acquire ended in an error.`;
     return found('continued-after-error', text, atMs);
   }
-  if (record.oneProcess && busyLock !== undefined) {
-    const text = `A second request to the process entered ${busyLock} while the first held it. The lock does not tell them apart.`;
+  const [ofFirst] = heldAt(sectionsOf(record, otherInstance(instance)), atMs);
+  const entered = busyLock ?? ofFirst?.name;
+  if (record.oneProcess && entered !== undefined) {
+    const text = `A second request or task in the process entered ${entered} while the first held it. The lock does not tell them apart.`;
     return found('shared-owner', text, atMs);
   }
   const text = `${instance} wrote without the lock: it ignored a failed acquire.`;

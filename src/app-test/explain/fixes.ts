@@ -56,7 +56,7 @@ export const fixes: Readonly<Record<CauseCode, Fix>> = {
   ],
   'ignored-failed-renewal': [
     'refused-renewal',
-    'Check the result of every renewal, and stop the work if it is refused',
+    'Make the write conditional on a fencing token, or on the state that was read. Also check the result of every renewal, and stop the work if it is refused',
   ],
   'renewal-retakes-lock': [
     'faulty-renewal',

@@ -202,6 +202,11 @@ const baseShape = z.strictObject({
     container: container.optional().describe('Commands that control a program in a container.'),
     ready: action.optional().describe('Succeeds once a service can be triggered.'),
     ...callerKeys,
+    enqueue: command
+      .optional()
+      .describe(
+        'Enqueues one task for a worker. It runs for each instance, with ${task} as 1 or 2.',
+      ),
     replicas: z
       .literal([1, 2], 'write 1 for a service that runs as one process, or remove the key')
       .default(2)
@@ -318,9 +323,9 @@ export function appShape(systems: AppSystems): z.ZodType<AppSpec> {
   });
 }
 
-/** The steps of `prepare`, then those of `setup`. */
-export function allSteps({ prepare, setup }: Pick<AppSpec, 'prepare' | 'setup'>): AppSpec['setup'] {
-  return [...prepare, ...setup];
+/** The steps of `prepare`, then those of `setup`, and then `app.enqueue`. */
+export function allSteps({ prepare, setup, app: { enqueue } }: AppSpec): AppSpec['setup'] {
+  return [...prepare, ...setup, ...(enqueue === undefined ? [] : [{ command: enqueue }])];
 }
 
 /** Whether B has its own command or environment, so that no process can serve both instances. */

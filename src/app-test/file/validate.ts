@@ -15,6 +15,7 @@ import type { Path, FileProblem } from '../../platform/files/yaml-source.ts';
 import {
   appInvariantName,
   invariantsOf,
+  isLooping,
   serialRules,
   type AppSpec,
   type Invariant,
@@ -54,6 +55,7 @@ export function* validate(
   const ofProcess = { command, env: spec.app.env, ready, container, companions, vars, b };
   yield* templateProblems(ofProcess, ['app'], perInstance, env);
   yield* callerProblems(spec.app, perInstance, env);
+  yield* enqueueProblems(spec, shared, env);
   yield* (['prepare', 'setup', 'invariants'] as const)
     .flatMap((section) => [...templateProblems(spec[section], [section], shared, env)])
     .map((problem) => withAppVariable(problem, spec));
@@ -75,6 +77,24 @@ export function* validate(
   yield* invariantProblems(spec, databases);
   yield* toleranceProblems(spec);
   yield* renewalProblems(spec);
+}
+
+function* enqueueProblems(
+  spec: AppSpec,
+  known: readonly string[],
+  env: Variables,
+): Iterable<FileProblem> {
+  const { enqueue, operations } = spec.app;
+  const path = ['app', 'enqueue'];
+  for (const problem of templateProblems(enqueue, path, [...known, 'task'], env))
+    yield withAppVariable(problem, spec);
+  if (enqueue === undefined || (isLooping(spec) && operations === undefined)) return;
+  yield {
+    path,
+    atKey: true,
+    message: 'app.enqueue applies only to a service without a trigger',
+    hint: 'set "mode: service" and remove the trigger, or move the command to "setup"',
+  };
 }
 
 function* renewalProblems({ lock, faults = [allFaults] }: AppSpec): Iterable<FileProblem> {

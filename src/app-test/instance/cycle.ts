@@ -1,4 +1,6 @@
 /** What the first runs have shown about a service that works in ticks or tasks. */
+import type { Enqueueing } from '../file/enqueue.ts';
+import type { Backlog } from '../testbed/backlog.ts';
 
 interface Cycle {
   /** The signature of the request that begins a tick, or takes a task. Earlier requests are start-up. */
@@ -23,20 +25,28 @@ export interface TickCycle extends Cycle {
 
 export interface TaskCycle extends Cycle {
   readonly kind: 'task';
-  /** The server of the queue. */
-  readonly channel: string;
-  /** The key from which a worker takes its task. */
-  readonly source: { readonly name: string; readonly record: string };
-  /** All the records that the opener names. */
-  readonly records: readonly string[];
-  /** The masked names of the keys that belong to the queue. */
-  readonly keys: ReadonlySet<string>;
+  readonly enqueueing: Enqueueing;
+  /** The command reaches the queue through a proxy, so it can start before its turn. */
+  readonly holdsEnqueue: boolean;
+  /** The key or table from which a worker takes its task. */
+  readonly source: string;
+  /** The signatures of the requests that ask for a task. */
+  readonly polls: ReadonlySet<string>;
+  /** The masked keys of those that block. */
+  readonly awaitedKeys: ReadonlySet<string>;
+  /** Globs for the keys and tables of the queue. */
+  readonly leftOut: readonly string[];
   /** The signatures of the task's own requests. */
   readonly work: ReadonlySet<string>;
   /** The signatures that a worker sends without a task. Every run may add to them. */
   readonly background: Set<string>;
-  /** The queue has only one task, so the second instance gets a copy. */
-  readonly needsCopy: boolean;
+  readonly backlog: Backlog;
+  /** From the end of the command to the first request of the task. */
+  readonly takeMs: number;
+  /** A silence that is longer than any within a task. */
+  readonly quietMs: number;
+  /** The lock under test is the queue's claim on the task, so B takes over only if the queue delivers it again. */
+  readonly isClaimed: boolean;
   /** The worker sends a blocking read only when it has finished its task. */
   readonly blocksWhenDone: boolean;
 }

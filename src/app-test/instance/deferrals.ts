@@ -6,6 +6,8 @@ import type { WireRequest } from '../../proxy/wire.ts';
 export class Deferrals {
   /** Without a rule, no request is deferred. */
   rule: ((channel: string, request: WireRequest) => boolean) | undefined;
+  /** The blocking reads whose wait fencepost has ended. The process does not get their empty reply. */
+  readonly recalled = new WeakSet<WireRequest>();
   #changed: Deferred<undefined> | undefined;
 
   /** @returns undefined if the request may go on. Otherwise, ask again when the promise has resolved. */

@@ -26,6 +26,7 @@ export class GateSwitch {
       admit: (request, ...rest) => this.#admit(channel, request, ...rest),
       queueBehind: (request) => current().queueBehind?.(request),
       fails: (request) => current().fails?.(request) === true,
+      repeats: (request) => this.#gate.deferrals.recalled.has(request),
       untilReachable: async () => current().untilReachable?.(),
       connected: (client) => {
         if (!this.#connections.has(client))

@@ -89,6 +89,11 @@ export class Instance {
     return !isNamed && app.replicas > 1 && firstRequest(app) === undefined;
   }
 
+  /** Resolves when it may begin its unit, or has been stopped. */
+  get allowed(): Promise<undefined> {
+    return this.#allowed.promise;
+  }
+
   /** Lets a service begin its unit as soon as it is ready. Idempotent. */
   allowTrigger(): void {
     this.mayBegin = true;
@@ -96,12 +101,12 @@ export class Instance {
     this.#allowed.resolve(undefined);
   }
 
-  /** Sends a second trigger to the same process. */
-  triggerAs(actor: InstanceName, trigger: CallerSteps): void {
+  /** Lets the process work for a second actor, and sends its trigger if it has one. */
+  triggerAs(actor: InstanceName, trigger: CallerSteps | undefined): void {
     this.gate.actAs(actor);
     this.gate.trace.progressMs = performance.now();
     this.triggers.set(actor, undefined);
-    this.#track(this.#trigger(actor, trigger));
+    if (trigger !== undefined) this.#track(this.#trigger(actor, trigger));
   }
 
   /** Whether it has exited with an error, or the trigger of that actor has failed. */

@@ -1,6 +1,7 @@
 /** How a program behaves without a fault. Trials use it to tell when an instance has finished. */
 import { requestedLeaseMs } from '../record/requested-lease.ts';
 import type { AppReport, InstanceName } from '../../domain/run/app-report.ts';
+import type { Enqueueing } from '../file/enqueue.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 import type { TaskCycle, TickCycle } from './cycle.ts';
 import type { Instance } from './instance.ts';
@@ -64,8 +65,12 @@ export interface TimingProfile {
   readonly routine?: Routine | undefined;
   /** Set for a service that works in ticks or tasks. */
   readonly cycle?: TickCycle | TaskCycle | undefined;
+  /** Set for a worker, also if it is tested as a term. */
+  readonly enqueueing?: Enqueueing | undefined;
   /** Globs for the tables and keys of its queue and its start-up. They are not compared. */
   readonly leftOut?: readonly string[] | undefined;
+  /** The same for the columns, as `TABLE.COLUMN`, of a table that also has business data. */
+  readonly queueColumns?: readonly string[] | undefined;
   /** How often its work has each request, by signature. */
   readonly requests: ReadonlyMap<string, number>;
   /** Set if B has its own command, environment or trigger. */

@@ -108,6 +108,9 @@ export interface SerialRule {
   readonly ignore: readonly string[];
   /** The entries of `ignore` that fencepost added, because only a new process declares those tables or keys. */
   readonly declared?: readonly string[];
+  /** Those that it added for the columns of a queue, and for fencing tokens. */
+  readonly queueColumns?: readonly string[];
+  readonly tokens?: readonly string[];
   /** The keys whose expiry is meant to let the work happen again. */
   readonly cooldowns?: readonly string[] | undefined;
   readonly under: readonly AppFaultName[];

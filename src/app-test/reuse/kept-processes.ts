@@ -153,7 +153,7 @@ export class KeptProcesses implements ProcessPool {
     await Promise.all(this.#names.map((name) => this.#discard(name)));
   }
 
-  async reset([first]: readonly InstanceName[]): Promise<void> {
+  async reset(testbed: Testbed, [first]: readonly InstanceName[]): Promise<void> {
     if (this.testbed.file.app.replicas === 1 && first !== 'A') await this.clear();
     for (const [name, { process }] of this.#spares) {
       if (await finishTicks(process, this.#cold && profileFor(this.#cold.profile, name))) continue;
@@ -163,7 +163,7 @@ export class KeptProcesses implements ProcessPool {
     if (this.#restoreStarted !== undefined && (await this.#restoreStarted()))
       return renewProcessServers(this.testbed);
     if (this.#startsAsPair) await this.clear();
-    await resetServers(this.testbed);
+    await resetServers(testbed);
   }
 
   has(name: InstanceName): boolean {
@@ -242,8 +242,7 @@ export class KeptProcesses implements ProcessPool {
       isIntact(instance, executor) &&
       (await bringToRest(instance, executor)) === undefined &&
       this.#keep(instance, executor, undefined);
-    const reset = (): Promise<void> => resetServers(this.testbed);
-    const pool = { reset, has: () => false, take: () => undefined, offer };
+    const pool = { reset: resetServers, has: () => false, take: () => undefined, offer };
     await new Executor(this.testbed, cold, 'baselines/reuse', pool).run([], async (executor) => {
       for (const name of this.#names) {
         const instance = await executor.start(name, { untriggered: true });

@@ -85,7 +85,10 @@ async function compare(
     // Without an answer that ends the work, a silence of twice its length must follow.
     const withinMs = (triggerWaits ? 2 * workMs : 4 * workMs + idleMs) + probeMarginMs;
     await executor.untilReady(started);
-    if (!(await executor.waitFor(() => executor.completion.isFinished(started), withinMs)))
+    const { completion, instances } = executor;
+    const isDone = (): boolean =>
+      completion.isFinished(started) && completion.unit.isDrained?.(instances) !== false;
+    if (!(await executor.waitFor(isDone, withinMs + (completion.traits.isQueued ? idleMs : 0))))
       return { difference: 'did not finish its work', exchanges: [] };
   }
   const instance = executor.instances.at(-1);

@@ -24,7 +24,11 @@ export function isIntact(
 /** Its requests that are unanswered, or have left a transaction open. */
 export function unfinishedRequests(trace: Trace): readonly Exchange[] {
   const lastByConnection = new Map(trace.exchanges.map((one) => [connectionOf(one), one]));
-  const open = [...lastByConnection.values()].filter(({ reply }) => reply?.uncommitted === true);
+  // A poll may wait behind its BEGIN, which has taken nothing yet.
+  const open = [...lastByConnection.values()].filter(
+    ({ request, reply, ordinal }) =>
+      reply?.uncommitted === true && (ordinal > 0 || request.sql?.control !== 'begin'),
+  );
   return [...trace.inFlight, ...open];
 }
 
@@ -42,6 +46,7 @@ export async function bringToRest(
   executor: Executor,
 ): Promise<string | undefined> {
   const { gate, process } = instance;
+  await executor.completion.unit.rest?.(instance);
   if (gate.trace.background.size > 0 || executor.completion.traits.isUnprompted)
     await executor.waitFor(() => onlyBlocks(instance), reactionMs);
   process.gates.detach();

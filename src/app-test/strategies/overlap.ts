@@ -3,6 +3,7 @@ import type { PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
 import type { Evidence } from '../../domain/lock/evidence.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { InstanceState, TrialState } from './state.ts';
+import { planBothTasks, runBothTasks } from './both-tasks.ts';
 import { hasWaited } from './handover.ts';
 import { priority } from './points.ts';
 import { notReached, pairNotReached, pointNotReached } from './outcomes.ts';
@@ -28,6 +29,7 @@ export const overlap: Strategy = {
       })),
       ...shared.map((point) => ({ point, variant: 'same-process' }) as const),
       ...replies.map((point) => ({ point, timing: 'after', variant: 'same-process' }) as const),
+      ...planBothTasks(program),
     ];
   },
   followUps(finished) {
@@ -38,8 +40,10 @@ export const overlap: Strategy = {
     if (pending.length > 0 && ran[0]?.outcome.busy === 'used-data') return pending;
     return pairsOf(finished);
   },
-  run: (plan, program) =>
-    plan.variant === 'same-process' ? inOneProcess(plan, program) : inTwoProcesses(plan, program),
+  run(plan, program) {
+    if (plan.variant !== 'same-process') return inTwoProcesses(plan, program);
+    return (program.unit.isQueued ? runBothTasks : inOneProcess)(plan, program);
+  },
   fix: 'None is suggested, because the requests show no cause',
 };
 

@@ -1,7 +1,7 @@
 /** Runs the instances in turns while both keep their leases, so that a schedule can be repeated. */
 import { amount } from '../../domain/amount.ts';
 import type { Breakpoint, Trap } from '../record/action.ts';
-import type { TrialState } from './state.ts';
+import type { InstanceState, TrialState } from './state.ts';
 import { deadlocked, notReached, undelivered } from './outcomes.ts';
 import { conclude, wait, start } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script } from './strategy.ts';
@@ -54,7 +54,7 @@ export function* takeTurns({ B }: TrialState, program: ProgramFacts): Script {
 export function notInterleaved(
   turn: TrialState,
   end: TrialState,
-  { profile }: ProgramFacts,
+  { profile, unit }: ProgramFacts,
   variant?: TrialVariant,
 ): StrategyResult | undefined {
   if (end.deadlocked) return deadlocked;
@@ -68,7 +68,16 @@ export function notInterleaved(
         ? 'instance B never gave up waiting for the lock within the lease of A, so this trial did not test what it does after giving up'
         : 'B was still running when the lease of A was about to end (try a longer lease)',
     );
+  const onlyPolled = turn.B.requests.length > 0 && requestsOfWork(turn.B) === 0;
+  if (unit.isUnprompted && variant !== 'same-process' && onlyPolled)
+    return notReached('B had no work while A was delayed, and only polled');
   return undelivered(end, ['A', 'B']);
+}
+
+/** A poll counts only if it competes for the lock of the other instance. */
+function requestsOfWork({ requests }: InstanceState): number {
+  return requests.filter(({ role, idle, contests }) => role !== 'setup' && (!idle || contests))
+    .length;
 }
 
 export function ranMeanwhile({ B }: TrialState): NonNullable<StrategyResult['evidence']> {

@@ -2,7 +2,7 @@
 import type { TrialReport } from '../../domain/run/app-report.ts';
 import { findingsOf } from '../explain/findings.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
-import { judgeRepeat, withSerialVoid } from '../verdict/revisions.ts';
+import { judgeRepeat, withSerialVoid, withUnrepeated } from '../verdict/revisions.ts';
 
 export function needsRepeat(
   { report, outcome, keptState, skippedWait, foundLateWork }: FinishedTrial,
@@ -36,8 +36,12 @@ export function afterRepeat(first: FinishedTrial, second: FinishedTrial): Finish
   return report === second.report ? second : { ...second, report, interleaving: undefined };
 }
 
-export function withoutSerial(trial: FinishedTrial): FinishedTrial {
-  return { ...trial, report: withSerialVoid(trial.report) };
+/** The result of a repetition, after a further serial run has shown that more values vary. */
+export function afterMoreVariation(first: FinishedTrial, second: FinishedTrial): FinishedTrial {
+  const voided = first.report.violations.find(({ kind }) => kind === 'serial');
+  const result = afterRepeat({ ...first, report: withSerialVoid(first.report) }, second);
+  const reason = 'a further serial run showed that more values vary';
+  return voided ? { ...result, report: withUnrepeated(result.report, voided, reason) } : result;
 }
 
 /** Whether the report would show one of its violations, in place of those of the earlier trials. */

@@ -30,9 +30,10 @@ export class TrialOrder {
     usualRankOf: (plan: TrialSpec) => number,
     { likeliestFirst = false, failFast }: OrderOptions,
   ) {
+    const { isScheduled, isUnprompted } = program.unit;
     this.#program = program;
     this.#usualRankOf = usualRankOf;
-    this.#likeliestFirst = likeliestFirst || program.unit.isScheduled;
+    this.#likeliestFirst = likeliestFirst || isScheduled || (failFast && isUnprompted);
     this.#idleStage = failFast ? stages.last : stages.first;
   }
 

@@ -13,7 +13,13 @@ import { maxOutwaitedLeaseMs } from '../testbed/timing.ts';
 import { whyNotRepeat } from './confirmations.ts';
 import { allowingForExpiry } from './expiry-check.ts';
 import type { LiveNotes } from './progress.ts';
-import { afterRepeat, isBestEvidence, needsRepeat, untilProven, withoutSerial } from './repeats.ts';
+import {
+  afterRepeat,
+  isBestEvidence,
+  needsRepeat,
+  untilProven,
+  afterMoreVariation,
+} from './repeats.ts';
 import { restartNote } from './speed-hints.ts';
 import type { Ticket, TrialQueue } from './trial-queue.ts';
 import { runTrial, type ExecutedTrial } from './trial.ts';
@@ -130,7 +136,7 @@ export class TrialRunner {
       const repeat = (): Promise<FinishedTrial> => this.#execute(pool, plan);
       const variesMore = async (trial: FinishedTrial): Promise<boolean> =>
         needsSerialRun(trial) && baseline.furtherRuns.repeat(pool, baseline);
-      if (await variesMore(result)) return afterRepeat(withoutSerial(result), await repeat());
+      if (await variesMore(result)) return afterMoreVariation(result, await repeat());
       const again = async (): Promise<FinishedTrial> => {
         if (needsNewProcesses(result)) return repeat();
         const kept = await this.#execute(pool, plan, { isRepeat: true });
@@ -139,7 +145,7 @@ export class TrialRunner {
       const second = isOpen() ? afterRepeat(result, await again()) : result;
       const isChecked = needsSerialRun(result) && result.keptState !== true;
       if (isChecked || !(await variesMore(second))) return second;
-      return afterRepeat(withoutSerial(second), await repeat());
+      return afterMoreVariation(second, await repeat());
     });
   }
 

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { formatDuration } from '../../domain/duration.ts';
 import type { Environment } from '../../domain/env.ts';
+import { getOrInsert } from '../../domain/get-or-insert.ts';
 import { stringToText } from '../../domain/text.ts';
 import { DataStore, NotSaved, type DataEntry, type EntryFiles } from '../../lab/data-store.ts';
 import { cacheFolder, stateFolder } from '../../lab/folders.ts';
@@ -33,8 +34,8 @@ export class SavedData implements DataKeeper {
   readonly #store: DataStore;
   readonly #id = randomUUID();
   readonly #privateKeys = new Set<string>();
-  /** All servers of a test use one key, even if an input changes meanwhile. */
-  #testKey: Promise<string> | undefined;
+  /** By the number of steps. All servers of a test use one key, even if an input changes meanwhile. */
+  readonly #testKeys = new Map<number, Promise<string>>();
   #hasRunSteps = false;
 
   constructor(options: SavedDataOptions) {
@@ -54,7 +55,7 @@ export class SavedData implements DataKeeper {
     const key =
       this.#options.use === 'detection'
         ? this.#privateKey(readSources(file).digest)
-        : await (this.#testKey ??= this.#openTestKey(request));
+        : await getOrInsert(this.#testKeys, file.prepare.length, () => this.#openTestKey(request));
     if (await this.#load(key, preparation)) return;
     const stepsMs = await this.#runAndSave(key, preparation);
     if (this.#options.use === 'test' && file.inputFiles === undefined && stepsMs > slowStepsMs)

@@ -112,8 +112,10 @@ export interface Servers {
     restore?: RestoreData | undefined;
     /** Set if `restore` also restores what these callers did in `before`. */
     callers?: LoggedInCallers | undefined;
-    /** Set until their first reset. After that, a restart could break the program's connections. */
-    first?: ((steps: PrepareSteps) => Promise<void>) | undefined;
+    /** How many steps of `prepare` have run. A run that delivers tasks omits those that enqueue them. */
+    stepCount?: number;
+    /** Only for the first reset with those steps. After that, a restart could break the program's connections. */
+    first?: (steps: PrepareSteps, file: ServersRequest['file']) => Promise<void>;
   };
   /** Template values with direct addresses. */
   readonly variables: Variables;
@@ -149,8 +151,9 @@ export async function openServers(request: RunRequest, undoing: Undoing): Promis
     if (service.sql === undefined || servers.temporary.includes(service)) continue;
     request.onNote?.(printable(`"${name}" is ${await service.sql.describeLocation()}`));
   }
-  prepared.first = (steps) =>
-    request.savedData?.prepare({ ...steps, request, labs: [...labs.values()], services }) ??
+  const parts = { labs: [...labs.values()], services };
+  prepared.first = (steps, file) =>
+    request.savedData?.prepare({ ...steps, ...parts, request: { ...request, file } }) ??
     steps.run();
   return servers;
 }

@@ -74,7 +74,7 @@ export interface UnitBounds {
 const novelRepetitions = 2;
 
 /** Identifies the connection of a database request. The requests to any other server share one key. */
-export function connectionOf({ channel, request }: Exchange): string {
+export function connectionOf({ channel, request }: SentRequest): string {
   return `${channel} ${request.backendId ?? ''}`;
 }
 

@@ -1,130 +1,218 @@
 /**
- * A task: a worker takes it from a queue, and then takes a lock of its own. The worker's request for
- * a task waits in the proxy until the instance has its turn, and the next one until the run is over.
+ * A task: the user's command enqueues it, and a worker takes it. Meanwhile the polls of the other
+ * worker wait in its proxy. After that, both work as the queue decides, until nothing is pending.
  */
-import type { WireRequest } from '../../proxy/wire.ts';
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import { getOrInsert } from '../../domain/get-or-insert.ts';
+import { untilTrue } from '../../platform/until-true.ts';
 import type { TaskCycle } from '../instance/cycle.ts';
 import type { Instance } from '../instance/instance.ts';
-import { drainMs, idleMs } from '../testbed/timing.ts';
-import { namesOf, signatureFor, type SentRequest, type UnitBounds } from '../traffic/trace.ts';
-import { TaskSupply } from './task-supply.ts';
+import { drainMs, idleMs, tickMs } from '../testbed/timing.ts';
+import type { SentRequest } from '../traffic/trace.ts';
+import { QueueDrain } from './drain.ts';
+import { Enqueuer } from './enqueuer.ts';
+import { Polls } from './polls.ts';
+import { answeredWork } from './request.ts';
+import { asksForTask, taskBounds } from './task-roles.ts';
 import { noTraits, type UnitKind, type UnitOfWork } from './unit.ts';
 import type { WorkWatch } from './work-watch.ts';
 
 export const taskKind: UnitKind = {
-  traits: (profile) => ({
-    ...noTraits,
-    kind: 'task',
-    isUnprompted: true,
-    canStandBy: true,
-    isBounded: true,
-    showsEnd: profile?.cycle?.kind === 'task' && profile.cycle.blocksWhenDone,
-  }),
+  traits(profile) {
+    const cycle = profile?.cycle?.kind === 'task' ? profile.cycle : undefined;
+    return {
+      ...noTraits,
+      kind: 'task',
+      isUnprompted: true,
+      canStandBy: true,
+      isQueued: true,
+      triesAgain: cycle?.isClaimed === true,
+      isBounded: cycle?.isClaimed !== true,
+      showsEnd: cycle?.blocksWhenDone === true,
+    };
+  },
   open: (watch) => new Task(watch),
 };
 
-/** Whether a request asks the queue for a task, or waits until it has one. */
-export function asksForTask(
-  cycle: TaskCycle,
-  { channel, request, signature }: SentRequest,
-): boolean {
-  const waits = request.blocking && request.records?.some((one) => cycle.records.includes(one));
-  return signature === cycle.opener || (channel === cycle.channel && waits === true);
+interface Worker {
+  readonly cycle: TaskCycle;
+  /**
+   * - `closed`: its polls wait, before its task and after the run
+   * - `enqueueing`: the command of its task is running
+   * - `taking`: it may poll, and has not begun the task
+   */
+  stage: 'closed' | 'enqueueing' | 'taking' | 'open';
+  /** It has sent a blocking read since its latest work. */
+  isWaiting: boolean;
 }
 
 class Task implements UnitOfWork {
+  readonly delayMs: number;
   readonly #watch: WorkWatch;
-  readonly #instances: Instance[] = [];
-  /** The instances that have sent a blocking read since they took their task. */
-  readonly #waitingAgain = new Set<Instance>();
-  #supply: TaskSupply | undefined;
+  readonly #polls: Polls;
+  readonly #workers = new Map<Instance, Worker>();
+  readonly #enqueuers = new Map<InstanceName, Enqueuer | undefined>();
+  readonly #closed = new AbortController();
+  #drain: QueueDrain | undefined;
+  /** The one worker that may poll during a delivery. */
+  #receiver: Instance | undefined;
+  /** Resolves when the deliveries so far have ended. */
+  #deliveries: Promise<unknown> = Promise.resolve();
 
   constructor(watch: WorkWatch) {
     this.#watch = watch;
+    this.#polls = new Polls(watch.testbed);
+    this.delayMs = watch.testbed.file.app.timeout;
   }
 
-  async prepare(): Promise<void> {
-    const { known, testbed } = this.#watch;
-    const cycle = known.profile?.cycle;
-    if (cycle?.kind === 'task') this.#supply = await TaskSupply.open(testbed, cycle);
+  prepare(names: readonly InstanceName[]): void {
+    const early = names.filter((name) => this.#cycleOf(name)?.holdsEnqueue);
+    this.#deliveries = Promise.all(early.map(async (name) => this.#enqueuer(name)?.startEarly()));
   }
 
   attach(instance: Instance): void {
-    const { gate, name, isReused } = instance;
-    const [cycle, supply] = [this.#watch.profileOf(name)?.cycle, this.#supply];
-    if (cycle?.kind !== 'task' || supply === undefined) return;
-    this.#instances.push(instance);
-    instance.isReady = isReused;
-    gate.trace.bound(this.#boundsOf(instance, cycle, supply));
-    gate.deferrals.rule = (channel, request) =>
-      asksForTask(cycle, { channel, request, signature: signatureFor(channel, request) }) &&
-      this.#mustWait(instance, request, supply);
-    gate.on('admitted', (exchange) => {
-      if (supply.isFor(instance) && asksForTask(cycle, exchange))
-        gate.delay(exchange, this.#orAbort(instance, supply.fill()));
+    const { gate, name } = instance;
+    const cycle = this.#cycleOf(name);
+    if (cycle === undefined) return;
+    const worker: Worker = { cycle, stage: 'closed', isWaiting: false };
+    this.#workers.set(instance, worker);
+    this.#drain ??= new QueueDrain(this.#watch, cycle.backlog);
+    gate.trace.bound(taskBounds(cycle, () => this.#watch.hasLeftSection(instance)));
+    this.#polls.control(
+      instance,
+      (sent) => asksForTask(cycle, sent),
+      (poll) => this.#mustWait(instance, worker, poll),
+    );
+    gate.on('arrived', ({ signature, ordinal }) => {
+      // Whatever a worker sends before it has asked for a task is its own, also if no earlier run has shown it.
+      if (gate.trace.startingUp && !cycle.work.has(signature)) cycle.background.add(signature);
+      if (ordinal > 0) worker.isWaiting = false;
     });
     gate.on('replied', (exchange) => {
-      if (!supply.isFor(instance) || !asksForTask(cycle, exchange)) return;
-      const noted = supply.noteReply().then(() => {
-        for (const one of this.#instances) one.gate.deferrals.review();
-      });
-      gate.delay(exchange, this.#orAbort(instance, noted));
+      const { request, reply } = exchange;
+      if (request.blocking !== true || reply?.isEmpty === true || !asksForTask(cycle, exchange))
+        return;
+      worker.isWaiting = false;
+      gate.trace.progressMs = performance.now();
     });
+    if (instance.isReused) void this.#awaitPoll(instance);
+    void instance.allowed.then(() => instance.mayBegin && this.deliverTo(instance, name));
+  }
+
+  /** Resolves when the process has begun the task of `actor`, or has had the time for that. */
+  deliverTo(instance: Instance, actor: InstanceName): Promise<unknown> {
+    return (this.#deliveries = this.#deliveries
+      .then(() => this.#deliver(instance, actor))
+      .catch((error: unknown) => this.#closed.signal.aborted || instance.gate.emit('failed', error))
+      .finally(() => {
+        this.#receiver = undefined;
+        this.#review();
+      }));
   }
 
   hasEnded(instance: Instance): boolean {
     const watch = this.#watch;
+    if (this.#workers.get(instance)?.stage !== 'open') return false;
     if (this.awaitsNext(instance)) return watch.isQuiet(instance, drainMs);
-    if (watch.hasLeftSection(instance)) return watch.isQuiet(instance, watch.tailMs(instance));
-    return !watch.holds(instance.name) && watch.isQuiet(instance, this.idleMs(instance));
+    if (watch.isInSection(instance.name)) return false;
+    const isAtEnd =
+      watch.hasLeftSection(instance) ||
+      watch.testbed.knownEnds.endsAfter(answeredWork(instance)) === true;
+    return watch.isQuiet(instance, isAtEnd ? watch.tailMs(instance) : this.idleMs(instance));
   }
 
   awaitsNext(instance: Instance): boolean {
-    const cycle = this.#watch.profileOf(instance.name)?.cycle;
-    return cycle?.kind === 'task' && cycle.blocksWhenDone && this.#waitingAgain.has(instance);
+    const worker = this.#workers.get(instance);
+    return worker?.cycle.blocksWhenDone === true && worker.isWaiting;
   }
 
   idleMs(instance: Instance): number {
+    const { stage = 'closed' } = this.#workers.get(instance) ?? {};
     const workMs = this.#watch.profileOf(instance.name)?.workMs ?? 0;
-    return this.#supply?.hasServed(instance) === true ? idleMs + 2 * workMs : Infinity;
+    return stage === 'closed' || stage === 'taking' ? Infinity : idleMs + 2 * workMs;
   }
 
-  /** A poll may share its connection with the work, so it passes while the queue is empty. */
-  #mustWait(instance: Instance, { blocking = false }: WireRequest, supply: TaskSupply): boolean {
-    const hasTask = supply.hasServed(instance);
-    const waitsAgain = hasTask && blocking && !this.#waitingAgain.has(instance);
-    const isNews = !instance.isReady || waitsAgain;
-    instance.isReady = true;
-    if (waitsAgain) this.#waitingAgain.add(instance);
-    if (isNews) instance.gate.emit('changed');
-    if (hasTask) return blocking || supply.isReserved;
-    return !instance.mayBegin || !supply.reserve(instance);
+  isDrained(instances: readonly Instance[]): boolean {
+    const running = instances.filter(({ program }) => !program.closed);
+    const isSilent = (one: Instance): boolean =>
+      this.awaitsNext(one) || this.#watch.isQuiet(one, this.#workers.get(one)?.cycle.quietMs ?? 0);
+    if (running.length === 0) return true;
+    const hasLostWorker = running.length < instances.length;
+    return running.every(isSilent) && this.#drain?.isOver(running, hasLostWorker) === true;
   }
 
-  #orAbort({ gate }: Instance, work: Promise<void>): Promise<unknown> {
-    return work.catch((error: unknown) => gate.emit('failed', error));
+  async rest(instance: Instance): Promise<void> {
+    const worker = this.#workers.get(instance);
+    if (worker !== undefined) worker.stage = 'closed';
+    await this.#polls.recall([instance]);
   }
 
-  /** Whatever a worker sends before it has asked for a task is its own, also if no earlier run has shown it. */
-  #boundsOf(instance: Instance, cycle: TaskCycle, supply: TaskSupply): UnitBounds {
+  async close(): Promise<void> {
+    this.#closed.abort();
+    await Promise.all([...this.#enqueuers.values()].map(async (one) => one?.stop()));
+    await this.#deliveries;
+  }
+
+  async #deliver(instance: Instance, actor: InstanceName): Promise<void> {
+    const { gate, program } = instance;
+    const worker = this.#workers.get(instance);
+    await this.#until(() => instance.isReady || program.closed, Infinity);
+    if (worker === undefined || program.closed) return;
+    this.#receiver = instance;
+    await this.#polls.recall([...this.#workers.keys()].filter((one) => one !== instance));
+    worker.stage = 'enqueueing';
+    gate.trace.progressMs = performance.now();
+    await this.#enqueuer(actor)?.run();
+    this.#enqueuers.delete(actor);
+    const [sentBefore, wasQueued] = [gate.trace.exchanges.length, gate.isQueuedBehindHold];
+    worker.stage = 'taking';
+    worker.isWaiting = false;
+    this.#review();
+    const hasBegun = (): boolean =>
+      gate.isQueuedBehindHold !== wasQueued ||
+      gate.trace.exchanges.slice(sentBefore).some(({ ordinal }) => ordinal > 0);
+    const patienceMs = (actor === instance.name ? idleMs : 3 * drainMs) + 2 * worker.cycle.takeMs;
+    await this.#until(() => hasBegun() || program.closed, patienceMs);
+    worker.stage = 'open';
+    gate.trace.progressMs = performance.now();
+  }
+
+  #mustWait(instance: Instance, worker: Worker, { request }: SentRequest): boolean {
     const { gate } = instance;
-    const { work, background, keys, startupCounts } = cycle;
-    gate.on('arrived', ({ signature }) => {
-      if (gate.trace.startingUp && !work.has(signature)) background.add(signature);
-    });
-    return {
-      startupCounts,
-      opens: (sent) => asksForTask(cycle, sent),
-      // The polls and timers of a queue never end, so they must not prolong a task.
-      roleOf: (sent) => {
-        if (asksForTask(cycle, sent))
-          return supply.hasServed(instance) ? 'background' : 'bookkeeping';
-        if (work.has(sent.signature)) return 'work';
-        if (background.has(sent.signature)) return 'background';
-        const names = namesOf(sent.request);
-        if (names.length === 0 || !names.every((name) => keys.has(name))) return 'work';
-        return this.#watch.hasLeftSection(instance) ? 'background' : 'bookkeeping';
-      },
-    };
+    const waitsAgain = request.blocking === true && !worker.isWaiting;
+    const isNews = waitsAgain || !instance.isReady;
+    worker.isWaiting ||= waitsAgain;
+    instance.isReady = true;
+    if (isNews) gate.emit('changed');
+    if (worker.stage === 'closed' || worker.stage === 'enqueueing') return true;
+    // A paused worker would take the task that the queue gives to the other one.
+    return (this.#receiver ?? instance) !== instance || (gate.isHolding && gate.isSuspending);
+  }
+
+  /** A kept process that polls rarely relies on a notification. */
+  async #awaitPoll(instance: Instance): Promise<void> {
+    await untilTrue(() => instance.isReady || this.#closed.signal.aborted, idleMs);
+    instance.isReady = true;
+    instance.gate.emit('changed');
+  }
+
+  #until(condition: () => boolean, withinMs: number): Promise<boolean> {
+    return untilTrue(condition, withinMs, this.#closed.signal, tickMs);
+  }
+
+  #review(): void {
+    for (const { gate } of this.#workers.keys()) gate.emit('changed');
+  }
+
+  #cycleOf(name: InstanceName): TaskCycle | undefined {
+    const cycle = this.#watch.profileOf(name)?.cycle;
+    return cycle?.kind === 'task' ? cycle : undefined;
+  }
+
+  #enqueuer(name: InstanceName): Enqueuer | undefined {
+    const { enqueueing } = this.#cycleOf(name) ?? {};
+    const { testbed } = this.#watch;
+    const open = (): Enqueuer | undefined => enqueueing && new Enqueuer(testbed, enqueueing, name);
+    return getOrInsert(this.#enqueuers, name, open);
   }
 }

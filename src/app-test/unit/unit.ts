@@ -2,6 +2,7 @@
  * A unit of work is what each instance does once in a run: a process, a request, a tick, a task or
  * a term. The engine and the strategies know a program only through this interface.
  */
+import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { Instance } from '../instance/instance.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 import type { WorkWatch } from './work-watch.ts';
@@ -17,6 +18,8 @@ export interface UnitTraits {
   readonly isUnprompted: boolean;
   /** An instance that has started up can wait for its unit for any length of time. */
   readonly canStandBy: boolean;
+  /** A queue gives an instance its unit. Nobody but that queue repeats a unit that gave up. */
+  readonly isQueued: boolean;
   /** An instance that finds the lock busy, or no work, tries again in a later round. */
   readonly triesAgain: boolean;
   /** The lock is acquired and released within the unit, so a trial can follow it from A to B. */
@@ -29,14 +32,21 @@ export interface UnitTraits {
 
 /** The units of one run. */
 export interface UnitOfWork {
-  /** Runs when the servers have been reset. */
-  prepare?(): Promise<void>;
+  /** Runs when the servers have been reset. @param names the instances that the run will use */
+  prepare?(names: readonly InstanceName[]): void;
   /** Gives an instance its unit, and then makes it wait for the next. Call it before the first request. */
   attach?(instance: Instance): void;
   /** Whether a running instance has finished its unit. */
   hasEnded(instance: Instance): boolean;
   /** Whether it has asked for its next unit in a way that leaves no room for late work. */
   awaitsNext?(instance: Instance): boolean;
+  /** Gives a process the unit of another actor too. */
+  deliverTo?(instance: Instance, actor: InstanceName): Promise<unknown>;
+  /** Whether no work is pending, once the instances seem to have finished. @throws {Inconclusive} */
+  isDrained?(instances: readonly Instance[]): boolean;
+  /** Keeps an instance that has finished from waiting for work at a server. */
+  rest?(instance: Instance): Promise<void>;
+  close?(): Promise<void>;
   /** The silence after which an instance that has begun is taken to wait, or to have finished. */
   idleMs(instance: Instance): number;
   /** The longest wait for a unit to begin, in addition to `app.timeout`. */
@@ -54,6 +64,7 @@ export const noTraits: Omit<UnitTraits, 'kind'> = {
   hasCaller: false,
   isUnprompted: false,
   canStandBy: false,
+  isQueued: false,
   triesAgain: false,
   isBounded: false,
   showsEnd: false,

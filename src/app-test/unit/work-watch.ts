@@ -1,5 +1,6 @@
 /** The observations from which each kind of unit tells its end: grants, releases and silence. */
 import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
+import type { Enqueueing } from '../file/enqueue.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
@@ -21,6 +22,8 @@ export interface ProgramKnowledge {
   readonly choose?: (grants: readonly InstanceGrant[]) => readonly InstanceGrant[];
   /** In the first run: the silence after an answer that ends it, even if nothing was written. */
   readonly patienceMs?: number | undefined;
+  /** In the first run: set if it enqueues the task of a worker itself. */
+  readonly enqueueing?: Enqueueing | undefined;
 }
 
 /** The engine checks a condition again when a time that it asked for has passed. */
@@ -39,13 +42,13 @@ export class WorkWatch {
   readonly testbed: Testbed;
   readonly tracker: LockTracker;
   readonly known: ProgramKnowledge;
-  readonly #clock: Clock;
+  readonly clock: Clock;
   readonly #restedMs = new WeakMap<Instance, number>();
 
   constructor(testbed: Testbed, tracker: LockTracker, clock: Clock, known: ProgramKnowledge) {
     this.testbed = testbed;
     this.tracker = tracker;
-    this.#clock = clock;
+    this.clock = clock;
     this.known = { ...known };
   }
 
@@ -151,8 +154,8 @@ export class WorkWatch {
   isQuiet(instance: Instance, forMs: number, sinceMs = instance.triggered?.atMs ?? 0): boolean {
     const { trace } = instance.gate;
     const fromMs = Math.max(trace.progressMs, sinceMs);
-    if (this.#clock.hasPassed(fromMs, forMs + idleMs)) return true;
-    if (!this.#clock.hasPassed(Math.max(fromMs, trace.writeMs), forMs)) return false;
+    if (this.clock.hasPassed(fromMs, forMs + idleMs)) return true;
+    if (!this.clock.hasPassed(Math.max(fromMs, trace.writeMs), forMs)) return false;
     // After a long silence, a missing reply is what the instance waits for.
     return (forMs >= idleMs || !awaitsReply(instance)) && this.#hasRested(instance, fromMs);
   }
@@ -163,7 +166,7 @@ export class WorkWatch {
     const isAsleep = instance.program.isAsleep(fromMs);
     if (isAsleep) this.#restedMs.set(instance, fromMs);
     // The kernel does not report that a process has gone to sleep.
-    this.#clock.poll();
+    this.clock.poll();
     return isAsleep;
   }
 }

@@ -28,7 +28,7 @@ export function isGrantedAt(
 /**
  * The renewals that the server answered, and that did not extend a lease.
  * @param renewals the signatures of the renewals in the baselines. Short work ends before its first
- * renewal, so an unknown write to the lock that changed nothing counts too.
+ * renewal, so an unknown write to the lock that changed nothing counts too, unless it is a DELETE.
  */
 export function refusedRenewals(
   requests: readonly RecordedRequest[],
@@ -43,11 +43,12 @@ export function refusedRenewals(
         lockEffect === undefined && role !== 'transaction' && reply?.injected === false,
     )
     .filter(
-      ({ signature, role, contests, effect }) =>
+      ({ signature, role, contests, effect, sql }) =>
         renewals.includes(signature) ||
         (role === 'lock' &&
           contests === true &&
           effect === 'wrote-nothing' &&
+          sql?.verbs.includes('delete') !== true &&
           !others.includes(signature)),
     );
 }

@@ -16,14 +16,27 @@ export function judgeRepeat(first: JudgedRun, second: JudgedRun): TrialReport {
     report.violations.find(({ tolerated }) => tolerated === undefined),
   );
   const wasCutShort = first.skippedWait === true && second.foundLateWork === true;
-  if (lost === undefined || kept !== undefined || first.keptState === true || wasCutShort)
-    return second.report;
+  if (lost === undefined || kept !== undefined) return second.report;
+  if (first.keptState === true)
+    return withUnrepeated(second.report, lost, 'a process had kept state from an earlier trial');
+  if (wasCutShort) return withUnrepeated(second.report, lost, 'it had ended before some late work');
   const problem = {
     code: 'not-repeated',
     message: `${first.report.id} violated ${lost.invariant}, but not when it was repeated: ${lost.detail}`,
     hint: 'A timer may race with the work. If the service keeps state in memory, set "reuse: false" under "app".',
   } as const;
   return { ...second.report, outcome: 'inconclusive', problem };
+}
+
+/** @param reason why the first run of the trial is invalid */
+export function withUnrepeated(
+  report: TrialReport,
+  { invariant, detail }: TrialReport['violations'][number],
+  reason: string,
+): TrialReport {
+  if (report.violations.some((one) => one.invariant === invariant)) return report;
+  const warning = `${invariant} was violated once, and not when the trial was repeated. That run does not count, because ${reason}: ${detail}`;
+  return { ...report, warnings: [...(report.warnings ?? []), warning] };
 }
 
 /** Drops the violations of `serial` after more values have turned out to vary. The other violations remain. */

@@ -37,12 +37,16 @@ function namesWith(reference: Reference, wanted: Treatment): readonly string[] {
   );
 }
 
-function ignoredText(reference: Reference, { ignore, declared = [] }: SerialRule): string {
+function ignoredText(reference: Reference, rule: SerialRule): string {
+  const { ignore, declared = [], queueColumns = [], tokens = [] } = rule;
+  const added = [...declared, ...queueColumns, ...tokens];
   const groups = [
     ['differing between serial runs', namesWith(reference, 'masked')],
     ['part of the lock', namesWith(reference, 'lock')],
     ['declared once by each process', declared],
-    ['in the file', ignore.filter((name) => !declared.includes(name))],
+    ['part of the queue', queueColumns],
+    ['used as a fencing token', tokens],
+    ['in the file', ignore.filter((name) => !added.includes(name))],
   ] as const;
   return groups
     .flatMap(([text, names]) => (names.length === 0 ? [] : `${listOf(names)} (${text})`))

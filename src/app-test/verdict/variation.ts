@@ -59,15 +59,17 @@ export class Variation {
   readonly #untimed = new Set<string>();
   /** By slot and token: whether the token was in both runs of every pair that was compared. */
   readonly #recurs = new Map<string, boolean>();
+  /** Those of them that seemed constant at first. */
+  readonly #lapsed = new Set<string>();
 
-  /** Increases whenever a run shows a new variation. */
+  /** Increases whenever a run shows a new variation. Another ID or time in a slot that varies is none. */
   get size(): number {
     return (
       this.masked.size +
       this.#varying.size +
       this.#noisy.size +
       this.#untimed.size +
-      [...this.#recurs.values()].filter((recurs) => !recurs).length
+      this.#lapsed.size
     );
   }
 
@@ -101,17 +103,21 @@ export class Variation {
     return isLongToken(token) && !this.#noisy.has(slot) ? 'renamed' : 'any';
   }
 
+  #learnRecurrence(slot: string, ours: ReadonlySet<string>, theirs: ReadonlySet<string>): void {
+    for (const token of [...ours, ...theirs]) {
+      const key = `${slot} ${token}`;
+      const isInBoth = ours.has(token) && theirs.has(token);
+      if (!isInBoth && this.#recurs.get(key) === true) this.#lapsed.add(key);
+      this.#recurs.set(key, isInBoth && this.#recurs.get(key) !== false);
+    }
+  }
+
   #learnSlot(
     slot: string,
     [ours, theirs]: readonly [readonly string[], readonly string[]],
     [run, other]: readonly [RunTimes, RunTimes],
   ): void {
-    const [inOurs, inTheirs] = [new Set(ours), new Set(theirs)];
-    for (const token of [...inOurs, ...inTheirs]) {
-      const key = `${slot} ${token}`;
-      const isInBoth = inOurs.has(token) && inTheirs.has(token);
-      this.#recurs.set(key, isInBoth && this.#recurs.get(key) !== false);
-    }
+    this.#learnRecurrence(slot, new Set(ours), new Set(theirs));
     const [left, right] = [without(ours, theirs).toSorted(), without(theirs, ours).toSorted()];
     if (left.length + right.length === 0) return;
     this.#varying.add(slot);

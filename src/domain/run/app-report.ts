@@ -70,6 +70,7 @@ export type ProblemCode =
   | 'not-delivered'
   | 'shortened-lease-only'
   | 'not-repeated'
+  | 'not-drained'
   | 'unknown-trial'
   | 'service-failed'
   | 'timeout'

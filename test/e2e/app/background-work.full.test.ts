@@ -1,11 +1,11 @@
 /** Ticks and tasks as units of work. `soak/program-shapes/background-work` has more programs. */
 import { expect, it } from 'vitest';
-import { bonus, causesOf, keptTrials } from './background-work.ts';
+import { bonus, causesOf, keptTrials, ownQueue } from './background-work.ts';
 import { expectExit } from '../../helpers/app-harness.ts';
 
 const singles = ['--max-pairs', '0', '--jobs', '1'];
 
-it('gives B a copy of the only task, and confirms the violation in new processes', async () => {
+it('runs the last step for each worker, and confirms the violation in new processes', async () => {
   const report = await expectExit(1, bonus('task', 1), '--fault', 'pause', '--fail-fast');
   expect(causesOf(report)).toEqual(['write-after-lease']);
   const shown = report.trials.find(({ id }) => id === report.findings[0]?.trial);
@@ -24,4 +24,18 @@ it.each([
   expect(requests.filter((text) => /mq:|replicas/.test(text))).toEqual([]);
   expect(report.notCovered.join()).toContain('replicas');
   expect(keptTrials(report).length).toBeGreaterThan(report.trials.length / 2);
+});
+
+it('repeats no task that its worker has dropped', async () => {
+  const spec = ownQueue('list deposit drop', '${task}', 20);
+  const { findings } = await expectExit(
+    1,
+    spec,
+    '--fault',
+    'overlap',
+    '--max-points',
+    '2',
+    ...singles,
+  );
+  expect(findings.map(({ invariant }) => invariant)).toContain('balance');
 });

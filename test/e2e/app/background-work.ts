@@ -35,3 +35,31 @@ export const causesOf = ({ trials }: AppReport) => [
 
 export const keptTrials = ({ trials }: AppReport) =>
   trials.filter(({ instances }) => instances.every(({ reused }) => reused));
+
+/** An application file for own-queue.js. @param account that of each task. @param balance the required one */
+export function ownQueue(variants: string, account = '7', balance = 10) {
+  const command = [process.execPath, fixture('own-queue.js'), ...variants.split(' ')];
+  const query = `CREATE TABLE todo (id serial PRIMARY KEY, account int, status text DEFAULT 'new',
+    tries int DEFAULT 0, due timestamptz DEFAULT now())`;
+  const isSql = variants.startsWith('sql');
+  const run = [process.execPath, fixture('redis-get.js'), '${lock.url}', 'balance'];
+  return {
+    version: 1,
+    name: 'own-queue',
+    app: {
+      command,
+      mode: 'service',
+      enqueue: [...command, 'add', account],
+      env: { LOCK_URL: '${lock.url}', ...(isSql && { DB_URL: '${db.url}' }) },
+    },
+    lock: { system: 'redis' },
+    ...(isSql && {
+      dependencies: { db: { type: 'postgres' } },
+      prepare: [{ sql: { on: 'db', query } }],
+    }),
+    invariants: [
+      { serial: { name: 'same-as-serial', under: ['all'] } },
+      { command: { name: 'balance', run, value: String(balance) } },
+    ],
+  };
+}

@@ -93,7 +93,7 @@ it('finds a queue worker', async () => {
   );
   expect(init.code, init.stderr).toBe(0);
   expect(worker.file()).toMatchObject({
-    app: { mode: 'service' },
+    app: { mode: 'service', enqueue: `${command} add` },
     dependencies: { mail: { type: 'http' } },
   });
   expect(worker.text()).not.toContain('trigger');

@@ -76,12 +76,12 @@ describe.each([
   });
 });
 
-it('says before the first trial that a copy of the task cannot be used', async () => {
+it('exits 3 before the first trial if B cannot have a task of its own', async () => {
   const spec = bonus('task repeat', 1);
   const invariants = spec.invariants.slice(1);
-  const args = ['--fault', 'overlap', '--max-points', '1', ...singles];
-  const { stderr } = await expectExit(0, { ...spec, invariants }, ...args);
-  expect(stderr).toMatch(/B has no task of its own, because a copy .* violates granted-once/);
+  const { problems, trials } = await expectExit(3, { ...spec, invariants }, ...singles);
+  expect(trials).toEqual([]);
+  expect(problems[0]?.message).toMatch(/^B has no task of its own, because .* granted-once/);
 });
 
 it('uses one tick of both instances if the period is long', async () => {

@@ -21,6 +21,7 @@ export function summaryLines(
       .join(', ');
   const rows: readonly (readonly [string, string])[] = [
     ['Program', kindOf(seen, baseline?.profile.cycle)],
+    ['Enqueue', draft.enqueue ?? ''],
     ['Timer', seen.periodMs === undefined ? '' : timerText(seen.periodMs, draft.schedule)],
     ...[...(seen.operations ?? [])].map(([name, { failure, answer = '', fullAnswer = '' }]) =>
       failure === undefined
@@ -55,7 +56,7 @@ export function summaryLines(
 
 function kindOf({ isJob, answer, operations }: ProbeResult, cycle: TimingProfile['cycle']): string {
   if (isJob) return 'a job';
-  if (cycle?.kind === 'task') return `a worker that takes its tasks from ${cycle.source.name}`;
+  if (cycle?.kind === 'task') return `a worker that takes its tasks from ${cycle.source}`;
   if (answer === undefined) return 'a service that works on its own';
   return operations === undefined ? `a service; the request got ${answer}` : 'a service';
 }

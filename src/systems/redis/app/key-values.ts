@@ -27,15 +27,6 @@ local function allKeys()
   redis.call('SCAN', 0, 'COUNT', redis.call('DBSIZE') + ${keysPerRequest})
   return redis.call('KEYS', '*')
 end
-local function keysWith(prefixes)
-  local keys = {}
-  for _, key in ipairs(redis.call('KEYS', '*')) do
-    for _, prefix in ipairs(prefixes) do
-      if key:sub(1, #prefix) == prefix then keys[#keys + 1] = key break end
-    end
-  end
-  return keys
-end
 local found = {}
 local function add(key, database)
   local kind = redis.pcall('TYPE', key).ok
@@ -59,7 +50,6 @@ end
 return cjson.encode(found)`;
 const readAllScript = forEachKey('allKeys()', 'add(key, database)');
 const readScript = forEachKey('ARGV', 'add(key, database)');
-const readPrefixScript = forEachKey('keysWith(ARGV)', 'add(key, database)');
 const deleteScript = forEachKey('ARGV', `redis.pcall('DEL', key)`);
 const scanScript = `${prelude}
 redis.pcall('SELECT', ARGV[1])
@@ -93,15 +83,8 @@ export async function readAllKeys(server: Server): Promise<readonly KeyValue[]> 
 export async function readKeys(
   server: Server,
   names: readonly string[],
-  match: 'exact' | 'prefix' = 'exact',
 ): Promise<readonly KeyValue[]> {
-  const script = match === 'exact' ? readScript : readPrefixScript;
-  return keyValuesOf(await send(server, 'EVAL', script, 0, ...names.map(textToBytes)));
-}
-
-export async function deleteKey(server: Server, [name, database]: KeyValue): Promise<void> {
-  const script = `redis.pcall('SELECT', ARGV[1]) return redis.call('DEL', KEYS[1])`;
-  await send(server, 'EVAL', script, 1, textToBytes(name), database);
+  return keyValuesOf(await send(server, 'EVAL', readScript, 0, ...names.map(textToBytes)));
 }
 
 export async function deleteKeys(server: Server, names: readonly string[]): Promise<void> {

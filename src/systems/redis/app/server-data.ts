@@ -3,21 +3,13 @@ import {
   maxPreparedRows,
   type DataChanges,
   type DataTable,
-  type SavedKey,
   type TrackedData,
 } from '../../../services/server-data.ts';
 import type { WatchWrites } from '../../../services/services.ts';
 import { without } from '../../../domain/multiset.ts';
-import type { TargetConnection } from '../client/outcomes.ts';
-import {
-  deleteKey,
-  readAllKeys,
-  readKeys,
-  rowsOf,
-  send,
-  writeKey,
-  type KeyValue,
-} from './key-values.ts';
+import type { ServerConnection, TargetConnection } from '../client/outcomes.ts';
+import { readAllKeys, rowsOf, send, type KeyValue } from './key-values.ts';
+import { readCollections, unblockReads } from './queues.ts';
 import { RedisSnapshots, type KeyChange } from './snapshots.ts';
 
 /** @param connections one for each independent server */
@@ -30,6 +22,8 @@ export function redisData(
   const note = (keys: readonly KeyValue[]): void => {
     for (const part of keys.flatMap(uncomparedParts)) uncompared.add(part);
   };
+  const primaries = async (): Promise<readonly ServerConnection[]> =>
+    (await Promise.all(connections.map((one) => one.primaries()))).flat();
   return {
     uncompared,
     async snapshot() {
@@ -53,18 +47,14 @@ export function redisData(
       };
     },
     async read(_maxRows, isIgnored) {
-      const primaries = (await Promise.all(connections.map((one) => one.primaries()))).flat();
-      const keys = (await Promise.all(primaries.map(readAllKeys))).flat();
+      const keys = (await Promise.all((await primaries()).map(readAllKeys))).flat();
       const compared = keys.filter(([name]) => !isIgnored(name));
       note(compared);
       return compared.map(tableOf);
     },
-    async saveKeys(names, match) {
-      const saved = connections.map(async (connection) => {
-        const reads = (await connection.primaries()).map((one) => readKeys(one, names, match));
-        return (await Promise.all(reads)).flat().map((key) => savedKey(connection, key));
-      });
-      return (await Promise.all(saved)).flat();
+    collections: async () => (await Promise.all((await primaries()).map(readCollections))).flat(),
+    async unblock() {
+      await Promise.all((await primaries()).map(unblockReads));
     },
     async changes(_maxRows, isIgnored) {
       if (servers === undefined) return undefined;
@@ -89,17 +79,7 @@ function uncomparedParts([, , ttlMs, kind]: KeyValue): readonly string[] {
   ];
 }
 
-function savedKey(connection: Pick<TargetConnection, 'send'>, key: KeyValue): SavedKey {
-  const [, , , kind] = key;
-  return {
-    ...tableOf(key),
-    isQueue: ['list', 'set', 'zset'].includes(kind),
-    restore: () => writeKey(connection, key),
-    remove: () => deleteKey(connection, key),
-  };
-}
-
-function tableOf(key: KeyValue): DataTable & Pick<SavedKey, 'record'> {
+function tableOf(key: KeyValue): DataTable & { readonly record: string } {
   const [name, database, ttlMs] = key;
   return { name, record: `${database}:${name}`, rows: rowsOf(key), persists: ttlMs === 0 };
 }

@@ -1,7 +1,7 @@
 /** A second trigger to the process of A, at 5 ms. A resumes at 500 ms. */
 import { expect, it } from 'vitest';
 import { observedViolations } from '../../../../src/app-test/verdict/observations.ts';
-import { separateTriggers } from '../../../../src/app-test/engine/same-process.ts';
+import { separateActors } from '../../../../src/app-test/engine/same-process.ts';
 import { acquire, release, signature, type FakeProgram } from './fake-program.ts';
 import { advanceUntil, sleep } from '../../../helpers/virtual-clock.ts';
 import {
@@ -20,7 +20,7 @@ async function overlap(setup: TrialSetup, held: string): Promise<VirtualTrial> {
   await trial.advanceTo(500);
   await trial.apply({ type: 'deliver', instance: 'A' });
   await trial.advanceTo(1000);
-  separateTriggers(trial.executor);
+  separateActors(trial.executor);
   return trial;
 }
 

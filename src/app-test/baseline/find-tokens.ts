@@ -1,0 +1,69 @@
+/** Finds the fencing tokens in SQL data by how the work uses them. Their values depend on the number of grants. */
+import type { DataState, StateTable } from '../engine/data-state.ts';
+import { namesOf, type Exchange } from '../traffic/trace.ts';
+import { isDataWrite } from '../traffic/transactions.ts';
+import { objectOf } from './queue-changes.ts';
+
+interface Statement {
+  readonly table: string;
+  readonly columns: readonly string[];
+  /** Without quotes, before and after its first WHERE. */
+  readonly assignments: string;
+  readonly conditions: string;
+}
+
+/**
+ * A write must be conditional on a token. The work also raises it by 1 before that write, or
+ * stores the value of a counter in it.
+ * @param work the requests of one instance that ran alone @param state what it left
+ * @returns each as `TABLE.COLUMN`, and the keys of the counters
+ */
+export function findTokens(work: readonly Exchange[], state: DataState | undefined): string[] {
+  const tables = [...(state?.values() ?? [])];
+  const raised = work
+    .filter(({ request }) => request.text.startsWith('INCR '))
+    .flatMap(({ request }) => namesOf(request));
+  const counters = tables.filter(({ isLock, name }) => isLock === true || raised.includes(name));
+  const statements = work.filter(isDataWrite).flatMap(statementsOf);
+  const tokens = statements.flatMap(({ table, columns, assignments, conditions }, at) =>
+    columns.flatMap((column) => {
+      const has = (pattern: string, text: string): boolean =>
+        new RegExp(pattern.replaceAll('COLUMN', String.raw`(?:\w+\.)?\b${column}\b`), 'i').test(
+          text,
+        );
+      const guardsLater = statements
+        .slice(at + 1)
+        .some((later) => has(String.raw`COLUMN\s*[<=]`, later.conditions));
+      const stored = tables.find(({ name }) => objectOf(name) === table);
+      if (stored === undefined) return [];
+      const name = `${stored.name}.${column}`;
+      if (guardsLater && has(String.raw`COLUMN\s*=\s*COLUMN\s*\+\s*1\b`, assignments)) return name;
+      if (!guardsLater && !has(String.raw`COLUMN\s*<|>=?\s*COLUMN`, conditions)) return [];
+      const values = stored.rows
+        .flatMap((row) => row[column] ?? [])
+        .filter((one) => /^[1-9]\d*$/.test(one));
+      const counter = counters.find((one) => one !== stored && hasAny(one, values));
+      return counter === undefined
+        ? []
+        : [name, ...(counter.isLock === true ? [] : [counter.name])];
+    }),
+  );
+  return [...new Set(tokens)];
+}
+
+function statementsOf({ request }: Exchange): readonly Statement[] {
+  const text = (request.statements ?? []).join(';').replaceAll(/["`]/g, '');
+  const [assignments = '', ...conditions] = text.split(/\bWHERE\b/i);
+  return (request.sql === undefined ? [] : (request.access?.writes ?? [])).map(
+    ({ name, columns = [] }) => ({
+      table: name,
+      columns: columns.filter((column) => /^\w+$/.test(column)),
+      assignments,
+      conditions: conditions.join(' '),
+    }),
+  );
+}
+
+function hasAny({ rows }: StateTable, values: readonly string[]): boolean {
+  return rows.some((row) => Object.values(row).some((value) => values.includes(value ?? '')));
+}

@@ -1,0 +1,143 @@
+/** An experiment that shows the queue of a worker: it runs without a task, then gets one, and finishes it. */
+import type { InstanceName } from '../../domain/run/app-report.ts';
+import { Inconclusive } from '../../services/inconclusive.ts';
+import type { Executor } from '../engine/executor.ts';
+import type { Enqueueing } from '../file/enqueue.ts';
+import type { Instance } from '../instance/instance.ts';
+import { firstDrainMs, firstWorklessMs, idleMs, lockPollMs } from '../testbed/timing.ts';
+import type { Exchange } from '../traffic/trace.ts';
+import { marksOf, readQueueState, type QueueState } from '../testbed/backlog.ts';
+import { notDrained } from '../unit/drain.ts';
+import { Enqueuer } from '../unit/enqueuer.ts';
+import { Polls } from '../unit/polls.ts';
+import { Take, type QueueStudy } from './queue-take.ts';
+import { startWatched } from './warm-up.ts';
+
+/** The service has worked without a task. It has a timer, or an earlier step enqueues a task too. */
+export class NotIdle extends Inconclusive {
+  constructor() {
+    const hint = 'Enqueue tasks only in app.enqueue. If a timer starts the work, remove that key.';
+    super('no-work', 'the service did its work before a task was enqueued', hint);
+  }
+}
+
+export interface StudyPlan {
+  readonly enqueueing: Enqueueing;
+  /** The signatures with which an earlier run acquired its lock. */
+  readonly acquires: readonly string[];
+  /** The longest wait for the worker to poll. */
+  readonly pollsWithinMs: number;
+}
+
+/** @throws {Inconclusive} */
+export async function studyQueue(
+  executor: Executor,
+  name: InstanceName,
+  plan: StudyPlan,
+): Promise<QueueStudy> {
+  const { testbed } = executor;
+  executor.completion.watch.needsMoreRounds = () => true;
+  const prepared = await readQueueState(testbed);
+  const instance = await startWatched(executor, name, { untriggered: true });
+  const { gate } = instance;
+  const polls = new Polls(testbed);
+  let isClosed = false;
+  polls.control(
+    instance,
+    ({ request }) => request.effect !== 'control',
+    () => isClosed,
+  );
+  await untilIdle(executor, instance, plan);
+  isClosed = true;
+  await polls.recall([instance]);
+  const idle = [...gate.trace.exchanges];
+  const atIdle = await readQueueState(testbed);
+  const enqueuer = new Enqueuer(testbed, plan.enqueueing, name);
+  await enqueuer.startEarly();
+  await enqueuer.run();
+  const take = new Take(idle, { prepared, idle: atIdle, queued: await readQueueState(testbed) });
+  const openedMs = performance.now();
+  const begun = untilWork(executor, instance, take, plan);
+  isClosed = false;
+  gate.deferrals.review();
+  const taken = await begun;
+  const done = await untilDrained(executor, instance, take, taken);
+  return { instance, take, taken, done, openedMs, holdsEnqueue: enqueuer.wasHeld };
+}
+
+/** Waits until the worker has begun to poll, and sends nothing new. @throws {NotIdle} */
+async function untilIdle(
+  executor: Executor,
+  { gate: { trace }, program }: Instance,
+  { acquires, pollsWithinMs }: StudyPlan,
+): Promise<void> {
+  const hasWorked = (): boolean =>
+    trace.exchanges.some((one) => one.lockEffect === 'acquire' && acquires.includes(one.signature));
+  const isPoll = ({ request, repetition }: Exchange): boolean =>
+    request.setup !== true && (request.blocking === true || repetition > 2);
+  const isSilent = (): boolean =>
+    performance.now() - (trace.exchanges.findLast((one) => one.repetition === 1)?.arrivedMs ?? 0) >
+    (idleMs + firstDrainMs) / 2;
+  const isIdle = (): boolean => trace.exchanges.some(isPoll) && isSilent();
+  await executor.waitFor(
+    () => isIdle() || hasWorked() || program.closed,
+    pollsWithinMs,
+    lockPollMs,
+  );
+  if (hasWorked()) throw new NotIdle();
+}
+
+/** @returns what the servers hold before the first request of the work @throws {Inconclusive} */
+async function untilWork(
+  executor: Executor,
+  instance: Instance,
+  take: Take,
+  { pollsWithinMs }: StudyPlan,
+): Promise<QueueState> {
+  const { gate, program } = instance;
+  let taken: Promise<QueueState> | undefined;
+  gate.on('admitted', (exchange) => {
+    if (taken === undefined && !take.add(exchange))
+      gate.delay(exchange, Promise.allSettled([(taken = readQueueState(executor.testbed))]));
+  });
+  await executor.waitFor(() => taken !== undefined || program.closed, pollsWithinMs);
+  if (taken !== undefined) return taken;
+  throw new Inconclusive(
+    'no-work',
+    `the worker did no work after a task was enqueued (${instance.summary})`,
+    'Check that app.enqueue uses the queue of the worker, and that "prepare" creates the data of the task.',
+  );
+}
+
+/** What a silent worker leaves in the queue for long is part of its state at rest. @throws {Inconclusive} */
+async function untilDrained(
+  executor: Executor,
+  { name, gate: { trace }, program }: Instance,
+  take: Take,
+  taken: QueueState,
+): Promise<QueueState> {
+  const { testbed, completion } = executor;
+  const layout = take.layoutAfter(taken);
+  const atIdle = marksOf(take.states.idle, layout);
+  const queued = marksOf(take.states.queued, layout);
+  const whileTaken = marksOf(taken, layout);
+  const holdsLock = (): boolean =>
+    completion.watch
+      .grantsOf(name)
+      .some(({ toMs, acquiredBy }) => toMs === undefined && acquiredBy && !take.isIdle(acquiredBy));
+  let [state, waiting] = [taken, [] as string[]];
+  const isDrained = async (): Promise<boolean> => {
+    const lastMs = trace.exchanges.findLast((one) => !take.isIdle(one))?.arrivedMs ?? 0;
+    const silenceMs = performance.now() - lastMs;
+    if (silenceMs < idleMs && !program.closed) return false;
+    state = await readQueueState(testbed);
+    const marks = [...marksOf(state, layout)].filter((mark) => !atIdle.has(mark));
+    waiting = marks.filter((mark) => queued.has(mark) && !whileTaken.has(mark));
+    // A row in a new state may be the finished task.
+    const ofKeys = marksOf({ ...state, tables: [] }, layout);
+    const isBusy = holdsLock() || marks.some((mark) => ofKeys.has(mark) || whileTaken.has(mark));
+    return program.closed || (waiting.length === 0 && (!isBusy || silenceMs > firstWorklessMs));
+  };
+  if (await executor.waitFor(isDrained, undefined, 2 * lockPollMs)) return state;
+  throw notDrained(waiting.length > 0 ? waiting : [take.sourceName], testbed.file.app.timeout);
+}

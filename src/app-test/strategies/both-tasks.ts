@@ -1,0 +1,44 @@
+/** A variant of `overlap`: one worker gets both tasks, so that they share its memory and its connections. */
+import { amount } from '../../domain/amount.ts';
+import type { PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
+import { drainMs } from '../testbed/timing.ts';
+import { notReached, pointNotReached } from './outcomes.ts';
+import { conclude, runTo, wait } from './steps.ts';
+import type { Place, ProgramFacts, Script, StrategyResult } from './strategy.ts';
+import { notInterleaved } from './turns.ts';
+
+/** A worker that waits for a task only between two tasks cannot run them at once, so one trial is enough. */
+export function planBothTasks({ unit, anyPoints, profile }: ProgramFacts): readonly Place[] {
+  if (!unit.isQueued || profile.b !== undefined) return [];
+  const isWrite = ({ writes, lockEffect, occurrence }: PausePoint): boolean =>
+    writes && lockEffect === undefined && occurrence === 1;
+  return anyPoints
+    .filter((point, at) => at === 0 || (!unit.showsEnd && isWrite(point)))
+    .map((point) => ({ point, variant: 'same-process' }));
+}
+
+/** Both tasks begin together, because the second may be unable to pass the first on their connection. */
+export function* runBothTasks(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
+  const [first = plan.point] = program.anyPoints;
+  const held = yield* runTo({ point: first, at: 'request' });
+  if (!held.A.held) return pointNotReached(plan, program, held);
+  yield { type: 'start', instance: 'B', sameProcess: true };
+  if (plan.point.id !== first.id) {
+    yield { type: 'deliver', instance: 'A', breakpoint: { point: plan.point, at: 'request' } };
+    const state = yield wait('A', 'point');
+    if (!state.A.held) return notReached('neither task sent the request of this trial');
+  }
+  const turn = yield { ...wait('A', 'quiet'), quietMs: 2 * drainMs };
+  yield { type: 'deliver', instance: 'A' };
+  const end = yield* conclude(program);
+  const sent = end.B.requests.filter(({ role }) => role !== 'setup').length;
+  const evidence = {
+    source: 'proxies',
+    fact: `a second task was enqueued while the first was delayed, and sent ${amount(sent, 'request')}`,
+    proves: 'one worker had both tasks',
+    holds: sent > 0,
+  };
+  return (
+    notInterleaved(turn, end, program, plan.variant) ?? { outcome: 'passed', evidence: [evidence] }
+  );
+}

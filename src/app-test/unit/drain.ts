@@ -1,0 +1,79 @@
+/** Decides when the workers of a run have finished all tasks, including retries and follow-up tasks. */
+import { formatDuration, exactDuration } from '../../domain/duration.ts';
+import { listOf } from '../../domain/amount.ts';
+import { Inconclusive } from '../../services/inconclusive.ts';
+import type { Instance } from '../instance/instance.ts';
+import { lockPollMs } from '../testbed/timing.ts';
+import { readPending, type Backlog } from '../testbed/backlog.ts';
+import type { WorkWatch } from './work-watch.ts';
+
+interface Reading {
+  readonly startedMs: number;
+  readonly pending: readonly string[];
+}
+
+export class QueueDrain {
+  readonly #watch: WorkWatch;
+  readonly #backlog: Backlog;
+  #reading: Reading = { startedMs: 0, pending: [] };
+  #isReading = false;
+  /** Since when the run has waited only for the queue. */
+  #sinceMs: number | undefined;
+
+  constructor(watch: WorkWatch, backlog: Backlog) {
+    this.#watch = watch;
+    this.#backlog = backlog;
+  }
+
+  /**
+   * Call it while the workers are silent. Silence alone shows nothing, because a retry may be waiting.
+   * @throws {Inconclusive} a task has been pending for `app.timeout`
+   */
+  isOver(workers: readonly Instance[], hasLostWorker: boolean): boolean {
+    const activeMs = Math.max(...workers.map(({ gate }) => gate.trace.progressMs));
+    const { startedMs, pending } = this.#reading;
+    const isCurrent = startedMs > activeMs;
+    if (isCurrent && pending.length === 0) {
+      this.#sinceMs = undefined;
+      return true;
+    }
+    this.#requireTime(pending, isCurrent);
+    if (!isCurrent || this.#watch.clock.hasPassed(startedMs, lockPollMs))
+      this.#read(workers, hasLostWorker);
+    return false;
+  }
+
+  /** @throws {Inconclusive} */
+  #requireTime(pending: readonly string[], isCurrent: boolean): void {
+    const { clock, testbed } = this.#watch;
+    const { timeout } = testbed.file.app;
+    const { outlasting, passing } = this.#backlog;
+    const isHopeless = isCurrent && pending.some((mark) => outlasting.has(mark));
+    const isLate = clock.hasPassed((this.#sinceMs ??= performance.now()), timeout);
+    if (pending.length === 0 || !(isHopeless || isLate)) return;
+    for (const mark of pending) if (!passing.has(mark)) outlasting.add(mark);
+    throw notDrained(pending.map(testbed.redact), timeout);
+  }
+
+  #read([worker]: readonly Instance[], hasLostWorker: boolean): void {
+    if (this.#isReading) return;
+    this.#isReading = true;
+    const startedMs = performance.now();
+    readPending(this.#watch.testbed, this.#backlog, hasLostWorker).then(
+      (pending) => {
+        this.#reading = { startedMs, pending };
+        this.#isReading = false;
+        worker?.gate.emit('changed');
+      },
+      (error: unknown) => worker?.gate.emit('failed', error),
+    );
+  }
+}
+
+export function notDrained(pending: readonly string[], timeoutMs: number): Inconclusive {
+  return new Inconclusive(
+    'not-drained',
+    `the work did not end within ${formatDuration(timeoutMs)}: a task is still pending in ${listOf(pending)}`,
+    `Shorten the delay of retries for the test, or raise app.timeout, such as "timeout: ${exactDuration(4 * timeoutMs)}".`,
+  );
+}

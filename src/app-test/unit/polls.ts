@@ -1,0 +1,72 @@
+/** Keeps workers from taking a task. Their requests for one wait in the proxy. */
+import { untilTrue } from '../../platform/until-true.ts';
+import type { Instance } from '../instance/instance.ts';
+import type { Testbed } from '../testbed/testbed.ts';
+import { reactionMs, tickMs } from '../testbed/timing.ts';
+import { connectionOf, signatureFor, type Exchange, type SentRequest } from '../traffic/trace.ts';
+
+export type IsPoll = (sent: SentRequest) => boolean;
+
+export class Polls {
+  readonly #testbed: Testbed;
+  readonly #isPollOf = new Map<Instance, IsPoll>();
+  /** A blocking read that was sent before this time may have been ended by fencepost. */
+  #unblockedMs = 0;
+  #unblocking = 0;
+
+  constructor(testbed: Testbed) {
+    this.#testbed = testbed;
+  }
+
+  /** @param mustWait is asked for each poll, unless that would hold up an open transaction */
+  control(instance: Instance, isPoll: IsPoll, mustWait: (poll: SentRequest) => boolean): void {
+    const { gate } = instance;
+    const inTransaction = new Set<string>();
+    this.#isPollOf.set(instance, isPoll);
+    gate.deferrals.rule = (channel, request) => {
+      const sent = { channel, request, signature: signatureFor(channel, request) };
+      return isPoll(sent) && !inTransaction.has(connectionOf(sent)) && mustWait(sent);
+    };
+    gate.on('replied', (exchange) => {
+      const { request, reply, sentMs = 0 } = exchange;
+      if (reply?.uncommitted !== true) inTransaction.delete(connectionOf(exchange));
+      else if (request.sql?.control === undefined && request.setup !== true)
+        inTransaction.add(connectionOf(exchange));
+      const mayBeUnblocked = this.#unblocking > 0 || sentMs < this.#unblockedMs;
+      if (request.blocking === true && reply?.isEmpty === true && mayBeUnblocked)
+        gate.deferrals.recalled.add(request);
+    });
+  }
+
+  /**
+   * Waits until the servers have no poll of these instances, whose further polls must already wait.
+   * A blocking read returns to its proxy, so its worker notices nothing.
+   */
+  async recall(instances: readonly Instance[]): Promise<void> {
+    const isOver = async (): Promise<boolean> => {
+      const sent = instances.flatMap((one) => this.#sentBy(one));
+      const blocked = sent.filter(({ request }) => request.blocking === true);
+      for (const channel of new Set(blocked.map((one) => one.channel)))
+        await this.#unblock(channel);
+      return sent.length === 0;
+    };
+    await untilTrue(isOver, reactionMs, this.#testbed.signal, tickMs);
+  }
+
+  #sentBy(instance: Instance): readonly Exchange[] {
+    const isPoll = this.#isPollOf.get(instance);
+    return [...instance.gate.trace.inFlight].filter((one) => isPoll?.(one));
+  }
+
+  async #unblock(channel: string): Promise<void> {
+    const { services, temporary } = this.#testbed;
+    const service = temporary.find((one) => one === services.get(channel));
+    this.#unblocking += 1;
+    try {
+      await service?.data?.unblock?.();
+    } finally {
+      this.#unblockedMs = performance.now();
+      this.#unblocking -= 1;
+    }
+  }
+}

@@ -1,0 +1,49 @@
+/** What a test of a queue worker requires of a temporary Redis server. */
+import type { Collection } from '../../../services/server-data.ts';
+import type { RedisSender } from '../client/outcomes.ts';
+import { items } from '../client/replies.ts';
+import { send } from './key-values.ts';
+
+type Server = Pick<RedisSender, 'send'>;
+
+/** Returns the key, its type or the state of a stream, and the lowest score of a sorted set. */
+const collectionsScript = `
+local found = {}
+local function addStream(key)
+  for _, reply in ipairs(redis.call('XINFO', 'GROUPS', key)) do
+    local group = {}
+    for at = 1, #reply, 2 do group[reply[at]] = reply[at + 1] end
+    if group.pending > 0 then found[#found + 1] = { key, 'unacknowledged' } end
+    for _, entry in ipairs(redis.call('XRANGE', key, group['last-delivered-id'], '+', 'COUNT', 2)) do
+      if entry[1] ~= group['last-delivered-id'] then found[#found + 1] = { key, 'unread' } end
+    end
+  end
+end
+for database in string.gmatch(redis.call('INFO', 'keyspace'), 'db(%d+):') do
+  redis.pcall('SELECT', database)
+  for _, key in ipairs(redis.call('KEYS', '*')) do
+    local kind = redis.pcall('TYPE', key).ok
+    if kind == 'list' or kind == 'set' then found[#found + 1] = { key, kind }
+    elseif kind == 'zset' then
+      found[#found + 1] = { key, kind, redis.call('ZRANGE', key, 0, 0, 'WITHSCORES')[2] }
+    elseif kind == 'stream' then addStream(key) end
+  end
+end
+return found`;
+
+export async function readCollections(server: Server): Promise<readonly Collection[]> {
+  return items(await send(server, 'EVAL', collectionsScript, 0)).map((entry): Collection => {
+    const [name = '', kind, score] = items(entry).map(String);
+    if (kind === 'unread' || kind === 'unacknowledged') return { name, state: kind };
+    return score === undefined ? { name } : { name, score: Number(score) };
+  });
+}
+
+/** A client that waits for replicas keeps waiting. */
+export async function unblockReads(server: Server): Promise<void> {
+  const clients = String(await send(server, 'CLIENT', 'LIST'));
+  for (const client of clients.split(/(?=id=\d+ addr=)/)) {
+    const [, id] = /^id=(\d+) .* flags=\w*b.* cmd=(?!wait)/.exec(client) ?? [];
+    if (id !== undefined) await send(server, 'CLIENT', 'UNBLOCK', id, 'TIMEOUT');
+  }
+}
