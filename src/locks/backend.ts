@@ -59,6 +59,8 @@ export interface LockQuery {
   readonly withDeadHolders?: boolean;
   /** Collect `ListTally.markers`. */
   readonly withMarkers?: boolean;
+  /** For a search without a pattern: the names of the markers, claims and possible locks to report. */
+  readonly isSought?: ((name: Text) => boolean) | undefined;
   /** Also read a limited number of short queues, to find a session that waits behind itself. */
   readonly withShortQueues?: boolean;
   /** If the account may read only some key ranges, list those instead of failing. */
@@ -91,6 +93,8 @@ export interface ListTally {
   markers?: MarkerFamilies;
   /** Like `markers`, but with a TTL. Most such records are data, so they are only ranked. */
   expiringMarkers?: MarkerFamilies;
+  /** Markers that were not asked for, and whose idle time the listing may have reset. */
+  unrankedMarkers?: MarkerFamilies;
   /** Tables that have the columns of a lock table, but probably hold application data. */
   unreadTables?: Text[];
   undescribedTables?: readonly UndescribedTable[];

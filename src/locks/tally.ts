@@ -9,11 +9,14 @@ interface OtherSigns {
   readonly isLockName: boolean;
   /** A convention matches the record with low confidence. */
   readonly isClaimed: boolean;
+  /** See `LockQuery.isSought`. */
+  readonly isSought?: boolean | undefined;
 }
 
 /** Counts a record that is not a lock, and saves its name if it resembles one. */
 export function countOther(tally: ListTally, name: Text, signs: OtherSigns, keys = 1): void {
   tally.others += keys;
+  if (signs.isSought === false) return;
   if (signs.isLockName) {
     tally.alike ??= [];
     if (tally.alike.length < maxAlike) tally.alike.push(name);

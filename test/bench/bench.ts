@@ -47,6 +47,8 @@ export interface Sample {
   readonly peakMib?: number | undefined;
   /** Starts of the tested program, if counted. */
   readonly starts?: number | undefined;
+  /** Requests to the server, if counted. */
+  readonly requests?: number | undefined;
 }
 
 export interface Contestant {
@@ -92,6 +94,8 @@ export interface Row {
   readonly peerPeakMib: number | undefined;
   /** The highest of all runs, if counted. */
   readonly starts?: number | undefined;
+  readonly requests?: number | undefined;
+  readonly peerRequests?: number | undefined;
   readonly goal: Goal;
 }
 
@@ -180,6 +184,11 @@ function toRow(
       of.flatMap(({ peakMib }) => peakMib ?? []),
       highest,
     );
+  const requestsOf = (of: readonly Sample[]): number | undefined =>
+    ifAny(
+      of.flatMap(({ requests }) => requests ?? []),
+      highest,
+    );
   return {
     bench,
     subject: subject.name,
@@ -201,6 +210,8 @@ function toRow(
       samples.flatMap(({ starts }) => starts ?? []),
       highest,
     ),
+    requests: requestsOf(samples),
+    peerRequests: requestsOf(peerSamples),
     goal: subject.goal ?? {},
   };
 }

@@ -23,6 +23,7 @@ import { redisCache, redisDistant } from './redis-cache.ts';
 import { redisJobs } from './redis-jobs.ts';
 import { redisListing, redisStuck } from './redis-listing.ts';
 import { recordedListing } from './recorded-listing.ts';
+import { redisOneLock, redisWord } from './redis-search.ts';
 import { redisWatch } from './redis-watch.ts';
 import { toJson, toTable } from './report.ts';
 import { sqlBlockers, sqlClaims, sqlListing } from './sql-listing.ts';
@@ -44,6 +45,8 @@ const benches: readonly Bench[] = [
   redisStuck,
   redisJobs,
   redisCache,
+  redisWord,
+  redisOneLock,
   redisDistant,
   redisWatch,
   recordedListing,

@@ -70,7 +70,7 @@ function listing(args: readonly string[], port: number, keys: number, ratio: num
   };
 }
 
-function cacheEntry(n: number): string {
+export function cacheEntry(n: number): string {
   const user = JSON.stringify({ id: n, name: `user ${hex(n)}`, email: `${hex(n)}@example.com` });
   const entry = command('SET', `cache:user:${n}`, user, 'EX', '86400');
   if (n % keysPerLock !== 0) return entry;

@@ -46,9 +46,20 @@ function besideBuild({ name }: Build, rows: readonly Row[]): readonly Column[] {
   ];
 }
 
+function requestColumns(rows: readonly Row[], against: Build | undefined): readonly Column[] {
+  if (rows.every(({ requests }) => requests === undefined)) return [];
+  return [
+    ['REQUESTS', ({ requests }) => String(requests ?? '')],
+    [against?.name ?? 'PEER REQUESTS', ({ peerRequests }) => String(peerRequests ?? '')],
+  ];
+}
+
 /** Formats a space-padded table. Ratios are medians, and the spread is their range. */
 export function toTable(rows: readonly Row[], against: Build | undefined): string {
-  const columns = against === undefined ? besidePeer : besideBuild(against, rows);
+  const columns = [
+    ...(against === undefined ? besidePeer : besideBuild(against, rows)),
+    ...requestColumns(rows, against),
+  ];
   const cells = [
     columns.map(([heading]) => heading),
     ...rows.map((row) => columns.map(([, cell]) => cell(row))),

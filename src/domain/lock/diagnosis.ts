@@ -98,6 +98,7 @@ const causes: readonly StuckCause[] = [
   { code: 'long-held', action: 'show', advice: findHolder },
   { code: 'still-renewed', action: 'show', advice: findHolder },
   { code: 'stalled-queue', action: 'show', advice: findHolder },
+  { code: 'contended', action: 'show', advice: findHolder },
   {
     code: 'zone-unknown',
     action: 'show',
@@ -152,6 +153,9 @@ export function diagnoseHolder<L extends LockSnapshot>(
     warning('still-renewed', 'the holder keeps renewing while other clients wait'),
   ]);
 }
+
+/** Symptoms that only say that the lock has waiters. */
+export const queueSymptoms: readonly string[] = ['still-renewed', 'stalled-queue', 'contended'];
 
 /** Symptoms that a live job explains: its lock is meant to last until it ends. */
 export const usualForJobs: readonly string[] = ['no-ttl', 'implausible-ttl'];

@@ -28,6 +28,8 @@ export interface Holder {
   readonly mode?: 'read' | 'write';
   /** The holder's own record (etcd key, ZooKeeper node), if it has one. */
   readonly record?: Text;
+  /** The name that the client gave when it connected. */
+  readonly application?: Text | undefined;
 }
 
 export interface Waiter {

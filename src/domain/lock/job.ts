@@ -37,7 +37,7 @@ export interface JobSearchOptions {
   readonly maxWaitMs: number;
   /** Called once, before the search starts to wait. */
   readonly onWait?: (() => void) | undefined;
-  /** One pass without any wait, to see whether an earlier result still holds. */
+  /** One pass without any wait: to see whether an earlier result still holds, or only for the facts. */
   readonly isRecheck?: boolean | undefined;
 }
 

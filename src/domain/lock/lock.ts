@@ -110,8 +110,8 @@ export interface Marker {
   /** No client has accessed it for at least this long. */
   readonly idleMs?: number | undefined;
   readonly ttlMs?: number | undefined;
-  /** Not among the likeliest markers, but a waiter may have just accessed it. */
-  readonly isSpare?: true;
+  /** The host and the process ID in its value. */
+  readonly process?: Text | undefined;
 }
 
 /** The server that replied. Shown with every result. */
@@ -177,6 +177,8 @@ export interface LockSnapshot {
   readonly mayOverstate?: boolean | undefined;
   /** Unless it was recorded, the time held is an idle time or the difference between two clocks. */
   readonly hasEstimatedAge?: boolean | undefined;
+  /** Its convention says where to look for the job that owns it. */
+  readonly mayHaveJob?: boolean | undefined;
   /** The library has no timer that renews, so a holder may extend its lease between steps of its work. */
   readonly mayRenewIrregularly?: boolean | undefined;
   /** After which fractions of its lease the libraries that fit the record renew. Set by `inspect`. */

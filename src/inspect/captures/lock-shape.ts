@@ -94,6 +94,7 @@ const holder: z.ZodType<Holder> = z.object({
   lease: lease.exactOptional(),
   mode,
   record: text.exactOptional(),
+  application: text.optional(),
 });
 
 const waiter: z.ZodType<Waiter> = z

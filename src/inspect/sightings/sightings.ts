@@ -8,6 +8,8 @@ import { dirname, join } from 'node:path';
 import type { Environment } from '../../domain/env.ts';
 import { parseJson } from '../../domain/json.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
+import { lockNow } from '../../domain/lock/lock-now.ts';
+import type { MarkerCandidate, MarkerFamilies } from '../../locks/markers.ts';
 import type { LockDetail, LockSnapshot } from '../../domain/lock/lock.ts';
 import {
   continuedSample,
@@ -20,6 +22,8 @@ import {
 import { auditLogFile } from '../release/audit-log-file.ts';
 
 export const maxSightings = 1000;
+const maxPassed = 1000;
+const maxMarkers = 500;
 const maxAgeMs = 86_400_000;
 
 export class Sightings {
@@ -27,6 +31,8 @@ export class Sightings {
   readonly #known: Map<string, Sighting>;
   readonly #noted = new Map<string, Sighting>();
   #listed = 0;
+  #passed = 0;
+  #markers = 0;
 
   constructor(env: Environment) {
     this.#file = join(dirname(auditLogFile(env)), 'sightings.json');
@@ -41,7 +47,26 @@ export class Sightings {
 
   /** Like `recall`, for the first locks of a listing. Also keeps an idle time that the read may have reset. */
   listed(read: LockSnapshot): LockSnapshot {
-    if (this.#listed++ >= maxSightings) return read;
+    return this.#listed++ < maxSightings ? this.#keepAge(read) : read;
+  }
+
+  /** Like `listed`, for a lock that a search has read and does not print. */
+  readonly passed = (read: LockSnapshot): void => {
+    if (this.#passed++ < maxPassed) this.#keepAge(read);
+  };
+
+  /** Like `listed`, for a record that `show` can read as a lock. */
+  markerIdleMs({ read }: MarkerCandidate): number | undefined {
+    if (read === undefined || this.#markers++ >= maxMarkers) return undefined;
+    const lock = lockNow(read.asLock(), undefined, read.atMs, performance.now());
+    return this.#keepAge(lock).bounds?.held?.minMs;
+  }
+
+  noteMarkers(markers: MarkerFamilies | undefined): void {
+    for (const marker of markers?.candidates() ?? []) this.markerIdleMs(marker);
+  }
+
+  #keepAge(read: LockSnapshot): LockSnapshot {
     const lock = this.recall(read);
     const { minMs, maxMs } = lock.bounds?.held ?? {};
     if (minMs === undefined || maxMs !== undefined) return lock;
@@ -75,7 +100,7 @@ export class Sightings {
     await replaceFile(this.#file, (before) => {
       const newest = [...new Map([...parseSightings(before ?? ''), ...this.#noted])]
         .sort(([, a], [, b]) => b.atMs - a.atMs)
-        .slice(0, maxSightings);
+        .slice(0, maxSightings + maxPassed + maxMarkers);
       return JSON.stringify(Object.fromEntries(newest));
     }).catch(() => undefined);
   }

@@ -5,7 +5,7 @@
 import pLimit from 'p-limit';
 import { formatDuration } from '../../domain/duration.ts';
 import { expectedError } from '../../domain/errors.ts';
-import { isElection, warning, withNotes } from '../../domain/lock/diagnosis.ts';
+import { isElection, queueSymptoms, warning, withNotes } from '../../domain/lock/diagnosis.ts';
 import type { LockDetail, LockRef, LockSnapshot } from '../../domain/lock/lock.ts';
 import type { Text } from '../../domain/text.ts';
 import { sleep } from '../../domain/waiting.ts';
@@ -97,7 +97,10 @@ async function unchanged(
       recordReread(subject, now, sentAtMs);
     } else {
       subject.hasMoved = true;
-      subject.lock = { ...lock, notes: lock.notes.filter(({ code }) => code !== 'stalled-queue') };
+      subject.lock = {
+        ...lock,
+        notes: lock.notes.filter(({ code }) => !queueSymptoms.includes(code)),
+      };
     }
   };
   await Promise.all(subjects.map((subject) => limit(read, subject)));

@@ -4,6 +4,7 @@ import { FencepostError } from '../../domain/errors.ts';
 import { valueOf } from '../../domain/known.ts';
 import {
   blocksOthers,
+  compareHold,
   diagnoseHolder,
   isElection,
   warning,
@@ -11,12 +12,13 @@ import {
 } from '../../domain/lock/diagnosis.ts';
 import type { LockJob } from '../../domain/lock/job.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
-import type { LockDetail, LockSnapshot, Marker } from '../../domain/lock/lock.ts';
+import type { LockDetail, LockNote, LockSnapshot } from '../../domain/lock/lock.ts';
 import { sleep } from '../../domain/waiting.ts';
 import type { UndecidedCode } from '../../reports/locks/stuck.ts';
 import type { Backend } from '../../locks/backend.ts';
+import type { MarkerCandidate } from '../../locks/markers.ts';
 import { lockNow, serverToken } from '../../domain/lock/lock-now.ts';
-import { narrowed } from '../../domain/lock/times.ts';
+import { narrowed, timesOf } from '../../domain/lock/times.ts';
 import { compareReads } from '../release/deadline.ts';
 import { periodMsOf, type ObserveOption } from '../waiters.ts';
 
@@ -41,7 +43,7 @@ export interface Subject {
   readonly isOld?: boolean;
   isInCycle?: boolean;
   /** Set if the record is not recognized as a lock. It is ranked, but not observed. */
-  readonly marker?: Marker;
+  readonly marker?: MarkerCandidate;
 }
 
 /** A longer lease is unlikely to be renewed within the default period. */
@@ -201,8 +203,17 @@ function recordProgress(subject: Subject, isGone: boolean): void {
 function recordStall(subject: Subject): void {
   if (!blocksOthers({ ...subject.lock, waiters: (subject.detail ?? subject.lock).waiters })) return;
   if (subject.lock.notes.some(({ code }) => code === 'blocker')) return;
-  const note = warning('stalled-queue', 'the queue did not advance during the observation');
-  subject.lock = withNotes(subject.lock, [note]);
+  subject.lock = withNotes(subject.lock, [queueNote(subject.lock)]);
+}
+
+/** A healthy holder also outlasts an observation of a few seconds. */
+const stalledMs = 300_000;
+
+function queueNote(lock: LockSnapshot): LockNote {
+  const isLong = (timesOf(lock).held?.minMs ?? 0) >= stalledMs || compareHold(lock) === 'unusual';
+  return isLong
+    ? warning('stalled-queue', 'others wait, and the holder has not changed for a long time')
+    : warning('contended', 'others waited throughout the observation');
 }
 
 function recordSample(subject: Subject, sample: RenewalSample): void {

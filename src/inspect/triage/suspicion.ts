@@ -1,7 +1,13 @@
 /** Orders the locks that cannot be decided, the likeliest to be stuck first. The order decides nothing. Pure. */
 import { groupBy } from '../../domain/group-by.ts';
 import { valueOf } from '../../domain/known.ts';
-import { compareHold, isElection, symptomsOf, waiterCount } from '../../domain/lock/diagnosis.ts';
+import {
+  compareHold,
+  isElection,
+  queueSymptoms,
+  symptomsOf,
+  waiterCount,
+} from '../../domain/lock/diagnosis.ts';
 import { isWanted } from '../../domain/lock/demand.ts';
 import { demandOf, isPolled } from '../../domain/lock/holder.ts';
 import { waiterMayRenew } from '../../domain/lock/liveness.ts';
@@ -23,7 +29,6 @@ const points = {
   symptom: 3,
   doubtfulJob: 3,
   waiters: 2,
-  severalWaiters: 1,
   doubtfulWaiters: -1,
   signOfData: -2,
   election: -3,
@@ -49,7 +54,9 @@ export function tierOf(subject: Subject): number {
   if (hasEnded(subject) || isElection(lock) || isJobLive(subject.job)) return 0;
   if (isUnusualHold(lock)) return 2;
   if (isJobDoubtful(subject.job)) return 1;
-  return hasOwnDemand(lock) && !isRenewed(subject) && compareHold(lock) !== 'usual' ? 1 : 0;
+  // A hung holder can renew too, and whether a short observation sees a renewal is chance.
+  const mayBlock = !isRenewed(subject) || waiterCount(lock) > 1;
+  return hasOwnDemand(lock) && mayBlock && compareHold(lock) !== 'usual' ? 1 : 0;
 }
 
 /** Clients that ask for a key are evidence that it is a lock. A setting is read too, but holds no token. */
@@ -58,7 +65,7 @@ export function tierOfMarker({ lock, marker }: Subject): number {
 }
 
 /** A sign that fits other locks equally well would raise them all. */
-function hasOwnDemand(lock: LockSnapshot): boolean {
+export function hasOwnDemand(lock: LockSnapshot): boolean {
   return isWanted(lock) && (demandOf(lock.waiters)?.isAmbiguous !== true || waiterMayRenew(lock));
 }
 
@@ -88,7 +95,6 @@ export function suspicionOf(subject: Subject, peers = noPeers): number {
     symptom: symptomsOf(lock).some((code) => !queueSymptoms.includes(code)),
     doubtfulJob: isJobDoubtful(subject.job),
     waiters: isWanted(lock),
-    severalWaiters: (demandOf(lock.waiters)?.count ?? waiterCount(lock)) > 1,
     doubtfulWaiters: !hasOwnDemand(lock) && isWanted(lock),
     signOfData:
       lock.recognition.confidence === 'low' && !hasOwnDemand(lock) && subject.job === undefined,
@@ -103,18 +109,29 @@ export function suspicionOf(subject: Subject, peers = noPeers): number {
   const names = Object.keys(points) as (keyof typeof points)[];
   return names.reduce(
     (sum, name) => sum + (signs[name] ? points[name] : 0),
-    magnitude(leaseMs) +
+    queuePoints(lock) +
+      magnitude(leaseMs) +
       2 * magnitude(signs.signOfData ? Math.min(ageMs, maxDoubtfulAgeMs) : ageMs),
   );
 }
 
-/** They only repeat that the lock has waiters. */
-const queueSymptoms: readonly string[] = ['still-renewed', 'stalled-queue'];
+/** A longer queue adds less than a missed renewal. */
+const maxCountedWaiters = 16;
+
+/** Each doubling counts, so that a long queue outweighs a renewal that was seen by chance. */
+function queuePoints(lock: LockSnapshot): number {
+  const count = demandOf(lock.waiters)?.count ?? waiterCount(lock);
+  return 1.5 * Math.log2(Math.min(Math.max(count, 1), maxCountedWaiters));
+}
 
 /** Few markers are locks, so each likelier one is a further sign that this one is data. */
-export function suspicionOfMarker(subject: Subject, all: readonly Subject[]): number {
-  const position = all.toSorted((a, b) => markerPoints(b) - markerPoints(a)).indexOf(subject);
-  return markerPoints(subject) + points.signOfData * position;
+export function suspicionOfMarkers(markers: readonly Subject[]): ReadonlyMap<Subject, number> {
+  return new Map(
+    markers
+      .map((subject) => ({ subject, score: markerPoints(subject) }))
+      .sort((a, b) => b.score - a.score)
+      .map(({ subject, score }, position) => [subject, score + points.signOfData * position]),
+  );
 }
 
 /** A setting is read as often as a lock is asked for, so requests only restore the age. */

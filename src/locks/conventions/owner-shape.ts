@@ -64,6 +64,15 @@ export function isProcessName(value: Text): boolean {
   return looksLikeOwner(value) && processName.test(value) && !/^[\da-f-]+$/.test(value);
 }
 
+/** `web-3:4711` or `4711@web-3`. A plain word before the colon could be a user with a password. */
+const hostAndPid = /^(?:[a-z]+[-.\d][\w.-]{0,62}:\d{1,7}|\d{1,7}@[a-z][\w.-]{0,62})(?=$|[:#/])/i;
+
+/** The host and the process ID at the start of a value, without the token that may follow. */
+export function processInValue(value: Text): Text | undefined {
+  const process = hostAndPid.exec(value)?.[0];
+  return process === undefined || hasRandomRun(process) ? undefined : stringToText(process);
+}
+
 const processName =
   /^[a-z][\w.-]*-[a-z]*\d[\w.-]*$|^[\w.-]+:\d{4,}$|^[a-z]+\d[\da-f]*$|^\d+@|^(?:node|worker|host|pod|server|instance)/;
 
@@ -109,17 +118,24 @@ const address =
 
 /** Matches a JSON field such as `{"host": "batch-7", …}`. */
 const hostField = /"(?:host|node|pod|machine)(?:_?name)?"\s*:\s*"([^"\\]{1,253})"/i;
+const pidField = /"(?:pid|process_?id)"\s*:\s*"?(\d{1,10})\b/i;
 
 const namesNoHost = unknown('the owner value contains no host name');
 /** For values such as `batch-7:1234`, which may or may not contain a host name. */
 const noHostSeen = unknown('no host name was recognized in the owner value');
 const tokenAlone = /^(?:[\w+/=]{12,}|[0-9a-f-]{32,})$/i;
 
-/** Extracts a host from an IPv4 address, `@host`, or a JSON host field. */
+/** Extracts a host from an IPv4 address, `@host`, or a JSON host field, and a JSON process ID. */
 export function placeInValue(value: Text): Known<OwnerPlace> {
   // Fast path: most values are plain tokens.
   if (tokenAlone.test(value)) return namesNoHost;
   const match = address.exec(value);
   const host = match?.[1] ?? match?.[3] ?? hostField.exec(value)?.[1];
-  return host === undefined ? noHostSeen : known({ host: stringToText(host), source: 'value' });
+  const pid = pidField.exec(value)?.[1];
+  if ((host ?? pid) === undefined) return noHostSeen;
+  return known({
+    ...(host !== undefined && { host: stringToText(host) }),
+    ...(pid !== undefined && { pid: Number(pid) }),
+    source: 'value',
+  });
 }

@@ -13,8 +13,8 @@ export interface Column<Row> {
   readonly shrinkTo?: number;
   /** Columns of a lower rank are truncated first. Default: 0. */
   readonly cutRank?: number;
-  /** Where to truncate. Default: `end`. */
-  readonly cut?: 'middle' | 'end';
+  /** Where or how to truncate. Default: at the end. */
+  readonly cut?: 'middle' | ((text: string, cells: number) => string);
   /** Allows hiding the column if the minimum widths do not fit. The lowest rank goes first. */
   readonly dropRank?: number;
   /** Hidden if no row has a value in it, even if there is room. */
@@ -67,7 +67,7 @@ export class ColumnLayout<Row> {
       this.#columns.map((column, at) => {
         const width = this.#width(at);
         const text = column.cell(row);
-        const fit = column.cut === 'middle' ? fitMiddle : fitCells;
+        const fit = column.cut === 'middle' ? fitMiddle : (column.cut ?? fitCells);
         const cell = padCells(this.#mayCut(at) ? fit(text, width) : text, width);
         const painted = column.paint === undefined ? cell : column.paint(cell, row);
         return this.#fitTo === undefined ? painted : painted + directionEnd(text);

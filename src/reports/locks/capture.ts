@@ -4,6 +4,7 @@ import type { CapturedQuery, CapturedTarget, CaptureFacts } from '../../domain/l
 import { formatDuration } from '../../domain/duration.ts';
 import { valueOf } from '../../domain/known.ts';
 import {
+  searchWords,
   stuckHint,
   foundWords,
   hiddenWords,
@@ -57,5 +58,11 @@ export function captureSummaryLines(summary: ListSummary, query: CapturedQuery):
       : []),
     ...hiddenWords(summary),
   ];
-  return [parts.join(' · '), ...stuckHint(summary), ...widerWords(summary), ...tailLines(summary)];
+  return [
+    parts.join(' · '),
+    ...searchWords(summary),
+    ...stuckHint(summary),
+    ...widerWords(summary),
+    ...tailLines(summary),
+  ];
 }

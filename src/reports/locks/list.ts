@@ -5,18 +5,18 @@ import type { LockJob } from '../../domain/lock/job.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { LockNote, LockSnapshot, ServerView } from '../../domain/lock/lock.ts';
 import { tablesOf, type ClaimSearch } from '../../domain/lock/row.ts';
+import { fitName } from './fit-name.ts';
+import { fitOwner, ownerCell, ownerWord } from './owners.ts';
 import { claimLines } from './claims.ts';
 import {
   fenceWord,
   knownWord,
   leaseWord,
-  ownerWord,
   paintState,
   sinceWord,
   stateWord,
   untilWord,
   waitersWord,
-  ownerCell,
 } from './words.ts';
 import type { UndescribedTable } from '../../domain/lock/undescribed-table.ts';
 import type { Text } from '../../domain/text.ts';
@@ -46,6 +46,8 @@ export interface ListedLock {
   readonly diagnosis?: StuckDiagnosis;
   readonly job?: LockJob | undefined;
   readonly explanation?: LockExplanation | undefined;
+  /** The number of other records with similar names that this row stands for. */
+  readonly similar?: number | undefined;
 }
 
 export type TargetWord = 'target' | 'context';
@@ -87,7 +89,7 @@ export function listColumns(layout: ListLayout): readonly Column<ListedLock>[] {
   };
   return [
     ...(layout.withTarget === false ? [] : [target]),
-    { title: 'NAME', cell: ({ lock }) => lock.ref.name, shrinkTo, cutRank: 2, cut: 'middle' },
+    { title: 'NAME', cell: ({ lock }) => lock.ref.name, shrinkTo, cutRank: 2, cut: fitName },
     {
       title: 'STATE',
       cell: ({ lock }) => stateWord(lock.state),
@@ -97,6 +99,7 @@ export function listColumns(layout: ListLayout): readonly Column<ListedLock>[] {
       title: 'OWNER',
       cell: ({ lock }) => (wide ? ownerWord(lock, false) : ownerCell(lock, layout.brief)),
       shrinkTo: 9,
+      cut: fitOwner,
       cutRank: 1,
       dropRank: 4,
     },
@@ -184,6 +187,8 @@ export interface ListSummary {
   readonly unread?: boolean;
   /** The fallback pattern that was listed because no lock has the exact name. */
   readonly below?: string | undefined;
+  /** The name that matched nothing, and was searched for as a word. */
+  readonly search?: { readonly word: Text; readonly found: number } | undefined;
   /** If an exact name matched nothing, the `fencepost ls` arguments for a substring search. */
   readonly wider?: string | undefined;
   /** Whether `--all` was given. */
@@ -209,11 +214,8 @@ export function summaryLines(summary: ListSummary): readonly string[] {
       : []),
     ...hiddenWords(summary),
   ];
-  const { below } = summary;
   const lines = [
-    ...(below === undefined
-      ? []
-      : [`no lock has that exact name; showing the locks that match ${shellQuote(below)}`]),
+    ...searchWords(summary),
     ...stuckHint(summary),
     ...perhapsWords(summary),
     ...widerWords(summary),
@@ -225,9 +227,23 @@ export function summaryLines(summary: ListSummary): readonly string[] {
   return [parts.join(' · '), ...lines];
 }
 
-export function widerWords({ wider }: ListSummary): readonly string[] {
+/** Says what was listed instead, if no lock has the exact name. */
+export function searchWords({ below, search }: ListSummary): readonly string[] {
+  if (below !== undefined)
+    return [`no lock has that exact name; showing the locks that match ${shellQuote(below)}`];
+  if (search === undefined) return [];
+  const places = 'name, owner, job class or application';
+  return [
+    search.found === 0
+      ? `no lock has "${search.word}" in its ${places}`
+      : `no exact match; searched each ${places} for "${search.word}"`,
+  ];
+}
+
+export function widerWords({ wider, search }: ListSummary): readonly string[] {
   if (wider === undefined) return [];
-  return ['to search for names that contain this text, run:', `  fencepost ls ${wider}`];
+  const what = search === undefined ? 'for names that contain this text' : 'the other records too';
+  return [`to search ${what}, run:`, `  fencepost ls ${wider}`];
 }
 
 /** Warns that unlisted records may be locks, and says how to list them. */

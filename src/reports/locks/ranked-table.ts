@@ -8,7 +8,8 @@ import type { Column } from '../../platform/terminal/table.ts';
 import { displayWidth, fitCells, hang } from '../../platform/terminal/width.ts';
 import { claimLines } from './claims.ts';
 import { jobCell } from './job.ts';
-import type { ListedLock, ListLayout, ListSummary } from './list.ts';
+import { shellQuote } from '../../platform/terminal/escape.ts';
+import { searchWords, type ListedLock, type ListLayout, type ListSummary } from './list.ts';
 import {
   briefEvidence,
   evidenceOf,
@@ -18,10 +19,12 @@ import {
   unobservedLines,
   untimedLines,
   type DiagnosedLock,
+  type ExplainedCounts,
   type LockExplanation,
 } from './stuck.ts';
 
 const minNameCells = 16;
+const minOwnerCells = 12;
 const minEvidenceCells = 15;
 
 /** @param usual the columns of a plain listing */
@@ -47,16 +50,17 @@ export function rankedColumns(
   };
   if (wide) {
     return [
-      ...usual.filter(({ title }) => title !== 'NOTE'),
+      ...usual.filter(({ title }) => title !== 'NOTE').map(withSimilar),
       { title: 'STATUS', cell: statusWord, paint: painted },
       { title: 'EVIDENCE', cell: (row) => whole(row, evidenceOf) },
     ];
   }
   return [
     ...kept('CONTEXT', 'TARGET'),
-    ...kept('NAME').map((column) => ({ ...column, shrinkTo: minNameCells })),
+    ...kept('NAME').map((column) => ({ ...withSimilar(column), shrinkTo: minNameCells })),
     ...kept('OWNER').map((column) => ({
       ...column,
+      shrinkTo: minOwnerCells,
       cell: (row: ListedLock) => (row.job && jobCell(row.job)) ?? column.cell(row),
     })),
     ...kept('WAITERS', 'HELD'),
@@ -64,6 +68,13 @@ export function rankedColumns(
     ...kept('TTL').map((column) => ({ ...column, title: 'EXPIRES' })),
     evidence,
   ];
+}
+
+function withSimilar(column: Column<ListedLock>): Column<ListedLock> {
+  if (column.title !== 'NAME') return column;
+  const suffix = ({ similar }: ListedLock): string =>
+    similar === undefined ? '' : ` +${countWord(similar)}`;
+  return { ...column, cell: (row) => column.cell(row) + suffix(row) };
 }
 
 const usualHold: Column<ListedLock> = {
@@ -81,6 +92,12 @@ export interface RankedTable {
   readonly rows: number;
   /** Rows of records that are not recognized as locks. */
   readonly markerRows: number;
+  /** All such records that were ranked, and the similar ones that they stand for. */
+  readonly markers: { readonly ranked: number; readonly similar: number };
+  /** The names that the first folded row stands for. */
+  readonly foldedPattern: string | undefined;
+  /** The locks that have an explanation instead of a row. */
+  readonly explained: ExplainedCounts;
   /** False for a capture. */
   readonly isLive: boolean;
 }
@@ -98,7 +115,13 @@ export function linesBelowTable(
   width: number | undefined,
 ): readonly string[] {
   const [reason, ...command] = nextStep(summary, table.first);
-  const rest = [...command, ...otherLocksLines(summary, table), totalsLine(summary, table)];
+  const rest = [
+    ...command,
+    ...searchWords(summary),
+    ...foldedLines(summary, table),
+    ...otherLocksLines(summary, table),
+    totalsLine(summary, table),
+  ];
   const usedLines = rest.reduce(
     (sum, line) => sum + (width === undefined ? 1 : Math.ceil(displayWidth(line) / width)),
     table.rows,
@@ -118,6 +141,15 @@ function fitted(line: string, width: number | undefined, freeLines: number): rea
   return wrapped.length <= freeLines ? wrapped : [fitCells(line, width)];
 }
 
+function foldedLines(
+  { targetFlags = [] }: ListSummary,
+  { foldedPattern }: RankedTable,
+): readonly string[] {
+  if (foldedPattern === undefined) return [];
+  const words = [shellQuote(foldedPattern), ...targetFlags].join(' ');
+  return [`+N counts similar keys: fencepost ls --stuck ${words}`];
+}
+
 /** Singular and plural. */
 const explanationWords: Readonly<Record<LockExplanation, readonly [string, string]>> = {
   'live-job': ['has a live job', 'have a live job'],
@@ -127,9 +159,9 @@ const explanationWords: Readonly<Record<LockExplanation, readonly [string, strin
 };
 
 function otherLocksLines({ stuck }: ListSummary, table: RankedTable): readonly string[] {
-  const { checked = 0, explained = {} } = stuck ?? {};
+  const { checked = 0 } = stuck ?? {};
   const parts = Object.entries(explanationWords).flatMap(([code, [one, many]]) => {
-    const count = explained[code as LockExplanation] ?? 0;
+    const count = table.explained[code as LockExplanation] ?? 0;
     return count === 0 ? [] : `${countWord(count)} ${count === 1 ? one : many}`;
   });
   if (parts.length === 0) return [];
@@ -141,8 +173,9 @@ function otherLocksLines({ stuck }: ListSummary, table: RankedTable): readonly s
 }
 
 /** The locks that have neither a row nor an explanation. */
-function unlistedCount(stuck: ListSummary['stuck'], { rows, markerRows }: RankedTable): number {
-  const explained = Object.values(stuck?.explained ?? {}).reduce((sum, count) => sum + count, 0);
+function unlistedCount(stuck: ListSummary['stuck'], table: RankedTable): number {
+  const { rows, markerRows } = table;
+  const explained = Object.values(table.explained).reduce((sum, count) => sum + count, 0);
   return (stuck?.checked ?? 0) - (rows - markerRows) - explained;
 }
 
@@ -182,8 +215,10 @@ function totalsLine(summary: ListSummary, table: RankedTable): string {
   const { stuck, claims, hidden, listsClaims } = summary;
   const { checked = 0, confirmed = 0 } = stuck ?? {};
   const possible = (claims?.possible ?? []).reduce((sum, { count }) => sum + count, 0);
+  const markers = table.markers.ranked + table.markers.similar;
   const parts = [
     amount(checked, listsClaims === true ? 'possible claim' : 'lock'),
+    ...(markers > 0 ? [amount(markers, 'possible lock')] : []),
     confirmed === 0 ? 'none proven stuck' : `${countWord(confirmed)} stuck`,
     ...(possible > 0 ? [amount(possible, 'possible claim')] : []),
     ...(hidden > 0 ? [`${amount(hidden, 'record')} not readable`] : []),
@@ -195,7 +230,9 @@ function totalsLine(summary: ListSummary, table: RankedTable): string {
 function usefulOptions({ stuck }: ListSummary, table: RankedTable): readonly string[] {
   return [
     ...(stuck?.confirmed === 0 && table.isLive ? ['`fencepost watch`'] : []),
-    ...(unlistedCount(stuck, table) > 0 ? ['--limit N'] : []),
+    ...(unlistedCount(stuck, table) > 0 || table.markers.ranked > table.markerRows
+      ? ['--limit N']
+      : []),
     '--verbose',
   ];
 }

@@ -17,11 +17,11 @@ import {
   knownWord,
   leaseCell,
   leaseSentence,
-  ownerWord,
   paintState,
   stateWord,
   unknownSentence,
 } from './words.ts';
+import { ownerCell } from './owners.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { renderTable } from '../../platform/terminal/table.ts';
 import { hang, hangFields } from '../../platform/terminal/width.ts';
@@ -246,7 +246,7 @@ function heading(
       : paint.warn(ended.state),
     `${recognition.title} (${sure}${others})`,
     ...(lock.mode === 'exclusive' ? [] : [lock.mode]),
-    `owner ${ownerWord(lock, true)}`,
+    `owner ${ownerCell(lock, true)}`,
   ];
 }
 

@@ -81,6 +81,7 @@ export interface DiagnosedLock {
   readonly diagnosis: StuckDiagnosis;
   readonly job?: LockJob | undefined;
   readonly explanation?: LockExplanation | undefined;
+  readonly similar?: number | undefined;
 }
 
 interface RankedJson extends Pick<StuckDiagnosis, 'verdict' | 'evidence' | 'command'> {
@@ -90,6 +91,7 @@ interface RankedJson extends Pick<StuckDiagnosis, 'verdict' | 'evidence' | 'comm
   readonly waiters: Waiters;
   readonly job: object | undefined;
   readonly explained: LockExplanation | undefined;
+  readonly similar: number | undefined;
 }
 
 export function rankedJson(row: DiagnosedLock & { readonly target: string }): RankedJson {
@@ -104,6 +106,7 @@ export function rankedJson(row: DiagnosedLock & { readonly target: string }): Ra
     waiters: lock.waiters,
     job: row.job && jobJson(row.job),
     explained: row.explanation,
+    similar: row.similar,
     command,
   };
 }
@@ -132,6 +135,7 @@ export function briefEvidence(row: DiagnosedLock): string {
   const hasSymptom = needsAttention(lock);
   if (job !== undefined && (!hasSymptom || usualForJobs.includes(cause))) return briefJob(job);
   if (!hasSymptom) return briefObservation(row);
+  if (cause === 'contended') return 'wanted';
   if (cause !== 'no-ttl') return cause;
   return isClearlyWanted(lock) ? 'wanted, no TTL' : 'never expires';
 }

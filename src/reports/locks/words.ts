@@ -4,13 +4,12 @@
  */
 import { formatDuration } from '../../domain/duration.ts';
 import type { Fence } from '../../domain/lock/fence.ts';
-import type { Demand, Holder, OwnerPlace, Waiters } from '../../domain/lock/holder.ts';
+import type { Demand, Waiters } from '../../domain/lock/holder.ts';
 import { valueOf, type Known } from '../../domain/known.ts';
 import type { Lease } from '../../domain/lock/lease.ts';
 import type { LockSnapshot, LockState } from '../../domain/lock/lock.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
 import { exactMs, shownHold } from '../../domain/lock/times.ts';
-import { textToBytes } from '../../domain/text.ts';
 
 const unknownWord = '?';
 const notApplicable = '–';
@@ -36,50 +35,6 @@ export function stateWord(state: LockState): string {
 export function paintState(text: string, state: LockState, paint: Paint): string {
   if (state === 'held') return paint.good(text);
   return state === 'free' ? paint.faint(text) : paint.warn(text);
-}
-
-/** One cell for all holders. `brief` shortens random tokens: for terminals only. */
-export function ownerWord(lock: LockSnapshot, brief: boolean): string {
-  const holders = valueOf(lock.holders);
-  if (holders === undefined) return unknownWord;
-  const [first, ...others] = holders;
-  if (first === undefined) return '(none)';
-  const more = others.length === 0 ? '' : ` +${others.length}`;
-  const open = lock.holders.kind === 'partial' ? ' +?' : '';
-  return holderWord(first, brief) + more + open;
-}
-
-/** Like `ownerWord`, but a binary owner is always shortened, because its escapes would fill the row. */
-export function ownerCell(lock: LockSnapshot, brief: boolean): string {
-  return ownerWord(lock, brief || isBinary(valueOf(lock.holders)?.[0]?.owner ?? ''));
-}
-
-/** One or two escaped bytes are more likely text in another encoding. */
-function isBinary(owner: string): boolean {
-  return /\\x[\da-f]{2}.*\\x[\da-f]{2}.*\\x[\da-f]{2}/.test(owner);
-}
-
-function holderWord(holder: Holder, brief: boolean): string {
-  const place = valueOf(holder.place);
-  const isDocument = holder.owner.startsWith('{');
-  // The start of a document is the same for every holder.
-  if (brief && isDocument && place?.host !== undefined) return `{…} @${place.host}`;
-  const token = brief ? briefToken(holder.owner) : holder.owner;
-  const at = place === undefined ? '' : placeSuffix(holder, place);
-  return `${token === '' ? '(empty)' : token}${holder.holds > 1 ? ` ×${holder.holds}` : ''}${at}`;
-}
-
-/** Omits the host if the owner token already contains it. */
-function placeSuffix(holder: Holder, place: OwnerPlace): string {
-  if (place.host === undefined || holder.owner.includes(place.host)) return '';
-  return ` @${place.host}`;
-}
-
-function briefToken(owner: string): string {
-  // A serialized value begins with a header that every holder shares.
-  if (isBinary(owner)) return `0x…${Buffer.from(textToBytes(owner).slice(-4)).toString('hex')}`;
-  const token = owner.startsWith('{') ? owner.replace(/\\[nrt] */g, '') : owner;
-  return token.length <= 16 ? token : `${token.slice(0, 8)}…`;
 }
 
 export function leaseWord(lock: LockSnapshot): string {

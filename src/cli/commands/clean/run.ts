@@ -13,7 +13,7 @@ import {
   type CleanReport,
 } from '../../../inspect/release/clean.ts';
 import { schemaVersion, toJsonText } from '../../../platform/terminal/json.ts';
-import { ownerWord } from '../../../reports/locks/words.ts';
+import { ownerWord } from '../../../reports/locks/owners.ts';
 import { planLines } from '../../../reports/locks/release-plan.ts';
 import { hang } from '../../../platform/terminal/width.ts';
 import type { Io } from '../../io.ts';

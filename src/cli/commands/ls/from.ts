@@ -1,7 +1,7 @@
 /** `ls --from` lists a capture without contacting a server or loading a client library. */
 import { openCapture } from '../../../inspect/captures/read-capture.ts';
 import { exitCodes, Interrupted, UsageError, type ExitCode } from '../../../domain/errors.ts';
-import { globMatcher, isWholeName } from '../../../domain/glob.ts';
+import { globMatcher } from '../../../domain/glob.ts';
 import { isOtherRecord, type LockSnapshot } from '../../../domain/lock/lock.ts';
 import {
   captureOrigin,
@@ -12,8 +12,8 @@ import { parseText } from '../../../domain/text.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 import type { Io } from '../../io.ts';
 import { lineWriter, progressOn } from '../../output.ts';
-import { containing } from './names.ts';
-import { openListing, serverWarner } from './output.ts';
+import { widerSearch, wordSearchFor } from './names.ts';
+import { openListing, serverWarner, type ListingSink } from './output.ts';
 import type { ListOptions } from './options.ts';
 import { Totals } from './totals.ts';
 import { diagnose } from '../../../domain/lock/diagnosis.ts';
@@ -42,8 +42,6 @@ export async function listCapture(
   const place = { writer, progress, withTarget, capture: origin };
   const sink = await openListing(options, io, place);
   const totals = new Totals(options);
-  const warn = serverWarner(io, progress);
-  const fits = lockFilter(pattern, options);
   const stuck =
     options.stuck &&
     new StuckListing(
@@ -51,26 +49,12 @@ export async function listCapture(
       options,
       io,
     );
-  const printLocks = async (): Promise<void> => {
-    for await (const { target, lock: saved } of capture.locks) {
-      if (io.signal.aborted) throw new Interrupted();
-      if (!fits(saved)) continue;
-      const lock = diagnose(saved);
-      warn(lock);
-      if (stuck !== undefined) {
-        stuck.add(lock, targets.indexOf(target));
-        continue;
-      }
-      if (totals.full()) break;
-      totals.count(lock);
-      await sink.lock({ target: target.display, context: undefined, lock });
-    }
-    await stuck?.print({ sink, totals });
-  };
+  const output = { options, io, sink, totals, stuck, warn: serverWarner(io, progress) };
   try {
-    await printLocks();
+    const found = await printLocks(capture, lockFilter(pattern, inAnyState(options)), output);
+    if (found === 0) await searchCapture(file, pattern, output);
+    await stuck?.print({ sink, totals });
     for (const tally of capture.end()?.tallies ?? []) totals.add(tally);
-    totals.suggest(widerSearch(file, pattern, options));
     await sink.end(totals.summary());
   } finally {
     await sink.flush();
@@ -80,23 +64,69 @@ export async function listCapture(
   return exitCodes.ok;
 }
 
-/**
- * Suggests a substring search, unless something other than an exact name can explain an empty
- * result.
- */
-function widerSearch(
+interface Output {
+  readonly options: ListOptions;
+  readonly io: Io;
+  readonly sink: ListingSink;
+  readonly totals: Totals;
+  readonly stuck: StuckListing | undefined;
+  readonly warn: (lock: LockSnapshot) => void;
+}
+
+/** @returns the number of locks found, in any state */
+async function printLocks(
+  { locks, header }: Awaited<ReturnType<typeof openCapture>>,
+  isWanted: (lock: LockSnapshot) => boolean,
+  { options, io, sink, totals, stuck, warn }: Output,
+): Promise<number> {
+  let found = 0;
+  for await (const { target, lock: saved } of locks) {
+    if (io.signal.aborted) throw new Interrupted();
+    if (!isWanted(saved)) continue;
+    found += 1;
+    if (options.state?.includes(saved.state) === false) continue;
+    const lock = diagnose(saved);
+    warn(lock);
+    if (stuck !== undefined) {
+      stuck.add(lock, header.targets.indexOf(target));
+      continue;
+    }
+    if (totals.full()) break;
+    totals.count(lock);
+    await sink.lock({ target: target.display, context: undefined, lock });
+  }
+  return found;
+}
+
+/** Searches for a name that matched nothing as a word, or else suggests a wider pattern. */
+async function searchCapture(
   file: string,
-  pattern: string | undefined,
-  { state }: ListOptions,
-): string | undefined {
-  if (pattern === undefined || !isWholeName(pattern) || state !== undefined) return undefined;
-  return `${containing(pattern)} --from ${shellQuote(file)}`;
+  name: string | undefined,
+  output: Output,
+): Promise<void> {
+  const { options, totals } = output;
+  const search = wordSearchFor(name, options);
+  if (search === undefined) {
+    totals.suggest(
+      widerSearch(name, options, search)?.concat('--from', shellQuote(file)).join(' '),
+    );
+    return;
+  }
+  const isListed = lockFilter(undefined, inAnyState(options));
+  const hasWord = (lock: LockSnapshot): boolean => isListed(lock) && search.describes(lock);
+  totals.searchWord(search.word, await printLocks(await openCapture(file), hasWord, output));
+}
+
+type LockFilters = Pick<ListOptions, 'all' | 'convention' | 'state'>;
+
+function inAnyState({ all = false, convention }: LockFilters): LockFilters {
+  return { all, ...(convention && { convention }) };
 }
 
 /** Applies the filters of a live listing to a capture. */
 export function lockFilter(
   pattern: string | undefined,
-  { all, convention, state }: ListOptions,
+  { all, convention, state }: LockFilters,
 ): (lock: LockSnapshot) => boolean {
   const named = pattern === undefined ? () => true : globMatcher([parseText(pattern)], 'exact');
   return (lock) =>

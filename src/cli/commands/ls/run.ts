@@ -1,8 +1,8 @@
 /** Implements `ls`: streams each target's listing in the requested format. */
-import type { Backend, LockQuery } from '../../../locks/backend.ts';
+import type { Backend, ListTally, LockQuery } from '../../../locks/backend.ts';
 import { checkConventionNames } from '../../config/catalogue.ts';
 import { exitCodes, UsageError, type ExitCode, FencepostError } from '../../../domain/errors.ts';
-import { defaultLockPatterns, isWholeName } from '../../../domain/glob.ts';
+import { defaultLockPatterns } from '../../../domain/glob.ts';
 import { parseText } from '../../../domain/text.ts';
 import { summaryLines, type ListSummary, type TargetWord } from '../../../reports/locks/list.ts';
 import { reportMissing } from '../../exit.ts';
@@ -11,7 +11,8 @@ import { lineWriter, progressOn, readWords, ticking, type ProgressLine } from '.
 import type { Context } from '../../config/contexts-schema.ts';
 import type { FailedTarget } from '../../chosen-targets.ts';
 import { openEach, targetFlag, type OpenedTarget } from '../../target-options.ts';
-import { containing } from './names.ts';
+import { belowName, widerSearch, wordSearchFor } from './names.ts';
+import type { WordSearch } from '../../../inspect/word-search.ts';
 import { openListing, serverWarner, type ListingSink } from './output.ts';
 import type { ListOptions } from './options.ts';
 import type { SavedListing, SavedQuery } from './save.ts';
@@ -122,7 +123,7 @@ interface Listing {
 }
 
 async function listAll(targets: readonly AnyTarget[], listing: Listing): Promise<ExitCode> {
-  const { options, io, save } = listing;
+  const { pattern, options, io, save } = listing;
   const progress = progressOn(io);
   const writer = lineWriter(io);
   const place = { writer, progress, withTarget: targetWord(targets) };
@@ -132,21 +133,42 @@ async function listAll(targets: readonly AnyTarget[], listing: Listing): Promise
     targets.length,
     targets.length === 1 ? targetFlag(options) : [],
   );
+  const search = wordSearchFor(pattern, options);
+  const around = { ...listing, sink, totals, progress, search };
   let code: ExitCode = exitCodes.ok;
-  try {
+  const failed = new Set<number>();
+  const listEach = async (
+    list: (target: OpenedTarget, index: number) => Promise<number>,
+  ): Promise<number> => {
+    let found = 0;
     for (const [index, target] of targets.entries()) {
+      if (failed.has(index)) continue;
       try {
-        await listOne(target, index, { ...listing, sink, totals, progress });
+        if ('failure' in target) throw target.failure;
+        found += await list(target, index);
       } catch (error) {
         const fatal = targets.length === 1 && !isPartlyListed(error, totals);
         if (fatal || io.signal.aborted || save?.failed === true) throw error;
         progress.clear();
-        const failed = reportMissing(error, io);
-        if (code !== exitCodes.target) code = failed;
+        const missing = reportMissing(error, io);
+        if (code !== exitCodes.target) code = missing;
+        failed.add(index);
         totals.miss(nameOf(target));
         save?.miss(index);
+      } finally {
+        sink.endOfTarget();
       }
     }
+    return found;
+  };
+  try {
+    let found = await listEach((target, index) => listNamed(target, index, around));
+    if (found === 0 && search !== undefined && failed.size < targets.length) {
+      found = await listEach((target, index) => listMatching(target, index, search, around));
+      totals.searchWord(search.word, found);
+    }
+    const wider = found === 0 ? widerSearch(pattern, options, search) : undefined;
+    totals.suggest(wider?.concat(targetFlag(options)).join(' '));
     await listing.stuck?.print({ sink, totals, save });
     await sink.end(totals.summary());
   } finally {
@@ -213,41 +235,36 @@ interface ListContext extends Listing {
   readonly sink: ListingSink;
   readonly totals: Totals;
   readonly progress: ProgressLine;
+  /** Used if no lock has the name. */
+  readonly search: WordSearch | undefined;
 }
 
-/** `index` is the position in the list of targets. */
-async function listOne(target: AnyTarget, index: number, around: ListContext): Promise<void> {
-  if ('failure' in target) throw target.failure;
-  const { pattern, save, totals, sink } = around;
-  try {
-    const found = await listMatching(target, index, pattern, around);
-    const below = belowName(pattern);
-    if (found > 0 || pattern === undefined || below === undefined) return;
-    // A capture stores only the original query.
-    if (save === undefined) {
-      totals.listBelow(below);
-      if ((await listMatching(target, index, below, around)) > 0) return;
-    }
-    totals.suggest([containing(pattern), ...targetFlag(around.options)].join(' '));
-  } finally {
-    sink.endOfTarget();
-  }
+/** @returns the number of records found; `index` is the position in the list of targets */
+async function listNamed(
+  target: OpenedTarget,
+  index: number,
+  around: ListContext,
+): Promise<number> {
+  const { pattern, save, totals, search } = around;
+  const found = await listMatching(target, index, pattern, around);
+  const below = belowName(pattern);
+  // A capture stores only the original query.
+  if (found > 0 || below === undefined || save !== undefined) return found;
+  // The search for a single word also finds the names below it, which saves a scan.
+  if (search !== undefined && !/[/:]/.test(search.word)) return 0;
+  const foundBelow = await listMatching(target, index, below, around);
+  if (foundBelow > 0) totals.listBelow(below);
+  return foundBelow;
 }
 
-/** Returns a pattern for the names below a literal name, or undefined for a pattern or no name. */
-function belowName(pattern = '*'): string | undefined {
-  if (!isWholeName(pattern)) return undefined;
-  const separator = /[/:]/.exec(pattern)?.[0] ?? '[/:]';
-  return `${pattern}${separator}*`;
-}
-
-/** @returns the number of locks found, in any state */
+/** @returns the number of locks found, in any state, and of the markers and claims that are reported */
 async function listMatching(
   { backend, context }: OpenedTarget,
   index: number,
-  pattern: string | undefined,
+  wanted: string | WordSearch | undefined,
   { options, io, sink, totals, progress, save, stuck, sightings }: ListContext,
 ): Promise<number> {
+  const [pattern, search] = typeof wanted === 'string' ? [wanted] : [undefined, wanted];
   let found = 0;
   const listing = backend.list(
     {
@@ -255,12 +272,15 @@ async function listMatching(
       ...claimQuery(backend, options),
       withMarkers: stuck !== undefined,
       withDeadHolders: stuck !== undefined,
+      isSought: search?.isIn,
     },
     io.signal,
   );
+  const { tally } = listing;
+  const locks = search?.filter(listing, backend, sightings.passed, io.signal) ?? listing.locks;
   const warn = serverWarner(io, progress);
   const take = async (): Promise<void> => {
-    for await (const listed of listing.locks) {
+    for await (const listed of locks) {
       const lock = diagnose(listed);
       warn(lock);
       found += 1;
@@ -269,25 +289,26 @@ async function listMatching(
         continue;
       }
       if (save !== undefined) await save.lock(lock, index);
+      const recalled = sightings.listed(lock);
       if (options.state?.includes(lock.state) === false) continue;
       if (totals.full()) break;
       totals.count(lock);
-      await sink.lock({
-        target: backend.display,
-        context: context?.name,
-        lock: sightings.listed(lock),
-      });
+      await sink.lock({ target: backend.display, context: context?.name, lock: recalled });
     }
-    const { server } = listing.tally;
-    if (server !== undefined) warn({ server });
+    if (tally.server !== undefined) warn({ server: tally.server });
   };
   try {
-    await ticking(progress, () => readWords(listing.tally.read), take);
+    await ticking(progress, () => readWords(tally.read), take);
   } finally {
-    totals.add(listing.tally);
-    stuck?.addMarkers(listing.tally, index);
-    save?.add(index, listing.tally);
+    totals.add(tally);
+    stuck?.addMarkers(tally, index);
+    sightings.noteMarkers(tally.unrankedMarkers);
+    save?.add(index, tally);
   }
-  if (found === 0 && listing.tally.hidden > 0) await backend.checkLogin?.(io.signal);
-  return found;
+  if (found === 0 && tally.hidden > 0) await backend.checkLogin?.(io.signal);
+  return found + otherFinds(tally);
+}
+
+function otherFinds({ markers, expiringMarkers, claims }: ListTally): number {
+  return (markers?.count ?? 0) + (expiringMarkers?.count ?? 0) + (claims?.possible.length ?? 0);
 }

@@ -18,6 +18,7 @@ import {
   maxPrintedCures,
   doubtLines,
   type DiagnosedLock,
+  type ExplainedCounts,
   rankedJson,
 } from '../../../reports/locks/stuck.ts';
 import type { Context } from '../../config/contexts-schema.ts';
@@ -38,7 +39,8 @@ import { summaryLines, type ListedLock, type ListSummary } from '../../../report
 import { linesBelowTable, type RankedTable } from '../../../reports/locks/ranked-table.ts';
 import { hasJobEnded } from '../../../domain/lock/job.ts';
 import { lockNow } from '../../../domain/lock/lock-now.ts';
-import { deservesRow, markerSubject, ranked } from '../../../inspect/triage/ranking.ts';
+import { markerRows, markerSubject } from '../../../inspect/triage/marker-rows.ts';
+import { ranked } from '../../../inspect/triage/ranking.ts';
 import { unknown } from '../../../domain/known.ts';
 import { maxSightings, type Sightings } from '../../../inspect/sightings/sightings.ts';
 
@@ -76,6 +78,8 @@ export class StuckListing {
   /** By target and name: whether several locks have the name, so that it needs a convention. */
   readonly #isShared = new Map<string, boolean>();
   readonly #rows = new Map<Subject, Row>();
+  /** The markers that have a row, and how many others each stands for. */
+  #similar: ReadonlyMap<Subject, number> = new Map();
   #table: RankedTable | undefined;
 
   constructor(sources: readonly Source[], options: ListOptions, io: Io, sightings?: Sightings) {
@@ -100,8 +104,10 @@ export class StuckListing {
 
   addMarkers({ markers, expiringMarkers, server }: ListTally, target: number): void {
     const origin = server ?? { endpoint: this.#origin(target).target, role: unknown('not read') };
-    for (const marker of [markers, expiringMarkers].flatMap((all) => all?.candidates() ?? []))
-      this.#markers.push(markerSubject(marker, origin, target));
+    for (const marker of [markers, expiringMarkers].flatMap((all) => all?.candidates() ?? [])) {
+      const idleMs = this.#sightings?.markerIdleMs(marker) ?? marker.idleMs;
+      this.#markers.push(markerSubject({ ...marker, idleMs }, origin, target));
+    }
   }
 
   async print(output: Output): Promise<void> {
@@ -114,7 +120,8 @@ export class StuckListing {
     );
     const isSelected = ({ lock }: Subject): boolean =>
       this.#options.state?.includes(lock.state) !== false;
-    const wanted = [...subjects, ...this.#markers.filter(deservesRow)].filter(isSelected);
+    this.#similar = markerRows(this.#markers.filter(isSelected));
+    const wanted = [...subjects.filter(isSelected), ...this.#similar.keys()];
     const first = ranked(await this.#withDetails(ranked(wanted)));
     const ordered = first.concat(unranked.filter(isSelected));
     this.#remember(ordered);
@@ -123,19 +130,11 @@ export class StuckListing {
     // A lock that has changed hands is not stuck.
     const held = ordered.filter(({ hasMoved }) => hasMoved !== true);
     const ranking = await this.#rowsOf(held.slice(0, this.#rowCount(stuck.length)));
-    const rows = this.#isBrief ? ranking.filter((row) => row.explanation === undefined) : ranking;
+    const rows = this.#shownRows(ranking, totals.summary());
     if (this.#isTable) for (const row of rows) await sink.lock(row);
-    this.#table =
-      rows.length + summary.checked === 0
-        ? undefined
-        : {
-            first: rows[0],
-            rows: rows.length,
-            markerRows: rows.filter(({ lock }) => isOtherRecord(lock)).length,
-            isLive: this.#options.from === undefined,
-          };
     const explained = { ...summary.explained };
     for (const subject of ordered) countExplained(explained, subject);
+    if (rows.length + summary.checked > 0) this.#table = this.#tableOf(rows, explained);
     const undecided = rows.filter(({ diagnosis }) => diagnosis.verdict !== 'stuck');
     const lacksVerdicts = save !== undefined || this.#options.output === 'name';
     const counts = { ...summary, explained, confirmed: stuck.length };
@@ -150,6 +149,32 @@ export class StuckListing {
         ? ['--save and -o name include undecided locks; check each holder before a release']
         : []),
     ]);
+  }
+
+  /** Whoever searches by a word wants to see the lock, even if it is explained. */
+  #shownRows(ranking: readonly Row[], { search }: ListSummary): readonly Row[] {
+    if (!this.#isBrief || search !== undefined) return ranking;
+    return ranking.filter(({ explanation }) => explanation === undefined);
+  }
+
+  #tableOf(rows: readonly Row[], allExplained: ExplainedCounts): RankedTable {
+    const explained = { ...allExplained };
+    for (const { explanation } of rows)
+      if (explanation !== undefined) explained[explanation] = (explained[explanation] ?? 0) - 1;
+    const folded = rows.find(({ similar }) => similar !== undefined);
+    const { marker } = this.#markers.find(({ lock }) => lock === folded?.lock) ?? {};
+    return {
+      first: rows[0],
+      rows: rows.length,
+      markerRows: rows.filter(({ lock }) => isOtherRecord(lock)).length,
+      markers: {
+        ranked: this.#similar.size,
+        similar: [...this.#similar.values()].reduce((sum, count) => sum + count, 0),
+      },
+      foldedPattern: marker?.isNamed === false ? marker.family : undefined,
+      explained,
+      isLive: this.#options.from === undefined,
+    };
   }
 
   async #cureLines(
@@ -248,6 +273,7 @@ export class StuckListing {
     const diagnosis = diagnosisOf(subject);
     const usual = await this.#usualCure(subject);
     const cure = diagnosis.verdict === 'stuck' ? usual : usual && withoutRelease(usual, subject);
+    const similar = this.#similar.get(subject);
     const command = cure && this.#command(subject, cure);
     return {
       ...this.#origin(target),
@@ -255,6 +281,7 @@ export class StuckListing {
       diagnosis: { ...diagnosis, advice: usual?.advice ?? diagnosis.advice, command },
       job: subject.job,
       explanation: explanationOf(subject),
+      similar: similar === 0 ? undefined : similar,
       cure,
     };
   }

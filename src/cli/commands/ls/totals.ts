@@ -1,6 +1,6 @@
 /** Counts a listing across all its targets and builds the summary. */
 import { claimConvention, type ClaimSearch } from '../../../domain/lock/row.ts';
-import type { Text } from '../../../domain/text.ts';
+import { parseText, type Text } from '../../../domain/text.ts';
 import type { ListTally, PossibleLocks } from '../../../locks/backend.ts';
 import { isOtherRecord, type LockSnapshot, type Marker } from '../../../domain/lock/lock.ts';
 import type { UndescribedTable } from '../../../domain/lock/undescribed-table.ts';
@@ -34,6 +34,7 @@ export class Totals {
   #missed = 0;
   #below: string | undefined;
   #wider: string | undefined;
+  #search: ListSummary['search'];
 
   /** @param targets the number of targets queried */
   constructor(
@@ -116,6 +117,11 @@ export class Totals {
     this.#below = pattern;
   }
 
+  /** Records that no lock has the given name, and that it was searched for as a word. */
+  searchWord(word: string, found: number): void {
+    this.#search = { word: parseText(word), found };
+  }
+
   /** Suggests `fencepost ls` arguments for a wider search, after a name matched nothing. */
   suggest(wider: string | undefined): void {
     this.#wider = wider;
@@ -145,8 +151,9 @@ export class Totals {
       elapsedMs: performance.now() - this.#startedMs,
       limited: this.#limited,
       unread: this.#read === 0 && this.#missed === this.#targets,
-      below: this.#locks > 0 ? this.#below : undefined,
-      wider: this.#listed === 0 ? this.#wider : undefined,
+      below: this.#below,
+      search: this.#search,
+      wider: this.#wider,
       all: this.#all,
       ...this.#stuck,
     };

@@ -12,7 +12,7 @@ import { successorRecords } from '../../../inspect/release/successors.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 import { schemaVersion } from '../../../platform/terminal/json.ts';
 import { jobJson } from '../../../reports/locks/job.ts';
-import { ownerWord } from '../../../reports/locks/words.ts';
+import { ownerWord } from '../../../reports/locks/owners.ts';
 import { briefPlanLines, type BriefPlan } from '../../../reports/locks/release-brief.ts';
 import { planLines, type ShownGuard } from '../../../reports/locks/release-plan.ts';
 import { isSignOfLife, lifeGuards } from '../../../reports/locks/release-verdict.ts';

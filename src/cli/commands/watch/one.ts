@@ -8,7 +8,7 @@ import type { Io } from '../../io.ts';
 import { paintFor } from '../../output.ts';
 import { clearTerminal, showPages } from '../../pages.ts';
 import { askKey, askLine } from '../../prompts.ts';
-import { ownerWord } from '../../../reports/locks/words.ts';
+import { ownerWord } from '../../../reports/locks/owners.ts';
 import type { TargetOptions } from '../../target-options.ts';
 import type { ShowOptions } from '../show/run.ts';
 import type { ViewPlace } from './view.ts';

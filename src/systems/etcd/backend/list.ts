@@ -243,6 +243,7 @@ function chooser(
         const signs = {
           isLockName: isLockName(record.name),
           isClaimed,
+          isSought: query.isSought?.(record.name),
         };
         countOther(tally, record.name, signs, record.keys.length);
         return [];

@@ -17,6 +17,8 @@ export interface Candidate {
   readonly maybeData?: boolean;
   /** The record is not a lock, but some of its fields can be. */
   readonly holdsLocks?: true;
+  /** Set if the convention's match depends on siblings. Classifies the record if they refute it. */
+  readonly otherwise?: () => Candidate | undefined;
 }
 
 interface Context {
@@ -53,11 +55,12 @@ export async function completed(
   const full = await withSiblings(sender, reader, wanted, how);
   const byKey = new Map(full.map((record) => [record.key, record]));
   return rest.flatMap((candidate): Candidate[] => {
-    const { record: first, recognized } = candidate;
+    const { record: first, recognized, otherwise } = candidate;
     const record = byKey.get(first.key) ?? first;
-    const provisional = record.type === 'none' || isPartial(first);
+    const provisional = record.type === 'none' || isPartial(first) || otherwise !== undefined;
     if (!provisional || recognized?.convention.matches(record) !== undefined)
       return [{ ...candidate, record }];
+    if (otherwise !== undefined) return [otherwise() ?? []].flat();
     if (record.unread !== undefined) how.onUnread?.();
     return how.all && record.type !== 'none' ? [{ record, recognized: undefined }] : [];
   });

@@ -173,13 +173,13 @@ async function readRecognized(
   return { record, recognized: refuted ? undefined : recognized };
 }
 
-/** Tries the conventions whose records look like ordinary data. A listing cannot afford this. */
+/** Tries the conventions whose records look like ordinary data. A listing can afford only some. */
 async function recognizeBySiblings(
   backendContext: InspectContext,
   first: RedisRecord,
 ): Promise<Pick<Found, 'record' | 'recognized'> | undefined> {
-  if (backendContext.listing !== undefined) return undefined;
   for (const convention of backendContext.conventions.all) {
+    if (backendContext.listing !== undefined && convention.isListedBySiblings !== true) continue;
     if (convention.isAmbiguous?.(first) !== true) continue;
     const record = await complement(backendContext, first, convention);
     const confidence = convention.matches(record);

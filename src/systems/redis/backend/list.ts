@@ -16,27 +16,18 @@ import type { ListTally, LockQuery } from '../../../locks/backend.ts';
 import { ahead } from '../../../locks/streams.ts';
 import type { Sender } from '../client/connection.ts';
 import { tolerated } from '../client/errors.ts';
-import { absentRecord, type Page } from './page.ts';
+import { absentRecord } from './page.ts';
 import { findField } from './field-locks.ts';
 import { hasLockWord } from '../../../locks/conventions/lock-names.ts';
 import { keyFilter } from './scan/key-filter.ts';
 import { scanPages, type Scan } from './scan/pages.ts';
-import {
-  isLock,
-  markerContent,
-  ownerOfHelper,
-  recognize,
-  type RedisConventions,
-} from './recognize.ts';
+import type { RedisConventions } from './recognize.ts';
 import type { RecordReader } from './reader.ts';
 import { ownersOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
 import { completed, type Candidate } from './complete-candidates.ts';
 import { redisConventions } from '../conventions/built-in.ts';
-import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
-import { countOther } from '../../../locks/tally.ts';
-import { mayLimitWork } from '../conventions/member.ts';
-import { MarkerFamilies } from '../../../locks/markers.ts';
-import { minIdleMs } from './idle-time.ts';
+import { Chooser } from './chooser.ts';
+import { Recent } from './scan/recent.ts';
 
 export interface ListContext {
   readonly sender: Sender;
@@ -45,9 +36,6 @@ export interface ListContext {
   /** Called before the first page and after the last. */
   context(): Promise<SnapshotContext>;
 }
-
-/** `Recent` remembers this many to twice this many names or owners, to detect duplicates. */
-const memory = 4096;
 
 /** Maximum number of locks whose auxiliary keys are read by one script. */
 const locksPerRead = 200;
@@ -61,7 +49,7 @@ export async function* listLocks(
 ): AsyncGenerator<readonly LockSnapshot[]> {
   const context = await backendContext.context();
   tally.server = context.server;
-  const chooser = new Chooser(backendContext.conventions, query, tally);
+  const chooser = new Chooser(context, backendContext.conventions, query, tally);
   const owners = new Recent<string>();
   const chosen = chosenPages(backendContext, chooser, query, signal);
   for await (const { locks } of ahead(chosen)) {
@@ -105,7 +93,6 @@ export async function rereadLocks(
 ): Promise<{ readonly locks: readonly LockSnapshot[]; readonly present: ReadonlySet<Text> }> {
   const { conventions, reader } = backendContext;
   const tally = { read: 0, others: 0, hidden: 0, holes: [] };
-  const chooser = new Chooser(conventions, query, tally);
   const [context, page] = await Promise.all([
     backendContext.context(),
     reader.keys(
@@ -113,6 +100,7 @@ export async function rereadLocks(
       { signal },
     ),
   ]);
+  const chooser = new Chooser(context, conventions, query, tally);
   const there = new Set(page.records.filter(({ type }) => type !== 'none').map(({ key }) => key));
   // A lock that is gone may have left its queue.
   const left = refs.flatMap(({ key, convention: id, mayLeaveQueue }): Candidate[] => {
@@ -203,126 +191,6 @@ function scanFor(query: LockQuery, conventions: RedisConventions): Scan {
   };
 }
 
-/** A token that lasts longer is more likely a session. */
-const maxTrustedTtlMs = 3_600_000;
-
-/** Decides which records of a page are listed, and counts the others. */
-class Chooser {
-  readonly #conventions: RedisConventions;
-  readonly #query: LockQuery;
-  readonly #tally: ListTally;
-  readonly #locks = new Recent<Text>();
-  /**
-   * Locks found only by their queue. Tracked separately, because the scan may still find the lock
-   * key.
-   */
-  readonly #orphans = new Recent<Text>();
-  readonly #isLockName: (name: Text) => boolean;
-  readonly #withFields: readonly RedisConvention[];
-  readonly #keepers: readonly RedisConvention[];
-
-  constructor(conventions: RedisConventions, query: LockQuery, tally: ListTally) {
-    this.#conventions = conventions;
-    this.#query = query;
-    this.#tally = tally;
-    this.#withFields = conventions.all.filter(({ fieldLocks }) => fieldLocks !== undefined);
-    this.#keepers = conventions.all.filter((one) => 'isBookkeeping' in one);
-    this.#isLockName = conventions.lockNames(query.lockPatterns);
-  }
-
-  choose(page: Page): Candidate[] {
-    this.#tally.hidden += page.hidden;
-    this.#tally.read += page.discarded ?? 0;
-    this.#tally.others += page.discarded ?? 0;
-    const chosen: Candidate[] = [];
-    for (const one of page.records) {
-      this.#tally.read += 1;
-      const candidate = this.classify(one);
-      if (candidate === undefined) continue;
-      const shown = candidate.record.type === 'none' ? this.#orphans : this.#locks;
-      if (shown.add(lockKey(candidate))) chosen.push(candidate);
-    }
-    return chosen;
-  }
-
-  readonly countHidden = (): void => {
-    this.#tally.hidden += 1;
-  };
-
-  readonly classify = (record: RedisRecord): Candidate | undefined => {
-    // The key was removed between SCAN and the read.
-    if (record.type === 'none') return undefined;
-    const helper = ownerOfHelper(record.key, this.#conventions);
-    if (helper !== undefined) {
-      if (!this.#conventions.all.includes(helper.convention)) return undefined;
-      if (helper.convention.outlives?.(record.key) !== true) return undefined;
-      return this.#wanted({
-        record: absentRecord(helper.lock, record.serverTimeMs),
-        recognized: {
-          convention: helper.convention,
-          confidence: 'high',
-          candidates: [],
-          forced: false,
-        },
-      });
-    }
-    const hash = record.type === 'hash' ? this.#hashOfLocks(record) : undefined;
-    if (hash !== undefined) return this.#wanted(hash);
-    const recognized = recognize(record, this.#isLockName, this.#conventions);
-    const isClaimed = recognized !== undefined;
-    if (this.#isLock(record, recognized)) return this.#wanted({ record, recognized });
-    if (this.#query.all) return this.#wanted({ record, recognized, maybeData: isClaimed });
-    if (this.#keepers.some((one) => one.isBookkeeping?.(record))) this.#tally.others += 1;
-    else this.#countOther(record, isClaimed);
-    return undefined;
-  };
-
-  #countOther(record: RedisRecord, isClaimed: boolean): void {
-    countOther(this.#tally, record.key, {
-      isLockName: this.#isLockName(record.key),
-      isClaimed: isClaimed || mayLimitWork(record),
-    });
-    const holds = this.#query.withMarkers === true ? markerContent(record) : undefined;
-    if (holds === undefined) return;
-    const { key: name, ttlMs } = record;
-    const kind = ttlMs === undefined ? 'markers' : 'expiringMarkers';
-    (this.#tally[kind] ??= new MarkerFamilies()).add({
-      name,
-      holds,
-      ttlMs,
-      idleMs: minIdleMs(record),
-    });
-  }
-
-  #isLock(record: RedisRecord, recognized: Candidate['recognized']): boolean {
-    const isLease = (record.ttlMs ?? Infinity) <= maxTrustedTtlMs;
-    const isTrusted = this.#query.trustsPattern === true && recognized !== undefined && isLease;
-    return isTrusted || isLock(record, recognized, this.#isLockName);
-  }
-
-  #hashOfLocks(record: RedisRecord): Candidate | undefined {
-    const convention = this.#withFields.find(({ fieldLocks }) => fieldLocks?.isHash(record.key));
-    if (convention === undefined) return undefined;
-    const recognized = { convention, confidence: 'high', candidates: [], forced: false } as const;
-    return { record, recognized, holdsLocks: true };
-  }
-
-  #wanted(candidate: Candidate): Candidate | undefined {
-    const { conventions } = this.#query;
-    if (conventions === undefined) return candidate;
-    const { recognized } = candidate;
-    const ids =
-      recognized === undefined ? [] : [recognized.convention.id, ...recognized.candidates];
-    return ids.some((id) => conventions.includes(id)) ? candidate : undefined;
-  }
-}
-
-/** The canonical key of a lock that can be found by several keys. */
-function lockKey({ record, recognized }: Candidate): Text {
-  const name = recognized?.convention.nameOf?.(record.key);
-  return name === undefined ? record.key : (recognized?.convention.keyOf?.(name) ?? record.key);
-}
-
 function describe(
   context: SnapshotContext,
   candidates: readonly Candidate[],
@@ -372,28 +240,4 @@ function sharedNote(owner: string, row: LockSnapshot): LockNote {
       ? `another lock has the same owner value ${owner}, so it does not identify one holder`
       : `the owner ${owner} also holds another lock here`,
   };
-}
-
-/**
- * A bounded set that evicts its older half at once. Deleting single members from the front of a Set
- * is slow, because it leaves tombstones.
- */
-class Recent<T> {
-  #young = new Set<T>();
-  #old = new Set<T>();
-
-  has(member: T): boolean {
-    return this.#young.has(member) || this.#old.has(member);
-  }
-
-  /** Returns false if the member is already present. */
-  add(member: T): boolean {
-    if (this.has(member)) return false;
-    this.#young.add(member);
-    if (this.#young.size >= memory) {
-      this.#old = this.#young;
-      this.#young = new Set();
-    }
-    return true;
-  }
 }

@@ -41,8 +41,9 @@ export function toSnapshot(
     recognized === undefined ? undecoded(record.type) : decodeRead(record, recognized.convention);
   const decoded = withMaskedOwners(read);
   const holder = named ?? onlyExpired(decoded);
+  const ref = refOf(record, recognized, holder);
   return {
-    ref: refOf(record, recognized, holder),
+    ref,
     state: decoded.state,
     recognition: toRecognition(recognized, decoded.title),
     mode: decoded.mode,
@@ -53,6 +54,7 @@ export function toSnapshot(
     heldForMs: decoded.heldForMs,
     ...idleTimes(context, record, decoded, recognized),
     hasEstimatedAge: true,
+    mayHaveJob: mayHaveJob(recognized, ref),
     mayRenewIrregularly: bindingSchedule(recognized?.convention.renewal) === undefined,
     helpers: decoded.helpers,
     notes: [...decoded.notes, ...notes, ...splitNotes(context, record, decoded)],
@@ -66,6 +68,10 @@ export function toSnapshot(
         ? context.server
         : { ...context.server, slot: context.slotOf(record.key) },
   };
+}
+
+function mayHaveJob(recognized: Recognized | undefined, { name }: LockRef): true | undefined {
+  return recognized?.convention.job?.scopeOf(name) === undefined ? undefined : true;
 }
 
 /** A lock with a part for each holder can be granted and renewed in its other keys. */

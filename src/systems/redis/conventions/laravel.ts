@@ -1,9 +1,9 @@
 /**
  * Laravel cache locks: 16 alphanumeric characters under the application's cache prefix. A lock
- * acquired for 0 seconds has no TTL. Unique jobs and scheduler mutexes are recognized by key name.
+ * acquired for 0 seconds has no TTL. The framework's own locks are recognized by key name.
  * A concurrency limiter has one key per slot.
- * @see laravel/framework@bd71b45 Illuminate/Cache/RedisLock.php,
- * Redis/Limiters/ConcurrencyLimiter.php
+ * @see laravel/framework@bd71b45 Illuminate/Cache/RedisLock.php, Queue/Middleware/WithoutOverlapping.php,
+ * Console/CacheCommandMutex.php, Redis/Limiters/ConcurrencyLimiter.php
  */
 import type { Confidence } from '../../../domain/lock/lock.ts';
 import type { Text } from '../../../domain/text.ts';
@@ -15,6 +15,12 @@ import type { RedisConvention } from './types.ts';
 import { unwrapString } from '../../../locks/conventions/serialized-string.ts';
 
 const schedule = /framework\/schedule-[0-9a-f]{40}/;
+const frameworkLocks: readonly (readonly [name: RegExp, title: string])[] = [
+  [new RegExp(uniqueJobPrefix), 'Laravel unique job'],
+  [schedule, 'Laravel scheduler mutex'],
+  [/laravel-queue-overlap:/, 'Laravel WithoutOverlapping lock'],
+  [/framework\/command-/, 'Laravel isolated command'],
+];
 const cachePrefix = /(?:^|[-_:])cache[-_:]/;
 /** Older versions store a scheduler mutex as a cache entry, which has no owner. */
 const serializedTrue = 'b:1;';
@@ -49,7 +55,7 @@ function matches(value: Text, key: Text): Confidence | undefined {
   if (isSlot(key, value)) return 'low';
   if (value === serializedTrue && schedule.test(key)) return 'high';
   if (tokenShape(unwrapString(value)) !== 'alphanumeric-16') return undefined;
-  if (key.includes(uniqueJobPrefix) || schedule.test(key)) return 'high';
+  if (frameworkTitle(key) !== undefined) return 'high';
   return cachePrefix.test(key) ? 'medium' : undefined;
 }
 
@@ -57,10 +63,13 @@ function isSlot(key: Text, value: Text | undefined): boolean {
   return tokenShape(value) === 'alphanumeric-20' && slotKey.test(key);
 }
 
+function frameworkTitle(key: Text): string | undefined {
+  return frameworkLocks.find(([name]) => name.test(key))?.[1];
+}
+
 function titleOf(key: Text, value: Text | undefined): string {
-  if (key.includes(uniqueJobPrefix)) return 'Laravel unique job';
-  if (schedule.test(key)) return 'Laravel scheduler mutex';
-  return isSlot(key, value) ? 'Laravel concurrency limiter slot' : 'Laravel lock';
+  const other = isSlot(key, value) ? 'Laravel concurrency limiter slot' : 'Laravel lock';
+  return frameworkTitle(key) ?? other;
 }
 
 const slotNote = {

@@ -204,6 +204,8 @@ export interface RedisConvention extends Convention<RedisRecord> {
   signalListOf?(key: Text): Text | undefined;
   /** Whether ordinary data has this record's shape, so that `matches` needs its siblings. */
   isAmbiguous?(record: RedisSibling): boolean;
+  /** Ambiguous records are rare enough that a listing reads their siblings too. */
+  readonly isListedBySiblings?: true;
   /** If `key` is an auxiliary key, returns its lock's key. Auxiliary keys are never listed. */
   helperOf?(key: Text): Text | undefined;
   /** Whether this auxiliary key, such as a waiter queue, keeps an absent lock in the listing. */

@@ -7,9 +7,10 @@ import type {
   QueueFinder,
   StoredState,
 } from '../conventions/jobs/declaration.ts';
-import { JobIndex } from './job-index.ts';
+import { JobIndex, type Guess } from './job-index.ts';
 import { toGap, type SearchGap, type JobReader } from './job-reader.ts';
 import { firstPageCommand, pagesAfter, toFirstPage, type QueuePage } from './queue-pages.ts';
+import { Rivals } from './rivals.ts';
 import type { SoughtJob } from './sought-job.ts';
 
 /** Queues are read in the order in which a job passes through them, so that it cannot slip past. */
@@ -21,6 +22,7 @@ export class QueueSearch {
   /** The first reason why the pass is not complete. */
   gap: SearchGap | undefined;
   readonly #index: JobIndex;
+  readonly #rivals: Rivals;
   readonly #reader: JobReader;
   readonly #declaration: JobDeclaration;
 
@@ -32,6 +34,7 @@ export class QueueSearch {
     known: Iterable<JobQueue>,
   ) {
     this.#reader = reader;
+    this.#rivals = new Rivals(reader);
     this.#declaration = declaration;
     this.#index = new JobIndex(declaration, jobs);
     this.queues = new Map([...known].map((queue) => [queue.key, queue]));
@@ -54,16 +57,16 @@ export class QueueSearch {
     if (this.#index.isDone) return [];
     const ordered = queues.toSorted((a, b) => flow.indexOf(a.state) - flow.indexOf(b.state));
     const replies = await this.#reader.sendAll(ordered.map(firstPageCommand));
-    return ordered.flatMap((queue, at) => {
+    const pages = ordered.flatMap((queue, at) => {
       const reply = replies[at];
       if (reply instanceof Error) {
         this.gap ??= toGap(reply, queue.key);
         return [];
       }
-      const page = toFirstPage(queue, reply);
-      this.#add(queue, page);
-      return [[queue, page] as const];
+      return [[queue, toFirstPage(queue, reply)] as const];
     });
+    await this.#rivals.settle(pages.flatMap(([queue, page]) => this.#add(queue, page)));
+    return pages;
   }
 
   async #read(queues: readonly JobQueue[]): Promise<void> {
@@ -77,16 +80,18 @@ export class QueueSearch {
     while (!this.#index.isDone) {
       const page = await pages.next();
       if (page.done === true) return;
-      this.#add(queue, page.value);
+      await this.#rivals.settle(this.#add(queue, page.value));
     }
   }
 
-  #add(queue: JobQueue, { entries }: QueuePage): void {
+  #add(queue: JobQueue, { entries }: QueuePage): readonly Guess[] {
+    const guesses: Guess[] = [];
     for (const { value, field } of entries) {
       const entry = this.#declaration.parseEntry?.(value.toString(), queue, field?.toString());
-      if (entry !== undefined) this.#index.add(entry, queue);
+      if (entry !== undefined) guesses.push(...this.#index.add(entry, queue));
       else this.gap ??= { reason: `${queue.key} has an entry in an unknown format` };
     }
+    return guesses;
   }
 
   async #find(finder: QueueFinder): Promise<void> {

@@ -55,7 +55,7 @@ export async function* listPages(
     yield listed;
   }
   if (query.withClaims !== undefined && (query.table ?? query.conventions) === undefined)
-    await searchOtherTables(context, query, matches, tally);
+    await searchOtherTables(context, query, query.isSought ?? matches, tally);
 }
 
 async function searchOtherTables(

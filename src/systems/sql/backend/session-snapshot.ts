@@ -97,8 +97,10 @@ function migrationNote({ recognition }: SessionLock): LockNote {
 
 function participant(claim: SessionClaim): Omit<Holder, 'holds'> {
   const host = 'id' in claim.session ? claim.session.host : null;
+  const application = 'id' in claim.session ? (claim.session.details['application'] ?? '') : '';
   return {
     owner: ownerOf(claim),
+    application: application === '' ? undefined : stringToText(application),
     place:
       host === null
         ? unknown(

@@ -174,6 +174,7 @@ export async function snapshotOf(
       node.stat.dataLength > 0 && conventions.lockNames(query.lockPatterns)(seen.record.path);
     countOther(tally, seen.record.path, {
       isLockName: named,
+      isSought: query.isSought?.(seen.record.path),
       isClaimed: recognize(seen.record, conventions, undefined) !== undefined,
     });
     return query.all ? plainNode(context, seen.record) : undefined;

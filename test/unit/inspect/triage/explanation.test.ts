@@ -7,7 +7,8 @@ import { parseText } from '../../../../src/domain/text.ts';
 import { neverAborted } from '../../../../src/domain/waiting.ts';
 import { explanationOf } from '../../../../src/inspect/triage/explanation.ts';
 import type { Subject } from '../../../../src/inspect/triage/observe.ts';
-import { deservesRow, markerSubject, ranked } from '../../../../src/inspect/triage/ranking.ts';
+import { markerRows, markerSubject } from '../../../../src/inspect/triage/marker-rows.ts';
+import { ranked } from '../../../../src/inspect/triage/ranking.ts';
 import { Triage } from '../../../../src/inspect/triage/triage.ts';
 import { diagnosisOf } from '../../../../src/inspect/triage/verdict.ts';
 import type { Backend } from '../../../../src/locks/backend.ts';
@@ -75,9 +76,9 @@ test('a polled token stands above unwanted locks, although its family looks like
   }
   const server = { endpoint: '', role: unknown('') };
   const markers = families.candidates().map((marker) => markerSubject(marker, server, 0));
-  expect(markers.filter(deservesRow)).toEqual([]);
+  expect(markerRows(markers).size).toBe(0);
   for (const one of markers.filter(({ lock }) => lock.ref.name === 'event:7'))
     one.lock = { ...one.lock, waiters: polled };
-  const order = ranked([subject(endless), ...markers.filter(deservesRow)]);
+  const order = ranked([subject(endless), ...markerRows(markers).keys()]);
   expect(order.map(({ lock }) => lock.ref.name)).toEqual(['event:7', 'lock:a']);
 });

@@ -44,13 +44,13 @@ local function stemOffsets(keys)
   table.sort(offsets)
   return offsets
 end
-local function withoutData(keys, keepMarkers)
+local function withoutData(keys, keepMarkers, notesIdle)
   local kept, offsets, nextOffset, keyEnd = {}, stemOffsets(keys), 1, 0
   for i = 1, #keys do
     local key, named = keys[i], false
     keyEnd = keyEnd + #key + 1
     while offsets[nextOffset] < keyEnd do named, nextOffset = true, nextOffset + 1 end
-    if keepMarkers then noteIdle(key) end
+    if notesIdle then noteIdle(key) end
     -- TYPE comes first because a failed GETRANGE would count in the server's error statistics.
     local value = not named and pcall('TYPE', key).ok == 'string'
       and call('GETRANGE', key, '0', '${maxBytes}')

@@ -109,12 +109,13 @@ local function keyCount(isWanted)
 end
 `;
 
-/** Each idle time costs a call, so a listing without markers reads only this many in one page. */
+/** Each idle time costs a call, so a listing without markers reads only this many in each page after the first. */
 const maxIdleTimes = 100;
 
 /** Defines `noteIdle(key)`. Call it before a read, which resets the time on Redis before 7.2. */
 const defineIdle = `
-local idle, idleLeft = {}, ARGV[3] == '2' and math.huge or ${maxIdleTimes}
+local notesAll = ARGV[3] == '2' or ARGV[1] == '0'
+local idle, idleLeft = {}, notesAll and math.huge or ${maxIdleTimes}
 local function noteIdle(key)
   if idle[key] or idleLeft == 0 then return end
   local seconds = pcall('OBJECT', 'IDLETIME', key)
@@ -162,7 +163,7 @@ repeat
   local page = call('SCAN', cursor, 'COUNT', count, 'MATCH', ARGV[4])
   local keys = accepted(page[2])
   if ARGV[3] ~= '0' then
-    local kept = withoutData(keys, ARGV[3] == '2')
+    local kept = withoutData(keys, ARGV[3] == '2', notesAll)
     keys, discarded = kept, discarded + #keys - #kept
   end
   for _, key in ipairs(keys) do

@@ -9,6 +9,7 @@ import { lacksShardedChannels, whyUnanswered } from '../../client/support.ts';
 
 /** The server returns all its channels at once. */
 const maxChannels = 20_000;
+const tooManyChannels = unknown('the server has too many channels to search');
 
 /** The channels that have a subscriber. */
 export async function activeChannels(
@@ -16,12 +17,11 @@ export async function activeChannels(
   how: RequestOptions,
 ): Promise<Known<readonly Text[]>> {
   const stats = await readInfo(server, 'stats', how);
-  const plainCount = infoNumber(stats, 'pubsub_channels');
-  if (plainCount.kind === 'unknown') return plainCount;
+  // Some Redis-compatible servers do not count their channels in INFO.
+  const plainCount = valueOf(infoNumber(stats, 'pubsub_channels'));
   const shardedCount = valueOf(infoNumber(stats, 'pubsubshard_channels'));
-  const count = plainCount.value + (shardedCount ?? 0);
-  if (count === 0 && shardedCount !== undefined) return known([]);
-  if (count > maxChannels) return unknown('the server has too many channels to search');
+  if (plainCount === 0 && shardedCount === 0) return known([]);
+  if ((plainCount ?? 0) + (shardedCount ?? 0) > maxChannels) return tooManyChannels;
   const [plain, sharded] = await server.sendAll(
     [
       ['PUBSUB', 'CHANNELS'],
@@ -35,6 +35,7 @@ export async function activeChannels(
   const names = [plain, sharded instanceof Error ? [] : sharded].flatMap((one) =>
     asArray(one, 'PUBSUB CHANNELS'),
   );
+  if (names.length > maxChannels) return tooManyChannels;
   return known(names.map((one) => asText(one, 'PUBSUB CHANNELS')));
 }
 

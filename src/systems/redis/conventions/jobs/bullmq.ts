@@ -16,6 +16,11 @@ function keyIn(name: Text, suffix: string): Text {
   return parseText(`${queueOf(name) ?? ''}:${suffix}`);
 }
 
+/** The hash of the queue's settings. Undefined unless the name fits a deduplication key. */
+export function queueMetaKey(name: Text): Text | undefined {
+  return name.includes(':de:') && queueOf(name) !== undefined ? keyIn(name, 'meta') : undefined;
+}
+
 /** Another worker fails a job whose own worker has not renewed its lock. */
 function endOf(failedReason: Buffer | undefined): JobReading {
   return failedReason?.includes('job stalled') === true

@@ -97,6 +97,8 @@ export interface JobDeclaration {
   idOf?(name: Text): string;
   /** What the lock's name says about the arguments. Undefined if it names another class. */
   argumentOf?(name: Text, className: string): string | undefined;
+  /** The names that the lock would have for the other `argumentIds` of an entry that fits it. */
+  rivalsOf?(name: Text, entry: JobEntry): readonly Text[];
   /** The job's class, if the lock's name has it. */
   classOf?(name: Text): Text | undefined;
   /** Where a live job can be, although a complete search does not find it. */

@@ -4,7 +4,7 @@
  * @see laravel/framework 8.83 and @007696d Illuminate/Bus/UniqueLock.php, Queue/LuaScripts.php
  */
 import { parseJson } from '../../../../domain/json.ts';
-import { parseText, type Text } from '../../../../domain/text.ts';
+import { parseText, stringToText, type Text } from '../../../../domain/text.ts';
 import type { JobDeclaration, JobQueue } from './declaration.ts';
 import { stringAt, unescaped } from './documents.ts';
 
@@ -38,6 +38,13 @@ export const laravelJobs: JobDeclaration = {
     const isOfClass =
       id.startsWith(className) && (id[className.length] === ':' || !id.includes(':'));
     return isOfClass ? id.slice(className.length).replace(/^:/, '') : undefined;
+  },
+  rivalsOf(name, { className = '', argumentIds = [] }) {
+    const start = uniqueJobPrefix + className;
+    const head = idOf(name).startsWith(`${start}:`) ? `${start}:` : start;
+    return argumentIds
+      .map((id) => parseText(prefixOf(name) + stringToText(head + id)))
+      .filter((rival) => rival !== name);
   },
   parseEntry(text) {
     const job = parseJson(text);
