@@ -5,7 +5,7 @@ import type { ListTally } from './backend.ts';
 const maxAlike = 20;
 const maxPerhaps = 3;
 
-interface OtherSigns {
+export interface OtherSigns {
   readonly isLockName: boolean;
   /** A convention matches the record with low confidence. */
   readonly isClaimed: boolean;

@@ -190,7 +190,7 @@ describe('ZooKeeper', () => {
     await holder.makePath('/slow/q');
     await contend(holder, '/slow/q');
     await contend(waiting, '/slow/q');
-    expect(causes(await ls(lab.target, '/slow/q', ...briefly))).toEqual(['/slow/q stalled-queue']);
+    expect(causes(await ls(lab.target, '/slow/q', ...briefly))).toEqual(['/slow/q contended']);
     await Promise.all(Array.from({ length: 204 }, () => contend(waiting, '/slow/q')));
     const show = ['show', '/slow/q', '--verbose', '--observe', 'off', '--target', lab.target];
     expect((await fencepost(show)).stdout).toMatch(

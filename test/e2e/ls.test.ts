@@ -85,14 +85,16 @@ describe('lock recognition and expiry', () => {
     expect((await ls('lock:sku:1', '-o', 'name')).stdout).toBe('');
   });
 
-  test('suggests a pattern when a partial name matches nothing', async () => {
+  test('suggests a pattern when a partial name matches nothing for a program', async () => {
     const env = { FENCEPOST_TARGET: redis.target };
-    const part = await fencepost(['ls', 'import'], env);
+    const part = await fencepost(['ls', 'import', '-o', 'name'], env);
     expect(part).toMatchObject({ stdout: '', code: 0 });
     const told = /^ {2}(fencepost ls '\*import\*')$/m.exec(part.stderr)?.[1] ?? '';
     expect((await inShell(`${told} -o name`, env)).stdout).toBe('lock:import\n');
-    // The suggested command preserves --target.
-    expect((await ls('import')).stderr).toContain(`ls '*import*' --target ${redis.target}\n`);
+    // The suggested command preserves --stuck and --target.
+    expect((await ls('import', '--stuck', '-o', 'name')).stderr).toContain(
+      `ls --stuck '*import*' --target ${redis.target}\n`,
+    );
     expect((await ls('*:imp')).stderr).not.toContain('fencepost ls');
     expect((await ls('lock:import', '--state', 'free')).stderr).not.toContain('fencepost ls');
   });

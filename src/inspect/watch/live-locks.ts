@@ -4,6 +4,7 @@
  */
 import { waiterCount, type Change, type ChangeKind, type LockChange } from './changes.ts';
 import { nothingSeen, type Memory, type Track } from './observation.ts';
+import type { Sightings } from '../sightings/sightings.ts';
 import type { Subject } from '../triage/observe.ts';
 import { ranked } from '../triage/ranking.ts';
 import { restMsOf, type GrantEvidence, type SearchedLock } from './live-evidence.ts';
@@ -60,17 +61,19 @@ interface TargetLocks {
   memory: Memory;
   readonly last: Map<string, LockChange>;
   readonly evidence: Map<string, GrantEvidence>;
+  readonly sightings: Sightings | undefined;
 }
 
 export class LiveLocks {
   readonly #targets: readonly TargetLocks[];
   readonly #events: LiveEvent[] = [];
 
-  constructor(targets: number) {
+  constructor(targets: number, sightings?: Sightings) {
     this.#targets = Array.from({ length: targets }, () => ({
       memory: nothingSeen,
       last: new Map(),
       evidence: new Map(),
+      sightings,
     }));
   }
 
@@ -130,11 +133,16 @@ function searchedLock(locks: TargetLocks, key: string): SearchedLock | undefined
 }
 
 /** A new grant starts without evidence. */
-function currentEvidence({ evidence }: TargetLocks, key: string, track: Track): GrantEvidence {
+function currentEvidence(
+  { evidence, sightings }: TargetLocks,
+  key: string,
+  track: Track,
+): GrantEvidence {
   const { heldSinceMs, sawGrant, snapshot } = track;
   const known = evidence.get(key);
   if (known?.heldSinceMs === heldSinceMs) return known;
-  const fresh = { heldSinceMs, earlierHoldMs: sawGrant ? 0 : (snapshot.bounds?.held?.minMs ?? 0) };
+  const earlier = sawGrant ? undefined : (sightings?.listed(snapshot) ?? snapshot).bounds?.held;
+  const fresh = { heldSinceMs, earlierHoldMs: earlier?.minMs ?? 0 };
   evidence.set(key, fresh);
   return fresh;
 }

@@ -44,7 +44,7 @@ export const registerLs: RegisterCommand = (program, io, setExit) => {
     .description('List the locks of one or more lock services, without blocking them.')
     .argument(
       '[pattern]',
-      'glob that lock names must match, or a prefix ending in / or :',
+      'glob that lock names must match, a prefix ending in / or :, or a word to search for',
       patternValue,
     )
     .addOption(

@@ -78,6 +78,8 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
     const sightings = new Sightings(io.env);
     const lock = sightings.recall(read);
     if (options.output === 'name') {
+      sightings.listed(read);
+      await sightings.save();
       await io.out(`${lock.ref.name}\n`);
       return exitCodes.ok;
     }

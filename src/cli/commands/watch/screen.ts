@@ -15,6 +15,7 @@ import { liveFrame, lockLines } from '../../../inspect/watch/live-frame.ts';
 import { gatherEvidence } from '../../../inspect/watch/live-evidence.ts';
 import { pollingSentence } from '../../../inspect/watch/change-words.ts';
 import type { Watched } from '../../../inspect/watch/watch-locks.ts';
+import { maxSightings, Sightings } from '../../../inspect/sightings/sightings.ts';
 import { openFullScreen, type FullScreen, type Key } from '../../full-screen.ts';
 import { paintFor } from '../../output.ts';
 import type { Paint } from '../../../platform/terminal/paint.ts';
@@ -37,6 +38,7 @@ class ScreenView implements WatchView {
   readonly #place: ViewPlace;
   readonly #paint: Paint;
   readonly #live: LiveLocks;
+  readonly #sightings: Sightings;
   readonly #screen: FullScreen;
   readonly #ticker: NodeJS.Timeout;
   readonly #troubles = new Map<number, string>();
@@ -59,7 +61,8 @@ class ScreenView implements WatchView {
   constructor(place: ViewPlace, paint: Paint) {
     this.#place = place;
     this.#paint = paint;
-    this.#live = new LiveLocks(place.backends.length);
+    this.#sightings = new Sightings(place.io.env);
+    this.#live = new LiveLocks(place.backends.length, this.#sightings);
     this.#screen = openFullScreen(place.io, {
       key: (key) => {
         this.#press(key);
@@ -138,7 +141,10 @@ class ScreenView implements WatchView {
     this.#screen.close();
     for (const [{ display }, text] of this.#polled)
       this.#place.io.err(`${display}: ${printable(text)}\n`);
-    return Promise.resolve();
+    // The age of a lock without a deadline is recalled only from the time of our last read.
+    const endless = this.#locks.filter(({ lock }) => lock.lease.kind === 'never');
+    for (const { lock } of endless.slice(0, maxSightings)) this.#sightings.note(lock);
+    return this.#sightings.save();
   }
 
   #page(): readonly LiveLock[] {

@@ -92,7 +92,10 @@ export class Chooser {
       });
     }
     const hash = record.type === 'hash' ? this.#hashOfLocks(record) : undefined;
-    if (hash !== undefined) return this.#wanted(hash);
+    return hash === undefined ? this.#ownRecord(record) : this.#wanted(hash);
+  };
+
+  #ownRecord(record: RedisRecord): Candidate | undefined {
     const recognized = recognize(record, this.#isLockName, this.#conventions);
     const convention =
       (recognized?.confidence ?? 'low') === 'low'
@@ -101,7 +104,7 @@ export class Chooser {
     if (convention === undefined) return this.#asRecognized(record, recognized);
     const otherwise = (): Candidate | undefined => this.#asRecognized(record, recognized);
     return this.#wanted({ record, recognized: surely(convention), otherwise }) ?? otherwise();
-  };
+  }
 
   #asRecognized(record: RedisRecord, recognized: Recognized | undefined): Candidate | undefined {
     if (this.#isLock(record, recognized)) return this.#wanted({ record, recognized });

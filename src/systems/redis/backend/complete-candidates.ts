@@ -60,10 +60,13 @@ export async function completed(
     const provisional = record.type === 'none' || isPartial(first) || otherwise !== undefined;
     if (!provisional || recognized?.convention.matches(record) !== undefined)
       return [{ ...candidate, record }];
-    if (otherwise !== undefined) return [otherwise() ?? []].flat();
-    if (record.unread !== undefined) how.onUnread?.();
-    return how.all && record.type !== 'none' ? [{ record, recognized: undefined }] : [];
+    return otherwise === undefined ? refuted(record, how) : [otherwise() ?? []].flat();
   });
+}
+
+function refuted(record: RedisRecord, how: Options): Candidate[] {
+  if (record.unread !== undefined) how.onUnread?.();
+  return how.all && record.type !== 'none' ? [{ record, recognized: undefined }] : [];
 }
 
 /** Replaces each hash that holds locks with those locks. */

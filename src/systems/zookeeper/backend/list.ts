@@ -34,7 +34,7 @@ import { childPath } from '../lock-reader.ts';
 import { toSnapshot, type Recognized } from './snapshot.ts';
 import { walk, walkConcurrency, type WalkedNode } from './tree.ts';
 import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';
-import { countOther } from '../../../locks/tally.ts';
+import { countOther, type OtherSigns } from '../../../locks/tally.ts';
 import { isLockChild, lockChildren } from '../conventions/lock-children.ts';
 import { scopeOf } from './scope.ts';
 import { siblingsOf, type ServerWatches } from './siblings.ts';
@@ -155,6 +155,20 @@ function isNamed(name: Text | undefined, matches: (name: Text) => boolean): bool
   return name !== undefined && matches(name);
 }
 
+function otherSigns(
+  { conventions }: ListContext,
+  node: WalkedNode,
+  record: ZooKeeperRecord,
+  query: LockQuery,
+): OtherSigns {
+  return {
+    // An empty persistent node may be the parent of a free lock.
+    isLockName: node.stat.dataLength > 0 && conventions.lockNames(query.lockPatterns)(record.path),
+    isClaimed: recognize(record, conventions, undefined) !== undefined,
+    isSought: query.isSought?.(record.path),
+  };
+}
+
 /** Returns the lock at a node, if it matches the query. */
 export async function snapshotOf(
   context: ListContext,
@@ -169,14 +183,7 @@ export async function snapshotOf(
   if (recognized === undefined) {
     // A node with children is a folder, not a record.
     if (seen.record.node.ephemeralOwner === 0n && node.children.length > 0) return undefined;
-    // An empty persistent node may be the parent of a free lock.
-    const named =
-      node.stat.dataLength > 0 && conventions.lockNames(query.lockPatterns)(seen.record.path);
-    countOther(tally, seen.record.path, {
-      isLockName: named,
-      isSought: query.isSought?.(seen.record.path),
-      isClaimed: recognize(seen.record, conventions, undefined) !== undefined,
-    });
+    countOther(tally, seen.record.path, otherSigns(context, node, seen.record, query));
     return query.all ? plainNode(context, seen.record) : undefined;
   }
   if (await isGate(session, seen.record.path, conventions)) return undefined;

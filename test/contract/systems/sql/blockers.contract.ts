@@ -71,7 +71,7 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
         expect(locks).toMatchObject([
           {
             name: `blocker:${frozen.id}`,
-            holders: { value: [{ owner: frozen.id }] },
+            holders: { value: [{ owner: frozen.id, application: 'node-a' }] },
             waiters: { list: [{ owner: waiter.id, application: 'node-b' }] },
             diagnosis: { cause: 'blocker', command: containing('--end-session') },
             chain: [

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { unknown } from '../../../../src/domain/known.ts';
+import { known, unknown } from '../../../../src/domain/known.ts';
 import { diagnose } from '../../../../src/domain/lock/diagnosis.ts';
 import type { LockJob } from '../../../../src/domain/lock/job.ts';
 import type { LockSnapshot } from '../../../../src/domain/lock/lock.ts';
@@ -81,4 +81,31 @@ test('a polled token stands above unwanted locks, although its family looks like
     one.lock = { ...one.lock, waiters: polled };
   const order = ranked([subject(endless), ...markerRows(markers).keys()]);
   expect(order.map(({ lock }) => lock.ref.name)).toEqual(['event:7', 'lock:a']);
+});
+
+test('each member that is asked for gets a row, and the oldest stands for the rest', () => {
+  const families = new MarkerFamilies();
+  for (let at = 0; at < 20; at += 1)
+    families.add({ name: parseText(`import:${at}`), holds: 'flag', idleMs: 1000 * at });
+  const server = { endpoint: '', role: unknown('') };
+  const markers = families.candidates().map((marker) => markerSubject(marker, server, 0));
+  for (const one of markers.filter(({ lock }) => /:[01]$/.test(lock.ref.name)))
+    one.lock = { ...one.lock, waiters: polled };
+  const rows = [...markerRows(markers)].map(([{ lock }, similar]) => [lock.ref.name, similar]);
+  expect(Object.fromEntries(rows)).toEqual({ 'import:19': 17, 'import:0': 0, 'import:1': 0 });
+});
+
+test.each([
+  [20_000, 'contended'],
+  [600_000, 'stalled-queue'],
+])('a queue behind a hold of %i ms is %s', async (heldMs, cause) => {
+  const lock = { ...lockOf({ ttlMs: 'session', waiters: 1 }), heldForMs: known(heldMs) };
+  const backend: Pick<Backend, 'inspect' | 'follow'> = {
+    inspect: () => Promise.resolve({ ...lock, evidence: [], facts: {} }),
+    follow: { unsupported: 'it has no notifications' },
+  };
+  const triage = new Triage(1);
+  triage.add(lock, 0);
+  const { subjects } = await triage.finish([backend as Backend], [], neverAborted());
+  expect(subjects.map(diagnosisOf)).toMatchObject([{ cause, verdict: 'undecided' }]);
 });

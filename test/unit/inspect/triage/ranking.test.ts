@@ -66,3 +66,10 @@ test.each([
   const recorded = { grant: { heldForMs: known(50_000), renewals } };
   expect(verdictOf(subject({ recorded, mayRenewIrregularly: isIrregular })).verdict).toBe(verdict);
 });
+
+test('a long queue outweighs a renewal that happened to be seen', () => {
+  const queue = (count: number) => ({ kind: 'count', count, source: '' }) as const;
+  const long = subject({ waiters: queue(7) }, { sample: sample({ outcome: 'renewed' }) });
+  const short = subject({ waiters: queue(1), bounds: { sinceRenewal: { minMs: 8000 } } });
+  expect(ranked([short, long])[0]).toBe(long);
+});

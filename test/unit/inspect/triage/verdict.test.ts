@@ -25,12 +25,16 @@ test.each(['no-ttl', 'implausible-ttl', 'migration-lock'])(
   },
 );
 
-test.each(['still-renewed', 'stalled-queue', 'long-held', 'not-renewed', 'clock-skew'])(
-  '%s fits a healthy holder',
-  (code) => {
-    expect(verdict(code, old)).toBe('undecided');
-  },
-);
+test.each([
+  'still-renewed',
+  'stalled-queue',
+  'contended',
+  'long-held',
+  'not-renewed',
+  'clock-skew',
+])('%s fits a healthy holder', (code) => {
+  expect(verdict(code, old)).toBe('undecided');
+});
 
 test('a transaction may idle for less time than the holder of a session lock', () => {
   const idle = (ms: number, convention: string) =>

@@ -116,9 +116,9 @@ describe('a listing on a terminal', () => {
     expect(lines.join('\n')).toMatchSnapshot();
   });
 
-  test('shortens a long name in the middle: both of its ends tell names apart', () => {
+  test('keeps the class and the end of a long name', () => {
     const [, , line = ''] = table(locks, 60);
-    expect(line).toMatch(/^com\.\S+…\S*4711 /);
+    expect(line).toMatch(/^…InvoiceService\S*4711 /);
   });
 });
 

@@ -162,3 +162,19 @@ describe('the search', () => {
     expect(Math.max(...sizes)).toBeLessThanOrEqual(32);
   });
 });
+
+describe('a job that does not name its lock', () => {
+  const stage = useJobStage(server.lab);
+
+  test('explains a lock only if it fits no other', async () => {
+    const [own, other] = [laravelJob(9, 8), laravelJob(7, 8)];
+    const payload = own.payload.replace('s:5:\\"tries\\";i:3', 's:4:\\"days\\";i:7');
+    await stage.seed(...own.lock, ['RPUSH', 'shop_database_queues:default', payload]);
+    expect(statesOf(await stage.jobsOf([own]))).toEqual(['queued']);
+    await stage.seed(...other.lock);
+    expect(statesOf(await stage.jobsOf([own, other]))).toEqual(['unknown', 'unknown']);
+    expect(statesOf(await stage.jobsOf([other]))).toEqual(['unknown']);
+    await stage.seed(['RPUSH', 'shop_database_queues:default', other.payload]);
+    expect(statesOf(await stage.jobsOf([other]))).toEqual(['queued']);
+  });
+});
