@@ -91,6 +91,13 @@ test.each([[stuck], [[]], [['nothing']]])('ls %j keeps the ages that it has read
   }
 });
 
+test('a second listing keeps the age of a token without a TTL', async () => {
+  await stage.raw.set('lock:report', 'Qx7Lm2Pz9Rt4Vb7K');
+  await setIdle('lock:report', 600);
+  await run('ls', ...stuck);
+  expect((await run('ls', ...stuck)).stdout).toMatch(/[≥~](?:9m|10m)/);
+});
+
 test('the framework’s keys are locks, and a translation is not', async () => {
   const overlap = 'shop_cache:laravel-queue-overlap:Cleanup:all';
   await seed(

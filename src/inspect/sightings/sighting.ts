@@ -11,6 +11,7 @@ import {
   type TtlReading,
 } from '../../domain/lock/renewal.ts';
 import { atLeast, narrowed } from '../../domain/lock/times.ts';
+import { weakness } from '../../locks/conventions/owner-shape.ts';
 
 /** Instants are epoch milliseconds. */
 export interface Sighting {
@@ -98,7 +99,7 @@ function isSameHold(sighting: Sighting, lock: LockSnapshot, nowMs: number): bool
 }
 
 function hasRandomOwner({ holders }: LockSnapshot): boolean {
-  return valueOf(holders)?.every(({ owner }) => /^[\da-f-]{16,}$/i.test(owner)) === true;
+  return valueOf(holders)?.every(({ owner }) => weakness(owner) === undefined) === true;
 }
 
 export function withSighting<L extends LockSnapshot>(

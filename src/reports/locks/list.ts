@@ -232,11 +232,10 @@ export function searchWords({ below, search }: ListSummary): readonly string[] {
   if (below !== undefined)
     return [`no lock has that exact name; showing the locks that match ${shellQuote(below)}`];
   if (search === undefined) return [];
-  const places = 'name, owner, job class or application';
   return [
     search.found === 0
-      ? `no lock has "${search.word}" in its ${places}`
-      : `no exact match; searched each ${places} for "${search.word}"`,
+      ? `no lock has "${search.word}" in its name, owner, job class or application`
+      : `searched names, owners, job classes and applications for "${search.word}"`,
   ];
 }
 

@@ -3,7 +3,7 @@ import { valueOf } from '../../domain/known.ts';
 import type { Holder } from '../../domain/lock/holder.ts';
 import type { LockSnapshot } from '../../domain/lock/lock.ts';
 import { textToBytes } from '../../domain/text.ts';
-import { fitCells, fitMiddle } from '../../platform/terminal/width.ts';
+import { displayWidth, fitCells, fitMiddle } from '../../platform/terminal/width.ts';
 
 /** All holders. `brief` shortens random tokens: for terminals only. */
 export function ownerWord(lock: LockSnapshot, brief: boolean): string {
@@ -29,9 +29,11 @@ export function ownerCell(lock: LockSnapshot, brief: boolean): string {
   );
 }
 
-/** The end of an owner often has the process ID. */
+/** The end of an owner often has the process ID. The marks of omitted parts go first. */
 export function fitOwner(owner: string, cells: number): string {
-  return (/[:@-]\w+$/.test(owner) ? fitMiddle : fitCells)(owner, cells);
+  if (displayWidth(owner) <= cells) return owner;
+  const process = owner.replace(/^\{…\} |…$/g, '');
+  return /[:@-]\w+$/.test(process) ? fitMiddle(process, cells) : fitCells(owner, cells);
 }
 
 const time =

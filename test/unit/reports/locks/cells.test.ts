@@ -4,7 +4,7 @@ import type { LockSnapshot } from '../../../../src/domain/lock/lock.ts';
 import { stringToText } from '../../../../src/domain/text.ts';
 import { placeInValue } from '../../../../src/locks/conventions/owner-shape.ts';
 import { fitName } from '../../../../src/reports/locks/fit-name.ts';
-import { ownerCell } from '../../../../src/reports/locks/owners.ts';
+import { fitOwner, ownerCell } from '../../../../src/reports/locks/owners.ts';
 import { lockOf } from '../../../helpers/looks.ts';
 
 const uuid = '7d1b2c3d-0000-4000-8000-1234567890ab';
@@ -31,6 +31,10 @@ test.each([
   ['2026-12-02T02:41:07Z', '(a time)'],
 ])('the owner value %s is shown as %s', (value, cell) => {
   expect(ownerCell(heldBy(value), true)).toBe(cell);
+});
+
+test('a narrow column keeps the process ID', () => {
+  expect(fitOwner('billing-web-3:4711…', 12)).toBe('billin…:4711');
 });
 
 test('the number of a job is an owner', () => {
