@@ -3,8 +3,9 @@ import { expectedError, Interrupted } from '../domain/errors.ts';
 import { mayHideWaiters } from '../domain/lock/demand.ts';
 import type { Waiters } from '../domain/lock/holder.ts';
 import type { RenewalSample } from '../domain/lock/lease.ts';
-import type { LockSnapshot } from '../domain/lock/lock.ts';
+import type { LockDetail, LockSnapshot } from '../domain/lock/lock.ts';
 import type { Backend } from '../locks/backend.ts';
+import { inspectAgain } from './release/presence.ts';
 
 export type ObserveOption = number | 'auto' | 'off';
 
@@ -49,4 +50,24 @@ export async function sampleWithWaiters(
   } finally {
     ended.abort();
   }
+}
+
+/**
+ * Reads the queue again after an observation, because its waiters may have renewed their leases.
+ * @param lock as it was counted down to the present
+ */
+export async function withCurrentQueue(
+  backend: Backend,
+  lock: LockDetail,
+  signal: AbortSignal,
+): Promise<LockDetail> {
+  const { waiters } = lock;
+  if (waiters.kind !== 'exact' || !waiters.list.some(({ lease }) => lease?.kind === 'ttl'))
+    return lock;
+  const now = await inspectAgain(backend, lock, signal).catch(expectedError);
+  if (now instanceof Interrupted) throw now;
+  if (!(now instanceof Error) && now !== undefined && now.identity?.expect === lock.identity?.expect)
+    return { ...lock, waiters: now.waiters };
+  const lease = { kind: 'unknown', reason: 'it was not read after the observation' } as const;
+  return { ...lock, waiters: { ...waiters, list: waiters.list.map((one) => ({ ...one, lease })) } };
 }

@@ -38,6 +38,8 @@ export interface LockRef {
   readonly holder?: Text;
   /** Read only this key, not the other keys that the name can refer to. */
   readonly key?: Text;
+  /** For an unrecognized record that `ls --stuck` takes for a marker: the convention that can read it. */
+  readonly markerConvention?: ConventionId;
 }
 
 export type LockState =

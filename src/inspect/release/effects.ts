@@ -3,6 +3,7 @@ import { amount } from '../../domain/amount.ts';
 import { valueOf } from '../../domain/known.ts';
 import type { ReleaseEffect } from '../../domain/lock/effect.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
+import { waiterMayRenew } from '../../domain/lock/liveness.ts';
 import type { LockDetail } from '../../domain/lock/lock.ts';
 import type { Preflight, ReleasePreview } from '../../domain/lock/release.ts';
 import type { Ability } from '../../domain/lock/server-info.ts';
@@ -24,7 +25,7 @@ export function observedEffects(
     const text = "the holder's session ends, with its other locks and its uncommitted work";
     effects.push({ kind: 'session', object, text, isReversible: false, harm: 'loses-work' });
   }
-  if (sample?.outcome === 'renewed') {
+  if (sample?.outcome === 'renewed' && !waiterMayRenew(detail)) {
     const text = `the holder is working: ${sample.note}`;
     effects.push({ kind: 'progress', object, text, isReversible: true, harm: 'loses-work' });
   }

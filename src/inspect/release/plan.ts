@@ -25,6 +25,7 @@ import { quietMs } from './guards/operator.ts';
 import { watchingHelps, renewalRefusesForMs } from './guards/owner.ts';
 import { checkOverrides, standing, type Overrides } from './overrides.ts';
 import { gone, inspectNamed, isAbsent, requirePrimary } from './presence.ts';
+import { readMarkerAsLock } from './possible-lock.ts';
 import { withPreflight } from './preflight.ts';
 import { doubtAboutGrant, expectedMarks, requireExpected } from './expected-grant.ts';
 import {
@@ -324,7 +325,9 @@ export async function inspectGrant(
   server: ServerView,
   signal: AbortSignal,
 ): Promise<LockDetail> {
-  const detail = await inspectNamed(backend, request.ref, signal);
+  const named = await inspectNamed(backend, request.ref, signal);
+  const detail =
+    named && request.dialogue === true ? await readMarkerAsLock(backend, named, signal) : named;
   // "Already gone" would suggest that clients can continue. The plan explains why they cannot.
   if (
     detail?.state === 'orphan-waiters' &&

@@ -138,15 +138,31 @@ async function pollOnce(
 ): Promise<Verification | undefined> {
   try {
     const whole = { ...before, ref: before.partOf ?? before.ref };
-    const seen = judge(before, await inspectAgain(backend, whole, signal), holdOwner);
+    const seen = judge(before, await readHolder(backend, whole, signal), holdOwner);
     if (seen?.outcome !== 'taken-over' || whole.ref.holder === undefined) return seen;
     // A read has evidence only about the selected holder.
     const successor = { ...whole, ref: { ...whole.ref, holder: seen.owner } };
-    return judge(before, await inspectAgain(backend, successor, signal), holdOwner);
+    return judge(before, await readHolder(backend, successor, signal), holdOwner);
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;
     return { outcome: 'unknown', note: `the lock could not be read again: ${error.message}` };
   }
+}
+
+/**
+ * A holder that finishes between the reads of its record and of its session looks dead.
+ * So that evidence counts only if a second read finds the same grant.
+ */
+async function readHolder(
+  backend: Backend,
+  lock: LockDetail,
+  signal: AbortSignal,
+): Promise<LockDetail | undefined> {
+  const first = await inspectAgain(backend, lock, signal);
+  if (first === undefined || !seemsDead(first)) return first;
+  const second = await inspectAgain(backend, lock, signal);
+  const isSameGrant = second?.identity?.expect === first.identity?.expect;
+  return second === undefined || isSameGrant ? second : { ...second, evidence: [] };
 }
 
 function judge(

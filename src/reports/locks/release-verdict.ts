@@ -13,12 +13,17 @@ const routineGuards: readonly string[] = [
   'clock',
 ];
 
+/** Each has a question of its own. */
+const askedGuards: readonly string[] = ['end-session', 'format-recognised'];
+
 export function briefVerdict(plan: ShownVerdict, paint: Paint): readonly string[] {
   const final = finalRefusals(plan);
   // A guard that cannot be overridden makes the others irrelevant.
   const guards = final.length > 0 ? final : notable(plan);
+  // A holder at work is the reason for a refusal, whatever else is in doubt.
+  const sorted = guards.toSorted((a, b) => Number(isSignOfLife(b)) - Number(isSignOfLife(a)));
   return [
-    ...joinedDoubts(guards, plan).flatMap((guard) => guardLines(guard, plan, paint)),
+    ...joinedDoubts(sorted, plan).flatMap((guard) => guardLines(guard, plan, paint)),
     ...nextStep(plan, final),
   ];
 }
@@ -33,7 +38,7 @@ function notable({
     const { name, level, state } = guard;
     if (state === 'warn') return !routineGuards.includes(name);
     // Its question says the same.
-    if (name === 'end-session' && asks === true) return false;
+    if (askedGuards.includes(name) && asks === true && !overrides.has(name)) return false;
     // The question about the holder covers missing evidence, but not a finding.
     if (state === 'unknown' && (unverified.includes(guard) || overrides.has(name))) return false;
     return state !== 'ok' && level !== 'info';

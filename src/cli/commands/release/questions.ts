@@ -3,11 +3,15 @@ import { requireUnrefused } from '../../../inspect/release/act.ts';
 import type { Guard } from '../../../inspect/release/guard.ts';
 import { renewalDueInMs } from '../../../inspect/release/guards/owner.ts';
 import type { ReleasePlan } from '../../../inspect/release/plan.ts';
+import { mayNameLock } from '../../../inspect/release/possible-lock.ts';
 import type { Io } from '../../io.ts';
 import { askLine } from '../../prompts.ts';
 import type { ReleaseCommandOptions } from './options.ts';
 import { formatDuration } from '../../../domain/duration.ts';
 import { GuardRefused } from '../../../domain/errors.ts';
+import { valueOf } from '../../../domain/known.ts';
+import type { LockDetail } from '../../../domain/lock/lock.ts';
+import { maskOf } from '../../../domain/secret-values.ts';
 
 /** These guards need a decision. Their refusal is no evidence that the holder is working. */
 const decisions: readonly string[] = [
@@ -22,14 +26,48 @@ const decisions: readonly string[] = [
 
 /** Whether the operator's answers can settle every refusal of the plan. */
 export function canAsk(
-  { request, refusedBy, preview }: ReleasePlan,
+  { request, refusedBy, preview, detail }: ReleasePlan,
   { asksForOverrides }: ReleaseCommandOptions,
 ): boolean {
   // A failover has a safe alternative, so it takes an override and not only a keystroke.
   if (asksForOverrides || preview.effects?.some(({ kind }) => kind === 'failover')) return false;
-  const isQuestion = ({ name, state }: Guard): boolean =>
-    decisions.includes(name) || (state === 'unknown' && name !== 'no-renewal');
+  const isQuestion = (guard: Guard): boolean =>
+    decisions.includes(guard.name) ||
+    (guard.state === 'unknown' && guard.name !== 'no-renewal') ||
+    (isFormatDoubt(guard) && mayNameLock(detail.ref.name));
   return request.dialogue === true && request.execute && refusedBy.every(isQuestion);
+}
+
+function isFormatDoubt({ name, level }: Guard): boolean {
+  return name === 'format-recognised' && level === 'soft';
+}
+
+/**
+ * Asks whether a doubtful record is a lock. The answer is logged as the override of its guard.
+ * @throws {GuardRefused} if the operator declines
+ */
+export async function askWhetherLock(plan: ReleasePlan, io: Io): Promise<ReleasePlan> {
+  const doubt = plan.refusedBy.find(isFormatDoubt);
+  if (doubt === undefined) return plan;
+  // The plan has already shown the columns of a row.
+  if (plan.preview.row === undefined) io.err(`Value: ${shownValue(plan.detail)}\n`);
+  if (!isYes(await askLine('Is this record a lock, and not application data? [y/N] ', io))) {
+    throw new GuardRefused('the release was canceled, because the record may not be a lock', {
+      code: 'guard-refused',
+      hint: 'nothing was deleted; look for the record’s name in the source of the application',
+    });
+  }
+  const overrides = new Map(plan.request.overrides).set(doubt.name, confirmed);
+  const refusedBy = plan.refusedBy.filter((guard) => guard !== doubt);
+  return { ...plan, request: { ...plan.request, overrides }, refusedBy };
+}
+
+const maxValueLength = 300;
+
+function shownValue({ ref, holders }: LockDetail): string {
+  const owners = (valueOf(holders) ?? []).map(({ owner }) => maskOf(ref.name, owner) ?? owner);
+  const value = owners.join(', ') || '(empty)';
+  return value.length > maxValueLength ? `${value.slice(0, maxValueLength)}…` : value;
 }
 
 /**

@@ -25,7 +25,7 @@ import { withTarget } from '../../target-options.ts';
 import type { ReleaseCommandOptions } from './options.ts';
 import { showOutcome } from './outcome.ts';
 import { planJson, showPlan } from './output.ts';
-import { askQuestions, canAsk, askAboutHolder } from './questions.ts';
+import { askQuestions, canAsk, askAboutHolder, askWhetherLock } from './questions.ts';
 import { askMissingReason, askOptionalReason, withReason } from './reason.ts';
 import { executeOptions, toRequest, underContext } from './request.ts';
 import { lockNow } from '../../../domain/lock/lock-now.ts';
@@ -111,12 +111,14 @@ async function askWhileWatching(
 ): ReturnType<typeof askAboutHolder> {
   const watch = startWatch(backend, plan, log, io);
   try {
-    // Only this prompt is cut short. The rest of a reason or a name would be typed into the shell.
-    const signal = AbortSignal.any([io.signal, watch.objection]);
-    const answered = await askAboutHolder(plan, { ...io, signal }).catch((error: unknown) => {
-      if (error instanceof Interrupted && watch.objection.aborted) return plan;
-      throw error;
-    });
+    // Only these prompts are cut short. The rest of a reason or a name would be typed into the shell.
+    const untilObjection = { ...io, signal: AbortSignal.any([io.signal, watch.objection]) };
+    const answered = await askWhetherLock(plan, untilObjection)
+      .then((lock) => askAboutHolder(lock, untilObjection))
+      .catch((error: unknown) => {
+        if (error instanceof Interrupted && watch.objection.aborted) return plan;
+        throw error;
+      });
     if (watch.objection.aborted) return await watch.finish();
     if ('watchMs' in answered) return answered;
     const confirmed = await confirmTyped(answered, options, io);

@@ -49,6 +49,7 @@ import { watchLock } from './watch-lock.ts';
 import { hasJobEnded } from '../../../domain/lock/job.ts';
 import { withJobEvidence } from '../../../inspect/jobs/job-evidence.ts';
 import { longerWatchMs } from '../../../inspect/release/observation.ts';
+import { withCurrentQueue } from '../../../inspect/waiters.ts';
 import { Sightings } from '../../../inspect/sightings/sightings.ts';
 
 export interface ShowOptions extends TargetOptions, LockRefOptions {
@@ -94,7 +95,8 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
       latestFences(backend, ref, io.signal, hasChanged ? undefined : read),
     );
     const links = linksOf(lock, context?.ownerLinks ?? []);
-    const now = lockNow({ ...lock, waiters }, sample, readAtMs, performance.now());
+    const aged = lockNow({ ...lock, waiters }, sample, readAtMs, performance.now());
+    const now = sample === undefined ? aged : await withCurrentQueue(backend, aged, io.signal);
     if (!hasChanged) sightings.noteWatch(now, sample);
     await sightings.save();
     const diagnosed = diagnoseHolder(diagnose(now), lock.evidence, sample);

@@ -8,6 +8,7 @@ import {
   renewalReasons,
   standingRenewal,
   evidenceAfter,
+  waiterMayRenew,
 } from '../../../domain/lock/liveness.ts';
 import type { LockDetail, OwnerEvidence } from '../../../domain/lock/lock.ts';
 import { hasLapsed, watchedLease } from '../../../domain/lock/lock-now.ts';
@@ -107,12 +108,7 @@ export function noRenewal({ detail, sample }: Omit<LeaseInput, 'soonMs'>): Guard
   const { note } = sample;
   switch (sample.outcome) {
     case 'renewed':
-      return {
-        ...base,
-        state: 'refused',
-        text: `the holder is alive: ${note}`,
-        remedy: 'let it finish, or stop its process first',
-      };
+      return { ...base, state: 'refused', ...renewalWords(detail, note) };
     case 'not-renewed':
     case 'not-applicable':
       return silenceGuard(detail, sample);
@@ -128,6 +124,15 @@ export function noRenewal({ detail, sample }: Omit<LeaseInput, 'soonMs'>): Guard
         remedy: 'run the command again',
       };
   }
+}
+
+function renewalWords(detail: LockDetail, note: string): { text: string; remedy: string } {
+  return waiterMayRenew(detail)
+    ? {
+        text: `the holder or a waiter extends the lease: ${note}`,
+        remedy: 'stop the waiters; if the lease is then still extended, the holder is alive',
+      }
+    : { text: `the holder is alive: ${note}`, remedy: 'let it finish, or stop its process first' };
 }
 
 /** After this time, an earlier renewal no longer contradicts the statement that the holder has stopped. */

@@ -7,6 +7,7 @@ import { anyMember } from '../conventions/member.ts';
 import { shownMember } from '../conventions/members.ts';
 import { plainRedis } from '../conventions/plain.ts';
 import type { RedisRecord } from '../conventions/types.ts';
+import { markerContent } from './recognize.ts';
 
 export function contentOf(record: RedisRecord): RecordContent {
   const { key, type, value, fields = [], members = [], memberCount, tooBig } = record;
@@ -24,6 +25,12 @@ export function contentOf(record: RedisRecord): RecordContent {
     total,
     ...(anyMember.types.includes(type) && { convention: anyMember.id }),
   };
+}
+
+/** A marker with a secret is left out, because a plan prints the owner value. */
+export function isMarker(record: RedisRecord): boolean {
+  const { key, value = '' } = record;
+  return markerContent(record) !== undefined && maskOf(key, value) === undefined;
 }
 
 /** A score is often a time in seconds or milliseconds. */

@@ -22,7 +22,8 @@ import type {
   RedisRecord,
   RedisSibling,
 } from '../conventions/types.ts';
-import { contentOf } from './content.ts';
+import { plainRedis } from '../conventions/plain.ts';
+import { contentOf, isMarker } from './content.ts';
 import { maskSecrets } from '../../../locks/owner-secrets.ts';
 import { idleTime, type IdleTime } from './idle-time.ts';
 import { valueOf } from '../../../domain/known.ts';
@@ -80,6 +81,7 @@ export async function toDetail(
         ...recognized.candidates.map((id) => backendContext.conventions.byId(id)),
       ]),
     ...(recognized === undefined && { content: contentOf(record) }),
+    ...(recognized === undefined && isMarker(record) && { markerConvention: plainRedis.id }),
     evidence: await gatherEvidence(backendContext, snapshot, idle),
     ...leftoversIn(backendContext.context, record, recognized?.convention),
     facts: factsOf(found, backendContext.context),

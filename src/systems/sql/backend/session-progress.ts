@@ -67,8 +67,10 @@ export async function sampleSession(
     },
     isSilent ? { ...request, forMs: 0 } : request,
   );
-  if (sample.outcome === 'renewed')
-    return { ...sample, note: `session ${session.id} ran statements during the observation` };
+  if (sample.outcome === 'renewed') {
+    const note = `session ${session.id} ran statements during the observation; in a connection pool, they may belong to other work`;
+    return { ...sample, note };
+  }
   if (sample.outcome !== 'not-renewed') return sample;
   const silence = formatDuration(sample.windowMs + (session.idleMs ?? 0));
   return noSample(
