@@ -1,5 +1,5 @@
 /** Restores the cluster on which an interrupted run left a fault. Its journal says where to look. */
-import type { FencepostError } from '../domain/errors.ts';
+import { UndoFailed, type FencepostError } from '../domain/errors.ts';
 import { safeStepsText } from '../domain/run/cluster-report.ts';
 import type { RecoveryAction, ServerAction } from '../domain/run/server-command.ts';
 import { stringToText } from '../domain/text.ts';
@@ -19,12 +19,8 @@ import { isWitnessKept, removeWitness } from './drivers/witness.ts';
 import { MarkerClaim } from './live/marker-claim.ts';
 import { problemTexts, type Member } from './protocol/cluster-access.ts';
 import type { ChaosSystems } from './protocol/systems.ts';
-import {
-  readJournal,
-  type JournalState,
-  type PendingUndo,
-  type Undo,
-} from './recovery/undo-journal.ts';
+import { keepJournalOpen, type OpenJournal } from './recovery/open-journal.ts';
+import type { JournalState, PendingUndo, Undo } from './recovery/undo-journal.ts';
 
 /** How to reach the servers of a journal now. These commands replace those in the journal. */
 export type HealAccess = Omit<ServerReach, 'act'> & Pick<LivePermissions, 'servers' | 'faults'>;
@@ -94,17 +90,19 @@ export async function healServers(
       isHeir: healing.isWatchdog,
       onNote: healing.onNote,
     });
+  const opened = keepJournalOpen(journal.file);
   try {
     const restoration = await restoreCluster(source, {
       suspects: serverEntries(pending).map((entry) => suspectOf(entry, pending, source, healing)),
       takeMarker: claim?.take ?? (() => Promise.resolve(false)),
-      whole: wholeCheck(source, journal),
+      whole: wholeCheck(source, pending, opened),
       onRepair: ({ text }) => healing.onNote?.(`asked the cluster to ${text}`),
       onNote: healing.onNote,
     });
     if (restoration.safeSteps.length > 0) healing.onNote?.(safeStepsText(restoration.safeSteps));
     await closeEntries(source, pending, restoration, healing);
   } finally {
+    opened.close();
     await claim?.release();
   }
 }
@@ -134,16 +132,21 @@ async function closeEntries(
 /** Undefined for the journal of an earlier version, which does not list every member. */
 function wholeCheck(
   { access, target, members }: RepairSource,
-  { file, pending }: JournalState,
+  pending: readonly PendingUndo[],
+  journal: OpenJournal,
 ): WholeCheck | undefined {
   if (!entryOfType(pending, 'restore-cluster') || !access || !target) return undefined;
   const witness = entryOfType(pending, 'check-witness');
   return {
     readProblems: async () => (await access.health(target, members)).problems,
     async isDataKept() {
-      if (await isWitnessKept({ access, target }, witness?.undo.keys ?? [])) return true;
-      // The watchdog and `heal` can work at the same time, and the first to finish removes the witness.
-      return entryOfType(readJournal(file)?.pending ?? [], 'check-witness') === undefined;
+      if (!witness || (await isWitnessKept({ access, target }, witness.undo.keys))) return true;
+      // Another process that has seen the witness marks its entry, and then removes it.
+      const state = journal.stateOf(witness.id);
+      if (state !== 'unknown') return state === 'done';
+      throw new UndoFailed('the witness is gone, and so is the journal that would show why', {
+        code: 'server-not-back',
+      });
     },
   };
 }
@@ -164,15 +167,9 @@ function journalSource(
     ({ name }) => cluster === undefined || listed.some((one) => one.name === name),
   );
   const members = [...new Map([...listed, ...current].map((one) => [one.name, one])).values()];
-  const savedCommand = (action: ServerAction, name: string): string | undefined => {
-    if (action === 'promote') return cluster?.servers.find((one) => one.name === name)?.promote;
-    const undo = undos.find((one) => one.name === name);
-    return undo && action === actionOf(undo) ? undo.command : undo?.proof;
-  };
   const commandOf = (action: ServerAction, name: string): string | undefined =>
-    serverCommand(access, action, name) ?? savedCommand(action, name);
+    serverCommand(access, action, name) ?? savedCommand(pending, action, name)?.command;
   const { recoveryMs } = access;
-  const folder = (cluster ?? undos[0])?.folder;
   const password = access.target?.password;
   // The URL of the context may name only the server that is down.
   const endpoints = cluster && systems.parseTarget(cluster.target).endpoints;
@@ -184,15 +181,37 @@ function journalSource(
     protectsData: cluster?.isDestructive !== true,
     can: (ability) =>
       ability !== 'failover' && members.every(({ name }) => commandOf(ability, name) !== undefined),
-    act: (action, member) =>
-      runServerCommand(commandOf(action, member.name), {
+    act(action, member) {
+      const folder = (savedCommand(pending, action, member.name) ?? cluster ?? undos[0])?.folder;
+      return runServerCommand(commandOf(action, member.name), {
         action,
         member,
         recoveryMs,
         password,
         ...(folder !== undefined && { folder }),
-      }),
+      });
+    },
   };
+}
+
+/** Undefined if no entry has this action for this server. */
+function savedCommand(
+  pending: readonly PendingUndo[],
+  action: ServerAction,
+  name: string,
+): { readonly command: string | undefined; readonly folder: string } | undefined {
+  if (action === 'promote') {
+    const cluster = entryOfType(pending, 'restore-cluster')?.undo;
+    const command = cluster?.servers.find((one) => one.name === name)?.promote;
+    return cluster && { command, folder: cluster.folder };
+  }
+  for (const { undo } of serverEntries(pending)) {
+    if (undo.name !== name) continue;
+    if (action === actionOf(undo)) return undo;
+    if (undo.fault !== undefined && action === `proof ${undo.fault}`)
+      return { command: undo.proof, folder: undo.folder };
+  }
+  return undefined;
 }
 
 function suspectOf(

@@ -21,6 +21,8 @@ export interface Suspect {
   readonly isGuess?: boolean;
   /** Before it was killed, the server was seen to log each write to disk. */
   readonly isDurable?: boolean | undefined;
+  /** The server belongs to a lab or a copy, whose faults may lose all its data on purpose. */
+  readonly isDisposable?: boolean;
   /** The command that injects the fault. An undo that overtook it would do nothing. */
   readonly injection?: Promise<unknown>;
   /** Called once the server is seen to be back. */
@@ -82,6 +84,15 @@ function startsLast(a: Suspect, b: Suspect): number {
   return Number(a.undo === 'start') - Number(b.undo === 'start');
 }
 
+/** A hazard that depends on what is known about this server from before its fault. */
+function hazardOfUnknown(suspect: Suspect, seen: Replication): string | undefined {
+  if (suspect.isDurable === true || suspect.isDisposable === true) return undefined;
+  return seen.diskHazard ?? (suspect.isGuess === true ? seen.unlistedHazard : undefined);
+}
+
+const startByHand =
+  'If no running replica has the data, start the server whose files have the latest data, as the primary';
+
 class Restorer {
   readonly #source: RepairSource;
   readonly #request: RestoreRequest;
@@ -124,13 +135,15 @@ class Restorer {
   }
 
   async safeSteps(): Promise<readonly string[]> {
-    const { repairs } = await this.#repairer.observe();
+    const { repairs, diskHazard, unlistedHazard } = await this.#repairer.observe();
+    const needsStart = repairs.length === 0 && (diskHazard ?? unlistedHazard) !== undefined;
     return [
       ...this.#leftDown.map(
         (name) =>
           `Do not start ${name} while a replica follows it, and do not restart a replica before it has saved its data`,
       ),
       ...new Set(repairs.map((repair) => this.#repairer.byHand(repair))),
+      ...(needsStart ? [startByHand] : []),
     ];
   }
 
@@ -148,7 +161,7 @@ class Restorer {
     for (;;) {
       // The order matters: a server that answers by now may have been silent when it was observed.
       const seen = await this.#observe();
-      const hazard = seen.startHazards.get(member.name);
+      const hazard = seen.startHazards.get(member.name) ?? hazardOfUnknown(suspect, seen);
       const isOptional = isGuess || hazard !== undefined;
       if (isOptional && (await isAnswering(this.#source, member))) return;
       if (hazard === undefined || this.#mustTrustDisk(suspect, seen)) return this.#undo(suspect);
@@ -189,7 +202,7 @@ class Restorer {
     this.#leftDown.push(name);
     return new UndoFailed(
       `server ${name} at ${displayEndpoint(endpoint)} was left down: ${hazard}`,
-      { code: 'server-not-back', hint: 'have a replica promoted, then run: fencepost heal' },
+      { code: 'server-not-back', hint: 'take the safe steps, then run: fencepost heal' },
     );
   }
 }

@@ -155,6 +155,7 @@ export class WayBack {
   ): Promise<RestoreResult> {
     const suspects = outages.map((outage) => ({
       ...outage,
+      isDisposable: this.#source.clusterUndo === undefined,
       injection: Promise.allSettled([outage.injection, this.promotion]),
       onBack: () => {
         this.outages.end(outage);

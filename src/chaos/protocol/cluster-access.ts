@@ -98,6 +98,10 @@ export interface Repair {
 export interface Replication {
   /** Why each of these members must not be started now, by name. */
   readonly startHazards: ReadonlyMap<string, string>;
+  /** Why only a primary that is known to have its data on disk may be started. */
+  readonly diskHazard?: string | undefined;
+  /** Why no server may be started, unless a run has checked that the members include every replica. */
+  readonly unlistedHazard?: string | undefined;
   readonly repairs: readonly Repair[];
 }
 

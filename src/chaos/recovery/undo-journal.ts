@@ -329,8 +329,7 @@ export function readJournal(file: string): JournalState | undefined {
   if (text === undefined) return undefined;
   const pending = new Map<number, PendingUndo>();
   let head: Extract<Line, { kind: 'run' }> | undefined;
-  // A line that a crash truncated records no action.
-  const lines = text.split('\n').flatMap((json) => lineShape.safeParse(parseJson(json)).data ?? []);
+  const lines = linesIn(text);
   for (const line of lines) {
     if (line.kind === 'run') head = line;
     else if (line.kind === 'will') pending.set(line.id, line);
@@ -342,6 +341,16 @@ export function readJournal(file: string): JournalState | undefined {
     .filter(({ undo }) => undo.type !== 'ends-with-run')
     .reverse();
   return { file, runId, owner, live: head.live ?? originIn(lines), pending: entries };
+}
+
+/** A line that a crash truncated records no action. */
+function linesIn(text: string): readonly Line[] {
+  return text.split('\n').flatMap((json) => lineShape.safeParse(parseJson(json)).data ?? []);
+}
+
+/** The entries that the text of a journal marks as undone. */
+export function doneIdsIn(text: string): readonly number[] {
+  return linesIn(text).flatMap((line) => (line.kind === 'done' ? line.id : []));
 }
 
 /** Earlier versions named the target and the context only in their entries. */

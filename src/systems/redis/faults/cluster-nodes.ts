@@ -18,6 +18,18 @@ export function ownIdIn(nodes: string): string | undefined {
   return ownFields(nodes)[0];
 }
 
+/** Whether a replica and its primary are both missing from the nodes that gave these replies. */
+export function hasSilentReplicaSet(replies: readonly string[]): boolean {
+  const answering = new Set(replies.map(ownIdIn));
+  return replies
+    .flatMap((nodes) => nodes.split('\\n'))
+    .map((line) => line.split(' '))
+    .some(
+      ([id, , flags = '', primaryId]) =>
+        flags.includes('slave') && !answering.has(id) && !answering.has(primaryId),
+    );
+}
+
 export function countOwnSlots(nodes: string): number {
   const firstSlotField = 8;
   let count = 0;

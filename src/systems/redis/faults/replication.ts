@@ -3,11 +3,12 @@
  * without its data empties its replicas. Nothing shows what a stopped server has on disk.
  */
 import { refusesConnections } from '../../../chaos/drivers/probe.ts';
-import type { Member, Replication } from '../../../chaos/protocol/cluster-access.ts';
+import { witnessKey, type Member, type Replication } from '../../../chaos/protocol/cluster-access.ts';
 import { listOf } from '../../../domain/amount.ts';
 import type { Target } from '../../../domain/target.ts';
-import { countOwnSlots, slotCount } from './cluster-nodes.ts';
+import { countOwnSlots, hasSilentReplicaSet, slotCount } from './cluster-nodes.ts';
 import type { Server } from './elections.ts';
+import { keyExists } from './one-redis.ts';
 import { connectionTo, factsAt, factsOf, replyText } from './redis-servers.ts';
 import { repairsFor, type Layout } from './repairs.ts';
 import { addressIn, sentinelFields } from './sentinels.ts';
@@ -23,7 +24,12 @@ export async function readReplication(
       open.map(async (one) => ({ ...one, ...(await factsOf(one.connection)) })),
     );
     const layout = await layoutOf(target, all);
-    return { startHazards: await startHazards(layout), repairs: await repairsFor(target, layout) };
+    return {
+      startHazards: await startHazards(layout),
+      diskHazard: diskHazard(layout),
+      unlistedHazard: unlistedHazard(target, layout),
+      repairs: await repairsFor(target, layout),
+    };
   } finally {
     for (const { connection } of open) connection.close();
   }
@@ -58,8 +64,7 @@ async function singleService(
   const entries =
     target.kind === 'redis' ? target.endpoints : views.map((view) => addressIn(target, view));
   const reached = await Promise.all(entries.map((endpoint) => factsAt(target, endpoint)));
-  // Without any sentinel, nothing can name another primary than the only one.
-  const [first, ...rest] = reached.length === 0 ? primaries : reached;
+  const [first, ...rest] = reached.length === 0 ? await provenPrimary(primaries) : reached;
   const isServed = first?.role === 'master' && rest.every(({ runId }) => runId === first.runId);
   const known = Math.max(0, ...views.map((view) => 1 + Number(view.get('num-slaves') ?? 0)));
   return {
@@ -68,6 +73,12 @@ async function singleService(
     unlistedCount: Math.max(0, known - all.length),
     nodeLists: new Map(),
   };
+}
+
+/** Without any sentinel, only the witness tells the primary from an old one that has restarted empty. */
+async function provenPrimary(primaries: readonly Server[]): Promise<readonly Server[]> {
+  const [first] = primaries;
+  return first && (await keyExists(first.connection, witnessKey)) === true ? primaries : [];
 }
 
 async function clusterService(
@@ -130,4 +141,20 @@ function hazardOfStart(layout: Layout, mayBeAlive: readonly Server[]): string | 
   if (primaries.length > 0 && nodeLists.size === 0)
     return `${risk}, and clients are not yet led to ${namesOf(primaries)}`;
   return undefined;
+}
+
+/** A primary that starts empty would overwrite the files of each replica that starts after it. */
+function diskHazard({ isServed, silent, nodeLists }: Layout): string | undefined {
+  const isSetDown =
+    nodeLists.size === 0 ? silent.length > 1 : hasSilentReplicaSet([...nodeLists.values()]);
+  return !isServed && isSetDown
+    ? 'a primary and its replicas are all down, and it is not known whose files have the data'
+    : undefined;
+}
+
+/** Without Sentinel or a Cluster, only a running primary lists its replicas. */
+function unlistedHazard({ kind }: Target, { isServed }: Layout): string | undefined {
+  return kind === 'redis' && !isServed
+    ? 'it may come back without its data, and only a running primary shows a replica that `servers` omits'
+    : undefined;
 }

@@ -92,6 +92,7 @@ export class SimulatedCluster {
   /** False: the cluster elects nobody by itself, and a `promote` command fails. */
   failsOver = true;
   obeysForcedFailover = true;
+  sentinelsAnswer = true;
   #nowMs = performance.now();
 
   constructor(topology: Topology) {

@@ -2,7 +2,7 @@
  * Connects fencepost's sockets and shell commands to a simulated cluster. Above those, the code of
  * the product runs unchanged. A process can be killed: nothing that it waits for ever happens.
  */
-import childProcess from 'node:child_process';
+import childProcess, { type SpawnOptions } from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import { syncBuiltinESMExports } from 'node:module';
 import net from 'node:net';
@@ -32,6 +32,8 @@ export class Machine {
   /** Called after each server command has had its effect. */
   onEvent: (event: string) => void = () => undefined;
   isHalted = false;
+  /** The latest working directory of each command. */
+  readonly folders = new Map<string, unknown>();
   #openTo = new WeakMap<RedisConnection, string>();
 
   /** Lasts for one test. */
@@ -51,8 +53,10 @@ export class Machine {
     });
     replace(net, 'connect', { value: (to: Endpoint) => this.#socket(to) });
     replace(childProcess, 'spawn', {
-      value: (_shell: string, [, command = '']: string[], { env }: { env: NodeJS.ProcessEnv }) =>
-        this.#spawn(command, env['FENCEPOST_SERVER']),
+      value: (_shell: string, [, command = '']: string[], { env, cwd }: SpawnOptions) => {
+        this.folders.set(command, cwd);
+        return this.#spawn(command, env?.['FENCEPOST_SERVER']);
+      },
     });
   }
 

@@ -106,6 +106,7 @@ function info(cluster: SimulatedCluster, server: Server): string {
 }
 
 function sentinelReply(cluster: SimulatedCluster, port: number, command: string[]): Reply {
+  if (!cluster.sentinelsAnswer) return refusal('ERR the sentinel is down');
   const shard = found(cluster.shards[0]);
   const { primary, members } = shard;
   const fields = (server: Server, role: string) => [

@@ -142,9 +142,14 @@ async function healByWatchdog({ systems }: Stage, file: string): Promise<Ended> 
     : { exitCode: 7, lastLine: `not undone: ${left.join('; ')}` };
 }
 
-async function healByContext({ systems, topology }: Stage): Promise<Ended> {
+/** @param listed the names in `servers`, if not all */
+export async function healByContext(
+  { systems, topology }: Pick<Stage, 'systems' | 'topology'>,
+  listed?: readonly string[],
+): Promise<Ended> {
   const { target, permissions } = contextOf(topology);
-  const context = { ...permissions, name: 'staging', target, chaosAllowed: true };
+  const servers = permissions.servers.filter(({ name }) => listed?.includes(name) ?? true);
+  const context = { ...permissions, servers, name: 'staging', target, chaosAllowed: true };
   const file = { byName: new Map([['staging', context]]) } as unknown as ContextsFile;
   const io = { env: {}, signal: neverAborted(), err: () => undefined } as unknown as Io;
   const state = await repairCluster('staging', { systems, file, io });

@@ -1,0 +1,153 @@
+/** States that no single run leaves behind. `heal` must not take a lack of evidence for safety. */
+import { rmSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { healJournal } from '../../../../src/chaos/heal.ts';
+import { witnessKey } from '../../../../src/chaos/protocol/cluster-access.ts';
+import {
+  markDone,
+  readJournal,
+  UndoJournal,
+  type Undo,
+} from '../../../../src/chaos/recovery/undo-journal.ts';
+import { urlWithoutPassword } from '../../../../src/domain/full-url.ts';
+import { scratchFolder } from '../../../helpers/app-harness.ts';
+import { advanceUntil } from '../../../helpers/virtual-clock.ts';
+import { found, type Topology } from './cluster.ts';
+import { Machine } from './machine.ts';
+import { host } from './redis-commands.ts';
+import { contextOf, healByContext } from './simulated-case.ts';
+import { simulatedSystems } from './systems.ts';
+
+function stageOf(topology: Topology) {
+  const machine = new Machine();
+  machine.reset(topology);
+  const { cluster } = machine;
+  cluster.failsOver = false;
+  const systems = simulatedSystems(machine);
+  const events: string[] = [];
+  machine.onEvent = (event) => events.push(event);
+  const server = (name: string) => found(cluster.servers.find((one) => one.name === name));
+  return {
+    ...{ machine, cluster, systems, topology, server },
+    kill(...names: string[]) {
+      for (const name of names) server(name).isDead = true;
+    },
+    starts: () => events.filter((event) => event.startsWith('start')),
+    heal: (listed?: string[]) => advanceUntil(healByContext({ systems, topology }, listed)),
+  };
+}
+
+describe('heal --context', () => {
+  test.each([
+    ['does not trust a primary that restarted empty', false, []],
+    ['trusts a primary that has the witness', true, ['start r2', 'start r3']],
+  ])('without a sentinel %s', async (_, hasWitness, starts) => {
+    const stage = stageOf('sentinel');
+    stage.cluster.sentinelsAnswer = false;
+    stage.kill('r1', 'r2', 'r3');
+    stage.cluster.start(stage.server('r1'));
+    stage.cluster.write(stage.server('r1'), hasWitness ? witnessKey : 'written since', 'x');
+    await stage.heal();
+    expect(stage.starts()).toEqual(starts);
+  });
+
+  test('does not start a primary that an unlisted replica may follow', async () => {
+    const stage = stageOf('moving');
+    stage.kill('r1');
+    const { exitCode, lastLine } = await stage.heal(['r1']);
+    expect([exitCode, stage.starts(), stage.cluster.hasCanary()]).toEqual([7, [], true]);
+    expect(lastLine).toContain('`servers` omits');
+  });
+
+  test.each([
+    ['sentinel', ['r1', 'r2', 'r3']],
+    ['fixed', ['r1', 'r2', 'r3']],
+    ['cluster', ['r1', 'r2']],
+    ['cluster', ['r1', 'r2', 'r3', 'r4', 'r5', 'r6']],
+  ] as const)('on %s starts none of %j, whose files are unknown', async (topology, names) => {
+    const stage = stageOf(topology);
+    stage.kill(...names);
+    expect([(await stage.heal()).exitCode, stage.starts()]).toEqual([7, []]);
+  });
+
+  test('starts the replicas once the operator has started the primary', async () => {
+    const stage = stageOf('fixed');
+    stage.kill('r2', 'r3');
+    expect([(await stage.heal()).exitCode, stage.cluster.hasCanary()]).toEqual([0, true]);
+  });
+});
+
+describe('heal with a journal', () => {
+  /** The witness has the ID 1. */
+  async function journalOf(stage: ReturnType<typeof stageOf>, ...undos: Undo[]) {
+    const folder = scratchFolder();
+    const target = urlWithoutPassword(contextOf(stage.topology).target);
+    const origin = { target, recoveryMs: 3000 };
+    const journal = await UndoJournal.open({ XDG_STATE_HOME: folder }, 'run', folder, origin);
+    const servers = stage.cluster.servers.map(({ name, port }) => ({ name, host, port }));
+    const cluster = { target, servers, folder, isDestructive: true };
+    journal.will('a fault', { type: 'restore-cluster', ...cluster });
+    journal.will('the data', { type: 'check-witness', keys: ['canary of r1'] });
+    for (const undo of undos) journal.will(undo.type, undo);
+    const state = found(readJournal(journal.file));
+    const secrets = { password: undefined, resourceUrl: undefined };
+    return {
+      file: journal.file,
+      heal: async () => (await advanceUntil(healJournal(stage.systems, state, secrets))).left,
+    };
+  }
+  const on = (port: number, command: string, folder = '/') => ({
+    name: `r${port}`,
+    ...{ host, port, command, folder },
+  });
+
+  test.each([
+    [false, []],
+    [true, ['start r1']],
+  ])('if all are dead, a primary that was durable (%s) is started', async (isDurable, starts) => {
+    const stage = stageOf('fixed');
+    const journal = await journalOf(stage, { type: 'start-server', ...on(1, 'start'), isDurable });
+    stage.kill('r1', 'r2', 'r3');
+    await journal.heal();
+    expect(stage.starts()).toEqual(starts);
+  });
+
+  test.each([
+    ['is unchanged', /was lost/, () => undefined],
+    ['is deleted', /was not checked/, rmSync],
+    [
+      'is finished and deleted by another process',
+      /^$/,
+      (file: string) => {
+        markDone(file, 1);
+        rmSync(file);
+      },
+    ],
+  ])('the witness is missing, and the journal %s', async (_, left, change) => {
+    const stage = stageOf('sentinel');
+    const journal = await journalOf(stage, { type: 'thaw-server', ...on(2, 'thaw') });
+    stage.cluster.write(stage.server('r1'), 'canary of r1', undefined);
+    stage.machine.onEvent = () => {
+      change(journal.file);
+    };
+    expect((await journal.heal()).join()).toMatch(left);
+  });
+
+  test('each saved command of a server runs for its own action, and in its own folder', async () => {
+    const stage = stageOf('fixed');
+    const [first, second] = [scratchFolder(), scratchFolder()];
+    const journal = await journalOf(
+      stage,
+      { type: 'rejoin-server', ...on(2, 'rejoin', first) },
+      { type: 'end-fault', fault: 'own-fault', proof: 'proof', ...on(2, 'end', second) },
+    );
+    Object.assign(stage.server('r2'), { isIsolated: true, hasOwnFault: true });
+    expect(await journal.heal()).toEqual([]);
+    expect(stage.cluster.isWhole()).toBe(true);
+    expect(Object.fromEntries(stage.machine.folders)).toEqual({
+      rejoin: first,
+      end: second,
+      proof: second,
+    });
+  });
+});
