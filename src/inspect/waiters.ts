@@ -66,7 +66,11 @@ export async function withCurrentQueue(
     return lock;
   const now = await inspectAgain(backend, lock, signal).catch(expectedError);
   if (now instanceof Interrupted) throw now;
-  if (!(now instanceof Error) && now !== undefined && now.identity?.expect === lock.identity?.expect)
+  if (
+    !(now instanceof Error) &&
+    now !== undefined &&
+    now.identity?.expect === lock.identity?.expect
+  )
     return { ...lock, waiters: now.waiters };
   const lease = { kind: 'unknown', reason: 'it was not read after the observation' } as const;
   return { ...lock, waiters: { ...waiters, list: waiters.list.map((one) => ({ ...one, lease })) } };

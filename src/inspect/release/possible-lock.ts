@@ -23,5 +23,7 @@ export async function readMarkerAsLock(
   if (convention === undefined || !mayNameLock(ref.name)) return record;
   const lock = await inspectAgain(backend, { ...record, ref: { ...ref, convention } }, signal);
   // The operator has not named the convention, so `format-recognised` must still object.
-  return lock && { ...lock, recognition: { ...lock.recognition, confidence: 'low', forced: false } };
+  return (
+    lock && { ...lock, recognition: { ...lock.recognition, confidence: 'low', forced: false } }
+  );
 }

@@ -3,7 +3,11 @@
  * without its data empties its replicas. Nothing shows what a stopped server has on disk.
  */
 import { refusesConnections } from '../../../chaos/drivers/probe.ts';
-import { witnessKey, type Member, type Replication } from '../../../chaos/protocol/cluster-access.ts';
+import {
+  witnessKey,
+  type Member,
+  type Replication,
+} from '../../../chaos/protocol/cluster-access.ts';
 import { listOf } from '../../../domain/amount.ts';
 import type { Target } from '../../../domain/target.ts';
 import { countOwnSlots, hasSilentReplicaSet, slotCount } from './cluster-nodes.ts';

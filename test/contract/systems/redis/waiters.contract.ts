@@ -121,6 +121,9 @@ export function testWaiters(lab: LabHandle): void {
     });
     expect(JSON.parse((await run('release', 'lock:dead', '-o', 'json')).stdout)).toMatchObject({
       refusedBy: expect.arrayContaining(['no-renewal']) as unknown,
+      guards: expect.not.arrayContaining([
+        expect.objectContaining({ text: expect.stringContaining('holder is alive') as unknown }),
+      ]) as unknown,
     });
   });
 

@@ -37,3 +37,19 @@ test('a claim is not called free after a takeover', async () => {
     note: expect.not.stringContaining('free') as unknown,
   });
 });
+
+test.each([
+  ['is there at a second read', 'first', 'that holder has probably stopped too'],
+  ['has finished since', 'second', undefined],
+])('a successor whose session has ended, and which %s', async (_, later, stillBlocked) => {
+  const heldBy = (name: string) => ({
+    ...detail,
+    holders: known([{ owner: stringToText(name), holds: 1 }]),
+    identity: { ...detail.identity, expect: name },
+    evidence: [{ name: 'lease', source: 'server', points: 'likely-dead', finding: known('ended') }],
+  });
+  const reads = [heldBy('first'), heldBy(later)];
+  const backend = { inspect: () => Promise.resolve(reads.shift()) } as unknown as Backend;
+  const seen = await verifyRelease(backend, detail, undefined, 0, neverAborted());
+  expect([seen.outcome, seen.stillBlocked]).toEqual(['taken-over', stillBlocked]);
+});

@@ -1,0 +1,76 @@
+/** A record that may be a lock or application data. */
+import { expect, onTestFinished, test } from 'vitest';
+import type { TerminalSession } from '../helpers/terminal.ts';
+import { token, useReleaseStage } from './release-stage.ts';
+
+const stage = useReleaseStage();
+const lockQuestion = 'Is this record a lock';
+
+const release = (name: string, observe = '50ms') =>
+  stage.releaseOnTerminal(name, '--execute', `--observe=${observe}`, '--verify=0s');
+
+async function reply(session: TerminalSession, answers: Record<string, string>) {
+  for (const [question, answer] of Object.entries(answers)) {
+    await session.shows(question);
+    session.type(`${answer}\r`);
+  }
+}
+
+test.each([
+  ['an unrecognized marker', 'sync_task:account:41', '1'],
+  ['a match with low confidence', 'user:8:lock', 'fraud-review'],
+])('%s is released with one command, and the answer is logged', async (_, name, value) => {
+  await stage.raw.set(name, value);
+  const session = release(name);
+  await reply(session, {
+    [lockQuestion]: 'y',
+    'holder has stopped? [y/N]': 'y',
+    'Continue? [y/N]': 'y',
+    'Reason (': 'INC-7',
+    'Type the ': name,
+  });
+  expect([await session.ended(), await stage.raw.exists(name)]).toEqual([0, 0]);
+  expect(session.shown()).toContain(`Value: ${value}`);
+  expect((await stage.auditLines())[0]).toHaveProperty(['overrides', 'format-recognised']);
+});
+
+test('the default answer keeps the record', async () => {
+  await stage.raw.set('nightly_report', token);
+  const session = release('nightly_report');
+  await reply(session, { [lockQuestion]: '' });
+  expect([await session.ended(), await stage.raw.get('nightly_report')]).toEqual([5, token]);
+});
+
+test.each([
+  ['session:9', token],
+  ['greeting', 'hello world'],
+])('%s is refused without a question', async (name, value) => {
+  await stage.raw.set(name, value);
+  const session = release(name);
+  expect([await session.ended(), await stage.raw.get(name)]).toEqual([5, value]);
+  expect(session.shown()).not.toContain('[y/N]');
+});
+
+test('a marker that is renewed is refused for that, without a question', async () => {
+  let ttlS = 600;
+  await stage.raw.set('sync:7', 'worker-3', 'EX', ttlS);
+  const renewal = setInterval(() => void stage.raw.expire('sync:7', (ttlS += 60)), 100);
+  onTestFinished(() => {
+    clearInterval(renewal);
+  });
+  const session = release('sync:7', '1s');
+  expect([await session.ended(), await stage.raw.exists('sync:7')]).toEqual([5, 1]);
+  expect(/REFUSED: .*/.exec(session.shown())?.[0]).toContain('the holder is alive');
+  expect(session.shown()).not.toContain('[y/N]');
+});
+
+test('a script still has to name the convention of a marker', async () => {
+  await stage.raw.set('sync:7', '1');
+  const { code, stdout } = await stage.release('sync:7', '--observe=50ms', '-o', 'json');
+  expect(code).toBe(5);
+  expect(JSON.parse(stdout)).toMatchObject({
+    guards: expect.arrayContaining([
+      expect.objectContaining({ name: 'format-recognised', level: 'hard', state: 'refused' }),
+    ]) as unknown,
+  });
+});

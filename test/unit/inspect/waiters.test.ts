@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import { unknown } from '../../../src/domain/known.ts';
+import type { LockDetail } from '../../../src/domain/lock/lock.ts';
+import { neverAborted } from '../../../src/domain/waiting.ts';
+import { withCurrentQueue } from '../../../src/inspect/waiters.ts';
+import type { Backend } from '../../../src/locks/backend.ts';
+import { guardInput } from './release/guard-input.ts';
+
+function withWaiter(ttlMs: number): LockDetail {
+  const lease = { kind: 'ttl', ttlMs, grantedMs: unknown('not read') } as const;
+  return { ...guardInput({}).detail, waiters: { kind: 'exact', list: [{ position: 1, lease }] } };
+}
+
+test.each([
+  ['is read again', withWaiter(26_000), { kind: 'ttl', ttlMs: 26_000 }],
+  ['is unknown if the grant has ended', undefined, { kind: 'unknown' }],
+])('after an observation, the lease of a waiter %s', async (_, now, lease) => {
+  const backend = { inspect: () => Promise.resolve(now) } as unknown as Backend;
+  const { waiters } = await withCurrentQueue(backend, withWaiter(5000), neverAborted());
+  expect(waiters).toMatchObject({ list: [{ lease }] });
+});
