@@ -59,11 +59,12 @@ export async function sampleWithWaiters(
 export async function withCurrentQueue(
   backend: Backend,
   lock: LockDetail,
+  sample: RenewalSample | undefined,
   signal: AbortSignal,
 ): Promise<LockDetail> {
   const { waiters } = lock;
-  if (waiters.kind !== 'exact' || !waiters.list.some(({ lease }) => lease?.kind === 'ttl'))
-    return lock;
+  if (sample === undefined || waiters.kind !== 'exact') return lock;
+  if (!waiters.list.some(({ lease }) => lease?.kind === 'ttl')) return lock;
   const now = await inspectAgain(backend, lock, signal).catch(expectedError);
   if (now instanceof Interrupted) throw now;
   if (

@@ -84,9 +84,11 @@ function startsLast(a: Suspect, b: Suspect): number {
   return Number(a.undo === 'start') - Number(b.undo === 'start');
 }
 
-/** A hazard that depends on what is known about this server from before its fault. */
-function hazardOfUnknown(suspect: Suspect, seen: Replication): string | undefined {
-  if (suspect.isDurable === true || suspect.isDisposable === true) return undefined;
+/** Some hazards do not apply if enough is known about the server from before its fault. */
+function hazardOfStart(suspect: Suspect, seen: Replication): string | undefined {
+  const hazard = seen.startHazards.get(suspect.member.name);
+  if (hazard !== undefined || suspect.isDurable === true || suspect.isDisposable === true)
+    return hazard;
   return seen.diskHazard ?? (suspect.isGuess === true ? seen.unlistedHazard : undefined);
 }
 
@@ -161,7 +163,7 @@ class Restorer {
     for (;;) {
       // The order matters: a server that answers by now may have been silent when it was observed.
       const seen = await this.#observe();
-      const hazard = seen.startHazards.get(member.name) ?? hazardOfUnknown(suspect, seen);
+      const hazard = hazardOfStart(suspect, seen);
       const isOptional = isGuess || hazard !== undefined;
       if (isOptional && (await isAnswering(this.#source, member))) return;
       if (hazard === undefined || this.#mustTrustDisk(suspect, seen)) return this.#undo(suspect);

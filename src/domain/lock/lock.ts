@@ -38,8 +38,6 @@ export interface LockRef {
   readonly holder?: Text;
   /** Read only this key, not the other keys that the name can refer to. */
   readonly key?: Text;
-  /** For an unrecognized record that `ls --stuck` takes for a marker: the convention that can read it. */
-  readonly markerConvention?: ConventionId;
 }
 
 export type LockState =
@@ -251,6 +249,8 @@ export interface RecordContent {
 export interface LockDetail extends LockSnapshot {
   /** The key that was read, on backends where one name can refer to several keys. */
   readonly key?: Text;
+  /** For an unrecognized record that `ls --stuck` takes for a marker: the convention that can read it. */
+  readonly markerConvention?: ConventionId;
   readonly evidence: readonly OwnerEvidence[];
   /** The state that `clean` would remove, if any. */
   readonly leftovers?: Leftovers;

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { unknown } from '../../../src/domain/known.ts';
+import { noSample } from '../../../src/domain/lock/liveness.ts';
 import type { LockDetail } from '../../../src/domain/lock/lock.ts';
 import { neverAborted } from '../../../src/domain/waiting.ts';
 import { withCurrentQueue } from '../../../src/inspect/waiters.ts';
@@ -8,7 +9,8 @@ import { guardInput } from './release/guard-input.ts';
 
 function withWaiter(ttlMs: number): LockDetail {
   const lease = { kind: 'ttl', ttlMs, grantedMs: unknown('not read') } as const;
-  return { ...guardInput({}).detail, waiters: { kind: 'exact', list: [{ position: 1, lease }] } };
+  const list = [{ position: 1, owner: undefined, lease }];
+  return { ...guardInput({}).detail, waiters: { kind: 'exact', list } };
 }
 
 test.each([
@@ -16,6 +18,7 @@ test.each([
   ['is unknown if the grant has ended', undefined, { kind: 'unknown' }],
 ])('after an observation, the lease of a waiter %s', async (_, now, lease) => {
   const backend = { inspect: () => Promise.resolve(now) } as unknown as Backend;
-  const { waiters } = await withCurrentQueue(backend, withWaiter(5000), neverAborted());
+  const sample = noSample('not-renewed', 'no renewal in 20s');
+  const { waiters } = await withCurrentQueue(backend, withWaiter(5000), sample, neverAborted());
   expect(waiters).toMatchObject({ list: [{ lease }] });
 });

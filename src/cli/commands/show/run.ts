@@ -96,7 +96,7 @@ export async function showLock(word: string, given: ShowOptions, io: Io): Promis
     );
     const links = linksOf(lock, context?.ownerLinks ?? []);
     const aged = lockNow({ ...lock, waiters }, sample, readAtMs, performance.now());
-    const now = sample === undefined ? aged : await withCurrentQueue(backend, aged, io.signal);
+    const now = await withCurrentQueue(backend, aged, sample, io.signal);
     if (!hasChanged) sightings.noteWatch(now, sample);
     await sightings.save();
     const diagnosed = diagnoseHolder(diagnose(now), lock.evidence, sample);
