@@ -19,7 +19,7 @@ import { isWitnessKept, removeWitness } from './drivers/witness.ts';
 import { MarkerClaim } from './live/marker-claim.ts';
 import { problemTexts, type Member } from './protocol/cluster-access.ts';
 import type { ChaosSystems } from './protocol/systems.ts';
-import { keepJournalOpen, type OpenJournal } from './recovery/open-journal.ts';
+import type { OpenJournal } from './recovery/open-journal.ts';
 import type { JournalState, PendingUndo, Undo } from './recovery/undo-journal.ts';
 
 /** How to reach the servers of a journal now. These commands replace those in the journal. */
@@ -35,6 +35,8 @@ export type ClusterUndo = ServerUndo | UndoOf<'restore-cluster' | 'check-witness
 export interface ServersHealing {
   /** The caller is the run's watchdog. */
   readonly isWatchdog: boolean;
+  /** The file of the journal, open since it was read. */
+  readonly opened: OpenJournal;
   /** @param isSilent the entry recorded no change of its own */
   onDone(entry: PendingUndo, isSilent: boolean): void;
   onLeft(entry: PendingUndo, reason: string): void;
@@ -90,19 +92,17 @@ export async function healServers(
       isHeir: healing.isWatchdog,
       onNote: healing.onNote,
     });
-  const opened = keepJournalOpen(journal.file);
   try {
     const restoration = await restoreCluster(source, {
       suspects: serverEntries(pending).map((entry) => suspectOf(entry, pending, source, healing)),
       takeMarker: claim?.take ?? (() => Promise.resolve(false)),
-      whole: wholeCheck(source, pending, opened),
+      whole: wholeCheck(source, pending, healing.opened),
       onRepair: ({ text }) => healing.onNote?.(`asked the cluster to ${text}`),
       onNote: healing.onNote,
     });
     if (restoration.safeSteps.length > 0) healing.onNote?.(safeStepsText(restoration.safeSteps));
     await closeEntries(source, pending, restoration, healing);
   } finally {
-    opened.close();
     await claim?.release();
   }
 }

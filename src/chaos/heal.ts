@@ -16,6 +16,7 @@ import { withObserver } from './protocol/observation.ts';
 import { withoutPassword } from './recovery/resource-url.ts';
 import { removeMarker } from './live/run-marker.ts';
 import { runContainerCommand, type ContainerCommand } from './recovery/container-command.ts';
+import { keepJournalOpen, type OpenJournal } from './recovery/open-journal.ts';
 import type { HealSecrets } from './recovery/secrets.ts';
 import { removeFolder } from './recovery/remove-folder.ts';
 import {
@@ -70,9 +71,9 @@ export async function heal(
     const owner = await journalProcessState(journal);
     if (owner === 'runs') continue;
     const ended = owner === 'stopped' ? [await endStopped(journal)] : [];
-    // Reread the journal to include the run's final entries.
-    const final = readJournal(journal.file) ?? journal;
-    const context = final.live && (await findContext?.(final.live));
+    const context = journal.live && (await findContext?.(journal.live));
+    // Reread the journal to include the run's final entries. Its watchdog may have finished it.
+    const final = readJournal(journal.file) ?? { ...journal, pending: [] };
     const result = await healJournal(systems, final, secrets, { context, onNote });
     results.push({ ...result, undone: [...ended, ...result.undone] });
   }
@@ -110,12 +111,29 @@ interface Healer {
   readonly onNote?: ((note: string) => void) | undefined;
 }
 
-/** Undoes one journal, the servers first. Idempotent. Failed entries stay in the journal. */
+/**
+ * Undoes one journal, the servers first. Idempotent. Failed entries stay in the journal.
+ * Call it right after reading the journal, because another process may delete the file.
+ */
 export async function healJournal(
   systems: ChaosSystems,
   journal: JournalState,
   secrets: HealSecrets,
-  { context, isWatchdog = false, onNote }: Healer = {},
+  healer: Healer = {},
+): Promise<HealResult> {
+  const opened = keepJournalOpen(journal.file);
+  try {
+    return await undoEntries(systems, journal, secrets, { ...healer, opened });
+  } finally {
+    opened.close();
+  }
+}
+
+async function undoEntries(
+  systems: ChaosSystems,
+  journal: JournalState,
+  secrets: HealSecrets,
+  { context, isWatchdog = false, onNote, opened }: Healer & { readonly opened: OpenJournal },
 ): Promise<HealResult> {
   const { runId, file, pending } = journal;
   const result = { runId, undone: [] as string[], left: [] as string[], leftIds: [] as string[] };
@@ -148,7 +166,7 @@ export async function healJournal(
   // A paused server would keep the cluster from being restored.
   if (!pending.some(({ undo }) => isServerUndo(undo))) await cleanUp(isServerChange, 0);
   if (pending.some(({ undo }) => isClusterUndo(undo))) {
-    const healing = { isWatchdog, onDone, onLeft, onNote };
+    const healing = { isWatchdog, opened, onDone, onLeft, onNote };
     const refusal = await healServers(systems, journal, access, healing).catch(expectedError);
     for (const entry of [...open].filter(({ undo }) => isClusterUndo(undo)))
       onLeft(entry, refusal?.message ?? 'the cluster was not checked');

@@ -48,9 +48,10 @@ async function main(file: string): Promise<void> {
       };
     });
   }
+  const systems = await chaosSystems();
   const journal = readJournal(file);
   if (journal !== undefined)
-    await healJournal(await chaosSystems(), journal, secretsFrom(process.env), {
+    await healJournal(systems, journal, secretsFrom(process.env), {
       isWatchdog: true,
     });
 }

@@ -133,6 +133,16 @@ describe('heal with a journal', () => {
     expect((await journal.heal()).join()).toMatch(left);
   });
 
+  test('the watchdog finishes the journal while heal is still starting', async () => {
+    const stage = stageOf('sentinel');
+    const journal = await journalOf(stage);
+    const healed = journal.heal();
+    markDone(journal.file, 1);
+    rmSync(journal.file);
+    stage.cluster.write(stage.server('r1'), 'canary of r1', undefined);
+    expect(await healed).toEqual([]);
+  });
+
   test('each saved command of a server runs for its own action, and in its own folder', async () => {
     const stage = stageOf('fixed');
     const [first, second] = [scratchFolder(), scratchFolder()];
