@@ -251,6 +251,8 @@ export interface RecordContent {
 export interface LockDetail extends LockSnapshot {
   /** The key that was read, on backends where one name can refer to several keys. */
   readonly key?: Text;
+  /** For an unrecognized record that `ls --stuck` takes for a marker: the convention that can read it. */
+  readonly markerConvention?: ConventionId;
   readonly evidence: readonly OwnerEvidence[];
   /** The state that `clean` would remove, if any. */
   readonly leftovers?: Leftovers;
