@@ -44,9 +44,11 @@ const described = new WeakMap<Exchange, { inputs: unknown[]; request: RecordedRe
 
 /** What the verdict is based on. Times are from `performance.now()`. */
 export function recordTrial(trial: TrialExecutor): Omit<TrialFacts, 'ending'> {
+  const { cycle } = trial.baseline.profile;
   return {
     fault: trial.fault,
     oneProcess: trial.sharesProcess,
+    ...(cycle?.kind === 'task' && cycle.isClaimed && { lockIsClaim: true }),
     baseline: trial.basis.file,
     schedule: trial.schedule,
     requests: recordedRequests(trial),

@@ -57,6 +57,13 @@ const lockInvariants: readonly string[] = [
   renewalInvariant,
 ];
 
+/** If the lock is a queue's claim on a task, only that queue can keep these. The test then judges their effect on the data. */
+const ownerInvariants: readonly string[] = ['no-foreign-release', 'no-foreign-renewal'];
+
+function claimWarning(violation: RecordedViolation | undefined): string {
+  return `the queue does not check the owner of its claim: ${violation?.detail ?? ''}. To make that a violation, set app.takeover`;
+}
+
 /** A guess can make a failure inconclusive, but never a pass. */
 export function judgeTrial(
   recorded: TrialFacts,
@@ -113,14 +120,17 @@ function judgeFacts(
   reveal: Reveal,
 ): TrialVerdict {
   const { lock, renewals } = reference.baseline;
+  const isOfQueue = (invariant = ''): boolean =>
+    facts.lockIsClaim === true && ownerInvariants.includes(invariant);
   const isProven = (invariant: string): boolean =>
-    lock !== 'guessed' || !lockInvariants.includes(invariant);
+    !isOfQueue(invariant) && (lock !== 'guessed' || !lockInvariants.includes(invariant));
   const riskOf = ({ invariant }: Pick<RecordedViolation, 'invariant'>): AcceptedRisk | undefined =>
     acceptedRisk(facts.tolerate ?? [], invariant, { actual: facts.fault, planned });
   const judgements = judgementsOf(facts, reference, reveal).map((one): InvariantJudgement => {
     const { violation, guess, undecided, problem } = one;
     if (problem !== undefined && undecided !== undefined && riskOf({ invariant: undecided }))
       return { warning: `fencepost ${problem.message}. The file accepts a violation of it` };
+    if (isOfQueue(violation?.invariant)) return { warning: claimWarning(violation) };
     if (violation === undefined || guess === undefined || !isProven(violation.invariant))
       return one;
     return riskOf(violation) ? { violation } : { problem: undecidedBy(guess, violation) };
