@@ -48,7 +48,7 @@ export function recordTrial(trial: TrialExecutor): Omit<TrialFacts, 'ending'> {
   return {
     fault: trial.fault,
     oneProcess: trial.sharesProcess,
-    ...(cycle?.kind === 'task' && cycle.isClaimed && { lockIsClaim: true }),
+    ...(cycle?.kind === 'task' && { isQueued: true, lockIsClaim: cycle.isClaimed }),
     baseline: trial.basis.file,
     schedule: trial.schedule,
     requests: recordedRequests(trial),

@@ -15,6 +15,7 @@ import type { Diagnosis } from './diagnosis.ts';
 import { diagnoseEarlyEffect } from './early-effects.ts';
 import { distances, Focus } from './focus.ts';
 import { racesIn } from './races.ts';
+import { diagnoseDroppedTask } from './dropped-task.ts';
 import { sectionsOf } from './sections.ts';
 import { contestedFirst, summaryOf } from './summary.ts';
 import { stepsOf } from './steps.ts';
@@ -34,7 +35,8 @@ export function explain(record: TrialRecord, reference?: Reference): Explanation
   const concernsData = record.violations.some(({ kind }) => kind !== 'lock');
   const ofData = concernsData
     ? (diagnoseKeptLock(record, reference) ??
-      withBreach(diagnoseData(record, reference, deadlock), record))
+      withBreach(diagnoseData(record, reference, deadlock), record) ??
+      diagnoseDroppedTask(record, reference))
     : undefined;
   const conflictsMs = new Set<number | undefined>();
   const violations = record.violations.map((one) => {

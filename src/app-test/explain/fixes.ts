@@ -26,6 +26,10 @@ export const fixes: Readonly<Record<CauseCode, Fix>> = {
     withoutLock,
     'Treat an error of the acquire like a busy lock, and stop',
   ],
+  'task-dropped': [
+    'dropped-task',
+    'If the lock is busy, wait for it, or fail the task so that the queue retries it',
+  ],
   'write-outside-lock': [
     withoutLock,
     'Move the write, and the read that it depends on, under the lock',

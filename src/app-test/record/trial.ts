@@ -164,7 +164,9 @@ export interface TrialFacts {
   readonly fault: AppFaultName;
   /** B was a second trigger to the process of A. */
   readonly oneProcess: boolean;
-  /** The lock is a queue's claim on the task, and each instance had a task of its own. */
+  /** Each instance had a task of its own, and the queue was drained. */
+  readonly isQueued?: boolean;
+  /** The lock is that queue's claim on a task. */
   readonly lockIsClaim?: boolean;
   /** `lock.maxLease`, unless an earlier trial has already violated it. */
   readonly maxLeaseMs?: number | undefined;

@@ -53,6 +53,7 @@ export type CauseCode =
   | 'read-before-acquire'
   | 'ignored-failed-acquire'
   | 'continued-after-error'
+  | 'task-dropped'
   | 'write-outside-lock'
   | 'no-lock'
   | 'different-locks'

@@ -37,5 +37,10 @@ it('repeats no task that its worker has dropped', async () => {
     '2',
     ...singles,
   );
-  expect(findings.map(({ invariant }) => invariant)).toContain('balance');
+  expect(findings).toContainEqual(
+    expect.objectContaining({
+      invariant: 'balance',
+      cause: expect.objectContaining({ code: 'task-dropped' }),
+    }),
+  );
 });
