@@ -6,7 +6,7 @@ import { exitCodes } from '../../src/domain/errors.ts';
 import type { AppReport } from '../../src/domain/run/app-report.ts';
 import { shellQuote } from '../../src/platform/terminal/escape.ts';
 import { findOnPath } from '../../src/lab/programs.ts';
-import { buildService, withSetting } from '../programs/services/catalog.ts';
+import { backgroundSources, buildService, withSetting } from '../programs/services/catalog.ts';
 import { compare, type Bench, type Build, type Goal, type Sample } from './bench.ts';
 import { buildOf } from './builds.ts';
 import { fencepost, measure } from './child.ts';
@@ -15,9 +15,13 @@ interface ServiceCase {
   readonly name: string;
   readonly about: string;
   readonly project: string;
+  /** The folder that has the project, unless it is in `test/programs/services`. */
+  readonly parent?: string;
   readonly file: string;
   /** Replaces the schedule of `billing` with one of once a minute. 0.8.0 cannot test that, so the peer is its period. */
   readonly cron?: string;
+  /** No earlier release passes it, so its peer is its time limit. */
+  readonly limitMs?: number;
   /** The invariant that the test must find violated. Without one, the test must pass. */
   readonly violates?: string;
   /** `starts` counts the JVMs. */
@@ -67,21 +71,33 @@ export const appKeywords = besideEarlierBuild({
   goal: { ratio: 0.5, starts: 8, peakMib },
 });
 
+export const appOrders = besideEarlierBuild({
+  name: 'orders',
+  about: 'a pass of a Spring Boot job with ShedLock',
+  project: 'orders',
+  parent: backgroundSources,
+  file: 'fixed.yaml',
+  limitMs: 5 * 60_000,
+  goal: { ms: 5 * 60_000, starts: 8, peakMib },
+});
+
 function besideEarlierBuild(service: ServiceCase): Bench {
-  const { name, about, project, file, cron, goal } = service;
+  const { name, about, project, parent, file, cron, limitMs: ms, goal } = service;
+  const limit = ms === undefined ? undefined : { name: 'the limit', measure: () => Promise.resolve({ ms }) };
+  const fixedPeer = cron === undefined ? limit : onePeriod;
   return {
     name,
-    about: cron === undefined ? `${about}, beside fencepost ${earlierRelease.name}` : about,
+    about: fixedPeer === undefined ? `${about}, beside fencepost ${earlierRelease.name}` : about,
     async run(options) {
       const { tell } = options;
       const earlier = options.against ?? buildOf(earlierRelease.commit, tell);
       tell(`${name}: building ${project}`);
-      const folder = await buildService(project);
+      const folder = await buildService(project, parent);
       const test = (build: Build): Promise<Sample> => runTest(service, folder, build, tell);
       const hasRuns = process.argv.some((arg) => /^--runs(?:=|$)/.test(arg));
       return compare(
         name,
-        cron === undefined ? { name: earlier.name, measure: () => test(earlier) } : onePeriod,
+        fixedPeer ?? { name: earlier.name, measure: () => test(earlier) },
         // The targets refer to the earlier release.
         [{ name: file, goal: earlier.name === earlierRelease.commit ? goal : {}, measure: test }],
         // Each test starts its own servers, so it needs none of the warm-up that `against` adds.

@@ -58,6 +58,7 @@ import { testTraitsOf } from '../../domain/faults/table.ts';
 import { withLeftLock } from './left-lock.ts';
 import { CycleRefuted, requireCycle, sameCycles } from './cycle-check.ts';
 import { withCycle, withoutCycle } from './find-cycle.ts';
+import { withoutRepeats } from './find-rounds.ts';
 import { unitTraitsOf } from '../unit/kinds.ts';
 
 export interface Baseline
@@ -140,7 +141,7 @@ export class BaselineRuns {
     const { model, sequence, slow, usual, settings } = await this.#withNewProcesses(a, b);
     const { first, instance, faultFree } = sequence;
     const { background, timers, recurring, periodic } = usual;
-    const cold = pointsOf([first, slow], background, recurring, usual.shared);
+    const cold = pointsOf(withoutRepeats([first, slow], model.profile), background, recurring, usual.shared);
     this.#shareEvidence({ ...model, background, backgroundReads: cold.backgroundReads });
     await this.#inOtherOrders(model, faults, { faultFree, periodic }, settings.symmetric);
     const warm = await this.#warmRun();
@@ -222,7 +223,7 @@ export class BaselineRuns {
         both,
         idleRun.recurring,
       );
-    const sequence = await requireCycle(this.#testbed, a, this.#runs.inSequence(early, 'A'));
+    const sequence = await requireCycle(this.#testbed, a, () => this.#runs.inSequence(early, 'A'));
     const profile = await this.#profileOf('A', a, idleRun, [triggeredRun(sequence.instance)]);
     const model = { ...early, profile: { ...lock.profile, ...profile } };
     // Only the first pair of an operation needs the slow run.

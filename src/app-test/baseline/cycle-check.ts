@@ -20,15 +20,24 @@ export function sameCycles(a: WarmUp, b: WarmUp = a): boolean {
 
 /** @throws {CycleRefuted} @throws {Inconclusive} */
 export async function requireCycle(
-  { store, signal }: Testbed,
+  { store, signal, onNote }: Testbed,
   { profile: { cycle } }: WarmUp,
-  running: Promise<Sequence>,
+  run: () => Promise<Sequence>,
 ): Promise<Sequence> {
-  if (cycle === undefined) return running;
-  const sequence = await running.catch((error: unknown) => {
-    const isTimeout = error instanceof Inconclusive && error.problem.code === 'timeout';
-    throw isTimeout && !signal.aborted ? new CycleRefuted() : error;
-  });
+  if (cycle === undefined) return run();
+  const isTimeout = (error: unknown): error is Inconclusive =>
+    error instanceof Inconclusive && error.problem.code === 'timeout' && !signal.aborted;
+  const sequence = await run()
+    .catch((error: unknown) => {
+      // A busy machine can cause one timeout.
+      if (isTimeout(error)) return run();
+      throw error;
+    })
+    .catch((error: unknown) => {
+      if (!isTimeout(error)) throw error;
+      onNote?.(`the service is tested as a term, not in ${cycle.kind}s, because two runs with both instances timed out: ${error.problem.message}`);
+      throw new CycleRefuted();
+    });
   const [violation] = sequence.violations;
   if (cycle.kind === 'task' && cycle.needsCopy && violation !== undefined)
     throw new CycleRefuted(`a copy of the task violates ${violation.invariant} without any fault`);

@@ -10,6 +10,7 @@ import { unitTraitsOf } from '../unit/kinds.ts';
 import { ignoreMatcher } from '../verdict/tables.ts';
 import { ownLockOf, studyTask } from './find-task.ts';
 import { findTick } from './find-tick.ts';
+import { withRounds } from './find-rounds.ts';
 import { isLocked, warmUpWithinLease, type WarmUp } from './warm-up.ts';
 
 type Found = Pick<WarmUp, 'instance' | 'grants' | 'startup'> & {
@@ -42,7 +43,8 @@ async function withTick(
   if (found === undefined) return first;
   if (found.isDoubtful && mayRepeat)
     return withTick(testbed, name, await warmUpWithinLease(testbed, name), false);
-  return { ...bounded(first, { ...first, ...found }), asTerm: first };
+  const single = bounded(first, { ...first, ...found });
+  return { ...(await withRounds(testbed, single, found.cycle, bounded)), asTerm: first };
 }
 
 /** The first run as a term, for a cycle that a later run has refuted. Its queue is still no data. */
@@ -52,8 +54,11 @@ export function withoutCycle(run: WarmUp): WarmUp {
 }
 
 /** Describes the run again, without the requests that belong to no unit. */
-function bounded(first: WarmUp, { cycle, instance, grants, startup }: Found): WarmUp {
-  const { exchanges } = instance.gate.trace;
+function bounded(
+  first: WarmUp,
+  { cycle, instance, grants, startup }: Found,
+  exchanges: readonly Exchange[] = instance.gate.trace.exchanges,
+): WarmUp {
   const isWork = (one: Exchange): boolean =>
     !startup.includes(one) && (cycle.kind === 'tick' || cycle.work.has(one.signature));
   const work = exchanges.filter((one) => one.ordinal > 0 && isWork(one));

@@ -1,6 +1,7 @@
 /** Recognizes a service that takes its lock on a timer, from the requests of its first run. */
 import type { TickCycle } from '../instance/cycle.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
+import { writtenBy } from '../engine/incidental-writes.ts';
 import { drainMs, idleMs } from '../testbed/timing.ts';
 import { countsOf, longestGapMs, signaturesOf, type Exchange } from '../traffic/trace.ts';
 import { isDataWrite, isTransactionControl } from '../traffic/transactions.ts';
@@ -23,10 +24,17 @@ export interface FoundTick {
   readonly isDoubtful: boolean;
 }
 
+/** A run up to the beginning of its second tick. */
+export interface FirstTick {
+  readonly exchanges: readonly Exchange[];
+  readonly grants: readonly InstanceGrant[];
+  readonly next: Exchange | undefined;
+}
+
 /** @returns undefined if the lock may be a queue's claim on a job */
-export function findTick(first: WarmUp): FoundTick | undefined {
-  const { instance, grants, sleptMs } = first;
-  const phases = phasesOf(instance.gate.trace.exchanges, grants, instance.gate.parked);
+export function findTick(first: WarmUp, tick?: FirstTick): FoundTick | undefined {
+  const { instance: { gate }, grants, sleptMs } = first;
+  const phases = phasesOf(tick ?? { exchanges: gate.trace.exchanges, grants, next: gate.parked });
   if (phases === undefined || mayClaimJob(first, phases)) return undefined;
   const { before, acquire, release, after, next } = phases;
   const hasSlept = sleptMs >= idleMs;
@@ -35,7 +43,7 @@ export function findTick(first: WarmUp): FoundTick | undefined {
   const polls = after.filter(({ signature }) => inHead.has(signature));
   // A write that recurs without leading to the lock has found no further job.
   if (next === undefined && polls.some(isDataWrite)) return undefined;
-  const tail = after.filter(({ signature }) => !inHead.has(signature));
+  const tail = after.filter(({ signature, request }) => !inHead.has(signature) && request.sql?.control !== 'begin');
   const opener = head.find((one) => !isTransactionControl(one)) ?? acquire;
   const following = polls.find((one) => !isTransactionControl(one)) ?? next;
   return {
@@ -48,6 +56,8 @@ export function findTick(first: WarmUp): FoundTick | undefined {
       startupCounts: countsOf(before.filter(({ arrivedMs }) => arrivedMs < opener.arrivedMs)),
       isScheduled: following === undefined && hasSlept,
       replies: { acquire: acquire.reply?.text, release: release.reply?.text },
+      written: writtenBy(gate.trace.exchanges),
+      incidental: new Map(),
       ...restOf(phases, { head, tail }, following),
     },
   };
@@ -87,11 +97,7 @@ function restOf(
     : { ...facts, restartReason: 'it does not rest between two critical sections.' };
 }
 
-function phasesOf(
-  exchanges: readonly Exchange[],
-  grants: readonly InstanceGrant[],
-  next: Exchange | undefined,
-): Phases | undefined {
+function phasesOf({ exchanges, grants, next }: FirstTick): Phases | undefined {
   const [acquire, release] = [grants[0]?.acquiredBy, grants.at(-1)?.releasedBy];
   if (acquire === undefined || release === undefined) return undefined;
   const work = exchanges.filter(({ ordinal }) => ordinal > 0);

@@ -9,7 +9,7 @@ const sleepPollMs = 100;
 /** A timer or a garbage collector makes a process runnable for a moment, but a start keeps it so. */
 const maxBusyPolls = 2;
 /** A kept process is worth a wait of at most this long for its next tick. */
-const maxRestMs = 5000;
+export const maxRestMs = 5000;
 /** With a shorter `app.timeout`, the user expects no cron schedule. */
 const minTimeoutMs = 30_000;
 

@@ -3,10 +3,12 @@ import { amount } from '../../domain/amount.ts';
 import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
 import { unobservedNames } from '../file/dependencies.ts';
 import type { AppFile } from '../file/read.ts';
+import { canSetHostName, sharedHostNote } from '../instance/host-name.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { LockModel } from '../engine/lock-model.ts';
-import { defaultTakeoverMs } from '../testbed/timing.ts';
+import type { TickCycle } from '../instance/cycle.ts';
+import { defaultTakeoverMs, tickWatchMs } from '../testbed/timing.ts';
 import { unitTraitsOf } from '../unit/kinds.ts';
 import { ignoreMatcher } from '../verdict/tables.ts';
 import type { Sequence } from './plain-runs.ts';
@@ -82,6 +84,7 @@ function* lockLimits(a: WarmUp, both: readonly WarmUp[]): Iterable<string> {
     yield 'No lock was recognized, so leases and the ownership of locks were not checked.';
   else if (both.some(({ scope }) => scope.guessed))
     yield `${[...new Set(tested)].join(', ')} was used like a lock, but may be none, so its expiry and ownership were not checked. If it is the lock, set lock.name.`;
+  if (a.profile.ownerIsHostName === true && !canSetHostName()) yield sharedHostNote;
   if (others.length > 0)
     yield `The program also uses ${others.join(', ')} like a lock, which was not tested. To test it instead, set lock.name.`;
 }
@@ -105,5 +108,13 @@ function cycleLimit(cycle: NonNullable<TimingProfile['cycle']>, rounds: number):
   if (cycle.kind === 'task')
     return `Each worker ran one task${cycle.needsCopy ? ', and B got a copy of the task of A' : ''}. No fault was injected into the start-up or the queue's own requests. To test the queue's recovery instead, set app.takeover.`;
   const startup = cycle.startupCounts.size > 0 ? ' No fault was injected into its start-up.' : '';
-  return `fencepost stopped the service after ${amount(rounds, 'critical section')} (app.rounds).${startup}`;
+  const row = cycle.lockRows === undefined ? '' : ' The row of the lock existed before each run, because a process creates it only once.';
+  return `${tickLimit(cycle, rounds)}${startup}${row}`;
+}
+
+function tickLimit({ plan }: TickCycle, rounds: number): string {
+  if (plan === undefined) return `fencepost stopped the service after ${amount(rounds, 'critical section')} (app.rounds). Work that later ticks would do was not tested.`;
+  return plan.periodMs === undefined
+    ? 'Each instance ran one whole tick. The next was too far away to wait for.'
+    : `Each run ended when a whole tick changed nothing. A job that did not run within ${formatDuration(tickWatchMs)} of the first was not tested.`;
 }

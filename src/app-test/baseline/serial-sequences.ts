@@ -4,6 +4,7 @@ import type { Testbed } from '../testbed/testbed.ts';
 import { Executor, type ProcessPool, type ProgramModel } from '../engine/executor.ts';
 import { without } from '../../domain/multiset.ts';
 import type { LockModel } from '../engine/lock-model.ts';
+import { leaveOutIncidental } from '../engine/incidental-writes.ts';
 import { recordOperation } from '../engine/operations.ts';
 import type { ObservedRun, SerialRuns } from '../engine/serial-runs.ts';
 import { serialRules } from '../file/schema.ts';
@@ -52,6 +53,7 @@ export async function recordRun(
     if (instance)
       operations[name] = recordOperation(name, instance, model, model.serialRuns.encoder);
   }
+  leaveOutIncidental(executor, model);
   await beforeRead?.();
   const isUsed = file.invariants.length > 0 || wantsReuse(file);
   const state = isUsed ? await executor.readData(serialRules(file).length > 0) : undefined;

@@ -11,7 +11,9 @@ import { Inconclusive } from '../../services/inconclusive.ts';
 import type { Instance } from '../instance/instance.ts';
 import { isNovel, type Exchange } from '../traffic/trace.ts';
 import { LockDiscovery } from '../lock/discovery.ts';
-import type { InstanceGrant } from '../lock/grant.ts';
+import { isOwnedByHost, type InstanceGrant } from '../lock/grant.ts';
+import { isLooping } from '../file/schema.ts';
+import { canSetHostName, sharedHostNote } from '../instance/host-name.ts';
 import { maxTickWaitMs, periodOf, type ScheduleHints } from './timer.ts';
 
 export interface ProbeResult {
@@ -100,6 +102,7 @@ async function probeOnce(testbed: Testbed, { usesScheduler }: ScheduleHints): Pr
     const all = discovery.namesOf(discovery.identify(executor.tracker.grants).grants);
     const [name] = all.every((one) => lockNames.includes(one)) ? [] : lockNames;
     const { instance, work } = run;
+    if (!instance.program.closed && isLooping(testbed.file) && grants.some(isOwnedByHost) && !canSetHostName()) testbed.onNote?.(sharedHostNote);
     const workMs = grants[0]?.fromMs ?? work[0]?.arrivedMs ?? 0;
     const periodMs = run.periodMs(grants);
     const firstMs = Math.max(workMs, instance.triggered?.atMs ?? 0) - instance.startedMs;

@@ -17,6 +17,7 @@ import { Inconclusive } from '../../services/inconclusive.ts';
 import { resetServers, restartExpiryLogs } from './reset.ts';
 import { readDataState, type DataState } from './data-state.ts';
 import { Completion } from './completion.ts';
+import { drainTicks } from './tick-drain.ts';
 import { awaitLeaseEnd } from './lease-end.ts';
 import type { ProgramKnowledge } from '../unit/work-watch.ts';
 import type { Breakpoint, Suspension, Trap } from '../record/action.ts';
@@ -255,7 +256,7 @@ export class Executor {
     const gate = this.#openGate(name);
     arm?.(gate);
     const kept = this.#pool?.take(name);
-    const process = kept ?? (await startProcess(this.testbed, name, gate));
+    const process = kept ?? (await startProcess(this.testbed, name, gate, this.#profile));
     process.divide(this.#sideOf);
     const instance = new Instance(name, gate, { process, isReused: kept !== undefined }, (actor) =>
       this.callers.of(actor),
@@ -344,6 +345,7 @@ export class Executor {
       return running === undefined && this.completion.isOver(instances);
     });
     if (running !== undefined) throw this.timeoutOf(running);
+    await drainTicks(this);
   }
 
   timeoutOf({ name, summary, gate }: Instance): Inconclusive {

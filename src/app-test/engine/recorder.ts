@@ -20,6 +20,7 @@ import type {
   RequestRole,
   TrialFacts,
 } from '../record/trial.ts';
+import { canSetHostName } from '../instance/host-name.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import { requestCounts } from './invariants.ts';
 import { waitObservations } from './deadlock.ts';
@@ -44,7 +45,9 @@ const described = new WeakMap<Exchange, { inputs: unknown[]; request: RecordedRe
 
 /** What the verdict is based on. Times are from `performance.now()`. */
 export function recordTrial(trial: TrialExecutor): Omit<TrialFacts, 'ending'> {
+  const sharesOwner = trial.baseline.profile.ownerIsHostName === true && !canSetHostName();
   return {
+    ...(sharesOwner && { sharesOwner }),
     fault: trial.fault,
     oneProcess: trial.sharesProcess,
     baseline: trial.basis.file,

@@ -39,8 +39,8 @@ export class SerialRuns {
     this.#basis = undefined;
   }
 
-  /** Stops comparing the tables or keys that only a new process declares. */
-  leaveOut(names: readonly string[]): void {
+  /** Stops comparing the tables or keys that only a new process declares, or that are no work of a tick. */
+  leaveOut(names: readonly string[], as: 'declared' | 'incidental' = 'declared'): void {
     const serial = this.#settings.serial.map((rule) => {
       const added = names.filter((name) => !rule.ignore.includes(name));
       if (added.length === 0) return rule;
@@ -48,7 +48,7 @@ export class SerialRuns {
       return {
         ...rule,
         ignore: [...rule.ignore, ...added],
-        declared: added.concat(rule.declared ?? []),
+        [as]: added.concat(rule[as] ?? []),
       };
     });
     this.#settings = { ...this.#settings, serial };

@@ -60,7 +60,7 @@ export class TrialExecutor extends Executor {
   readonly fault: AppFaultName;
   readonly settings: TrialSettings;
   /** The serial runs with which it is compared. */
-  readonly basis: Basis;
+  basis: Basis;
   readonly encoder: CellEncoder;
   /** The signatures of the data requests that the baseline sends only under the lock. */
   readonly guarded: ReadonlySet<string>;

@@ -3,6 +3,8 @@ import { appInvariantName, customCheckOf } from '../file/schema.ts';
 import { mayRunAgain } from '../verdict/participation.ts';
 import { checkFinishedWork, checkInvariants } from './invariants.ts';
 import { disturbanceOf } from './disturbance.ts';
+import { leaveOutIncidental } from './incidental-writes.ts';
+import { drainTicks } from './tick-drain.ts';
 import { judgeVacancy } from './leases.ts';
 import { recordOperation } from './operations.ts';
 import { instanceEnds } from './recorder.ts';
@@ -26,6 +28,8 @@ export async function checkBeforeResume(trial: TrialExecutor): Promise<void> {
 }
 
 export async function checkAfter(trial: TrialExecutor): Promise<void> {
+  await drainTicks(trial);
+  if (leaveOutIncidental(trial, trial.baseline)) trial.basis = trial.baseline.serialRuns.basis;
   const result = trial.reruns.length === 0 ? await recordOperations(trial) : undefined;
   trial.violations.after = await checkFinishedWork(trial);
   trial.hasFinalCheck = true;

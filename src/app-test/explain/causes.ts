@@ -7,6 +7,7 @@ import {
   checkThenSet,
   heldAt,
   isLockWrite,
+  nestsLocks,
   sectionsOf,
   whyNotExcluded,
   type Section,
@@ -150,7 +151,11 @@ function afterRefusal({ instance, sentMs }: Write, { record }: Case): Diagnosis 
   const { busyLock, reply, atMs } = attempt;
   const isObtained = ({ name, fromMs }: Section): boolean =>
     fromMs < sentMs && (busyLock === undefined || (name === busyLock && fromMs > atMs));
-  if (sectionsOf(record, instance).some(isObtained)) return undefined;
+  const sections = sectionsOf(record, instance);
+  if (sections.some(isObtained)) return undefined;
+  // A batch skips an item that is busy, and locks the next one.
+  const hasMovedOn = heldAt(sections, sentMs).some(({ fromMs }) => fromMs > atMs);
+  if (hasMovedOn && !nestsLocks(record)) return undefined;
   if (reply === undefined || reply.injected === true) {
     const text = `${instance} worked without the lock: it continued after its acquire ended in an error.`;
     return found('continued-after-error', text, atMs);

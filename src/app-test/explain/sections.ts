@@ -63,6 +63,13 @@ export function heldAt(sections: readonly Section[], atMs: number): readonly Sec
   return sections.filter(({ fromMs, toMs = Infinity }) => fromMs <= atMs && atMs < toMs);
 }
 
+/** Whether an instance took a lock while it held another. */
+export function nestsLocks({ grants }: TrialRecord): boolean {
+  return grants.some((grant) =>
+    heldAt(grants, grant.fromMs).some((one) => one !== grant && one.instance === grant.instance),
+  );
+}
+
 /** Why both instances worked after acquiring an apparent lock. The replies to such acquires are not decoded. */
 export function whyNotExcluded(
   a: RecordedRequest,

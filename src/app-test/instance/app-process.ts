@@ -14,6 +14,8 @@ import { topologyOfConnection } from '../../services/services.ts';
 import { Container } from './container.ts';
 import { GateSwitch } from './gate-switch.ts';
 import { processServers } from './process-server.ts';
+import { hostNameLauncher } from './host-name.ts';
+import type { TimingProfile } from './profile.ts';
 import { Program } from './program.ts';
 import { instanceTestbed } from './settings.ts';
 import { openWorkspace, type Workspace } from './workspace.ts';
@@ -39,6 +41,7 @@ export async function startProcess(
   shared: Testbed,
   name: InstanceName,
   gate: InstanceGate,
+  profile?: TimingProfile,
 ): Promise<AppProcess> {
   const own = await instanceTestbed(shared, name);
   const { app } = own.file;
@@ -58,7 +61,9 @@ export async function startProcess(
   const { testbed, variables } = workspace;
   await container?.announce(variables);
   const command = shared.jvm?.commandFor(app.command) ?? app.command;
-  const program = new Program(testbed, command, variables, container);
+  const needsName = profile?.ownerIsHostName === true && container === undefined;
+  const launcher = needsName ? hostNameLauncher(name) : [];
+  const program = new Program(testbed, command, variables, container, launcher);
   const onError = (error: Inconclusive): void => {
     gates.abort(error);
   };

@@ -1,4 +1,5 @@
 /** What the first runs have shown about a service that works in ticks or tasks. */
+import type { WrittenObject } from '../../proxy/facts.ts';
 
 interface Cycle {
   /** The signature of the request that begins a tick, or takes a task. Earlier requests are start-up. */
@@ -19,6 +20,34 @@ export interface TickCycle extends Cycle {
   readonly longestGapMs: number;
   /** The replies that its acquire and its release get when they succeed. */
   readonly replies: Readonly<Record<'acquire' | 'release', string | undefined>>;
+  /** The tables, keys and columns that its work writes. */
+  readonly written: readonly WrittenObject[];
+  /** What `serial` leaves out, by the reason. Every run may add to it. */
+  readonly incidental: Map<string, Set<string>>;
+  /** Its start-up uses no data and no lock. */
+  readonly startsIdle?: boolean;
+  /** Undefined if each instance gets `app.rounds` critical sections instead. */
+  readonly plan?: RoundPlan;
+  /** An SQL script that adds the row of the lock, which a process creates only in its first tick. */
+  readonly lockRows?: string | undefined;
+  /** With `lockRows`: the acquire of later ticks, and that of the first, for which it stands. */
+  readonly aliases?: ReadonlyMap<string, string> | undefined;
+}
+
+/** A round is one whole tick of every job of a service. */
+export interface RoundPlan {
+  /** The locks that every round takes. */
+  readonly records: readonly string[];
+  /** The signatures of the other requests that begin a tick, such as a search for due rows. */
+  readonly polls: readonly string[];
+  /** It also locks items, and only while they are due. */
+  readonly locksItems: boolean;
+  /** How many rounds a lone instance needs for its work. */
+  readonly workRounds: number;
+  /** The longest wait for a tick. Undefined if no second tick was seen. */
+  readonly periodMs: number | undefined;
+  /** If it has several jobs: the signatures that it also sends when no work is left. Otherwise empty. */
+  readonly repeats: readonly string[];
 }
 
 export interface TaskCycle extends Cycle {

@@ -1,7 +1,8 @@
 /** How a program behaves without a fault. Trials use it to tell when an instance has finished. */
 import { requestedLeaseMs } from '../record/requested-lease.ts';
 import type { AppReport, InstanceName } from '../../domain/run/app-report.ts';
-import type { InstanceGrant } from '../lock/grant.ts';
+import { isLooping } from '../file/schema.ts';
+import { isOwnedByHost, type InstanceGrant } from '../lock/grant.ts';
 import type { TaskCycle, TickCycle } from './cycle.ts';
 import type { Instance } from './instance.ts';
 import { routineOf, type Routine } from './routine.ts';
@@ -40,6 +41,8 @@ export interface TimingProfile {
   /** It takes a task from a queue, and locks that task only with its next request. */
   readonly claimsBeforeLock?: boolean;
   readonly takesLock: boolean;
+  /** It is a service without a trigger, and the owner of its lock is the name of this machine. */
+  readonly ownerIsHostName?: boolean;
   /** The program never releases its lock, so the other instance cannot acquire it. */
   readonly keepsLock: boolean;
   /** It never releases that lock, but the next instance was seen to wait until the lease had ended. */
@@ -111,6 +114,7 @@ export function profileOf(
     tailMs: Math.max(0, Math.max(...effectsMs, ...releasesMs) - doneMs),
     lateRequest: lateRequestIn(novel, instance),
     takesLock: grants.length > 0,
+    ownerIsHostName: isLooping(instance.process.testbed.file) && grants.some(isOwnedByHost),
     ...lockUse(grants, effectsMs),
     renewals: signaturesOf(exchanges, ({ lockEffect }) => lockEffect === 'renew'),
     claimsBeforeLock: claimsBeforeLock(work, grants),

@@ -42,6 +42,7 @@ export class Program {
   readonly #tag: string;
   readonly #child: ChildProcess;
   readonly #variables: Variables;
+  readonly #launcher: readonly string[];
   /** The first process and its companions, until their output is closed. Each leads a process group. */
   readonly #open = new Set<ChildProcess>();
   readonly #journalEntries: Promise<number | undefined>[] = [];
@@ -54,8 +55,9 @@ export class Program {
   #truncated = false;
   #asleepMs: number | undefined;
 
-  /** Starts the command, with `app.env` added to its environment. */
-  constructor(testbed: Testbed, command: CommandLine, variables: Variables, container?: Container) {
+  /** Starts the command, with `app.env` added to its environment. @param launcher precedes each command */
+  constructor(testbed: Testbed, command: CommandLine, variables: Variables, container?: Container, launcher: readonly string[] = []) {
+    this.#launcher = launcher;
     this.#testbed = testbed;
     this.container = container;
     this.#tag = `${testbed.runId}/${randomUUID()}`;
@@ -82,7 +84,7 @@ export class Program {
 
   #spawn(command: CommandLine, onEnd: (ended: string, exitCode?: number) => void): ChildProcess {
     const [{ file, env }, variables] = [this.#testbed, this.#variables];
-    const [executable, ...args] = expandCommand(command, variables);
+    const [executable = '', ...args] = [...this.#launcher, ...expandCommand(command, variables)];
     // An empty port would fail where a program parses its settings.
     const settings = Object.entries(file.app.env).filter(
       ([, value]) => value !== '${port}' || variables['port'] !== undefined,

@@ -5,7 +5,7 @@ import { parseText, stringToText } from '../../domain/text.ts';
 import { hasLockWord } from '../../locks/conventions/lock-names.ts';
 import { maskName } from '../../proxy/mask.ts';
 import type { LockStore, RecordKind } from '../../services/services.ts';
-import { type InstanceGrant, type LockScope, lockInUse, expires } from './grant.ts';
+import { type InstanceGrant, type LockScope, lockInUse, expires, guardsOwnWork } from './grant.ts';
 import { getOrInsert } from '../../domain/get-or-insert.ts';
 
 export interface IdentifiedLock {
@@ -76,14 +76,17 @@ export class LockDiscovery {
   }
 
   /** The grants so far that rank highest. This excludes a fencing counter even if it matches the glob. */
-  choose(all: readonly InstanceGrant[]): Choice {
+  choose(all: readonly InstanceGrant[], ofEveryJob = false): Choice {
     const unreleased = groupBy(all, ({ record, releasedBy }) => (releasedBy ? undefined : record));
     const candidates = all.filter(
       (grant) =>
         this.#matches(grant.record) && this.#isCandidate(grant, unreleased.get(grant.record)),
     );
     const best = candidates.reduce((max, grant) => Math.max(max, this.#rank(grant)), -Infinity);
-    const first = candidates.filter((grant) => this.#rank(grant) === best);
+    const highest = candidates.filter((grant) => this.#rank(grant) === best);
+    const isOfAnotherJob = (grant: InstanceGrant): boolean =>
+      this.#certainty(grant) === 'clear' && guardsOwnWork(grant, highest);
+    const first = ofEveryJob ? [...highest, ...candidates.filter(isOfAnotherJob)] : highest;
     const shapes = shapesOf(first);
     const guessed =
       this.#pattern === undefined && first.every((grant) => this.#certainty(grant) === 'guess');
@@ -93,8 +96,9 @@ export class LockDiscovery {
     return { grants: isUnsure ? [] : all.filter(isChosen), guessed };
   }
 
-  identify(all: readonly InstanceGrant[]): IdentifiedLock {
-    const { grants, guessed } = this.choose(all);
+  /** @param ofEveryJob includes the locks that rank lower, if they guard work of their own */
+  identify(all: readonly InstanceGrant[], ofEveryJob = false): IdentifiedLock {
+    const { grants, guessed } = this.choose(all, ofEveryJob);
     const shapes = shapesOf(grants);
     const includes = (record: string): boolean =>
       this.#matches(record) && shapes.has(maskName(record));

@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import type { InstanceName } from '../../domain/run/app-report.ts';
 import type { LockObservation } from '../record/observation.ts';
 import type { Exchange } from '../traffic/trace.ts';
-import type { InstanceGrant } from './grant.ts';
+import { isOwnedByHost, type InstanceGrant } from './grant.ts';
 
 export interface ForeignWrite {
   readonly request: Exchange;
@@ -34,10 +34,9 @@ export function foreignWrite(write: ForeignWrite): LockObservation<'foreign-writ
 }
 
 function ownerIsHostName({ grants = [], owner, request: { request } }: ForeignWrite): boolean {
-  const { value, values } = grants.findLast((one) => one.owner === owner)?.entry ?? {};
-  const host = hostname();
+  const grant = grants.findLast((one) => one.owner === owner);
   const sent = [...(request.tokens ?? []), ...(request.payloads ?? [])];
-  return (value ?? values?.at(-1)) === host && sent.some((one) => one.includes(host));
+  return grant !== undefined && isOwnedByHost(grant) && sent.some((one) => one.includes(hostname()));
 }
 
 /**

@@ -1,4 +1,5 @@
 /** A hold on a lock record, and the records that count as the lock. */
+import { hostname } from 'node:os';
 import { GuardRefused } from '../../domain/errors.ts';
 import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
 import type { Exchange } from '../traffic/trace.ts';
@@ -44,6 +45,16 @@ export interface LockScope {
 
 export function expires({ entry, leaseMs }: InstanceGrant): boolean {
   return leaseMs !== undefined || entry.expiry !== 'never';
+}
+
+export function isOwnedByHost({ entry: { value, values } }: InstanceGrant): boolean {
+  return (value ?? values?.at(-1)) === hostname();
+}
+
+/** Whether it was taken outside all of `others`, guarded a write, and was released. */
+export function guardsOwnWork(grant: InstanceGrant, others: readonly InstanceGrant[]): boolean {
+  const isNested = others.some(({ fromMs, toMs = Infinity }) => fromMs < grant.fromMs && grant.fromMs < toMs);
+  return grant.guardsWork && grant.releasedBy !== undefined && !isNested;
 }
 
 /** Whether a completed request changed data while its instance had this grant. */

@@ -108,6 +108,8 @@ export interface SerialRule {
   readonly ignore: readonly string[];
   /** The entries of `ignore` that fencepost added, because only a new process declares those tables or keys. */
   readonly declared?: readonly string[];
+  /** Those that it added because they are no work of a tick, such as counters. */
+  readonly incidental?: readonly string[];
   /** The keys whose expiry is meant to let the work happen again. */
   readonly cooldowns?: readonly string[] | undefined;
   readonly under: readonly AppFaultName[];

@@ -192,6 +192,8 @@ export interface TrialFacts {
   readonly instances?: Readonly<Partial<Record<InstanceName, InstanceEnd>>> | undefined;
   readonly timing?: TrialTiming | undefined;
   /** Older records have their conclusions in `observed` and `mutualWait`, in place of these two. */
+  /** A and B had to share the host name that owns their lock, and the report says so. */
+  readonly sharesOwner?: boolean;
   readonly lockObservations?: readonly LockObservation[] | undefined;
   readonly requestCounts?: readonly RequestCount[] | undefined;
   readonly mutualWait?: RecordedViolation | undefined;

@@ -3,6 +3,7 @@ import type { InstanceName } from '../../domain/run/app-report.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import { Executor, type ProcessPool } from '../engine/executor.ts';
 import { recordOperation } from '../engine/operations.ts';
+import { drainTicks } from '../engine/tick-drain.ts';
 import { profileFor } from '../instance/profile.ts';
 import { instancesOf, type SerialOrder } from '../record/result.ts';
 import type { Testbed } from '../testbed/testbed.ts';
@@ -87,6 +88,7 @@ async function compare(
     await executor.untilReady(started);
     if (!(await executor.waitFor(() => executor.completion.isFinished(started), withinMs)))
       return { difference: 'did not finish its work', exchanges: [] };
+    await drainTicks(executor);
   }
   const instance = executor.instances.at(-1);
   // The reset may have ended it.

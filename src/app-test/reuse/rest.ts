@@ -29,8 +29,15 @@ export function unfinishedRequests(trace: Trace): readonly Exchange[] {
 }
 
 /** Whether it waits for nothing but tasks. */
-export function onlyBlocks(instance: Instance): boolean {
-  return unfinishedRequests(instance.gate.trace).every(({ request }) => request.blocking === true);
+export function onlyBlocks(instance: Instance, ticks = false): boolean {
+  return openRequests(instance, ticks).every(({ request }) => request.blocking === true);
+}
+
+/** The BEGIN of a tick whose first statement waits for the next run belongs to that run. */
+function openRequests({ gate, process }: Instance, ticks: boolean): readonly Exchange[] {
+  const isOfNextRun = ({ request, reply }: Exchange): boolean =>
+    ticks && request.sql?.control === 'begin' && reply !== undefined && process.gates.hasWaitingRequests;
+  return unfinishedRequests(gate.trace).filter((one) => !isOfNextRun(one));
 }
 
 /**
@@ -42,11 +49,12 @@ export async function bringToRest(
   executor: Executor,
 ): Promise<string | undefined> {
   const { gate, process } = instance;
+  const ticks = executor.completion.traits.kind === 'tick';
   if (gate.trace.background.size > 0 || executor.completion.traits.isUnprompted)
-    await executor.waitFor(() => onlyBlocks(instance), reactionMs);
+    await executor.waitFor(() => onlyBlocks(instance, ticks), reactionMs);
   process.gates.detach();
   await executor.waitFor(() => !gate.awaitsTimeout, idleMs);
-  const [open] = unfinishedRequests(gate.trace);
+  const [open] = openRequests(instance, ticks);
   if (open === undefined) return undefined;
   const state = open.reply === undefined ? 'still waited for' : 'kept a transaction open after';
   return `${state} ${open.channel} ${shortRequest(open.request.text)}`;

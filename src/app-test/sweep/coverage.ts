@@ -11,6 +11,7 @@ import {
 import { gapsOfKind, type TestGap } from '../../domain/run/test-gaps.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { maxSimilarNotes } from '../baseline/points.ts';
+import { incidentalNotes } from '../engine/incidental-writes.ts';
 import { planTrials } from '../strategies/registry.ts';
 import { isTransactionControl } from '../traffic/transactions.ts';
 import { busyProcess, heldConnection } from '../record/trial.ts';
@@ -29,6 +30,7 @@ export function coverageGaps(
   const isPartial = only !== undefined || shard !== undefined || trials.length === 0;
   return [
     ...gapsOfKind('limit', baseline.notCovered),
+    ...gapsOfKind('limit', incidentalNotes(baseline.profile)),
     ...gapsOfKind('trial', untested(trials)),
     ...gapsOfKind('method', queuedRequests(trials)),
     ...gapsOfKind('limit', isPartial ? [] : unreachedWrites(baseline, trials, skipped)),

@@ -36,6 +36,8 @@ export const idleMs = 2000;
 export const firstIdleMs = 4000;
 /** The same if it has released a lock under which it did no work. Its real lock may be yet to come. */
 export const firstWorklessMs = 10_000;
+/** A lone run of a timer, from its first lock. A job that has not run by then is not tested, and data that has not changed is at rest. */
+export const tickWatchMs = 11_000;
 /** New companions sleep and send nothing new. They have then started up. A Celery worker first waits 1 s for its peers. */
 export const companionStartMs = 1500;
 /** Silence after a failed acquire, or an acquire without a reply. The instance is then taken to wait for the lock. */

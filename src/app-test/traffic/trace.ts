@@ -68,6 +68,8 @@ export interface UnitBounds {
   roleOf(sent: SentRequest): 'work' | 'bookkeeping' | 'background';
   /** By signature. The ordinals of the unit continue from them, also in a kept process. */
   readonly startupCounts: ReadonlyMap<string, number>;
+  /** The requests that a kept process sends in place of others, each with the signature that it stands for. */
+  readonly aliases?: ReadonlyMap<string, string> | undefined;
 }
 
 /** Further repetitions of a request are polling or retries, and do not show progress. */
@@ -183,9 +185,10 @@ export class Trace {
   }
 
   add(instance: InstanceName, channel: string, request: WireRequest, holdsLock: boolean): Exchange {
-    const signature = getOrInsert(this.#signatures, `${channel} ${request.text}`, () =>
+    const own = getOrInsert(this.#signatures, `${channel} ${request.text}`, () =>
       signatureFor(channel, request),
     );
+    const signature = this.#bounds?.aliases?.get(own) ?? own;
     const role = this.#roleOf({ channel, request, signature });
     const original =
       request.copyOf && this.exchanges.findLast((one) => one.request === request.copyOf);

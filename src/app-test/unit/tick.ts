@@ -1,12 +1,14 @@
 /**
  * A tick: a timer of the service takes the lock, works and releases it. The first request of a tick
- * waits in the proxy until the instance has its turn, and the acquire of the next tick until the run is over.
+ * waits in the proxy until the instance has its turn, and the next tick until the run is drained.
  */
+import { lockChannel } from '../../domain/run/app-report.ts';
 import type { TickCycle } from '../instance/cycle.ts';
 import type { Instance } from '../instance/instance.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 import { cronPeriodMs, idleMs } from '../testbed/timing.ts';
 import { signatureFor, type SentRequest, type UnitBounds } from '../traffic/trace.ts';
+import { Rounds } from './tick-rounds.ts';
 import { noTraits, type UnitKind, type UnitOfWork } from './unit.ts';
 import type { WorkWatch } from './work-watch.ts';
 
@@ -25,9 +27,16 @@ export const tickKind: UnitKind = {
 class Tick implements UnitOfWork {
   readonly delayMs = cronPeriodMs;
   readonly #watch: WorkWatch;
+  readonly #rounds = new WeakMap<Instance, Rounds>();
 
   constructor(watch: WorkWatch) {
     this.#watch = watch;
+  }
+
+  async prepare(): Promise<void> {
+    const { cycle } = this.#watch.known.profile ?? {};
+    if (cycle?.kind !== 'tick' || cycle.lockRows === undefined) return;
+    await this.#watch.testbed.services.get(lockChannel)?.sql?.execute(cycle.lockRows);
   }
 
   attach(instance: Instance): void {
@@ -36,6 +45,8 @@ class Tick implements UnitOfWork {
     if (profile?.cycle?.kind !== 'tick') return;
     const { cycle, acquires } = profile;
     const bounds = this.#boundsOf(instance, profile, cycle);
+    const rounds = cycle.plan && new Rounds(this.#watch, instance, profile, cycle.plan);
+    if (rounds !== undefined) this.#rounds.set(instance, rounds);
     gate.trace.bound(bounds);
     const noteReadiness = (): void => {
       instance.isReady ||= isReused || !gate.trace.startingUp || hasStartedUp(instance, cycle);
@@ -44,8 +55,10 @@ class Tick implements UnitOfWork {
     gate.on('changed', noteReadiness);
     gate.deferrals.rule = (channel, request) => {
       const signature = signatureFor(channel, request);
-      if (!gate.trace.startingUp)
+      if (!gate.trace.startingUp) {
+        if (rounds?.defers({ channel, request, signature }, cycle.sharesChannel)) return true;
         return !cycle.sharesChannel && acquires.includes(signature) && this.#hasHadTick(instance);
+      }
       // On standby, the suspension holds the request, so that the record shows the delay.
       if (instance.mayBegin || gate.isSuspending || !bounds.opens({ channel, request, signature }))
         return false;
@@ -57,17 +70,29 @@ class Tick implements UnitOfWork {
     };
     // A parked request shows what is stuck behind it, but its process cannot be kept.
     gate.on('arrived', (exchange) => {
-      const isAcquire = cycle.sharesChannel && acquires.includes(exchange.signature);
+      const isAcquire = !rounds && cycle.sharesChannel && acquires.includes(exchange.signature);
       if (isAcquire && this.#watch.hasLeftSection(instance)) gate.park(exchange);
     });
   }
 
   hasEnded(instance: Instance): boolean {
     const watch = this.#watch;
+    const rounds = this.#rounds.get(instance);
+    if (rounds !== undefined) return rounds.hasEnded(this.idleMs(instance));
     if (watch.hasLeftSection(instance)) return watch.isQuiet(instance, watch.tailMs(instance));
     if (watch.holds(instance.name)) return false;
     const quietMs = watch.foundNoWork(instance) ? watch.tailMs(instance) : this.idleMs(instance);
     return watch.isQuiet(instance, quietMs);
+  }
+
+  awaitsNext(instance: Instance): boolean {
+    return this.#rounds.get(instance)?.isOver === true && instance.process.gates.hasWaitingRequests;
+  }
+
+  repeat(instance: Instance): () => boolean {
+    const rounds = this.#rounds.get(instance);
+    rounds?.begin();
+    return () => rounds?.isComplete === true;
   }
 
   idleMs({ name, gate }: Instance): number {
@@ -79,6 +104,8 @@ class Tick implements UnitOfWork {
   #hasHadTick(instance: Instance): boolean {
     const watch = this.#watch;
     const { name, gate } = instance;
+    const rounds = this.#rounds.get(instance);
+    if (rounds !== undefined) return gate.isHolding && rounds.isInSection && !watch.holds(name);
     const hasLostLock = watch.grantsOf(name).length > 0 && !watch.holds(name);
     return watch.hasLeftSection(instance) || (hasLostLock && gate.isHolding);
   }
@@ -87,10 +114,10 @@ class Tick implements UnitOfWork {
   #boundsOf({ name }: Instance, profile: TimingProfile, cycle: TickCycle): UnitBounds {
     const { acquires, releases, renewals, requests } = profile;
     const laterTokens = new Set<string>();
-    const isOfLaterTick = ({ signature, request: { tokens = [] } }: SentRequest): boolean => {
+    const isOfLaterTick = ({ signature, request: { tokens = [], records } }: SentRequest): boolean => {
       if (!acquires.includes(signature))
         return releases.includes(signature) && tokens.some((one) => laterTokens.has(one));
-      const [grant] = this.#watch.tracker.heldBy(name);
+      const grant = this.#watch.tracker.heldBy(name).find(({ record }) => records?.includes(record) ?? cycle.plan === undefined);
       const own = grant?.acquiredBy?.request.tokens;
       const isOnlyAcquire = requests.get(signature) === 1 && !renewals.includes(signature);
       if (own === undefined || !isOnlyAcquire) return false;
@@ -100,7 +127,8 @@ class Tick implements UnitOfWork {
     };
     return {
       startupCounts: cycle.startupCounts,
-      opens: ({ signature }) => signature === cycle.opener || acquires.includes(signature),
+      aliases: cycle.aliases,
+      opens: ({ signature }) => [cycle.opener, ...acquires, ...(cycle.plan?.polls ?? [])].includes(signature),
       roleOf: (sent) => (isOfLaterTick(sent) ? 'background' : 'work'),
     };
   }

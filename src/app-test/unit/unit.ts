@@ -37,6 +37,8 @@ export interface UnitOfWork {
   hasEnded(instance: Instance): boolean;
   /** Whether it has asked for its next unit in a way that leaves no room for late work. */
   awaitsNext?(instance: Instance): boolean;
+  /** Lets an instance that has finished do another unit. @returns whether that unit has since done all its steps */
+  repeat?(instance: Instance): () => boolean;
   /** The silence after which an instance that has begun is taken to wait, or to have finished. */
   idleMs(instance: Instance): number;
   /** The longest wait for a unit to begin, in addition to `app.timeout`. */

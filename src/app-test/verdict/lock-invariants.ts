@@ -139,7 +139,7 @@ export function takesLiveLock(
 
 /** The invariants that a trial which ran to its end could have violated. */
 export function exercisedInvariants(
-  { requests, grants, events, checked, maxLeaseMs }: TrialFacts,
+  { requests, grants, events, checked, maxLeaseMs, sharesOwner = false }: TrialFacts,
   renewals: readonly string[],
 ): readonly string[] {
   const busy = requests.filter(({ busyLock, sentMs }) => busyLock && sentMs !== undefined);
@@ -147,8 +147,8 @@ export function exercisedInvariants(
     ({ kind, text }) => kind === 'blocked' && [testedLock, databaseLock].includes(text),
   );
   const builtIn: Partial<Record<BuiltInInvariant, boolean>> = {
-    'no-foreign-release': busy.some(({ writes }) => writes),
-    'no-foreign-renewal': busy.some(({ signature }) => renewals.includes(signature)),
+    'no-foreign-release': !sharesOwner && busy.some(({ writes }) => writes),
+    'no-foreign-renewal': !sharesOwner && busy.some(({ signature }) => renewals.includes(signature)),
     'lock-expires': maxLeaseMs !== undefined && grants.length > 0,
     'no-deadlock': waited || busy.length > 0,
     'no-effect-without-grant': busy.length > 0 && requests.some(({ guarded }) => guarded),

@@ -6,15 +6,17 @@ import type { ViolationCause } from '../../domain/run/violation.ts';
 import type { LockObservation, RequestCount } from '../record/observation.ts';
 import type { RecordedViolation, TrialFacts } from '../record/trial.ts';
 
-type Observed = Pick<TrialFacts, 'observed' | 'mutualWait' | 'requestCounts' | 'lockObservations'>;
+type Observed = Pick<TrialFacts, 'observed' | 'mutualWait' | 'requestCounts' | 'lockObservations' | 'sharesOwner'>;
 
 /** Records of earlier releases have these violations in `observed`. */
 export function observedViolations(facts: Observed): readonly RecordedViolation[] {
   const { observed, requestCounts = [], lockObservations = [] } = facts;
+  const isExcused = (one: LockObservation): boolean =>
+    facts.sharesOwner === true && one.kind === 'foreign-write' && one.ownerIsHostName === true;
   return [
     ...observed,
     ...requestCounts.flatMap((one) => repeatedRequests(one) ?? []),
-    ...lockObservations.flatMap((one) => lockViolation(one) ?? []),
+    ...lockObservations.flatMap((one) => (isExcused(one) ? [] : (lockViolation(one) ?? []))),
   ];
 }
 

@@ -37,12 +37,12 @@ function namesWith(reference: Reference, wanted: Treatment): readonly string[] {
   );
 }
 
-function ignoredText(reference: Reference, { ignore, declared = [] }: SerialRule): string {
+function ignoredText(reference: Reference, { ignore, declared = [], incidental = [] }: SerialRule): string {
   const groups = [
     ['differing between serial runs', namesWith(reference, 'masked')],
     ['part of the lock', namesWith(reference, 'lock')],
     ['declared once by each process', declared],
-    ['in the file', ignore.filter((name) => !declared.includes(name))],
+    ['in the file', ignore.filter((name) => ![...declared, ...incidental].includes(name))],
   ] as const;
   return groups
     .flatMap(([text, names]) => (names.length === 0 ? [] : `${listOf(names)} (${text})`))

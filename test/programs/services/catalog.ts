@@ -17,6 +17,7 @@ export interface ExpectedResult {
 
 /** The tests and the benchmarks run in the root of the repository. */
 const sources = join(process.cwd(), 'test/programs/services');
+export const backgroundSources = join(process.cwd(), 'test/programs/background');
 const builds = join(process.cwd(), 'build/services');
 
 export function expectedResults(): readonly ExpectedResult[] {
@@ -37,8 +38,8 @@ export function expectedResults(): readonly ExpectedResult[] {
 }
 
 /** Returns the folder of a built copy. The project's `setup` runs only if one of its files has changed. */
-export async function buildService(project: string): Promise<string> {
-  const [source, folder] = [join(sources, project), join(builds, project)];
+export async function buildService(project: string, parent = sources): Promise<string> {
+  const [source, folder] = [join(parent, project), join(builds, project)];
   const stamp = join(folder, 'built');
   const digest = digestOf(source);
   if (fs.existsSync(stamp) && fs.readFileSync(stamp, 'utf8') === digest) return folder;

@@ -18,7 +18,7 @@ export function mayWriteNothing(command: string, values: readonly string[]): boo
   );
 }
 
-/** @param fields the arguments after the key, if the command sets fields of a hash and has no more */
+/** @param fields the arguments after the key, if the command changes fields of a hash and has no more */
 export function accessOf(
   keys: readonly string[],
   writes: boolean,

@@ -1,0 +1,164 @@
+/** Derives from a lone run what a whole tick of a service consists of, and how many its work needs. */
+import { groupBy } from '../../domain/group-by.ts';
+import { maskName } from '../../proxy/mask.ts';
+import { ignoreInconclusive } from '../../services/inconclusive.ts';
+import { reasons } from '../engine/incidental-writes.ts';
+import type { RoundPlan, TickCycle } from '../instance/cycle.ts';
+import type { TimingProfile } from '../instance/profile.ts';
+import { guardsOwnWork, type InstanceGrant } from '../lock/grant.ts';
+import type { Testbed } from '../testbed/testbed.ts';
+import { drainMs, tickWatchMs } from '../testbed/timing.ts';
+import { longestGapMs, signaturesOf, type Exchange } from '../traffic/trace.ts';
+import { isTransactionControl } from '../traffic/transactions.ts';
+import { findTick, type FirstTick, type FoundTick } from './find-tick.ts';
+import { maxRestMs } from './first-tick.ts';
+import { lockRowsOf } from './lock-rows.ts';
+import { runAlone, type LoneRun } from './lone-run.ts';
+import { isLocked, type WarmUp } from './warm-up.ts';
+
+type Describe = (run: WarmUp, found: WarmUp & FoundTick, work: readonly Exchange[]) => WarmUp;
+
+/** The requests with which the ticks of a lone run began. */
+interface Ticks {
+  /** Without set-up and transaction control. */
+  readonly steps: readonly Exchange[];
+  readonly records: readonly string[];
+  readonly polls: readonly string[];
+  /** For each of the records and polls. */
+  readonly series: readonly (readonly Exchange[])[];
+  /** It has a lock that nothing shows to be part of a tick, as that of a job with a long period. */
+  readonly hasStrayLock: boolean;
+}
+
+/**
+ * @param single the first run, as one critical section
+ * @param describe builds the profile of a run from the requests of its work
+ * @returns `single`, unless the work of the service comes to an end @throws {Inconclusive}
+ */
+export async function withRounds(testbed: Testbed, single: WarmUp, { isScheduled }: TickCycle, describe: Describe): Promise<WarmUp> {
+  const { name } = single.instance;
+  if (testbed.file.app.rounds > 1 || (isScheduled && single.sleptMs > tickWatchMs && single.grants.length === 1)) return single;
+  const lockRows = lockRowsOf(testbed, single);
+  const lone = await runAlone(testbed, name, lockRows).catch(ignoreInconclusive);
+  if (lone === undefined) return single;
+  const { instance, scope, grants, lockNames, otherNames, counters } = lone;
+  const run = { ...single, instance, scope, grants, lockNames, otherLockNames: otherNames, result: undefined };
+  const ticks = ticksOf(lone);
+  const found = lone.hasSettled && !ticks.hasStrayLock ? findTick(run, firstTickOf(lone, ticks)) : undefined;
+  const nextMs = Math.min(...ticks.series.flat().flatMap(({ arrivedMs }) => (arrivedMs > lone.workedMs ? arrivedMs : [])));
+  const work = instance.gate.trace.exchanges.filter(({ arrivedMs }) => arrivedMs < nextMs);
+  const worked = grants.filter(({ fromMs }) => fromMs < nextMs);
+  const plan = found && planOf(ticks, worked, nextMs, found.cycle.opener);
+  if (found === undefined || plan === undefined || !needsRounds(lone, plan, found.cycle, worked)) {
+    const untested = grants.filter(({ record }) => !single.scope.includes(record));
+    const names = untested.map(({ record }) => testbed.store.nameOf(record));
+    return { ...single, otherLockNames: [...new Set([...single.otherLockNames, ...otherNames, ...names])] };
+  }
+  // With its row in place, an INSERT that does not acquire the lock changes nothing.
+  const uses = found.startup.filter(({ tableUse }) => lockRows === undefined || tableUse?.writesLease !== true);
+  // A later tick may update the row that the first one inserted.
+  const acquires = [...new Set(grants.flatMap(({ acquiredBy }) => acquiredBy?.signature ?? []))];
+  const [insert = '', update] = acquires;
+  const cycle: TickCycle = {
+    ...{ ...found.cycle, ...scheduleOf(found.cycle, plan, isScheduled), plan, lockRows },
+    aliases: lockRows && update && plan.records.length === 1 ? new Map([[update, insert]]) : undefined,
+    startsIdle: uses.every(isTransactionControl),
+    incidental: new Map(counters.length > 0 ? [[reasons.everyTick, new Set(counters.map(({ field }) => field))]] : []),
+  };
+  const whole = describe(run, { ...run, ...found, cycle, grants: worked }, work);
+  const writes = cycle.startsIdle === true && { writesAtStartup: false, startupLeavesData: false };
+  return { ...whole, profile: { ...whole.profile, acquires, ...timesOf(ticks, worked, nextMs), ...writes } };
+}
+
+function ticksOf({ instance, grants, otherGrants, workedMs }: LoneRun): Ticks {
+  const steps = instance.gate.trace.exchanges.filter((one) => one.ordinal > 0 && !isTransactionControl(one));
+  const recurring = [...groupBy(grants, ({ record }) => record)].filter(([, all]) => all.some(({ fromMs }) => fromMs > workedMs));
+  const ofJobs = recurring.flatMap(([, all]) => all);
+  const acquires = grants.map(({ acquiredBy }) => acquiredBy?.signature);
+  const isOutside = (one: Exchange): boolean => !isLocked(one, grants) && !acquires.includes(one.signature);
+  const idle = signaturesOf(steps, (one) => one.arrivedMs > workedMs && isOutside(one));
+  const items = grants.filter((one) => !ofJobs.includes(one) && !(one.acquiredBy && isLocked(one.acquiredBy, ofJobs)));
+  const searches = [...groupBy(items, ({ record }) => maskName(record)).values()].map(
+    ([first]) => steps.findLast((one) => one.arrivedMs < (first?.fromMs ?? 0) && idle.includes(one.signature))?.signature,
+  );
+  // A job whose lock is not tested must still run in every round, or the data would depend on the time.
+  const others = otherGrants.flatMap((one) => (guardsOwnWork(one, grants) ? one.acquiredBy?.signature : undefined));
+  const polls = idle.filter((signature) => [...searches, ...others].includes(signature));
+  const series = [
+    ...recurring.map(([, all]) => all.flatMap(({ acquiredBy }) => acquiredBy ?? [])),
+    ...polls.map((poll) => steps.filter(({ signature }) => signature === poll)),
+  ];
+  const hasStrayLock = series.length > 0 && searches.includes(undefined);
+  return { steps, polls, series, hasStrayLock, records: recurring.map(([record]) => record) };
+}
+
+function firstTickOf({ instance, grants }: LoneRun, { series, polls }: Ticks): FirstTick {
+  const leftMs = grants[0]?.toMs ?? 0;
+  const [second] = series
+    .flatMap((all) => all.find(({ arrivedMs }, at) => at > 0 && arrivedMs > leftMs) ?? [])
+    .sort((a, b) => a.arrivedMs - b.arrivedMs);
+  const untilMs = second?.arrivedMs ?? Infinity;
+  const next = second && !polls.includes(second.signature) ? second : undefined;
+  return {
+    next,
+    grants: grants.filter(({ toMs = Infinity }) => toMs < untilMs),
+    exchanges: instance.gate.trace.exchanges.filter((one) => one.arrivedMs <= untilMs && one !== next),
+  };
+}
+
+/** @param nextMs when the first tick without work began */
+function planOf({ steps, records, polls, series }: Ticks, worked: readonly InstanceGrant[], nextMs: number, opener: string): RoundPlan {
+  const isAcquire = worked.some(({ acquiredBy }) => acquiredBy?.signature === opener);
+  const counts = series.map((all) => all.filter(({ arrivedMs }) => arrivedMs < nextMs).length);
+  const hasJobs = new Set(records.map((record) => maskName(record))).size + polls.length > 1;
+  return {
+    records,
+    polls: isAcquire ? polls : [...new Set([opener, ...polls])],
+    locksItems: worked.some(({ record }) => !records.includes(record)),
+    workRounds: series.length > 0 ? Math.max(1, Math.min(...counts)) : 1,
+    periodMs: series.length > 0 ? Math.max(...series.map((all) => longestGapMs(all, all.at(-1)?.arrivedMs ?? 0))) : undefined,
+    repeats: hasJobs ? signaturesOf(steps, ({ arrivedMs }) => arrivedMs >= nextMs) : [],
+  };
+}
+
+/**
+ * If one critical section is all the work, and every tick does that work again, a fixed number of
+ * sections lets `serial` compare it exactly. An update that reads its counter first can be lost.
+ */
+function needsRounds({ instance, counters, changes }: LoneRun, { periodMs }: RoundPlan, { sharesChannel }: TickCycle, worked: readonly InstanceGrant[]): boolean {
+  if (sharesChannel && (periodMs ?? Infinity) < 2 * drainMs) return false;
+  if (worked.length > 1) return true;
+  const reads = instance.gate.trace.exchanges.flatMap(({ request }) => (request.effect === 'read' ? (request.access?.reads ?? []) : []));
+  const isCounted = (table: string): boolean => counters.some((one) => one.table === table);
+  const isRead = counters.some(({ table }) => reads.some((name) => table.toLowerCase().endsWith(name.toLowerCase())));
+  return periodMs !== undefined && !isRead && changes.some(({ table }) => !isCounted(table));
+}
+
+function scheduleOf({ restartReason }: TickCycle, { periodMs = Infinity, repeats }: RoundPlan, wasScheduled: boolean): Pick<TickCycle, 'isScheduled' | 'restartReason'> {
+  if (wasScheduled || periodMs > maxRestMs) return { isScheduled: true, restartReason: 'a new process begins its tick as soon as a kept one would.' };
+  return { isScheduled: false, restartReason: repeats.length > 0 ? 'its jobs must run in the same order in every trial.' : restartReason };
+}
+
+/** The work may span several ticks, but these times concern one. */
+function timesOf({ steps, series }: Ticks, worked: readonly InstanceGrant[], nextMs: number): Pick<TimingProfile, 'tailMs' | 'sectionMs'> {
+  const openers = new Set(series.flat().map(({ signature }) => signature));
+  const gapsMs = steps.map((one, at) => {
+    const isInTick = one.arrivedMs > (worked[0]?.fromMs ?? 0) && one.arrivedMs < nextMs && !openers.has(one.signature);
+    return isInTick && !isLocked(one, worked) ? one.arrivedMs - (steps[at - 1]?.arrivedMs ?? 0) : 0;
+  });
+  return {
+    tailMs: Math.max(...gapsMs),
+    sectionMs: Math.max(...worked.map(({ fromMs, toMs = fromMs }) => toMs - fromMs)),
+  };
+}
+
+/** A frequent job ticks on while a rarer one is due. Those ticks have no work, and so no points. */
+export function withoutRepeats(runs: readonly (readonly Exchange[])[], { cycle, acquires }: TimingProfile): readonly (readonly Exchange[])[] {
+  if (cycle?.kind !== 'tick' || !cycle.plan?.repeats.length) return runs;
+  const { repeats, records, polls, workRounds } = cycle.plan;
+  const isRepeat = ({ signature, ordinal }: Exchange): boolean =>
+    repeats.includes(signature) && ordinal > workRounds * (records.length + polls.length);
+  // Only by chance does one job begin while another holds its lock.
+  const alone = (one: Exchange): Exchange => (acquires.includes(one.signature) ? { ...one, occurrence: 0 } : one);
+  return runs.map((run) => run.filter((one) => !isRepeat(one)).map(alone));
+}

@@ -1,0 +1,107 @@
+/** Finds the data of a timer that is no part of its work: what only a refused tick writes, or a job that is not tested. */
+import { listOf } from '../../domain/amount.ts';
+import { getOrInsert } from '../../domain/get-or-insert.ts';
+import type { WrittenObject } from '../../proxy/facts.ts';
+import { maskName } from '../../proxy/mask.ts';
+import type { TickCycle } from '../instance/cycle.ts';
+import { profileFor, type TimingProfile } from '../instance/profile.ts';
+import type { Exchange } from '../traffic/trace.ts';
+import { effectOf } from '../traffic/transactions.ts';
+import type { Executor } from './executor.ts';
+import type { LockModel } from './lock-model.ts';
+import type { SerialRuns } from './serial-runs.ts';
+
+export const reasons = {
+  everyTick: 'Not compared, because every tick changes them, also when no work is left',
+  refused: 'Not compared, because only a tick that finds the lock busy writes them',
+  otherLock: (name: string): string =>
+    `The lock ${name} was not tested, because its job did not run in the first runs. To test it, shorten its schedule or set lock.name. Not compared, because only that job writes them`,
+} as const;
+
+/** Stands for the tables that a stored function may write. */
+const anyTable = '*';
+
+export function writtenBy(exchanges: readonly Exchange[]): readonly WrittenObject[] {
+  const objects = exchanges.flatMap(({ request: { access, http, sql, text, effect } }): readonly WrittenObject[] => {
+    if (effect !== 'write') return [];
+    if (http !== undefined) return [{ name: text }];
+    return [...(access?.writes ?? []), ...(sql && access?.opaque ? [{ name: anyTable }] : [])];
+  });
+  return [...new Map(objects.map((one) => [JSON.stringify(one), one])).values()];
+}
+
+export function tickCyclesOf(profile: TimingProfile | undefined): readonly TickCycle[] {
+  return [profile?.cycle, profile?.b?.cycle].filter((cycle) => cycle?.kind === 'tick');
+}
+
+export function incidentalNames(profile: TimingProfile | undefined): readonly string[] {
+  return tickCyclesOf(profile).flatMap(({ incidental }) => [...incidental.values()].flatMap((names) => [...names]));
+}
+
+/** The lines for "Not covered". */
+export function incidentalNotes(profile: TimingProfile): readonly string[] {
+  const entries = tickCyclesOf(profile).flatMap(({ incidental }) => [...incidental]);
+  return entries.map(([reason, names]) => `${reason}: ${listOf([...names]) || 'nothing so far'}.`);
+}
+
+/** Call it before the data of a run is compared. @returns whether anything is left out */
+export function leaveOutIncidental(
+  { instances, testbed }: Executor,
+  { profile, scope, serialRuns }: LockModel & { readonly serialRuns: SerialRuns },
+): boolean {
+  const written = tickCyclesOf(profile).flatMap((cycle) => cycle.written);
+  for (const { name, gate } of instances) {
+    const { cycle, acquires } = profileFor(profile, name);
+    if (cycle?.kind !== 'tick') continue;
+    const { exchanges } = gate.trace;
+    const note = (reason: string, sent: readonly Exchange[]): void => {
+      const names = getOrInsert(cycle.incidental, reason, () => new Set<string>());
+      for (const field of fieldsOutside(writtenBy(sent), written)) names.add(field);
+    };
+    const refused = afterRefusals(exchanges, acquires);
+    if (fieldsOutside(writtenBy(refused), written).length > 0) note(reasons.refused, refused);
+    for (const [record, section] of otherSections(exchanges, acquires))
+      if (!scope.includes(record) && !written.some((one) => one.name === maskName(record)))
+        note(reasons.otherLock(testbed.redact(testbed.store.nameOf(record))), section);
+  }
+  const names = incidentalNames(profile);
+  serialRuns.leaveOut(names, 'incidental');
+  return names.length > 0;
+}
+
+/** The requests between an acquire that found the lock busy and the next acquire. */
+export function afterRefusals(exchanges: readonly Exchange[], acquires: readonly string[]): readonly Exchange[] {
+  let isRefused = false;
+  return exchanges.filter(({ signature, busyRecord, lockEffect, isBackground }) => {
+    // A tick that fires during the last one is refused by its own instance.
+    if (acquires.includes(signature)) isRefused = !lockEffect && (busyRecord ?? isBackground) !== undefined;
+    else if (lockEffect === 'acquire') isRefused = false;
+    return isRefused && !acquires.includes(signature);
+  });
+}
+
+/** The requests under each key that was taken with the same command as the lock, and then written again. */
+function otherSections(exchanges: readonly Exchange[], acquires: readonly string[]): readonly (readonly [string, readonly Exchange[]])[] {
+  const formOf = ({ request: { text, records = [] } }: Exchange): string | undefined =>
+    records[0] && text.replaceAll(maskName(records[0]), '');
+  const forms = new Set(exchanges.filter(({ signature }) => acquires.includes(signature)).map(formOf));
+  return exchanges.flatMap((one, from) => {
+    const [record] = one.request.records ?? [];
+    if (record === undefined || acquires.includes(one.signature)) return [];
+    if (!forms.has(formOf(one)) || effectOf(one) === 'wrote-nothing') return [];
+    const later = exchanges.slice(from + 1);
+    const to = later.findLastIndex(({ signature, request }) => signature !== one.signature && request.effect === 'write' && request.records?.includes(record));
+    return to === -1 ? [] : [[record, later.slice(0, to).filter(({ request }) => !request.records?.includes(record))] as const];
+  });
+}
+
+/** As `ignore` names them: the tables and columns of `objects` that none of `usual` writes. */
+export function fieldsOutside(objects: readonly WrittenObject[], usual: readonly WrittenObject[]): readonly string[] {
+  if (usual.some(({ name }) => name === anyTable)) return [];
+  return objects.flatMap(({ name, columns = [] }) => {
+    const same = usual.filter((one) => one.name === name);
+    if (same.length === 0) return name === anyTable ? [] : name;
+    const isUsual = (column: string): boolean => same.some((one) => one.columns?.includes(column) ?? true);
+    return columns.flatMap((column) => (isUsual(column) ? [] : `${name}.${column}`));
+  });
+}

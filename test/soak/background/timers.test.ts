@@ -1,0 +1,53 @@
+/** `test` gives the known verdict and cause for scheduled jobs: a batch, counters, two jobs in one service, and ShedLock. */
+import { delimiter, join } from 'node:path';
+import { describe, expect, it, vi } from 'vitest';
+import { expectExit } from '../../helpers/app-harness.ts';
+import { backgroundSources, buildService } from '../../programs/services/catalog.ts';
+
+const systemPath = process.env['PATH'] ?? '';
+
+async function run(exitCode: number, program: string, ...options: string[]) {
+  const [project = '', file = ''] = program.split('/');
+  const folder = await buildService(project, backgroundSources);
+  vi.stubEnv('PATH', [join(folder, '.venv/bin'), systemPath].join(delimiter));
+  return expectExit(exitCode, join(folder, `${file}.yaml`), ...options);
+}
+
+describe('a timer', { timeout: 30 * 60_000 }, () => {
+  it.each([
+    ['batch/faulty', 'renewed-once'],
+    ['batch/faulty-own-rule', 'renewed-once'],
+    ['two-jobs/faulty', 'paid-once'],
+    ['two-jobs/faulty-every-10s', 'paid-once'],
+    ['two-jobs/faulty-named', 'paid-once'],
+    ['two-jobs/faulty-as-advised', 'paid-once'],
+    ['orders/faulty', 'stock-released-once'],
+  ])('%s violates %s after a lost lease', async (program, invariant) => {
+    const { findings, stdout } = await run(1, program, '--fail-fast');
+    expect(
+      findings.find((one) => one.invariant === invariant),
+      stdout,
+    ).toMatchObject({ cause: { code: 'write-after-lease' } });
+    expect(stdout).not.toContain('ignore:');
+  });
+
+  it('batch/fixed passes, with points in its third row', async () => {
+    const { findings, points } = await run(0, 'batch/fixed');
+    expect(findings).toEqual([]);
+    expect(points.map(({ request }) => request).join()).toContain('SET bonus');
+  });
+
+  it('tick-counters/fixed passes, and lists its counters', async () => {
+    const { findings, notCovered } = await run(0, 'tick-counters/fixed');
+    expect(findings).toEqual([]);
+    expect(notCovered.join('\n')).toMatch(/every tick changes them.*stats:bonus\.runs/);
+    expect(notCovered.join('\n')).toMatch(/finds the lock busy.*stats:bonus\.skipped/);
+  });
+
+  it.each(['fixed', 'fixed-unique-owner'])('orders/%s passes in kept JVMs', async (file) => {
+    const { findings, trials } = await run(0, `orders/${file}`);
+    expect(findings).toEqual([]);
+    const started = trials.flatMap(({ instances }) => instances.filter(({ reused }) => !reused));
+    expect(started.length).toBeLessThanOrEqual(3);
+  });
+});
