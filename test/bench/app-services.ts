@@ -83,7 +83,8 @@ export const appOrders = besideEarlierBuild({
 
 function besideEarlierBuild(service: ServiceCase): Bench {
   const { name, about, project, parent, file, cron, limitMs: ms, goal } = service;
-  const limit = ms === undefined ? undefined : { name: 'the limit', measure: () => Promise.resolve({ ms }) };
+  const limit =
+    ms === undefined ? undefined : { name: 'the limit', measure: () => Promise.resolve({ ms }) };
   const fixedPeer = cron === undefined ? limit : onePeriod;
   return {
     name,

@@ -8,7 +8,13 @@ import { parseArgs } from 'node:util';
 import { UsageError } from '../../src/domain/errors.ts';
 import { appJobs, appLoad, appLoops, appReuse, appSpring } from './app-reuse.ts';
 import { appRequests } from './app-requests.ts';
-import { appBilling, appBillingMinute, appKeywords, appOrders, appPublisher } from './app-services.ts';
+import {
+  appBilling,
+  appBillingMinute,
+  appKeywords,
+  appOrders,
+  appPublisher,
+} from './app-services.ts';
 import { appOscar, appVendure } from './app-shops.ts';
 import { appSweep } from './app-sweep.ts';
 import { appUnusedData } from './app-unused-data.ts';

@@ -141,7 +141,12 @@ export class BaselineRuns {
     const { model, sequence, slow, usual, settings } = await this.#withNewProcesses(a, b);
     const { first, instance, faultFree } = sequence;
     const { background, timers, recurring, periodic } = usual;
-    const cold = pointsOf(withoutRepeats([first, slow], model.profile), background, recurring, usual.shared);
+    const cold = pointsOf(
+      withoutRepeats([first, slow], model.profile),
+      background,
+      recurring,
+      usual.shared,
+    );
     this.#shareEvidence({ ...model, background, backgroundReads: cold.backgroundReads });
     await this.#inOtherOrders(model, faults, { faultFree, periodic }, settings.symmetric);
     const warm = await this.#warmRun();

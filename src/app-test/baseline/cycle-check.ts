@@ -35,7 +35,9 @@ export async function requireCycle(
     })
     .catch((error: unknown) => {
       if (!isTimeout(error)) throw error;
-      onNote?.(`the service is tested as a term, not in ${cycle.kind}s, because two runs with both instances timed out: ${error.problem.message}`);
+      onNote?.(
+        `the service is tested as a term, not in ${cycle.kind}s, because two runs with both instances timed out: ${error.problem.message}`,
+      );
       throw new CycleRefuted();
     });
   const [violation] = sequence.violations;

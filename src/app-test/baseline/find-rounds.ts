@@ -35,54 +35,96 @@ interface Ticks {
  * @param describe builds the profile of a run from the requests of its work
  * @returns `single`, unless the work of the service comes to an end @throws {Inconclusive}
  */
-export async function withRounds(testbed: Testbed, single: WarmUp, { isScheduled }: TickCycle, describe: Describe): Promise<WarmUp> {
+export async function withRounds(
+  testbed: Testbed,
+  single: WarmUp,
+  { isScheduled }: TickCycle,
+  describe: Describe,
+): Promise<WarmUp> {
   const { name } = single.instance;
-  if (testbed.file.app.rounds > 1 || (isScheduled && single.sleptMs > tickWatchMs && single.grants.length === 1)) return single;
+  if (
+    testbed.file.app.rounds > 1 ||
+    (isScheduled && single.sleptMs > tickWatchMs && single.grants.length === 1)
+  )
+    return single;
   const lockRows = lockRowsOf(testbed, single);
   const lone = await runAlone(testbed, name, lockRows).catch(ignoreInconclusive);
   if (lone === undefined) return single;
   const { instance, scope, grants, lockNames, otherNames, counters } = lone;
-  const run = { ...single, instance, scope, grants, lockNames, otherLockNames: otherNames, result: undefined };
+  const run = {
+    ...single,
+    instance,
+    scope,
+    grants,
+    lockNames,
+    otherLockNames: otherNames,
+    result: undefined,
+  };
   const ticks = ticksOf(lone);
-  const found = lone.hasSettled && !ticks.hasStrayLock ? findTick(run, firstTickOf(lone, ticks)) : undefined;
-  const nextMs = Math.min(...ticks.series.flat().flatMap(({ arrivedMs }) => (arrivedMs > lone.workedMs ? arrivedMs : [])));
+  const found =
+    lone.hasSettled && !ticks.hasStrayLock ? findTick(run, firstTickOf(lone, ticks)) : undefined;
+  const nextMs = Math.min(
+    ...ticks.series.flat().flatMap(({ arrivedMs }) => (arrivedMs > lone.workedMs ? arrivedMs : [])),
+  );
   const work = instance.gate.trace.exchanges.filter(({ arrivedMs }) => arrivedMs < nextMs);
   const worked = grants.filter(({ fromMs }) => fromMs < nextMs);
   const plan = found && planOf(ticks, worked, nextMs, found.cycle.opener);
   if (found === undefined || plan === undefined || !needsRounds(lone, plan, found.cycle, worked)) {
     const untested = grants.filter(({ record }) => !single.scope.includes(record));
     const names = untested.map(({ record }) => testbed.store.nameOf(record));
-    return { ...single, otherLockNames: [...new Set([...single.otherLockNames, ...otherNames, ...names])] };
+    return {
+      ...single,
+      otherLockNames: [...new Set([...single.otherLockNames, ...otherNames, ...names])],
+    };
   }
   // With its row in place, an INSERT that does not acquire the lock changes nothing.
-  const uses = found.startup.filter(({ tableUse }) => lockRows === undefined || tableUse?.writesLease !== true);
+  const uses = found.startup.filter(
+    ({ tableUse }) => lockRows === undefined || tableUse?.writesLease !== true,
+  );
   // A later tick may update the row that the first one inserted.
   const acquires = [...new Set(grants.flatMap(({ acquiredBy }) => acquiredBy?.signature ?? []))];
   const [insert = '', update] = acquires;
   const cycle: TickCycle = {
     ...{ ...found.cycle, ...scheduleOf(found.cycle, plan, isScheduled), plan, lockRows },
-    aliases: lockRows && update && plan.records.length === 1 ? new Map([[update, insert]]) : undefined,
+    aliases:
+      lockRows && update && plan.records.length === 1 ? new Map([[update, insert]]) : undefined,
     startsIdle: uses.every(isTransactionControl),
-    incidental: new Map(counters.length > 0 ? [[reasons.everyTick, new Set(counters.map(({ field }) => field))]] : []),
+    incidental: new Map(
+      counters.length > 0 ? [[reasons.everyTick, new Set(counters.map(({ field }) => field))]] : [],
+    ),
   };
   const whole = describe(run, { ...run, ...found, cycle, grants: worked }, work);
   const writes = cycle.startsIdle === true && { writesAtStartup: false, startupLeavesData: false };
-  return { ...whole, profile: { ...whole.profile, acquires, ...timesOf(ticks, worked, nextMs), ...writes } };
+  return {
+    ...whole,
+    profile: { ...whole.profile, acquires, ...timesOf(ticks, worked, nextMs), ...writes },
+  };
 }
 
 function ticksOf({ instance, grants, otherGrants, workedMs }: LoneRun): Ticks {
-  const steps = instance.gate.trace.exchanges.filter((one) => one.ordinal > 0 && !isTransactionControl(one));
-  const recurring = [...groupBy(grants, ({ record }) => record)].filter(([, all]) => all.some(({ fromMs }) => fromMs > workedMs));
+  const steps = instance.gate.trace.exchanges.filter(
+    (one) => one.ordinal > 0 && !isTransactionControl(one),
+  );
+  const recurring = [...groupBy(grants, ({ record }) => record)].filter(([, all]) =>
+    all.some(({ fromMs }) => fromMs > workedMs),
+  );
   const ofJobs = recurring.flatMap(([, all]) => all);
   const acquires = grants.map(({ acquiredBy }) => acquiredBy?.signature);
-  const isOutside = (one: Exchange): boolean => !isLocked(one, grants) && !acquires.includes(one.signature);
+  const isOutside = (one: Exchange): boolean =>
+    !isLocked(one, grants) && !acquires.includes(one.signature);
   const idle = signaturesOf(steps, (one) => one.arrivedMs > workedMs && isOutside(one));
-  const items = grants.filter((one) => !ofJobs.includes(one) && !(one.acquiredBy && isLocked(one.acquiredBy, ofJobs)));
+  const items = grants.filter(
+    (one) => !ofJobs.includes(one) && !(one.acquiredBy && isLocked(one.acquiredBy, ofJobs)),
+  );
   const searches = [...groupBy(items, ({ record }) => maskName(record)).values()].map(
-    ([first]) => steps.findLast((one) => one.arrivedMs < (first?.fromMs ?? 0) && idle.includes(one.signature))?.signature,
+    ([first]) =>
+      steps.findLast((one) => one.arrivedMs < (first?.fromMs ?? 0) && idle.includes(one.signature))
+        ?.signature,
   );
   // A job whose lock is not tested must still run in every round, or the data would depend on the time.
-  const others = otherGrants.flatMap((one) => (guardsOwnWork(one, grants) ? one.acquiredBy?.signature : undefined));
+  const others = otherGrants.flatMap((one) =>
+    guardsOwnWork(one, grants) ? one.acquiredBy?.signature : undefined,
+  );
   const polls = idle.filter((signature) => [...searches, ...others].includes(signature));
   const series = [
     ...recurring.map(([, all]) => all.flatMap(({ acquiredBy }) => acquiredBy ?? [])),
@@ -102,12 +144,19 @@ function firstTickOf({ instance, grants }: LoneRun, { series, polls }: Ticks): F
   return {
     next,
     grants: grants.filter(({ toMs = Infinity }) => toMs < untilMs),
-    exchanges: instance.gate.trace.exchanges.filter((one) => one.arrivedMs <= untilMs && one !== next),
+    exchanges: instance.gate.trace.exchanges.filter(
+      (one) => one.arrivedMs <= untilMs && one !== next,
+    ),
   };
 }
 
 /** @param nextMs when the first tick without work began */
-function planOf({ steps, records, polls, series }: Ticks, worked: readonly InstanceGrant[], nextMs: number, opener: string): RoundPlan {
+function planOf(
+  { steps, records, polls, series }: Ticks,
+  worked: readonly InstanceGrant[],
+  nextMs: number,
+  opener: string,
+): RoundPlan {
   const isAcquire = worked.some(({ acquiredBy }) => acquiredBy?.signature === opener);
   const counts = series.map((all) => all.filter(({ arrivedMs }) => arrivedMs < nextMs).length);
   const hasJobs = new Set(records.map((record) => maskName(record))).size + polls.length > 1;
@@ -116,7 +165,10 @@ function planOf({ steps, records, polls, series }: Ticks, worked: readonly Insta
     polls: isAcquire ? polls : [...new Set([opener, ...polls])],
     locksItems: worked.some(({ record }) => !records.includes(record)),
     workRounds: series.length > 0 ? Math.max(1, Math.min(...counts)) : 1,
-    periodMs: series.length > 0 ? Math.max(...series.map((all) => longestGapMs(all, all.at(-1)?.arrivedMs ?? 0))) : undefined,
+    periodMs:
+      series.length > 0
+        ? Math.max(...series.map((all) => longestGapMs(all, all.at(-1)?.arrivedMs ?? 0)))
+        : undefined,
     repeats: hasJobs ? signaturesOf(steps, ({ arrivedMs }) => arrivedMs >= nextMs) : [],
   };
 }
@@ -125,25 +177,53 @@ function planOf({ steps, records, polls, series }: Ticks, worked: readonly Insta
  * If one critical section is all the work, and every tick does that work again, a fixed number of
  * sections lets `serial` compare it exactly. An update that reads its counter first can be lost.
  */
-function needsRounds({ instance, counters, changes }: LoneRun, { periodMs }: RoundPlan, { sharesChannel }: TickCycle, worked: readonly InstanceGrant[]): boolean {
+function needsRounds(
+  { instance, counters, changes }: LoneRun,
+  { periodMs }: RoundPlan,
+  { sharesChannel }: TickCycle,
+  worked: readonly InstanceGrant[],
+): boolean {
   if (sharesChannel && (periodMs ?? Infinity) < 2 * drainMs) return false;
   if (worked.length > 1) return true;
-  const reads = instance.gate.trace.exchanges.flatMap(({ request }) => (request.effect === 'read' ? (request.access?.reads ?? []) : []));
+  const reads = instance.gate.trace.exchanges.flatMap(({ request }) =>
+    request.effect === 'read' ? (request.access?.reads ?? []) : [],
+  );
   const isCounted = (table: string): boolean => counters.some((one) => one.table === table);
-  const isRead = counters.some(({ table }) => reads.some((name) => table.toLowerCase().endsWith(name.toLowerCase())));
+  const isRead = counters.some(({ table }) =>
+    reads.some((name) => table.toLowerCase().endsWith(name.toLowerCase())),
+  );
   return periodMs !== undefined && !isRead && changes.some(({ table }) => !isCounted(table));
 }
 
-function scheduleOf({ restartReason }: TickCycle, { periodMs = Infinity, repeats }: RoundPlan, wasScheduled: boolean): Pick<TickCycle, 'isScheduled' | 'restartReason'> {
-  if (wasScheduled || periodMs > maxRestMs) return { isScheduled: true, restartReason: 'a new process begins its tick as soon as a kept one would.' };
-  return { isScheduled: false, restartReason: repeats.length > 0 ? 'its jobs must run in the same order in every trial.' : restartReason };
+function scheduleOf(
+  { restartReason }: TickCycle,
+  { periodMs = Infinity, repeats }: RoundPlan,
+  wasScheduled: boolean,
+): Pick<TickCycle, 'isScheduled' | 'restartReason'> {
+  if (wasScheduled || periodMs > maxRestMs)
+    return {
+      isScheduled: true,
+      restartReason: 'a new process begins its tick as soon as a kept one would.',
+    };
+  return {
+    isScheduled: false,
+    restartReason:
+      repeats.length > 0 ? 'its jobs must run in the same order in every trial.' : restartReason,
+  };
 }
 
 /** The work may span several ticks, but these times concern one. */
-function timesOf({ steps, series }: Ticks, worked: readonly InstanceGrant[], nextMs: number): Pick<TimingProfile, 'tailMs' | 'sectionMs'> {
+function timesOf(
+  { steps, series }: Ticks,
+  worked: readonly InstanceGrant[],
+  nextMs: number,
+): Pick<TimingProfile, 'tailMs' | 'sectionMs'> {
   const openers = new Set(series.flat().map(({ signature }) => signature));
   const gapsMs = steps.map((one, at) => {
-    const isInTick = one.arrivedMs > (worked[0]?.fromMs ?? 0) && one.arrivedMs < nextMs && !openers.has(one.signature);
+    const isInTick =
+      one.arrivedMs > (worked[0]?.fromMs ?? 0) &&
+      one.arrivedMs < nextMs &&
+      !openers.has(one.signature);
     return isInTick && !isLocked(one, worked) ? one.arrivedMs - (steps[at - 1]?.arrivedMs ?? 0) : 0;
   });
   return {
@@ -153,12 +233,16 @@ function timesOf({ steps, series }: Ticks, worked: readonly InstanceGrant[], nex
 }
 
 /** A frequent job ticks on while a rarer one is due. Those ticks have no work, and so no points. */
-export function withoutRepeats(runs: readonly (readonly Exchange[])[], { cycle, acquires }: TimingProfile): readonly (readonly Exchange[])[] {
+export function withoutRepeats(
+  runs: readonly (readonly Exchange[])[],
+  { cycle, acquires }: TimingProfile,
+): readonly (readonly Exchange[])[] {
   if (cycle?.kind !== 'tick' || !cycle.plan?.repeats.length) return runs;
   const { repeats, records, polls, workRounds } = cycle.plan;
   const isRepeat = ({ signature, ordinal }: Exchange): boolean =>
     repeats.includes(signature) && ordinal > workRounds * (records.length + polls.length);
   // Only by chance does one job begin while another holds its lock.
-  const alone = (one: Exchange): Exchange => (acquires.includes(one.signature) ? { ...one, occurrence: 0 } : one);
+  const alone = (one: Exchange): Exchange =>
+    acquires.includes(one.signature) ? { ...one, occurrence: 0 } : one;
   return runs.map((run) => run.filter((one) => !isRepeat(one)).map(alone));
 }

@@ -33,7 +33,11 @@ export interface FirstTick {
 
 /** @returns undefined if the lock may be a queue's claim on a job */
 export function findTick(first: WarmUp, tick?: FirstTick): FoundTick | undefined {
-  const { instance: { gate }, grants, sleptMs } = first;
+  const {
+    instance: { gate },
+    grants,
+    sleptMs,
+  } = first;
   const phases = phasesOf(tick ?? { exchanges: gate.trace.exchanges, grants, next: gate.parked });
   if (phases === undefined || mayClaimJob(first, phases)) return undefined;
   const { before, acquire, release, after, next } = phases;
@@ -43,7 +47,9 @@ export function findTick(first: WarmUp, tick?: FirstTick): FoundTick | undefined
   const polls = after.filter(({ signature }) => inHead.has(signature));
   // A write that recurs without leading to the lock has found no further job.
   if (next === undefined && polls.some(isDataWrite)) return undefined;
-  const tail = after.filter(({ signature, request }) => !inHead.has(signature) && request.sql?.control !== 'begin');
+  const tail = after.filter(
+    ({ signature, request }) => !inHead.has(signature) && request.sql?.control !== 'begin',
+  );
   const opener = head.find((one) => !isTransactionControl(one)) ?? acquire;
   const following = polls.find((one) => !isTransactionControl(one)) ?? next;
   return {

@@ -108,12 +108,16 @@ function cycleLimit(cycle: NonNullable<TimingProfile['cycle']>, rounds: number):
   if (cycle.kind === 'task')
     return `Each worker ran one task${cycle.needsCopy ? ', and B got a copy of the task of A' : ''}. No fault was injected into the start-up or the queue's own requests. To test the queue's recovery instead, set app.takeover.`;
   const startup = cycle.startupCounts.size > 0 ? ' No fault was injected into its start-up.' : '';
-  const row = cycle.lockRows === undefined ? '' : ' The row of the lock existed before each run, because a process creates it only once.';
+  const row =
+    cycle.lockRows === undefined
+      ? ''
+      : ' The row of the lock existed before each run, because a process creates it only once.';
   return `${tickLimit(cycle, rounds)}${startup}${row}`;
 }
 
 function tickLimit({ plan }: TickCycle, rounds: number): string {
-  if (plan === undefined) return `fencepost stopped the service after ${amount(rounds, 'critical section')} (app.rounds). Work that later ticks would do was not tested.`;
+  if (plan === undefined)
+    return `fencepost stopped the service after ${amount(rounds, 'critical section')} (app.rounds). Work that later ticks would do was not tested.`;
   return plan.periodMs === undefined
     ? 'Each instance ran one whole tick. The next was too far away to wait for.'
     : `Each run ended when a whole tick changed nothing. A job that did not run within ${formatDuration(tickWatchMs)} of the first was not tested.`;

@@ -10,23 +10,36 @@ import type { WarmUp } from './warm-up.ts';
 const [plainName, plainValue] = [/^[a-z_][a-z\d_.]*$/i, /^[^'\\]*$/];
 
 /** @returns an SQL script that adds the missing rows, if the client has remembered them */
-export function lockRowsOf({ services, temporary }: Testbed, { instance, grants, result }: WarmUp): string | undefined {
+export function lockRowsOf(
+  { services, temporary }: Testbed,
+  { instance, grants, result }: WarmUp,
+): string | undefined {
   const service = services.get(lockChannel);
-  const [first, ...later] = instance.gate.trace.exchanges.filter(({ tableUse, ordinal }) => tableUse?.namesLease === true && ordinal > 0);
+  const [first, ...later] = instance.gate.trace.exchanges.filter(
+    ({ tableUse, ordinal }) => tableUse?.namesLease === true && ordinal > 0,
+  );
   const isRemembered =
     first !== undefined &&
     first === grants[0]?.acquiredBy &&
     grants[1]?.record === grants[0].record &&
     !later.some(({ signature }) => signature === first.signature);
   if (!isRemembered || service === undefined || !temporary.includes(service)) return undefined;
-  const tables = [...(result?.state?.values() ?? [])].filter(({ isLock, channel }) => isLock === true && channel === lockChannel);
+  const tables = [...(result?.state?.values() ?? [])].filter(
+    ({ isLock, channel }) => isLock === true && channel === lockChannel,
+  );
   const statements = tables.flatMap(({ name, rows }) =>
     rows.map((row) => {
       const [columns, values] = [Object.keys(row), Object.values(row)];
-      if (![name, ...columns].every((one) => plainName.test(one)) || !values.every((one) => plainValue.test(one ?? ''))) return undefined;
+      if (
+        ![name, ...columns].every((one) => plainName.test(one)) ||
+        !values.every((one) => plainValue.test(one ?? ''))
+      )
+        return undefined;
       const literals = values.map((value) => (value === null ? 'NULL' : `'${value}'`));
       return `INSERT INTO ${name} (${columns.join(', ')}) VALUES (${literals.join(', ')});`;
     }),
   );
-  return statements.length === 0 || statements.includes(undefined) ? undefined : statements.join('\n');
+  return statements.length === 0 || statements.includes(undefined)
+    ? undefined
+    : statements.join('\n');
 }

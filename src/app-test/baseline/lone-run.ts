@@ -39,11 +39,19 @@ const minCounterChanges = 3;
 const settleMs = 1.5 * idleMs;
 
 /** @param lockRows an SQL script that runs first @throws {Inconclusive} */
-export async function runAlone(testbed: Testbed, name: InstanceName, lockRows: string | undefined): Promise<LoneRun> {
+export async function runAlone(
+  testbed: Testbed,
+  name: InstanceName,
+  lockRows: string | undefined,
+): Promise<LoneRun> {
   const { store, file, services } = testbed;
   const discovery = new LockDiscovery(store, file.lock.name);
   const scope = await discovery.initialScope();
-  const executor = baselineRun(testbed, { scope, profile: undefined }, name === 'A' ? 'ticks' : 'ticks-b');
+  const executor = baselineRun(
+    testbed,
+    { scope, profile: undefined },
+    name === 'A' ? 'ticks' : 'ticks-b',
+  );
   const identify = (): IdentifiedLock => discovery.identify(executor.tracker.grants, true);
   executor.completion.watch.needsMoreRounds = () => true;
   try {
@@ -56,7 +64,9 @@ export async function runAlone(testbed: Testbed, name: InstanceName, lockRows: s
     const end = workEndOf(lock.grants, changes, performance.now());
     return {
       ...{ ...lock, ...end, instance, changes, lockNames: discovery.namesOf(lock.grants) },
-      otherGrants: executor.tracker.grants.filter(({ record }) => lock.otherNames.includes(store.nameOf(record))),
+      otherGrants: executor.tracker.grants.filter(({ record }) =>
+        lock.otherNames.includes(store.nameOf(record)),
+      ),
       hasSettled: performance.now() - end.workedMs > settleMs && !instance.program.closed,
     };
   } finally {
@@ -95,7 +105,9 @@ async function watchChanges(
 /** Until the lock is identified, every key that was written has a grant, and its write looks like an acquire. */
 function readWork({ testbed, tracker, exchanges }: Executor): Promise<DataState | undefined> {
   const isLock = (record: string): boolean =>
-    tracker.grants.some((one) => one.record === record && one.releasedBy !== undefined && expires(one));
+    tracker.grants.some(
+      (one) => one.record === record && one.releasedBy !== undefined && expires(one),
+    );
   const others = exchanges.filter(({ request }) => request.records === undefined || request.sql);
   return readDataState({ testbed, exchanges: others, isLock }).catch(ignoreInconclusive);
 }
@@ -107,16 +119,26 @@ export function workEndOf(
 ): WorkEnd {
   const firstsMs = new Map<string, number>();
   for (const { record, fromMs } of grants) getOrInsert(firstsMs, record, () => fromMs);
-  const progressMs = Math.max(...firstsMs.values(), ...changes.flatMap(({ consumes, atMs }) => (consumes ? atMs : [])));
+  const progressMs = Math.max(
+    ...firstsMs.values(),
+    ...changes.flatMap(({ consumes, atMs }) => (consumes ? atMs : [])),
+  );
   const goesOn = (series: readonly TimedChange[]): boolean => {
     const timesMs = series.map(({ atMs }) => atMs);
     const gapMs = Math.max(...timesMs.map((atMs, at) => atMs - (timesMs[at - 1] ?? atMs)));
     const lastMs = timesMs.at(-1) ?? 0;
-    return series.length >= minCounterChanges && (timesMs.at(-2) ?? 0) > progressMs && nowMs - lastMs < 1.25 * gapMs + idleMs / 2;
+    return (
+      series.length >= minCounterChanges &&
+      (timesMs.at(-2) ?? 0) > progressMs &&
+      nowMs - lastMs < 1.25 * gapMs + idleMs / 2
+    );
   };
   const all = [...groupBy(changes, ({ field }) => field).values()];
   return {
-    workedMs: Math.max(progressMs, ...all.flatMap((series) => (goesOn(series) ? [] : series.map(({ atMs }) => atMs)))),
+    workedMs: Math.max(
+      progressMs,
+      ...all.flatMap((series) => (goesOn(series) ? [] : series.map(({ atMs }) => atMs))),
+    ),
     counters: all.filter(goesOn).flatMap((series) => series.slice(0, 1)),
   };
 }

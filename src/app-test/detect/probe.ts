@@ -102,7 +102,13 @@ async function probeOnce(testbed: Testbed, { usesScheduler }: ScheduleHints): Pr
     const all = discovery.namesOf(discovery.identify(executor.tracker.grants).grants);
     const [name] = all.every((one) => lockNames.includes(one)) ? [] : lockNames;
     const { instance, work } = run;
-    if (!instance.program.closed && isLooping(testbed.file) && grants.some(isOwnedByHost) && !canSetHostName()) testbed.onNote?.(sharedHostNote);
+    if (
+      !instance.program.closed &&
+      isLooping(testbed.file) &&
+      grants.some(isOwnedByHost) &&
+      !canSetHostName()
+    )
+      testbed.onNote?.(sharedHostNote);
     const workMs = grants[0]?.fromMs ?? work[0]?.arrivedMs ?? 0;
     const periodMs = run.periodMs(grants);
     const firstMs = Math.max(workMs, instance.triggered?.atMs ?? 0) - instance.startedMs;

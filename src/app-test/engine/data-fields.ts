@@ -11,7 +11,10 @@ export interface FieldChange {
   readonly consumes: boolean;
 }
 
-export function changedFields(before: DataState | undefined, after: DataState | undefined): readonly FieldChange[] {
+export function changedFields(
+  before: DataState | undefined,
+  after: DataState | undefined,
+): readonly FieldChange[] {
   const tables = new Map([...(before ?? []), ...(after ?? [])]);
   return [...tables].flatMap(([id, { name, isLock }]) =>
     isLock === true ? [] : changesIn(name, before?.get(id), after?.get(id)),
@@ -20,7 +23,8 @@ export function changedFields(before: DataState | undefined, after: DataState | 
 
 function changesIn(table: string, before?: StateTable, after?: StateTable): readonly FieldChange[] {
   const [old = [], rows = []] = [before?.rows, after?.rows];
-  const consumes = rows.length < old.length || (after?.removed?.length ?? 0) > (before?.removed?.length ?? 0);
+  const consumes =
+    rows.length < old.length || (after?.removed?.length ?? 0) > (before?.removed?.length ?? 0);
   if (consumes || rows.length !== old.length) return [{ table, field: table, consumes }];
   const valuesOf = (all: readonly DataRow[], column: string): string =>
     JSON.stringify(all.map((row) => String(row[column])).sort());

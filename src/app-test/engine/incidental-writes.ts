@@ -22,11 +22,13 @@ export const reasons = {
 const anyTable = '*';
 
 export function writtenBy(exchanges: readonly Exchange[]): readonly WrittenObject[] {
-  const objects = exchanges.flatMap(({ request: { access, http, sql, text, effect } }): readonly WrittenObject[] => {
-    if (effect !== 'write') return [];
-    if (http !== undefined) return [{ name: text }];
-    return [...(access?.writes ?? []), ...(sql && access?.opaque ? [{ name: anyTable }] : [])];
-  });
+  const objects = exchanges.flatMap(
+    ({ request: { access, http, sql, text, effect } }): readonly WrittenObject[] => {
+      if (effect !== 'write') return [];
+      if (http !== undefined) return [{ name: text }];
+      return [...(access?.writes ?? []), ...(sql && access?.opaque ? [{ name: anyTable }] : [])];
+    },
+  );
   return [...new Map(objects.map((one) => [JSON.stringify(one), one])).values()];
 }
 
@@ -35,7 +37,9 @@ export function tickCyclesOf(profile: TimingProfile | undefined): readonly TickC
 }
 
 export function incidentalNames(profile: TimingProfile | undefined): readonly string[] {
-  return tickCyclesOf(profile).flatMap(({ incidental }) => [...incidental.values()].flatMap((names) => [...names]));
+  return tickCyclesOf(profile).flatMap(({ incidental }) =>
+    [...incidental.values()].flatMap((names) => [...names]),
+  );
 }
 
 /** The lines for "Not covered". */
@@ -70,38 +74,63 @@ export function leaveOutIncidental(
 }
 
 /** The requests between an acquire that found the lock busy and the next acquire. */
-export function afterRefusals(exchanges: readonly Exchange[], acquires: readonly string[]): readonly Exchange[] {
+export function afterRefusals(
+  exchanges: readonly Exchange[],
+  acquires: readonly string[],
+): readonly Exchange[] {
   let isRefused = false;
   return exchanges.filter(({ signature, busyRecord, lockEffect, isBackground }) => {
     // A tick that fires during the last one is refused by its own instance.
-    if (acquires.includes(signature)) isRefused = !lockEffect && (busyRecord ?? isBackground) !== undefined;
+    if (acquires.includes(signature))
+      isRefused = !lockEffect && (busyRecord ?? isBackground) !== undefined;
     else if (lockEffect === 'acquire') isRefused = false;
     return isRefused && !acquires.includes(signature);
   });
 }
 
 /** The requests under each key that was taken with the same command as the lock, and then written again. */
-function otherSections(exchanges: readonly Exchange[], acquires: readonly string[]): readonly (readonly [string, readonly Exchange[]])[] {
+function otherSections(
+  exchanges: readonly Exchange[],
+  acquires: readonly string[],
+): readonly (readonly [string, readonly Exchange[]])[] {
   const formOf = ({ request: { text, records = [] } }: Exchange): string | undefined =>
     records[0] && text.replaceAll(maskName(records[0]), '');
-  const forms = new Set(exchanges.filter(({ signature }) => acquires.includes(signature)).map(formOf));
+  const forms = new Set(
+    exchanges.filter(({ signature }) => acquires.includes(signature)).map(formOf),
+  );
   return exchanges.flatMap((one, from) => {
     const [record] = one.request.records ?? [];
     if (record === undefined || acquires.includes(one.signature)) return [];
     if (!forms.has(formOf(one)) || effectOf(one) === 'wrote-nothing') return [];
     const later = exchanges.slice(from + 1);
-    const to = later.findLastIndex(({ signature, request }) => signature !== one.signature && request.effect === 'write' && request.records?.includes(record));
-    return to === -1 ? [] : [[record, later.slice(0, to).filter(({ request }) => !request.records?.includes(record))] as const];
+    const to = later.findLastIndex(
+      ({ signature, request }) =>
+        signature !== one.signature &&
+        request.effect === 'write' &&
+        request.records?.includes(record),
+    );
+    return to === -1
+      ? []
+      : [
+          [
+            record,
+            later.slice(0, to).filter(({ request }) => !request.records?.includes(record)),
+          ] as const,
+        ];
   });
 }
 
 /** As `ignore` names them: the tables and columns of `objects` that none of `usual` writes. */
-export function fieldsOutside(objects: readonly WrittenObject[], usual: readonly WrittenObject[]): readonly string[] {
+export function fieldsOutside(
+  objects: readonly WrittenObject[],
+  usual: readonly WrittenObject[],
+): readonly string[] {
   if (usual.some(({ name }) => name === anyTable)) return [];
   return objects.flatMap(({ name, columns = [] }) => {
     const same = usual.filter((one) => one.name === name);
     if (same.length === 0) return name === anyTable ? [] : name;
-    const isUsual = (column: string): boolean => same.some((one) => one.columns?.includes(column) ?? true);
+    const isUsual = (column: string): boolean =>
+      same.some((one) => one.columns?.includes(column) ?? true);
     return columns.flatMap((column) => (isUsual(column) ? [] : `${name}.${column}`));
   });
 }

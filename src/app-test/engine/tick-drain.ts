@@ -39,11 +39,14 @@ export async function drainTicks(executor: Executor): Promise<void> {
     changes = changesBetween(before, data);
     if (!isComplete || changes.length > 0) continue;
     // The round has only shown that no work is left, so its requests are no points.
-    for (const one of exchanges.slice(count)) Object.assign(one, { ordinal: 0, occurrence: 0, isBackground: true });
+    for (const one of exchanges.slice(count))
+      Object.assign(one, { ordinal: 0, occurrence: 0, isBackground: true });
     drained.set(executor, data);
     return;
   }
-  throw notDrained(`after ${amount(maxRounds, 'further tick')}, ${changes.length > 0 ? `it still changed ${listOf(changes)}` : 'none had run all its jobs'}`);
+  throw notDrained(
+    `after ${amount(maxRounds, 'further tick')}, ${changes.length > 0 ? `it still changed ${listOf(changes)}` : 'none had run all its jobs'}`,
+  );
 }
 
 function notDrained(reason: string): Inconclusive {
@@ -55,9 +58,15 @@ function notDrained(reason: string): Inconclusive {
 }
 
 /** @returns undefined if no instance runs, or if a lock that was left behind would refuse it for long @throws {Inconclusive} */
-async function nextToTick(executor: Executor, lastFailed: Instance | undefined): Promise<Instance | undefined> {
+async function nextToTick(
+  executor: Executor,
+  lastFailed: Instance | undefined,
+): Promise<Instance | undefined> {
   const { tracker, instances } = executor;
-  const held = (): ReturnType<typeof tracker.heldBy> => [...tracker.heldBy('A'), ...tracker.heldBy('B')];
+  const held = (): ReturnType<typeof tracker.heldBy> => [
+    ...tracker.heldBy('A'),
+    ...tracker.heldBy('B'),
+  ];
   const isFree = async (): Promise<boolean> => {
     if (held().length > 0) await tracker.refresh();
     return held().length === 0;
@@ -66,12 +75,15 @@ async function nextToTick(executor: Executor, lastFailed: Instance | undefined):
   if (!(await executor.waitFor(isFree, endsSoon ? lateTimerMs : 0, lockPollMs))) return undefined;
   const candidates = (): readonly Instance[] => {
     const running = instances.filter(
-      ({ program, gate, isStopping }) => program.ended === undefined && !isStopping && !gate.isHolding && !gate.isSuspending,
+      ({ program, gate, isStopping }) =>
+        program.ended === undefined && !isStopping && !gate.isHolding && !gate.isSuspending,
     );
     return running.length > 1 ? running.filter((one) => one !== lastFailed) : running;
   };
-  const waiting = (): Instance | undefined => candidates().findLast(({ process }) => process.gates.hasWaitingRequests);
-  if (await executor.waitFor(() => candidates().length === 0 || waiting() !== undefined)) return waiting();
+  const waiting = (): Instance | undefined =>
+    candidates().findLast(({ process }) => process.gates.hasWaitingRequests);
+  if (await executor.waitFor(() => candidates().length === 0 || waiting() !== undefined))
+    return waiting();
   throw notDrained('no instance began another tick');
 }
 
@@ -79,6 +91,7 @@ async function nextToTick(executor: Executor, lastFailed: Instance | undefined):
 async function runRound(executor: Executor, instance: Instance): Promise<boolean> {
   const { completion } = executor;
   const isComplete = completion.unit.repeat?.(instance);
-  if (!(await executor.until(() => completion.isFinished(instance)))) throw executor.timeoutOf(instance);
+  if (!(await executor.until(() => completion.isFinished(instance))))
+    throw executor.timeoutOf(instance);
   return isComplete?.() === true;
 }

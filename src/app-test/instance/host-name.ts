@@ -17,9 +17,16 @@ let allowed: readonly (readonly string[])[] | undefined;
 
 /** The words that precede a command. Empty if the system allows no other host name. */
 export function hostNameLauncher(name: InstanceName): readonly string[] {
-  const argsFor = (options: readonly string[]): string[] => [...options, 'sh', '-c', script, hostNames[name]];
+  const argsFor = (options: readonly string[]): string[] => [
+    ...options,
+    'sh',
+    '-c',
+    script,
+    hostNames[name],
+  ];
   allowed ??= namespaces.filter(
-    (options) => spawnSync('unshare', [...argsFor(options), 'true'], { timeout: probeTimeoutMs }).status === 0,
+    (options) =>
+      spawnSync('unshare', [...argsFor(options), 'true'], { timeout: probeTimeoutMs }).status === 0,
   );
   return allowed[0] === undefined ? [] : ['unshare', ...argsFor(allowed[0])];
 }

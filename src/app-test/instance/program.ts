@@ -56,7 +56,13 @@ export class Program {
   #asleepMs: number | undefined;
 
   /** Starts the command, with `app.env` added to its environment. @param launcher precedes each command */
-  constructor(testbed: Testbed, command: CommandLine, variables: Variables, container?: Container, launcher: readonly string[] = []) {
+  constructor(
+    testbed: Testbed,
+    command: CommandLine,
+    variables: Variables,
+    container?: Container,
+    launcher: readonly string[] = [],
+  ) {
     this.#launcher = launcher;
     this.#testbed = testbed;
     this.container = container;

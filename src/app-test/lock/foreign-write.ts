@@ -36,7 +36,9 @@ export function foreignWrite(write: ForeignWrite): LockObservation<'foreign-writ
 function ownerIsHostName({ grants = [], owner, request: { request } }: ForeignWrite): boolean {
   const grant = grants.findLast((one) => one.owner === owner);
   const sent = [...(request.tokens ?? []), ...(request.payloads ?? [])];
-  return grant !== undefined && isOwnedByHost(grant) && sent.some((one) => one.includes(hostname()));
+  return (
+    grant !== undefined && isOwnedByHost(grant) && sent.some((one) => one.includes(hostname()))
+  );
 }
 
 /**

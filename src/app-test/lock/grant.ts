@@ -53,7 +53,9 @@ export function isOwnedByHost({ entry: { value, values } }: InstanceGrant): bool
 
 /** Whether it was taken outside all of `others`, guarded a write, and was released. */
 export function guardsOwnWork(grant: InstanceGrant, others: readonly InstanceGrant[]): boolean {
-  const isNested = others.some(({ fromMs, toMs = Infinity }) => fromMs < grant.fromMs && grant.fromMs < toMs);
+  const isNested = others.some(
+    ({ fromMs, toMs = Infinity }) => fromMs < grant.fromMs && grant.fromMs < toMs,
+  );
   return grant.guardsWork && grant.releasedBy !== undefined && !isNested;
 }
 

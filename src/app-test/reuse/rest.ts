@@ -36,7 +36,10 @@ export function onlyBlocks(instance: Instance, ticks = false): boolean {
 /** The BEGIN of a tick whose first statement waits for the next run belongs to that run. */
 function openRequests({ gate, process }: Instance, ticks: boolean): readonly Exchange[] {
   const isOfNextRun = ({ request, reply }: Exchange): boolean =>
-    ticks && request.sql?.control === 'begin' && reply !== undefined && process.gates.hasWaitingRequests;
+    ticks &&
+    request.sql?.control === 'begin' &&
+    reply !== undefined &&
+    process.gates.hasWaitingRequests;
   return unfinishedRequests(gate.trace).filter((one) => !isOfNextRun(one));
 }
 

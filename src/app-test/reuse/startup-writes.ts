@@ -5,7 +5,8 @@ import type { ColdBehavior } from './kept-state.ts';
 /** A migration writes only in the first process. The start of the second one shows what every later start does. */
 export function mayInterfereAtStartup({ profile, coldSeconds }: ColdBehavior): boolean {
   // A worker may look for stale locks when it starts, and write only if it finds one.
-  if (profile.cycle?.kind === 'tick' && profile.b === undefined && profile.cycle.startsIdle) return false;
+  if (profile.cycle?.kind === 'tick' && profile.b === undefined && profile.cycle.startsIdle)
+    return false;
   if (profile.cycle !== undefined) return true;
   if (!profile.writesAtStartup && profile.b?.writesAtStartup !== true) return false;
   const seconds = coldSeconds.B;

@@ -46,7 +46,9 @@ export class Rounds {
     );
     const hasRun = (record: string): boolean =>
       grants.some((grant) => grant.record === record) || this.#wasSkipped(record);
-    return hasPolled && records.every(hasRun) && polls.length + grants.length > 0 && !this.isInSection;
+    return (
+      hasPolled && records.every(hasRun) && polls.length + grants.length > 0 && !this.isInSection
+    );
   }
 
   /** Whether a request belongs to the next round. @param sharesChannel other requests could wait behind it */
@@ -57,7 +59,14 @@ export class Rounds {
     const isOfJob = !locksItems || records.some((record) => request.records?.includes(record));
     const beginsTick = polls.includes(signature) || isOfJob;
     const hasRested = performance.now() - gate.trace.progressMs > drainMs;
-    if (!this.isOver && beginsTick && (hasRested || !sharesChannel) && !gate.isHolding && this.isComplete) this.#end();
+    if (
+      !this.isOver &&
+      beginsTick &&
+      (hasRested || !sharesChannel) &&
+      !gate.isHolding &&
+      this.isComplete
+    )
+      this.#end();
     return this.isOver;
   }
 
@@ -107,7 +116,13 @@ export class Rounds {
 
   #hasLeft({ record, fromMs, toMs, releasedBy }: InstanceGrant): boolean {
     const { acquires, releases } = this.#profile;
-    const isLastAttempt = ({ signature, arrivedMs, repliedMs, request, reply }: Exchange): boolean =>
+    const isLastAttempt = ({
+      signature,
+      arrivedMs,
+      repliedMs,
+      request,
+      reply,
+    }: Exchange): boolean =>
       arrivedMs > fromMs &&
       repliedMs !== undefined &&
       releases.includes(signature) &&

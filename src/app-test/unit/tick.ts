@@ -114,10 +114,15 @@ class Tick implements UnitOfWork {
   #boundsOf({ name }: Instance, profile: TimingProfile, cycle: TickCycle): UnitBounds {
     const { acquires, releases, renewals, requests } = profile;
     const laterTokens = new Set<string>();
-    const isOfLaterTick = ({ signature, request: { tokens = [], records } }: SentRequest): boolean => {
+    const isOfLaterTick = ({
+      signature,
+      request: { tokens = [], records },
+    }: SentRequest): boolean => {
       if (!acquires.includes(signature))
         return releases.includes(signature) && tokens.some((one) => laterTokens.has(one));
-      const grant = this.#watch.tracker.heldBy(name).find(({ record }) => records?.includes(record) ?? cycle.plan === undefined);
+      const grant = this.#watch.tracker
+        .heldBy(name)
+        .find(({ record }) => records?.includes(record) ?? cycle.plan === undefined);
       const own = grant?.acquiredBy?.request.tokens;
       const isOnlyAcquire = requests.get(signature) === 1 && !renewals.includes(signature);
       if (own === undefined || !isOnlyAcquire) return false;
@@ -128,7 +133,8 @@ class Tick implements UnitOfWork {
     return {
       startupCounts: cycle.startupCounts,
       aliases: cycle.aliases,
-      opens: ({ signature }) => [cycle.opener, ...acquires, ...(cycle.plan?.polls ?? [])].includes(signature),
+      opens: ({ signature }) =>
+        [cycle.opener, ...acquires, ...(cycle.plan?.polls ?? [])].includes(signature),
       roleOf: (sent) => (isOfLaterTick(sent) ? 'background' : 'work'),
     };
   }

@@ -148,7 +148,8 @@ export function exercisedInvariants(
   );
   const builtIn: Partial<Record<BuiltInInvariant, boolean>> = {
     'no-foreign-release': !sharesOwner && busy.some(({ writes }) => writes),
-    'no-foreign-renewal': !sharesOwner && busy.some(({ signature }) => renewals.includes(signature)),
+    'no-foreign-renewal':
+      !sharesOwner && busy.some(({ signature }) => renewals.includes(signature)),
     'lock-expires': maxLeaseMs !== undefined && grants.length > 0,
     'no-deadlock': waited || busy.length > 0,
     'no-effect-without-grant': busy.length > 0 && requests.some(({ guarded }) => guarded),

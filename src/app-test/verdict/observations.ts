@@ -6,7 +6,10 @@ import type { ViolationCause } from '../../domain/run/violation.ts';
 import type { LockObservation, RequestCount } from '../record/observation.ts';
 import type { RecordedViolation, TrialFacts } from '../record/trial.ts';
 
-type Observed = Pick<TrialFacts, 'observed' | 'mutualWait' | 'requestCounts' | 'lockObservations' | 'sharesOwner'>;
+type Observed = Pick<
+  TrialFacts,
+  'observed' | 'mutualWait' | 'requestCounts' | 'lockObservations' | 'sharesOwner'
+>;
 
 /** Records of earlier releases have these violations in `observed`. */
 export function observedViolations(facts: Observed): readonly RecordedViolation[] {

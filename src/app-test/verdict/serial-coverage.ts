@@ -37,7 +37,10 @@ function namesWith(reference: Reference, wanted: Treatment): readonly string[] {
   );
 }
 
-function ignoredText(reference: Reference, { ignore, declared = [], incidental = [] }: SerialRule): string {
+function ignoredText(
+  reference: Reference,
+  { ignore, declared = [], incidental = [] }: SerialRule,
+): string {
   const groups = [
     ['differing between serial runs', namesWith(reference, 'masked')],
     ['part of the lock', namesWith(reference, 'lock')],

@@ -209,7 +209,10 @@ function writeFacts(
   const writes = !exists(command) || !isRead(command);
   const readsMore =
     !exists(command) || namesKeysInOptions.test(command) || !isConfined(command, args, keys);
-  const fields = args.length <= maxArguments && /^h(?:m?set|incrby(?:float)?)$/.test(command) ? values : undefined;
+  const fields =
+    args.length <= maxArguments && /^h(?:m?set|incrby(?:float)?)$/.test(command)
+      ? values
+      : undefined;
   return {
     effect: writes ? 'write' : 'read',
     access: { ...accessOf(keys, writes, fields), readsMore },

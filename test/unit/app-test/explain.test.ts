@@ -76,6 +76,10 @@ test.each([
   ['read-before-acquire', `A snapshot, ${wholeB}, A acquire, A read, A write, A release`],
   ['read-before-acquire', `A acquire, A read, A release, ${wholeB}, A acquire, A write`],
   ['ignored-failed-acquire', 'A acquire, A read, B busy, B read, B write, A write, A release'],
+  [
+    'different-locks',
+    'A acquire, A read, B busy, B acquire y, B read, B write, A write, A release',
+  ],
   ['continued-after-error', `A error, A read, ${wholeB}, A write`],
   ['no-lock', 'A acquire, A read, B read, B write, A write, A release'],
   ['no-lock', 'A read, B read, B write, A write'],

@@ -44,6 +44,12 @@ it.each<[Partial<typeof write>, string[]]>([
   expect(judge({ lockObservations: [{ ...write, ...change }] })).toEqual(verdict);
 });
 
+it('judges only the data if A and B had to share the host name that owns the lock', () => {
+  const lockObservations = [{ ...write, ownerIsHostName: true }];
+  expect(judge({ lockObservations, sharesOwner: true })).toEqual(['passed']);
+  expect(judge({ lockObservations: [write], sharesOwner: true })[0]).toBe('violated');
+});
+
 it.each([
   [{ count: 2, duplicates: 0, usualCount: 2 }, 'passed'],
   [{ count: 3, duplicates: 0, usualCount: 2 }, 'violated'],
