@@ -26,6 +26,10 @@ interface Ticks {
   readonly polls: readonly string[];
   /** For each of the records and polls. */
   readonly series: readonly (readonly Exchange[])[];
+  /** When the first tick without work began. */
+  readonly nextMs: number;
+  /** The grants until then. */
+  readonly worked: readonly InstanceGrant[];
   /** It has a lock that nothing shows to be part of a tick, as that of a job with a long period. */
   readonly hasStrayLock: boolean;
 }
@@ -41,63 +45,53 @@ export async function withRounds(
   { isScheduled }: TickCycle,
   describe: Describe,
 ): Promise<WarmUp> {
-  const { name } = single.instance;
-  if (
-    testbed.file.app.rounds > 1 ||
-    (isScheduled && single.sleptMs > tickWatchMs && single.grants.length === 1)
-  )
-    return single;
+  const isTooRare = isScheduled && single.sleptMs > tickWatchMs && single.grants.length === 1;
+  if (testbed.file.app.rounds > 1 || isTooRare) return single;
   const lockRows = lockRowsOf(testbed, single);
-  const lone = await runAlone(testbed, name, lockRows).catch(ignoreInconclusive);
+  const lone = await runAlone(testbed, single.instance.name, lockRows).catch(ignoreInconclusive);
   if (lone === undefined) return single;
-  const { instance, scope, grants, lockNames, otherNames, counters } = lone;
-  const run = {
-    ...single,
-    instance,
-    scope,
-    grants,
-    lockNames,
-    otherLockNames: otherNames,
-    result: undefined,
-  };
+  const { instance, scope, grants, lockNames, otherNames } = lone;
+  const run = { ...single, instance, scope, grants, lockNames, otherLockNames: otherNames };
   const ticks = ticksOf(lone);
-  const found =
-    lone.hasSettled && !ticks.hasStrayLock ? findTick(run, firstTickOf(lone, ticks)) : undefined;
-  const nextMs = Math.min(
-    ...ticks.series.flat().flatMap(({ arrivedMs }) => (arrivedMs > lone.workedMs ? arrivedMs : [])),
-  );
-  const work = instance.gate.trace.exchanges.filter(({ arrivedMs }) => arrivedMs < nextMs);
-  const worked = grants.filter(({ fromMs }) => fromMs < nextMs);
-  const plan = found && planOf(ticks, worked, nextMs, found.cycle.opener);
-  if (found === undefined || plan === undefined || !needsRounds(lone, plan, found.cycle, worked)) {
+  const found = lone.hasSettled && !ticks.hasStrayLock && findTick(run, firstTickOf(lone, ticks));
+  const plan = planOf(ticks, found ? found.cycle.opener : '');
+  if (!found || !needsRounds(lone, plan, found.cycle, ticks.worked)) {
     const untested = grants.filter(({ record }) => !single.scope.includes(record));
-    const names = untested.map(({ record }) => testbed.store.nameOf(record));
-    return {
-      ...single,
-      otherLockNames: [...new Set([...single.otherLockNames, ...otherNames, ...names])],
-    };
+    const names = [...otherNames, ...untested.map(({ record }) => testbed.store.nameOf(record))];
+    return { ...single, otherLockNames: [...new Set([...single.otherLockNames, ...names])] };
   }
+  const cycle = {
+    ...cycleOf(found, plan, lone, lockRows),
+    ...scheduleOf(found.cycle, plan, isScheduled),
+  };
+  const work = instance.gate.trace.exchanges.filter(({ arrivedMs }) => arrivedMs < ticks.nextMs);
+  const whole = describe(run, { ...run, ...found, cycle, grants: ticks.worked }, work);
+  const writes = cycle.startsIdle === true && { writesAtStartup: false, startupLeavesData: false };
+  const profile = { ...whole.profile, acquires: acquiresOf(lone), ...timesOf(ticks), ...writes };
+  return { ...whole, profile, result: undefined };
+}
+
+/** A later tick may update the row that the first one inserted. */
+function acquiresOf({ grants }: LoneRun): readonly string[] {
+  return [...new Set(grants.flatMap(({ acquiredBy }) => acquiredBy?.signature ?? []))];
+}
+
+function cycleOf(
+  { cycle, startup }: FoundTick,
+  plan: RoundPlan,
+  lone: LoneRun,
+  lockRows: string | undefined,
+): TickCycle {
+  const [insert = '', update] = acquiresOf(lone);
+  const counters = new Set(lone.counters.map(({ field }) => field));
   // With its row in place, an INSERT that does not acquire the lock changes nothing.
-  const uses = found.startup.filter(
-    ({ tableUse }) => lockRows === undefined || tableUse?.writesLease !== true,
-  );
-  // A later tick may update the row that the first one inserted.
-  const acquires = [...new Set(grants.flatMap(({ acquiredBy }) => acquiredBy?.signature ?? []))];
-  const [insert = '', update] = acquires;
-  const cycle: TickCycle = {
-    ...{ ...found.cycle, ...scheduleOf(found.cycle, plan, isScheduled), plan, lockRows },
+  const uses = startup.filter(({ tableUse }) => !(lockRows && tableUse?.writesLease));
+  return {
+    ...{ ...cycle, plan, lockRows },
     aliases:
       lockRows && update && plan.records.length === 1 ? new Map([[update, insert]]) : undefined,
     startsIdle: uses.every(isTransactionControl),
-    incidental: new Map(
-      counters.length > 0 ? [[reasons.everyTick, new Set(counters.map(({ field }) => field))]] : [],
-    ),
-  };
-  const whole = describe(run, { ...run, ...found, cycle, grants: worked }, work);
-  const writes = cycle.startsIdle === true && { writesAtStartup: false, startupLeavesData: false };
-  return {
-    ...whole,
-    profile: { ...whole.profile, acquires, ...timesOf(ticks, worked, nextMs), ...writes },
+    incidental: new Map(counters.size > 0 ? [[reasons.everyTick, counters]] : []),
   };
 }
 
@@ -131,7 +125,12 @@ function ticksOf({ instance, grants, otherGrants, workedMs }: LoneRun): Ticks {
     ...polls.map((poll) => steps.filter(({ signature }) => signature === poll)),
   ];
   const hasStrayLock = series.length > 0 && searches.includes(undefined);
-  return { steps, polls, series, hasStrayLock, records: recurring.map(([record]) => record) };
+  const nextMs = Math.min(
+    ...series.flat().flatMap(({ arrivedMs }) => (arrivedMs > workedMs ? arrivedMs : [])),
+  );
+  const worked = grants.filter(({ fromMs }) => fromMs < nextMs);
+  const records = recurring.map(([record]) => record);
+  return { steps, records, polls, series, nextMs, worked, hasStrayLock };
 }
 
 function firstTickOf({ instance, grants }: LoneRun, { series, polls }: Ticks): FirstTick {
@@ -150,11 +149,8 @@ function firstTickOf({ instance, grants }: LoneRun, { series, polls }: Ticks): F
   };
 }
 
-/** @param nextMs when the first tick without work began */
 function planOf(
-  { steps, records, polls, series }: Ticks,
-  worked: readonly InstanceGrant[],
-  nextMs: number,
+  { steps, records, polls, series, nextMs, worked }: Ticks,
   opener: string,
 ): RoundPlan {
   const isAcquire = worked.some(({ acquiredBy }) => acquiredBy?.signature === opener);
@@ -213,11 +209,12 @@ function scheduleOf(
 }
 
 /** The work may span several ticks, but these times concern one. */
-function timesOf(
-  { steps, series }: Ticks,
-  worked: readonly InstanceGrant[],
-  nextMs: number,
-): Pick<TimingProfile, 'tailMs' | 'sectionMs'> {
+function timesOf({
+  steps,
+  series,
+  nextMs,
+  worked,
+}: Ticks): Pick<TimingProfile, 'tailMs' | 'sectionMs'> {
   const openers = new Set(series.flat().map(({ signature }) => signature));
   const gapsMs = steps.map((one, at) => {
     const isInTick =

@@ -3,6 +3,7 @@
  * run begins with that row, as it does in production, the process can be kept.
  */
 import { lockChannel } from '../../domain/run/app-report.ts';
+import type { DataRow } from '../../services/server-data.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { WarmUp } from './warm-up.ts';
 
@@ -10,36 +11,35 @@ import type { WarmUp } from './warm-up.ts';
 const [plainName, plainValue] = [/^[a-z_][a-z\d_.]*$/i, /^[^'\\]*$/];
 
 /** @returns an SQL script that adds the missing rows, if the client has remembered them */
-export function lockRowsOf(
-  { services, temporary }: Testbed,
-  { instance, grants, result }: WarmUp,
-): string | undefined {
-  const service = services.get(lockChannel);
-  const [first, ...later] = instance.gate.trace.exchanges.filter(
-    ({ tableUse, ordinal }) => tableUse?.namesLease === true && ordinal > 0,
-  );
-  const isRemembered =
-    first !== undefined &&
-    first === grants[0]?.acquiredBy &&
-    grants[1]?.record === grants[0].record &&
-    !later.some(({ signature }) => signature === first.signature);
-  if (!isRemembered || service === undefined || !temporary.includes(service)) return undefined;
-  const tables = [...(result?.state?.values() ?? [])].filter(
-    ({ isLock, channel }) => isLock === true && channel === lockChannel,
-  );
-  const statements = tables.flatMap(({ name, rows }) =>
-    rows.map((row) => {
-      const [columns, values] = [Object.keys(row), Object.values(row)];
-      if (
-        ![name, ...columns].every((one) => plainName.test(one)) ||
-        !values.every((one) => plainValue.test(one ?? ''))
-      )
-        return undefined;
-      const literals = values.map((value) => (value === null ? 'NULL' : `'${value}'`));
-      return `INSERT INTO ${name} (${columns.join(', ')}) VALUES (${literals.join(', ')});`;
-    }),
-  );
+export function lockRowsOf({ services, temporary }: Testbed, run: WarmUp): string | undefined {
+  const isTemporary = temporary.some((one) => one === services.get(lockChannel));
+  if (!isTemporary || !remembersRow(run)) return undefined;
+  const statements = [...(run.result?.state?.values() ?? [])]
+    .filter(({ isLock, channel }) => isLock === true && channel === lockChannel)
+    .flatMap(({ name, rows }) => rows.map((row) => insertOf(name, row)));
   return statements.length === 0 || statements.includes(undefined)
     ? undefined
     : statements.join('\n');
+}
+
+/** Its second tick began with another statement than the first, without asking the server. */
+function remembersRow({ instance, grants: [grant, next] }: WarmUp): boolean {
+  const [first, ...later] = instance.gate.trace.exchanges.filter(
+    ({ tableUse, ordinal }) => tableUse?.namesLease === true && ordinal > 0,
+  );
+  if (first === undefined || first !== grant?.acquiredBy) return false;
+  return (
+    next?.record === grant.record && !later.some(({ signature }) => signature === first.signature)
+  );
+}
+
+function insertOf(table: string, row: DataRow): string | undefined {
+  const [columns, values] = [Object.keys(row), Object.values(row)];
+  const isPlain =
+    [table, ...columns].every((one) => plainName.test(one)) &&
+    values.every((one) => plainValue.test(one ?? ''));
+  const literals = values.map((value) => (value === null ? 'NULL' : `'${value}'`));
+  return isPlain
+    ? `INSERT INTO ${table} (${columns.join(', ')}) VALUES (${literals.join(', ')});`
+    : undefined;
 }

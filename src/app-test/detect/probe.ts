@@ -12,7 +12,6 @@ import type { Instance } from '../instance/instance.ts';
 import { isNovel, type Exchange } from '../traffic/trace.ts';
 import { LockDiscovery } from '../lock/discovery.ts';
 import { isOwnedByHost, type InstanceGrant } from '../lock/grant.ts';
-import { isLooping } from '../file/schema.ts';
 import { canSetHostName, sharedHostNote } from '../instance/host-name.ts';
 import { maxTickWaitMs, periodOf, type ScheduleHints } from './timer.ts';
 
@@ -102,13 +101,7 @@ async function probeOnce(testbed: Testbed, { usesScheduler }: ScheduleHints): Pr
     const all = discovery.namesOf(discovery.identify(executor.tracker.grants).grants);
     const [name] = all.every((one) => lockNames.includes(one)) ? [] : lockNames;
     const { instance, work } = run;
-    if (
-      !instance.program.closed &&
-      isLooping(testbed.file) &&
-      grants.some(isOwnedByHost) &&
-      !canSetHostName()
-    )
-      testbed.onNote?.(sharedHostNote);
+    noteSharedHost(instance, grants);
     const workMs = grants[0]?.fromMs ?? work[0]?.arrivedMs ?? 0;
     const periodMs = run.periodMs(grants);
     const firstMs = Math.max(workMs, instance.triggered?.atMs ?? 0) - instance.startedMs;
@@ -119,6 +112,12 @@ async function probeOnce(testbed: Testbed, { usesScheduler }: ScheduleHints): Pr
       startMs: Math.max(0, firstMs - (periodMs ?? 0)),
     };
   });
+}
+
+function noteSharedHost({ program, process }: Instance, grants: readonly InstanceGrant[]): void {
+  const isService = !program.closed && process.testbed.file.app.trigger === undefined;
+  if (isService && grants.some(isOwnedByHost) && !canSetHostName())
+    process.testbed.onNote?.(sharedHostNote);
 }
 
 async function filledChannels({ services }: Testbed): Promise<readonly string[]> {

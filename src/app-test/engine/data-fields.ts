@@ -21,10 +21,11 @@ export function changedFields(
   );
 }
 
-function changesIn(table: string, before?: StateTable, after?: StateTable): readonly FieldChange[] {
-  const [old = [], rows = []] = [before?.rows, after?.rows];
-  const consumes =
-    rows.length < old.length || (after?.removed?.length ?? 0) > (before?.removed?.length ?? 0);
+type Rows = Partial<Pick<StateTable, 'rows' | 'removed'>>;
+
+function changesIn(table: string, before: Rows = {}, after: Rows = {}): readonly FieldChange[] {
+  const [{ rows: old = [], removed: wereGone = [] }, { rows = [], removed = [] }] = [before, after];
+  const consumes = rows.length < old.length || removed.length > wereGone.length;
   if (consumes || rows.length !== old.length) return [{ table, field: table, consumes }];
   const valuesOf = (all: readonly DataRow[], column: string): string =>
     JSON.stringify(all.map((row) => String(row[column])).sort());

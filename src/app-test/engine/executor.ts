@@ -18,6 +18,7 @@ import { resetServers, restartExpiryLogs } from './reset.ts';
 import { readDataState, type DataState } from './data-state.ts';
 import { Completion } from './completion.ts';
 import { drainTicks } from './tick-drain.ts';
+import { crashedAtStart } from '../instance/start-crash.ts';
 import { awaitLeaseEnd } from './lease-end.ts';
 import type { ProgramKnowledge } from '../unit/work-watch.ts';
 import type { Breakpoint, Suspension, Trap } from '../record/action.ts';
@@ -391,12 +392,4 @@ export class Executor {
       await this.waitForExpiry(name, records);
     }
   }
-}
-
-function crashedAtStart({ name, summary }: Instance): Inconclusive {
-  return new Inconclusive(
-    'program-crashed',
-    `the program crashed while it started (instance ${name}, ${summary})`,
-    'Check app.command, pass the variables that it needs in app.env, and create its tables in "prepare". Its output is in the run folder.',
-  );
 }

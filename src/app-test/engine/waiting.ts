@@ -6,6 +6,7 @@ import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts
 import { reachedLockServer } from '../lock/grant.ts';
 import { profileFor } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
+import { isTransactionControl } from '../traffic/transactions.ts';
 import { isApparentLock } from '../traffic/apparent-locks.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import type { BlockedBy } from '../strategies/state.ts';
@@ -119,6 +120,8 @@ function latestAttempts(trial: TrialExecutor, name: InstanceName): readonly Exch
     if (one.lockEffect !== undefined) break;
     // Some libraries send a release after every failed attempt, and a worker goes on polling.
     if (releases.includes(one.signature) || trial.baseline.background.has(one.signature)) continue;
+    // A tick commits the statement that was refused.
+    if (trial.completion.traits.kind === 'tick' && isTransactionControl(one)) continue;
     if (isAttempt) attempts.push(one);
     else if (!reachedLockServer(one) || isData(one, trial.baseline)) break;
     if (attempts.length > attemptsOfWaiter) break;

@@ -45,6 +45,13 @@ export class RequestTrap {
     };
   }
 
+  /** Whether the connection of the request was closed in place of its reply. */
+  hasClosed(request: WireRequest): boolean {
+    return (
+      this.plan.effect === 'lost-reply' && this.sprungMs !== undefined && request === this.#caught
+    );
+  }
+
   /** Ends a delay. A request that arrives later is not delayed. */
   release(): void {
     this.isDelaying = false;

@@ -282,7 +282,8 @@ export function hasKeptState({ instances, events }: TrialExecutor, cold: ColdBeh
   if (reused.some(({ gate }) => gate.trace.exchanges.some(isLate))) return true;
   const [a] = instances;
   if (a?.isReused !== true) return false;
-  const untilMs = Math.min(a.gate.hold?.fromMs ?? Infinity, events[0]?.atMs ?? Infinity);
+  const faultsMs = [a.gate.hold?.fromMs, a.gate.trap?.sprungMs, events[0]?.atMs];
+  const untilMs = Math.min(...faultsMs.filter((atMs) => atMs !== undefined));
   const before = a.gate.trace.exchanges.filter(({ arrivedMs }) => arrivedMs <= untilMs);
   return requestDifference('A', before, cold, true) !== undefined;
 }

@@ -40,7 +40,9 @@ function openRequests({ gate, process }: Instance, ticks: boolean): readonly Exc
     request.sql?.control === 'begin' &&
     reply !== undefined &&
     process.gates.hasWaitingRequests;
-  return unfinishedRequests(gate.trace).filter((one) => !isOfNextRun(one));
+  return unfinishedRequests(gate.trace).filter(
+    (one) => !isOfNextRun(one) && gate.trap?.hasClosed(one.request) !== true,
+  );
 }
 
 /**

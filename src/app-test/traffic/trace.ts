@@ -185,10 +185,10 @@ export class Trace {
   }
 
   add(instance: InstanceName, channel: string, request: WireRequest, holdsLock: boolean): Exchange {
-    const own = getOrInsert(this.#signatures, `${channel} ${request.text}`, () =>
-      signatureFor(channel, request),
-    );
-    const signature = this.#bounds?.aliases?.get(own) ?? own;
+    const signature = getOrInsert(this.#signatures, `${channel} ${request.text}`, () => {
+      const own = signatureFor(channel, request);
+      return this.#bounds?.aliases?.get(own) ?? own;
+    });
     const role = this.#roleOf({ channel, request, signature });
     const original =
       request.copyOf && this.exchanges.findLast((one) => one.request === request.copyOf);

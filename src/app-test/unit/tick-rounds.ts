@@ -52,7 +52,7 @@ export class Rounds {
   }
 
   /** Whether a request belongs to the next round. @param sharesChannel other requests could wait behind it */
-  defers({ signature, request }: SentRequest, sharesChannel: boolean): boolean {
+  defers({ channel, signature, request }: SentRequest, sharesChannel: boolean): boolean {
     const { records, polls, locksItems } = this.#plan;
     const { gate } = this.#instance;
     if (!this.#isStep(signature)) return false;
@@ -67,6 +67,9 @@ export class Rounds {
       this.isComplete
     )
       this.#end();
+    // The BEGIN of the next tick has already passed. It is no point of this one.
+    const last = gate.trace.exchanges.findLast((one) => one.channel === channel);
+    if (this.isOver && last?.request.sql?.control === 'begin') last.ordinal = 0;
     return this.isOver;
   }
 
