@@ -155,17 +155,32 @@ function planOf(
 ): RoundPlan {
   const isAcquire = worked.some(({ acquiredBy }) => acquiredBy?.signature === opener);
   const counts = series.map((all) => all.filter(({ arrivedMs }) => arrivedMs < nextMs).length);
-  const hasJobs = new Set(records.map((record) => maskName(record))).size + polls.length > 1;
+  const shapes = groupBy(records, (record) => maskName(record));
+  const workRounds = series.length > 0 ? Math.max(1, Math.min(...counts)) : 1;
+  // Jobs may share the statements that take and release their locks.
+  const perRound = (signature: string): number => {
+    const users = worked.filter((one) =>
+      [one.acquiredBy?.signature, one.releasedBy?.signature].includes(signature),
+    );
+    return (
+      new Set(users.map(({ record }) => record)).size ||
+      Math.max(1, ...[...shapes.values()].map(({ length }) => length))
+    );
+  };
+  const idle =
+    shapes.size + polls.length > 1
+      ? signaturesOf(steps, ({ arrivedMs }) => arrivedMs >= nextMs)
+      : [];
   return {
     records,
     polls: isAcquire ? polls : [...new Set([opener, ...polls])],
     locksItems: worked.some(({ record }) => !records.includes(record)),
-    workRounds: series.length > 0 ? Math.max(1, Math.min(...counts)) : 1,
+    workRounds,
     periodMs:
       series.length > 0
         ? Math.max(...series.map((all) => longestGapMs(all, all.at(-1)?.arrivedMs ?? 0)))
         : undefined,
-    repeats: hasJobs ? signaturesOf(steps, ({ arrivedMs }) => arrivedMs >= nextMs) : [],
+    repeats: new Map(idle.map((signature) => [signature, workRounds * perRound(signature)])),
   };
 }
 
@@ -204,7 +219,7 @@ function scheduleOf(
   return {
     isScheduled: false,
     restartReason:
-      repeats.length > 0 ? 'its jobs must run in the same order in every trial.' : restartReason,
+      repeats.size > 0 ? 'its jobs must run in the same order in every trial.' : restartReason,
   };
 }
 
@@ -234,10 +249,10 @@ export function withoutRepeats(
   runs: readonly (readonly Exchange[])[],
   { cycle, acquires }: TimingProfile,
 ): readonly (readonly Exchange[])[] {
-  if (cycle?.kind !== 'tick' || !cycle.plan?.repeats.length) return runs;
-  const { repeats, records, polls, workRounds } = cycle.plan;
+  if (cycle?.kind !== 'tick' || !cycle.plan?.repeats.size) return runs;
+  const { repeats } = cycle.plan;
   const isRepeat = ({ signature, ordinal }: Exchange): boolean =>
-    repeats.includes(signature) && ordinal > workRounds * (records.length + polls.length);
+    ordinal > (repeats.get(signature) ?? Infinity);
   // Only by chance does one job begin while another holds its lock.
   const alone = (one: Exchange): Exchange =>
     acquires.includes(one.signature) ? { ...one, occurrence: 0 } : one;

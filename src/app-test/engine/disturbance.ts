@@ -149,11 +149,15 @@ export function hasTimedOut(trial: TrialExecutor, name: InstanceName, hold: Held
   const { triggers, program, gate } = trial.instance(name);
   const { exchange, fromMs, toMs = Infinity, closedMs = 0 } = hold;
   const sent = trial.exchangesOf(name);
+  // Another job of a timer takes and releases its own lock meanwhile.
+  const nextLockMs =
+    trial.baseline.unit.kind === 'tick'
+      ? trial.tracker.grantsOf(name).find((one) => one.fromMs > fromMs)?.fromMs
+      : undefined;
+  const endsSection = ({ lockEffect, arrivedMs }: Exchange): boolean =>
+    lockEffect === 'release' && exchange.occurrence > 0 && arrivedMs < (nextLockMs ?? Infinity);
   const movesMs = sent
-    .filter(
-      ({ signature, lockEffect }) =>
-        signature === exchange.signature || (lockEffect === 'release' && exchange.occurrence > 0),
-    )
+    .filter((one) => one.signature === exchange.signature || endsSection(one))
     .filter((one) => one !== exchange)
     .map(({ arrivedMs }) => arrivedMs);
   // A trigger that only queues a task does not wait for the requests of that task.

@@ -46,8 +46,8 @@ export interface RoundPlan {
   readonly workRounds: number;
   /** The longest wait for a tick. Undefined if no second tick was seen. */
   readonly periodMs: number | undefined;
-  /** If it has several jobs: the signatures that it also sends when no work is left. Otherwise empty. */
-  readonly repeats: readonly string[];
+  /** If it has several jobs: the signatures that recur without work, and how many of each its work needs. Otherwise empty. */
+  readonly repeats: ReadonlyMap<string, number>;
 }
 
 export interface TaskCycle extends Cycle {

@@ -67,9 +67,7 @@ export class Rounds {
       this.isComplete
     )
       this.#end();
-    // The BEGIN of the next tick has already passed. It is no point of this one.
-    const last = gate.trace.exchanges.findLast((one) => one.channel === channel);
-    if (this.isOver && last?.request.sql?.control === 'begin') last.ordinal = 0;
+    if (this.isOver) this.#dropBegin(channel);
     return this.isOver;
   }
 
@@ -94,6 +92,12 @@ export class Rounds {
     else this.isOver = true;
   }
 
+  /** The BEGIN of the next tick has already passed. It is no point of this one. */
+  #dropBegin(channel: string): void {
+    const last = this.#instance.gate.trace.exchanges.findLast((one) => one.channel === channel);
+    if (last?.request.sql?.control === 'begin') last.ordinal = 0;
+  }
+
   #isStep(signature: string): boolean {
     return this.#plan.polls.includes(signature) || this.#profile.acquires.includes(signature);
   }
@@ -114,7 +118,7 @@ export class Rounds {
   #wasSkipped(record: string): boolean {
     const refusal = this.#steps.findLast(({ busyRecord }) => busyRecord === record);
     const sinceMs = performance.now() - (refusal?.repliedMs ?? Infinity);
-    return this.#plan.repeats.length > 0 && sinceMs > lockWaitMs;
+    return this.#plan.repeats.size > 0 && sinceMs > lockWaitMs;
   }
 
   #hasLeft({ record, fromMs, toMs, releasedBy }: InstanceGrant): boolean {
