@@ -151,7 +151,7 @@ export function hasTimedOut(trial: TrialExecutor, name: InstanceName, hold: Held
   const sent = trial.exchangesOf(name);
   // Another job of a timer takes and releases its own lock meanwhile.
   const nextLockMs =
-    trial.baseline.unit.kind === 'tick'
+    trial.baseline.profile.cycle?.kind === 'tick'
       ? trial.tracker.grantsOf(name).find((one) => one.fromMs > fromMs)?.fromMs
       : undefined;
   const endsSection = ({ lockEffect, arrivedMs }: Exchange): boolean =>

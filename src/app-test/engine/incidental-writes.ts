@@ -6,7 +6,7 @@ import { maskName } from '../../proxy/mask.ts';
 import type { TickCycle } from '../instance/cycle.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
-import { effectOf } from '../traffic/transactions.ts';
+import { effectOf, isTransactionControl } from '../traffic/transactions.ts';
 import type { Executor } from './executor.ts';
 import type { LockModel } from './lock-model.ts';
 import type { SerialRuns } from './serial-runs.ts';
@@ -71,6 +71,15 @@ export function leaveOutIncidental(
   const names = incidentalNames(profile);
   serialRuns.leaveOut(names, 'incidental');
   return names.length > 0;
+}
+
+/** A tick commits the statement that was refused, or counts the refusal. Neither is work. */
+export function mayEndRefusedTick(exchange: Exchange, profile: TimingProfile): boolean {
+  const { cycle } = profileFor(profile, exchange.actor);
+  if (cycle?.kind !== 'tick') return false;
+  return (
+    isTransactionControl(exchange) || fieldsOutside(writtenBy([exchange]), cycle.written).length > 0
+  );
 }
 
 /** The requests between an acquire that found the lock busy and the next acquire. */

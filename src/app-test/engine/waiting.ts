@@ -6,11 +6,11 @@ import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts
 import { reachedLockServer } from '../lock/grant.ts';
 import { profileFor } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
-import { isTransactionControl } from '../traffic/transactions.ts';
 import { isApparentLock } from '../traffic/apparent-locks.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import type { BlockedBy } from '../strategies/state.ts';
 import { blockerValidMs, drainMs, lockWaitMs, slowRequestMs } from '../testbed/timing.ts';
+import { mayEndRefusedTick } from './incidental-writes.ts';
 import { isData } from './lock-model.ts';
 import { processTable } from '../../platform/processes/system-table.ts';
 
@@ -120,9 +120,8 @@ function latestAttempts(trial: TrialExecutor, name: InstanceName): readonly Exch
     if (one.lockEffect !== undefined) break;
     // Some libraries send a release after every failed attempt, and a worker goes on polling.
     if (releases.includes(one.signature) || trial.baseline.background.has(one.signature)) continue;
-    // A tick commits the statement that was refused.
-    if (trial.completion.traits.kind === 'tick' && isTransactionControl(one)) continue;
     if (isAttempt) attempts.push(one);
+    else if (mayEndRefusedTick(one, trial.baseline.profile)) continue;
     else if (!reachedLockServer(one) || isData(one, trial.baseline)) break;
     if (attempts.length > attemptsOfWaiter) break;
   }

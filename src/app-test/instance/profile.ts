@@ -114,7 +114,7 @@ export function profileOf(
     tailMs: Math.max(0, Math.max(...effectsMs, ...releasesMs) - doneMs),
     lateRequest: lateRequestIn(novel, instance),
     takesLock: grants.length > 0,
-    ownerIsHostName: isLooping(instance.process.testbed.file) && grants.some(isOwnedByHost),
+    ownerIsHostName: grants.some(isOwnedByHost) && isLooping(instance.process.testbed.file),
     ...lockUse(grants, effectsMs),
     renewals: signaturesOf(exchanges, ({ lockEffect }) => lockEffect === 'renew'),
     claimsBeforeLock: claimsBeforeLock(work, grants),
