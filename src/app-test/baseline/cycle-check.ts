@@ -24,15 +24,25 @@ export function sameCycles(a: WarmUp, b: WarmUp = a): boolean {
 
 /** @throws {CycleRefuted} @throws {Inconclusive} */
 export async function requireCycle(
-  { file, store, signal }: Testbed,
+  { file, store, signal, onNote }: Testbed,
   { profile: { cycle } }: WarmUp,
-  running: Promise<Sequence>,
+  run: () => Promise<Sequence>,
 ): Promise<Sequence> {
-  if (cycle === undefined) return running;
+  if (cycle === undefined) return run();
+  const isTimeout = (error: unknown): error is Inconclusive =>
+    error instanceof Inconclusive && error.problem.code === 'timeout' && !signal.aborted;
+  const running = run().catch((error: unknown) => {
+    // A busy machine can cause one timeout.
+    if (isTimeout(error)) return run();
+    throw error;
+  });
   if (cycle.kind === 'task') return requireTwoTasks(file, cycle, running);
   const sequence = await running.catch((error: unknown) => {
-    const isTimeout = error instanceof Inconclusive && error.problem.code === 'timeout';
-    throw isTimeout && !signal.aborted ? new CycleRefuted() : error;
+    if (!isTimeout(error)) throw error;
+    onNote?.(
+      `the service is tested as a term, not in ticks, because two runs with both instances timed out: ${error.problem.message}`,
+    );
+    throw new CycleRefuted();
   });
   // A row that only the first instance can lock is a job, and not the lock of a timer.
   if (store.tables !== undefined && !sequence.sharesLock) throw new CycleRefuted();

@@ -11,6 +11,7 @@ import { unitTraitsOf } from '../unit/kinds.ts';
 import { ignoreMatcher } from '../verdict/tables.ts';
 import { findTask } from './find-task.ts';
 import { findTick } from './find-tick.ts';
+import { withRounds } from './find-rounds.ts';
 import { isLocked, warmUpWithinLease, type WarmUp } from './warm-up.ts';
 
 type Found = Pick<WarmUp, 'instance' | 'grants' | 'startup'> & {
@@ -61,7 +62,8 @@ async function withTick(
   if (found === undefined) return first;
   if (found.isDoubtful && mayRepeat)
     return withTick(testbed, name, await warmUpWithinLease(testbed, name), false);
-  return { ...bounded(first, { ...first, ...found }), asTerm: first };
+  const single = bounded(first, { ...first, ...found });
+  return { ...(await withRounds(testbed, single, found.cycle, bounded)), asTerm: first };
 }
 
 /** The first run as a term, for a cycle that a later run has refuted. @throws {Inconclusive} */
@@ -77,8 +79,11 @@ function asTermOf(term: WarmUp, { profile }: WarmUp): WarmUp {
 }
 
 /** Describes the run again, without the requests that belong to no unit. */
-function bounded(first: WarmUp, { cycle, instance, grants, startup }: Found): WarmUp {
-  const { exchanges } = instance.gate.trace;
+function bounded(
+  first: WarmUp,
+  { cycle, instance, grants, startup }: Found,
+  exchanges: readonly Exchange[] = instance.gate.trace.exchanges,
+): WarmUp {
   const isWork = (one: Exchange): boolean => !startup.includes(one);
   const work = exchanges.filter((one) => one.ordinal > 0 && isWork(one));
   const profile = profileOf(instance, grants, undefined, exchanges.filter(isWork));

@@ -40,7 +40,10 @@ export class SerialRuns {
   }
 
   /** Stops comparing these tables, columns or keys. @param reason the list of `SerialRule` that explains them */
-  leaveOut(names: readonly string[], reason: 'declared' | 'tokens' = 'declared'): void {
+  leaveOut(
+    names: readonly string[],
+    reason: 'declared' | 'incidental' | 'tokens' = 'declared',
+  ): void {
     const serial = this.#settings.serial.map((rule) => {
       const added = names.filter((name) => !rule.ignore.includes(name));
       if (added.length === 0) return rule;

@@ -10,6 +10,7 @@ import { isApparentLock } from '../traffic/apparent-locks.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import type { BlockedBy } from '../strategies/state.ts';
 import { blockerValidMs, drainMs, lockWaitMs, slowRequestMs } from '../testbed/timing.ts';
+import { mayEndRefusedTick } from './incidental-writes.ts';
 import { isData } from './lock-model.ts';
 import { processTable } from '../../platform/processes/system-table.ts';
 
@@ -120,6 +121,7 @@ function latestAttempts(trial: TrialExecutor, name: InstanceName): readonly Exch
     // Some libraries send a release after every failed attempt, and a worker goes on polling.
     if (releases.includes(one.signature) || trial.baseline.background.has(one.signature)) continue;
     if (isAttempt) attempts.push(one);
+    else if (mayEndRefusedTick(one, trial.baseline.profile)) continue;
     else if (!reachedLockServer(one) || isData(one, trial.baseline)) break;
     if (attempts.length > attemptsOfWaiter) break;
   }

@@ -111,6 +111,8 @@ export interface SerialRule {
   /** Those that it added for the columns of a queue, and for fencing tokens. */
   readonly queueColumns?: readonly string[];
   readonly tokens?: readonly string[];
+  /** Those that it added because they are no work of a tick, such as counters. */
+  readonly incidental?: readonly string[];
   /** The keys whose expiry is meant to let the work happen again. */
   readonly cooldowns?: readonly string[] | undefined;
   readonly under: readonly AppFaultName[];

@@ -24,17 +24,22 @@ export function isIntact(
 /** Its requests that are unanswered, or have left a transaction open. */
 export function unfinishedRequests(trace: Trace): readonly Exchange[] {
   const lastByConnection = new Map(trace.exchanges.map((one) => [connectionOf(one), one]));
-  // A poll may wait behind its BEGIN, which has taken nothing yet.
-  const open = [...lastByConnection.values()].filter(
-    ({ request, reply, ordinal }) =>
-      reply?.uncommitted === true && (ordinal > 0 || request.sql?.control !== 'begin'),
-  );
+  const open = [...lastByConnection.values()].filter(({ reply }) => reply?.uncommitted === true);
   return [...trace.inFlight, ...open];
 }
 
 /** Whether it waits for nothing but tasks. */
 export function onlyBlocks(instance: Instance): boolean {
-  return unfinishedRequests(instance.gate.trace).every(({ request }) => request.blocking === true);
+  return openRequests(instance).every(({ request }) => request.blocking === true);
+}
+
+/** The BEGIN of a tick or a poll whose first statement waits for the next run belongs to that run. */
+function openRequests({ gate, process }: Instance): readonly Exchange[] {
+  const isOfNextRun = ({ request, reply }: Exchange): boolean =>
+    request.sql?.control === 'begin' && reply !== undefined && process.gates.hasWaitingRequests;
+  return unfinishedRequests(gate.trace).filter(
+    (one) => !isOfNextRun(one) && gate.trap?.hasClosed(one.request) !== true,
+  );
 }
 
 /**
@@ -51,7 +56,7 @@ export async function bringToRest(
     await executor.waitFor(() => onlyBlocks(instance), reactionMs);
   process.gates.detach();
   await executor.waitFor(() => !gate.awaitsTimeout, idleMs);
-  const [open] = unfinishedRequests(gate.trace);
+  const [open] = openRequests(instance);
   if (open === undefined) return undefined;
   const state = open.reply === undefined ? 'still waited for' : 'kept a transaction open after';
   return `${state} ${open.channel} ${shortRequest(open.request.text)}`;

@@ -41,7 +41,8 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
   try {
     const { undoing } = cleanup;
     const first = await withJobLeases(await openTestbed(limited, cleanup, secrets), undoing);
-    const open = async (): Promise<Testbed> => withJobLeases(await first.openAnother(), undoing);
+    const open = async (): Promise<Testbed> =>
+      withJobLeases(await first.openAnother(), undoing, first);
     state.leaseSystem = request.file.dependencies[first.leaseChannel ?? '']?.type;
     state.serverNotes = await describeServers(first.services);
     const { logins, repeatReason } = await prepareLogins(first, loginObstacle(request));

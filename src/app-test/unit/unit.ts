@@ -47,6 +47,8 @@ export interface UnitOfWork {
   /** Keeps an instance that has finished from waiting for work at a server. */
   rest?(instance: Instance): Promise<void>;
   close?(): Promise<void>;
+  /** Lets an instance that has finished do another unit. @returns whether that unit has since done all its steps */
+  repeat?(instance: Instance): () => boolean;
   /** The silence after which an instance that has begun is taken to wait, or to have finished. */
   idleMs(instance: Instance): number;
   /** The longest wait for a unit to begin, in addition to `app.timeout`. */

@@ -38,8 +38,8 @@ function namesWith(reference: Reference, wanted: Treatment): readonly string[] {
 }
 
 function ignoredText(reference: Reference, rule: SerialRule): string {
-  const { ignore, declared = [], queueColumns = [], tokens = [] } = rule;
-  const added = [...declared, ...queueColumns, ...tokens];
+  const { ignore, declared = [], incidental = [], queueColumns = [], tokens = [] } = rule;
+  const added = [...declared, ...incidental, ...queueColumns, ...tokens];
   const groups = [
     ['differing between serial runs', namesWith(reference, 'masked')],
     ['part of the lock', namesWith(reference, 'lock')],
