@@ -1,17 +1,6 @@
 /** `test` gives the known verdict and cause for scheduled jobs: a batch, counters, two jobs in one service, and ShedLock. */
-import { delimiter, join } from 'node:path';
-import { describe, expect, it, vi } from 'vitest';
-import { expectExit } from '../../helpers/app-harness.ts';
-import { backgroundSources, buildService } from '../../programs/services/catalog.ts';
-
-const systemPath = process.env['PATH'] ?? '';
-
-async function run(exitCode: number, program: string, ...options: string[]) {
-  const [project = '', file = ''] = program.split('/');
-  const folder = await buildService(project, backgroundSources);
-  vi.stubEnv('PATH', [join(folder, '.venv/bin'), systemPath].join(delimiter));
-  return expectExit(exitCode, join(folder, `${file}.yaml`), ...options);
-}
+import { describe, expect, it } from 'vitest';
+import { run } from './run.ts';
 
 describe('a timer', { timeout: 30 * 60_000 }, () => {
   it.each([

@@ -1,0 +1,35 @@
+/** `test` gives the known verdict and cause for workers of BullMQ, Dramatiq, pg-boss and a Redis list. */
+import { describe, expect, it } from 'vitest';
+import { run } from './run.ts';
+
+describe('a worker', { timeout: 30 * 60_000 }, () => {
+  it.each([
+    ['ack-with-credit/faulty', [], 'same-as-serial', 'write-after-lease'],
+    ['busy-account/faulty', [], 'both-booked', 'task-dropped'],
+    ['busy-account/faulty', ['--fault', 'overlap'], 'both-booked', 'task-dropped'],
+    ['concurrency/faulty', [], 'credited-once', 'shared-owner'],
+    ['follow-up/faulty', [], 'one-receipt', 'write-after-lease'],
+    ['payouts/faulty', [], 'credited-once', 'write-after-lease'],
+    ['menus/faulty', [], 'announced-once', 'write-after-lease'],
+    ['menus/faulty-two-tasks', ['--fault', 'overlap'], 'announced-once', 'read-before-acquire'],
+    ['menus/faulty-prefetch', [], 'announced-once', 'write-after-lease'],
+  ])('%s %j violates %s, because of %s', async (program, options, invariant, code) => {
+    const { findings, stdout } = await run(1, program, ...options, '--fail-fast');
+    expect(
+      findings.find((one) => one.invariant === invariant),
+      stdout,
+    ).toMatchObject({ cause: { code } });
+  });
+
+  it.each([
+    'busy-account/fixed',
+    'concurrency/fixed',
+    'follow-up/fixed',
+    'payouts/fixed',
+    'menus/fixed',
+    'menus/fixed-prefetch',
+  ])('%s passes', async (program) => {
+    const { findings } = await run(0, program);
+    expect(findings).toEqual([]);
+  });
+});
