@@ -6,7 +6,7 @@ import { profileOf } from '../instance/profile.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { lateTimerMs } from '../testbed/timing.ts';
 import { namesOf, type Exchange } from '../traffic/trace.ts';
-import { isDataWrite } from '../traffic/transactions.ts';
+import { isDataWrite, isTransactionControl } from '../traffic/transactions.ts';
 import { unitTraitsOf } from '../unit/kinds.ts';
 import { ignoreMatcher } from '../verdict/tables.ts';
 import { findTask } from './find-task.ts';
@@ -44,7 +44,8 @@ function mayBeWorker(first: WarmUp): boolean {
     one.arrivedMs < (acquire?.arrivedMs ?? 0) &&
     (one.repliedMs ?? 0) > (acquire?.arrivedMs ?? 0) - lateTimerMs &&
     one.request.setup !== true &&
-    isDataWrite(one);
+    one.request.effect === 'write' &&
+    !isTransactionControl(one);
   const mayBeJobRow =
     acquire?.tableUse !== undefined && lockNames.some((name) => maskName(name) !== name);
   return (

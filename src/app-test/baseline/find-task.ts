@@ -30,6 +30,7 @@ export async function findTask(
   first?: WarmUp,
 ): Promise<WarmUp | undefined> {
   const { file, signal } = testbed;
+  if (testbed.temporary.every(({ data }) => data?.read === undefined)) return undefined;
   const acquires = first?.profile.acquires ?? [];
   const pollsWithinMs = Math.min(
     file.app.timeout,
@@ -59,10 +60,8 @@ async function runTask(
     watch: async (executor) => (study = await studyQueue(executor, name, plan)).instance,
   });
   if (study === undefined || study.take.polls.length === 0) return undefined;
-  const { take, taken, instance } = study;
-  // A timer that looks for due rows before its lock has changed nothing by then.
-  const isTaken = changesBetween(take.states.queued, taken).length > 0;
-  if (!isTaken && testbed.file.app.enqueue === undefined) return undefined;
+  const { take, instance } = study;
+  if (testbed.file.app.enqueue === undefined && !hasTaken(study)) return undefined;
   if (locksWithoutTask(run, study)) return undefined;
   const { isClaimed, ...lock } = lockOfTask(run, study);
   const data = queueDataOf(study, isClaimed ? [] : lock.grants);
@@ -76,6 +75,12 @@ async function runTask(
     section: data.work.filter((one) => lock.grants.length === 0 || isLocked(one, lock.grants)),
     profile: { ...profileOfTask(study, data, lock.grants), cycle, enqueueing },
   };
+}
+
+/** A timer that looks for due rows before its lock has neither changed nor locked any by then. */
+function hasTaken({ take, taken }: QueueStudy): boolean {
+  const locksRows = take.polls.some(({ request }) => request.transactional === true);
+  return locksRows || changesBetween(take.states.queued, taken).length > 0;
 }
 
 /** Whether it holds the lock while it looks for work, as a timer does. */

@@ -92,9 +92,11 @@ export async function warmUp(
   try {
     await executor.setUp([name]);
     requireNone(await checkInvariants(testbed, 'before'), 'before the program started');
-    const { instance, startup, startupLeavesData, service, isInTime, sleptMs } = await (watch
-      ? runWith(watch, executor)
-      : runPlainly(executor, name));
+    const { instance, startup, startupLeavesData, service, isInTime, sleptMs } = await runOnce(
+      executor,
+      name,
+      watch,
+    );
     await requireProxies(testbed, [...testbed.direct, ...directConnections(instance)]);
     const work = instance.gate.trace.exchanges.filter(({ ordinal }) => ordinal > 0);
     const lockAmong: WarmUp['lockAmong'] = (isCandidate) => {
@@ -124,16 +126,17 @@ export async function warmUp(
 type WatchedRun = Awaited<ReturnType<typeof begin>> &
   Awaited<ReturnType<typeof watchRun>> & { readonly service: ReturnType<typeof watchForService> };
 
-async function runPlainly(executor: Executor, name: InstanceName): Promise<WatchedRun> {
-  const begun = await begin(executor, name);
+async function runOnce(
+  executor: Executor,
+  name: InstanceName,
+  watch: TaskRun['watch'] | undefined,
+): Promise<WatchedRun> {
+  const begun = watch
+    ? { instance: await watch(executor), startup: [], startupLeavesData: true }
+    : await begin(executor, name);
   const service = watchForService(executor.testbed, begun.instance);
+  if (watch) return { ...begun, service, isInTime: true, sleptMs: 0 };
   return { ...begun, service, ...(await watchRun(executor, begun.instance, service.poll)) };
-}
-
-async function runWith(watch: TaskRun['watch'], executor: Executor): Promise<WatchedRun> {
-  const instance = await watch(executor);
-  const service = watchForService(executor.testbed, instance);
-  return { instance, service, startup: [], startupLeavesData: true, isInTime: true, sleptMs: 0 };
 }
 
 /** The first run is the slowest. If that cost the program its lease, a second one shows its usual requests. @throws {Inconclusive} */

@@ -130,7 +130,7 @@ export class Executor {
     await (this.#pool?.reset(this.testbed, names) ?? resetServers(this.testbed));
     await restartExpiryLogs(this.testbed);
     await this.testbed.store.tables?.discover();
-    this.completion.unit.prepare?.(names);
+    await this.completion.unit.prepare?.(names);
     await this.#catchTicks(names);
     const [name, other] = names;
     if (name === undefined || !this.callers.needLogin) return;

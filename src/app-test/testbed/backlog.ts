@@ -95,6 +95,6 @@ function mayHoldTasks({ name, score = 0 }: Collection, layout: QueueLayout): boo
 
 /** Times, IDs and counts of attempts differ between runs. Only a zero says something about the state. */
 function stateText(value: string | null): string {
-  if (value === null) return 'null';
-  return value !== '0' && /\d/.test(value) ? '*' : maskName(value).slice(0, 40);
+  if (value === null || value === '0') return String(value);
+  return /\d/.test(value) ? '*' : maskName(value).slice(0, 40);
 }

@@ -33,7 +33,7 @@ export interface UnitTraits {
 /** The units of one run. */
 export interface UnitOfWork {
   /** Runs when the servers have been reset. @param names the instances that the run will use */
-  prepare?(names: readonly InstanceName[]): void;
+  prepare?(names: readonly InstanceName[]): Promise<void> | void;
   /** Gives an instance its unit, and then makes it wait for the next. Call it before the first request. */
   attach?(instance: Instance): void;
   /** Whether a running instance has finished its unit. */

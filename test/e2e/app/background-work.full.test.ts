@@ -37,10 +37,7 @@ it('repeats no task that its worker has dropped', async () => {
     '2',
     ...singles,
   );
-  expect(findings).toContainEqual(
-    expect.objectContaining({
-      invariant: 'balance',
-      cause: expect.objectContaining({ code: 'task-dropped' }),
-    }),
+  expect(findings.find(({ invariant }) => invariant === 'balance')?.cause?.code).toBe(
+    'task-dropped',
   );
 });

@@ -39,7 +39,7 @@ describe.each(['list', 'sql'])('a retry in a %s', (queue) => {
 it('finds a race between two tasks without a lock', async () => {
   const { lock, ...spec } = ownQueue('list no-lock');
   const text = JSON.stringify({ ...spec, dependencies: { redis: { type: lock.system } } });
-  const file = JSON.parse(text.replaceAll('${lock.url}', '${redis.url}'));
+  const file = JSON.parse(text.replaceAll('${lock.url}', '${redis.url}')) as object;
   expect(causesOf(await expectExit(1, file, '--fail-fast'))).toEqual(['no-lock']);
 });
 

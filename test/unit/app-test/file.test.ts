@@ -40,6 +40,8 @@ it.each([
   ['env: {', 'container: { pause: a, resume: b, stop: c, proxyAddress: 0.0.0.0 }\n  env: {', 5, 60],
   ['db.url', 'env.UNSET', 5, 15],
   ['env: { URL', 'trigger: { http', 5, 3],
+  ['env: {', 'enqueue: node add.js\n  env: {', 5, 3],
+  ['db.url', 'task', 5, 15],
   ['redis', 'consul', 6, 17],
   ['postgres }', 'postgres, uri: x }', 8, 25],
   ['postgres }', 'postgres, url: "redis://example.com" }', 8, 30],

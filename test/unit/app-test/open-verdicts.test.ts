@@ -1,7 +1,10 @@
 /** Differences and violations that must not end in a pass. */
+import { randomUUID } from 'node:crypto';
+import { CellEncoder } from '../../../src/app-test/record/cells.ts';
+import { Variation } from '../../../src/app-test/verdict/variation.ts';
 import { expect, it } from 'vitest';
 import type { FinishedTrial } from '../../../src/app-test/strategies/strategy.ts';
-import { afterRepeat, withoutSerial } from '../../../src/app-test/sweep/repeats.ts';
+import { afterMoreVariation, afterRepeat } from '../../../src/app-test/sweep/repeats.ts';
 import { maskedWorkProblem } from '../../../src/app-test/verdict/masked-work.ts';
 import { Reference } from '../../../src/app-test/verdict/reference.ts';
 import { tester, type Program } from './serial-tester.ts';
@@ -68,6 +71,22 @@ it.each([
   [['serial', 'sql'], 'not-repeated'],
 ])('after violations of %j, newly found variation and a pass, the problem is %s', (kinds, code) => {
   const trial = (violations: object[]) => ({ report: { violations } }) as unknown as FinishedTrial;
-  const first = withoutSerial(trial(kinds.map((kind) => ({ kind }))));
-  expect(afterRepeat(first, trial([])).report.problem?.code).toBe(code);
+  const first = trial(kinds.map((kind) => ({ kind, invariant: `rule-${kind}` })));
+  const { report } = afterMoreVariation(first, trial([]));
+  expect(report.problem?.code).toBe(code);
+  expect(report.warnings).toEqual([expect.stringContaining('rule-serial was violated once')]);
+});
+
+it('takes no further ID in a column that varies for more variation', () => {
+  const run = (id: string) => {
+    const added = [{ id: new CellEncoder(Buffer.alloc(16)).encode(id) }];
+    const table = { channel: 'db', name: 'orders', added, removed: [] };
+    return { fromEpochMs: 0, toEpochMs: 1, tables: new Map([['orders', table]]) };
+  };
+  const first = run(randomUUID());
+  const variation = new Variation();
+  variation.learn(run(randomUUID()), first);
+  const { size } = variation;
+  variation.learn(run(randomUUID()), first);
+  expect([size > 0, variation.size]).toEqual([true, size]);
 });

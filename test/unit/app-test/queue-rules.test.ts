@@ -1,0 +1,108 @@
+/** Which step enqueues a task, which tasks are pending, and which columns are fencing tokens. */
+import { describe, expect, it } from 'vitest';
+import { findTokens } from '../../../src/app-test/baseline/find-tokens.ts';
+import { possibleEnqueueings, withStepsFor } from '../../../src/app-test/file/enqueue.ts';
+import type { DataState } from '../../../src/app-test/engine/data-state.ts';
+import type { AppFile } from '../../../src/app-test/file/read.ts';
+import type { Exchange } from '../../../src/app-test/traffic/trace.ts';
+import { marksOf } from '../../../src/app-test/testbed/backlog.ts';
+
+describe('the command that enqueues', () => {
+  const steps = (commands: string[]) => commands.map((command) => ({ command }));
+  const file = (prepare: string[], setup: string[] = [], enqueue?: string) =>
+    ({ app: { enqueue }, prepare: steps(prepare), setup: steps(setup) }) as AppFile;
+  const choices = (spec: AppFile) =>
+    [...possibleEnqueueings(spec)].map(
+      ({ commands, prepare, setup }) =>
+        `${Object.values(commands).join(', ')}; ${prepare.length + setup.length}`,
+    );
+
+  it.each([
+    [file(['migrate'], [], 'add'), ['add, add; 1']],
+    [file(['migrate', 'add']), ['add, add; 1']],
+    [file(['migrate', 'add', 'add']), ['add, add; 1']],
+    [file(['add 1', 'add 2']), ['add 2, add 2; 1', 'add 1, add 2; 0']],
+    [file(['add'], ['reset']), ['reset, reset; 1', 'add, add; 1']],
+    [file([]), []],
+  ])('of %j may be %j', (spec, expected) => {
+    expect(choices(spec)).toEqual(expected);
+  });
+
+  it('is the last step of a run that delivers no task', () => {
+    const { setup } = withStepsFor(file([], ['reset'], 'add'), undefined);
+    expect(setup).toEqual([{ command: 'reset' }, { command: 'add' }]);
+  });
+});
+
+describe('a mark', () => {
+  const layout = {
+    polledKeys: new Set(['queue:*:ready', 'events']),
+    keyEndings: ['mail.delayed'],
+    usualKeys: new Set(['finished']),
+    stateColumns: new Map([['jobs', ['status', 'locked_at', 'tries']]]),
+  };
+  const soon = Date.now() / 1000 + 60;
+
+  it.each([
+    [{ name: 'queue:12:ready' }, ['queue:*:ready']],
+    [{ name: 'events', state: 'unread' as const }, ['events (unread entries)']],
+    [{ name: 'built:mail.delayed' }, ['built:mail.delayed']],
+    [{ name: 'retry', score: soon }, ['retry']],
+    [{ name: 'retry', score: soon * 1000 }, ['retry']],
+    [{ name: 'finished', score: soon }, []],
+    [{ name: 'dead', score: Date.now() / 1000 }, []],
+    [{ name: 'receipts' }, []],
+  ])('of the key %j is %j', (collection, expected) => {
+    expect([...marksOf({ tables: [], collections: [collection] }, layout)]).toEqual(expected);
+  });
+
+  it('of a row has its words, and neither times nor counts', () => {
+    const rows = [
+      { status: 'new', locked_at: null, tries: '0' },
+      { status: 'done', locked_at: '2027-01-04 10:00:00', tries: '1' },
+      { status: 'done', locked_at: '2027-01-04 10:00:05', tries: '2' },
+    ];
+    const tables = [{ channel: 'db', name: 'jobs', rows }];
+    expect([...marksOf({ tables, collections: [] }, layout)]).toEqual([
+      'jobs (status = new, locked_at = null, tries = 0)',
+      'jobs (status = done, locked_at = *, tries = *)',
+    ]);
+  });
+});
+
+describe('a fencing token', () => {
+  const update = (column: string, rest: string) => {
+    const text = `UPDATE account SET ${column} = ${rest}`;
+    const access = { reads: [], writes: [{ name: 'account', columns: [column] }] };
+    return { request: { text, effect: 'write', sql: {}, statements: [text], access } };
+  };
+  const incr = {
+    request: {
+      text: 'INCR next',
+      effect: 'write',
+      access: { reads: [], writes: [{ name: 'next' }] },
+    },
+  };
+  const stateWith = (epoch: string) =>
+    new Map<string, object>([
+      ['account', { channel: 'db', name: 'account', rows: [{ epoch, balance: '90' }] }],
+      ['next', { channel: 'db', name: 'next', rows: [{ value: '4' }] }],
+    ]);
+  const guarded = update('balance', '$1 WHERE id = 1 AND epoch = $2');
+
+  it.each([
+    ['raised', [update('epoch', 'epoch + 1 RETURNING epoch'), guarded], '1', ['account.epoch']],
+    ['raised, and guarding nothing', [update('epoch', 'epoch + 1 WHERE epoch = $1')], '1', []],
+    ['raised by more', [update('epoch', 'epoch + 10'), guarded], '10', []],
+    [
+      'from a counter',
+      [incr, update('epoch', '$1 WHERE epoch < $1')],
+      '4',
+      ['account.epoch', 'next'],
+    ],
+    ['a highest bid', [incr, update('epoch', '$1 WHERE epoch < $1')], '250', []],
+    ['a flag', [incr, update('epoch', '4 WHERE epoch = 0')], '4', []],
+  ])('%s', (_, work, value, expected) => {
+    expect(findTokens(work as Exchange[], stateWith(value) as DataState)).toEqual(expected);
+  });
+});
