@@ -4,7 +4,7 @@ import { findTokens } from '../../../src/app-test/baseline/find-tokens.ts';
 import { possibleEnqueueings, withStepsFor } from '../../../src/app-test/file/enqueue.ts';
 import type { DataState } from '../../../src/app-test/engine/data-state.ts';
 import type { AppFile } from '../../../src/app-test/file/read.ts';
-import type { Exchange } from '../../../src/app-test/traffic/trace.ts';
+import { Trace } from '../../../src/app-test/traffic/trace.ts';
 import { marksOf } from '../../../src/app-test/testbed/backlog.ts';
 
 describe('the command that enqueues', () => {
@@ -71,18 +71,13 @@ describe('a mark', () => {
 });
 
 describe('a fencing token', () => {
+  const sent = (request: object) =>
+    new Trace().add('A', 'db', { text: '', effect: 'write', ...request }, true);
   const update = (column: string, rest: string) => {
-    const text = `UPDATE account SET ${column} = ${rest}`;
     const access = { reads: [], writes: [{ name: 'account', columns: [column] }] };
-    return { request: { text, effect: 'write', sql: {}, statements: [text], access } };
+    return sent({ sql: {}, statements: [`UPDATE account SET ${column} = ${rest}`], access });
   };
-  const incr = {
-    request: {
-      text: 'INCR next',
-      effect: 'write',
-      access: { reads: [], writes: [{ name: 'next' }] },
-    },
-  };
+  const incr = sent({ text: 'INCR next', access: { reads: [], writes: [{ name: 'next' }] } });
   const stateWith = (epoch: string) =>
     new Map<string, object>([
       ['account', { channel: 'db', name: 'account', rows: [{ epoch, balance: '90' }] }],
@@ -103,6 +98,6 @@ describe('a fencing token', () => {
     ['a highest bid', [incr, update('epoch', '$1 WHERE epoch < $1')], '250', []],
     ['a flag', [incr, update('epoch', '4 WHERE epoch = 0')], '4', []],
   ])('%s', (_, work, value, expected) => {
-    expect(findTokens(work as Exchange[], stateWith(value) as DataState)).toEqual(expected);
+    expect(findTokens(work, stateWith(value) as DataState)).toEqual(expected);
   });
 });
