@@ -162,7 +162,13 @@ function movedOnMs({ requests, lastHeld }: InstanceState): number | undefined {
 }
 
 function sentMeanwhile({ A }: TrialState): readonly LockRequest[] {
-  return lockRequestsOf(A).filter(({ arrivedMs }) => arrivedMs > (A.lastHeld?.fromMs ?? 0));
+  const sent = lockRequestsOf(A).filter(({ arrivedMs }) => arrivedMs > (A.lastHeld?.fromMs ?? 0));
+  const effects = sent.map(({ point }) => point.lockEffect);
+  // Another job of the service takes and releases its own lock.
+  const hasOtherJob = effects.includes('acquire') && effects.includes('release');
+  return sent.filter(
+    (_, at) => !hasOtherJob || (effects[at] !== 'acquire' && effects[at] !== 'release'),
+  );
 }
 
 /** A read of the lock is no attempt to renew it. */
