@@ -7,7 +7,8 @@ import type { TickCycle } from '../instance/cycle.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { effectOf, isTransactionControl } from '../traffic/transactions.ts';
-import type { Executor } from './executor.ts';
+import type { Instance } from '../instance/instance.ts';
+import type { Testbed } from '../testbed/testbed.ts';
 import type { LockModel } from './lock-model.ts';
 import type { SerialRuns } from './serial-runs.ts';
 
@@ -50,7 +51,7 @@ export function incidentalNotes(profile: TimingProfile): readonly string[] {
 
 /** Call it before the data of a run is compared. @returns whether anything is left out */
 export function leaveOutIncidental(
-  { instances, testbed }: Executor,
+  { instances, testbed }: { readonly instances: readonly Instance[]; readonly testbed: Testbed },
   { profile, scope, serialRuns }: LockModel & { readonly serialRuns: SerialRuns },
 ): boolean {
   const written = tickCyclesOf(profile).flatMap((cycle) => cycle.written);

@@ -6,17 +6,33 @@ import { lateTimerMs, lockPollMs, maxOutwaitedLeaseMs } from '../testbed/timing.
 import { ignoreMatcher } from '../verdict/tables.ts';
 import { changedFields } from './data-fields.ts';
 import type { DataState } from './data-state.ts';
-import type { Executor } from './executor.ts';
+import type { Completion } from './completion.ts';
+import type { LockTracker } from '../lock/tracker.ts';
 import { incidentalNames, tickCyclesOf } from './incidental-writes.ts';
+
+/** What the drain needs of an executor. */
+interface Run {
+  readonly instances: readonly Instance[];
+  readonly completion: Completion;
+  readonly tracker: LockTracker;
+  readData(isRequired: boolean): Promise<DataState | undefined>;
+  until(condition: () => boolean): Promise<boolean>;
+  waitFor(
+    condition: () => boolean | Promise<boolean>,
+    ms?: number,
+    everyMs?: number,
+  ): Promise<boolean>;
+  timeoutOf(instance: Instance): Inconclusive;
+}
 
 /** In addition to twice the rounds that a lone instance needs. */
 const spareRounds = 5;
 
 /** The data at the end of the last drain of a run. */
-const drained = new WeakMap<Executor, DataState | undefined>();
+const drained = new WeakMap<Run, DataState | undefined>();
 
 /** Only one instance ticks at a time, so no acquire is refused, and the drain has no race of its own. @throws {Inconclusive} */
-export async function drainTicks(executor: Executor): Promise<void> {
+export async function drainTicks(executor: Run): Promise<void> {
   const { profile } = executor.completion.watch.known;
   const plans = tickCyclesOf(profile).map(({ plan }) => plan);
   if (plans.length === 0 || plans.some((plan) => plan?.periodMs === undefined)) return;
@@ -59,7 +75,7 @@ function notDrained(reason: string): Inconclusive {
 
 /** @returns undefined if no instance runs, or if a lock that was left behind would refuse it for long @throws {Inconclusive} */
 async function nextToTick(
-  executor: Executor,
+  executor: Run,
   lastFailed: Instance | undefined,
 ): Promise<Instance | undefined> {
   const { tracker, instances } = executor;
@@ -88,7 +104,7 @@ async function nextToTick(
 }
 
 /** @returns whether all its jobs have run @throws {Inconclusive} */
-async function runRound(executor: Executor, instance: Instance): Promise<boolean> {
+async function runRound(executor: Run, instance: Instance): Promise<boolean> {
   const { completion } = executor;
   const isComplete = completion.unit.repeat?.(instance);
   if (!(await executor.until(() => completion.isFinished(instance))))

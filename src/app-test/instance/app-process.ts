@@ -15,7 +15,6 @@ import { Container } from './container.ts';
 import { GateSwitch } from './gate-switch.ts';
 import { processServers } from './process-server.ts';
 import { hostNameLauncher } from './host-name.ts';
-import type { TimingProfile } from './profile.ts';
 import { Program } from './program.ts';
 import { instanceTestbed } from './settings.ts';
 import { openWorkspace, type Workspace } from './workspace.ts';
@@ -41,7 +40,7 @@ export async function startProcess(
   shared: Testbed,
   name: InstanceName,
   gate: InstanceGate,
-  profile?: TimingProfile,
+  profile?: { readonly ownerIsHostName?: boolean },
 ): Promise<AppProcess> {
   const own = await instanceTestbed(shared, name);
   const { app } = own.file;

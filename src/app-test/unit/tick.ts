@@ -6,7 +6,7 @@ import { lockChannel } from '../../domain/run/app-report.ts';
 import type { TickCycle } from '../instance/cycle.ts';
 import type { Instance } from '../instance/instance.ts';
 import type { TimingProfile } from '../instance/profile.ts';
-import { cronPeriodMs, idleMs } from '../testbed/timing.ts';
+import { cronPeriodMs, drainMs, idleMs } from '../testbed/timing.ts';
 import { signatureFor, type SentRequest, type UnitBounds } from '../traffic/trace.ts';
 import { Rounds } from './tick-rounds.ts';
 import { noTraits, type UnitKind, type UnitOfWork } from './unit.ts';
@@ -105,7 +105,13 @@ class Tick implements UnitOfWork {
     const watch = this.#watch;
     const { name, gate } = instance;
     const rounds = this.#rounds.get(instance);
-    if (rounds !== undefined) return gate.isHolding && rounds.isInSection && !watch.holds(name);
+    // A lease may end between its last read and the acquire.
+    const keepsLease = watch.tracker
+      .heldBy(name)
+      .some(({ record }) =>
+        watch.tracker.entriesOf(name, record).some(({ ttlMs = Infinity }) => ttlMs > drainMs),
+      );
+    if (rounds !== undefined) return gate.isHolding && rounds.isInSection && !keepsLease;
     const hasLostLock = watch.grantsOf(name).length > 0 && !watch.holds(name);
     return watch.hasLeftSection(instance) || (hasLostLock && gate.isHolding);
   }
