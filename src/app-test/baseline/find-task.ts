@@ -195,7 +195,7 @@ function backlogOf({ instance, take, taken, done }: QueueStudy): Backlog {
     usualKeys: new Set([...used, ...done.collections.map(({ name }) => maskName(name))]),
     atRest: new Set([...atIdle, ...atEnd]),
     whileTaken: new Set(whileTaken.filter((mark) => !queued.includes(mark))),
-    passing: new Set([...queued, ...whileTaken]),
     outlasting: new Set(),
+    longestDrainMs: 0,
   };
 }

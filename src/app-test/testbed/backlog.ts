@@ -32,10 +32,9 @@ export interface Backlog extends QueueLayout {
   readonly atRest: ReadonlySet<string>;
   /** The marks of a task that a worker has taken. */
   readonly whileTaken: ReadonlySet<string>;
-  /** The marks that a run without a fault has had for some time. */
-  readonly passing: ReadonlySet<string>;
-  /** The other marks that have outlasted a drain. No later run waits for them. */
+  /** The marks that have outlasted a drain. Later runs wait for them only about as long as any drain took. */
   readonly outlasting: Set<string>;
+  longestDrainMs: number;
 }
 
 /** A sorted set that no usual run has is taken for a schedule if its first entry is due within this time. */

@@ -1,9 +1,9 @@
 /** Decides when the workers of a run have finished all tasks, including retries and follow-up tasks. */
-import { formatDuration, exactDuration } from '../../domain/duration.ts';
+import { exactDuration } from '../../domain/duration.ts';
 import { listOf } from '../../domain/amount.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import type { Instance } from '../instance/instance.ts';
-import { lockPollMs } from '../testbed/timing.ts';
+import { idleMs, lockPollMs } from '../testbed/timing.ts';
 import { readPending, type Backlog } from '../testbed/backlog.ts';
 import type { WorkWatch } from './work-watch.ts';
 
@@ -34,24 +34,27 @@ export class QueueDrain {
     const { startedMs, pending } = this.#reading;
     const isCurrent = startedMs > activeMs;
     if (isCurrent && pending.length === 0) {
+      const tookMs = startedMs - (this.#sinceMs ?? startedMs);
+      this.#backlog.longestDrainMs = Math.max(this.#backlog.longestDrainMs, tookMs);
       this.#sinceMs = undefined;
       return true;
     }
-    this.#requireTime(pending, isCurrent);
+    this.#requireTime(pending);
     if (!isCurrent || this.#watch.clock.hasPassed(startedMs, lockPollMs))
       this.#read(workers, hasLostWorker);
     return false;
   }
 
   /** @throws {Inconclusive} */
-  #requireTime(pending: readonly string[], isCurrent: boolean): void {
+  #requireTime(pending: readonly string[]): void {
     const { clock, testbed } = this.#watch;
     const { timeout } = testbed.file.app;
-    const { outlasting, passing } = this.#backlog;
-    const isHopeless = isCurrent && pending.some((mark) => outlasting.has(mark));
-    const isLate = clock.hasPassed((this.#sinceMs ??= performance.now()), timeout);
-    if (pending.length === 0 || !(isHopeless || isLate)) return;
-    for (const mark of pending) if (!passing.has(mark)) outlasting.add(mark);
+    const { outlasting, longestDrainMs } = this.#backlog;
+    const isKnown = pending.every((mark) => outlasting.has(mark));
+    const limitMs = isKnown ? Math.min(timeout, 2 * (longestDrainMs + idleMs)) : timeout;
+    const isLate = clock.hasPassed((this.#sinceMs ??= performance.now()), limitMs);
+    if (pending.length === 0 || !isLate) return;
+    for (const mark of pending) outlasting.add(mark);
     throw notDrained(pending.map(testbed.redact), timeout);
   }
 
@@ -73,7 +76,7 @@ export class QueueDrain {
 export function notDrained(pending: readonly string[], timeoutMs: number): Inconclusive {
   return new Inconclusive(
     'not-drained',
-    `the work did not end within ${formatDuration(timeoutMs)}: a task is still pending in ${listOf(pending)}`,
+    `the work did not end: a task is still pending in ${listOf(pending)}`,
     `Shorten the delay of retries for the test, or raise app.timeout, such as "timeout: ${exactDuration(4 * timeoutMs)}".`,
   );
 }
