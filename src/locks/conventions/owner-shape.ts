@@ -76,8 +76,12 @@ export function processInValue(value: Text): Text | undefined {
 const processName =
   /^[a-z][\w.-]*-[a-z]*\d[\w.-]*$|^[\w.-]+:\d{4,}$|^[a-z]+\d[\da-f]*$|^\d+@|^(?:node|worker|host|pod|server|instance)/;
 
+const leadingTime = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:[.,]\d+)?)?(?:Z|\+\d\d:?\d\d)?/;
+
 function textWeakness(value: string): string | undefined {
   if (anyConstant.test(value)) {
+    const afterTime = value.replace(leadingTime, '');
+    if (afterTime !== value && hasRandomRun(afterTime)) return undefined;
     return constants.find(([shape]) => shape.test(value))?.[1] ?? 'is a constant';
   }
   return hasRandomRun(value) ? undefined : value.length < 16 ? 'is short' : 'looks like a name';

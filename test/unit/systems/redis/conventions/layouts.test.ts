@@ -176,6 +176,7 @@ describe('owner values', () => {
     '17',
     '1796181887309',
     '2026-12-02T04:10:00Z',
+    '2026-12-02T04:10:00.123456789+0000 payment-service',
     '{"host":"a"}',
     'payment-service',
     'payments-7d4b9c6f5-x2x9z',
@@ -192,6 +193,7 @@ describe('owner values', () => {
     'AAECAwQFBgcICQoLDA0ODw',
     'AAECAwQFBgcICQoLDA0ODxAR',
     'aB3dE5fG7hI9jK1L',
+    '2026-12-02T04:10:00.580223Z::b944d87b-51b7-4710-9ed1-7a24c4298609',
     'NODE-1_4242_0123456789abcdef0123456789abcdef',
   ])('%j looks random', (value) => {
     expect(weakness(parseText(value))).toBeUndefined();
