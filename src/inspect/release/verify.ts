@@ -106,8 +106,16 @@ function afterLastPoll(
   takeovers: number,
 ): Verification {
   if (seen !== undefined && seen.outcome !== 'free') return seen;
-  const note = freeNote(before, forMs, takeovers);
+  const left = seen === undefined && takeovers === 0 ? formerWaiters(before) : '';
+  const note = freeNote(before, forMs, takeovers) + left;
   return { ...seen, outcome: 'free', forMs, ...(takeovers > 0 && { takeovers }), note };
+}
+
+/** The server grants a session lock to its waiters at once, and they can finish between two polls. */
+function formerWaiters({ lease, waiters, recognition }: LockDetail): string {
+  const isQueue = lease.kind === 'session' && recognition.convention !== 'blocker';
+  const count = isQueue && waiters.kind === 'exact' ? waiters.list.length : 0;
+  return count === 0 ? '' : `; ${amount(count, 'waiter')} acquired it and finished, or gave up`;
 }
 
 export function freeNote({ recognition }: LockDetail, forMs: number, takeovers: number): string {

@@ -4,6 +4,7 @@ import type { Guard } from '../../../inspect/release/guard.ts';
 import { renewalDueInMs } from '../../../inspect/release/guards/owner.ts';
 import type { ReleasePlan } from '../../../inspect/release/plan.ts';
 import { mayNameLock } from '../../../inspect/release/possible-lock.ts';
+import { writeNotes } from '../../fitted-output.ts';
 import type { Io } from '../../io.ts';
 import { askLine } from '../../prompts.ts';
 import type { ReleaseCommandOptions } from './options.ts';
@@ -79,9 +80,8 @@ export async function askQuestions(plan: ReleasePlan, io: Io): Promise<ReleasePl
   let { endSession } = plan.request;
   for (const guard of plan.refusedBy) {
     const isSession = guard.name === 'end-session';
-    const question = isSession
-      ? 'End the session?'
-      : `${guard.name}: ${guard.remedy ?? guard.text}. Continue?`;
+    if (!isSession) writeNotes([`${guard.name}: ${guard.remedy ?? guard.text}.`], io);
+    const question = isSession ? 'End the session?' : 'Continue?';
     if (!isYes(await askLine(`${question} [y/N] `, io))) requireUnrefused([guard]);
     if (isSession) endSession = true;
     else overrides.set(guard.name, confirmed);
