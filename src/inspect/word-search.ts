@@ -24,12 +24,13 @@ export class WordSearch {
     text !== undefined && this.#expression.test(text);
 
   /** Searches everything but the class of the lock's job, which needs requests. */
-  describes({ ref, holders, waiters, chain }: LockSnapshot): boolean {
+  describes({ ref, rowTexts, holders, waiters, chain }: LockSnapshot): boolean {
     const { isIn } = this;
     const hasApplication = (client: { readonly application?: string | undefined }): boolean =>
       isIn(client.application);
     return (
       isIn(ref.name) ||
+      rowTexts?.some(isIn) === true ||
       (valueOf(holders) ?? []).some(
         (one) => isIn(one.owner) || isIn(valueOf(one.place)?.host) || hasApplication(one),
       ) ||

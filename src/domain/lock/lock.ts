@@ -185,6 +185,10 @@ export interface LockSnapshot {
   readonly renewalFractions?: readonly number[] | undefined;
   /** The latest renewal of this grant that this command or an earlier one saw. */
   readonly seenRenewal?: SeenRenewal | undefined;
+  /** For a lock that is named after its table: the values of its row's key columns. */
+  readonly rowKey?: Text | undefined;
+  /** The text columns of its row, for a search by word. They may hold secrets, and are never printed. */
+  readonly rowTexts?: readonly Text[] | undefined;
   /** Keys or nodes that belong to this lock and are not locks themselves. */
   readonly helpers: readonly Text[];
   readonly notes: readonly LockNote[];

@@ -17,7 +17,8 @@ import { showsOwnStatement, sessionLocks, type SqlContext } from './context.ts';
 import type { Claims, Gap, DatabaseSession } from './dialect.ts';
 import { GrantIdentity } from './grant.ts';
 import { migrationEvidence } from './migration-activity.ts';
-import { migrationSnapshot, rowSnapshot } from './row-snapshot.ts';
+import { heldRowLocks, migrationLocks } from './migration-snapshot.ts';
+import { rowSnapshot } from './row-snapshot.ts';
 import { isNameOf, migrationRows, rowsNamed } from './rows.ts';
 import { describeSession, sessionSnapshot, type SessionLock } from './session-snapshot.ts';
 import { everyTable, type LeaseTable } from './tables.ts';
@@ -140,9 +141,7 @@ async function inspectTable(
 ): Promise<readonly LockDetail[]> {
   const key = table.name;
   if (table.description.migration === true) {
-    const lock = isNameOf(table, ref.name)
-      ? await inspectMigration(context, table, ref)
-      : undefined;
+    const lock = await inspectMigration(context, table, ref);
     return lock === undefined ? [] : [{ ...lock, key }];
   }
   const rows = await rowsNamed(context, table, ref.name);
@@ -167,12 +166,17 @@ async function inspectMigration(
   table: LeaseTable,
   ref: LockRef,
 ): Promise<LockDetail | undefined> {
-  const uncommitted = await uncommittedLock(context, table);
+  const namesTable = isNameOf(table, ref.name);
+  if (!namesTable && !ref.name.startsWith(`${table.name}:`)) return undefined;
+  const uncommitted = namesTable ? await uncommittedLock(context, table) : undefined;
   if (uncommitted !== undefined) {
     const all = await context.dialect.sessions.read(context);
     return sessionDetail(context, uncommitted.lock, { all, graph: uncommitted.graph }, ref);
   }
-  const lock = migrationSnapshot(table, await migrationRows(context, table), context);
+  const rows = await migrationRows(context, table);
+  const lock = namesTable
+    ? onlyLock(migrationLocks(table, rows, context), ref)
+    : heldRowLocks(table, rows, context).find((one) => one.ref.name === ref.name);
   if (lock === undefined) return undefined;
   const { evidence, notes } =
     lock.state === 'free' ? { evidence: [], notes: [] } : await migrationEvidence(context, lock);
@@ -182,6 +186,18 @@ async function inspectMigration(
     evidence: [...restartEvidence(lock), ...evidence],
     facts: { table: table.name },
   };
+}
+
+const maxNamedRows = 5;
+
+/** @throws {UsageError} `ambiguous-name` */
+function onlyLock(locks: readonly LockSnapshot[], { name }: LockRef): LockSnapshot | undefined {
+  if (locks.length < 2) return locks[0];
+  const names = locks.slice(0, maxNamedRows).map(({ ref }) => ref.name);
+  throw new UsageError(`"${name}" has ${locks.length} locked rows, and each is a lock`, {
+    code: 'ambiguous-name',
+    hint: `name one of them: ${names.join(', ')}${locks.length > names.length ? ' …' : ''}`,
+  });
 }
 
 async function inspectSessions(context: SqlContext, ref: LockRef): Promise<readonly LockDetail[]> {

@@ -25,7 +25,8 @@ import { isDescribed, readUndescribed, searchClaims } from './claims/search.ts';
 import { readShapes, shapeNamed } from './claims/shapes.ts';
 import { sessionLocks, type SqlContext } from './context.ts';
 import type { Claims, Gap } from './dialect.ts';
-import { migrationSnapshot, rowSnapshot } from './row-snapshot.ts';
+import { migrationLocks } from './migration-snapshot.ts';
+import { rowSnapshot } from './row-snapshot.ts';
 import { migrationRows, rowPages } from './rows.ts';
 import { sessionSnapshot, type SessionLock } from './session-snapshot.ts';
 import { everyTable, type LeaseTable } from './tables.ts';
@@ -48,7 +49,9 @@ export async function* listPages(
   for await (const page of query.table === undefined
     ? allPages(context, query, tally)
     : oneTablePages(context, query.table, query, tally)) {
-    const named = page.filter(({ ref }) => ref.name === pattern || matches(ref.name));
+    const named = page.filter((lock) =>
+      namesOf(lock).some((name) => name === pattern || matches(name)),
+    );
     const listed = named.filter(({ state, notes }) => all || state !== 'free' || notes.length > 0);
     tally.read += page.length;
     tally.others += named.length - listed.length;
@@ -56,6 +59,12 @@ export async function* listPages(
   }
   if (query.withClaims !== undefined && (query.table ?? query.conventions) === undefined)
     await searchOtherTables(context, query, query.isSought ?? matches, tally);
+}
+
+/** The name of a migration table selects each of its locks. */
+function namesOf({ ref: { name }, rowKey }: LockSnapshot): readonly Text[] {
+  const isRowName = rowKey !== undefined && name.endsWith(`:${rowKey}`);
+  return isRowName ? [name, name.slice(0, -rowKey.length - 1) as Text] : [name];
 }
 
 async function searchOtherTables(
@@ -206,7 +215,7 @@ async function* lookalikePages(
 async function* tablePages(
   context: SqlContext,
   table: LeaseTable,
-  { ratePerSecond = Infinity }: LockQuery,
+  { ratePerSecond = Infinity, isSought }: LockQuery,
   tally: ListTally,
 ): Pages {
   const uncommitted = await uncommittedLock(context, table);
@@ -215,14 +224,14 @@ async function* tablePages(
     yield [withChain(sessionSnapshot(lock, context, graph), graph)];
     return;
   }
+  const texts = isSought === undefined ? [] : table.texts;
   if (table.description.migration === true) {
-    const lock = migrationSnapshot(table, await migrationRows(context, table), context);
-    yield lock === undefined ? [] : [lock];
+    yield migrationLocks(table, await migrationRows(context, table, texts), context);
     return;
   }
   const pageRows = Math.min(maxPageRows, Math.ceil(ratePerSecond));
   let hasDuplicates = false;
-  for await (const rows of ahead(rowPages(context, table, pageRows))) {
+  for await (const rows of ahead(rowPages(context, table, pageRows, texts))) {
     const page = rows.map((row) => rowSnapshot(table, row, context));
     hasDuplicates ||= page.some(({ ref }, index) => ref.name === page[index + 1]?.ref.name);
     yield page;

@@ -14,9 +14,7 @@ import {
   hasKnownZone,
   identifiesGrant,
   leaseStart,
-  parseRow,
   renewalColumn,
-  rowValueCount,
   type LeaseRow,
 } from './row-statements.ts';
 import type { LeaseTable } from './tables.ts';
@@ -86,6 +84,8 @@ export function rowSnapshot(
     mayRenewIrregularly: true,
     renewalStamp: lease.kind === 'unknown' ? (row.renewal ?? undefined) : undefined,
     bounds: isHeld ? heartbeatBounds(table, row) : undefined,
+    rowKey: table.description.migration === true ? stringToText(row.key.join('/')) : undefined,
+    rowTexts: row.texts?.map(stringToText),
     helpers: [],
     notes: [
       ...(state === 'unknown' ? [zoneNote] : []),
@@ -292,40 +292,4 @@ function skewNotes(table: LeaseTable, row: LeaseRow): readonly LockNote[] {
     return [{ code: 'clock-skew', severity: 'warn', text }];
   }
   return [];
-}
-
-function emptyTableSnapshot(table: LeaseTable, origin: Origin): LockSnapshot | undefined {
-  const { missingRow } = table.description;
-  if (missingRow === undefined) return undefined;
-  const text = `the table has no row, so every migration fails as if it were locked; when no migration is running, run: ${missingRow}`;
-  return {
-    ...rowSnapshot(table, parseRow(Array<null>(rowValueCount).fill(null)), origin),
-    state: 'unknown',
-    notes: [{ code: 'missing-row', severity: 'warn', text }],
-  };
-}
-
-/** A migration table is one lock, however many rows it has. Undefined if it has and needs none. */
-export function migrationSnapshot(
-  table: LeaseTable,
-  rows: readonly LeaseRow[],
-  origin: Origin,
-): LockSnapshot | undefined {
-  if (rows.length === 0) return emptyTableSnapshot(table, origin);
-  const locks = rows.map((row) => rowSnapshot(table, row, origin));
-  const held = locks.filter(({ state }) => state !== 'free');
-  const lock = held[0] ?? locks[0];
-  if (lock === undefined || rows.length === 1 || table.description.allowsExtraRows === true)
-    return lock;
-  const text = `the table has ${rows.length} rows instead of one, which can make every migration fail; when no migration is running, delete all but one (Knex: knex migrate:unlock)`;
-  const notes = [{ code: 'extra-rows', severity: 'warn', text } as const, ...lock.notes];
-  if (held.length === 1) return { ...lock, notes };
-  const state = held.length === 0 ? 'unknown' : lock.state;
-  return {
-    ...lock,
-    state,
-    holders: unknown('the table has several rows'),
-    notes,
-    identity: undefined,
-  };
 }

@@ -22,6 +22,8 @@ export interface LeaseRow {
   readonly leaseMs?: number | undefined;
   /** The index of the outcome in the table's `recovery`, if it has any. */
   readonly outcome?: number | undefined;
+  /** The start of each text column. Only a search by word reads them. */
+  readonly texts?: readonly string[];
 }
 
 const grantRoles = ['owner', 'acquired', 'fence', 'version'] as const;
@@ -146,7 +148,16 @@ function outcomeIndex({ recovery }: LeaseTable): string {
   return cases.length === 0 ? 'NULL' : `CASE ${cases.join(' ')} END`;
 }
 
-export function selectRows(table: LeaseTable, condition: string, limit: number): string {
+/** A column can hold the whole payload of a job. */
+const maxTextLength = 500;
+
+/** @param texts columns whose first characters follow the key */
+export function selectRows(
+  table: LeaseTable,
+  condition: string,
+  limit: number,
+  texts: readonly SqlColumn[],
+): string {
   const { syntax, columns, keys } = table;
   const text = (column: SqlColumn | undefined): string =>
     column === undefined ? 'NULL' : syntax.text(column);
@@ -159,6 +170,7 @@ export function selectRows(table: LeaseTable, condition: string, limit: number):
     leaseMs(table),
     outcomeIndex(table),
     ...keys.map(text),
+    ...texts.map((column) => `LEFT(${text(column)}, ${maxTextLength})`),
   ];
   // The alias makes ORDER BY use the indexed column, and not its text of the same name.
   return `SELECT ${values.join(', ')} FROM ${table.sql} t WHERE ${[condition, ...rowFilters(table)].join(' AND ')} ORDER BY ${keys.map(({ sql }) => `t.${sql}`).join(', ')} LIMIT ${limit}`;

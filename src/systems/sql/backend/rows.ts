@@ -1,7 +1,7 @@
 /** Reads the rows of a lease table: all of them in pages, or one by its lock name. */
 import { textToBytes, type Text } from '../../../domain/text.ts';
 import { Rejected } from '../client/connection.ts';
-import type { Reader } from './dialect.ts';
+import type { Reader, SqlColumn } from './dialect.ts';
 import {
   hasKey,
   isAfter,
@@ -21,8 +21,14 @@ export async function readRows(
   table: LeaseTable,
   condition: string,
   limit: number,
+  texts: readonly SqlColumn[] = [],
 ): Promise<readonly LeaseRow[]> {
-  return (await connection.read(selectRows(table, condition, limit), signal)).map(parseRow);
+  const rows = await connection.read(selectRows(table, condition, limit, texts), signal);
+  if (texts.length === 0) return rows.map(parseRow);
+  return rows.map((row) => ({
+    ...parseRow(row.slice(0, -texts.length)),
+    texts: row.slice(-texts.length).filter((value) => value !== null),
+  }));
 }
 
 /** Each page is one short statement, so a listing holds no transaction open. */
@@ -30,18 +36,23 @@ export async function* rowPages(
   reader: Reader,
   table: LeaseTable,
   pageRows: number,
+  texts: readonly SqlColumn[],
 ): AsyncGenerator<readonly LeaseRow[]> {
   let after: readonly string[] | undefined;
   do {
     const only = table.description.queue === true ? ` AND ${isClaimed(table)}` : '';
-    const rows = await readRows(reader, table, isAfter(table, after) + only, pageRows);
+    const rows = await readRows(reader, table, isAfter(table, after) + only, pageRows, texts);
     after = rows[pageRows - 1]?.key;
     yield rows;
   } while (after !== undefined);
 }
 
-export function migrationRows(reader: Reader, table: LeaseTable): Promise<readonly LeaseRow[]> {
-  return readRows(reader, table, isAfter(table, undefined), maxMigrationRows);
+export function migrationRows(
+  reader: Reader,
+  table: LeaseTable,
+  texts: readonly SqlColumn[] = [],
+): Promise<readonly LeaseRow[]> {
+  return readRows(reader, table, isAfter(table, undefined), maxMigrationRows, texts);
 }
 
 /** More than one row means that the name is ambiguous. */

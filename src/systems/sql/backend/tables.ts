@@ -38,6 +38,8 @@ export interface LeaseTable {
   readonly recovery: readonly RecoveryOutcome[];
   /** The columns to which a user's convention gives no meaning. */
   readonly ignored: readonly SqlColumn[];
+  /** Every text column, for the search by word. */
+  readonly texts: readonly SqlColumn[];
   /** Where the heartbeats are, if each owner has one for all its rows. */
   readonly owners: OwnerTable | undefined;
   /** Why this may be application data. Undefined for a library's usual table, or a described one. */
@@ -284,6 +286,7 @@ function bind(
       return column === undefined ? [] : [[column, filter] as const];
     }),
     prefix: isPrimary ? '' : `${name}:`,
+    texts: [...table.columns.values()].filter(({ kind }) => kind === 'text'),
     keys: description.columns.name.flatMap((column) => find(column) ?? []),
     columns: Object.fromEntries(columnRoles.map((role) => [role, find(description.columns[role])])),
   };
