@@ -38,6 +38,11 @@ export function holderChanged(now: string, reply: string): ReleaseResult {
   return { outcome: 'changed-hands', now: maskSecrets(now), reply, fenceRaisedTo: undefined };
 }
 
+/** The value differs from the planned one, but shows no new holder. */
+export function countRose(now: string, remedy: string, reply: string): ReleaseResult {
+  return { outcome: 'changed-hands', now, isCount: true, remedy, reply, fenceRaisedTo: undefined };
+}
+
 /** A release that may or may not have taken effect. */
 export function unknownRelease(reason: string, reply: string): ReleaseResult {
   return { outcome: 'unknown', reason, reply, fenceRaisedTo: undefined };

@@ -34,6 +34,26 @@ test.each([
   expect((await stage.auditLines())[0]).toHaveProperty(['overrides', 'format-recognised']);
 });
 
+test('a count that has risen is kept, and is not called a change of holder', async () => {
+  await stage.raw.set('lock:schema', 1);
+  const consent = await stage.consent('lock:schema');
+  const session = release('lock:schema');
+  await reply(session, {
+    [lockQuestion]: 'y',
+    'holder has stopped? [y/N]': 'y',
+    'Continue? [y/N]': 'y',
+    'Reason (': 'INC-7',
+  });
+  await stage.raw.incrby('lock:schema', 2);
+  await reply(session, { 'Type the ': 'lock:schema' });
+  expect([await session.ended(), await stage.raw.get('lock:schema')]).toEqual([6, '3']);
+  expect(session.shown()).toContain('rose from 1 to 3');
+  expect(session.shown()).not.toMatch(/changed.hands|lock\. Continue/);
+  const { code, stderr } = await stage.release('lock:schema', ...consent);
+  expect([code, await stage.raw.get('lock:schema')]).toEqual([6, '3']);
+  expect(stderr).not.toContain('changed hands');
+});
+
 test('the default answer keeps the record', async () => {
   await stage.raw.set('nightly_report', token);
   const session = release('nightly_report');

@@ -133,7 +133,13 @@ export type ReleaseResult = {
       readonly replicas?: Known<{ readonly confirmed: number; readonly of: number }>;
     }
   /** The grant changed, and nothing was deleted. `now` describes the current record. */
-  | { readonly outcome: 'changed-hands'; readonly now: string }
+  | {
+      readonly outcome: 'changed-hands';
+      readonly now: string;
+      /** Only a count has risen, so the holder may be the same. */
+      readonly isCount?: true;
+      readonly remedy?: string;
+    }
   | { readonly outcome: 'already-gone' }
   /** The reply was lost, and a read could not determine the outcome. */
   | { readonly outcome: 'unknown'; readonly reason: string }

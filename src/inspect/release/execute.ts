@@ -32,7 +32,7 @@ import { hasMaskedOwner, unplannedEffect } from './effects.ts';
 import { ownerGone, signsOfWork } from './guards/owner.ts';
 import { JobRecheck } from './job-recheck.ts';
 import { floorNotice, notify, type Notified } from './notify.ts';
-import { changeSince, changeWords } from './expected-grant.ts';
+import { changeResult, changeSince } from './expected-grant.ts';
 import { clusterIdOf, releaseOptions, type ReleasePlan } from './plan.ts';
 import { releasedHolder } from './released-holder.ts';
 import { verifyRelease, withRemainingBlocker, type OnPoll, type Verification } from './verify.ts';
@@ -177,7 +177,7 @@ async function pollAgain(
     );
   }
   if (now.identity?.expect !== plan.detail.identity?.expect)
-    return holderChanged(changeWords(plan.detail, now), noRequestSent);
+    return changeResult(plan.detail, now, noRequestSent);
   return (
     (await lateGrant(plan, now)) ??
     lateRenewal(plan, now, sentAtMs) ??
@@ -284,7 +284,11 @@ async function inWords(
     const now = await inspectAgain(backend, plan.detail, signal);
     const same = now?.identity?.expect === plan.detail.identity?.expect;
     if (now?.identity === undefined || same) return result;
-    return { ...result, now: changeWords(plan.detail, now) };
+    return {
+      ...result,
+      ...changeResult(plan.detail, now, result.reply),
+      fenceRaisedTo: result.fenceRaisedTo,
+    };
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;
     return result;

@@ -1,6 +1,7 @@
 /** Decides whether a lock still has the grant that the operator inspected. */
 import { LockChanged, UsageError } from '../../domain/errors.ts';
 import { valueOf } from '../../domain/known.ts';
+import { countOf, riseOf } from '../../domain/lock/counter.ts';
 import {
   counterChange,
   hasNewLease,
@@ -9,6 +10,8 @@ import {
 } from '../../domain/lock/grant-marks.ts';
 import type { LockDetail, LockRef } from '../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../domain/text.ts';
+import type { ReleaseResult } from '../../domain/lock/release.ts';
+import { countRose, holderChanged } from '../../locks/release-results.ts';
 import type { RecordedHold } from '../recordings/recorded-holds.ts';
 
 export interface GrantRequest {
@@ -36,6 +39,9 @@ export function requireExpected(request: GrantRequest, detail: LockDetail): void
   const { identity } = parseExpect(request.expect);
   if (identity === seen) return;
   requireToken(identity, seen);
+  const count = countOf(detail);
+  if (count !== undefined)
+    throw countChanged(request, `it is now ${count}, and callers may be incrementing it`);
   throw changed(request, `the inspected grant (${request.expect}) → ${grantWords(detail)}`);
 }
 
@@ -93,9 +99,15 @@ function endsSince(
   });
 }
 
-/** Formats a change of holder: `pod-1 fence 12 (…) → pod-2 fence 13 (…)`. */
-export function changeWords(before: LockDetail, after: LockDetail): string {
-  return `${grantWords(before)} → ${grantWords(after)}`;
+const countRemedy =
+  'a release requires an unchanged value; check the holder again, then release the lock between two increments, or stop its callers first';
+
+/** Describes a change of the record: `pod-1 fence 12 (…) → pod-2 fence 13 (…)`. */
+export function changeResult(before: LockDetail, after: LockDetail, reply: string): ReleaseResult {
+  const rise = riseOf(before, after);
+  return rise === undefined
+    ? holderChanged(`${grantWords(before)} → ${grantWords(after)}`, reply)
+    : countRose(`${rise.text}; the holder may be the same`, countRemedy, reply);
 }
 
 /** Formats a grant's owners, fencing token (if any) and `expect` token. */
@@ -122,6 +134,14 @@ function requireToken(given: string, seen: string): void {
   throw new UsageError(`"${stringToText(given)}" is not a valid --expect value for this target`, {
     code: 'bad-expect',
     hint: `\`fencepost show\` prints the value for --expect; it currently begins with ${seen}`,
+  });
+}
+
+/** Scripts get the same code as for a change of holder. */
+export function countChanged({ ref }: GrantRequest, what: string): LockChanged {
+  return new LockChanged(`"${ref.name}" no longer has the inspected value: ${what}`, {
+    code: 'changed-hands',
+    hint: `nothing was deleted: ${countRemedy}`,
   });
 }
 

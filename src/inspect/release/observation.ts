@@ -8,7 +8,8 @@ import type { LockDetail, LockSnapshot } from '../../domain/lock/lock.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { anyRenewalFractions } from '../../locks/conventions/renewal.ts';
 import type { Sightings } from '../sightings/sightings.ts';
-import { changed, grantWords, type GrantRequest } from './expected-grant.ts';
+import { riseOf } from '../../domain/lock/counter.ts';
+import { countChanged, changed, grantWords, type GrantRequest } from './expected-grant.ts';
 import type { ReleaseRequest } from './guard.ts';
 import { renewalRefusesForMs } from './guards/owner.ts';
 import { gone, inspectAgain, requirePrimary } from './presence.ts';
@@ -135,6 +136,8 @@ export async function watch(
   }
   if (sample.outcome === 'changed-hands') {
     const now = await inspectAgain(backend, detail, signal).catch(expectedError);
+    const rise = now instanceof Error ? undefined : riseOf(detail, now);
+    if (rise !== undefined) throw countChanged(request, rise.text);
     const isNamed = !(now instanceof Error) && now?.identity !== undefined;
     const successor = isNamed ? grantWords(now) : 'another holder';
     throw changed(request, `${grantWords(detail)} → ${successor}: ${sample.note}`);

@@ -1,4 +1,5 @@
 /** Renders one lock in detail: a heading, then labeled blocks. */
+import { countOf } from '../../domain/lock/counter.ts';
 import { amount } from '../../domain/amount.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { FenceRecord } from '../../domain/lock/fence.ts';
@@ -206,6 +207,7 @@ function briefSections(
 
 /** Describes how the grant ended during the observation. Undefined if it did not. */
 function endedMeanwhile({
+  lock,
   sample,
 }: ShownLock):
   | { readonly state: string; readonly note: string; readonly next: string }
@@ -213,6 +215,10 @@ function endedMeanwhile({
   if (sample?.outcome === 'gone') {
     const next = 'nothing to release: the lock became free during the observation';
     return { state: 'NOW FREE', note: sample.note, next };
+  }
+  if (sample?.outcome === 'changed-hands' && countOf(lock) !== undefined) {
+    const note = 'its value changed during the observation, perhaps because callers increment it';
+    return { state: 'VALUE CHANGED', note, next: 'run this command again to see the new value' };
   }
   if (sample?.outcome === 'changed-hands') {
     const next = 'run this command again: the holder changed during the observation';

@@ -145,7 +145,8 @@ function reportedWords(session: EndedSession | undefined): string {
     : 'the holder was not notified';
 }
 
-function outcomeWord({ outcome, verification }: ReleaseReport): string {
+function outcomeWord({ outcome, result, verification }: ReleaseReport): string {
+  if (result.outcome === 'changed-hands' && result.isCount === true) return 'value-changed';
   return verification?.outcome === 'taken-over' && outcome === 'taken-over-by'
     ? `taken-over-by ${verification.owner}`
     : outcome;
@@ -187,7 +188,10 @@ export function resultLines(result: ReleaseResult): readonly string[] {
     case 'already-gone':
       return [];
     case 'changed-hands':
-      return [labeled('now', result.now)];
+      return [
+        labeled('now', result.now),
+        ...(result.remedy === undefined ? [] : [labeled('next', result.remedy)]),
+      ];
     case 'unknown':
       return [labeled('reason', result.reason)];
     case 'foreign-removed':
