@@ -1,6 +1,6 @@
 /** Counts the records that a listing reads but does not list. */
 import type { Text } from '../domain/text.ts';
-import type { ListTally } from './backend.ts';
+import type { ListTally, LockQuery } from './backend.ts';
 
 const maxAlike = 20;
 const maxPerhaps = 3;
@@ -11,6 +11,11 @@ export interface OtherSigns {
   readonly isClaimed: boolean;
   /** See `LockQuery.isSought`. */
   readonly isSought?: boolean | undefined;
+}
+
+/** Whether a match with low confidence is listed, as a record that may be application data. */
+export function listsPossible({ all, withMarkers, isSought }: LockQuery, name: Text): boolean {
+  return all || (withMarkers === true && isSought?.(name) === true);
 }
 
 /** Counts a record that is not a lock, and saves its name if it resembles one. */

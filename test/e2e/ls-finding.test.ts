@@ -1,6 +1,6 @@
 /** Finding a lock with `ls`: by a word, among similar keys, and with its age. */
 import { dirname, join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { sidekiqJob, type Seed } from '../contract/systems/redis/jobs/job-seeds.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
 import { nextToken, token, useReleaseStage } from './release-stage.ts';
@@ -58,6 +58,35 @@ test('programs, captures and --max-hold get no matches by word, and a capture ca
   for (const args of exact) expect(await names('billing', ...args)).toEqual([]);
   await run('ls', '--save', file, '--force');
   expect(await names('billing', '--from', file)).toEqual(['lock:billing']);
+});
+
+test('--stuck ranks all locks if no row has the word, but not for programs', async () => {
+  await stage.raw.set('lock:report', token);
+  await setIdle('lock:report', 600);
+  await stage.raw.rpush('billing:queue', 'job');
+  for (const word of ['workerqueue', 'billing']) {
+    const { stdout, stderr } = await run('ls', word, ...stuck);
+    expect(stdout).toMatch(/^lock:report .*[≥~](?:9m|10m)/m);
+    expect(stderr).toContain(`no lock has the word "${word}"`);
+  }
+  expect(await names('workerqueue', ...stuck, '-o', 'name')).toEqual([]);
+  const file = join(dirname(dirname(stage.auditFile)), 'all.jsonl');
+  await run('ls', '--save', file);
+  expect(await names('workerqueue', '--stuck', '--from', file)).toEqual(['lock:report']);
+});
+
+test('a counter that callers increment keeps its row, and ranks first', async () => {
+  await stage.raw.mset('lock:a', 1, 'lock:count', 1, 'lock:falls', 9000);
+  await stage.raw.set('lock:leased', 1, 'EX', 50);
+  const callers = setInterval(() => {
+    void stage.raw.multi().incr('lock:count').incr('lock:leased').decr('lock:falls').exec();
+  }, 100);
+  onTestFinished(() => {
+    clearInterval(callers);
+  });
+  const { stdout } = await run('ls', '--stuck', '--observe', '1s', '--no-headers');
+  expect(stdout.match(/^\S+/gm)).toEqual(['lock:count', 'lock:leased', 'lock:a']);
+  expect(stdout).not.toContain('STUCK');
 });
 
 test('a folded row counts its similar keys, and a pattern lists each', async () => {

@@ -154,6 +154,10 @@ export function diagnoseHolder<L extends LockSnapshot>(
   ]);
 }
 
+export function isDisconnected({ lease, notes }: LockSnapshot): boolean {
+  return lease.kind === 'session' && notes.some(({ code }) => code === 'dead-holder');
+}
+
 /** Symptoms that only say that the lock has waiters. */
 export const queueSymptoms: readonly string[] = ['still-renewed', 'stalled-queue', 'contended'];
 

@@ -5,7 +5,7 @@ import { mayBeData, type LockRef } from '../../domain/lock/lock.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { alternativeWords } from '../release/edit-flags.ts';
 import { suggest, type SuggestedRelease, type Suggestion } from '../release/suggestion.ts';
-import { recordReread, type Subject } from './observe.ts';
+import { recordReread, recordRise, type Subject } from './observe.ts';
 
 export interface Cure extends Partial<SuggestedRelease> {
   readonly action: StuckCause['action'];
@@ -25,6 +25,8 @@ export async function withDetail(
   const sentAtMs = performance.now();
   const detail = await backend.inspect(lock.ref, signal).catch(expectedError);
   if (detail instanceof Error) return subject;
+  const risen = { ...subject };
+  if (recordRise(risen, detail)) return risen;
   const isSameGrant =
     lock.identity === undefined || lock.identity.expect === detail?.identity?.expect;
   if (detail === undefined || !isSameGrant) return { ...subject, hasMoved: true };

@@ -2,7 +2,7 @@
 import { groupBy } from '../../domain/group-by.ts';
 import { known } from '../../domain/known.ts';
 import { warning } from '../../domain/lock/diagnosis.ts';
-import { unrecognized, type ServerView } from '../../domain/lock/lock.ts';
+import { unrecognized, type LockSnapshot, type ServerView } from '../../domain/lock/lock.ts';
 import { atLeast } from '../../domain/lock/times.ts';
 import { doubtOf, type MarkerCandidate } from '../../locks/markers.ts';
 import type { Subject } from './observe.ts';
@@ -33,6 +33,23 @@ function deservesRow(subject: Subject): boolean {
   if (marker === undefined || marker.isNamed || tierOfMarker(subject) > 0) return true;
   const mayBeLock = marker.isLikely && doubtOf(marker) <= maxSignsOfData;
   return mayBeLock && (marker.role === 'oldest' || hasOwnDemand(lock));
+}
+
+/** A record that a word has selected, and that is not counted as a lock. It is never folded. */
+export function possibleSubject(lock: LockSnapshot, target: number): Subject {
+  const { name } = lock.ref;
+  const marker: MarkerCandidate = {
+    name,
+    holds: 'owner',
+    ttlMs: undefined,
+    idleMs: undefined,
+    count: 1,
+    family: name,
+    role: 'member',
+    isLikely: false,
+    isNamed: true,
+  };
+  return { target, lock, marker, readAtMs: performance.now(), undecided: undefined };
 }
 
 /** The value of a marker may be a credential, so its row shows only the process that it names. */

@@ -13,7 +13,7 @@ import { everyLock, type Backend, type TrackingStatus } from '../../locks/backen
 import { valueOf } from '../../domain/known.ts';
 import { holderDocument } from '../../locks/conventions/holder-document.ts';
 import { measuredHoldMs } from './age.ts';
-import { grantOf, recordReread, type Subject } from './observe.ts';
+import { grantOf, recordReread, recordRise, type Subject } from './observe.ts';
 import { serverToken } from '../../domain/lock/lock-now.ts';
 import { timesOf, rangeWord } from '../../domain/lock/times.ts';
 
@@ -95,7 +95,7 @@ async function unchanged(
     else if (grantOf(now) === grantOf(lock)) {
       details.set(subject, now);
       recordReread(subject, now, sentAtMs);
-    } else {
+    } else if (!recordRise(subject, now)) {
       subject.hasMoved = true;
       subject.lock = {
         ...lock,

@@ -10,6 +10,8 @@ import {
   warning,
   withNotes,
 } from '../../domain/lock/diagnosis.ts';
+import { countOf, riseOf } from '../../domain/lock/counter.ts';
+import type { Waiters } from '../../domain/lock/holder.ts';
 import type { LockJob } from '../../domain/lock/job.ts';
 import type { RenewalSample } from '../../domain/lock/lease.ts';
 import type { LockDetail, LockNote, LockSnapshot } from '../../domain/lock/lock.ts';
@@ -39,6 +41,8 @@ export interface Subject {
   hasMoved?: true;
   /** A cheaper read than an inspection no longer found the listed grant. */
   seemsMoved?: true;
+  /** How its count has risen. The holder may or may not be the listed one. */
+  rise?: string;
   /** Its age alone would make it stuck, so it is observed for signs of work. */
   readonly isOld?: boolean;
   isInCycle?: boolean;
@@ -118,6 +122,7 @@ export class Observer {
       sentAtMs: performance.now(),
       detail: await backend.inspect(lock.ref, this.#signal),
     }));
+    if (recordRise(subject, detail)) return false;
     if (detail === undefined || grantOf(detail) !== grantOf(lock)) {
       recordProgress(subject, detail === undefined || detail.state === 'free');
       return false;
@@ -139,6 +144,10 @@ export class Observer {
     const canSample = subject.isOld === true || hasObservableLease(subject.lock, this.#observe);
     if (detail?.identity !== undefined && canSample) {
       const sample = await backend.sample(detail, periodMs, this.#signal);
+      if (sample.outcome === 'changed-hands' && countOf(subject.lock) !== undefined) {
+        const now = await this.#limit(() => backend.inspect(detail.ref, this.#signal));
+        if (recordRise(subject, now)) return;
+      }
       const nowMs = performance.now();
       const lock = lockNow(subject.lock, sample, subject.readAtMs, nowMs);
       subject.lock = diagnoseHolder(lock, detail.evidence, sample);
@@ -177,6 +186,22 @@ export function recordReread(subject: Subject, detail: LockSnapshot, sentAtMs: n
   subject.lock = { ...now, bounds: { held, sinceRenewal } };
   subject.readAtMs = nowMs;
   if (sample?.outcome === 'renewed') recordSample(subject, sample);
+}
+
+/** A greater step is more likely the process ID of another holder. */
+const maxUsualRise = 100;
+
+/** @returns whether the later read differs by a count that has risen, which is a sign of callers */
+export function recordRise(subject: Subject, now: LockSnapshot | undefined): boolean {
+  const { lock } = subject;
+  const rise = riseOf(lock, now);
+  if (now === undefined || rise === undefined) return false;
+  const demand = { seen: 'requests', isAmbiguous: rise.by > maxUsualRise } as const;
+  const waiters: Waiters =
+    lock.waiters.kind === 'unknown' ? { kind: 'unknown', reason: rise.text, demand } : lock.waiters;
+  subject.lock = { ...lock, holders: now.holders, identity: now.identity, waiters };
+  subject.rise = rise.text;
+  return true;
 }
 
 /** These notes describe the waits of one moment. */

@@ -5,7 +5,7 @@
 import { expectedError } from '../../domain/errors.ts';
 import type { Text } from '../../domain/text.ts';
 import { everyLock, type Backend } from '../../locks/backend.ts';
-import { grantOf, recordReread, type Subject } from './observe.ts';
+import { grantOf, recordReread, recordRise, type Subject } from './observe.ts';
 
 const batchSize = 50;
 
@@ -26,11 +26,10 @@ export async function lookAgain(
     for (const subject of batch) {
       const { name } = subject.lock.ref;
       if (notes.unread.has(name)) continue;
-      const now = locks.find(
-        (one) => one.ref.name === name && grantOf(one) === grantOf(subject.lock),
-      );
-      if (now === undefined) subject.seemsMoved = true;
-      else recordReread(subject, now, sentAtMs);
+      const named = locks.filter((one) => one.ref.name === name);
+      const now = named.find((one) => grantOf(one) === grantOf(subject.lock));
+      if (now !== undefined) recordReread(subject, now, sentAtMs);
+      else if (!named.some((one) => recordRise(subject, one))) subject.seemsMoved = true;
     }
   }
 }

@@ -3,6 +3,7 @@ import { groupBy } from '../../domain/group-by.ts';
 import { valueOf } from '../../domain/known.ts';
 import {
   compareHold,
+  isDisconnected,
   isElection,
   queueSymptoms,
   symptomsOf,
@@ -61,6 +62,7 @@ export function tierOf(subject: Subject): number {
 
 /** Clients that ask for a key are evidence that it is a lock. A setting is read too, but holds no token. */
 export function tierOfMarker({ lock, marker }: Subject): number {
+  if (isDisconnected(lock)) return 2;
   return hasOwnDemand(lock) && (marker?.holds === 'owner' || namesWork(lock.ref.name)) ? 1 : 0;
 }
 

@@ -198,7 +198,8 @@ export class Triage {
       ]).then((results) => [...results, performance.now()] as const),
       addJobs(locks, backends, signal, this.#observe === 'off' ? { maxWaitMs: 0 } : {}),
     ]);
-    for (const [subject, waiters] of found) subject.lock = { ...subject.lock, waiters };
+    for (const [subject, waiters] of found)
+      if (subject.rise === undefined) subject.lock = { ...subject.lock, waiters };
     for (const subject of this.#spare.splice(0)) {
       const lacksJob = subject.job !== undefined && !isJobLive(subject.job);
       if (lacksJob || isWanted(subject.lock)) this.#subjects.push(subject);

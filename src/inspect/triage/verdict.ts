@@ -7,7 +7,7 @@ import { type StuckDiagnosis, noEvidence } from '../../reports/locks/stuck.ts';
 import { hasJobEnded, isJobLive } from '../../domain/lock/job.ts';
 import { jobLine } from '../../reports/locks/job.ts';
 import type { Subject } from './observe.ts';
-import { causeOf, oldHoldMs } from '../../domain/lock/diagnosis.ts';
+import { causeOf, isDisconnected, oldHoldMs } from '../../domain/lock/diagnosis.ts';
 import { statedAgeMs, storedHoldMs } from './age.ts';
 import {
   hasSignOfLife,
@@ -54,6 +54,10 @@ export function verdictOf(subject: Subject, nowMs = Date.now()): Verdict {
   const { lock } = subject;
   if (subject.hasMoved || (subject.seemsMoved && subject.detail === undefined))
     return { verdict: 'undecided', evidence: 'the holder has changed since the listing' };
+  if (subject.rise !== undefined) return { verdict: 'undecided', evidence: subject.rise };
+  // Such a record may be application data, which blocks nobody.
+  if (subject.marker !== undefined)
+    return { verdict: 'undecided', evidence: markerEvidence(subject, nowMs) };
   const fault = warningIn(lock, faults) ?? queueFault(lock);
   if (fault !== undefined) return { verdict: 'stuck', evidence: fault };
   const work = signOfWork(subject);
@@ -62,6 +66,12 @@ export function verdictOf(subject: Subject, nowMs = Date.now()): Verdict {
   if (evidence !== undefined) return { verdict: 'stuck', evidence };
   const { job } = subject;
   return { verdict: 'undecided', evidence: job ? jobLine(job) : estimatedAge(lock, nowMs) };
+}
+
+function markerEvidence(subject: Subject, nowMs: number): string {
+  if (isDisconnected(subject.lock))
+    return 'its session is not connected, so the holder has probably stopped';
+  return signOfWork(subject) ?? estimatedAge(subject.lock, nowMs);
 }
 
 function signOfStop(subject: Subject): string | undefined {

@@ -234,8 +234,18 @@ export function searchWords({ below, search }: ListSummary): readonly string[] {
   if (search === undefined) return [];
   return [
     search.found === 0
-      ? `no lock has "${search.word}" in its name, owner, job class or application`
-      : `searched names, owners, job classes and applications for "${search.word}"`,
+      ? `no lock has "${search.word}" in its name, owner, job, row or application`
+      : `searched names, owners, jobs, rows and applications for "${search.word}"`,
+  ];
+}
+
+/** Precedes the ranking of all locks, so that its first row is not taken for a match. */
+export function fruitlessSearchLines(summary: ListSummary): readonly string[] {
+  const { search, perhaps, stuck } = summary;
+  const locks = stuck?.checked === 0 ? 'no lock' : 'no lock that stayed held';
+  return [
+    `${locks} has the word "${search?.word ?? ''}"; ranking all locks instead`,
+    ...(perhaps.count > 0 ? widerWords(summary) : []),
   ];
 }
 

@@ -131,7 +131,8 @@ export function briefEvidence(row: DiagnosedLock): string {
   const { lock, job, diagnosis } = row;
   const { cause } = diagnosis;
   if (diagnosis.verdict === 'stuck') return briefProof(row);
-  if (isOtherRecord(lock)) return demandWords(lock) ?? 'may be data';
+  if (isOtherRecord(lock))
+    return cause === 'dead-holder' ? cause : (demandWords(lock) ?? 'may be data');
   const hasSymptom = needsAttention(lock);
   if (job !== undefined && (!hasSymptom || usualForJobs.includes(cause))) return briefJob(job);
   if (!hasSymptom) return briefObservation(row);

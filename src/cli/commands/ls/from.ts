@@ -10,6 +10,7 @@ import {
 } from '../../../reports/locks/capture.ts';
 import { parseText } from '../../../domain/text.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
+import { fruitlessSearchLines } from '../../../reports/locks/list.ts';
 import type { Io } from '../../io.ts';
 import { lineWriter, progressOn } from '../../output.ts';
 import { widerSearch, wordSearchFor } from './names.ts';
@@ -41,7 +42,7 @@ export async function listCapture(
   const withTarget = targets.length > 1 && ('target' as const);
   const place = { writer, progress, withTarget, capture: origin };
   const sink = await openListing(options, io, place);
-  const totals = new Totals(options);
+  let totals = new Totals(options);
   const stuck =
     options.stuck &&
     new StuckListing(
@@ -54,6 +55,13 @@ export async function listCapture(
     const found = await printLocks(capture, lockFilter(pattern, inAnyState(options)), output);
     if (found === 0) await searchCapture(file, pattern, output);
     await stuck?.print({ sink, totals });
+    if (stuck?.isFruitless(totals.summary()) === true) {
+      writeNotes(fruitlessSearchLines(totals.summary()), io);
+      totals = new Totals(options);
+      const all = { ...output, totals, stuck: stuck.restarted() };
+      await printLocks(await openCapture(file), lockFilter(undefined, inAnyState(options)), all);
+      await all.stuck.print(all);
+    }
     for (const tally of capture.end()?.tallies ?? []) totals.add(tally);
     await sink.end(totals.summary());
   } finally {

@@ -4,7 +4,12 @@ import { checkConventionNames } from '../../config/catalogue.ts';
 import { exitCodes, UsageError, type ExitCode, FencepostError } from '../../../domain/errors.ts';
 import { defaultLockPatterns } from '../../../domain/glob.ts';
 import { parseText } from '../../../domain/text.ts';
-import { summaryLines, type ListSummary, type TargetWord } from '../../../reports/locks/list.ts';
+import {
+  fruitlessSearchLines,
+  summaryLines,
+  type ListSummary,
+  type TargetWord,
+} from '../../../reports/locks/list.ts';
 import { reportMissing } from '../../exit.ts';
 import type { Io } from '../../io.ts';
 import { lineWriter, progressOn, readWords, ticking, type ProgressLine } from '../../output.ts';
@@ -18,6 +23,7 @@ import type { ListOptions } from './options.ts';
 import type { SavedListing, SavedQuery } from './save.ts';
 import { Totals } from './totals.ts';
 import { diagnose } from '../../../domain/lock/diagnosis.ts';
+import { isOtherRecord } from '../../../domain/lock/lock.ts';
 import type { StuckListing } from './stuck.ts';
 import { writeNotes } from '../../fitted-output.ts';
 import { Sightings } from '../../../inspect/sightings/sightings.ts';
@@ -123,61 +129,105 @@ interface Listing {
 }
 
 async function listAll(targets: readonly AnyTarget[], listing: Listing): Promise<ExitCode> {
-  const { pattern, options, io, save } = listing;
+  const { pattern, options, io } = listing;
   const progress = progressOn(io);
   const writer = lineWriter(io);
   const place = { writer, progress, withTarget: targetWord(targets) };
   const sink = await openListing(options, io, place);
-  const totals = new Totals(
-    options,
-    targets.length,
-    targets.length === 1 ? targetFlag(options) : [],
-  );
   const search = wordSearchFor(pattern, options);
-  const around = { ...listing, sink, totals, progress, search };
-  let code: ExitCode = exitCodes.ok;
-  const failed = new Set<number>();
-  const listEach = async (
-    list: (target: OpenedTarget, index: number) => Promise<number>,
-  ): Promise<number> => {
-    let found = 0;
-    for (const [index, target] of targets.entries()) {
-      if (failed.has(index)) continue;
-      try {
-        if ('failure' in target) throw target.failure;
-        found += await list(target, index);
-      } catch (error) {
-        const fatal = targets.length === 1 && !isPartlyListed(error, totals);
-        if (fatal || io.signal.aborted || save?.failed === true) throw error;
-        progress.clear();
-        const missing = reportMissing(error, io);
-        if (code !== exitCodes.target) code = missing;
-        failed.add(index);
-        totals.miss(nameOf(target));
-        save?.miss(index);
-      } finally {
-        sink.endOfTarget();
-      }
-    }
-    return found;
+  let around: ListContext = {
+    ...listing,
+    sink,
+    totals: newTotals(targets, options),
+    progress,
+    search,
   };
+  const failed: Failures = { names: new Map(), code: exitCodes.ok };
+  const listEach = (list: ListTarget): Promise<number> =>
+    listRemaining(targets, failed, around, list);
   try {
     let found = await listEach((target, index) => listNamed(target, index, around));
-    if (found === 0 && search !== undefined && failed.size < targets.length) {
+    if (found === 0 && search !== undefined && failed.names.size < targets.length) {
       found = await listEach((target, index) => listMatching(target, index, search, around));
-      totals.searchWord(search.word, found);
+      around.totals.searchWord(search.word, found);
     }
     const wider = found === 0 ? widerSearch(pattern, options, search) : undefined;
-    totals.suggest(wider?.concat(targetFlag(options)).join(' '));
-    await listing.stuck?.print({ sink, totals, save });
-    await sink.end(totals.summary());
+    around.totals.suggest(wider?.concat(targetFlag(options)).join(' '));
+    await around.stuck?.print(around);
+    if (
+      around.stuck?.isFruitless(around.totals.summary()) === true &&
+      failed.names.size < targets.length
+    ) {
+      around = startOver(around, newTotals(targets, options, failed.names.values()));
+      await listEach((target, index) => listMatching(target, index, undefined, around));
+      await around.stuck?.print(around);
+    }
+    await sink.end(around.totals.summary());
   } finally {
     await sink.flush();
     progress.clear();
     await writer.end();
   }
-  writeNotes(closingNotes(totals.summary(), listing), io);
-  return code;
+  writeNotes(closingNotes(around.totals.summary(), around), io);
+  return failed.code;
+}
+
+interface Failures {
+  /** By the position of the target. */
+  readonly names: Map<number, string>;
+  code: ExitCode;
+}
+
+type ListTarget = (target: OpenedTarget, index: number) => Promise<number>;
+
+/** Lists each target that has not failed yet. */
+async function listRemaining(
+  targets: readonly AnyTarget[],
+  failed: Failures,
+  { io, save, sink, totals, progress }: ListContext,
+  list: ListTarget,
+): Promise<number> {
+  let found = 0;
+  for (const [index, target] of targets.entries()) {
+    if (failed.names.has(index)) continue;
+    try {
+      if ('failure' in target) throw target.failure;
+      found += await list(target, index);
+    } catch (error) {
+      const fatal = targets.length === 1 && !isPartlyListed(error, totals);
+      if (fatal || io.signal.aborted || save?.failed === true) throw error;
+      progress.clear();
+      const missing = reportMissing(error, io);
+      if (failed.code !== exitCodes.target) failed.code = missing;
+      failed.names.set(index, nameOf(target));
+      totals.miss(nameOf(target));
+      save?.miss(index);
+    } finally {
+      sink.endOfTarget();
+    }
+  }
+  return found;
+}
+
+function newTotals(
+  targets: readonly AnyTarget[],
+  options: ListOptions,
+  missed: Iterable<string> = [],
+): Totals {
+  const totals = new Totals(
+    options,
+    targets.length,
+    targets.length === 1 ? targetFlag(options) : [],
+  );
+  for (const name of missed) totals.miss(name);
+  return totals;
+}
+
+/** Reports a search by word that has no row, and returns the context for a listing of all locks. */
+function startOver(searched: ListContext, totals: Totals): ListContext {
+  searched.progress.clear();
+  writeNotes(fruitlessSearchLines(searched.totals.summary()), searched.io);
+  return { ...searched, totals, stuck: searched.stuck?.restarted() };
 }
 
 function closingNotes(summary: ListSummary, { stuck }: Listing): readonly string[] {
@@ -285,7 +335,8 @@ async function listMatching(
       warn(lock);
       found += 1;
       if (stuck !== undefined) {
-        stuck.add(lock, index);
+        if (search !== undefined && isOtherRecord(lock)) stuck.addPossible(lock, index);
+        else stuck.add(lock, index);
         continue;
       }
       if (save !== undefined) await save.lock(lock, index);

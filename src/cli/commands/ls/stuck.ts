@@ -1,5 +1,10 @@
 /** `ls --stuck`: buffers a listing, then ranks its locks and prints their fixes. */
-import { isAbandoned, type StuckCause, needsAttention } from '../../../domain/lock/diagnosis.ts';
+import {
+  isAbandoned,
+  isDisconnected,
+  type StuckCause,
+  needsAttention,
+} from '../../../domain/lock/diagnosis.ts';
 import { type LockSnapshot, isOtherRecord, type LockRef } from '../../../domain/lock/lock.ts';
 import { editFlags } from '../../../inspect/release/edit-flags.ts';
 import {
@@ -39,7 +44,7 @@ import { summaryLines, type ListedLock, type ListSummary } from '../../../report
 import { linesBelowTable, type RankedTable } from '../../../reports/locks/ranked-table.ts';
 import { hasJobEnded } from '../../../domain/lock/job.ts';
 import { lockNow } from '../../../domain/lock/lock-now.ts';
-import { markerRows, markerSubject } from '../../../inspect/triage/marker-rows.ts';
+import { markerRows, markerSubject, possibleSubject } from '../../../inspect/triage/marker-rows.ts';
 import { ranked } from '../../../inspect/triage/ranking.ts';
 import { unknown } from '../../../domain/known.ts';
 import { maxSightings, type Sightings } from '../../../inspect/sightings/sightings.ts';
@@ -80,6 +85,7 @@ export class StuckListing {
   readonly #rows = new Map<Subject, Row>();
   /** The markers that have a row, and how many others each stands for. */
   #similar: ReadonlyMap<Subject, number> = new Map();
+  #unrankedMarkers = 0;
   #table: RankedTable | undefined;
 
   constructor(sources: readonly Source[], options: ListOptions, io: Io, sightings?: Sightings) {
@@ -100,6 +106,14 @@ export class StuckListing {
     const name = `${target} ${lock.ref.name}`;
     if (lock.state !== 'free' && this.#isShared.size < maxRememberedNames)
       this.#isShared.set(name, this.#isShared.has(name));
+  }
+
+  /** A record that a word has selected. It may be application data, so it is only ranked. */
+  addPossible(lock: LockSnapshot, target: number): void {
+    if (lock.state === 'free') return;
+    if (this.#markers.length < maxKeptRows || isDisconnected(lock))
+      this.#markers.push(possibleSubject(lock, target));
+    else this.#unrankedMarkers += 1;
   }
 
   addMarkers({ markers, expiringMarkers, server }: ListTally, target: number): void {
@@ -151,6 +165,16 @@ export class StuckListing {
     ]);
   }
 
+  /** After `print`: whether a search by word has led to neither a row nor a claim. */
+  isFruitless({ search, claims }: ListSummary): boolean {
+    return search !== undefined && (this.#table?.rows ?? 0) + (claims?.possible.length ?? 0) === 0;
+  }
+
+  /** An empty listing of the same targets. */
+  restarted(): StuckListing {
+    return new StuckListing(this.#sources, this.#options, this.#io, this.#sightings);
+  }
+
   /** Whoever searches by a word wants to see the lock, even if it is explained. */
   #shownRows(ranking: readonly Row[], { search }: ListSummary): readonly Row[] {
     if (!this.#isBrief || search !== undefined) return ranking;
@@ -169,7 +193,10 @@ export class StuckListing {
       markerRows: rows.filter(({ lock }) => isOtherRecord(lock)).length,
       markers: {
         ranked: this.#similar.size,
-        similar: [...this.#similar.values()].reduce((sum, count) => sum + count, 0),
+        similar: [...this.#similar.values()].reduce(
+          (sum, count) => sum + count,
+          this.#unrankedMarkers,
+        ),
       },
       foldedPattern: marker?.isNamed === false ? marker.family : undefined,
       explained,

@@ -31,7 +31,7 @@ import { firstInQueue } from '../conventions/queue.ts';
 import { toSnapshot, type SnapshotContext } from './snapshot.ts';
 import type { EtcdContext } from './context.ts';
 import type { EtcdRecord } from '../conventions/types.ts';
-import { countOther } from '../../../locks/tally.ts';
+import { listsPossible, countOther } from '../../../locks/tally.ts';
 
 /**
  * The number of keys that are decoded, and whose leases are queried, together. It keeps rows
@@ -239,7 +239,8 @@ function chooser(
     const recognized = recognize(record, isLockName, conventions);
     const isClaimed = recognized !== undefined;
     if (!isLock(record, recognized, isLockName)) {
-      if (!query.all || query.conventions !== undefined) {
+      const isListed = isClaimed ? listsPossible(query, record.name) : query.all;
+      if (!isListed || query.conventions !== undefined) {
         const signs = {
           isLockName: isLockName(record.name),
           isClaimed,

@@ -34,7 +34,7 @@ import { childPath } from '../lock-reader.ts';
 import { toSnapshot, type Recognized } from './snapshot.ts';
 import { walk, walkConcurrency, type WalkedNode } from './tree.ts';
 import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';
-import { countOther, type OtherSigns } from '../../../locks/tally.ts';
+import { countOther, listsPossible, type OtherSigns } from '../../../locks/tally.ts';
 import { isLockChild, lockChildren } from '../conventions/lock-children.ts';
 import { scopeOf } from './scope.ts';
 import { siblingsOf, type ServerWatches } from './siblings.ts';
@@ -142,13 +142,14 @@ function wanted({ conventions }: ListContext, node: WalkedNode, { pattern }: Loc
 function contendsAbove(
   context: ListContext,
   { path, stat }: WalkedNode,
-  { lockPatterns, conventions, all }: LockQuery,
+  query: LockQuery,
 ): boolean {
+  const { lockPatterns, conventions } = query;
   const name = stringToText(nodeName(path));
   if (stat.ephemeralOwner === 0n || sequentialNodes.contender(name) === undefined) return false;
   if (conventions?.includes(sequentialNodes.id) === false) return false;
   const parent = stringToText(path.slice(0, path.lastIndexOf('/')));
-  return all || context.conventions.lockNames(lockPatterns)(parent, true);
+  return listsPossible(query, parent) || context.conventions.lockNames(lockPatterns)(parent, true);
 }
 
 function isNamed(name: Text | undefined, matches: (name: Text) => boolean): boolean {
@@ -207,7 +208,8 @@ export async function snapshotOf(
     focus: undefined,
   });
   const maybeData =
-    query.all && claim(conventions, seen.record, { ...query, all: false }) === undefined;
+    listsPossible(query, seen.record.path) &&
+    claim(conventions, seen.record, { ...query, all: false, isSought: undefined }) === undefined;
   return withWaiterCount(maybeData ? markMaybeData(lock) : lock, query);
 }
 
@@ -290,7 +292,7 @@ function plainNode({ server }: ListContext, record: ZooKeeperRecord): LockSnapsh
   });
 }
 
-/** A low-confidence match requires a lock-like name, unless `all` is set. */
+/** A low-confidence match requires a lock-like name, unless the query asks for possible locks. */
 function claim(
   conventions: ZooKeeperConventions,
   record: ZooKeeperRecord,
@@ -301,7 +303,11 @@ function claim(
   const found = recognize(record, conventions, query.conventions);
   if (found !== undefined) {
     const isSupported = named && found.convention !== plainPersistent;
-    return found.recognition.confidence !== 'low' || isSupported || query.all ? found : undefined;
+    return found.recognition.confidence !== 'low' ||
+      isSupported ||
+      listsPossible(query, record.path)
+      ? found
+      : undefined;
   }
   const free = unclaimed(record);
   const lock = free.recognition.convention !== unrecognized && query.conventions === undefined;
