@@ -102,11 +102,16 @@ function endsSince(
 const countRemedy =
   'a release requires an unchanged value; check the holder again, then release the lock between two increments, or stop its callers first';
 
-/** Describes a change of the record: `pod-1 fence 12 (…) → pod-2 fence 13 (…)`. */
+/** Formats a change of holder: `pod-1 fence 12 (…) → pod-2 fence 13 (…)`. */
+export function changeWords(before: LockDetail, after: LockDetail): string {
+  return `${grantWords(before)} → ${grantWords(after)}`;
+}
+
+/** The result of a release whose record has changed since the plan. */
 export function changeResult(before: LockDetail, after: LockDetail, reply: string): ReleaseResult {
   const rise = riseOf(before, after);
   return rise === undefined
-    ? holderChanged(`${grantWords(before)} → ${grantWords(after)}`, reply)
+    ? holderChanged(changeWords(before, after), reply)
     : countRose(`${rise.text}; the holder may be the same`, countRemedy, reply);
 }
 
