@@ -119,8 +119,10 @@ async function untilDrained(
   const { testbed, completion } = executor;
   const layout = take.layoutAfter(taken);
   const atIdle = marksOf(take.states.idle, layout);
-  const queued = marksOf(take.states.queued, layout);
   const whileTaken = marksOf(taken, layout);
+  const isNew = (mark: string): boolean => !atIdle.has(mark) && !whileTaken.has(mark);
+  const queued = [...marksOf(take.states.queued, layout)].filter(isNew);
+  const queuedRows = [...marksOf({ ...take.states.queued, collections: [] }, layout)].filter(isNew);
   const holdsLock = (): boolean =>
     completion.watch
       .grantsOf(name)
@@ -132,9 +134,11 @@ async function untilDrained(
     if (silenceMs < idleMs && !program.closed) return false;
     state = await readQueueState(testbed);
     const marks = [...marksOf(state, layout)].filter((mark) => !atIdle.has(mark));
-    waiting = marks.filter((mark) => queued.has(mark) && !whileTaken.has(mark));
-    // A row in a new state may be the finished task.
     const ofKeys = marksOf({ ...state, tables: [] }, layout);
+    // One of a task's rows may return to its first state, as that of a named queue does.
+    const hasAllRows = queuedRows.every((mark) => marks.includes(mark));
+    waiting = marks.filter((mark) => queued.includes(mark) && (hasAllRows || ofKeys.has(mark)));
+    // A row in a new state may be the finished task.
     const isBusy = holdsLock() || marks.some((mark) => ofKeys.has(mark) || whileTaken.has(mark));
     return program.closed || (waiting.length === 0 && (!isBusy || silenceMs > firstWorklessMs));
   };

@@ -18,7 +18,7 @@ import { composeFile, type Project } from './project.ts';
 
 /** Keeps the `${NAME}` of a shell from being read as a template. */
 export function literal(text: string): string {
-  return text.replaceAll(/\$\{(?!(?:port|instance)\}|\w+\.[\w.]+\})/g, '$$$${');
+  return text.replaceAll(/\$\{(?!(?:port|instance|task)\}|\w+\.[\w.]+\})/g, '$$$${');
 }
 
 /** Two instances cannot share a port, so each gets its own. */

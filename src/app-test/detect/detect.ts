@@ -11,13 +11,12 @@ import { type Baseline, BaselineRuns } from '../baseline/baseline.ts';
 import { prepareLogins } from '../baseline/logins.ts';
 import { workOf } from '../traffic/transactions.ts';
 import { selectFaults, withoutPause } from '../baseline/fault-selection.ts';
-import { firstRunOf } from '../baseline/find-cycle.ts';
+import { findTask } from '../baseline/find-task.ts';
 import { withJobLeases } from '../baseline/job-leases.ts';
 import { areTasksAlike } from '../file/enqueue.ts';
 import { isLooping } from '../file/schema.ts';
-import type { TimingProfile } from '../instance/profile.ts';
 import { isSqlFile } from '../file/spellings.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { ignoreInconclusive, Inconclusive } from '../../services/inconclusive.ts';
 import { isIdempotencyHeader } from '../engine/data-state.ts';
 import { lacksTable } from '../../domain/missing-table.ts';
 import { databases, lockServers, onlyLock } from './addresses.ts';
@@ -208,10 +207,9 @@ export async function verify(
   const isSlow =
     Math.max(seen.setupMs, seen.startMs, seen.periodMs ?? 0) > slowStartMs ||
     draft.before.length > 0;
+  if (isSlow && stubsUsed(draft, seen).length === 0) return { draft, problems: [] };
   const request = requestFor(draft);
   try {
-    if (isSlow && stubsUsed(draft, seen).length === 0)
-      return { draft: await withFoundEnqueue(draft, seen, request), problems: [] };
     const wanted = await selectFaults(undefined, request);
     const [baseline, unproxied] = await withTestbed(request, async (opened, undoing) => {
       const testbed = await withJobLeases(opened, undoing);
@@ -223,33 +221,30 @@ export async function verify(
       return [ran, testbed.direct] as const;
     });
     const atMostOnce = singleWrites(baseline);
-    const final = withEnqueue({ ...draft, atMostOnce }, baseline.profile);
-    return { draft: final, baseline, unproxied, problems: baseline.problems };
+    return { draft: { ...draft, atMostOnce }, baseline, unproxied, problems: baseline.problems };
   } catch (error) {
     if (!(error instanceof Inconclusive) || error.problem.code === 'proxy-bypassed') throw error;
     return { draft, problems: [error.problem] };
   }
 }
 
-/** Runs only the first baselines, and only of a service that may be a worker. @throws {Inconclusive} */
-async function withFoundEnqueue(
+/** Moves the last step to `app.enqueue`, if an experiment shows that it gives a worker its task. */
+export async function withFoundEnqueue(
   draft: AppFileDraft,
-  { periodMs }: ProbeResult,
-  request: TestbedRequest,
+  { periodMs, failure }: ProbeResult,
+  requestFor: RequestFor,
 ): Promise<AppFileDraft> {
-  if (!isLooping(request.file) || periodMs !== undefined || draft.steps.length === 0) return draft;
-  const { profile } = await withTestbed(request, (testbed) => firstRunOf(testbed, 'A'));
-  return withEnqueue(draft, profile);
-}
-
-/** Moves the last step to `app.enqueue`, if a run has shown that it gives a worker its task. */
-function withEnqueue(draft: AppFileDraft, { enqueueing }: TimingProfile): AppFileDraft {
-  if (enqueueing === undefined || !areTasksAlike(enqueueing)) return draft;
-  const steps = draft.steps.slice(
-    0,
-    enqueueing.prepare.length - Number(draft.startsFirst === true),
+  const request = requestFor(draft);
+  if (!isLooping(request.file) || (periodMs ?? failure ?? draft.enqueue) !== undefined)
+    return draft;
+  if (request.file.prepare.at(-1)?.command === undefined) return draft;
+  const worker = await withTestbed(request, (testbed) =>
+    findTask(testbed, 'A').catch(ignoreInconclusive),
   );
-  return { ...draft, steps, enqueue: draft.steps.at(-1) };
+  const { enqueueing } = worker?.profile ?? {};
+  if (enqueueing === undefined || !areTasksAlike(enqueueing)) return draft;
+  const count = enqueueing.prepare.length - Number(draft.startsFirst === true);
+  return { ...draft, steps: draft.steps.slice(0, count), enqueue: draft.steps.at(-1) };
 }
 
 /** Only an operation that calls an HTTP service can add an invariant. The test checks all else. */

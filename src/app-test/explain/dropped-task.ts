@@ -13,8 +13,10 @@ export function diagnoseDroppedTask(
     .flatMap(({ writes }) => writes)
     .reduce((sum, { role, count }) => sum + (role === 'acquire' ? count : 0), 0);
   const refusal = requests.findLast(
-    ({ instance, busyLock, atMs }) =>
+    ({ instance, busyLock, atMs, writes, reply }) =>
       busyLock !== undefined &&
+      writes &&
+      reply?.injected === false &&
       !grants.some((one) => one.instance === instance && one.fromMs > atMs),
   );
   if (isQueued !== true || refusal === undefined || grants.length >= usualGrants) return undefined;

@@ -12,6 +12,7 @@ import {
   firstServers,
   observeProgram,
   verify,
+  withFoundEnqueue,
   type RequestFor,
   type Verified,
   observeRecorded,
@@ -103,7 +104,11 @@ async function detect(
     const { draft, seen } = await (learned
       ? observeRecorded(learned.draft, requestFor)
       : observeProgram(first, requestFor));
-    const verified = await verify(draft, seen, requestFor);
+    const verified = await verify(
+      await withFoundEnqueue(draft, seen, requestFor),
+      seen,
+      requestFor,
+    );
     ({ problems } = verified);
     progress.clear();
     file.write(verified.draft);
@@ -212,6 +217,8 @@ function firstDraft(
   );
   requireRedirectable(project, commands, addresses.addresses, io.env);
   const fromFile = (path: string): string => relative(dirname(resolve(file)), resolve(path));
+  const enqueue = input.steps.at(-1)?.includes('${task}') === true ? input.steps.at(-1) : undefined;
+  const steps = input.steps.slice(0, enqueue === undefined ? undefined : -1);
   const needsDatabase =
     input.steps.some(isSqlFile) && !candidates.some((one) => databases.includes(one));
   const sql = addresses.addresses.find(({ server }) => databases.includes(server))?.server ?? [];
@@ -233,12 +240,14 @@ function firstDraft(
         SPRING_FLYWAY_ENABLED: 'false',
       }),
     },
-    steps: input.steps.map((step) => (isSqlFile(step) ? fromFile(step) : step)),
+    steps: steps.map((step) => (isSqlFile(step) ? fromFile(step) : step)),
+    enqueue,
     prepareInputs: likelyInputs(project, input.steps)?.map(fromFile),
     vars: {},
     before: [],
     operations: namedOperations(input.triggers.map((step) => [step])),
-    mode: input.triggers.length === 0 && input.recorded === undefined ? 'job' : 'service',
+    mode:
+      input.triggers.length === 0 && (input.recorded ?? enqueue) === undefined ? 'job' : 'service',
     schedule: scheduleHints(project),
     timeout: `${Math.ceil(Math.max(deadline, minStartWaitMs) / 1000)}s`,
     atMostOnce: [],
