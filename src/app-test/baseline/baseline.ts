@@ -174,6 +174,7 @@ export class BaselineRuns {
       namedFaults: selection.namedFaults,
       leaderWork: settings.leaderWork,
       recoveryMs: file.app.takeover ?? file.app.timeout,
+      takeoverMs: file.app.takeover,
       work: workOf(first),
       furtherRuns: this.#runs.further,
       ...this.#runs.cold,

@@ -23,16 +23,23 @@ export async function firstRunOf(testbed: Testbed, name: InstanceName): Promise<
   const { file } = testbed;
   const { enqueue, takeover, rounds } = file.app;
   // With `takeover`, the user tests the queue's own recovery.
-  const hasOneTask = takeover !== undefined || rounds > 1;
+  const hasOneTask = ({ profile }: WarmUp): boolean =>
+    (takeover !== undefined && profile.takesLock) || rounds > 1;
   const declared = enqueue === undefined ? undefined : await findTask(testbed, name);
-  if (declared !== undefined && !hasOneTask) return declared;
+  if (declared !== undefined && !hasOneTask(declared)) return declared;
   const first = await warmUpWithinLease(testbed, name);
   if (!unitTraitsOf(file).isUnprompted) return first;
   const mayHaveTask = enqueue === undefined && mayBeWorker(first);
   const worker = mayHaveTask ? await findTask(testbed, name, first) : declared;
   if (worker === undefined)
     return first.profile.releases.length === 0 ? first : withTick(testbed, name, first, true);
-  return hasOneTask ? asTermOf(first, worker) : { ...worker, asTerm: first };
+  // A file without `app.enqueue` may declare a lock for the queue's own requests, which are part of no task.
+  const locksQueue =
+    enqueue === undefined &&
+    testbed.lock !== undefined &&
+    first.profile.takesLock &&
+    !worker.profile.takesLock;
+  return hasOneTask(worker) || locksQueue ? asTermOf(first, worker) : { ...worker, asTerm: first };
 }
 
 /** Only an experiment decides. It is spared a leader, and a timer that writes nothing just before its lock. */

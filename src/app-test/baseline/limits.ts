@@ -8,7 +8,7 @@ import type { TimingProfile } from '../instance/profile.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { LockModel } from '../engine/lock-model.ts';
 import type { TickCycle } from '../instance/cycle.ts';
-import { defaultTakeoverMs, tickWatchMs } from '../testbed/timing.ts';
+import { maxOutwaitedLeaseMs, defaultTakeoverMs, tickWatchMs } from '../testbed/timing.ts';
 import { unitTraitsOf } from '../unit/kinds.ts';
 import { ignoreMatcher } from '../verdict/tables.ts';
 import type { Exchange } from '../traffic/trace.ts';
@@ -99,10 +99,12 @@ function* lockLimits(a: WarmUp, both: readonly WarmUp[]): Iterable<string> {
 
 function* serviceLimits(
   { routine, keepsLock, takesLock, cycle, leftOut = [] }: TimingProfile,
-  { trigger, rounds }: AppFile['app'],
+  { trigger, rounds, takeover }: AppFile['app'],
 ): Iterable<string> {
   if (leftOut.length > 0)
     yield `Not compared, because only the queue or the start-up uses them: ${shortList(leftOut)}.`;
+  if (cycle?.kind === 'task' && !takesLock)
+    yield `A task was delayed for ${formatDuration(takeover ?? maxOutwaitedLeaseMs.implied)} (app.takeover), to let its queue deliver it again. A later redelivery was not tested.`;
   if (cycle !== undefined) yield cycleLimit(cycle, rounds);
   else if (routine !== undefined)
     yield 'The service released no lock within app.timeout. Each run ended once it had repeated the writes of that time, and later writes were not seen.';

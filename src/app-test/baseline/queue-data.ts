@@ -106,7 +106,7 @@ function queueTables(
   const [atIdle, byCommand, byTake, byWork] = [
     tableChanges(prepared, idle),
     tableChanges(idle, queued),
-    tableChanges(queued, taken),
+    new Map([...tableChanges(queued, taken)].filter(([, one]) => take.isBesideSource(one))),
     tableChanges(taken, done),
   ];
   const named = candidates.flatMap(({ request }) => namesOf(request));

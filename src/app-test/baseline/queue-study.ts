@@ -97,8 +97,9 @@ async function untilWork(
   const { gate, program } = instance;
   let taken: Promise<QueueState> | undefined;
   gate.on('admitted', (exchange) => {
-    if (taken === undefined && !take.add(exchange))
-      gate.delay(exchange, Promise.allSettled([(taken = readQueueState(executor.testbed))]));
+    if (taken === undefined && !take.add(exchange)) taken = readQueueState(executor.testbed);
+    // Another thread of the task must not change the data during that read.
+    if (taken !== undefined) gate.delay(exchange, Promise.allSettled([taken]));
   });
   await executor.waitFor(() => taken !== undefined || program.closed, pollsWithinMs);
   if (taken !== undefined) return taken;

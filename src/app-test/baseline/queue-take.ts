@@ -2,7 +2,7 @@
 import { maskName } from '../../proxy/mask.ts';
 import type { Instance } from '../instance/instance.ts';
 import { namesOf, signaturesOf, type Exchange } from '../traffic/trace.ts';
-import { isDataWrite, isTransactionControl } from '../traffic/transactions.ts';
+import { effectOf, isDataWrite, isTransactionControl } from '../traffic/transactions.ts';
 import type { QueueLayout, QueueState } from '../testbed/backlog.ts';
 import { changesBetween, type Change } from './queue-changes.ts';
 
@@ -73,6 +73,11 @@ export class Take {
     );
   }
 
+  /** A take changes only the server on which its task waits. */
+  isBesideSource({ table }: Change): boolean {
+    return this.sources.some((source) => source.table?.channel === table?.channel);
+  }
+
   #buildsSource(exchange: Exchange): boolean {
     return this.sources.some((one) => !this.#idleNames.has(one.object) && mayBuild(exchange, one));
   }
@@ -90,7 +95,9 @@ export class Take {
   add(exchange: Exchange): boolean {
     const { request } = exchange;
     const isNeutral = request.setup === true || request.usesNoData === true;
-    const hasWritten = this.requests.some((one) => this.addressesSource(one) && isDataWrite(one));
+    const hasWritten = this.requests.some(
+      (one) => this.addressesSource(one) && isDataWrite(one) && effectOf(one) !== 'wrote-nothing',
+    );
     const { records = [], tokens = [] } = request;
     const notesTask =
       records.some((record) => this.isNamedAfterTask(record)) ||

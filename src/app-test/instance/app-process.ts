@@ -15,7 +15,7 @@ import { Container } from './container.ts';
 import { GateSwitch } from './gate-switch.ts';
 import { processServers } from './process-server.ts';
 import { hostNameLauncher } from './host-name.ts';
-import { Program } from './program.ts';
+import { stoppedByUs, Program } from './program.ts';
 import { instanceTestbed } from './settings.ts';
 import { openWorkspace, type Workspace } from './workspace.ts';
 import { isAcross, type SideOf } from '../../chaos/server-faults/fault.ts';
@@ -72,7 +72,7 @@ export async function startProcess(
     ...processServers(shared).map((server) => server.watch(onError)),
   ];
   const end = async (): Promise<void> => {
-    program.ended ??= 'stopped by fencepost';
+    program.ended ??= stoppedByUs;
     for (const endWatch of watches) endWatch();
     gates.attach();
     try {

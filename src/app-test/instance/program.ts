@@ -28,6 +28,8 @@ import { expandCommand, expandValues, type Variables } from '../file/templates.t
 import type { Container } from './container.ts';
 
 const maxOutputChars = 1024 ** 2;
+export const stoppedByUs = 'stopped by fencepost';
+
 export class Program {
   /** How the first process ended, such as `exit code 1`. Undefined while it runs. */
   ended: string | undefined;
@@ -142,7 +144,7 @@ export class Program {
   }
 
   get hasCrashed(): boolean {
-    return this.ended !== undefined && this.exitCode !== 0;
+    return this.ended !== undefined && this.ended !== stoppedByUs && this.exitCode !== 0;
   }
 
   /** It did not start, or it ended after an error of its shell. A script may exit 0 even then. */

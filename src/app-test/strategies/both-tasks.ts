@@ -10,8 +10,8 @@ import { notInterleaved } from './turns.ts';
 /** A worker that waits for a task only between two tasks cannot run them at once, so one trial is enough. */
 export function planBothTasks({ unit, anyPoints, profile }: ProgramFacts): readonly Place[] {
   if (!unit.isQueued || profile.b !== undefined) return [];
-  const isWrite = ({ writes, lockEffect, occurrence }: PausePoint): boolean =>
-    writes && lockEffect === undefined && occurrence === 1;
+  const isWrite = ({ writes, lockEffect, occurrence, begins }: PausePoint): boolean =>
+    writes && begins !== true && lockEffect === undefined && occurrence === 1;
   return anyPoints
     .filter((point, at) => at === 0 || (!unit.showsEnd && isWrite(point)))
     .map((point) => ({ point, variant: 'same-process' }));

@@ -4,12 +4,20 @@ import type { Evidence } from '../../domain/lock/evidence.ts';
 import { formatDuration } from '../../domain/duration.ts';
 import type { InstanceState, TrialState } from './state.ts';
 import { planBothTasks, runBothTasks } from './both-tasks.ts';
+import { maxOutwaitedLeaseMs } from '../testbed/timing.ts';
 import { hasWaited } from './handover.ts';
 import { priority } from './points.ts';
 import { notReached, pairNotReached, pointNotReached } from './outcomes.ts';
 import { anyPointsOf, pairsOf } from './pairs.ts';
 import { beginB, conclude, runTo, wait } from './steps.ts';
-import type { FinishedTrial, StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
+import type {
+  FinishedTrial,
+  Place,
+  StrategyResult,
+  ProgramFacts,
+  Script,
+  Strategy,
+} from './strategy.ts';
 import { notInterleaved, ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
 
 export const overlap: Strategy = {
@@ -30,6 +38,7 @@ export const overlap: Strategy = {
       ...shared.map((point) => ({ point, variant: 'same-process' }) as const),
       ...replies.map((point) => ({ point, timing: 'after', variant: 'same-process' }) as const),
       ...planBothTasks(program),
+      ...planRedelivery(program),
     ];
   },
   followUps(finished) {
@@ -46,6 +55,13 @@ export const overlap: Strategy = {
   },
   fix: 'None is suggested, because the requests show no cause',
 };
+
+/** Without a known lease, only a slow task shows whether its queue gives it to B as well. */
+function planRedelivery({ unit, profile, anyPoints, takeoverMs }: ProgramFacts): readonly Place[] {
+  const point = anyPoints.find(({ writes, begins }) => writes && begins !== true);
+  if (!unit.isQueued || profile.takesLock || point === undefined) return [];
+  return [{ point, delayMs: takeoverMs ?? maxOutwaitedLeaseMs.implied }];
+}
 
 /** A queue hands out a task again if it stays without a lock. A short delay would meet that timer only by chance. */
 function delayAt(
@@ -133,7 +149,7 @@ export function mirroredPoint({ anyPoints, profile }: ProgramFacts): PausePoint 
 }
 
 function hasPairs({ point, delayMs }: TrialSpec, program: ProgramFacts): boolean {
-  if (delayMs !== undefined) return true;
+  if (delayMs !== undefined) return !program.unit.isQueued;
   return point.begins !== true && point.id !== mirroredPoint(program)?.id;
 }
 

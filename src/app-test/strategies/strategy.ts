@@ -52,6 +52,8 @@ export interface ProgramFacts {
   /** The longest wait for an instance to do that after a fault. */
   readonly recoveryMs: number;
   readonly timeoutMs: number;
+  /** `app.takeover`. */
+  readonly takeoverMs?: number | undefined;
   /** `lock.waitTimeout`. */
   readonly waitTimeoutMs?: number | undefined;
   /** `lock.releaseWithin`, or else `lock.maxLease`. */

@@ -5,6 +5,7 @@
 //   retry     a task that finds the lock busy is put back, and is due after RETRY_MS
 //   drop      such a task is lost
 //   deposit   every task adds to the balance
+//   redeliver in sql, a task that has been busy for a second is delivered again
 //   no-lock   it takes no lock
 import { randomUUID } from 'node:crypto';
 import { setInterval } from 'node:timers';
@@ -77,6 +78,8 @@ const queues = {
   sql: {
     add: (account) => db.query('INSERT INTO todo (account) VALUES ($1)', [account]),
     async step() {
+      if (has('redeliver'))
+        await db.query("UPDATE todo SET status = 'new' WHERE status = 'busy' AND due < now()");
       const client = await db.connect();
       await client.query('BEGIN');
       const { rows } = await client.query(
@@ -84,9 +87,10 @@ const queues = {
       );
       const [{ id, account } = {}] = rows;
       if (id)
-        await client.query("UPDATE todo SET status = 'busy', tries = tries + 1 WHERE id = $1", [
-          id,
-        ]);
+        await client.query(
+          "UPDATE todo SET status = 'busy', tries = tries + 1, due = now() + '1s' WHERE id = $1",
+          [id],
+        );
       await client.query('COMMIT');
       client.release();
       if (id === undefined) return sleep(100);

@@ -36,11 +36,24 @@ describe.each(['list', 'sql'])('a retry in a %s', (queue) => {
   });
 });
 
-it('finds a race between two tasks without a lock', async () => {
-  const { lock, ...spec } = ownQueue('list no-lock');
-  const text = JSON.stringify({ ...spec, dependencies: { redis: { type: lock.system } } });
-  const file = JSON.parse(text.replaceAll('${lock.url}', '${redis.url}')) as object;
-  expect(causesOf(await expectExit(1, file, '--fail-fast'))).toEqual(['no-lock']);
+function withoutLock({ lock, dependencies, ...spec }: ReturnType<typeof ownQueue>): object {
+  const redis = { type: lock.system };
+  const text = JSON.stringify({ ...spec, dependencies: { ...dependencies, redis } });
+  return JSON.parse(text.replaceAll('${lock.url}', '${redis.url}')) as object;
+}
+
+describe('a worker without a lock', () => {
+  it('is violated by a race between two tasks', async () => {
+    const file = withoutLock(ownQueue('list no-lock'));
+    expect(causesOf(await expectExit(1, file, '--fail-fast'))).toEqual(['no-lock']);
+  });
+
+  it('is violated if its queue delivers a slow task again', async () => {
+    const spec = ownQueue('sql no-lock deposit redeliver', '${task}', 20);
+    Object.assign(spec.app, { takeover: '3s' });
+    const { trials } = await expectExit(1, withoutLock(spec), '--fail-fast', ...singles);
+    expect(trials.find(({ outcome }) => outcome === 'violated')?.id).toMatch(/:3000ms$/);
+  });
 });
 
 it('exits 3 after the baselines if B gets no task', async () => {
