@@ -83,9 +83,17 @@ function hasTaken({ take, taken }: QueueStudy): boolean {
   return locksRows || changesBetween(take.states.queued, taken).length > 0;
 }
 
+/** A blocking request of an idle worker acquires nothing until a task has come. */
+function idleAcquires({ idle }: QueueStudy['take']): readonly string[] {
+  return signaturesOf(
+    idle,
+    ({ lockEffect, request }) => lockEffect === 'acquire' && !request.blocking,
+  );
+}
+
 /** Whether it holds the lock while it looks for work, as a timer does. */
 function locksWithoutTask({ grants }: WarmUp, { take }: QueueStudy): boolean {
-  const atIdle = signaturesOf(take.idle, ({ lockEffect }) => lockEffect === 'acquire');
+  const atIdle = idleAcquires(take);
   return grants.some(
     ({ acquiredBy, releasedBy, guardsWork }) =>
       guardsWork &&
@@ -100,7 +108,7 @@ function lockOfTask(
   { lockAmong }: WarmUp,
   { take }: QueueStudy,
 ): ReturnType<WarmUp['lockAmong']> & { readonly isClaimed: boolean } {
-  const atIdle = signaturesOf(take.idle, ({ lockEffect }) => lockEffect === 'acquire');
+  const atIdle = idleAcquires(take);
   const isOfTask = ({ acquiredBy }: InstanceGrant): boolean =>
     acquiredBy !== undefined && !atIdle.includes(acquiredBy.signature);
   const isClaim = ({ acquiredBy }: InstanceGrant): boolean =>

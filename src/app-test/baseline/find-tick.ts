@@ -70,7 +70,13 @@ export function findTick(first: WarmUp, tick?: FirstTick): FoundTick | undefined
 }
 
 function mayClaimJob({ scope, profile }: WarmUp, { acquire }: Phases): boolean {
-  return [scope.undeclared, profile.claimsBeforeLock, acquire.tableUse?.business].includes(true);
+  const waitsForItem = scope.guessed === true && acquire.request.blocking;
+  return [
+    scope.undeclared,
+    profile.claimsBeforeLock,
+    acquire.tableUse?.business,
+    waitsForItem,
+  ].includes(true);
 }
 
 /** Whether the service rests between two ticks, so that its process can be kept. @param following the first request of the next tick */

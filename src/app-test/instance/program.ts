@@ -144,7 +144,7 @@ export class Program {
   }
 
   get hasCrashed(): boolean {
-    return this.ended !== undefined && this.ended !== stoppedByUs && this.exitCode !== 0;
+    return this.ended !== undefined && this.exitCode !== 0;
   }
 
   /** It did not start, or it ended after an error of its shell. A script may exit 0 even then. */
