@@ -9,7 +9,6 @@ import type { Testbed } from '../testbed/testbed.ts';
 import type { AppFile } from '../file/read.ts';
 import { Inconclusive } from '../../services/inconclusive.ts';
 import type { Instance } from '../instance/instance.ts';
-import { stoppedByUs } from '../instance/program.ts';
 import { labelOf, type Exchange, signaturesOf } from '../traffic/trace.ts';
 import type { LockScope } from '../lock/grant.ts';
 import { isLooping } from '../file/schema.ts';
@@ -52,8 +51,7 @@ export function lockNotTaken(instance: Instance, otherNames: readonly string[]):
       ? problem(message, `It took ${names}. Correct lock.name, or remove it.`)
       : problem(doubt, remedy);
   const reason = store.tables?.whyNoLock(gate.trace.exchanges.map(({ request }) => request));
-  if (reason === undefined && program.hasCrashed && program.ended !== stoppedByUs)
-    return crashed(instance);
+  if (reason === undefined && program.hasCrashedByItself) return crashed(instance);
   return problem(`${message} (${instance.summary})`, reason ?? hintForNoLock(instance, app));
 }
 

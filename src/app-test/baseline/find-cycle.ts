@@ -33,13 +33,15 @@ export async function firstRunOf(testbed: Testbed, name: InstanceName): Promise<
   const worker = mayHaveTask ? await findTask(testbed, name, first) : declared;
   if (worker === undefined)
     return first.profile.releases.length === 0 ? first : withTick(testbed, name, first, true);
-  // A file without `app.enqueue` may declare a lock for the queue's own requests, which are part of no task.
-  const locksQueue =
-    enqueue === undefined &&
-    testbed.lock !== undefined &&
-    first.profile.takesLock &&
-    !worker.profile.takesLock;
-  return hasOneTask(worker) || locksQueue ? asTermOf(first, worker) : { ...worker, asTerm: first };
+  return hasOneTask(worker) || locksQueue(testbed, first, worker)
+    ? asTermOf(first, worker)
+    : { ...worker, asTerm: first };
+}
+
+/** A file without `app.enqueue` may declare a lock for the queue's own requests, which are part of no task. */
+function locksQueue({ file, lock }: Testbed, term: WarmUp, task: WarmUp): boolean {
+  const isDeclared = file.app.enqueue === undefined && lock !== undefined;
+  return isDeclared && term.profile.takesLock && !task.profile.takesLock;
 }
 
 /** Only an experiment decides. It is spared a leader, and a timer that writes nothing just before its lock. */

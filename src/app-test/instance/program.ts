@@ -147,6 +147,10 @@ export class Program {
     return this.ended !== undefined && this.exitCode !== 0;
   }
 
+  get hasCrashedByItself(): boolean {
+    return this.hasCrashed && this.ended !== stoppedByUs;
+  }
+
   /** It did not start, or it ended after an error of its shell. A script may exit 0 even then. */
   get couldNotRun(): boolean {
     return this.ended !== undefined && (this.pid === undefined || hasShellError(this.output));

@@ -104,11 +104,8 @@ async function detect(
     const { draft, seen } = await (learned
       ? observeRecorded(learned.draft, requestFor)
       : observeProgram(first, requestFor));
-    const verified = await verify(
-      await withFoundEnqueue(draft, seen, requestFor),
-      seen,
-      requestFor,
-    );
+    const enqueuing = await withFoundEnqueue(draft, seen, requestFor);
+    const verified = await verify(enqueuing, seen, requestFor);
     ({ problems } = verified);
     progress.clear();
     file.write(verified.draft);
@@ -217,8 +214,7 @@ function firstDraft(
   );
   requireRedirectable(project, commands, addresses.addresses, io.env);
   const fromFile = (path: string): string => relative(dirname(resolve(file)), resolve(path));
-  const enqueue = input.steps.at(-1)?.includes('${task}') === true ? input.steps.at(-1) : undefined;
-  const steps = input.steps.slice(0, enqueue === undefined ? undefined : -1);
+  const { steps, enqueue } = splitEnqueue(input.steps);
   const needsDatabase =
     input.steps.some(isSqlFile) && !candidates.some((one) => databases.includes(one));
   const sql = addresses.addresses.find(({ server }) => databases.includes(server))?.server ?? [];
@@ -254,6 +250,12 @@ function firstDraft(
     idle: [],
     final: false,
   };
+}
+
+/** A last step with `${task}` is the enqueue command. */
+function splitEnqueue(steps: readonly string[]): { steps: readonly string[]; enqueue?: string } {
+  const last = steps.at(-1) ?? '';
+  return last.includes('${task}') ? { steps: steps.slice(0, -1), enqueue: last } : { steps };
 }
 
 /** The settings that the program reads and only the Compose file provides, and Django's host check. */
