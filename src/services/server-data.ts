@@ -50,7 +50,7 @@ export interface ExpiryLog {
 }
 
 /** A key that may hold tasks: a list, a set, a sorted set, or a stream that a group has not finished. */
-export interface Collection {
+export interface KeyCollection {
   readonly name: string;
   /** A stream: whether its entries wait for a consumer, or for an acknowledgement. */
   readonly state?: 'unread' | 'unacknowledged';
@@ -59,7 +59,7 @@ export interface Collection {
 }
 
 export interface ServerData {
-  readonly collections?: () => Promise<readonly Collection[]>;
+  readonly collections?: () => Promise<readonly KeyCollection[]>;
   /** Ends every blocking read, as if its timeout had passed. */
   readonly unblock?: () => Promise<void>;
   readonly expiries?: ExpiryLog;

@@ -5,7 +5,7 @@ import type { DataRow } from '../../services/server-data.ts';
 import type { QueueState, ServerTable } from '../testbed/backlog.ts';
 
 /** A table, or the keys with one masked name, that differs between two states. */
-export interface Change {
+export interface QueueChange {
   /** As a request names it. */
   readonly object: string;
   readonly table: ServerTable | undefined;
@@ -15,7 +15,7 @@ export interface Change {
   readonly columns: readonly string[] | undefined;
 }
 
-export function changesBetween(before: QueueState, after: QueueState): readonly Change[] {
+export function changesBetween(before: QueueState, after: QueueState): readonly QueueChange[] {
   const idOf = ({ channel, name, record }: ServerTable): string => `${channel} ${record ?? name}`;
   const byId = ({ tables }: QueueState): ReadonlyMap<string, ServerTable> =>
     new Map(tables.map((table) => [idOf(table), table]));

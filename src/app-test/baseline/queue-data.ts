@@ -5,7 +5,7 @@ import { namesOf, signaturesOf, type Exchange } from '../traffic/trace.ts';
 import type { QueueState } from '../testbed/backlog.ts';
 import { ignoreMatcher } from '../verdict/tables.ts';
 import { queueMatcher } from '../unit/task-roles.ts';
-import { changesBetween, objectOf, type Change } from './queue-changes.ts';
+import { changesBetween, objectOf, type QueueChange } from './queue-changes.ts';
 import type { QueueStudy } from './queue-take.ts';
 import { isLocked } from './warm-up.ts';
 
@@ -49,7 +49,7 @@ function queueKeys(
 ): readonly string[] {
   const keysOf = ({ request }: Exchange): readonly string[] =>
     request.sql === undefined ? namesOf(request) : [];
-  const keysIn = (changes: readonly Change[]): readonly string[] =>
+  const keysIn = (changes: readonly QueueChange[]): readonly string[] =>
     changes.flatMap(({ isKey, object }) => (isKey ? object : []));
   const ofTake = take.keysAfter(taken);
   const usesQueue = (one: Exchange): boolean => keysOf(one).some((key) => ofTake.has(key));
@@ -141,7 +141,7 @@ function queueTables(
   };
 }
 
-function tableChanges(before: QueueState, after: QueueState): ReadonlyMap<string, Change> {
+function tableChanges(before: QueueState, after: QueueState): ReadonlyMap<string, QueueChange> {
   const changes = changesBetween(before, after).filter(({ isKey }) => !isKey);
   return new Map(changes.map((one) => [one.object, one]));
 }
@@ -152,9 +152,9 @@ function tableChanges(before: QueueState, after: QueueState): ReadonlyMap<string
  * @returns undefined if the table has no data
  */
 function queueColumnsOf(
-  byCommand: Change | undefined,
-  byTake: Change | undefined,
-  byWork: Change | undefined,
+  byCommand: QueueChange | undefined,
+  byTake: QueueChange | undefined,
+  byWork: QueueChange | undefined,
 ): readonly string[] | undefined {
   if ([byTake, byWork].some((one) => one !== undefined && one.columns === undefined))
     return undefined;

@@ -3,8 +3,8 @@ import { maskName } from '../../proxy/mask.ts';
 import type { Instance } from '../instance/instance.ts';
 import { namesOf, signaturesOf, type Exchange } from '../traffic/trace.ts';
 import { effectOf, isDataWrite, isTransactionControl } from '../traffic/transactions.ts';
-import type { QueueLayout, QueueState } from '../testbed/backlog.ts';
-import { changesBetween, type Change } from './queue-changes.ts';
+import type { BacklogLayout, QueueState } from '../testbed/backlog.ts';
+import { changesBetween, type QueueChange } from './queue-changes.ts';
 
 export interface QueueStudy {
   readonly instance: Instance;
@@ -26,9 +26,9 @@ export class Take {
   /** The requests of the worker before the task was enqueued. */
   readonly idle: readonly Exchange[];
   readonly states: Readonly<Record<'prepared' | 'idle' | 'queued', QueueState>>;
-  readonly enqueued: readonly Change[];
+  readonly enqueued: readonly QueueChange[];
   /** What the command changed, and an idle worker asks for. */
-  readonly sources: readonly Change[];
+  readonly sources: readonly QueueChange[];
   /** The requests from then until the first one of the work. */
   readonly requests: Exchange[] = [];
   readonly #idleSignatures: ReadonlySet<string>;
@@ -50,7 +50,7 @@ export class Take {
 
   /** Beside its list of tasks, a queue may have a counter or a signal. */
   get sourceName(): string {
-    const isList = ({ object }: Change): boolean =>
+    const isList = ({ object }: QueueChange): boolean =>
       this.states.queued.collections.some(
         ({ name, score }) => maskName(name) === object && score === undefined,
       );
@@ -74,7 +74,7 @@ export class Take {
   }
 
   /** A take changes only the server on which its task waits. */
-  isBesideSource({ table }: Change): boolean {
+  isBesideSource({ table }: QueueChange): boolean {
     return this.sources.some((source) => source.table?.channel === table?.channel);
   }
 
@@ -124,7 +124,7 @@ export class Take {
   }
 
   /** @param done shows the state of a task whose take changes nothing, as `FOR UPDATE` does */
-  layoutAfter(taken: QueueState, done?: QueueState): QueueLayout {
+  layoutAfter(taken: QueueState, done?: QueueState): BacklogLayout {
     const { queued } = this.states;
     const changes = [
       ...changesBetween(queued, taken),
@@ -151,7 +151,7 @@ export class Take {
 }
 
 /** A script may get only the prefix of its keys, and a stored function names no table. */
-function mayBuild({ channel, request }: Exchange, { table, isKey, object }: Change): boolean {
+function mayBuild({ channel, request }: Exchange, { table, isKey, object }: QueueChange): boolean {
   if (channel !== table?.channel || request.setup === true) return false;
   if (!isKey) return request.access?.opaque === true;
   const names = namesOf(request);

@@ -3,7 +3,7 @@
  * `jobs:delayed`, or the state of a row, such as `jobs (status = retry)`.
  */
 import { maskName } from '../../proxy/mask.ts';
-import type { Collection, DataTable } from '../../services/server-data.ts';
+import type { KeyCollection, DataTable } from '../../services/server-data.ts';
 import { readServer } from './read-server.ts';
 import type { Testbed } from './testbed.ts';
 
@@ -12,11 +12,11 @@ export type ServerTable = DataTable & { readonly channel: string };
 /** What the temporary servers hold at one time. */
 export interface QueueState {
   readonly tables: readonly ServerTable[];
-  readonly collections: readonly Collection[];
+  readonly collections: readonly KeyCollection[];
 }
 
 /** Where a queue keeps its tasks. */
-export interface QueueLayout {
+export interface BacklogLayout {
   /** The masked keys that a worker changes or names when it asks for a task. */
   readonly polledKeys: ReadonlySet<string>;
   /** The arguments of a script that builds such keys itself. */
@@ -27,7 +27,7 @@ export interface QueueLayout {
   readonly stateColumns: ReadonlyMap<string, readonly string[]>;
 }
 
-export interface Backlog extends QueueLayout {
+export interface Backlog extends BacklogLayout {
   /** The marks that remain when all work is done. */
   readonly atRest: ReadonlySet<string>;
   /** The marks of a task that a worker has taken. */
@@ -46,7 +46,7 @@ export async function readQueueState(
   isRead: (name: string) => boolean = () => true,
 ): Promise<QueueState> {
   const tables: ServerTable[] = [];
-  const collections: Collection[] = [];
+  const collections: KeyCollection[] = [];
   for (const [channel, service] of testbed.services) {
     if (!testbed.temporary.includes(service)) continue;
     const read = await readServer(testbed, service.data, (name) => !isRead(name));
@@ -56,7 +56,7 @@ export async function readQueueState(
   return { tables, collections };
 }
 
-export function marksOf({ tables, collections }: QueueState, layout: QueueLayout): Set<string> {
+export function marksOf({ tables, collections }: QueueState, layout: BacklogLayout): Set<string> {
   const ofKeys = collections
     .filter((one) => mayHoldTasks(one, layout))
     .map(({ name, state }) => maskName(name) + (state === undefined ? '' : ` (${state} entries)`));
@@ -84,7 +84,7 @@ export async function readPending(
   );
 }
 
-function mayHoldTasks({ name, score = 0 }: Collection, layout: QueueLayout): boolean {
+function mayHoldTasks({ name, score = 0 }: KeyCollection, layout: BacklogLayout): boolean {
   const { polledKeys, keyEndings, usualKeys } = layout;
   const masked = maskName(name);
   if (polledKeys.has(masked) || keyEndings.some((ending) => name.endsWith(ending))) return true;

@@ -1,5 +1,5 @@
 /** What a test of a queue worker requires of a temporary Redis server. */
-import type { Collection } from '../../../services/server-data.ts';
+import type { KeyCollection } from '../../../services/server-data.ts';
 import type { RedisSender } from '../client/outcomes.ts';
 import { items } from '../client/replies.ts';
 import { send } from './key-values.ts';
@@ -31,8 +31,8 @@ for database in string.gmatch(redis.call('INFO', 'keyspace'), 'db(%d+):') do
 end
 return found`;
 
-export async function readCollections(server: Server): Promise<readonly Collection[]> {
-  return items(await send(server, 'EVAL', collectionsScript, 0)).map((entry): Collection => {
+export async function readCollections(server: Server): Promise<readonly KeyCollection[]> {
+  return items(await send(server, 'EVAL', collectionsScript, 0)).map((entry): KeyCollection => {
     const [name = '', kind, score] = items(entry).map(String);
     if (kind === 'unread' || kind === 'unacknowledged') return { name, state: kind };
     return score === undefined ? { name } : { name, score: Number(score) };

@@ -10,7 +10,7 @@ import { isAlive, noteReading, type SoughtJob } from './sought-job.ts';
 type ClassIndex = ReadonlyMap<string, readonly SoughtJob[]>;
 
 /** An entry that does not name its lock, and whose arguments fit one. */
-export interface Guess {
+export interface JobGuess {
   /** The other locks that it would fit. */
   readonly rivals: readonly Text[];
   readonly settle: (hasRival: boolean) => void;
@@ -40,7 +40,7 @@ export class JobIndex {
   }
 
   /** @returns the matches that hold only if none of their rivals exists */
-  add(entry: JobEntry, queue: JobQueue): readonly Guess[] {
+  add(entry: JobEntry, queue: JobQueue): readonly JobGuess[] {
     const { id, argumentIds = [] } = entry;
     if (id !== undefined) {
       for (const job of this.#byId.get(id) ?? []) this.#note(job, entry, queue);

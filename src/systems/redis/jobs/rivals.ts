@@ -1,7 +1,7 @@
 /** Checks whether a job that fits one lock also fits another. Such a job explains neither. */
 import type { Text } from '../../../domain/text.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
-import type { Guess } from './job-index.ts';
+import type { JobGuess } from './job-index.ts';
 import type { JobReader } from './job-reader.ts';
 
 /** Bounds the requests of one pass. Any further rival is assumed to exist. */
@@ -15,7 +15,7 @@ export class Rivals {
     this.#reader = reader;
   }
 
-  async settle(guesses: readonly Guess[]): Promise<void> {
+  async settle(guesses: readonly JobGuess[]): Promise<void> {
     const names = [...new Set(guesses.flatMap(({ rivals }) => rivals))]
       .filter((name) => !this.#exists.has(name))
       .slice(0, maxChecked - this.#exists.size);

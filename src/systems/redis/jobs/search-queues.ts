@@ -7,7 +7,7 @@ import type {
   QueueFinder,
   StoredState,
 } from '../conventions/jobs/declaration.ts';
-import { JobIndex, type Guess } from './job-index.ts';
+import { JobIndex, type JobGuess } from './job-index.ts';
 import { toGap, type SearchGap, type JobReader } from './job-reader.ts';
 import { firstPageCommand, pagesAfter, toFirstPage, type QueuePage } from './queue-pages.ts';
 import { Rivals } from './rivals.ts';
@@ -84,8 +84,8 @@ export class QueueSearch {
     }
   }
 
-  #add(queue: JobQueue, { entries }: QueuePage): readonly Guess[] {
-    const guesses: Guess[] = [];
+  #add(queue: JobQueue, { entries }: QueuePage): readonly JobGuess[] {
+    const guesses: JobGuess[] = [];
     for (const { value, field } of entries) {
       const entry = this.#declaration.parseEntry?.(value.toString(), queue, field?.toString());
       if (entry !== undefined) guesses.push(...this.#index.add(entry, queue));
