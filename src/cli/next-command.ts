@@ -4,7 +4,8 @@ import { editFlags } from '../inspect/release/edit-flags.ts';
 import type { SuggestedRelease } from '../inspect/release/suggestion.ts';
 import { shellQuote } from '../platform/terminal/escape.ts';
 import { refFlags, type LockRefOptions } from './lock-ref.ts';
-import { recordingFlag, targetFlag, type TargetOptions } from './target-options.ts';
+import { targetFlag, type TargetOptions } from './target-options.ts';
+import { recordingFlag } from './recording-option.ts';
 import { commandArgument } from './output-redactor.ts';
 
 type Options = TargetOptions & LockRefOptions;

@@ -33,8 +33,12 @@ export interface TargetOptions extends ChoiceOptions {
   readonly pattern?: readonly string[];
   /** File of `watch --record`. Overrides the recording of the context. */
   readonly recording?: string;
-  /** The command's locks carry what the recording knows about them. */
-  readonly usesRecording?: true;
+  /** Set by a command that adds to what the server says, such as the hold times of a recording. */
+  readonly extendBackend?: (
+    opened: OpenedTarget,
+    options: TargetOptions,
+    io: Io,
+  ) => Promise<Backend>;
   readonly auditLog?: string;
 }
 
@@ -82,15 +86,6 @@ export function addConventionsOption(command: Command): Command {
     '--conventions <file>',
     'file of custom lock formats (also: FENCEPOST_CONVENTIONS, ~/.config/fencepost/conventions.yaml)',
   );
-}
-
-export function addRecordingOption(command: Command): Command {
-  return command
-    .option(
-      '--recording <file>',
-      'add hold times and renewals from this `watch --record` file (default: that of the context)',
-    )
-    .setOptionValue('usesRecording', true);
 }
 
 /**
@@ -192,11 +187,6 @@ export function targetFlag(options: TargetOptions): readonly string[] {
   ];
 }
 
-/** For a suggested `ls`, `show` or `release`. */
-export function recordingFlag({ recording }: TargetOptions): readonly string[] {
-  return recording === undefined ? [] : ['--recording', shellQuote(recording)];
-}
-
 /** Withholds a URL with a lone word before the `@`, which may be a password, unless a password was given. */
 function urlArgument(url: string, options: TargetOptions): string {
   const typed = withoutPassword(url);
@@ -236,21 +226,5 @@ async function open(
     ...(only === undefined ? {} : { onlyConventions: only }),
     ...(lockPatterns === undefined ? {} : { lockPatterns }),
   });
-  return withNamedRecording({ backend, context }, options, io);
-}
-
-async function withNamedRecording(
-  { backend, context }: OpenedTarget,
-  options: TargetOptions,
-  io: Io,
-): Promise<Backend> {
-  const file = options.recording ?? context?.recording;
-  if (options.usesRecording !== true || file === undefined) return backend;
-  const { attachRecording } = await import('./recording.ts');
-  const recorderCommand = [
-    'fencepost watch',
-    ...targetFlag(context ? { ...options, context: [context.name] } : options),
-    options.recording === undefined ? '--record' : `--record ${shellQuote(file)}`,
-  ].join(' ');
-  return attachRecording(backend, { file, recorderCommand, auditLog: options.auditLog }, io);
+  return options.extendBackend?.({ backend, context }, options, io) ?? backend;
 }

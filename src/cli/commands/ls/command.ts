@@ -11,11 +11,8 @@ import {
 } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
 import { addRecordOptions } from '../../shared-options.ts';
-import {
-  addConventionsOption,
-  addRecordingOption,
-  addTargetOptions,
-} from '../../target-options.ts';
+import { addConventionsOption, addTargetOptions } from '../../target-options.ts';
+import { addRecordingOption } from '../../recording-option.ts';
 import type { ListOptions } from './options.ts';
 
 const examples = `

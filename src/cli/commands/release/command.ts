@@ -4,11 +4,8 @@ import { addGuardedActOptions } from '../../shared-options.ts';
 import type { RegisterCommand } from '../command.ts';
 import { commandValue, durationValue, listValue, observeValue } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
-import {
-  addConventionsOption,
-  addRecordingOption,
-  addTargetOptions,
-} from '../../target-options.ts';
+import { addConventionsOption, addTargetOptions } from '../../target-options.ts';
+import { addRecordingOption } from '../../recording-option.ts';
 import type { ReleaseCommandOptions } from './options.ts';
 
 const details = `

@@ -3,11 +3,8 @@ import { patternOption, conventionOption } from '../../shared-options.ts';
 import type { RegisterCommand } from '../command.ts';
 import { observeValue } from '../../option-values.ts';
 import { addOutputOption } from '../../output.ts';
-import {
-  addConventionsOption,
-  addRecordingOption,
-  addTargetOptions,
-} from '../../target-options.ts';
+import { addConventionsOption, addTargetOptions } from '../../target-options.ts';
+import { addRecordingOption } from '../../recording-option.ts';
 import type { ShowOptions } from './run.ts';
 
 const details = `

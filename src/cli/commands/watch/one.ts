@@ -12,6 +12,7 @@ import { ownerWord } from '../../../reports/locks/owners.ts';
 import type { TargetOptions } from '../../target-options.ts';
 import type { ShowOptions } from '../show/run.ts';
 import type { ViewPlace } from './view.ts';
+import { withNamedRecording } from '../../recording-option.ts';
 
 /** Short, because the screen has already been observing the lease. */
 const observeMs = 2000;
@@ -122,7 +123,7 @@ export function sameTarget(
 ): TargetOptions {
   return {
     ownName: true,
-    usesRecording: true,
+    extendBackend: withNamedRecording,
     ...(options.config === undefined ? {} : { config: options.config }),
     ...(options.conventions === undefined ? {} : { conventions: options.conventions }),
     ...(options.pattern === undefined ? {} : { pattern: options.pattern }),
