@@ -8,6 +8,9 @@ export function packageFile(path: string): string {
   return join(packageFolder, path);
 }
 
+/** The folder of built-in scenarios and example programs. */
+export const shippedScenarios: string = packageFile('scenarios');
+
 /**
  * A saved report is read on other machines, so its fixes name reference pages by their path in the
  * package. Before 0.7.0, those pages were directly in docs/. Before 0.9.0, anomalies had their own page.

@@ -7,7 +7,7 @@ import { readPlanSources, type PlanSource } from '../../../scenario-run/plan/pla
 import { readMergedRuns } from '../../../chaos/shards/saved.ts';
 import { SourceChanges } from '../../../chaos/store/source-changes.ts';
 import type { CodeScope } from '../../../domain/run/provenance.ts';
-import { shippedScenarios } from '../run/scenario-files.ts';
+import { shippedScenarios } from '../../../platform/package-files.ts';
 import type { StoredRun } from '../../../chaos/store/run-folder.ts';
 import { countedRun, countedTest } from '../../../domain/run/invariant-results.ts';
 import type { ChaosResult } from '../../../domain/result/result.ts';

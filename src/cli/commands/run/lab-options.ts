@@ -1,7 +1,7 @@
 /** The choice between the lab and the user's servers, which `run` and `test` share. */
 import { UsageError } from '../../../domain/errors.ts';
 import type { TargetOptions } from '../../target-options.ts';
-import type { RunOptions } from './options.ts';
+import type { ChaosOptions } from '../../runs/options.ts';
 
 export function usage(code: string, message: string, hint: string): UsageError {
   return new UsageError(message, { code, hint });
@@ -13,7 +13,7 @@ export function namesServers({ target, context }: TargetOptions): boolean {
 
 /** @throws {UsageError} an option that contradicts `--lab` or `--compose` */
 export function refuseLiveServerOptions(
-  options: TargetOptions & Pick<RunOptions, 'allow' | 'override' | 'compose'>,
+  options: TargetOptions & Pick<ChaosOptions, 'allow' | 'override' | 'compose'>,
 ): void {
   const flag = options.compose === undefined ? '--lab' : '--compose';
   if (namesServers(options)) {

@@ -6,7 +6,8 @@ import { renderScenarioIndex, renderScenarioList } from './list-text.ts';
 
 import type { Io } from '../../io.ts';
 import type { RunOptions } from './options.ts';
-import { readScenarios, shippedScenarios } from './scenario-files.ts';
+import { readScenarios } from './scenario-files.ts';
+import { shippedScenarios } from '../../../platform/package-files.ts';
 import { chaosCatalog } from '../../chaos-catalog.ts';
 
 /**

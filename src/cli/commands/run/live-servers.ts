@@ -8,7 +8,7 @@ import type { Io } from '../../io.ts';
 import { askLine } from '../../prompts.ts';
 import type { TargetOptions } from '../../target-options.ts';
 import { namesServers } from './lab-options.ts';
-import type { RunOptions } from './options.ts';
+import type { ChaosOptions } from '../../runs/options.ts';
 
 export interface LiveServer {
   /** Such as `lock service`. */
@@ -23,7 +23,7 @@ export interface LiveServer {
 export async function confirmLiveServers(
   target: Target | undefined,
   resourceUrl: string | undefined,
-  options: RunOptions,
+  options: ChaosOptions & { readonly resource?: string },
   io: Io,
 ): Promise<void> {
   const servers = target === undefined ? [] : [liveLockService(target, options, io)];

@@ -11,9 +11,8 @@ import { contextsOf, requireCustomCommands } from '../../contexts.ts';
 import type { Io } from '../../io.ts';
 import type { TargetOptions } from '../../target-options.ts';
 import { usage } from './lab-options.ts';
-import type { RunOptions } from './options.ts';
+import type { ChaosOptions } from '../../runs/options.ts';
 import { openBackend, openProtocol } from '../../../systems/registry.ts';
-import type { ChaosCatalog } from '../../../scenario-run/faults/catalog.ts';
 import { resolve } from 'node:path';
 import { urlWithoutPassword } from '../../../domain/full-url.ts';
 
@@ -22,9 +21,9 @@ import { urlWithoutPassword } from '../../../domain/full-url.ts';
  * @throws {UsageError} `unknown-fault`, `exposed-config`
  */
 export async function permissionsOf(
-  catalog: Pick<ChaosCatalog, 'faultNames'>,
+  catalog: { readonly faultNames: readonly string[] },
   { target, context }: ChosenTarget,
-  options: TargetOptions & Pick<RunOptions, 'allow'>,
+  options: TargetOptions & Pick<ChaosOptions, 'allow'>,
   io: Io,
 ): Promise<LivePermissions> {
   const allowed = options.allow ?? [];

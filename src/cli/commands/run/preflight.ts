@@ -12,7 +12,7 @@ import { expectedError, PermissionError } from '../../../domain/errors.ts';
 import { displayTarget, type Target } from '../../../domain/target.ts';
 import type { Io } from '../../io.ts';
 import type { TargetOptions } from '../../target-options.ts';
-import type { RunOptions } from './options.ts';
+import type { ChaosOptions } from '../../runs/options.ts';
 import { commandPlan, type CommandPlan } from './outage-text.ts';
 import { overridesOf, printFindings, requireAnswer } from './permission.ts';
 import { printable } from '../../../platform/terminal/escape.ts';
@@ -33,7 +33,7 @@ export interface Clearance extends Omit<FaultClearance, 'outages'> {
   readonly commands?: CommandPlan;
 }
 
-type Options = TargetOptions & Pick<RunOptions, 'override' | 'dryRun'>;
+type Options = TargetOptions & Pick<ChaosOptions, 'override' | 'dryRun'>;
 
 type Live = ClearanceRequest & Pick<PreflightRequest, 'protocols'>;
 

@@ -1,7 +1,6 @@
 /** Resolves scenario arguments: files, folders, or names of built-in scenarios. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { ScenarioSource } from '../../../scenario-run/plan/plan-file.ts';
 import { parseScenario } from '../../../scenario-run/file/schema.ts';
 import { checkers } from '../../../history/invariants/registry.ts';
@@ -15,9 +14,7 @@ import { readTextSync, writtenByHand } from '../../../platform/files/bounded-tex
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 import { defaultWorkFiles } from '../../../scenario-run/plan/core-work.ts';
 import type { ChaosCatalog } from '../../../scenario-run/faults/catalog.ts';
-
-/** The folder of built-in scenarios. */
-export const shippedScenarios = fileURLToPath(new URL('../../../../scenarios', import.meta.url));
+import { shippedScenarios } from '../../../platform/package-files.ts';
 
 /**
  * Reads the scenarios. Those in a folder are sorted by file name.

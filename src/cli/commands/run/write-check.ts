@@ -3,7 +3,7 @@ import { requireCleanJournals } from '../../../chaos/dirty-journals.ts';
 import { amount, countWord } from '../../../domain/amount.ts';
 import { GuardRefused } from '../../../domain/errors.ts';
 import { lockChannel } from '../../../domain/run/app-report.ts';
-import type { Target } from '../../../domain/target.ts';
+import { displayTarget, type Target } from '../../../domain/target.ts';
 import { printable, shellQuote } from '../../../platform/terminal/escape.ts';
 import {
   otherDatabases,
@@ -12,13 +12,14 @@ import {
 } from '../../../services/server-contents.ts';
 import { looksLikeProduction, manyRecords } from '../../../domain/real-use.ts';
 import type { DirectConnection } from '../../../services/services.ts';
-import { parseTarget } from '../../../systems/registry.ts';
+import { parseTarget, systemOf } from '../../../systems/registry.ts';
 import type { Io } from '../../io.ts';
 import type { TargetOptions } from '../../target-options.ts';
 import { usage } from './lab-options.ts';
-import type { RunOptions } from './options.ts';
+import type { ChaosOptions } from '../../runs/options.ts';
 import { overridesOf } from './permission.ts';
 import { refuseProduction } from './production.ts';
+import { loadFeature } from '../../../domain/feature.ts';
 
 export interface WrittenServer {
   /** Its name in `--allow-writes`. */
@@ -51,7 +52,23 @@ export interface PlannedWrites {
   readonly otherNames: readonly string[];
 }
 
-type Options = TargetOptions & Pick<RunOptions, 'allowWrites' | 'override' | 'dryRun'>;
+type Options = TargetOptions & Pick<ChaosOptions, 'allowWrites' | 'override' | 'dryRun'>;
+
+/** The lock service as a store whose records are counted. */
+export function lockStore(
+  target: Target,
+  context: string | undefined,
+): Omit<CountedStore, 'writers'> {
+  const { app, title } = systemOf(target.kind);
+  return {
+    target,
+    address: displayTarget(target),
+    context,
+    isContextChecked: true,
+    open: async () =>
+      (await loadFeature(app, `count the records of ${title}`)).openLock(target, undefined, 'user'),
+  };
+}
 
 interface CountedDatabase extends DatabaseContents {
   readonly name: string;

@@ -1,14 +1,11 @@
 /** The user's servers to which the user's own code writes in a `run`. */
-import { loadFeature } from '../../../domain/feature.ts';
 import { lockChannel } from '../../../domain/run/app-report.ts';
 import { allStatements } from '../../../domain/run/sql-work.ts';
-import { displayTarget, type Target } from '../../../domain/target.ts';
 import type { PreparedRun } from '../../../scenario-run/prepare-run.ts';
-import { systemOf } from '../../../systems/registry.ts';
 import { serverAddress } from './live-servers.ts';
 import { dependencyTarget } from './production.ts';
 import { workSystem } from './sql-work.ts';
-import type { CountedStore, PlannedWrites, WrittenServer } from './write-check.ts';
+import { lockStore, type PlannedWrites, type WrittenServer } from './write-check.ts';
 import type { ChosenDeployment } from './deployment.ts';
 
 const resourceName = 'resource';
@@ -34,21 +31,6 @@ function lockService(
     writers: { scripts: [], commands: [], commandFiles: [], program },
   };
   return [{ name: lockChannel, requiresConsent: false, store }];
-}
-
-export function lockStore(
-  target: Target,
-  context: string | undefined,
-): Omit<CountedStore, 'writers'> {
-  const { app, title } = systemOf(target.kind);
-  return {
-    target,
-    address: displayTarget(target),
-    context,
-    isContextChecked: true,
-    open: async () =>
-      (await loadFeature(app, `count the records of ${title}`)).openLock(target, undefined, 'user'),
-  };
 }
 
 function database({ works, request: { resourceUrl } }: PreparedRun): readonly WrittenServer[] {

@@ -7,7 +7,7 @@ import { pathWords } from '../../../chaos/store/added-code.ts';
 import { fingerprintOf, relativeWords, scriptDigests } from '../../../chaos/store/fingerprint.ts';
 import { testedFiles, testedSource } from '../../../chaos/store/tested-source.ts';
 import { version } from '../../version.ts';
-import { shippedScenarios } from '../run/scenario-files.ts';
+import { shippedScenarios } from '../../../platform/package-files.ts';
 import { defaultAppFile, type TestOptions } from './options.ts';
 
 export function identityOf(

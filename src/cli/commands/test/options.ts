@@ -1,33 +1,12 @@
 /** The parsed options of `test`. */
-import type { TargetOptions } from '../../target-options.ts';
-import type { RunOptions } from '../run/options.ts';
-import type { ComposeOptions } from '../../shared-options.ts';
 import type { TestRequest } from '../../../app-test/sweep/test-state.ts';
 import type { TrialLogHeader } from '../../../chaos/store/trial-log.ts';
+import type { ComposeOptions } from '../../shared-options.ts';
+import type { ChaosOptions } from '../../runs/options.ts';
 
 export const defaultAppFile = 'fencepost.app.yaml';
 
-export interface TestOptions
-  extends
-    TargetOptions,
-    Pick<
-      RunOptions,
-      | 'shard'
-      | 'allow'
-      | 'allowWrites'
-      | 'override'
-      | 'lab'
-      | 'compose'
-      | 'composeTimeout'
-      | 'list'
-      | 'out'
-      | 'junit'
-      | 'summary'
-      | 'failFast'
-      | 'deadline'
-      | 'dryRun'
-      | 'output'
-    > {
+export interface TestOptions extends ChaosOptions {
   readonly fault?: readonly string[];
   /** For the lab, if the file names none. */
   readonly lockSystem?: string | undefined;

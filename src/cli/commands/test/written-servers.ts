@@ -11,8 +11,7 @@ import type { Writers } from '../../../services/server-contents.ts';
 import { systemsFor } from '../../../services/services.ts';
 import { serverAddress } from '../run/live-servers.ts';
 import { dependencyTarget } from '../run/production.ts';
-import type { PlannedWrites, WrittenServer } from '../run/write-check.ts';
-import { lockStore } from '../run/written-servers.ts';
+import { type PlannedWrites, type WrittenServer, lockStore } from '../run/write-check.ts';
 
 type Request = Pick<ServersRequest, 'file' | 'systems' | 'target' | 'permissions' | 'env'>;
 
