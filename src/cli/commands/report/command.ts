@@ -1,6 +1,7 @@
 /** `fencepost report`: prints a saved run, or merges its shards. */
-import { addOutputOption, runFormats, type RunFormat } from '../../output.ts';
+import { addOutputOption, runFormats } from '../../output.ts';
 import type { RegisterCommand } from '../command.ts';
+import type { ReportOptions } from './run.ts';
 
 const details = `
 Examples:
@@ -12,12 +13,6 @@ Examples:
 For a run without shards, the exit code is 0. For shards, it is the exit code
 of the merged result. A missing, duplicated or mismatched shard is inconclusive
 (exit 3).`;
-
-interface ReportOptions {
-  readonly out: string;
-  readonly verbose?: true;
-  readonly output: RunFormat | 'sarif';
-}
 
 export const registerReport: RegisterCommand = (program, io, setExit) => {
   const command = program
@@ -31,12 +26,8 @@ export const registerReport: RegisterCommand = (program, io, setExit) => {
     );
   addOutputOption(command, [...runFormats, 'sarif']).addHelpText('after', details);
   command.action(async (runs: readonly string[], options: ReportOptions) => {
-    const { readMergedRun, reportOf } = await import('../../../chaos/shards/saved.ts');
-    const { printReport } = await import('./output.ts');
-    const { storedExitCode } = await import('./files.ts');
-    const found = readMergedRun(runs, options.out);
-    await printReport(found, options.output, io, options.verbose);
-    const report = reportOf(found);
-    if (report.merged !== undefined) setExit(storedExitCode(report));
+    const { printSavedRun } = await import('./run.ts');
+    const code = await printSavedRun(runs, options, io);
+    if (code !== undefined) setExit(code);
   });
 };

@@ -6,23 +6,33 @@ import { accessSync, constants, existsSync, statSync, writeFileSync } from 'node
 import { dirname, join } from 'node:path';
 import { noteOwnFile } from '../../../chaos/store/own-files.ts';
 import { saveOutputs } from '../../../chaos/store/program-outputs.ts';
-import {
-  pointLatest,
-  writeRunFile,
-  writeRunReport,
-  type StoredRun,
-} from '../../../chaos/store/run-folder.ts';
-import { sealRun } from '../../../chaos/store/run-seal.ts';
+import { pointLatest } from '../../../chaos/store/run-folder.ts';
 import { exitCodes, systemReason, UsageError, type ExitCode } from '../../../domain/errors.ts';
-import type { AppReport } from '../../../domain/run/app-report.ts';
-import type { RunReport } from '../../../domain/run/run-report.ts';
-import { hasLocation } from '../../../reports/app/sarif.ts';
+import type { TestedSource } from '../../../domain/run/provenance.ts';
 import type { Io } from '../../io.ts';
-import type { RunOptions } from '../run/options.ts';
-import { printReport, reportText, type FileFormat } from './output.ts';
+import type { ChaosOptions } from '../../runs/options.ts';
+import {
+  printReport,
+  reportText,
+  type FileFormat,
+  type ReportForms,
+} from '../../runs/report-output.ts';
+
+/** A finished run or test that is not saved yet. */
+export interface Publication {
+  readonly folder: string;
+  readonly exitCode: number;
+  /** The code that it ran. */
+  readonly sources: readonly TestedSource[];
+  readonly hasSarif: boolean;
+  /** Writes `run.json`. */
+  readonly save: () => void;
+  /** Call it after `save`, which seals the report. */
+  readonly forms: () => ReportForms;
+}
 
 /** @throws {UsageError} `bad-out` if a report path is not writable */
-export function requirePlaces({ junit, summary }: Pick<RunOptions, 'junit' | 'summary'>): void {
+export function requirePlaces({ junit, summary }: Pick<ChaosOptions, 'junit' | 'summary'>): void {
   for (const [flag, file] of Object.entries({ '--junit': junit, '--summary': summary })) {
     const reason = file === undefined ? undefined : whyNotWritable(file);
     if (reason === undefined) continue;
@@ -49,60 +59,43 @@ function whyNotWritable(file: string): string | undefined {
  * points `latest` at the folder. A pass whose evidence could not be saved is inconclusive.
  */
 export async function publishReport(
-  report: RunReport | AppReport,
-  folder: string,
+  publication: Publication,
   {
     junit,
     summary,
     output,
     verbose,
-  }: Pick<RunOptions, 'junit' | 'summary' | 'output'> & { readonly verbose?: true },
+  }: Pick<ChaosOptions, 'junit' | 'summary' | 'output'> & { readonly verbose?: true },
   io: Io,
 ): Promise<ExitCode> {
-  const { run, lost } = saveReport(report, folder);
+  const { folder, sources, hasSarif } = publication;
+  const lost = whyLost(
+    `the run was not saved, so \`fencepost report\` cannot show it: ${join(folder, 'run.json')}`,
+    publication.save,
+  );
+  const forms = publication.forms();
   const write = (file: string | undefined, format: FileFormat): readonly string[] =>
     file === undefined
       ? []
       : whyLost(`${file} could not be written`, () => {
-          writeFileSync(file, reportText(run, format));
+          writeFileSync(file, reportText(forms, format));
           noteOwnFile(file);
         });
-  const sarif =
-    !('cells' in report) && hasLocation(report) ? join(folder, 'report.sarif') : undefined;
-  const sources = 'cells' in report ? Object.values(report.sources ?? {}) : [report.origin?.source];
   const unwritten = [
     ...whyLost('the list of the files that the program wrote could not be saved', () => {
-      for (const source of sources) if (source) saveOutputs(source, folder);
+      for (const source of sources) saveOutputs(source, folder);
     }),
     ...lost,
     ...write(join(folder, 'report.html'), 'html'),
     ...write(join(folder, 'junit.xml'), 'junit'),
-    ...write(sarif, 'sarif'),
+    ...write(hasSarif ? join(folder, 'report.sarif') : undefined, 'sarif'),
     ...write(junit, 'junit'),
     ...write(summary, 'md'),
   ];
-  await printReport(run, output, io, verbose);
+  await printReport(forms, output, io, verbose);
   printFiles(folder, unwritten, io);
-  const code = storedExitCode(report);
+  const code = storedExitCode(publication);
   return code === exitCodes.ok && unwritten.length > 0 ? exitCodes.inconclusive : code;
-}
-
-/** Writes `run.json`. Returns the saved run and any write error. */
-function saveReport(
-  report: RunReport | AppReport,
-  folder: string,
-): { readonly run: StoredRun; readonly lost: readonly string[] } {
-  let run: StoredRun = 'cells' in report ? { folder, report } : report;
-  const lost = whyLost(
-    `the run was not saved, so \`fencepost report\` cannot show it: ${join(folder, 'run.json')}`,
-    () => {
-      if ('cells' in report) {
-        run = { folder, report: sealRun(folder, report) };
-        writeRunReport(folder, run.report);
-      } else writeRunFile(folder, 'run.json', reportText(run, 'json'));
-    },
-  );
-  return { run, lost };
 }
 
 function printFiles(folder: string, unwritten: readonly string[], io: Io): void {
@@ -128,6 +121,6 @@ function whyLost(what: string, act: () => void): readonly string[] {
   }
 }
 
-export function storedExitCode({ exitCode }: Pick<RunReport, 'exitCode'>): ExitCode {
+export function storedExitCode({ exitCode }: Pick<Publication, 'exitCode'>): ExitCode {
   return Object.values(exitCodes).find((one) => one === exitCode) ?? exitCodes.bug;
 }

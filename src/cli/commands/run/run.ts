@@ -41,6 +41,7 @@ import { executeRun, type ApprovedRun, type RunHost } from '../../../scenario-ru
 import { provenanceOf, targetVersion } from '../../provenance.ts';
 import { prepareRun, type PreparedRun } from '../../../scenario-run/prepare-run.ts';
 import { statementFaults } from '../../../domain/faults/table.ts';
+import { runPublication } from './report.ts';
 
 /** Runs the scenarios in `files` and renders the result. */
 export async function run(
@@ -120,7 +121,7 @@ function runAndPublish(approved: ApprovedRun, options: RunOptions, io: Io): Prom
   };
   return executeRun(approved, host, async (report, context) => {
     progress.clear();
-    const code = await publishReport(report, context.folder, options, io);
+    const code = await publishReport(runPublication(report, context.folder), options, io);
     if (report.outcome === 'inconclusive' && report.tookMs >= (options.deadline ?? Infinity))
       io.err(`fencepost: ${deadlineHint(approved)}\n`);
     if (options.shrink === true) await shrink(report, { request, context, sources }, io);

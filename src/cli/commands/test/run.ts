@@ -46,6 +46,7 @@ import { temporaryFlags } from '../../shared-options.ts';
 import { provenanceOf } from '../../provenance.ts';
 import { isServerFault } from '../../../domain/faults/table.ts';
 import { faultsInOptions, knownFaults, requireKnownFaults } from './fault-names.ts';
+import { testPublication } from './report.ts';
 
 export async function runTest(path: string, options: TestOptions, io: Io): Promise<ExitCode> {
   const systems = await appSystems();
@@ -122,7 +123,7 @@ async function runRequest(
       deadlineMs: options.deadline,
     });
     progress.clear();
-    return await publishReport({ ...report, deployment }, folder, options, io);
+    return await publishReport(testPublication({ ...report, deployment }, folder), options, io);
   } finally {
     progress.clear();
     savedData.close();

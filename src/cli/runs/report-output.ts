@@ -1,0 +1,46 @@
+/** Renders the report of a run or a test. `run`, `test` and `report` print the same bytes. */
+import { toJsonText } from '../../platform/terminal/json.ts';
+import type { Paint } from '../../platform/terminal/paint.ts';
+import type { ReportDocument } from '../../reports/model.ts';
+import { writeHtml } from '../../reports/writers/html.ts';
+import { writeJunit } from '../../reports/writers/junit.ts';
+import { writeMarkdown } from '../../reports/writers/markdown.ts';
+import type { Io } from '../io.ts';
+import { paintFor, type RunFormat } from '../output.ts';
+
+export type ReportFormat = RunFormat | 'sarif';
+export type FileFormat = Exclude<ReportFormat, 'table' | 'text'>;
+
+/** One finished run or test, in the form that each writer takes. */
+export interface ReportForms {
+  readonly terminal: (paint: Paint, columns: Io['columns'], verbose: boolean) => string;
+  readonly json: () => object;
+  readonly testResults: () => Parameters<typeof writeJunit>[0];
+  readonly document: () => ReportDocument;
+  readonly sarif: () => string;
+}
+
+export async function printReport(
+  forms: ReportForms,
+  format: ReportFormat,
+  io: Io,
+  verbose = false,
+): Promise<void> {
+  if (format !== 'table' && format !== 'text') return io.out(reportText(forms, format));
+  return io.out(forms.terminal(await paintFor(io), io.columns, verbose));
+}
+
+export function reportText(forms: ReportForms, format: FileFormat): string {
+  switch (format) {
+    case 'json':
+      return `${toJsonText(forms.json())}\n`;
+    case 'junit':
+      return writeJunit(forms.testResults());
+    case 'sarif':
+      return forms.sarif();
+    case 'md':
+      return writeMarkdown(forms.document());
+    case 'html':
+      return writeHtml(forms.document());
+  }
+}
