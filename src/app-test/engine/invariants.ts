@@ -3,7 +3,7 @@ import { namesInSql } from '../../domain/sql/tokens.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import { amount } from '../../domain/amount.ts';
 import type { Violation } from '../../domain/run/violation.ts';
-import type { CustomCheckTime } from '../../domain/run/scenario.ts';
+import type { CustomCheckTime } from '../../domain/run/invariant-spec.ts';
 import { stringToText } from '../../domain/text.ts';
 import { countRequests, type UsualRequests } from './at-most-once.ts';
 import type { RequestCount } from '../record/observation.ts';

@@ -5,7 +5,7 @@
  */
 import type { Evidence } from '../lock/evidence.ts';
 import type { FencingToken } from '../lock/fence.ts';
-import type { InvariantSpec } from './scenario.ts';
+import type { InvariantSpec } from './invariant-spec.ts';
 
 // Omitted fields may be present as undefined: a table row has every field of its event kind.
 

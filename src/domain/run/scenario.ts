@@ -2,12 +2,8 @@
 import type { TargetKind } from '../target.ts';
 import type { Verdict } from './verdict.ts';
 import type { SituationId, SqlWork, Takeover } from './sql-work.ts';
-
-/** A span that may depend on the granted lease: `factor * lease + addMs`. */
-export interface Span {
-  readonly leaseFactor: number;
-  readonly addMs: number;
-}
+import type { InvariantSpec } from './invariant-spec.ts';
+import type { Span } from './span.ts';
 
 export type AcceptRule = 'greater' | 'greater-or-equal' | 'any';
 
@@ -83,42 +79,6 @@ export type Step = { readonly id: string; readonly line: number } & (
   /** Ends a fault begun by the step with id `fault`. */
   | { readonly kind: 'end-fault'; readonly fault: string; readonly worker?: string }
 );
-
-/** `before`: a precondition of the run; `during`: after each step; `after`: at the end. */
-export type CustomCheckTime = 'before' | 'during' | 'after';
-
-/** A custom invariant, checked independently of the history. */
-export type CustomCheck = { readonly when: readonly CustomCheckTime[] } & (
-  | {
-      readonly kind: 'sql';
-      readonly query: string;
-      /** The file does not say when to check it. */
-      readonly hasDefaultWhen?: boolean;
-      /** The expected row count, or the expected first value of the first row. */
-      readonly rows?: number;
-      readonly value?: string | null;
-    }
-  | {
-      readonly kind: 'command';
-      readonly run: readonly [string, ...string[]];
-      readonly exit: number;
-      /** The working directory: the folder of the scenario file. */
-      readonly folder: string;
-    }
-  | { readonly kind: 'http'; readonly url: string; readonly status: number }
-);
-
-export interface InvariantSpec {
-  readonly name: string;
-  /** `service`, `effect`, `belief` for mutual exclusion; undefined otherwise. */
-  readonly level?: string;
-  readonly within?: Span;
-  readonly options: Readonly<Record<string, string | number | boolean>>;
-  /** The check of a custom invariant. */
-  readonly probe?: CustomCheck;
-  /** `core` added it to those of the file. */
-  readonly isAdded?: true;
-}
 
 export interface ControlSpec {
   /** Mutation role: `resource-accepts-any`, `release-without-owner-check` … */

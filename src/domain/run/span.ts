@@ -1,7 +1,12 @@
 /** Spans as scenarios write them: `2s`, `2x lease`, `lease + 500ms`. The lease is the granted one. */
 import { formatDuration, parseWait } from '../duration.ts';
 import { UsageError } from '../errors.ts';
-import type { Span } from './scenario.ts';
+
+/** A span that may depend on the granted lease: `factor * lease + addMs`. */
+export interface Span {
+  readonly leaseFactor: number;
+  readonly addMs: number;
+}
 
 const leaseTerm = /^(?:(\d+(?:\.\d+)?)\s*x\s+)?(?:lease|ttl)$/;
 

@@ -1,6 +1,6 @@
 import { UsageError } from '../../domain/errors.ts';
 import type { CheckResult } from '../../domain/run/verdict.ts';
-import type { InvariantSpec } from '../../domain/run/scenario.ts';
+import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
 import type { HistoryIndex } from '../model/history.ts';
 
 /**

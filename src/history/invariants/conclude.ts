@@ -1,5 +1,6 @@
 /** Converts a checker's findings on one lock to a result, in the same way for all checkers. */
-import type { InvariantSpec, Span } from '../../domain/run/scenario.ts';
+import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
+import type { Span } from '../../domain/run/span.ts';
 import type { CheckResult } from '../../domain/run/verdict.ts';
 import type { HistoryIndex, IndexedLock } from '../model/history.ts';
 

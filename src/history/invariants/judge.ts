@@ -4,7 +4,7 @@
  */
 import { errorMessage } from '../../domain/errors.ts';
 import type { History } from '../../domain/run/event.ts';
-import type { InvariantSpec } from '../../domain/run/scenario.ts';
+import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
 import type { CheckResult } from '../../domain/run/verdict.ts';
 import { AssumptionsCheck, type Assumptions } from './assumptions.ts';
 import type { IndexOptions } from '../model/build-grants.ts';

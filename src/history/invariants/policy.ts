@@ -3,7 +3,7 @@
  * in the options or as a span.
  */
 import { UsageError } from '../../domain/errors.ts';
-import type { InvariantSpec } from '../../domain/run/scenario.ts';
+import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
 import type { Checker } from './checker.ts';
 import { perLock, spanNs, type Findings } from './conclude.ts';
 import type { HistoryIndex, IndexedLock } from '../model/history.ts';

@@ -2,7 +2,7 @@
  * Checks that an eligible worker acquires the lock or has work accepted within a time limit after
  * the last fault is proven to have ended.
  */
-import type { InvariantSpec } from '../../domain/run/scenario.ts';
+import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
 import type { Checker } from './checker.ts';
 import { formatNs, perLock, spanNs, type Findings } from './conclude.ts';
 import type { HistoryIndex, IndexedLock, Operation } from '../model/history.ts';

@@ -12,7 +12,7 @@
  */
 import { UsageError } from '../../domain/errors.ts';
 import { didYouMean } from '../../domain/nearest.ts';
-import type { InvariantSpec } from '../../domain/run/scenario.ts';
+import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
 import type { Checker } from './checker.ts';
 import { noEffectWithoutGrant } from './effect-without-grant.ts';
 import { noRerunAfterEmptyRelease } from './empty-release.ts';

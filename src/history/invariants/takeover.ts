@@ -4,7 +4,8 @@
  * lease, not the requested one.
  */
 import type { FaultRow } from '../model/event-rows.ts';
-import type { InvariantSpec, Span } from '../../domain/run/scenario.ts';
+import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
+import type { Span } from '../../domain/run/span.ts';
 import type { Checker } from './checker.ts';
 import { count, formatNs, perLock, spanNs, type Findings } from './conclude.ts';
 import type { HistoryGrant, HistoryIndex, IndexedLock } from '../model/history.ts';

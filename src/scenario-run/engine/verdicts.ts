@@ -7,12 +7,8 @@ import type {
   ReasonCode,
   RunOutcome,
 } from '../../domain/run/run-report.ts';
-import {
-  type ControlSpec,
-  type InvariantSpec,
-  type Scenario,
-  invariantId,
-} from '../../domain/run/scenario.ts';
+import { type ControlSpec, type Scenario, invariantId } from '../../domain/run/scenario.ts';
+import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
 import { formatSpan } from '../../domain/run/span.ts';
 import { joinVerdicts, type CheckResult } from '../../domain/run/verdict.ts';
 import type { ReportedEnd } from '../../chaos/early-end.ts';

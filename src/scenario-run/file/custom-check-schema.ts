@@ -1,6 +1,6 @@
 /** The custom invariants in a scenario file: `- sql: { … }`, `- command: { … }`, `- http: { … }`. */
 import { z } from 'zod';
-import type { CustomCheck, CustomCheckTime } from '../../domain/run/scenario.ts';
+import type { CustomCheck, CustomCheckTime } from '../../domain/run/invariant-spec.ts';
 import { checkShape, entriesOf, memberOf } from '../../platform/files/shapes.ts';
 import type { Path, FileProblem } from '../../platform/files/yaml-source.ts';
 

@@ -1,6 +1,6 @@
 /** Finds SQL that has become part of a comment, because YAML joined its lines. */
 import type { SourcePosition } from '../../domain/errors.ts';
-import type { InvariantSpec } from '../../domain/run/scenario.ts';
+import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
 import type { WorkOperation, WorkDatabaseKind } from '../../domain/run/sql-work.ts';
 import type { Path, YamlSource } from '../../platform/files/yaml-source.ts';
 

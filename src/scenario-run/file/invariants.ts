@@ -3,7 +3,7 @@
  * the user's own: `- sql: { name: …, query: …, rows: 0 }`, `- command: …`, `- http: …`.
  */
 import { z } from 'zod';
-import type { InvariantSpec } from '../../domain/run/scenario.ts';
+import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
 import {
   checkShape,
   durationShape,

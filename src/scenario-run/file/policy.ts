@@ -3,7 +3,8 @@
  * workers' behavior.
  */
 import { z } from 'zod';
-import type { InvariantSpec, Scenario } from '../../domain/run/scenario.ts';
+import type { Scenario } from '../../domain/run/scenario.ts';
+import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
 import { spanMs } from '../../domain/run/span.ts';
 import { spanShape, waitShape } from '../../platform/files/shapes.ts';
 import type { InitMessage } from '../workers/worker-protocol.ts';

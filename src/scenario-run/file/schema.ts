@@ -7,12 +7,8 @@ import { z } from 'zod';
 import { UsageError } from '../../domain/errors.ts';
 import { kindOfTestFile } from '../../domain/run/file-kinds.ts';
 import { shellQuote } from '../../platform/terminal/escape.ts';
-import {
-  type AcceptRule,
-  type InvariantSpec,
-  type Scenario,
-  invariantId,
-} from '../../domain/run/scenario.ts';
+import { type AcceptRule, type Scenario, invariantId } from '../../domain/run/scenario.ts';
+import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
 import { mutationRoles } from '../../chaos/protocol/protocol.ts';
 import { parseInvariants, type InvariantNames } from './invariants.ts';
 import { policyInvariant, policyShape, policySpecs } from './policy.ts';

@@ -1,7 +1,7 @@
 /** `resource: { kind: sql, … }` in a scenario file, and what it requires of the other keys. */
 import { durationShape } from '../../platform/files/shapes.ts';
 import { z } from 'zod';
-import type { InvariantSpec } from '../../domain/run/scenario.ts';
+import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
 import {
   statementLetter,
   workDatabases,

@@ -3,7 +3,8 @@
  * report-only, and the business invariants determine the outcome.
  */
 import { UsageError } from '../../domain/errors.ts';
-import type { InvariantSpec, Scenario, Step } from '../../domain/run/scenario.ts';
+import type { Scenario, Step } from '../../domain/run/scenario.ts';
+import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
 import { policyInvariant } from './policy.ts';
 
 /** Matches the invariants about mutual exclusion and waiting. */

@@ -2,7 +2,8 @@
 import type { LockProtocol } from '../../chaos/protocol/protocol.ts';
 import { statementTraitsOf } from '../../domain/faults/table.ts';
 import { isCoreFault, type CoreFault } from '../../domain/run/core.ts';
-import { invariantId, type InvariantSpec, type Scenario } from '../../domain/run/scenario.ts';
+import { invariantId, type Scenario } from '../../domain/run/scenario.ts';
+import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
 import { parseSpan } from '../../domain/run/span.ts';
 import {
   begin,

@@ -1,12 +1,12 @@
 /** Runs the custom checks of a scenario before the first step, after each step, and at the end. */
 import { execFile } from 'node:child_process';
 import { amount } from '../../domain/amount.ts';
+import type { Scenario } from '../../domain/run/scenario.ts';
 import type {
   InvariantSpec,
   CustomCheck,
   CustomCheckTime,
-  Scenario,
-} from '../../domain/run/scenario.ts';
+} from '../../domain/run/invariant-spec.ts';
 import { stringToText } from '../../domain/text.ts';
 import type { CheckResult } from '../../domain/run/verdict.ts';
 import { rowText } from '../../domain/run/row-text.ts';

@@ -9,7 +9,7 @@ import { findTimeUnitProblem, withTimeUnit } from '../../../history/invariants/t
 import type { JudgedHistory } from '../../../domain/run/check-report.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../domain/errors.ts';
 import { cutShortFault, type HistoryHeader } from '../../../domain/run/event.ts';
-import type { InvariantSpec } from '../../../domain/run/scenario.ts';
+import type { InvariantSpec } from '../../../domain/run/invariant-spec.ts';
 import { joinVerdicts, type CheckResult, type Verdict } from '../../../domain/run/verdict.ts';
 import { untilAborted } from '../../../domain/waiting.ts';
 import { judgeTable } from '../../../history/invariants/judge.ts';

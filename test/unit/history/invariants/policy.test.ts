@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { judge } from '../../../../src/history/invariants/judge.ts';
 import { parseInvariant } from '../../../../src/history/invariants/registry.ts';
-import type { InvariantSpec } from '../../../../src/domain/run/scenario.ts';
+import type { InvariantSpec } from '../../../../src/domain/run/invariant-spec.ts';
 import type { CheckResult } from '../../../../src/domain/run/verdict.ts';
 import { HistoryBuilder } from '../../../helpers/history-builder.ts';
 import { resultOf } from './verdicts.ts';

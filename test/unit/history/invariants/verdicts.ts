@@ -2,7 +2,7 @@
 import { judge } from '../../../../src/history/invariants/judge.ts';
 import { parseInvariant } from '../../../../src/history/invariants/registry.ts';
 import type { History } from '../../../../src/domain/run/event.ts';
-import type { InvariantSpec } from '../../../../src/domain/run/scenario.ts';
+import type { InvariantSpec } from '../../../../src/domain/run/invariant-spec.ts';
 import type { CheckResult } from '../../../../src/domain/run/verdict.ts';
 import type { HistoryBuilder } from '../../../helpers/history-builder.ts';
 
