@@ -1,7 +1,7 @@
 /** Renders the report of a run or a test. `run`, `test` and `report` print the same bytes. */
 import { toJsonText } from '../../platform/terminal/json.ts';
 import type { Paint } from '../../platform/terminal/paint.ts';
-import type { ReportDocument } from '../../reports/model.ts';
+import type { ReportDocument, TestResults } from '../../reports/model.ts';
 import { writeHtml } from '../../reports/writers/html.ts';
 import { writeJunit } from '../../reports/writers/junit.ts';
 import { writeMarkdown } from '../../reports/writers/markdown.ts';
@@ -15,7 +15,7 @@ export type FileFormat = Exclude<ReportFormat, 'table' | 'text'>;
 export interface ReportForms {
   readonly terminal: (paint: Paint, columns: Io['columns'], verbose: boolean) => string;
   readonly json: () => object;
-  readonly testResults: () => Parameters<typeof writeJunit>[0];
+  readonly testResults: () => TestResults;
   readonly document: () => ReportDocument;
   readonly sarif: () => string;
 }
