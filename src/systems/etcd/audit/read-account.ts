@@ -7,7 +7,7 @@ import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
 import { shownUser, type Target } from '../../../domain/target.ts';
 import { stringToText } from '../../../domain/text.ts';
 import type { BackendOptions } from '../../../locks/backend.ts';
-import { permissionsOf, writes, rolesOf } from './read-application.ts';
+import { permissionsOf, writes, rolesOf } from '../client/permissions.ts';
 
 /** Used as a key and as a user name that do not exist. */
 const probeName = 'fencepost:audit';

@@ -15,7 +15,8 @@ import type { LockSnapshot } from '../../../domain/lock/lock.ts';
 import { stringToText, type Text } from '../../../domain/text.ts';
 import { textToBuffer } from '../../../platform/text-buffer.ts';
 import { readIdentity } from '../backend/identity.ts';
-import { covers, everyKey, keyRange, type KeyRange, queueRange } from '../client/key-range.ts';
+import { covers, everyKey, keyRange, queueRange } from '../client/key-range.ts';
+import { permissionsOf, rangeOf, reads, rolesOf, writes } from '../client/permissions.ts';
 
 /** A user has either the root role or permissions on key ranges. */
 interface Rights {
@@ -72,26 +73,6 @@ async function readRights(
   }
 }
 
-export async function rolesOf(
-  connection: EtcdConnection,
-  name: string,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  return (await connection.read((api, how) => api.auth.userGet({ name }, how), { signal })).roles;
-}
-
-export async function permissionsOf(
-  connection: EtcdConnection,
-  role: string,
-  signal: AbortSignal,
-): Promise<readonly IPermission[]> {
-  return (await connection.read((api, how) => api.auth.roleGet({ role }, how), { signal })).perm;
-}
-
-export function writes({ permType }: IPermission): boolean {
-  return permType !== 'Read';
-}
-
 /** Whether the permissions together allow writing every key. */
 export function writesAll(permissions: readonly IPermission[]): boolean {
   return covers(permissions.filter(writes).map(rangeOf), everyKey);
@@ -128,12 +109,4 @@ function tryLock(
     ...(mayWrite ? [] : [refused('release', 'del', 'writes')]),
   ];
   return [{ own: mayWrite, denied }];
-}
-
-export function reads({ permType }: IPermission): boolean {
-  return permType !== 'Write';
-}
-
-export function rangeOf({ key, range_end: end }: IPermission): KeyRange {
-  return { from: key, end: end.length === 0 ? undefined : end };
 }

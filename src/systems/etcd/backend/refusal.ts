@@ -3,7 +3,7 @@ import { FencepostError, PermissionError } from '../../../domain/errors.ts';
 import { bytesToText, type Text } from '../../../domain/text.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { prefixRange, type KeyRange } from '../client/key-range.ts';
-import { permissionsOf, rangeOf, reads, rolesOf } from '../audit/read-application.ts';
+import { permissionsOf, rangeOf, reads, rolesOf } from '../client/permissions.ts';
 import { shellQuote } from '../../../platform/terminal/escape.ts';
 
 /**

@@ -90,8 +90,3 @@ export interface RedisFacts extends CommonFacts {
   /** All enabled users except the auditing account. */
   readonly users: Known<readonly UserRights[]>;
 }
-
-/** `standalone`, `cluster` or `sentinel`, from the fields of INFO. Valkey 8 renamed the field. */
-export function serverMode(info: ReadonlyMap<string, string> | undefined): string | undefined {
-  return info?.get('server_mode') ?? info?.get('redis_mode');
-}

@@ -1,7 +1,8 @@
 /** Applies checks to the Redis topologies, and combines the results of several servers. */
 import type { Judgement } from '../../../domain/audit/audit-report.ts';
 import { groupBy } from '../../../domain/group-by.ts';
-import { serverMode, type RedisFacts } from './facts.ts';
+import type { RedisFacts } from './facts.ts';
+import { serverMode } from '../client/info.ts';
 import type { RedisGroupFacts, RedisNode, TopologyFacts } from './group-facts.ts';
 import type { AuditFacts, Check, Limits } from '../../../audit/check.ts';
 import { UsageError } from '../../../domain/errors.ts';

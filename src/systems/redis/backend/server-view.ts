@@ -8,10 +8,9 @@ import { stringToText } from '../../../domain/text.ts';
 import type { Command, RedisConnection, RequestOptions, Sender } from '../client/connection.ts';
 import { isAclRefusal, redirection } from '../client/errors.ts';
 import { slotOf } from '../client/hash-slot.ts';
-import { infoField, infoNumber, parseInfo, type InfoReply } from '../client/info.ts';
+import { infoField, infoNumber, parseInfo, type InfoReply, serverMode } from '../client/info.ts';
 import { asArray, pairsOf } from '../client/replies.ts';
 import { answered } from '../client/support.ts';
-import { serverMode } from '../audit/facts.ts';
 import type { SnapshotContext } from './snapshot.ts';
 
 export interface ServerFacts {

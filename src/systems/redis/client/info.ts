@@ -37,3 +37,8 @@ export function infoNumber(info: InfoReply, field: string): Known<number> {
     ? known(Number(text.value))
     : unknown(`${field} in INFO is not a number`);
 }
+
+/** `standalone`, `cluster` or `sentinel`, from the fields of INFO. Valkey 8 renamed the field. */
+export function serverMode(info: ReadonlyMap<string, string> | undefined): string | undefined {
+  return info?.get('server_mode') ?? info?.get('redis_mode');
+}
