@@ -21,7 +21,7 @@ if (asksForHelp && existsSync(help)) {
 } else {
   // Node 22 and newer keep compiled code between runs; it must be on before our modules load.
   nodeModule.enableCompileCache?.();
-  const program = import.meta.resolve('../dist/cli/main.js');
+  const program = import.meta.resolve('../dist/main/main.js');
   if (existsSync(fileURLToPath(program))) {
     const { main } = await import(program);
     await main(process.argv);

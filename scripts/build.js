@@ -46,7 +46,7 @@ process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 if (!isUpToDate()) {
   fs.rmSync('dist', { recursive: true, force: true });
   await bundle(filesIn('src'));
-  fs.cpSync('src/reports/page', 'dist/reports/page', { recursive: true });
+  fs.cpSync('src/base/reports/page', 'dist/base/reports/page', { recursive: true });
   writeHelpFiles();
   fs.writeFileSync(stampFile, buildHash());
 }

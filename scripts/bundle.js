@@ -15,11 +15,11 @@ const importableModules = [
   'src/chaos/store/run-folder.ts',
   'src/scenario-run/engine/runner.ts',
   'src/scenario-run/file/schema.ts',
-  'src/history/invariants/registry.ts',
+  'src/scenario-run/invariants/registry.ts',
   'src/systems/registry.ts',
-  'src/cli/chaos-catalog.ts',
-  'src/lab/kill.ts',
-  'src/lab/start-lab.ts',
+  'src/scenario-run/commands/catalog.ts',
+  'src/chaos/lab/kill.ts',
+  'src/chaos/lab/start-lab.ts',
 ];
 
 const moduleName = (file) => relative('src', file).replace(/\.ts$/, '');
@@ -42,7 +42,7 @@ const preserveModuleUrls = {
 /**
  * Loads built-in modules and these packages with require(). An import makes Node scan CommonJS
  * sources for their exports and load every lazy part of a built-in module. zod is listed so that a
- * process has one copy of it: platform/lazy-schema.ts requires it.
+ * process has one copy of it: base/platform/lazy-schema.ts requires it.
  */
 const requiredImport =
   /^import (\{[^}]*\}|\w+) from ("(?:node:(?!module")[\w/]+|commander|pg|yaml|zod|cluster-key-slot|fastest-levenshtein)");$/gm;
@@ -60,8 +60,8 @@ ${changed}`;
   },
 };
 
-const lsCommand = ['src/cli/program.ts', 'src/cli/commands/ls/command.ts'];
-const lsRun = ['src/cli/commands/ls/run.ts'];
+const lsCommand = ['src/main/program.ts', 'src/on-call/commands/ls/command.ts'];
+const lsRun = ['src/on-call/commands/ls/run.ts'];
 const redisBackend = ['src/systems/redis/backend/open.ts'];
 
 /**
@@ -69,7 +69,11 @@ const redisBackend = ['src/systems/redis/backend/open.ts'];
  * its roots import statically and that no earlier chunk has, so it imports only earlier chunks.
  */
 const sharedChunks = [
-  { name: 'core', roots: [...lsCommand, ...lsRun, ...redisBackend], only: /^src\/domain\// },
+  {
+    name: 'core',
+    roots: [...lsCommand, ...lsRun, ...redisBackend],
+    only: /^src\/(?:base\/domain|locks\/model)\//,
+  },
   { name: 'systems', roots: ['src/systems/registry.ts'] },
   { name: 'cli', roots: lsCommand },
   { name: 'locks', roots: redisBackend, only: /^src\/locks\// },

@@ -140,7 +140,7 @@ module.exports = {
     ),
     rule(
       'invariants-are-pure',
-      { path: '^src/history/invariants/' },
+      { path: '^src/scenario-run/invariants/' },
       { pathNot: inFolders(['history/invariants', 'history/model', 'domain']) },
     ),
     rule(
@@ -149,7 +149,7 @@ module.exports = {
       {
         pathNot: [
           inFolders(['app-test/verdict', 'app-test/record', 'domain']),
-          '^src/proxy/(facts|mask|wire)[.]ts$',
+          '^src/chaos/proxy/(facts|mask|wire)[.]ts$',
           '^crypto$',
         ],
       },

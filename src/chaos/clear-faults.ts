@@ -1,8 +1,8 @@
 /** Evaluates the guards of a live target in order, before `run` or `test` injects a server fault. */
-import { formatDuration } from '../domain/duration.ts';
-import { GuardRefused } from '../domain/errors.ts';
-import { displayTarget, type Target } from '../domain/target.ts';
-import { toJsonText } from '../platform/terminal/json.ts';
+import { formatDuration } from '../base/domain/duration.ts';
+import { GuardRefused } from '../base/domain/errors.ts';
+import { displayTarget, type Target } from '../base/domain/target.ts';
+import { toJsonText } from '../base/platform/terminal/json.ts';
 import type { LivePermissions } from './drivers/live-permissions.ts';
 import { contextSource, withEveryEntryPoint } from './drivers/live.ts';
 import type { ServerSource } from './drivers/server-source.ts';

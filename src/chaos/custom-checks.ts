@@ -2,10 +2,10 @@
  * Decides the `sql`, `command` and `http` checks of `run` and `test`. Each engine supplies its own
  * connections and processes.
  */
-import { FencepostError } from '../domain/errors.ts';
-import type { CheckResult } from '../domain/run/verdict.ts';
-import { stringToText } from '../domain/text.ts';
-import { timeoutSignal } from '../domain/waiting.ts';
+import { FencepostError } from '../base/domain/errors.ts';
+import type { CheckResult } from './model/verdict.ts';
+import { stringToText } from '../base/domain/text.ts';
+import { timeoutSignal } from '../base/domain/waiting.ts';
 
 export const checkTimeoutMs = 10_000;
 export const maxShownRows = 5;

@@ -1,9 +1,9 @@
 /** Keeps a run away from servers on which an earlier run left changes. */
 import { rmSync } from 'node:fs';
-import { amount } from '../domain/amount.ts';
-import type { Environment } from '../domain/env.ts';
-import { UndoFailed } from '../domain/errors.ts';
-import { sharesEndpoint, type Target } from '../domain/target.ts';
+import { amount } from '../base/domain/amount.ts';
+import type { Environment } from '../base/domain/env.ts';
+import { UndoFailed } from '../base/domain/errors.ts';
+import { sharesEndpoint, type Target } from '../base/domain/target.ts';
 import type { ChaosSystems } from './protocol/systems.ts';
 import { withoutPassword } from './recovery/resource-url.ts';
 import {

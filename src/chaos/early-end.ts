@@ -1,7 +1,7 @@
 /** Aborts a run on Ctrl-C, at its deadline, or when the permission for server faults ends. */
-import { formatDuration } from '../domain/duration.ts';
-import type { RunOutcome } from '../domain/run/run-report.ts';
-import { neverAborted, timeoutSignal } from '../domain/waiting.ts';
+import { formatDuration } from '../base/domain/duration.ts';
+import type { RunOutcome } from './model/run-report.ts';
+import { neverAborted, timeoutSignal } from '../base/domain/waiting.ts';
 
 /** How to report unfinished work. */
 export interface ReportedEnd {

@@ -1,5 +1,5 @@
 /** Checks and repairs the cluster of a context. The journal of the run that broke it may be on another machine. */
-import { stateBefore, type RecoveryAction } from '../domain/run/server-command.ts';
+import { stateBefore, type RecoveryAction } from './fault-table/server-command.ts';
 import { restoreCluster, type RestoreRequest } from './drivers/restore.ts';
 import type { ServerSource } from './drivers/server-source.ts';
 import { isAffected } from './drivers/server-state.ts';

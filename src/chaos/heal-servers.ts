@@ -1,9 +1,9 @@
 /** Restores the cluster on which an interrupted run left a fault. Its journal says where to look. */
-import { UndoFailed, type FencepostError } from '../domain/errors.ts';
-import { safeStepsText } from '../domain/run/cluster-report.ts';
-import type { RecoveryAction, ServerAction } from '../domain/run/server-command.ts';
-import { stringToText } from '../domain/text.ts';
-import { untilTrue } from '../platform/until-true.ts';
+import { UndoFailed, type FencepostError } from '../base/domain/errors.ts';
+import { safeStepsText } from './model/cluster-report.ts';
+import type { RecoveryAction, ServerAction } from './fault-table/server-command.ts';
+import { stringToText } from '../base/domain/text.ts';
+import { untilTrue } from '../base/platform/until-true.ts';
 import { serverCommand, type LivePermissions } from './drivers/live-permissions.ts';
 import type { RepairSource } from './drivers/repairer.ts';
 import {

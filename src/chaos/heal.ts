@@ -1,17 +1,17 @@
 /** Undoes what interrupted runs left behind, from their journals: latest action first. */
 import { basename } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { errorMessage, expectedError, TargetError, UndoFailed } from '../domain/errors.ts';
-import type { Secret, Target } from '../domain/target.ts';
-import type { Environment } from '../domain/env.ts';
-import { stringToText } from '../domain/text.ts';
+import { errorMessage, expectedError, TargetError, UndoFailed } from '../base/domain/errors.ts';
+import type { Secret, Target } from '../base/domain/target.ts';
+import type { Environment } from '../base/domain/env.ts';
+import { stringToText } from '../base/domain/text.ts';
 import {
   openProcessReader,
   signalGroup,
   type ProcessIdentity,
-} from '../platform/processes/process-evidence.ts';
-import { signalTagged } from '../platform/processes/tagged-processes.ts';
-import { untilTrue } from '../platform/until-true.ts';
+} from '../base/platform/processes/process-evidence.ts';
+import { signalTagged } from '../base/platform/processes/tagged-processes.ts';
+import { untilTrue } from '../base/platform/until-true.ts';
 import { withObserver } from './protocol/observation.ts';
 import { withoutPassword } from './recovery/resource-url.ts';
 import { removeMarker } from './live/run-marker.ts';
@@ -40,7 +40,7 @@ import {
   type ClusterUndo,
   type HealAccess,
 } from './heal-servers.ts';
-import { defaultRecoveryMs } from '../domain/run/server-command.ts';
+import { defaultRecoveryMs } from './fault-table/server-command.ts';
 
 export interface HealResult {
   readonly runId: string;

@@ -4,8 +4,8 @@
  */
 import { contextNamed, type ContextsFile } from './config/contexts-file.ts';
 import type { Context } from './config/contexts-schema.ts';
-import { UsageError, type FencepostError } from '../domain/errors.ts';
-import { displayTarget, type Target, sharesEndpoint } from '../domain/target.ts';
+import { UsageError, type FencepostError } from '../base/domain/errors.ts';
+import { displayTarget, type Target, sharesEndpoint } from '../base/domain/target.ts';
 import { contextPassword, contextsOf, type ConfigOption } from './contexts.ts';
 import { clientVariableHints } from './client-variables.ts';
 import type { Io } from './io.ts';

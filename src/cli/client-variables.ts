@@ -1,8 +1,8 @@
 /** Variables such as REDIS_URL often name a production server, so they are suggested but never used. */
-import { UsageError } from '../domain/errors.ts';
-import { suggestTargetUrl } from '../domain/suggest-target.ts';
-import type { UrlScheme } from '../domain/target.ts';
-import { shellQuote } from '../platform/terminal/escape.ts';
+import { UsageError } from '../base/domain/errors.ts';
+import { suggestTargetUrl } from '../base/domain/suggest-target.ts';
+import type { UrlScheme } from '../base/domain/target.ts';
+import { shellQuote } from '../base/platform/terminal/escape.ts';
 import { parseTarget, urlSchemes } from '../systems/registry.ts';
 import type { Io } from './io.ts';
 

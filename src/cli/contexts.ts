@@ -1,12 +1,12 @@
 /** Loads the user's contexts, and warns if other users can access the config file. */
 import type { ContextsFile } from './config/contexts-file.ts';
 import type { Context, PasswordPlace } from './config/contexts-schema.ts';
-import { UsageError } from '../domain/errors.ts';
-import { urlWithoutPassword } from '../domain/full-url.ts';
-import { redactSecrets } from '../domain/redact.ts';
-import type { Secret } from '../domain/target.ts';
-import type { ListedContext } from '../reports/contexts-list.ts';
-import { printable, shellQuote } from '../platform/terminal/escape.ts';
+import { UsageError } from '../base/domain/errors.ts';
+import { urlWithoutPassword } from '../base/domain/full-url.ts';
+import { redactSecrets } from '../base/domain/redact.ts';
+import type { Secret } from '../base/domain/target.ts';
+import type { ListedContext } from './contexts-list.ts';
+import { printable, shellQuote } from '../base/platform/terminal/escape.ts';
 import type { Io } from './io.ts';
 import { passwordAt } from './passwords.ts';
 

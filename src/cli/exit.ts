@@ -8,9 +8,9 @@ import {
   systemReason,
   type ExitCode,
   errorMessage,
-} from '../domain/errors.ts';
-import { redactSecrets } from '../domain/redact.ts';
-import { printable } from '../platform/terminal/escape.ts';
+} from '../base/domain/errors.ts';
+import { redactSecrets } from '../base/domain/redact.ts';
+import { printable } from '../base/platform/terminal/escape.ts';
 import { lossSentence, type Io } from './io.ts';
 
 /** Shown in the top-level help. */

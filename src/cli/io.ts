@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { closeSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isatty } from 'node:tty';
-import { systemReason } from '../domain/errors.ts';
+import { systemReason } from '../base/domain/errors.ts';
 import { outputRedactor, type Redactor } from './output-redactor.ts';
 import { wrapDiagnostic } from './wrap-diagnostic.ts';
 

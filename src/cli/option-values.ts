@@ -1,10 +1,10 @@
 /** Parses and validates option values. */
 import { InvalidArgumentError } from 'commander';
-import { parseWait } from '../domain/duration.ts';
-import { FencepostError, UsageError } from '../domain/errors.ts';
-import { findScheme } from '../domain/target.ts';
+import { parseWait } from '../base/domain/duration.ts';
+import { FencepostError, UsageError } from '../base/domain/errors.ts';
+import { findScheme } from '../base/domain/target.ts';
 import { urlSchemes } from '../systems/registry.ts';
-import type { Shard } from '../domain/run/shard.ts';
+import type { Shard } from '../chaos/model/shard.ts';
 
 /** Parses `2s`, `500ms` and so on to milliseconds, up to the maximum timer delay. */
 export function durationValue(text: string): number {

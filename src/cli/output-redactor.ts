@@ -3,14 +3,19 @@
  * A password is matched together with its prefix. Replacing it everywhere would corrupt lock names
  * and JSON when the password is a common word, such as `redis`.
  */
-import { escapeRegExp } from '../domain/glob.ts';
+import { escapeRegExp } from '../base/domain/glob.ts';
 import {
   findBareCredentials,
   findPasswords,
   type FoundPassword,
-} from '../domain/find-passwords.ts';
-import { blot } from '../domain/redact.ts';
-import { escapeMarkdown, escapeXml, printable, shellQuote } from '../platform/terminal/escape.ts';
+} from '../base/domain/find-passwords.ts';
+import { blot } from '../base/domain/redact.ts';
+import {
+  escapeMarkdown,
+  escapeXml,
+  printable,
+  shellQuote,
+} from '../base/platform/terminal/escape.ts';
 
 export type Redactor = (text: string) => string;
 

@@ -1,9 +1,9 @@
 /** Output helpers: the `-o` option, batched lines, colors and transient progress. */
 import { Option, type Command } from 'commander';
-import { plainPaint, type Paint } from '../platform/terminal/paint.ts';
-import { countWord } from '../domain/amount.ts';
-import { formatDuration } from '../domain/duration.ts';
-import { fitCells } from '../platform/terminal/width.ts';
+import { plainPaint, type Paint } from '../base/platform/terminal/paint.ts';
+import { countWord } from '../base/domain/amount.ts';
+import { formatDuration } from '../base/domain/duration.ts';
+import { fitCells } from '../base/platform/terminal/width.ts';
 import type { Io } from './io.ts';
 
 /** Output formats of `run` and `report`. `text` is an alias of `table`. */
@@ -20,7 +20,7 @@ export function addOutputOption(command: Command, formats: readonly string[]): C
 /** Returns the colors for stdout, loading them only if enabled. */
 export async function paintFor(io: Io): Promise<Paint> {
   if (!io.color) return plainPaint;
-  const { colorPaint } = await import('../platform/terminal/paint.ts');
+  const { colorPaint } = await import('../base/platform/terminal/paint.ts');
   return colorPaint();
 }
 

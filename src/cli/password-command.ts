@@ -1,10 +1,10 @@
 /** Reads a password from a command, such as a secret store that may prompt on the terminal. */
 import { spawn } from 'node:child_process';
-import { formatDuration } from '../domain/duration.ts';
-import { Interrupted, UsageError } from '../domain/errors.ts';
-import { Secret } from '../domain/target.ts';
+import { formatDuration } from '../base/domain/duration.ts';
+import { Interrupted, UsageError } from '../base/domain/errors.ts';
+import { Secret } from '../base/domain/target.ts';
 import type { Io } from './io.ts';
-import { timeoutSignal } from '../domain/waiting.ts';
+import { timeoutSignal } from '../base/domain/waiting.ts';
 
 /** Allows time to type a passphrase. */
 const timeoutMs = 60_000;

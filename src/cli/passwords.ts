@@ -1,10 +1,10 @@
 /** Reads a target's password from a flag, its context or the environment. */
 import type { PasswordPlace } from './config/contexts-schema.ts';
-import { systemReason, UsageError } from '../domain/errors.ts';
-import { Secret, type Target } from '../domain/target.ts';
+import { systemReason, UsageError } from '../base/domain/errors.ts';
+import { Secret, type Target } from '../base/domain/target.ts';
 import type { Io } from './io.ts';
 import { askSecret } from './prompts.ts';
-import { readText, writtenByHand } from '../platform/files/bounded-text.ts';
+import { readText, writtenByHand } from '../base/platform/files/bounded-text.ts';
 
 export interface PasswordOptions {
   readonly passwordFile?: string;

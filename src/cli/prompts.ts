@@ -1,8 +1,8 @@
 /** Interactive prompts. They fail without a terminal. */
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
-import { Interrupted, UsageError } from '../domain/errors.ts';
-import { Secret } from '../domain/target.ts';
+import { Interrupted, UsageError } from '../base/domain/errors.ts';
+import { Secret } from '../base/domain/target.ts';
 import { keysOf, type Key } from './full-screen.ts';
 import type { Io } from './io.ts';
 

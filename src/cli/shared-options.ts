@@ -1,7 +1,7 @@
 /** Options that several commands have with the same meaning. */
 import { Option, type Command } from 'commander';
 import { commandValue, durationValue, listValue, shardValue, wordsValue } from './option-values.ts';
-import { shellQuote } from '../platform/terminal/escape.ts';
+import { shellQuote } from '../base/platform/terminal/escape.ts';
 
 export function patternOption(): Option {
   const about = 'treat records whose names match this glob as locks (repeatable)';

@@ -4,10 +4,10 @@ import type { Backend } from '../locks/backend.ts';
 import { checkPatterns } from './config/catalogue.ts';
 import { loadConventions } from './config/conventions-file.ts';
 import type { CustomConventions } from '../locks/conventions/convention-set.ts';
-import { exactDuration } from '../domain/duration.ts';
-import { UsageError } from '../domain/errors.ts';
-import { urlWithoutPassword } from '../domain/full-url.ts';
-import { shellQuote } from '../platform/terminal/escape.ts';
+import { exactDuration } from '../base/domain/duration.ts';
+import { UsageError } from '../base/domain/errors.ts';
+import { urlWithoutPassword } from '../base/domain/full-url.ts';
+import { shellQuote } from '../base/platform/terminal/escape.ts';
 import type { Context } from './config/contexts-schema.ts';
 import {
   chosenTargets,
@@ -20,7 +20,7 @@ import type { Io } from './io.ts';
 import { durationValue, listValue, wordsValue } from './option-values.ts';
 import type { PasswordOptions } from './passwords.ts';
 import { openBackend, parseTarget, urlSchemes } from '../systems/registry.ts';
-import { findScheme } from '../domain/target.ts';
+import { findScheme } from '../base/domain/target.ts';
 import { commandArgument } from './output-redactor.ts';
 
 /** The parsed target options. */

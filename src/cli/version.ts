@@ -1,6 +1,6 @@
 /** The version of this program, from its package. */
 import { readFileSync } from 'node:fs';
-import { InternalError } from '../domain/errors.ts';
+import { InternalError } from '../base/domain/errors.ts';
 
 export function version(): string {
   const text = readFileSync(new URL('../../package.json', import.meta.url), 'utf8');

@@ -1,5 +1,5 @@
 /** Wraps errors and warnings at word boundaries, and keeps commands and values whole for copying. */
-import { hang } from '../platform/terminal/width.ts';
+import { hang } from '../base/platform/terminal/width.ts';
 
 /** A suggested command extends to the end of its line. */
 const command = /(?<=^ +|: )(?:fencepost|etcdctl|redis-cli|zkCli\.sh|chmod|kill|jq|export) .*/;

@@ -1,4 +1,4 @@
-import type { Ability } from '../domain/lock/server-info.ts';
+import type { Ability } from './model/server-info.ts';
 
 /** Why something is impossible, and what to do about it. */
 export interface Obstacle {

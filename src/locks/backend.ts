@@ -6,34 +6,28 @@
  *
  * test/contract/locks/backend/backend.contract.ts tests every built-in implementation.
  */
-import type { ClaimSearch } from '../domain/lock/row.ts';
+import type { ClaimSearch } from './model/row.ts';
 import type { CustomConventions } from './conventions/convention-set.ts';
-import type { ColumnMeanings } from '../domain/lock/column-meanings.ts';
-import type { Target, TargetKind } from '../domain/target.ts';
-import type { ReleaseEffect } from '../domain/lock/effect.ts';
-import type { FenceRecord } from '../domain/lock/fence.ts';
-import type { Waiters } from '../domain/lock/holder.ts';
-import type { JobSearchOptions, LockJob } from '../domain/lock/job.ts';
-import type { Known } from '../domain/known.ts';
-import type { Cleaning } from '../domain/lock/leftovers.ts';
-import type { RenewalSample, ObservationWindow } from '../domain/lock/lease.ts';
-import type {
-  ConventionId,
-  LockDetail,
-  LockRef,
-  LockSnapshot,
-  ServerView,
-} from '../domain/lock/lock.ts';
-import type { ServerInfo } from '../domain/lock/server-info.ts';
+import type { ColumnMeanings } from './model/column-meanings.ts';
+import type { Target, TargetKind } from '../base/domain/target.ts';
+import type { ReleaseEffect } from './model/effect.ts';
+import type { FenceRecord } from './model/fence.ts';
+import type { Waiters } from './model/holder.ts';
+import type { JobSearchOptions, LockJob } from './model/job.ts';
+import type { Known } from '../base/domain/known.ts';
+import type { Cleaning } from './model/leftovers.ts';
+import type { RenewalSample, ObservationWindow } from './model/lease.ts';
+import type { ConventionId, LockDetail, LockRef, LockSnapshot, ServerView } from './model/lock.ts';
+import type { ServerInfo } from './model/server-info.ts';
 import type {
   PreviewOptions,
   ReleaseOptions,
   ReleasePreview,
   ReleaseResult,
   Preflight,
-} from '../domain/lock/release.ts';
-import type { UndescribedTable } from '../domain/lock/undescribed-table.ts';
-import type { Text } from '../domain/text.ts';
+} from './model/release.ts';
+import type { UndescribedTable } from './model/undescribed-table.ts';
+import type { Text } from '../base/domain/text.ts';
 import type { Restoration } from './restoration.ts';
 import type { MarkerFamilies } from './markers.ts';
 

@@ -1,7 +1,7 @@
 /** The JSON in which a backend stores what identifies a grant. Only that backend can read it. */
 import type { z } from 'zod';
-import { InternalError } from '../domain/errors.ts';
-import type { IdentityRecord } from '../domain/lock/lock.ts';
+import { InternalError } from '../base/domain/errors.ts';
+import type { IdentityRecord } from './model/lock.ts';
 
 /** A bigint is stored as a decimal string. */
 export function toIdentityRecord(fields: object): IdentityRecord {

@@ -2,13 +2,13 @@
  * Polls the TTL of one grant and detects renewals. Each reading bounds the lease's deadline on the
  * local monotonic clock. A renewal is a reading that lies beyond the bounds of the earlier ones.
  */
-import { formatDuration } from '../domain/duration.ts';
-import { TargetError } from '../domain/errors.ts';
-import { known, unknown, valueOf, type Known } from '../domain/known.ts';
-import type { LeaseObservation, RenewalSample, ObservationWindow } from '../domain/lock/lease.ts';
-import { ObservationFailed } from '../domain/lock/liveness.ts';
-import { deadlineMove, tighterReading, type TtlReading } from '../domain/lock/renewal.ts';
-import { sleep } from '../domain/waiting.ts';
+import { formatDuration } from '../base/domain/duration.ts';
+import { TargetError } from '../base/domain/errors.ts';
+import { known, unknown, valueOf, type Known } from '../base/domain/known.ts';
+import type { LeaseObservation, RenewalSample, ObservationWindow } from './model/lease.ts';
+import { ObservationFailed } from './model/liveness.ts';
+import { deadlineMove, tighterReading, type TtlReading } from './model/renewal.ts';
+import { sleep } from '../base/domain/waiting.ts';
 
 /** The longest window that `auto` chooses. */
 export const autoLimitMs = 20_000;

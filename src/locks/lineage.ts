@@ -1,6 +1,6 @@
 /** Recognizes a cluster under another address, and after a failover. */
-import { valueOf } from '../domain/known.ts';
-import { isSameCluster } from '../domain/lock/cluster-id.ts';
+import { valueOf } from '../base/domain/known.ts';
+import { isSameCluster } from './model/cluster-id.ts';
 import type { Backend } from './backend.ts';
 
 export interface ClusterIdentity {

@@ -2,7 +2,7 @@
  * Collects the records that outlast a worker and hold only a token, a flag or a time. A killed holder
  * leaves such a marker under any name. Data looks the same, but has many keys with similar names.
  */
-import type { LockSnapshot, Marker } from '../domain/lock/lock.ts';
+import type { LockSnapshot, Marker } from './model/lock.ts';
 import { namesAccount, namesData, namesWork } from './conventions/lock-names.ts';
 
 const maxFamilies = 5000;

@@ -1,8 +1,8 @@
 /** `--holder` on backends where each holder has its own key or node. */
-import type { Holder } from '../domain/lock/holder.ts';
-import { valueOf } from '../domain/known.ts';
-import type { LockSnapshot } from '../domain/lock/lock.ts';
-import type { Text } from '../domain/text.ts';
+import type { Holder } from './model/holder.ts';
+import { valueOf } from '../base/domain/known.ts';
+import type { LockSnapshot } from './model/lock.ts';
+import type { Text } from '../base/domain/text.ts';
 
 /**
  * The lock with the grant of `owner`. It has no grant unless exactly one holder has that owner value.

@@ -1,9 +1,9 @@
 /** Masks the credentials inside an owner value. The rest stays, because it identifies the holder. */
 import { createHash } from 'node:crypto';
-import { mapKnown, valueOf } from '../domain/known.ts';
-import type { LockSnapshot } from '../domain/lock/lock.ts';
-import { blot } from '../domain/redact.ts';
-import type { Text } from '../domain/text.ts';
+import { mapKnown, valueOf } from '../base/domain/known.ts';
+import type { LockSnapshot } from './model/lock.ts';
+import { blot } from '../base/domain/redact.ts';
+import type { Text } from '../base/domain/text.ts';
 
 /** A field that is only called `token` identifies the grant. */
 const name =

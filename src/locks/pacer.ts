@@ -1,5 +1,5 @@
 /** Limits the rate of reads. */
-import { sleep } from '../domain/waiting.ts';
+import { sleep } from '../base/domain/waiting.ts';
 
 /** Waits so that no more than `perSecond` are read on average since the start. */
 export function pacer(

@@ -1,7 +1,7 @@
 /** What the release previews of all backends have in common. */
-import { known, unknown, type Known } from '../domain/known.ts';
-import type { Waiter, Waiters } from '../domain/lock/holder.ts';
-import type { ReleasePreview } from '../domain/lock/release.ts';
+import { known, unknown, type Known } from '../base/domain/known.ts';
+import type { Waiter, Waiters } from './model/holder.ts';
+import type { ReleasePreview } from './model/release.ts';
 import { toAbility, type Obstacle } from './ability.ts';
 import { maskSecrets } from './owner-secrets.ts';
 

@@ -1,5 +1,5 @@
 /** The results of a release that did not succeed. `reply` is the server's, in words. */
-import type { ReleaseResult } from '../domain/lock/release.ts';
+import type { ReleaseResult } from './model/release.ts';
 import { maskSecrets } from './owner-secrets.ts';
 
 export const noRequestSent = 'nothing was sent';

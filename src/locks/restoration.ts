@@ -1,8 +1,8 @@
 /** How a backend puts back the record that a release removed. */
 import type { z } from 'zod';
-import { UsageError } from '../domain/errors.ts';
-import type { ReleaseEffect } from '../domain/lock/effect.ts';
-import type { Preflight, ReleaseResult } from '../domain/lock/release.ts';
+import { UsageError } from '../base/domain/errors.ts';
+import type { ReleaseEffect } from './model/effect.ts';
+import type { Preflight, ReleaseResult } from './model/release.ts';
 import { holderChanged, refusedRelease } from './release-results.ts';
 
 /** `partly-restored`: data is known to be missing or different. */

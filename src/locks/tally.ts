@@ -1,5 +1,5 @@
 /** Counts the records that a listing reads but does not list. */
-import type { Text } from '../domain/text.ts';
+import type { Text } from '../base/domain/text.ts';
 import type { ListTally, LockQuery } from './backend.ts';
 
 const maxAlike = 20;

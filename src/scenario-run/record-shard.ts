@@ -1,7 +1,7 @@
 /** Records a shard of `run`. `chooseCells` splits the work. */
-import type { RunReport } from '../domain/run/run-report.ts';
-import { exitCodes } from '../domain/errors.ts';
-import type { Environment } from '../domain/env.ts';
+import type { RunReport } from '../chaos/model/run-report.ts';
+import { exitCodes } from '../base/domain/errors.ts';
+import type { Environment } from '../base/domain/env.ts';
 import type { RunRequest } from './engine/run-request.ts';
 import { planScenarios } from './engine/runner.ts';
 import type { ScenarioSource } from './plan/plan-file.ts';

@@ -1,8 +1,8 @@
 /** The list of lock systems. Only `cli/` imports it, and passes down what a command needs. */
-import { InternalError } from '../domain/errors.ts';
-import { loadFeature } from '../domain/feature.ts';
-import { parseTargetUrl } from '../domain/parse-target.ts';
-import type { Target, TargetKind, UrlScheme } from '../domain/target.ts';
+import { InternalError } from '../base/domain/errors.ts';
+import { loadFeature } from '../base/domain/feature.ts';
+import { parseTargetUrl } from '../base/domain/parse-target.ts';
+import type { Target, TargetKind, UrlScheme } from '../base/domain/target.ts';
 import type { Backend, BackendOptions } from '../locks/backend.ts';
 import { etcd } from './etcd/system.ts';
 import { redis } from './redis/system.ts';
@@ -11,12 +11,12 @@ import { postgres } from './sql/postgres/system.ts';
 import { runDatabase } from './sql/system.ts';
 import type { LockSystem } from './system.ts';
 import { zookeeper } from './zookeeper/system.ts';
-import type { LabRecipe } from '../lab/recipe.ts';
+import type { LabRecipe } from '../chaos/lab/recipe.ts';
 import type { ConventionCatalog, ConventionCatalogs } from '../locks/conventions/catalog.ts';
-import type { AuditSuite } from '../audit/suite.ts';
+import type { AuditSuite } from '../locks/audit/suite.ts';
 import type { ChaosSystems } from '../chaos/protocol/systems.ts';
-import type { ScenarioSupport } from '../services/scenario-support.ts';
-import type { AppSystem, AppSystems } from '../services/services.ts';
+import type { ScenarioSupport } from '../chaos/services/scenario-support.ts';
+import type { AppSystem, AppSystems } from '../chaos/services/services.ts';
 
 export { resourceDatabase } from './sql/postgres/system.ts';
 
@@ -63,7 +63,7 @@ export function labRecipes(): Promise<readonly LabRecipe[]> {
 
 /** @throws {UsageError} `unknown-system` */
 export async function labRecipe(topology: string): Promise<LabRecipe> {
-  const { recipeByTopology } = await import('../lab/lab-spec.ts');
+  const { recipeByTopology } = await import('../chaos/lab/lab-spec.ts');
   return recipeByTopology(await labRecipes(), topology);
 }
 

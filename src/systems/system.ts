@@ -5,16 +5,16 @@
  * Importing a system loads no client library. Each ability is a `Feature`: it is either loaded on
  * first use, or declared unsupported with a reason that the user sees.
  */
-import type { Feature } from '../domain/feature.ts';
-import type { UrlScheme } from '../domain/target.ts';
+import type { Feature } from '../base/domain/feature.ts';
+import type { UrlScheme } from '../base/domain/target.ts';
 import type { Backend, OpenBackend } from '../locks/backend.ts';
-import type { LabRecipe } from '../lab/recipe.ts';
+import type { LabRecipe } from '../chaos/lab/recipe.ts';
 import type { ConventionCatalog } from '../locks/conventions/catalog.ts';
-import type { AuditSuite } from '../audit/suite.ts';
-import type { ScenarioSupport } from '../services/scenario-support.ts';
-import type { AppSupport } from '../services/services.ts';
-import type { OpenWireProxy } from '../proxy/wire.ts';
-import type { WorkSystem } from '../services/work-database.ts';
+import type { AuditSuite } from '../locks/audit/suite.ts';
+import type { ScenarioSupport } from '../chaos/services/scenario-support.ts';
+import type { AppSupport } from '../chaos/services/services.ts';
+import type { OpenWireProxy } from '../chaos/proxy/wire.ts';
+import type { WorkSystem } from '../chaos/services/work-database.ts';
 
 /** `B` is the system's backend type. It can expose connections to the system's audit suite. */
 export interface LockSystem<B extends Backend = Backend> {

@@ -4,7 +4,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { parse } from 'yaml';
-import type { AppReport } from '../../src/domain/run/app-report.ts';
+import type { AppReport } from '../../src/chaos/model/app-report.ts';
 import { installApplication, type Installation } from '../programs/applications/catalog.ts';
 import { recordEdits } from '../programs/applications/directus-edits.ts';
 import { PlainProcess, type PlainFile } from '../programs/applications/plain-process.ts';

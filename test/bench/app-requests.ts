@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { listenOnLoopback } from '../../src/proxy/listen.ts';
+import { listenOnLoopback } from '../../src/chaos/proxy/listen.ts';
 import {
   compare,
   type Bench,

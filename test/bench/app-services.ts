@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { exitCodes } from '../../src/domain/errors.ts';
-import type { AppReport } from '../../src/domain/run/app-report.ts';
-import { shellQuote } from '../../src/platform/terminal/escape.ts';
-import { findOnPath } from '../../src/lab/programs.ts';
+import { exitCodes } from '../../src/base/domain/errors.ts';
+import type { AppReport } from '../../src/chaos/model/app-report.ts';
+import { shellQuote } from '../../src/base/platform/terminal/escape.ts';
+import { findOnPath } from '../../src/chaos/lab/programs.ts';
 import { backgroundSources, buildService, withSetting } from '../programs/services/catalog.ts';
 import { compare, type Bench, type Build, type Goal, type Sample } from './bench.ts';
 import { buildOf } from './builds.ts';

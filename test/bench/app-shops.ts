@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import type { AppReport } from '../../src/domain/run/app-report.ts';
+import type { AppReport } from '../../src/chaos/model/app-report.ts';
 import { openPostgresService } from '../../src/systems/sql/postgres/app/app-service.ts';
 import { installApplication, type Installation } from '../programs/applications/catalog.ts';
 import { PlainProcess, type PlainFile } from '../programs/applications/plain-process.ts';

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { UsageError } from '../../src/domain/errors.ts';
+import { UsageError } from '../../src/base/domain/errors.ts';
 import type { Build } from './bench.ts';
 
 /** This file runs from build/test/bench/. */

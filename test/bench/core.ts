@@ -2,8 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { coreSituationsOn, databaseTokenScenario } from '../../src/domain/run/core.ts';
-import type { RunReport } from '../../src/domain/run/run-report.ts';
+import { coreSituationsOn, databaseTokenScenario } from '../../src/chaos/model/core.ts';
+import type { RunReport } from '../../src/chaos/model/run-report.ts';
 import { startStaging, type StagingKind } from '../helpers/staging.ts';
 import {
   compare,

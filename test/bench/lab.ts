@@ -1,5 +1,5 @@
 /** Temporary servers for one benchmark. */
-import type { Lab } from '../../src/lab/lab.ts';
+import type { Lab } from '../../src/chaos/lab/lab.ts';
 import { startTestLab } from '../helpers/lab.ts';
 
 /** Runs `work` on a new server and always stops the server afterward. */

@@ -1,6 +1,6 @@
 /** Benchmarks one live `lose-primary` against a plain script that loses the same lock. */
 import { join } from 'node:path';
-import { untilTrue } from '../../src/platform/until-true.ts';
+import { untilTrue } from '../../src/base/platform/until-true.ts';
 import { startStaging, type Staging } from '../helpers/staging.ts';
 import { compare, type Bench, type Build, type Contestant, type Sample } from './bench.ts';
 import { fencepost, measure } from './child.ts';

@@ -5,7 +5,7 @@
 import { appOperations } from './app-operations.ts';
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { UsageError } from '../../src/domain/errors.ts';
+import { UsageError } from '../../src/base/domain/errors.ts';
 import { appJobs, appLoad, appLoops, appReuse, appSpring } from './app-reuse.ts';
 import { appRequests } from './app-requests.ts';
 import {

@@ -1,7 +1,7 @@
 /** Benchmarks the release gate of a Java job with Redisson, Sentinel and PostgreSQL. */
 import assert from 'node:assert/strict';
-import { exitCodes } from '../../src/domain/errors.ts';
-import type { AppReport } from '../../src/domain/run/app-report.ts';
+import { exitCodes } from '../../src/base/domain/errors.ts';
+import type { AppReport } from '../../src/chaos/model/app-report.ts';
 import { compare, type Bench, type BenchOptions, type Build, type Sample } from './bench.ts';
 import { buildOf } from './builds.ts';
 import { withOrderService } from './order-service.ts';

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { AppReport } from '../../src/domain/run/app-report.ts';
+import type { AppReport } from '../../src/chaos/model/app-report.ts';
 import { startNsCluster } from '../helpers/nscluster.ts';
 import type { Build, Sample } from './bench.ts';
 import { measure } from './child.ts';

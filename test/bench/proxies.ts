@@ -3,7 +3,7 @@
  * sequentially, both directly and through the proxy.
  */
 import { openServiceProxies } from '../../src/scenario-run/workers/open-proxy.ts';
-import { stringToText } from '../../src/domain/text.ts';
+import { stringToText } from '../../src/base/domain/text.ts';
 import type { LockProtocol } from '../../src/chaos/protocol/protocol.ts';
 import { compare, quantile, type Bench, type Contestant, type Row } from './bench.ts';
 import { withLab } from './lab.ts';

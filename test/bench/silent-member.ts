@@ -1,6 +1,6 @@
 /** Benchmarks `ls` on a cluster whose first member is stopped with SIGSTOP, against a whole one. */
-import type { Lab, LabServer } from '../../src/lab/lab.ts';
-import { untilTrue } from '../../src/platform/until-true.ts';
+import type { Lab, LabServer } from '../../src/chaos/lab/lab.ts';
+import { untilTrue } from '../../src/base/platform/until-true.ts';
 import { etcdRole } from '../../src/systems/etcd/protocols/members.ts';
 import { queryRedis } from '../../src/systems/redis/lab/query.ts';
 import { parseTarget } from '../../src/systems/registry.ts';

@@ -5,13 +5,13 @@
 import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
 import { finished } from 'node:stream/promises';
-import { writeLine } from '../../src/history/format/write-history.ts';
+import { writeLine } from '../../src/locks/history/format/write-history.ts';
 import type {
   HistoryAction,
   CompleteEvent,
   HistoryEvent,
   InvokeEvent,
-} from '../../src/domain/run/event.ts';
+} from '../../src/locks/model/history-event.ts';
 
 const locks = 100;
 /** Nanoseconds between two events. */

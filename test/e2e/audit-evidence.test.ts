@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync, cpSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import type { ChecklistReport } from '../../src/domain/audit/checklist.ts';
+import type { ChecklistReport } from '../../src/release-gate/model/checklist.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import { redisDo } from '../helpers/redis.ts';
 import { useLab } from '../helpers/servers.ts';

@@ -7,7 +7,7 @@ import { fencepost } from '../helpers/fencepost.ts';
 import { redisDo, redisPort } from '../helpers/redis.ts';
 import { useLab } from '../helpers/servers.ts';
 import { onTerminal } from '../helpers/terminal.ts';
-import { packageFolder } from '../../src/platform/package-files.ts';
+import { packageFolder } from '../../src/base/platform/package-files.ts';
 
 const redis = useLab({ system: 'redis' });
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { writeHistory } from '../../src/history/format/write-history.ts';
+import { writeHistory } from '../../src/locks/history/format/write-history.ts';
 import { fencepost, inShell } from '../helpers/fencepost.ts';
 import { HistoryBuilder } from '../helpers/history-builder.ts';
 

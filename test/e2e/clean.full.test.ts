@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { parseText } from '../../src/domain/text.ts';
+import { parseText } from '../../src/base/domain/text.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
 import { deadPort } from '../helpers/tcp.ts';
 import { until } from '../helpers/until.ts';

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { shellQuote } from '../../src/platform/terminal/escape.ts';
+import { shellQuote } from '../../src/base/platform/terminal/escape.ts';
 import { program } from '../helpers/fencepost.ts';
 import { useLab } from '../helpers/servers.ts';
 import { until } from '../helpers/until.ts';

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { inspectorRights } from '../../src/systems/redis/backend/missing-rights.ts';
+import { inspectorRights } from '../../src/systems/redis/client/missing-rights.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
 import { accounts } from '../helpers/documented-accounts.ts';
 import { redisDo, redisPort } from '../helpers/redis.ts';

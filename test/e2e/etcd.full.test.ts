@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Etcd3 } from 'etcd3';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { parseText } from '../../src/domain/text.ts';
+import { parseText } from '../../src/base/domain/text.ts';
 import { countingRelay, type CountingRelay } from '../contract/systems/etcd/etcd-relay.ts';
 import {
   addUser,

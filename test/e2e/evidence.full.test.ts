@@ -1,7 +1,7 @@
 /** Conclusions and suggestions rest on evidence, and a suggested command asks for what it lacks. */
 import crc from 'crc-32';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { RenewalSample } from '../../src/domain/lock/lease.ts';
+import type { RenewalSample } from '../../src/locks/model/lease.ts';
 import { operatorOf } from '../contract/systems/sql/command-line.ts';
 import { useDatabase } from '../contract/systems/sql/database.ts';
 import {

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { loadFeature } from '../../src/domain/feature.ts';
+import { loadFeature } from '../../src/base/domain/feature.ts';
 import { files } from '../programs/example-system/system.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'fencepost-example-'));
@@ -24,7 +24,7 @@ let folder: string;
 /** Node 20 cannot run TypeScript, so the example is compiled and linked against dist/. */
 beforeAll(async () => {
   const resolveId = (id: string) => {
-    const name = /src\/(cli\/main|systems\/registry)\.ts$/.exec(id)?.[1];
+    const name = /src\/(main\/main|systems\/registry)\.ts$/.exec(id)?.[1];
     if (name === undefined) return null;
     return { id: new URL(`../../dist/${name}.js`, import.meta.url).href, external: true };
   };

@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { parseText } from '../../src/domain/text.ts';
+import { parseText } from '../../src/base/domain/text.ts';
 import { redisFenced } from '../../src/systems/redis/protocols/fenced.ts';
 import { fencepost, startFencepost } from '../helpers/fencepost.ts';
 import { redisDo } from '../helpers/redis.ts';

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { AuditLog } from '../../src/inspect/release/audit-log.ts';
+import { AuditLog } from '../../src/on-call/release-log/audit-log.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
 
 let state = '';

@@ -1,7 +1,7 @@
 /** Finding a lock with `ls`: by a word, among similar keys, and with its age. */
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { sidekiqJob, type Seed } from '../contract/systems/redis/jobs/job-seeds.ts';
+import { sidekiqJob, type Seed } from '../contract/systems/redis/backend/jobs/job-seeds.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
 import { nextToken, token, useReleaseStage } from './release-stage.ts';
 

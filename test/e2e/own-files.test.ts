@@ -13,7 +13,7 @@ import {
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { makeRunFolder, pointLatest } from '../../src/chaos/store/run-folder.ts';
-import { noteStarter } from '../../src/lab/leftovers.ts';
+import { noteStarter } from '../../src/chaos/lab/leftovers.ts';
 import { scratchFolder } from '../helpers/app-harness.ts';
 import { fencepost, startFencepost } from '../helpers/fencepost.ts';
 

@@ -2,9 +2,9 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readEvidence } from '../../src/cli/commands/checklist/saved-runs.ts';
-import { eventSentence } from '../../src/domain/run/schedule-words.ts';
-import { cellSchedule } from '../../src/reports/run/timeline.ts';
+import { readEvidence } from '../../src/release-gate/commands/checklist/saved-runs.ts';
+import { eventSentence } from '../../src/chaos/model/schedule-words.ts';
+import { cellSchedule } from '../../src/scenario-run/reports/timeline.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import {
   notPassed,
@@ -17,7 +17,7 @@ import {
 import { codeSources } from '../helpers/checklist.ts';
 import type { RunEstimate } from '../../src/scenario-run/plan/situation-groups.ts';
 import { globSync } from 'tinyglobby';
-import type { PointId } from '../../src/domain/audit/point-ids.ts';
+import type { PointId } from '../../src/locks/model/audit/point-ids.ts';
 
 const writeFile = useStatementFiles();
 /** The contract tests cover pauses. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { givenReason } from '../../src/cli/release-consent.ts';
+import { givenReason } from '../../src/on-call/commands/common/release-consent.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import { useLab } from '../helpers/servers.ts';
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { tlsOptions } from '../../src/platform/tls-options.ts';
+import { tlsOptions } from '../../src/base/platform/tls-options.ts';
 import { parseTarget } from '../../src/systems/registry.ts';
 import { fencepost, inShell } from '../helpers/fencepost.ts';
 import { useLab } from '../helpers/servers.ts';

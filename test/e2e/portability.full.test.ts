@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { treeFolder } from '../../src/lab/programs.ts';
+import { treeFolder } from '../../src/chaos/lab/programs.ts';
 import { findRedis } from '../../src/systems/redis/lab/program.ts';
 import { findPostgres } from '../../src/systems/sql/postgres/lab/program.ts';
 import { fencepost, program, start } from '../helpers/fencepost.ts';

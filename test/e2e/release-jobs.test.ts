@@ -8,7 +8,7 @@ import {
   sidekiqHeartbeat,
   sidekiqJob,
   type Seed,
-} from '../contract/systems/redis/jobs/job-seeds.ts';
+} from '../contract/systems/redis/backend/jobs/job-seeds.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import { refusingGuards } from '../helpers/refusals.ts';
 import { answer, operatorOf } from './release-dialogue.ts';

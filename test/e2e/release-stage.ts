@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest';
 import { z } from 'zod';
-import type { LabSpec } from '../../src/lab/lab.ts';
+import type { LabSpec } from '../../src/chaos/lab/lab.ts';
 import { rawRedis } from '../contract/systems/redis/redis-seeder.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
 import { useLab, type LabHandle } from '../helpers/servers.ts';

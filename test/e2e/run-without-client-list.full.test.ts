@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { RunReport } from '../../src/domain/run/run-report.ts';
+import type { RunReport } from '../../src/chaos/model/run-report.ts';
 import { missingGrants } from '../../src/systems/redis/faults/grants.ts';
 import { parseTarget } from '../../src/systems/registry.ts';
 import { queryRedis } from '../../src/systems/redis/lab/query.ts';

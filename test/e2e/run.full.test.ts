@@ -13,12 +13,12 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { runReportShape } from '../../src/chaos/store/run-report-schema.ts';
-import { listRecords } from '../../src/lab/records.ts';
-import { openProcessReader } from '../../src/platform/processes/process-evidence.ts';
+import { listRecords } from '../../src/chaos/lab/records.ts';
+import { openProcessReader } from '../../src/base/platform/processes/process-evidence.ts';
 import { fencepost, inShell, startFencepost, type Ran } from '../helpers/fencepost.ts';
 import { useLab } from '../helpers/servers.ts';
 import { until } from '../helpers/until.ts';
-import { readIfPresent } from '../../src/platform/files/read-file.ts';
+import { readIfPresent } from '../../src/base/platform/files/read-file.ts';
 import { processesWith, removeAfterCleanup } from '../helpers/state-folder.ts';
 
 const classic = fileURLToPath(

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { parseDuration } from '../../src/domain/duration.ts';
+import { parseDuration } from '../../src/base/domain/duration.ts';
 import { fencepost, onTerminal, startFencepost, type Ran } from '../helpers/fencepost.ts';
 import { redisDo, redisPort } from '../helpers/redis.ts';
 import { useLab } from '../helpers/servers.ts';

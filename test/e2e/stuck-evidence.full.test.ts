@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { parseText } from '../../src/domain/text.ts';
+import { parseText } from '../../src/base/domain/text.ts';
 import { maskSecrets } from '../../src/locks/owner-secrets.ts';
 import { enter, rawEtcd } from '../contract/systems/etcd/etcd-seeder.ts';
 import { operatorOf } from '../contract/systems/sql/command-line.ts';

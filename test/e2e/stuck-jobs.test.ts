@@ -1,6 +1,6 @@
 /** `ls --stuck` and `show` for locks that belong to background jobs. */
 import { beforeEach, expect, test } from 'vitest';
-import { asynqTask, type Seed } from '../contract/systems/redis/jobs/job-seeds.ts';
+import { asynqTask, type Seed } from '../contract/systems/redis/backend/jobs/job-seeds.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import { useReleaseStage } from './release-stage.ts';
 

@@ -7,7 +7,7 @@ import {
   oldOwner,
   useUndoSubjects,
   type UndoSubject,
-} from '../contract/inspect/release/undo-subjects.ts';
+} from '../contract/on-call/release/undo-subjects.ts';
 import { operatorOf } from '../contract/systems/sql/command-line.ts';
 import { conventionsFile, inSeconds, jobsConvention } from '../contract/systems/sql/database.ts';
 import { redisDo } from '../helpers/redis.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { fencedKeys } from '../../src/systems/redis/conventions/fenced-layout.ts';
-import { parseText } from '../../src/domain/text.ts';
+import { parseText } from '../../src/base/domain/text.ts';
 import { redisFenced } from '../../src/systems/redis/protocols/fenced.ts';
 import { fencepost, startFencepost } from '../helpers/fencepost.ts';
 import { redisDo } from '../helpers/redis.ts';

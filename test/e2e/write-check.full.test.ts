@@ -7,7 +7,7 @@ import { stringify } from 'yaml';
 import { openEtcdConnection } from '../../src/systems/etcd/client/connection.ts';
 import { appSystems, parseTarget } from '../../src/systems/registry.ts';
 import { attach } from '../../src/systems/zookeeper/client/attach.ts';
-import { neverAborted } from '../../src/domain/waiting.ts';
+import { neverAborted } from '../../src/base/domain/waiting.ts';
 import { aclOf, RawZooKeeper } from '../contract/systems/zookeeper/zookeeper-seeder.ts';
 import { scratchFolder } from '../helpers/app-harness.ts';
 import { fencepost, inShell } from '../helpers/fencepost.ts';

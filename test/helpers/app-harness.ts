@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished } from 'vitest';
 import { stringify } from 'yaml';
 import { Trace } from '../../src/app-test/traffic/trace.ts';
-import type { AppReport } from '../../src/domain/run/app-report.ts';
-import { readProcesses } from '../../src/platform/processes/pause-evidence.ts';
+import type { AppReport } from '../../src/chaos/model/app-report.ts';
+import { readProcesses } from '../../src/base/platform/processes/pause-evidence.ts';
 import { startFencepost } from './fencepost.ts';
 import { removeAfterCleanup } from './state-folder.ts';
 

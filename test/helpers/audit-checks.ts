@@ -1,5 +1,5 @@
 /** The audit checks of the built-in systems. */
-import * as registry from '../../src/audit/registry.ts';
+import * as registry from '../../src/release-gate/audit/registry.ts';
 import { auditSuites } from '../../src/systems/registry.ts';
 
 export const suites = await auditSuites();

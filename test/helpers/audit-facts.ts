@@ -1,16 +1,16 @@
 /** Audit facts for a healthy Redis server, with per-test overrides. */
 import { checksOf } from './audit-checks.ts';
-import type { RegisteredCheck } from '../../src/audit/registry.ts';
-import type { AuditFacts, LockSample } from '../../src/audit/check.ts';
-import { known, unknown, type Known } from '../../src/domain/known.ts';
-import type { LockSnapshot } from '../../src/domain/lock/lock.ts';
+import type { RegisteredCheck } from '../../src/release-gate/audit/registry.ts';
+import type { AuditFacts, LockSample } from '../../src/locks/audit/check.ts';
+import { known, unknown, type Known } from '../../src/base/domain/known.ts';
+import type { LockSnapshot } from '../../src/locks/model/lock.ts';
 import {
   auditedSettings,
   type AuditedSetting,
   type RedisFacts,
 } from '../../src/systems/redis/audit/facts.ts';
-import type { LockGroup } from '../../src/domain/audit/profile.ts';
-import { stringToText, type Text } from '../../src/domain/text.ts';
+import type { LockGroup } from '../../src/locks/model/audit/profile.ts';
+import { stringToText, type Text } from '../../src/base/domain/text.ts';
 
 const soundInfo = {
   redis_version: '7.4.2',

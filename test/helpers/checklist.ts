@@ -1,8 +1,8 @@
 /** Evaluates checklists without the command line. */
-import type { SavedEvidence } from '../../src/audit/checklist/evidence.ts';
-import { judgeChecklist } from '../../src/audit/checklist/judge.ts';
-import { identifySystem } from '../../src/cli/commands/checklist/saved-runs.ts';
-import type { PointId } from '../../src/domain/audit/point-ids.ts';
+import type { SavedEvidence } from '../../src/release-gate/checklist/evidence.ts';
+import { judgeChecklist } from '../../src/release-gate/checklist/judge.ts';
+import { identifySystem } from '../../src/release-gate/commands/checklist/saved-runs.ts';
+import type { PointId } from '../../src/locks/model/audit/point-ids.ts';
 
 export function evidenceOf(given: Partial<SavedEvidence>): SavedEvidence {
   return {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll } from 'vitest';
-import { reservePorts } from '../../src/lab/ports.ts';
+import { reservePorts } from '../../src/chaos/lab/ports.ts';
 import { rawRedis } from '../contract/systems/redis/redis-seeder.ts';
 import { until } from './until.ts';
 import { findRedis } from '../../src/systems/redis/lab/program.ts';

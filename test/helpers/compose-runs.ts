@@ -2,8 +2,8 @@
 import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect } from 'vitest';
-import type { AppReport } from '../../src/domain/run/app-report.ts';
-import type { RunReport } from '../../src/domain/run/run-report.ts';
+import type { AppReport } from '../../src/chaos/model/app-report.ts';
+import type { RunReport } from '../../src/chaos/model/run-report.ts';
 import { allSavedText } from './app-harness.ts';
 import { composeFile, startEngine, type Engine } from './container-engine.ts';
 import { program, start } from './fencepost.ts';

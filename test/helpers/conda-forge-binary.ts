@@ -3,8 +3,8 @@ import { execFile } from 'node:child_process';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { cacheFolder } from '../../src/lab/folders.ts';
-import { findOnPath } from '../../src/lab/programs.ts';
+import { cacheFolder } from '../../src/chaos/lab/folders.ts';
+import { findOnPath } from '../../src/chaos/lab/programs.ts';
 
 export const installTimeoutMs = 600_000;
 

@@ -1,6 +1,6 @@
 /** Other server versions for soak tests, installed from conda-forge with micromamba. */
 import { afterAll, beforeAll, vi } from 'vitest';
-import { programVariable } from '../../src/lab/programs.ts';
+import { programVariable } from '../../src/chaos/lab/programs.ts';
 import { condaForgeBinary, installTimeoutMs } from './conda-forge-binary.ts';
 
 export { condaForgeBinary };

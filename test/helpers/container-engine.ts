@@ -5,8 +5,8 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { cacheFolder } from '../../src/lab/folders.ts';
-import { treeFolder } from '../../src/lab/programs.ts';
+import { cacheFolder } from '../../src/chaos/lab/folders.ts';
+import { treeFolder } from '../../src/chaos/lab/programs.ts';
 import { findEtcd } from '../../src/systems/etcd/lab/program.ts';
 import { findRedis } from '../../src/systems/redis/lab/program.ts';
 import { findPostgres } from '../../src/systems/sql/postgres/lab/program.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { runReportShape } from '../../src/chaos/store/run-report-schema.ts';
-import type { CellReport } from '../../src/domain/run/run-report.ts';
+import type { CellReport } from '../../src/chaos/model/run-report.ts';
 import { startFencepost, type Ran, type Running } from './fencepost.ts';
 
 /** A passing scenario: A's late write is rejected, but accepted in the control. */

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import { z } from 'zod';
-import { openProcessReader } from '../../src/platform/processes/process-evidence.ts';
+import { openProcessReader } from '../../src/base/platform/processes/process-evidence.ts';
 import { fencepost } from './fencepost.ts';
 import { redisDo } from './redis.ts';
 import type { LabHandle } from './servers.ts';

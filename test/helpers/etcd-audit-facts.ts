@@ -1,8 +1,8 @@
 /** Audit facts for a healthy etcd cluster, with per-test overrides. */
-import type { AuditFacts } from '../../src/audit/check.ts';
+import type { AuditFacts } from '../../src/locks/audit/check.ts';
 import type { EtcdFacts, EtcdMemberFacts, EtcdStatus } from '../../src/systems/etcd/audit/facts.ts';
-import { known } from '../../src/domain/known.ts';
-import { stringToText } from '../../src/domain/text.ts';
+import { known } from '../../src/base/domain/known.ts';
+import { stringToText } from '../../src/base/domain/text.ts';
 import { lock, lockSample } from './audit-facts.ts';
 
 const soundMetrics: Readonly<Record<string, number>> = {

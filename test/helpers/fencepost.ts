@@ -1,7 +1,7 @@
 /** Runs the built program as a child process, as a user's shell would. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { shellQuote } from '../../src/platform/terminal/escape.ts';
+import { shellQuote } from '../../src/base/platform/terminal/escape.ts';
 import { canRunWarm, runWarm } from './warm-programs.ts';
 
 /** The file that `npx fencepost` runs. */

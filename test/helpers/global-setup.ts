@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 
 export default async function setup(): Promise<void> {
-  const built = new URL('../../dist/cli/main.js', import.meta.url);
+  const built = new URL('../../dist/main/main.js', import.meta.url);
   if (!existsSync(built)) throw new Error('dist/ is missing: run `npm run build` (npm test does)');
   if (process.env.SOAK_SERVERS) await (await import('./soak-servers.ts')).selectSoakServers();
 

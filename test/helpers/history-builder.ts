@@ -8,7 +8,7 @@ import type {
   InvokeEvent,
   ObservationEvent,
   Outcome,
-} from '../../src/domain/run/event.ts';
+} from '../../src/locks/model/history-event.ts';
 
 type Unnumbered<E> = E extends HistoryEvent ? Omit<E, 'seq'> : never;
 

@@ -1,5 +1,5 @@
 /** A report with injection payloads, for testing renderers. */
-import type { RunReport } from '../../src/domain/run/run-report.ts';
+import type { RunReport } from '../../src/chaos/model/run-report.ts';
 
 /** An injection payload that could come from a server, worker or scenario. */
 export const hostileText = `<script>alert(1)</script>&"'\u001b[31m | \u0000 ]]>`;

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
 import type { BaselineRecord } from '../../src/app-test/record/result.ts';
 import type { TrialFacts } from '../../src/app-test/record/trial.ts';
-import type { AppReport } from '../../src/domain/run/app-report.ts';
+import type { AppReport } from '../../src/chaos/model/app-report.ts';
 
 const appFile = (path: string) =>
   fileURLToPath(new URL(`../programs/apps/${path}`, import.meta.url));

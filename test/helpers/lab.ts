@@ -1,9 +1,9 @@
 /** The lab, with recipes looked up by the name of the topology. */
-import type { LabSpec } from '../../src/lab/lab.ts';
-import { parseLabSpec, recipeByTopology, topologyOf } from '../../src/lab/lab-spec.ts';
-import { withMovableClocks } from '../../src/lab/server-clock.ts';
-import type { LabOptions } from '../../src/lab/register-lab.ts';
-import { startLab } from '../../src/lab/start-lab.ts';
+import type { LabSpec } from '../../src/chaos/lab/lab.ts';
+import { parseLabSpec, recipeByTopology, topologyOf } from '../../src/chaos/lab/lab-spec.ts';
+import { withMovableClocks } from '../../src/chaos/lab/server-clock.ts';
+import type { LabOptions } from '../../src/chaos/lab/register-lab.ts';
+import { startLab } from '../../src/chaos/lab/start-lab.ts';
 import { labRecipes } from '../../src/systems/registry.ts';
 
 const recipes = await labRecipes();

@@ -1,10 +1,10 @@
 /** Builders for lock snapshots and poll results. */
-import { known, unknown } from '../../src/domain/known.ts';
-import type { Waiters } from '../../src/domain/lock/holder.ts';
-import type { Lease } from '../../src/domain/lock/lease.ts';
-import type { LockSnapshot } from '../../src/domain/lock/lock.ts';
-import { stringToText } from '../../src/domain/text.ts';
-import type { Observation } from '../../src/inspect/watch/observation.ts';
+import { known, unknown } from '../../src/base/domain/known.ts';
+import type { Waiters } from '../../src/locks/model/holder.ts';
+import type { Lease } from '../../src/locks/model/lease.ts';
+import type { LockSnapshot } from '../../src/locks/model/lock.ts';
+import { stringToText } from '../../src/base/domain/text.ts';
+import type { Observation } from '../../src/on-call/watch/observation.ts';
 
 export interface LockFacts {
   readonly name?: string;

@@ -1,7 +1,7 @@
 /** Runs fencepost on a cluster in network namespaces that lasts for one test. */
 import { expect, onTestFinished } from 'vitest';
-import type { AppReport } from '../../src/domain/run/app-report.ts';
-import type { RunReport } from '../../src/domain/run/run-report.ts';
+import type { AppReport } from '../../src/chaos/model/app-report.ts';
+import type { RunReport } from '../../src/chaos/model/run-report.ts';
 import { program } from './fencepost.ts';
 import { nsContext, startNsCluster, type NsKind, type NsOptions } from './nscluster.ts';
 import { withFaults } from './shipped-scenarios.ts';

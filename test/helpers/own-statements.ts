@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll } from 'vitest';
 import { stringify } from 'yaml';
-import type { RunReport } from '../../src/domain/run/run-report.ts';
+import type { RunReport } from '../../src/chaos/model/run-report.ts';
 import { fencepost } from './fencepost.ts';
 
 export type Work = readonly (string | readonly string[])[];

@@ -1,7 +1,7 @@
 /** A copy of a correct payout job, as the project of a team that gates its releases. */
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { pointIds } from '../../src/domain/audit/point-ids.ts';
+import { pointIds } from '../../src/locks/model/audit/point-ids.ts';
 
 /** It signs every point that a test of the program cannot answer. */
 export const initArguments = [

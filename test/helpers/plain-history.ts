@@ -1,9 +1,9 @@
 /** Converts a parsed history to plain objects for comparison. */
-import { fieldNames, fields } from '../../src/history/model/event-fields.ts';
-import { rowOf } from '../../src/history/model/event-rows.ts';
-import type { EventTable } from '../../src/history/model/event-table.ts';
-import type { TableHistory } from '../../src/history/model/build-index.ts';
-import type { History, HistoryEvent } from '../../src/domain/run/event.ts';
+import { fieldNames, fields } from '../../src/locks/history/model/event-fields.ts';
+import { rowOf } from '../../src/locks/history/model/event-rows.ts';
+import type { EventTable } from '../../src/locks/history/model/event-table.ts';
+import type { TableHistory } from '../../src/locks/history/model/build-index.ts';
+import type { History, HistoryEvent } from '../../src/locks/model/history-event.ts';
 
 export function plainHistory({ header, table }: TableHistory): History {
   return { header, events: Array.from({ length: table.length }, (_, row) => plain(table, row)) };

@@ -2,13 +2,13 @@
 import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { ChecklistReport } from '../../src/domain/audit/checklist.ts';
+import type { ChecklistReport } from '../../src/release-gate/model/checklist.ts';
 import { inShell } from './fencepost.ts';
 import { fixture, mailer } from './app-harness.ts';
 import { appFile, stateOf } from './live-runs.ts';
 import { withFaults } from './shipped-scenarios.ts';
 import type { Staging } from './staging.ts';
-import { pointIds } from '../../src/domain/audit/point-ids.ts';
+import { pointIds } from '../../src/locks/model/audit/point-ids.ts';
 
 /** Also waives R15, which fails because the cluster has an operator's account. */
 export function writeWaivers(folder: string, ids: readonly string[] = []): void {

@@ -1,6 +1,6 @@
 /** Real servers for tests: started before the tests of a file (or describe), removed after them. */
 import { afterAll, beforeAll } from 'vitest';
-import type { Lab, LabSpec } from '../../src/lab/lab.ts';
+import type { Lab, LabSpec } from '../../src/chaos/lab/lab.ts';
 import { queryRedis } from '../../src/systems/redis/lab/query.ts';
 import { defaultMembers, startTestLab } from './lab.ts';
 

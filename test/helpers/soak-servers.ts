@@ -1,7 +1,7 @@
 /** With `SOAK_SERVERS='postgresql=18 mysql-server=8.4'`, the labs of a soak test run those conda-forge packages. */
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { programVariable } from '../../src/lab/programs.ts';
+import { programVariable } from '../../src/chaos/lab/programs.ts';
 import { condaForgeBinary } from './conda-forge-binary.ts';
 
 const programs: Readonly<Record<string, readonly [program: string, executable: string]>> = {

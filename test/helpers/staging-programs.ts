@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { cacheFolder } from '../../src/lab/folders.ts';
+import { cacheFolder } from '../../src/chaos/lab/folders.ts';
 import { findEtcd } from '../../src/systems/etcd/lab/program.ts';
 import { findRedis } from '../../src/systems/redis/lab/program.ts';
 import { findJava } from '../../src/systems/zookeeper/lab/java.ts';

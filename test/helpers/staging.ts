@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
-import { releasePorts, reservePorts } from '../../src/lab/ports.ts';
-import { shellQuote } from '../../src/platform/terminal/escape.ts';
+import { releasePorts, reservePorts } from '../../src/chaos/lab/ports.ts';
+import { shellQuote } from '../../src/base/platform/terminal/escape.ts';
 import { makeAuthority, makeCertificate } from './certificates.ts';
 import { etcdPrograms, redisPrograms, zooKeeperPrograms } from './staging-programs.ts';
 

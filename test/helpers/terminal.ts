@@ -1,7 +1,7 @@
 /** Runs the built program in a real pseudo-terminal, made by `script` (util-linux, bsdutils). */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { shellQuote } from '../../src/platform/terminal/escape.ts';
+import { shellQuote } from '../../src/base/platform/terminal/escape.ts';
 import { until } from './until.ts';
 
 const program = fileURLToPath(new URL('../../bin/fencepost.js', import.meta.url));

@@ -3,7 +3,7 @@
  * See warm-programs.ts. It ends like the real process if a command leaves anything running.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { main } from '../../dist/cli/main.js';
+import { main } from '../../dist/main/main.js';
 
 const exit = process.exit.bind(process);
 const startFolder = process.cwd();

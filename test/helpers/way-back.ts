@@ -5,8 +5,8 @@
 import type { LivePermissions } from '../../src/chaos/drivers/live-permissions.ts';
 import { customFault } from '../../src/chaos/server-faults/custom.ts';
 import { whyUnavailable, type FaultOptions } from '../../src/chaos/server-faults/fault.ts';
-import { faultsWhere, traitsOf } from '../../src/domain/faults/table.ts';
-import type { TargetKind } from '../../src/domain/target.ts';
+import { faultsWhere, traitsOf } from '../../src/chaos/fault-table/table.ts';
+import type { TargetKind } from '../../src/base/domain/target.ts';
 import type { Fault } from '../../src/scenario-run/faults/fault.ts';
 import { catalog } from './chaos.ts';
 

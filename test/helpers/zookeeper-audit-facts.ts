@@ -1,8 +1,8 @@
 /** Audit facts for a healthy ZooKeeper ensemble, with per-test overrides. */
-import type { AuditFacts } from '../../src/audit/check.ts';
-import { known, unknown, type Known } from '../../src/domain/known.ts';
-import type { LockSnapshot } from '../../src/domain/lock/lock.ts';
-import { stringToText, type Text } from '../../src/domain/text.ts';
+import type { AuditFacts } from '../../src/locks/audit/check.ts';
+import { known, unknown, type Known } from '../../src/base/domain/known.ts';
+import type { LockSnapshot } from '../../src/locks/model/lock.ts';
+import { stringToText, type Text } from '../../src/base/domain/text.ts';
 import type {
   ZooKeeperFacts,
   ZooKeeperMemberFacts,

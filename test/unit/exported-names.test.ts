@@ -1,7 +1,7 @@
 /** A reader who searches for a type finds one meaning. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { groupBy } from '../../src/domain/group-by.ts';
+import { groupBy } from '../../src/base/domain/group-by.ts';
 
 const source = new URL('../../src/', import.meta.url);
 

@@ -2,15 +2,15 @@
 import { Registry } from 'prom-client';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { reasonCodes } from '../../src/domain/run/run-report.ts';
-import { EventMetrics } from '../../src/inspect/metrics/event-metrics.ts';
-import { LockGroups } from '../../src/inspect/metrics/lock-groups.ts';
-import { ResourceMetrics } from '../../src/inspect/metrics/resource-metrics.ts';
-import { WatchMetrics } from '../../src/inspect/metrics/watch-metrics.ts';
-import { overridable } from '../../src/inspect/release/guards/all.ts';
+import { reasonCodes } from '../../src/chaos/model/run-report.ts';
+import { EventMetrics } from '../../src/on-call/metrics/event-metrics.ts';
+import { LockGroups } from '../../src/on-call/watch/lock-groups.ts';
+import { ResourceMetrics } from '../../src/on-call/metrics/resource-metrics.ts';
+import { WatchMetrics } from '../../src/on-call/metrics/watch-metrics.ts';
+import { overridable } from '../../src/on-call/release/guards/all.ts';
 import { declarationOf, literalsOf } from '../helpers/declarations.ts';
 import { codesIn, rowsOf, sectionOf } from '../helpers/documents.ts';
-import { appFaultNames, isServerFault } from '../../src/domain/faults/table.ts';
+import { appFaultNames, isServerFault } from '../../src/chaos/fault-table/table.ts';
 
 type Rows = ReturnType<typeof rowsOf>;
 

@@ -22,7 +22,7 @@ import { idempotencyKeyOf } from '../engine/data-state.ts';
 import { SerialRuns } from '../engine/serial-runs.ts';
 import { isOtherProgram, serialRules } from '../file/schema.ts';
 import { renamedNames, serialGaps, serialProblem } from '../verdict/serial-coverage.ts';
-import type { AppProblem, InstanceName } from '../../domain/run/app-report.ts';
+import type { AppProblem, InstanceName } from '../../chaos/model/app-report.ts';
 import { requireDetectable, type UsualRequests } from '../engine/at-most-once.ts';
 import { missingWork, requireRepeatable } from './checks.ts';
 import { requireNoneInSequence } from './serial-violation.ts';
@@ -53,7 +53,7 @@ import {
   type RunnableFaults,
 } from './survey-checks.ts';
 import { waiterFacts } from './waiter-facts.ts';
-import { testTraitsOf } from '../../domain/faults/table.ts';
+import { testTraitsOf } from '../../chaos/fault-table/table.ts';
 import { withLeftLock } from './left-lock.ts';
 import { CycleRefuted, requireCycle, sameCycles } from './cycle-check.ts';
 import { firstRunOf, withoutCycle } from './find-cycle.ts';

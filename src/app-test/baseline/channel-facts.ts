@@ -1,11 +1,11 @@
 /** Decides whether the requests of a program show which of its schedules are equivalent. */
 import { isStub, unobservedNames } from '../file/dependencies.ts';
 import type { AppFile } from '../file/read.ts';
-import { ignoreExpected } from '../../domain/errors.ts';
+import { ignoreExpected } from '../../base/domain/errors.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 import { mayCheckFiles } from '../instance/sharing.ts';
-import type { SchemaLinks } from '../../services/schema-links.ts';
+import type { SchemaLinks } from '../../chaos/services/schema-links.ts';
 import type { ChannelFacts } from '../traffic/footprints.ts';
 import { isLooping, customCheckOf } from '../file/schema.ts';
 

@@ -2,12 +2,12 @@
 import { actionText } from '../file/actions.ts';
 import { resultText } from '../instance/actions.ts';
 import { isBusinessRequest, type LockModel } from '../engine/lock-model.ts';
-import { lockChannel, type AppProblem } from '../../domain/run/app-report.ts';
-import type { Violation } from '../../domain/run/violation.ts';
-import { shortRequest } from '../../domain/run/short-request.ts';
+import { lockChannel, type AppProblem } from '../../chaos/model/app-report.ts';
+import type { Violation } from '../../chaos/model/violation.ts';
+import { shortRequest } from '../../chaos/model/short-request.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { AppFile } from '../file/read.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Instance } from '../instance/instance.ts';
 import { labelOf, type Exchange, signaturesOf } from '../traffic/trace.ts';
 import type { LockScope } from '../lock/grant.ts';

@@ -1,5 +1,5 @@
 /** Checks a cycle against the first run with two instances. A refuted one is tested as a term. */
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { TaskCycle } from '../instance/cycle.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { Sequence } from './plain-runs.ts';

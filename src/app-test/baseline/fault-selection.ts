@@ -1,17 +1,17 @@
 /** Chooses the faults that apply to a test. */
 import { whyUnavailable } from '../../chaos/server-faults/fault.ts';
-import { UsageError } from '../../domain/errors.ts';
+import { UsageError } from '../../base/domain/errors.ts';
 import {
   type AppFaultName,
   type SkippedFault,
   allFaults,
   appFaultsWith,
-} from '../../domain/run/app-faults.ts';
+} from '../../chaos/model/app-faults.ts';
 import type { ServersRequest } from '../testbed/servers.ts';
-import { impossibleFaults, serverFaultsFor } from '../../services/server-faults.ts';
+import { impossibleFaults, serverFaultsFor } from '../../chaos/services/server-faults.ts';
 import { isLooping } from '../file/schema.ts';
-import { defaultAppFaults, testTraitsOf, isServerFault } from '../../domain/faults/table.ts';
-import { minServers } from '../../domain/faults/server-faults.ts';
+import { defaultAppFaults, testTraitsOf, isServerFault } from '../../chaos/fault-table/table.ts';
+import { minServers } from '../../chaos/fault-table/server-faults.ts';
 
 export interface FaultSelection {
   readonly faults: readonly AppFaultName[];

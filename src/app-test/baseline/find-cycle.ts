@@ -1,6 +1,6 @@
 /** Finds out whether a service without a trigger works in ticks or tasks, and what belongs to neither. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import { maskName } from '../../proxy/mask.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
 import type { TickCycle } from '../instance/cycle.ts';
 import { profileOf } from '../instance/profile.ts';
 import type { Testbed } from '../testbed/testbed.ts';

@@ -1,7 +1,7 @@
 /** Derives from a lone run what a whole tick of a service consists of, and how many its work needs. */
-import { groupBy } from '../../domain/group-by.ts';
-import { maskName } from '../../proxy/mask.ts';
-import { ignoreInconclusive } from '../../services/inconclusive.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
+import { ignoreInconclusive } from '../../chaos/services/inconclusive.ts';
 import { reasons } from '../engine/incidental-writes.ts';
 import type { RoundPlan, TickCycle } from '../instance/cycle.ts';
 import type { TimingProfile } from '../instance/profile.ts';

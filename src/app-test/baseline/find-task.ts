@@ -1,7 +1,7 @@
 /** Recognizes a worker by an experiment with its enqueue command, and describes its task. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import { maskName } from '../../proxy/mask.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { possibleEnqueueings, type Enqueueing } from '../file/enqueue.ts';
 import type { TaskCycle } from '../instance/cycle.ts';
 import { profileOf, type TimingProfile } from '../instance/profile.ts';

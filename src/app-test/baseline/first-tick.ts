@@ -1,5 +1,5 @@
 /** The waits of a first run for a service that may work on a timer. */
-import { processTable } from '../../platform/processes/system-table.ts';
+import { processTable } from '../../base/platform/processes/system-table.ts';
 import type { Executor } from '../engine/executor.ts';
 import type { Instance } from '../instance/instance.ts';
 import { cronPeriodMs, idleMs } from '../testbed/timing.ts';

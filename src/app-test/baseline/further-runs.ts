@@ -1,6 +1,6 @@
 /** Repeats the serial runs, to show which values are generated and what one process does with two triggers. */
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
-import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
+import { otherInstance, type InstanceName } from '../../chaos/model/app-report.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { isData, type LockModel } from '../engine/lock-model.ts';
 import type { ObservedRun } from '../engine/serial-runs.ts';
@@ -8,7 +8,7 @@ import type { AppFile } from '../file/read.ts';
 import { areTasksAlike } from '../file/enqueue.ts';
 import { serialRules } from '../file/schema.ts';
 import { variablesUnder } from '../file/templates.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import { type BaselineRecord, tableId } from '../record/result.ts';
 import { orderFrom, pathOf, baselineRun, recordRun, type SerialModel } from './serial-sequences.ts';
@@ -21,7 +21,7 @@ import { workOf } from '../traffic/transactions.ts';
 import { readChannels } from './channel-facts.ts';
 import { admitsSecond } from './left-lock.ts';
 import { awaitExpiry, type ExpiryWait } from '../engine/expiring-records.ts';
-import { getOrInsert } from '../../domain/get-or-insert.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { idOf } from '../verdict/tables.ts';
 
 /** A counter of a temporary server, from which the program may draw IDs. */

@@ -1,6 +1,6 @@
 /** Holds the timers of a service during a trigger, to see whether its handler sends their requests too. */
-import { deferred } from '../../domain/deferred.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import { deferred } from '../../base/domain/deferred.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { Executor } from '../engine/executor.ts';
 import { maskedAnswer } from '../instance/caller.ts';
 import type { Instance } from '../instance/instance.ts';

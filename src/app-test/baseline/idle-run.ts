@@ -17,7 +17,7 @@ import type { WarmUp } from './warm-up.ts';
 import type { Executor } from '../engine/executor.ts';
 import { baselineRun } from './serial-sequences.ts';
 import { runWithHeldTimers } from './held-timers.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { Instance } from '../instance/instance.ts';
 
 export interface IdleRun {

@@ -1,5 +1,5 @@
 /** A job that exits with its lock may mean to run once per lease, or may have failed to release it. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { Executor } from '../engine/executor.ts';
 import { serialRules } from '../file/schema.ts';
 import type { TimingProfile } from '../instance/profile.ts';

@@ -1,11 +1,11 @@
 /** What the runs without a fault show that a test cannot cover. */
-import { amount } from '../../domain/amount.ts';
-import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
+import { amount } from '../../base/domain/amount.ts';
+import { displayEndpoint, type Endpoint } from '../../base/domain/target.ts';
 import { unobservedNames } from '../file/dependencies.ts';
 import type { AppFile } from '../file/read.ts';
 import { canSetHostName, sharedHostNote } from '../instance/host-name.ts';
 import type { TimingProfile } from '../instance/profile.ts';
-import { formatDuration } from '../../domain/duration.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
 import type { LockModel } from '../engine/lock-model.ts';
 import type { TickCycle } from '../instance/cycle.ts';
 import { maxOutwaitedLeaseMs, defaultTakeoverMs, tickWatchMs } from '../testbed/timing.ts';

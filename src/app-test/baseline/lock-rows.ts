@@ -2,8 +2,8 @@
  * A client such as ShedLock inserts the row of its lock once, and then remembers that it exists. If every
  * run begins with that row, as it does in production, the process can be kept.
  */
-import { lockChannel } from '../../domain/run/app-report.ts';
-import type { DataRow } from '../../services/server-data.ts';
+import { lockChannel } from '../../chaos/model/app-report.ts';
+import type { DataRow } from '../../chaos/services/server-data.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { WarmUp } from './warm-up.ts';
 

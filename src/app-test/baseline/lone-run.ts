@@ -1,14 +1,14 @@
 /** Lets one instance of a timer tick on, to see all its locks, when its work ends, and what never stops changing. */
-import { getOrInsert } from '../../domain/get-or-insert.ts';
-import { groupBy } from '../../domain/group-by.ts';
-import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
+import { lockChannel, type InstanceName } from '../../chaos/model/app-report.ts';
 import { changedFields, type FieldChange } from '../engine/data-fields.ts';
 import { readDataState, type DataState } from '../engine/data-state.ts';
 import type { Executor } from '../engine/executor.ts';
 import type { Instance } from '../instance/instance.ts';
 import { LockDiscovery, type IdentifiedLock } from '../lock/discovery.ts';
 import { expires, type InstanceGrant } from '../lock/grant.ts';
-import { ignoreInconclusive } from '../../services/inconclusive.ts';
+import { ignoreInconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { drainMs, idleMs, tickWatchMs } from '../testbed/timing.ts';
 import { baselineRun } from './serial-sequences.ts';

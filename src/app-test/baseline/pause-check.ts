@@ -3,9 +3,9 @@
  * whose request is held is silent too. So the paused program gets its reply, and must react to it
  * only after `resume`.
  */
-import type { PausePoint } from '../../domain/run/app-report.ts';
+import type { PausePoint } from '../../chaos/model/app-report.ts';
 import type { Executor } from '../engine/executor.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 import { reactionMs } from '../testbed/timing.ts';
 

@@ -9,13 +9,13 @@ import {
   recordRun,
   type SerialModel,
 } from './serial-sequences.ts';
-import { type AppProblem, type InstanceName, otherInstance } from '../../domain/run/app-report.ts';
-import type { Violation } from '../../domain/run/violation.ts';
+import { type AppProblem, type InstanceName, otherInstance } from '../../chaos/model/app-report.ts';
+import type { Violation } from '../../chaos/model/violation.ts';
 import type { UsualRequests } from '../engine/at-most-once.ts';
 import { crashed, failingAfter, failsAlone } from './checks.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { Executor } from '../engine/executor.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { watchDirectConnections, requireProxies } from '../instance/bypass.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor } from '../instance/profile.ts';
@@ -26,7 +26,7 @@ import { startWatched, untilSettled } from './warm-up.ts';
 import { maxSlowdownMs } from '../testbed/timing.ts';
 import { FurtherRuns } from './further-runs.ts';
 import type { ObservedRun } from '../engine/serial-runs.ts';
-import { processTable } from '../../platform/processes/system-table.ts';
+import { processTable } from '../../base/platform/processes/system-table.ts';
 import { findTokens } from './find-tokens.ts';
 import { workOf } from '../traffic/transactions.ts';
 import { admitsSecond } from './left-lock.ts';

@@ -1,7 +1,7 @@
 /** Derives the points of a test from its runs without a fault. */
-import { amount } from '../../domain/amount.ts';
-import { shortRequest } from '../../domain/run/short-request.ts';
-import { channelText, type PausePoint } from '../../domain/run/app-report.ts';
+import { amount } from '../../base/domain/amount.ts';
+import { shortRequest } from '../../chaos/model/short-request.ts';
+import { channelText, type PausePoint } from '../../chaos/model/app-report.ts';
 import { reachedLockServer } from '../lock/grant.ts';
 import type { Instance } from '../instance/instance.ts';
 import { anyPointOf, pointOf, signatureOf, type Exchange, signaturesOf } from '../traffic/trace.ts';

@@ -1,7 +1,7 @@
 /** Compares two states of the servers in the study of a queue. */
-import { without } from '../../domain/multiset.ts';
-import { maskName } from '../../proxy/mask.ts';
-import type { DataRow } from '../../services/server-data.ts';
+import { without } from '../../base/domain/multiset.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
+import type { DataRow } from '../../chaos/services/server-data.ts';
 import type { QueueState, ServerTable } from '../testbed/backlog.ts';
 
 /** A table, or the keys with one masked name, that differs between two states. */

@@ -1,5 +1,5 @@
 /** Separates the keys, tables and columns of a queue from the business data, by the requests that change them. */
-import { maskName } from '../../proxy/mask.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 import { namesOf, signaturesOf, type Exchange } from '../traffic/trace.ts';
 import type { QueueState } from '../testbed/backlog.ts';

@@ -1,6 +1,6 @@
 /** An experiment that shows the queue of a worker: it runs without a task, then gets one, and finishes it. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Executor } from '../engine/executor.ts';
 import type { Enqueueing } from '../file/enqueue.ts';
 import type { Instance } from '../instance/instance.ts';

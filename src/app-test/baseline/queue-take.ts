@@ -1,5 +1,5 @@
 /** Finds the requests with which a worker takes a task, and where the task waits, by what they change. */
-import { maskName } from '../../proxy/mask.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
 import type { Instance } from '../instance/instance.ts';
 import { namesOf, signaturesOf, type Exchange } from '../traffic/trace.ts';
 import { effectOf, isDataWrite, isTransactionControl } from '../traffic/transactions.ts';

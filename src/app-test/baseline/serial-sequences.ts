@@ -1,8 +1,8 @@
 /** Starts and records runs without concurrency. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { Executor, type ProcessPool, type ProgramModel } from '../engine/executor.ts';
-import { without } from '../../domain/multiset.ts';
+import { without } from '../../base/domain/multiset.ts';
 import type { LockModel } from '../engine/lock-model.ts';
 import { leaveOutIncidental } from '../engine/incidental-writes.ts';
 import { recordOperation } from '../engine/operations.ts';
@@ -13,7 +13,7 @@ import { wantsReuse } from '../instance/sharing.ts';
 import { unitTraitsOf } from '../unit/kinds.ts';
 import { workWrites } from '../verdict/masked-work.ts';
 import { codeText } from '../verdict/outcomes.ts';
-import { formatDuration } from '../../domain/duration.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
 
 export type SerialModel = LockModel & { readonly serialRuns: SerialRuns };
 

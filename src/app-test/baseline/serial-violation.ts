@@ -1,10 +1,10 @@
 /** Reports an invariant that is violated without concurrency, and whether the program may be at fault. */
-import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
-import type { Violation } from '../../domain/run/violation.ts';
+import { otherInstance, type InstanceName } from '../../chaos/model/app-report.ts';
+import type { Violation } from '../../chaos/model/violation.ts';
 import type { Executor } from '../engine/executor.ts';
 import { checkFinalState, checkInvariants } from '../engine/invariants.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
-import { ignoreInconclusive } from '../../services/inconclusive.ts';
+import { ignoreInconclusive } from '../../chaos/services/inconclusive.ts';
 import { requireNone } from './checks.ts';
 import { type SerialModel, baselineRun } from './serial-sequences.ts';
 

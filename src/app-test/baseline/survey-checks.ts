@@ -1,5 +1,5 @@
 /** What the first runs of its operations show about the application as a whole. */
-import { type AppProblem, lockChannel } from '../../domain/run/app-report.ts';
+import { type AppProblem, lockChannel } from '../../chaos/model/app-report.ts';
 import { isSentBy, neverSent } from '../engine/at-most-once.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { actionText } from '../file/actions.ts';
@@ -10,11 +10,11 @@ import { missingWork } from './checks.ts';
 import type { FaultSelection } from './fault-selection.ts';
 import type { SurveyedOperation } from './survey.ts';
 import type { AppFile } from '../file/read.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { WarmUp } from './warm-up.ts';
 import { answerOf } from '../instance/caller.ts';
 import type { Instance } from '../instance/instance.ts';
-import { testTraitsOf } from '../../domain/faults/table.ts';
+import { testTraitsOf } from '../../chaos/fault-table/table.ts';
 
 export interface SurveyResult {
   readonly selection: FaultSelection;

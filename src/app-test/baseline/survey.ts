@@ -1,18 +1,18 @@
 /** Runs each of the `operations` alone, in a new process, to see what it reads and writes. */
 import { isOtherProgram } from '../file/schema.ts';
-import { operationLabel } from '../../domain/run/operation-pairs.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import { operationLabel } from '../../chaos/model/operation-pairs.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { firstDrainMs, firstIdleMs } from '../testbed/timing.ts';
 import { varsOf, type CallerSteps } from '../file/actions.ts';
 import type { AppFile } from '../file/read.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { workOf } from '../traffic/transactions.ts';
 import { findIdleRun, profileWith, type SurveyRun, type IdleRun } from './idle-run.ts';
 import { withoutTimers } from '../traffic/background.ts';
 import { warmUp } from './warm-up.ts';
-import { getOrInsert } from '../../domain/get-or-insert.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 
 /** An operation, performed by one of the callers. */
 export interface CalledOperation {

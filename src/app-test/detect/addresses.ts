@@ -1,11 +1,11 @@
 /** Decides which variables are addresses, and of which servers. */
-import { parseAddressList } from '../../domain/address-list.ts';
+import { parseAddressList } from '../../base/domain/address-list.ts';
 import {
   databaseAddresses,
   isServerList,
   productName,
   type DatabaseAddress,
-} from '../../domain/database-addresses.ts';
+} from '../../base/domain/database-addresses.ts';
 import type { Variables } from '../file/templates.ts';
 import { isOneJvmCommand, jvmKindOf } from './jvm-project.ts';
 import { readsOf } from './variable-reads.ts';

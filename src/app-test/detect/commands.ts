@@ -3,9 +3,9 @@ import {
   databaseAddresses,
   databaseOnPort,
   mayContainServer,
-} from '../../domain/database-addresses.ts';
-import { UsageError } from '../../domain/errors.ts';
-import { portsIn } from '../../domain/address-list.ts';
+} from '../../base/domain/database-addresses.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import { portsIn } from '../../base/domain/address-list.ts';
 import type { Variables } from '../file/templates.ts';
 import {
   databases,

@@ -1,10 +1,10 @@
 /** Completes a draft by running its program, and checks that a test of the result can start. */
-import { mailText } from '../../domain/run/mail-text.ts';
-import { globMatcher } from '../../domain/glob.ts';
-import { lockChannel, type AppProblem } from '../../domain/run/app-report.ts';
-import type { Endpoint } from '../../domain/target.ts';
-import { stringToText } from '../../domain/text.ts';
-import { maskName } from '../../proxy/mask.ts';
+import { mailText } from '../../chaos/model/mail-text.ts';
+import { globMatcher } from '../../base/domain/glob.ts';
+import { lockChannel, type AppProblem } from '../../chaos/model/app-report.ts';
+import type { Endpoint } from '../../base/domain/target.ts';
+import { stringToText } from '../../base/domain/text.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
 import { countRequests, type AtMostOnce } from '../engine/at-most-once.ts';
 import { repeatedRequests } from '../verdict/observations.ts';
 import { type Baseline, BaselineRuns } from '../baseline/baseline.ts';
@@ -16,9 +16,9 @@ import { withJobLeases } from '../baseline/job-leases.ts';
 import { areTasksAlike } from '../file/enqueue.ts';
 import { isLooping } from '../file/schema.ts';
 import { isSqlFile } from '../file/spellings.ts';
-import { ignoreInconclusive, Inconclusive } from '../../services/inconclusive.ts';
+import { ignoreInconclusive, Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { isIdempotencyHeader } from '../engine/data-state.ts';
-import { lacksTable } from '../../domain/missing-table.ts';
+import { lacksTable } from '../../base/domain/missing-table.ts';
 import { databases, lockServers, onlyLock } from './addresses.ts';
 import { channelsOf, type AppFileDraft, serversAt } from './draft.ts';
 import { probe, type ProbeResult } from './probe.ts';

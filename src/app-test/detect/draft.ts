@@ -1,6 +1,6 @@
 /** Writes the application file for what is known about a program so far. */
 import { Document, isMap, isScalar, isSeq, visit, type YAMLMap } from 'yaml';
-import { lockChannel } from '../../domain/run/app-report.ts';
+import { lockChannel } from '../../chaos/model/app-report.ts';
 import type { AtMostOnce } from '../engine/at-most-once.ts';
 import type { CaptureRule } from '../file/actions.ts';
 import type { EnvFileEntry } from '../file/read.ts';
@@ -10,7 +10,7 @@ import { databases, type Address, type Addresses } from './addresses.ts';
 import { literal } from './commands.ts';
 import type { ScheduleHints } from './timer.ts';
 import { ownPortOf, templateFor } from './values.ts';
-import { allFaults } from '../../domain/run/app-faults.ts';
+import { allFaults } from '../../chaos/model/app-faults.ts';
 
 /** An HTTP action, as the file spells it. */
 export interface WrittenStep {

@@ -1,13 +1,13 @@
 /** Runs a program once, to see which servers it uses, whether it exits, and whether it takes a lock. */
-import { ConnectionSampler, listeningPorts } from '../../platform/processes/connections.ts';
-import { formatDuration } from '../../domain/duration.ts';
-import { lockChannel } from '../../domain/run/app-report.ts';
-import { maskName } from '../../proxy/mask.ts';
+import { ConnectionSampler, listeningPorts } from '../../base/platform/processes/connections.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import { lockChannel } from '../../chaos/model/app-report.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
 import { calledOperations, withTriggers } from '../baseline/survey.ts';
 import { resultText } from '../instance/actions.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { Executor } from '../engine/executor.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Instance } from '../instance/instance.ts';
 import { isNovel, type Exchange } from '../traffic/trace.ts';
 import { LockDiscovery } from '../lock/discovery.ts';

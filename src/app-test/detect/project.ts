@@ -1,11 +1,11 @@
 /** Reads the settings that a project declares or uses. Nothing is run. */
 import { basename, join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { readEnvFiles, textOf } from '../../platform/files/env-files.ts';
-import { parseEnvFile } from '../../platform/files/env-syntax.ts';
-import { interpolate } from '../../platform/files/interpolation.ts';
-import { listProjectFiles } from '../../platform/files/project-files.ts';
-import { entriesOf, memberOf } from '../../platform/files/shapes.ts';
+import { readEnvFiles, textOf } from '../../base/platform/files/env-files.ts';
+import { parseEnvFile } from '../../base/platform/files/env-syntax.ts';
+import { interpolate } from '../../base/platform/files/interpolation.ts';
+import { listProjectFiles } from '../../base/platform/files/project-files.ts';
+import { entriesOf, memberOf } from '../../base/platform/files/shapes.ts';
 import type { Variables } from '../file/templates.ts';
 
 /** An environment variable, with its value or default if the source has one. */

@@ -1,15 +1,15 @@
 /** Runs a draft on temporary servers, and ends it at once if it connects to any other database. */
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
-import type { AppProblem } from '../../domain/run/app-report.ts';
-import { displayEndpoint, isLoopback, type Endpoint } from '../../domain/target.ts';
-import { watchConnections } from '../../platform/processes/connections.ts';
+import type { AppProblem } from '../../chaos/model/app-report.ts';
+import { displayEndpoint, isLoopback, type Endpoint } from '../../base/domain/target.ts';
+import { watchConnections } from '../../base/platform/processes/connections.ts';
 import { killProcesses, openTestbed, type Testbed, openCleanup } from '../testbed/testbed.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { unproxiedDatabase } from '../instance/bypass.ts';
 import type { TestbedRequest } from '../testbed/servers.ts';
-import { databaseAddresses } from '../../domain/database-addresses.ts';
-import { isOwnListener } from '../../proxy/listen.ts';
-import { processTable } from '../../platform/processes/system-table.ts';
+import { databaseAddresses } from '../../base/domain/database-addresses.ts';
+import { isOwnListener } from '../../chaos/proxy/listen.ts';
+import { processTable } from '../../base/platform/processes/system-table.ts';
 
 /** @throws {Inconclusive} */
 export async function withTestbed<T>(

@@ -1,5 +1,5 @@
 /** The period of a service that works on a timer, and what that period costs a test. */
-import { formatDuration } from '../../domain/duration.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
 import type { Project } from './project.ts';
 
 /** What the files of a project suggest. It decides only how long detection waits, and its advice. */

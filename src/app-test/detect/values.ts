@@ -1,7 +1,7 @@
 /** The value that points a variable at a temporary server, or at nothing, in the format that the program expects. */
-import { parseAddressList } from '../../domain/address-list.ts';
-import { productName } from '../../domain/database-addresses.ts';
-import { lockChannel } from '../../domain/run/app-report.ts';
+import { parseAddressList } from '../../base/domain/address-list.ts';
+import { productName } from '../../base/domain/database-addresses.ts';
+import { lockChannel } from '../../chaos/model/app-report.ts';
 import { isSecretName } from '../testbed/redactor.ts';
 import { databases, onlyLock, otherServer, type Address } from './addresses.ts';
 

@@ -1,9 +1,9 @@
 /** Counts the HTTP requests and e-mails that an `at-most-once` invariant names. */
-import { globMatcher } from '../../domain/glob.ts';
-import { stringToText } from '../../domain/text.ts';
+import { globMatcher } from '../../base/domain/glob.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import type { RequestCount } from '../record/observation.ts';
 import type { Invariant } from '../file/schema.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Exchange } from '../traffic/trace.ts';
 
 export type AtMostOnce = NonNullable<Invariant['at-most-once']>;

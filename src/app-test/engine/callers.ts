@@ -1,6 +1,6 @@
 /** The callers of A and B in one run, and what they do before and after the race. */
 import { unobservedNames } from '../file/dependencies.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { CallerState, LoggedInCallers } from '../testbed/caller-state.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { drainMs, idleMs } from '../testbed/timing.ts';
@@ -9,7 +9,7 @@ import { resultText } from '../instance/actions.ts';
 import { performAside, type Aside } from '../instance/aside.ts';
 import { Caller, initialState, type StepsResult } from '../instance/caller.ts';
 import type { Instance } from '../instance/instance.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { durableWrites } from '../traffic/transactions.ts';
 
 export class Callers {

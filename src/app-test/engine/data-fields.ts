@@ -1,5 +1,5 @@
 /** Tells which columns and keys differ between two readings of the data. */
-import type { DataRow } from '../../services/server-data.ts';
+import type { DataRow } from '../../chaos/services/server-data.ts';
 import { columnsOf } from '../verdict/tables.ts';
 import type { DataState, StateTable } from './data-state.ts';
 

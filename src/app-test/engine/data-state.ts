@@ -1,19 +1,19 @@
 /** The data that a run left in the temporary servers, and its HTTP writes and e-mails, as tables. */
-import { lockChannel } from '../../domain/run/app-report.ts';
-import { mailText } from '../../domain/run/mail-text.ts';
-import { maskName } from '../../proxy/mask.ts';
-import type { HttpRequestFacts } from '../../proxy/wire.ts';
+import { lockChannel } from '../../chaos/model/app-report.ts';
+import { mailText } from '../../chaos/model/mail-text.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
+import type { HttpRequestFacts } from '../../chaos/proxy/wire.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { serialRules } from '../file/schema.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import type { CellEncoder } from '../record/cells.ts';
 import { tableId, type EncodedRow, type RunResult, type TableChange } from '../record/result.ts';
 import { encodeRow, keyColumn } from '../record/rows.ts';
 import { maxStateRows, readServer } from '../testbed/read-server.ts';
-import type { DataRow, DataTable } from '../../services/server-data.ts';
-import type { LockStore } from '../../services/services.ts';
-import { without } from '../../domain/multiset.ts';
+import type { DataRow, DataTable } from '../../chaos/services/server-data.ts';
+import type { LockStore } from '../../chaos/services/services.ts';
+import { without } from '../../base/domain/multiset.ts';
 import { ignoreMatcher, type TableName } from '../verdict/tables.ts';
 
 /** Keys and paths that differ only in their IDs are rows of one table. */

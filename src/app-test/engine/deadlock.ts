@@ -1,5 +1,5 @@
 /** Watches for instances that wait for each other's locks, or in a queue that cannot move. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { LockObservation } from '../record/observation.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import { blockedStatement, keepsWaiting, lockAwaitedBy } from './waiting.ts';

@@ -1,5 +1,5 @@
 /** Notices that holding an instance has become a fault of its own: a lost lease, or a timeout. */
-import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
+import { otherInstance, type InstanceName } from '../../chaos/model/app-report.ts';
 import type { HeldMessage } from '../instance/held-message.ts';
 import { profileFor } from '../instance/profile.ts';
 import type { InstanceGrant } from '../lock/grant.ts';

@@ -1,18 +1,18 @@
 /** Runs the program once on a testbed, as a baseline or a trial: setup, instances, waiting and cleanup. */
 import { triggerOf } from '../file/actions.ts';
 import { Callers } from './callers.ts';
-import { InternalError, TargetError } from '../../domain/errors.ts';
+import { InternalError, TargetError } from '../../base/domain/errors.ts';
 import { watchWrites } from './write-watch.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   lockChannel,
   type InstanceName,
   type InstanceReport,
-} from '../../domain/run/app-report.ts';
+} from '../../chaos/model/app-report.ts';
 import { Wakeups } from './wakeups.ts';
-import { untilTrue, untilEvent } from '../../platform/until-true.ts';
+import { untilTrue, untilEvent } from '../../base/platform/until-true.ts';
 import { runPath, type Testbed } from '../testbed/testbed.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { resetServers, restartExpiryLogs, withStepsOf } from './reset.ts';
 import { readDataState, type DataState } from './data-state.ts';
 import { Completion } from './completion.ts';

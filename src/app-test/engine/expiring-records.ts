@@ -2,10 +2,10 @@
  * Shortening a lease ages nothing else. A fencing counter or an idempotency key with a shorter TTL
  * would survive it, and protect the program as it cannot after a real pause.
  */
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { LockStore } from '../../services/services.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import type { LockStore } from '../../chaos/services/services.ts';
 import type { TrialExecutor } from './trial-executor.ts';
-import { ignoreExpected } from '../../domain/errors.ts';
+import { ignoreExpected } from '../../base/domain/errors.ts';
 import { includesAll } from '../verdict/expired-keys.ts';
 import type { TableName } from '../verdict/tables.ts';
 import { readExpired } from './data-state.ts';

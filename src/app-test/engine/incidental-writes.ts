@@ -1,8 +1,8 @@
 /** Finds the data of a timer that is no part of its work: what only a refused tick writes, or a job that is not tested. */
-import { listOf } from '../../domain/amount.ts';
-import { getOrInsert } from '../../domain/get-or-insert.ts';
-import type { WrittenObject } from '../../proxy/facts.ts';
-import { maskName } from '../../proxy/mask.ts';
+import { listOf } from '../../base/domain/amount.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
+import type { WrittenObject } from '../../chaos/proxy/facts.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
 import type { TickCycle } from '../instance/cycle.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';

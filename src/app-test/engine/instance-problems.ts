@@ -1,7 +1,7 @@
 /** The problems of an instance that does not start, or does not finish. */
-import { exactDuration, formatDuration } from '../../domain/duration.ts';
-import { shortRequest } from '../../domain/run/short-request.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { exactDuration, formatDuration } from '../../base/domain/duration.ts';
+import { shortRequest } from '../../chaos/model/short-request.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Instance } from '../instance/instance.ts';
 
 export function crashedAtStart({ name, summary }: Instance): Inconclusive {

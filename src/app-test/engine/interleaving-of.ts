@@ -1,6 +1,6 @@
 /** Describes an `overlap` trial as a schedule of four parts, if its record shows that it was one. */
 import { withoutTimers } from '../traffic/background.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import { footprintsOf, isPlainRead, type ChannelFacts } from '../traffic/footprints.ts';
 import { Interleaving, type InterleavedRequest } from '../traffic/interleaving.ts';
 import { readResults } from '../traffic/read-results.ts';

@@ -1,10 +1,10 @@
 /** Checks the invariants of an application file. */
-import { namesInSql } from '../../domain/sql/tokens.ts';
+import { namesInSql } from '../../base/domain/sql/tokens.ts';
 import type { RecordedViolation } from '../record/trial.ts';
-import { amount } from '../../domain/amount.ts';
-import type { Violation } from '../../domain/run/violation.ts';
-import type { CustomCheckTime } from '../../domain/run/invariant-spec.ts';
-import { stringToText } from '../../domain/text.ts';
+import { amount } from '../../base/domain/amount.ts';
+import type { Violation } from '../../chaos/model/violation.ts';
+import type { CustomCheckTime } from '../../locks/model/invariant-spec.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import { countRequests, type UsualRequests } from './at-most-once.ts';
 import type { RequestCount } from '../record/observation.ts';
 import { repeatedRequests } from '../verdict/observations.ts';
@@ -12,7 +12,7 @@ import type { Testbed } from '../testbed/testbed.ts';
 import type { Executor } from './executor.ts';
 import type { Invariant } from '../file/schema.ts';
 import { expand } from '../file/templates.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import {
   checkExit,
   checkHttp,

@@ -1,7 +1,7 @@
 /** Waits for the end of a lease. */
-import { formatDuration } from '../../domain/duration.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { LockTracker } from '../lock/tracker.ts';
 import { lateTimerMs, lockPollMs } from '../testbed/timing.ts';
 

@@ -1,7 +1,7 @@
 /** Ends leases, and finds the locks that never end. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import { RowLocked } from '../../services/inconclusive.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import { RowLocked } from '../../chaos/services/inconclusive.ts';
 import type { Action } from '../record/action.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import type { BlockedBy, TrialState } from '../strategies/state.ts';

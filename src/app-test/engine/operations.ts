@@ -2,8 +2,8 @@
 import { actionText } from '../file/actions.ts';
 import { codeText } from '../verdict/outcomes.ts';
 import { responseRows } from '../verdict/tables.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { WrittenObject } from '../../proxy/facts.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import type { WrittenObject } from '../../chaos/proxy/facts.ts';
 import { maxBodyChars, type ActionResult, type HttpResponse } from '../instance/actions.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor } from '../instance/profile.ts';

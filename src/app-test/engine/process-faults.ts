@@ -1,12 +1,12 @@
 /** The actions on the processes of an instance, with their evidence. */
-import { amount } from '../../domain/amount.ts';
-import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
+import { amount } from '../../base/domain/amount.ts';
+import { lockChannel, type InstanceName } from '../../chaos/model/app-report.ts';
 import type { Action } from '../record/action.ts';
 import { heldPlace } from './proxy-faults.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import { disconnectMs, lateRequestMs, promptReplyMs, reactionMs } from '../testbed/timing.ts';
 import { checkBeforeResume } from './trial-result.ts';
-import { deferred } from '../../domain/deferred.ts';
+import { deferred } from '../../base/domain/deferred.ts';
 import type { InstanceGate } from '../instance/gate.ts';
 import type { Exchange } from '../traffic/trace.ts';
 

@@ -1,7 +1,7 @@
 /** The actions of an instance's proxies, with their evidence. */
 import { setImmediate } from 'node:timers/promises';
-import { amount } from '../../domain/amount.ts';
-import { lockChannel, pointText, type InstanceName } from '../../domain/run/app-report.ts';
+import { amount } from '../../base/domain/amount.ts';
+import { lockChannel, pointText, type InstanceName } from '../../chaos/model/app-report.ts';
 import type { Action, Trap } from '../record/action.ts';
 import type { InstanceGate } from '../instance/gate.ts';
 import type { TrialExecutor } from './trial-executor.ts';

@@ -1,7 +1,7 @@
 /** Turns the exchanges and grants of a trial into plain data without values. */
-import type { RowScope } from '../../proxy/facts.ts';
+import type { RowScope } from '../../chaos/proxy/facts.ts';
 import { keyColumn } from '../record/rows.ts';
-import { maskName } from '../../proxy/mask.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
 import { anyPointOf, pointOf, type Exchange } from '../traffic/trace.ts';
 import {
   durableWrites,
@@ -25,9 +25,9 @@ import type { TrialExecutor } from './trial-executor.ts';
 import { requestCounts } from './invariants.ts';
 import { waitObservations } from './deadlock.ts';
 import { secondTriggerReleases } from './same-process.ts';
-import { getOrInsert } from '../../domain/get-or-insert.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { sha256 } from '../../chaos/store/run-seal.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { Instance } from '../instance/instance.ts';
 import type { InstanceEnd } from '../record/observation.ts';
 import { isData } from './lock-model.ts';

@@ -1,9 +1,9 @@
 /** Puts the servers into the state in which every run of the program begins. */
 import pLimit from 'p-limit';
-import { untilAborted } from '../../domain/waiting.ts';
+import { untilAborted } from '../../base/domain/waiting.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { processServers } from '../instance/process-server.ts';
-import type { RestoreData } from '../../services/server-data.ts';
+import type { RestoreData } from '../../chaos/services/server-data.ts';
 import { withStepsFor } from '../file/enqueue.ts';
 import type { ProgramKnowledge } from '../unit/work-watch.ts';
 import { runSteps } from './setup-steps.ts';

@@ -3,7 +3,7 @@
  * Afterwards a proxy cannot tell them apart, so their order decides.
  */
 import { connectionOf, type Exchange } from '../traffic/trace.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import { foreignWrite } from '../lock/foreign-write.ts';
 import type { LockObservation } from '../record/observation.ts';

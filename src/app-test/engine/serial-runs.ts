@@ -1,7 +1,7 @@
 /** Collects the runs without concurrency, and encodes them and the trials alike. */
 import { randomBytes } from 'node:crypto';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
-import { toJsonText } from '../../platform/terminal/json.ts';
+import { toJsonText } from '../../base/platform/terminal/json.ts';
 import { runPath, type Testbed } from '../testbed/testbed.ts';
 import { CellEncoder } from '../record/cells.ts';
 import type { BaselineRecord, SerialRun, TableChange } from '../record/result.ts';

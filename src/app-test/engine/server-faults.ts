@@ -1,11 +1,11 @@
 /** Lets a trial use the server faults of `run`, with their evidence and safety rules. */
 import type { ServerFaultContext } from '../../chaos/server-faults/fault.ts';
-import { FaultNotApplied, InternalError, UndoFailed } from '../../domain/errors.ts';
-import type { Target } from '../../domain/target.ts';
-import { stringToText } from '../../domain/text.ts';
+import { FaultNotApplied, InternalError, UndoFailed } from '../../base/domain/errors.ts';
+import type { Target } from '../../base/domain/target.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import type { Action } from '../record/action.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
-import { serverFaultsFor } from '../../services/server-faults.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
+import { serverFaultsFor } from '../../chaos/services/server-faults.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 
 /** @throws {Inconclusive} it could not be injected or ended */

@@ -1,13 +1,13 @@
 /** The `wait` action: it waits until a condition holds, or nothing more happens. */
 import { isLedAgain } from '../verdict/interruptions.ts';
-import { lockChannel, otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
+import { lockChannel, otherInstance, type InstanceName } from '../../chaos/model/app-report.ts';
 import type { Action, Condition } from '../record/action.ts';
 import { isDeadlocked, noteStuckQueue } from './deadlock.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import type { BlockedBy } from '../strategies/state.ts';
 import { blockedStatement, lockAwaitedBy, obstacleOf } from './waiting.ts';
 import { idleMs, lockPollMs, maxLeaseReserveMs, lateTimerMs } from '../testbed/timing.ts';
-import { formatDuration } from '../../domain/duration.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
 import { noteHold } from './proxy-faults.ts';
 import { isApparentLock } from '../traffic/apparent-locks.ts';
 import { profileFor } from '../instance/profile.ts';

@@ -1,14 +1,14 @@
 /** Runs the steps of `prepare` or `setup`. */
 import { join } from 'node:path';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
-import { lacksTable } from '../../domain/missing-table.ts';
-import { FencepostError } from '../../domain/errors.ts';
-import { exactDuration } from '../../domain/duration.ts';
-import { timeoutSignal } from '../../domain/waiting.ts';
+import { lacksTable } from '../../base/domain/missing-table.ts';
+import { FencepostError } from '../../base/domain/errors.ts';
+import { exactDuration } from '../../base/domain/duration.ts';
+import { timeoutSignal } from '../../base/domain/waiting.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { taskNumbers } from '../file/enqueue.ts';
 import type { AppSpec } from '../file/schema.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { runCommand, startAndStop } from '../instance/actions.ts';
 
 type Step = AppSpec['setup'][number];

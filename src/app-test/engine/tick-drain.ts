@@ -1,6 +1,6 @@
 /** Lets a timer finish its work before a run is judged: it ticks on until a whole round changes nothing. */
-import { amount, listOf } from '../../domain/amount.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { amount, listOf } from '../../base/domain/amount.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Instance } from '../instance/instance.ts';
 import { lateTimerMs, lockPollMs, maxOutwaitedLeaseMs } from '../testbed/timing.ts';
 import { ignoreMatcher } from '../verdict/tables.ts';

@@ -1,5 +1,5 @@
 /** Describes a running trial to its strategy, as plain data. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { Instance } from '../instance/instance.ts';
 import { reachedLockServer } from '../lock/grant.ts';
 import type { RecordedRequest } from '../record/trial.ts';

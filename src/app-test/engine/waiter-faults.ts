@@ -1,5 +1,5 @@
 /** The actions that affect an instance which waits for the lock. Each adds evidence only if it took effect. */
-import { amount } from '../../domain/amount.ts';
+import { amount } from '../../base/domain/amount.ts';
 import type { Action } from '../record/action.ts';
 import { lockPollMs, proxyActionMs } from '../testbed/timing.ts';
 import type { TrialExecutor } from './trial-executor.ts';

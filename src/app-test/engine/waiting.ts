@@ -1,8 +1,8 @@
 /** Recognizes what an instance is waiting for. */
-import { hasUnreadRequest } from '../../platform/processes/connections.ts';
+import { hasUnreadRequest } from '../../base/platform/processes/connections.ts';
 import { busyProcess, databaseLock, heldConnection, testedLock } from '../record/trial.ts';
-import { formatDuration } from '../../domain/duration.ts';
-import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import { otherInstance, type InstanceName } from '../../chaos/model/app-report.ts';
 import { reachedLockServer } from '../lock/grant.ts';
 import { profileFor } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
@@ -12,7 +12,7 @@ import type { BlockedBy } from '../strategies/state.ts';
 import { blockerValidMs, drainMs, lockWaitMs, slowRequestMs } from '../testbed/timing.ts';
 import { mayEndRefusedTick } from './incidental-writes.ts';
 import { isData } from './lock-model.ts';
-import { processTable } from '../../platform/processes/system-table.ts';
+import { processTable } from '../../base/platform/processes/system-table.ts';
 
 /** A request that is repeated this often is a retry loop. */
 const attemptsOfWaiter = 3;

@@ -1,6 +1,6 @@
 /** Lets the engine sleep until its next decision: until an instance emits an event, or a time has passed. */
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
-import { Wakeable } from '../../domain/waiting.ts';
+import { Wakeable } from '../../base/domain/waiting.ts';
 import { tickMs } from '../testbed/timing.ts';
 
 export class Wakeups extends Wakeable {

@@ -1,7 +1,7 @@
 /** Asks a server whether a request wrote anything, where its reply does not show that. */
-import { ignoreExpected } from '../../domain/errors.ts';
+import { ignoreExpected } from '../../base/domain/errors.ts';
 import type { Exchange, Trace } from '../traffic/trace.ts';
-import type { Service } from '../../services/services.ts';
+import type { Service } from '../../chaos/services/services.ts';
 import type { InstanceGate } from '../instance/gate.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 

@@ -1,8 +1,8 @@
 /** Which rows or keys the requests of a trial use, and whether two requests use the same data. */
-import { getOrInsert } from '../../domain/get-or-insert.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import { namesInSql } from '../../domain/sql/tokens.ts';
-import type { RowScope } from '../../proxy/facts.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import { namesInSql } from '../../base/domain/sql/tokens.ts';
+import type { RowScope } from '../../chaos/proxy/facts.ts';
 import { digestOf } from '../record/cells.ts';
 import { identityColumns, type EncodedRow, type TableChange } from '../record/result.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';

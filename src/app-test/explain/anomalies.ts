@@ -1,6 +1,6 @@
 /** Names the anomaly that a cycle of conflicts forms. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Anomaly, AnomalyCode } from '../../domain/run/violation.ts';
+import type { Anomaly, AnomalyCode } from '../../chaos/model/violation.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';
 import type { Access } from './accesses.ts';

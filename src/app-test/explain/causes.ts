@@ -1,6 +1,6 @@
 /** Names the cause of a race from where its requests lie relative to the lock. */
-import type { ViolationCause, CauseCode } from '../../domain/run/violation.ts';
-import { otherInstance } from '../../domain/run/app-report.ts';
+import type { ViolationCause, CauseCode } from '../../chaos/model/violation.ts';
+import { otherInstance } from '../../chaos/model/app-report.ts';
 import type { TrialRecord } from '../record/trial.ts';
 import type { Diagnosis } from './diagnosis.ts';
 import type { Race, Write } from './races.ts';
@@ -15,7 +15,7 @@ import {
 } from './sections.ts';
 import type { TrialConflicts } from './anomalies.ts';
 import { ignoredRenewal, ignoredRenewalText, wasLost } from '../verdict/renewals.ts';
-import { replacesPrimary } from '../../domain/faults/table.ts';
+import { replacesPrimary } from '../../chaos/fault-table/table.ts';
 
 interface Case {
   readonly record: TrialRecord;

@@ -2,7 +2,7 @@
  * Finds the cycles of conflicts between two operations. Each conflict requires one of them to come first in
  * a serial order, so two in opposite directions leave no such order.
  */
-import { otherInstance, type InstanceName } from '../../domain/run/app-report.ts';
+import { otherInstance, type InstanceName } from '../../chaos/model/app-report.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';
 import { accessesOf, doubts, Overlaps, type Access } from './accesses.ts';

@@ -1,5 +1,5 @@
 /** Explains a deadlock in a database: which statement holds the lock that each instance waits for. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 import { accessesIn, objectName, Overlaps, type Access } from './accesses.ts';
 import { anomalyOf, nameOf, type Diagnosis } from './diagnosis.ts';

@@ -1,6 +1,6 @@
 /** The result of every rule that explains a violation. */
 import { createHash } from 'node:crypto';
-import type { Anomaly, AnomalyCode, ViolationCause } from '../../domain/run/violation.ts';
+import type { Anomaly, AnomalyCode, ViolationCause } from '../../chaos/model/violation.ts';
 import type { Access } from './accesses.ts';
 
 type StepMs = number | undefined;

@@ -1,10 +1,10 @@
 /** Explains the violations of a trial: their causes, and its schedule with the conflicts marked. */
 import { accessesIn } from './accesses.ts';
-import type { ScheduleStep } from '../../domain/run/app-report.ts';
-import type { Violation, CauseCode } from '../../domain/run/violation.ts';
+import type { ScheduleStep } from '../../chaos/model/app-report.ts';
+import type { Violation, CauseCode } from '../../chaos/model/violation.ts';
 import type { RecordedViolation, TrialRecord } from '../record/trial.ts';
 import { keysExpiredIn, keyNames } from '../verdict/expired-keys.ts';
-import { listOf } from '../../domain/amount.ts';
+import { listOf } from '../../base/domain/amount.ts';
 import type { Reference } from '../verdict/reference.ts';
 import { diagnoseCache, diagnoseCycle, diagnoseRace, type TrialConflicts } from './anomalies.ts';
 import { diagnoseMissingEntry } from './caches.ts';

@@ -1,11 +1,11 @@
 /** The best evidence for each violated invariant: its shortest schedule, its fix, and how to repeat it. */
-import type { Finding, TrialReport } from '../../domain/run/app-report.ts';
-import { bestFindings } from '../../domain/run/app-verdicts.ts';
-import { stepSentence } from '../../domain/run/schedule-words.ts';
+import type { Finding, TrialReport } from '../../chaos/model/app-report.ts';
+import { bestFindings } from '../../chaos/model/app-verdicts.ts';
+import { stepSentence } from '../../chaos/model/schedule-words.ts';
 import { actionText } from '../file/actions.ts';
 import type { AppFile } from '../file/read.ts';
 import { fixFor, hasDiagnosis } from './fixes.ts';
-import { isConfirmed } from '../../domain/result/trial.ts';
+import { isConfirmed } from '../../chaos/result/trial.ts';
 
 /** @param command the `fencepost test` command line, without `--only` */
 export function findingsOf(

@@ -1,6 +1,6 @@
 /** The fix for each cause. Each has a section in docs/reference/fixing-violations.md. */
-import type { AppFaultName } from '../../domain/run/app-faults.ts';
-import type { Anomaly, AnomalyCode, CauseCode, Violation } from '../../domain/run/violation.ts';
+import type { AppFaultName } from '../../chaos/model/app-faults.ts';
+import type { Anomaly, AnomalyCode, CauseCode, Violation } from '../../chaos/model/violation.ts';
 import { isHttpWrite } from '../verdict/differences.ts';
 import { strategyOf } from '../strategies/registry.ts';
 

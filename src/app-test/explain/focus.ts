@@ -1,5 +1,5 @@
 /** What the violations of a trial are about: the data that differs, or that an invariant reads. */
-import type { ValueDifference } from '../../domain/run/violation.ts';
+import type { ValueDifference } from '../../chaos/model/violation.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 import { afterName } from '../verdict/tables.ts';
 import type { Access } from './accesses.ts';

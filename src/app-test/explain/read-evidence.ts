@@ -1,5 +1,5 @@
 /** What a trial and the serial runs show about whether a write changes the result of a read. */
-import { getOrInsert } from '../../domain/get-or-insert.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import type { EncodedRow, TableChange } from '../record/result.ts';
 import type { TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';

@@ -1,6 +1,6 @@
 /** The times during which an instance held a lock, or seemed to. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { ViolationCause } from '../../domain/run/violation.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import type { ViolationCause } from '../../chaos/model/violation.ts';
 import type { RecordedGrant, RecordedRequest, TrialRecord } from '../record/trial.ts';
 
 export interface Section extends RecordedGrant {

@@ -1,15 +1,15 @@
 /** The schedule of a trial, one step per line, with the requests that do not matter folded. */
-import { amount } from '../../domain/amount.ts';
+import { amount } from '../../base/domain/amount.ts';
 import {
   channelText,
   type LockEffect,
   type ScheduleStep,
   type TrialEvent,
-} from '../../domain/run/app-report.ts';
-import { eventPhrases } from '../../domain/run/schedule-words.ts';
-import { shortRequest } from '../../domain/run/short-request.ts';
+} from '../../chaos/model/app-report.ts';
+import { eventPhrases } from '../../chaos/model/schedule-words.ts';
+import { shortRequest } from '../../chaos/model/short-request.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
-import { groupBy } from '../../domain/group-by.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
 
 interface Line extends ScheduleStep {
   readonly atMs: number;

@@ -1,7 +1,7 @@
 /** Says in one sentence what went wrong, from what the callers got and what differs. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { Anomaly, ValueDifference, Violation } from '../../domain/run/violation.ts';
-import { valueName } from '../../domain/run/value-difference.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import type { Anomaly, ValueDifference, Violation } from '../../chaos/model/violation.ts';
+import { valueName } from '../../chaos/model/value-difference.ts';
 import type { TrialRecord } from '../record/trial.ts';
 import { codeText } from '../verdict/outcomes.ts';
 import { isValueOf } from './focus.ts';

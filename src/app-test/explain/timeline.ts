@@ -1,6 +1,6 @@
 /** The bounded list of events that a report keeps of each trial. */
-import { shortRequest } from '../../domain/run/short-request.ts';
-import type { TrialEvent, TrialReport } from '../../domain/run/app-report.ts';
+import { shortRequest } from '../../chaos/model/short-request.ts';
+import type { TrialEvent, TrialReport } from '../../chaos/model/app-report.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 
 const maxRequestsPerInstance = 100;

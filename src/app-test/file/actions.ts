@@ -1,5 +1,5 @@
 /** What the callers of a service do: the shape of `before`, `trigger`, `operations` and `after`. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import { z } from 'zod';
 import { body, command, headers, identifier, oneOf, scalar, text } from './shapes.ts';
 

@@ -1,5 +1,5 @@
 /** Restores the numbers and booleans that a program receives as text: `1.10` must not become `1.1`. */
-import type { Path, YamlSource } from '../../platform/files/yaml-source.ts';
+import type { Path, YamlSource } from '../../base/platform/files/yaml-source.ts';
 
 const textMaps = /^(?:env|headers|form)$/;
 const bodies = /(?:^|\.)(?:trigger|ready|respond|before|after|operations\.[^.]+)(?:\.\d+)?\.body$/;

@@ -1,6 +1,6 @@
 /** Checks the actions of the callers, and the keys that apply only to a service. */
 import { query } from 'jsonpath-rfc9535';
-import type { FileProblem, Path } from '../../platform/files/yaml-source.ts';
+import type { FileProblem, Path } from '../../base/platform/files/yaml-source.ts';
 import { actionLists, type AppAction, type CaptureRule } from './actions.ts';
 import { isOtherProgram, type AppSpec } from './schema.ts';
 import { templateProblems } from './template-problems.ts';

@@ -1,8 +1,8 @@
 /** The entries under `dependencies`: their shape, their templates and their problems. */
 import { z } from 'zod';
-import { lockChannel } from '../../domain/run/app-report.ts';
-import type { FileProblem, Path } from '../../platform/files/yaml-source.ts';
-import { type AppSystems, systemsFor } from '../../services/services.ts';
+import { lockChannel } from '../../chaos/model/app-report.ts';
+import type { FileProblem, Path } from '../../base/platform/files/yaml-source.ts';
+import { type AppSystems, systemsFor } from '../../chaos/services/services.ts';
 import { body, command, headers, scalar, status, text } from './shapes.ts';
 import { addressesOf, templateProblems } from './template-problems.ts';
 import {
@@ -12,7 +12,7 @@ import {
   variablesUnder,
   type Variables,
 } from './templates.ts';
-import { without } from '../../domain/multiset.ts';
+import { without } from '../../base/domain/multiset.ts';
 
 export const dependency = z.strictObject({
   type: z.string(),

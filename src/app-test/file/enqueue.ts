@@ -1,6 +1,6 @@
 /** Finds the commands that enqueue the tasks of a worker, and the steps that are left without them. */
 import { isDeepStrictEqual } from 'node:util';
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { AppFile } from './read.ts';
 import type { CommandLine } from './shapes.ts';
 import { variablesUnder } from './templates.ts';

@@ -2,8 +2,8 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { globSync } from 'tinyglobby';
-import { systemReason } from '../../domain/errors.ts';
-import type { FileProblem } from '../../platform/files/yaml-source.ts';
+import { systemReason } from '../../base/domain/errors.ts';
+import type { FileProblem } from '../../base/platform/files/yaml-source.ts';
 import type { AppSpec } from './schema.ts';
 
 /** These change without a change of the source. */

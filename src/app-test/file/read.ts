@@ -1,21 +1,21 @@
 /** Reads an application file and the SQL files and templates that it names. */
-import type { OperationPair } from '../../domain/run/operation-pairs.ts';
+import type { OperationPair } from '../../chaos/model/operation-pairs.ts';
 import { existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { InternalError, systemReason, UsageError } from '../../domain/errors.ts';
-import { kindOfTestFile } from '../../domain/run/file-kinds.ts';
-import { readTextSync, writtenByHand } from '../../platform/files/bounded-text.ts';
-import { readSqlFile } from '../../platform/files/sql-file.ts';
-import { parseEnvFile } from '../../platform/files/env-syntax.ts';
-import { checkShape } from '../../platform/files/shapes.ts';
+import { InternalError, systemReason, UsageError } from '../../base/domain/errors.ts';
+import { kindOfTestFile } from '../../chaos/model/file-kinds.ts';
+import { readTextSync, writtenByHand } from '../../base/platform/files/bounded-text.ts';
+import { readSqlFile } from '../../base/platform/files/sql-file.ts';
+import { parseEnvFile } from '../../base/platform/files/env-syntax.ts';
+import { checkShape } from '../../base/platform/files/shapes.ts';
 import {
   joinErrors,
   readYaml,
   throwProblems,
   type FileKind,
   type FileProblem,
-} from '../../platform/files/yaml-source.ts';
-import { shellQuote } from '../../platform/terminal/escape.ts';
+} from '../../base/platform/files/yaml-source.ts';
+import { shellQuote } from '../../base/platform/terminal/escape.ts';
 import { valuesAsTyped } from './as-typed.ts';
 import { findInputs } from './prepare-inputs.ts';
 import { fileProblems, templateFileProblems } from './rendered-files.ts';

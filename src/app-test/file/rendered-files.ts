@@ -1,8 +1,8 @@
 /** Names and checks the entries of `app.files`, and finds the user of `app.fileOwner`. */
 import { spawnSync } from 'node:child_process';
 import { basename, extname, isAbsolute, join } from 'node:path';
-import type { SourcePosition } from '../../domain/errors.ts';
-import type { FileProblem } from '../../platform/files/yaml-source.ts';
+import type { SourcePosition } from '../../base/domain/errors.ts';
+import type { FileProblem } from '../../base/platform/files/yaml-source.ts';
 import type { AppSpec } from './schema.ts';
 import { templatesIn } from './templates.ts';
 import { variableProblem } from './template-problems.ts';

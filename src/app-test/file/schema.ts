@@ -5,17 +5,17 @@ import { command, identifier, name, oneOf, scalar, status, text } from './shapes
 import type { SerialRule } from '../record/result.ts';
 import { isIP } from 'node:net';
 import { z } from 'zod';
-import { allFaults } from '../../domain/run/app-faults.ts';
+import { allFaults } from '../../chaos/model/app-faults.ts';
 import {
   builtInInvariants,
   renewalInvariant,
   type InvariantVerdict,
-} from '../../domain/run/app-report.ts';
-import { stringToText } from '../../domain/text.ts';
-import { jsonSchemaOf, subschemaOf } from '../../platform/files/json-schema.ts';
-import { durationShape, waitShape } from '../../platform/files/shapes.ts';
-import type { AppSystems } from '../../services/services.ts';
-import { appFaultNames, defaultAppFaults } from '../../domain/faults/table.ts';
+} from '../../chaos/model/app-report.ts';
+import { stringToText } from '../../base/domain/text.ts';
+import { jsonSchemaOf, subschemaOf } from '../../base/platform/files/json-schema.ts';
+import { durationShape, waitShape } from '../../base/platform/files/shapes.ts';
+import type { AppSystems } from '../../chaos/services/services.ts';
+import { appFaultNames, defaultAppFaults } from '../../chaos/fault-table/table.ts';
 
 const container = z.strictObject({
   pause: command.describe('Freezes the container, such as: docker pause ${container}'),

@@ -1,6 +1,6 @@
 /** The values that occur in several places of an application file. */
 import { z } from 'zod';
-import { stringToText } from '../../domain/text.ts';
+import { stringToText } from '../../base/domain/text.ts';
 
 export const name = z
   .string()

@@ -1,6 +1,6 @@
 /** Rewrites the other spellings of an application file into those of the schema. */
-import { entriesOf, memberOf } from '../../platform/files/shapes.ts';
-import type { Path } from '../../platform/files/yaml-source.ts';
+import { entriesOf, memberOf } from '../../base/platform/files/shapes.ts';
+import type { Path } from '../../base/platform/files/yaml-source.ts';
 import type { Variables } from './templates.ts';
 
 const systemAliases = new Map([

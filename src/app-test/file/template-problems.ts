@@ -1,6 +1,6 @@
 /** Finds the templates that name no known variable. */
-import { unknownWord } from '../../platform/files/shapes.ts';
-import type { Path, FileProblem } from '../../platform/files/yaml-source.ts';
+import { unknownWord } from '../../base/platform/files/shapes.ts';
+import type { Path, FileProblem } from '../../base/platform/files/yaml-source.ts';
 import { addressFields, lockTemplates, variablesIn, type Variables } from './templates.ts';
 
 export function addressesOf(names: readonly string[]): readonly string[] {

@@ -1,7 +1,7 @@
 /** `${NAME.url}` and the other templates of an application file. `$${` is a literal `${`. */
-import { displayEndpoint, type Target } from '../../domain/target.ts';
-import type { Endpoints } from '../../proxy/proxy-group.ts';
-import { topologyOfConnection, type Service } from '../../services/services.ts';
+import { displayEndpoint, type Target } from '../../base/domain/target.ts';
+import type { Endpoints } from '../../chaos/proxy/proxy-group.ts';
+import { topologyOfConnection, type Service } from '../../chaos/services/services.ts';
 import type { CommandLine } from './shapes.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;

@@ -8,10 +8,10 @@ import {
   misplacedKey,
 } from './dependencies.ts';
 import { templateProblems } from './template-problems.ts';
-import { lockChannel, reservedInvariants } from '../../domain/run/app-report.ts';
+import { lockChannel, reservedInvariants } from '../../chaos/model/app-report.ts';
 import { FileEntry } from '../../locks/conventions/custom/entry.ts';
-import { unknownWord } from '../../platform/files/shapes.ts';
-import type { Path, FileProblem } from '../../platform/files/yaml-source.ts';
+import { unknownWord } from '../../base/platform/files/shapes.ts';
+import type { Path, FileProblem } from '../../base/platform/files/yaml-source.ts';
 import {
   appInvariantName,
   invariantsOf,
@@ -22,9 +22,9 @@ import {
   customCheckOf,
 } from './schema.ts';
 import { isNamedPort, variablesUnder, type Variables } from './templates.ts';
-import { type AppSystems, loginFields, systemsFor } from '../../services/services.ts';
-import { allFaults } from '../../domain/run/app-faults.ts';
-import { appFaultNames } from '../../domain/faults/table.ts';
+import { type AppSystems, loginFields, systemsFor } from '../../chaos/services/services.ts';
+import { allFaults } from '../../chaos/model/app-faults.ts';
+import { appFaultNames } from '../../chaos/fault-table/table.ts';
 
 export interface FileContext {
   readonly env: Variables;

@@ -1,25 +1,25 @@
 /** Runs the `ready` and `trigger` actions of a service, and other short commands. */
-import { stringToText } from '../../domain/text.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import { firstRequest, type AppAction } from '../file/actions.ts';
 import { requestOf, type ActionRequest } from './http-request.ts';
-import { within } from '../../domain/deferred.ts';
-import type { Endpoint } from '../../domain/target.ts';
+import { within } from '../../base/domain/deferred.ts';
+import type { Endpoint } from '../../base/domain/target.ts';
 import { once } from 'node:events';
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { connect } from 'node:net';
-import { systemCode } from '../../domain/errors.ts';
-import { timeoutSignal, Wakeable } from '../../domain/waiting.ts';
-import { untilEvent, untilTrue } from '../../platform/until-true.ts';
+import { systemCode } from '../../base/domain/errors.ts';
+import { timeoutSignal, Wakeable } from '../../base/domain/waiting.ts';
+import { untilEvent, untilTrue } from '../../base/platform/until-true.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { CommandLine } from '../file/shapes.ts';
 import { expand, variablesUnder, type Variables } from '../file/templates.ts';
-import { endpointOf } from '../../services/services.ts';
+import { endpointOf } from '../../chaos/services/services.ts';
 import { inheritedEnv } from '../file/read.ts';
 import { Program } from './program.ts';
 import { instanceTestbed } from './settings.ts';
 import { reactionMs, outputEndMs, readyPollMs } from '../testbed/timing.ts';
-import type { Listener } from '../../proxy/listen.ts';
+import type { Listener } from '../../chaos/proxy/listen.ts';
 import { Container } from './container.ts';
 import { openWorkspace, type Workspace } from './workspace.ts';
 

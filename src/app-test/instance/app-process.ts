@@ -1,16 +1,16 @@
 /** One start of the user's program, with its own proxy to every server. It may serve several runs. */
 import type { CallerState } from '../testbed/caller-state.ts';
-import { type InstanceName, lockChannel } from '../../domain/run/app-report.ts';
-import type { Listener } from '../../proxy/listen.ts';
-import { openProxyGroup } from '../../proxy/proxy-group.ts';
+import { type InstanceName, lockChannel } from '../../chaos/model/app-report.ts';
+import type { Listener } from '../../chaos/proxy/listen.ts';
+import { openProxyGroup } from '../../chaos/proxy/proxy-group.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { addStubClient, type StubClient } from '../testbed/stub-address.ts';
 import { isStub } from '../file/dependencies.ts';
-import type { Inconclusive } from '../../services/inconclusive.ts';
+import type { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { InstanceGate } from './gate.ts';
 import { addressVariables } from '../file/templates.ts';
 import type { OwnedSession } from '../lock/attribution.ts';
-import { topologyOfConnection } from '../../services/services.ts';
+import { topologyOfConnection } from '../../chaos/services/services.ts';
 import { Container } from './container.ts';
 import { GateSwitch } from './gate-switch.ts';
 import { processServers } from './process-server.ts';
@@ -19,7 +19,7 @@ import { stoppedByUs, Program } from './program.ts';
 import { instanceTestbed } from './settings.ts';
 import { openWorkspace, type Workspace } from './workspace.ts';
 import { isAcross, type SideOf } from '../../chaos/server-faults/fault.ts';
-import type { Endpoint } from '../../domain/target.ts';
+import type { Endpoint } from '../../base/domain/target.ts';
 
 export interface AppProcess extends Pick<Workspace, 'testbed' | 'variables'> {
   readonly program: Program;

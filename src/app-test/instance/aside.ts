@@ -1,10 +1,10 @@
 /** Lets a caller act outside the race, as in `before` and `after`. Those requests are no points. */
-import { formatDuration } from '../../domain/duration.ts';
-import { timeoutSignal } from '../../domain/waiting.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import { timeoutSignal } from '../../base/domain/waiting.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 import { tickMs } from '../testbed/timing.ts';
 import { actionText, type CallerSteps } from '../file/actions.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { Trace, type Exchange } from '../traffic/trace.ts';
 import type { AppProcess } from './app-process.ts';
 import type { Caller, StepsResult } from './caller.ts';

@@ -1,21 +1,21 @@
 /** Finds the connections of an instance that do not go through its proxies. */
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { databaseOnPort } from '../../domain/database-addresses.ts';
-import type { AppProblem } from '../../domain/run/app-report.ts';
-import { displayEndpoint, isLoopback, type Endpoint } from '../../domain/target.ts';
+import { databaseOnPort } from '../../base/domain/database-addresses.ts';
+import type { AppProblem } from '../../chaos/model/app-report.ts';
+import { displayEndpoint, isLoopback, type Endpoint } from '../../base/domain/target.ts';
 import {
   type ConnectionSampler,
   listenerName,
   remoteAddresses,
   watchConnections,
-} from '../../platform/processes/connections.ts';
-import { serversOf } from '../../proxy/proxy-group.ts';
+} from '../../base/platform/processes/connections.ts';
+import { serversOf } from '../../chaos/proxy/proxy-group.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { outsideDatabases } from '../testbed/outside-databases.ts';
 import { isStubPort } from '../testbed/stub-address.ts';
-import { topologyOfConnection } from '../../services/services.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { topologyOfConnection } from '../../chaos/services/services.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Instance } from './instance.ts';
 import { isAssignedPort } from './workspace.ts';
 

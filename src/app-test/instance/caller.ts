@@ -1,6 +1,6 @@
 /** A user of the service. It keeps its cookies and its variables from one action to the next. */
 import { Cookie, CookieJar } from 'tough-cookie';
-import { parseJson } from '../../domain/json.ts';
+import { parseJson } from '../../base/domain/json.ts';
 import type { CallerState, CallerVariable } from '../testbed/caller-state.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { isSecretName } from '../testbed/redactor.ts';
@@ -10,7 +10,7 @@ import { expand, type Variables } from '../file/templates.ts';
 import { runAction, type ActionResult, type HttpClient, type HttpResponse } from './actions.ts';
 import { captured, fromJson } from './capture.ts';
 import { requestOf, type ActionRequest } from './http-request.ts';
-import { maskName } from '../../proxy/mask.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
 import { unescape } from 'node:querystring';
 
 /** The result of the last action that was performed. */

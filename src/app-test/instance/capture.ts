@@ -1,7 +1,7 @@
 /** Takes the value of a `capture` from a response. */
 import { decodeHTMLAttribute } from 'entities/decode';
 import { query } from 'jsonpath-rfc9535';
-import { parseJsonExactly } from '../../domain/json.ts';
+import { parseJsonExactly } from '../../base/domain/json.ts';
 import type { CallerVariable } from '../testbed/caller-state.ts';
 import type { CaptureRule } from '../file/actions.ts';
 import type { HttpResponse } from './actions.ts';

@@ -1,6 +1,6 @@
 /** Starts the further processes of an instance. They have no `ready`, so silence shows that they are. */
 import { unobservedNames } from '../file/dependencies.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { companionStartMs, readyPollMs } from '../testbed/timing.ts';
 import type { AppFile } from '../file/read.ts';

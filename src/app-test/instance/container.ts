@@ -2,11 +2,11 @@
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { systemReason, UndoFailed, UsageError, systemCode } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import type { Listener } from '../../proxy/listen.ts';
-import { startRelay } from '../../proxy/relay.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { systemReason, UndoFailed, UsageError, systemCode } from '../../base/domain/errors.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import type { Listener } from '../../chaos/proxy/listen.ts';
+import { startRelay } from '../../chaos/proxy/relay.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 import {
   runContainerCommand,
   type ContainerCommand,
@@ -20,11 +20,11 @@ import {
   addressVariables,
 } from '../file/templates.ts';
 import { disconnectMs, lateBytesMs } from '../testbed/timing.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
-import { isLoopback, type Endpoint } from '../../domain/target.ts';
-import { topologyOfConnection } from '../../services/services.ts';
-import { isClientOf } from '../../platform/processes/connections.ts';
-import { processTable } from '../../platform/processes/system-table.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
+import { isLoopback, type Endpoint } from '../../base/domain/target.ts';
+import { topologyOfConnection } from '../../chaos/services/services.ts';
+import { isClientOf } from '../../base/platform/processes/connections.ts';
+import { processTable } from '../../base/platform/processes/system-table.ts';
 
 type Verb = 'pause' | 'resume' | 'stop';
 

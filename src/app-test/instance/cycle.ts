@@ -1,7 +1,7 @@
 /** What the first runs have shown about a service that works in ticks or tasks. */
 import type { Enqueueing } from '../file/enqueue.ts';
 import type { Backlog } from '../testbed/backlog.ts';
-import type { WrittenObject } from '../../proxy/facts.ts';
+import type { WrittenObject } from '../../chaos/proxy/facts.ts';
 
 interface Cycle {
   /** The signature of the request that begins a tick, or takes a task. Earlier requests are start-up. */

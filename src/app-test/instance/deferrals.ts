@@ -1,6 +1,6 @@
 /** Keeps the requests with which a process asks for a unit of work that it may not have yet. */
-import { deferred, type Deferred } from '../../domain/deferred.ts';
-import type { WireRequest } from '../../proxy/wire.ts';
+import { deferred, type Deferred } from '../../base/domain/deferred.ts';
+import type { WireRequest } from '../../chaos/proxy/wire.ts';
 
 /** A deferred request is not part of the run. If its process is kept, it belongs to the next one. */
 export class Deferrals {

@@ -1,8 +1,8 @@
 /** Connects the proxies of a process to the gate of its current run. Between runs, its requests wait. */
 import type { Socket } from 'node:net';
-import type { CompleteRequest, RequestGate, WireRequest } from '../../proxy/wire.ts';
-import { deferred, type Deferred } from '../../domain/deferred.ts';
-import type { Inconclusive } from '../../services/inconclusive.ts';
+import type { CompleteRequest, RequestGate, WireRequest } from '../../chaos/proxy/wire.ts';
+import { deferred, type Deferred } from '../../base/domain/deferred.ts';
+import type { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { InstanceGate } from './gate.ts';
 import type { Trace } from '../traffic/trace.ts';
 

@@ -7,17 +7,17 @@ import { Deferrals } from './deferrals.ts';
 import { OpenSubscriptions } from './open-subscriptions.ts';
 import { ParkedRequests } from './parked-requests.ts';
 import type { Socket } from 'node:net';
-import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
-import { maxMessageBytes } from '../../proxy/size-limits.ts';
+import { lockChannel, type InstanceName } from '../../chaos/model/app-report.ts';
+import { maxMessageBytes } from '../../chaos/proxy/size-limits.ts';
 import type {
   CompleteRequest,
   ReplyLoss,
   RequestGate,
   WireReply,
   WireRequest,
-} from '../../proxy/wire.ts';
-import { deferred } from '../../domain/deferred.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+} from '../../chaos/proxy/wire.ts';
+import { deferred } from '../../base/domain/deferred.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { isHeartbeat, mayRenew, type LeaseRules } from './heartbeats.ts';
 import { Partition } from './partition.ts';
 import { isAtPoint, Trace, type Exchange } from '../traffic/trace.ts';

@@ -2,7 +2,7 @@
 import { drainMs } from '../testbed/timing.ts';
 import type { Exchange, Trace } from '../traffic/trace.ts';
 import { effectOf } from '../traffic/transactions.ts';
-import type { LockStore } from '../../services/services.ts';
+import type { LockStore } from '../../chaos/services/services.ts';
 import type { LockTracker } from '../lock/tracker.ts';
 
 /** The data that a gate uses to recognize a request that may renew a lease. */

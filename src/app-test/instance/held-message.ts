@@ -1,5 +1,5 @@
 /** What a gate holds at a breakpoint. */
-import { lockChannel, type PausePoint } from '../../domain/run/app-report.ts';
+import { lockChannel, type PausePoint } from '../../chaos/model/app-report.ts';
 import type { Breakpoint } from '../record/action.ts';
 import { isAtPoint, type Exchange, type Trace } from '../traffic/trace.ts';
 

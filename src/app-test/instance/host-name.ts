@@ -1,6 +1,6 @@
 /** Gives A and B their own host names, for a lock whose owner is that name, as in ShedLock. */
 import { spawnSync } from 'node:child_process';
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 
 /** A program looks up its own name. A loopback address resolves without an entry in /etc/hosts. */
 const hostNames = { A: '127.0.0.2', B: '127.0.0.3' } as const;

@@ -1,5 +1,5 @@
 /** A loop is stopped by never forwarding its next request. That also stops all else on its connection. */
-import type { WireRequest } from '../../proxy/wire.ts';
+import type { WireRequest } from '../../chaos/proxy/wire.ts';
 import { drainMs } from '../testbed/timing.ts';
 import { type Exchange, type Trace, signaturesOf } from '../traffic/trace.ts';
 

@@ -2,14 +2,14 @@
 import { mkdirSync } from 'node:fs';
 import { removeFolder } from '../../chaos/recovery/remove-folder.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
-import { exactDuration, formatDuration } from '../../domain/duration.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { exactDuration, formatDuration } from '../../base/domain/duration.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { processHost, type ProcessPlace } from '../testbed/process-places.ts';
 import { createRedactor } from '../testbed/redactor.ts';
 import { disconnectMs, outputEndMs, readyPollMs } from '../testbed/timing.ts';
 import type { CommandLine } from '../file/shapes.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { runToEnd, tryConnect, type CommandResult } from './actions.ts';
 import { Program } from './program.ts';
 

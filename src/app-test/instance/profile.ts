@@ -1,6 +1,6 @@
 /** How a program behaves without a fault. Trials use it to tell when an instance has finished. */
 import { requestedLeaseMs } from '../record/requested-lease.ts';
-import type { AppReport, InstanceName } from '../../domain/run/app-report.ts';
+import type { AppReport, InstanceName } from '../../chaos/model/app-report.ts';
 import type { Enqueueing } from '../file/enqueue.ts';
 import { isLooping } from '../file/schema.ts';
 import { isOwnedByHost, type InstanceGrant } from '../lock/grant.ts';

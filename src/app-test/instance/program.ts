@@ -1,26 +1,26 @@
 /** One of the user's commands and all its descendants: output, pause and cleanup. */
 import { causeLine, hasShellError } from './failure-output.ts';
-import { processTable } from '../../platform/processes/system-table.ts';
+import { processTable } from '../../base/platform/processes/system-table.ts';
 import { tickMs } from '../testbed/timing.ts';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { systemReason } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import { stringToText } from '../../domain/text.ts';
-import { identify } from '../../lab/kill.ts';
+import { systemReason } from '../../base/domain/errors.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import { stringToText } from '../../base/domain/text.ts';
+import { identify } from '../../chaos/lab/kill.ts';
 import {
   idleEvidence,
   readProcesses,
   stoppedEvidence,
   waitUntilStopped,
-} from '../../platform/processes/pause-evidence.ts';
-import { openProcessReader } from '../../platform/processes/process-evidence.ts';
+} from '../../base/platform/processes/pause-evidence.ts';
+import { openProcessReader } from '../../base/platform/processes/process-evidence.ts';
 import {
   sendSignal,
   signalTagged,
   taggedProcesses,
   tagVariable,
-} from '../../platform/processes/tagged-processes.ts';
+} from '../../base/platform/processes/tagged-processes.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { inheritedEnv } from '../file/read.ts';
 import type { CommandLine } from '../file/shapes.ts';

@@ -1,6 +1,6 @@
 /** Delays or fails one request of the lock client, whether or not its instance is at a breakpoint. */
-import { deferred } from '../../domain/deferred.ts';
-import type { ReplyLoss, WireReply, WireRequest } from '../../proxy/wire.ts';
+import { deferred } from '../../base/domain/deferred.ts';
+import type { ReplyLoss, WireReply, WireRequest } from '../../chaos/proxy/wire.ts';
 import type { Trap } from '../record/action.ts';
 import { isAtPoint, type Exchange } from '../traffic/trace.ts';
 

@@ -1,8 +1,8 @@
 /** The command, environment and templates that apply to one instance. */
 import { triggerOf } from '../file/actions.ts';
 import { resolve } from 'node:path';
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import { proxyCertificate } from '../../proxy/certificate.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import { proxyCertificate } from '../../chaos/proxy/certificate.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 

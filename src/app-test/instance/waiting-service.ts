@@ -1,8 +1,8 @@
 /** Recognizes a service that was declared as a job. Only the timeout tells it from a job that waits. */
-import { listeningPorts } from '../../platform/processes/connections.ts';
-import { readProcesses } from '../../platform/processes/pause-evidence.ts';
+import { listeningPorts } from '../../base/platform/processes/connections.ts';
+import { readProcesses } from '../../base/platform/processes/pause-evidence.ts';
 import type { Testbed } from '../testbed/testbed.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Instance } from './instance.ts';
 
 /** Between two checks of whether a job only listens on a port. */

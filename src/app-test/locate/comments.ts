@@ -1,7 +1,7 @@
 /** Takes the location of a statement from its sqlcommenter comment. */
 import { unescape } from 'node:querystring';
-import type { ScheduleStep } from '../../domain/run/app-report.ts';
-import type { CodeFrame } from '../../domain/run/violation.ts';
+import type { ScheduleStep } from '../../chaos/model/app-report.ts';
+import type { CodeFrame } from '../../chaos/model/violation.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { anyPointOf, type Exchange } from '../traffic/trace.ts';
 import { SourceTree } from './source-tree.ts';

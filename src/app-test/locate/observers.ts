@@ -1,6 +1,6 @@
 /** Inspects the processes of an instance while one of its requests waits in a proxy. */
-import type { InstanceName, ScheduleStep } from '../../domain/run/app-report.ts';
-import type { CodeFrame } from '../../domain/run/violation.ts';
+import type { InstanceName, ScheduleStep } from '../../chaos/model/app-report.ts';
+import type { CodeFrame } from '../../chaos/model/violation.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { Instance, RequestObserver } from '../instance/instance.ts';
 import { anyPointOf, connectionOf, type Exchange } from '../traffic/trace.ts';

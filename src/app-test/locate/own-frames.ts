@@ -1,5 +1,5 @@
 /** Reduces a stack to the application's own frames. */
-import type { CodeFrame } from '../../domain/run/violation.ts';
+import type { CodeFrame } from '../../chaos/model/violation.ts';
 import type { SourceTree } from './source-tree.ts';
 import type { StackFrame, ThreadStack } from './stacks.ts';
 

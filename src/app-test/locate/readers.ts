@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { readFileSync, readlinkSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute } from 'node:path';
-import { findOnPath } from '../../lab/programs.ts';
+import { findOnPath } from '../../chaos/lab/programs.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { parseDump, type Runtime, type ThreadStack } from './stacks.ts';
 

@@ -1,8 +1,8 @@
 /** The source files of the program under test, and their names in a report. */
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import type { CodeFrame } from '../../domain/run/violation.ts';
-import { entriesIn } from '../../platform/files/project-files.ts';
+import type { CodeFrame } from '../../chaos/model/violation.ts';
+import { entriesIn } from '../../base/platform/files/project-files.ts';
 
 type Place = Pick<CodeFrame, 'file' | 'repositoryPath'>;
 

@@ -1,5 +1,5 @@
 /** Parses the thread dumps of `py-spy` and `jcmd`, and finds the threads that wait in a driver. */
-import type { WireRequest } from '../../proxy/wire.ts';
+import type { WireRequest } from '../../chaos/proxy/wire.ts';
 
 export type Runtime = 'python' | 'jvm';
 

@@ -1,9 +1,9 @@
 /** Compares two reads of a lock record: who owns each entry, and whether a request harmed another's. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { LockSession } from '../../proxy/wire.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import type { LockSession } from '../../chaos/proxy/wire.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { jitterMs } from '../testbed/timing.ts';
-import type { LockEntry } from '../../services/services.ts';
+import type { LockEntry } from '../../chaos/services/services.ts';
 
 export interface OwnedEntry extends LockEntry {
   /** Undefined if neither instance created it. */

@@ -2,9 +2,9 @@
  * Finds the request that changed a lease row or a session lock. A row changes when its transaction
  * commits. A statement can wait for a lock, so several requests may be in flight.
  */
-import { within } from '../../domain/deferred.ts';
+import { within } from '../../base/domain/deferred.ts';
 import type { Exchange } from '../traffic/trace.ts';
-import type { LeaseTables, LockEntry } from '../../services/services.ts';
+import type { LeaseTables, LockEntry } from '../../chaos/services/services.ts';
 import { sentValues, type RecordChange } from './attribution.ts';
 import { promptReplyMs } from '../testbed/timing.ts';
 

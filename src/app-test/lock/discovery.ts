@@ -1,12 +1,12 @@
 /** Identifies the lock among the records that a program wrote, by how the program used them. */
-import { groupBy } from '../../domain/group-by.ts';
-import { globMatcher, isWholeName } from '../../domain/glob.ts';
-import { parseText, stringToText } from '../../domain/text.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
+import { globMatcher, isWholeName } from '../../base/domain/glob.ts';
+import { parseText, stringToText } from '../../base/domain/text.ts';
 import { hasLockWord } from '../../locks/conventions/lock-names.ts';
-import { maskName } from '../../proxy/mask.ts';
-import type { LockStore, RecordKind } from '../../services/services.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
+import type { LockStore, RecordKind } from '../../chaos/services/services.ts';
 import { type InstanceGrant, type LockScope, lockInUse, expires, guardsOwnWork } from './grant.ts';
-import { getOrInsert } from '../../domain/get-or-insert.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 
 export interface IdentifiedLock {
   readonly scope: LockScope;

@@ -1,6 +1,6 @@
 /** Describes a request that changed the lock of another instance. */
 import { hostname } from 'node:os';
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { LockObservation } from '../record/observation.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { isOwnedByHost, type InstanceGrant } from './grant.ts';

@@ -1,5 +1,5 @@
 /** The grants of one run, indexed so that the cost of a request does not grow with their number. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { expires, isWorkUnder, type InstanceGrant, type LockScope } from './grant.ts';
 

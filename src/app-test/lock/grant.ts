@@ -1,9 +1,9 @@
 /** A hold on a lock record, and the records that count as the lock. */
 import { hostname } from 'node:os';
-import { GuardRefused } from '../../domain/errors.ts';
-import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
+import { GuardRefused } from '../../base/domain/errors.ts';
+import { lockChannel, type InstanceName } from '../../chaos/model/app-report.ts';
 import type { Exchange } from '../traffic/trace.ts';
-import type { LockEntry } from '../../services/services.ts';
+import type { LockEntry } from '../../chaos/services/services.ts';
 
 /** The time during which an instance held a record. */
 export interface InstanceGrant {

@@ -1,6 +1,6 @@
 /** Decides which reads of the lock service a request requires. */
 import type { Exchange } from '../traffic/trace.ts';
-import type { LockEntry } from '../../services/services.ts';
+import type { LockEntry } from '../../chaos/services/services.ts';
 import type { GrantIndex } from './grant-index.ts';
 import type { LockScope } from './grant.ts';
 import { readValidMs } from '../testbed/timing.ts';

@@ -1,7 +1,7 @@
 /** Bounds the wait for a reply of the lock service. */
-import { TargetError } from '../../domain/errors.ts';
+import { TargetError } from '../../base/domain/errors.ts';
 import type { Exchange } from '../traffic/trace.ts';
-import { serviceTimeoutMs } from '../../services/services.ts';
+import { serviceTimeoutMs } from '../../chaos/services/services.ts';
 
 /** An unanswered request would block every later read. */
 export function withinTimeout(reply: Promise<void>, { request }: Exchange): Promise<void> {

@@ -4,10 +4,10 @@
  * cannot affect the lock needs no read, unless the lock may have changed on its own.
  */
 import pLimit from 'p-limit';
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { LockObservation } from '../record/observation.ts';
 import type { Exchange } from '../traffic/trace.ts';
-import type { LockStore } from '../../services/services.ts';
+import type { LockStore } from '../../chaos/services/services.ts';
 import {
   attribute,
   effectOn,

@@ -1,5 +1,5 @@
 /** What a strategy can do to a trial. Actions are plain data, and are saved in its record. */
-import type { InstanceName, PausePoint, TrialEvent } from '../../domain/run/app-report.ts';
+import type { InstanceName, PausePoint, TrialEvent } from '../../chaos/model/app-report.ts';
 
 /**
  * Which requests of an instance wait in its proxies.

@@ -1,5 +1,5 @@
 /** What the strategies and the engine watched in a trial. `verdict/` decides what it means. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 
 interface Observations {
   /** B was to get the lock after A. No fault lost a notification, or left B a lock that it does not know of. */

@@ -1,9 +1,9 @@
 /** What a run left behind and told its callers. It has digests in place of values, and no conclusions. */
-import { type AppFaultName, isUnder } from '../../domain/run/app-faults.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import type { WrittenObject } from '../../proxy/facts.ts';
-import type { KeyOrigin } from '../../domain/sql/columns.ts';
-import { testTraitsOf } from '../../domain/faults/table.ts';
+import { type AppFaultName, isUnder } from '../../chaos/model/app-faults.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import type { WrittenObject } from '../../chaos/proxy/facts.ts';
+import type { KeyOrigin } from '../../base/domain/sql/columns.ts';
+import { testTraitsOf } from '../../chaos/fault-table/table.ts';
 
 /** A value, as `cells.ts` encodes it. */
 export type EncodedCell = string | null;

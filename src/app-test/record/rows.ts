@@ -1,6 +1,6 @@
 /** Gives each field of a JSON value its own column, so that it is compared and ignored on its own. */
-import { parseJson } from '../../domain/json.ts';
-import { maskName } from '../../proxy/mask.ts';
+import { parseJson } from '../../base/domain/json.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
 import type { CellEncoder } from './cells.ts';
 import type { EncodedCell, EncodedRow } from './result.ts';
 

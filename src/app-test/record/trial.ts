@@ -2,8 +2,13 @@
  * Everything that happened in a trial, without values. Reports and explanations are made from it.
  * Times are from `performance.now()` and, once saved, from the start of the trial.
  */
-import type { AppFaultName } from '../../domain/run/app-faults.ts';
-import type { RowScope, SessionLockCall, SqlRequestFacts, WriteEffect } from '../../proxy/facts.ts';
+import type { AppFaultName } from '../../chaos/model/app-faults.ts';
+import type {
+  RowScope,
+  SessionLockCall,
+  SqlRequestFacts,
+  WriteEffect,
+} from '../../chaos/proxy/facts.ts';
 import type {
   InstanceEnd,
   LockObservation,
@@ -12,18 +17,18 @@ import type {
   TrialTiming,
 } from './observation.ts';
 import type { RunResult } from './result.ts';
-import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import type {
   InstanceName,
   LockEffect,
   PausePoint,
   TrialEvent,
   TrialReport,
-} from '../../domain/run/app-report.ts';
-import type { Violation } from '../../domain/run/violation.ts';
-import type { WireReply } from '../../proxy/wire.ts';
+} from '../../chaos/model/app-report.ts';
+import type { Violation } from '../../chaos/model/violation.ts';
+import type { WireReply } from '../../chaos/proxy/wire.ts';
 import type { Action } from './action.ts';
-import type { FaultNeed } from '../../domain/faults/traits.ts';
+import type { FaultNeed } from '../../chaos/fault-table/traits.ts';
 
 /**
  * - `setup`: start-up and session setup

@@ -2,7 +2,7 @@
  * Keeps the processes of a service running between runs. A process is reused only if a probe has
  * shown that the path of its last run leaves no state: it runs once alone, and must act like a new one.
  */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import { Executor, type ProcessPool } from '../engine/executor.ts';
 import { renewProcessServers, resetServers, takeSnapshot } from '../engine/reset.ts';
 import type { Testbed } from '../testbed/testbed.ts';
@@ -11,13 +11,13 @@ import type { Instance } from '../instance/instance.ts';
 import { profileFor } from '../instance/profile.ts';
 import { instanceTestbed } from '../instance/settings.ts';
 import { reuseObstacle, wantsReuse, leavesStartupData } from '../instance/sharing.ts';
-import type { RestoreData } from '../../services/server-data.ts';
+import type { RestoreData } from '../../chaos/services/server-data.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { codePathOf, type ColdBehavior } from './kept-state.ts';
 import { finishTicks } from './pending-ticks.ts';
 import { mayInterfereAtStartup } from './startup-writes.ts';
 import { bringToRest, isIntact, onlyBlocks } from './rest.ts';
-import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import type { AppFaultName } from '../../chaos/model/app-faults.ts';
 import { probe } from './probe.ts';
 import { maskedAnswer } from '../instance/caller.ts';
 

@@ -1,7 +1,7 @@
 /** Recognizes a process that has kept state from an earlier run: it does not act as a new one does. */
 import type { Instance } from '../instance/instance.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import { shortRequest } from '../../domain/run/short-request.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import { shortRequest } from '../../chaos/model/short-request.ts';
 import type { LockModel } from '../engine/lock-model.ts';
 import type { TrialExecutor, UsualBehavior } from '../engine/trial-executor.ts';
 import type { ObservedRun } from '../engine/serial-runs.ts';

@@ -1,5 +1,5 @@
 /** The timer of a kept process goes on between two runs, and its ticks wait in the proxies. */
-import { untilTrue } from '../../platform/until-true.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 import type { AppProcess } from '../instance/app-process.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 import { drainMs, probeMarginMs, tickMs } from '../testbed/timing.ts';

@@ -1,6 +1,6 @@
 /** Runs a process that has run before, and compares it with a new one. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { Executor, type ProcessPool } from '../engine/executor.ts';
 import { recordOperation } from '../engine/operations.ts';
 import { drainTicks } from '../engine/tick-drain.ts';

@@ -1,10 +1,10 @@
 /** Brings a process to a state in which a reset of the servers neither disturbs it nor waits for it. */
-import { shortRequest } from '../../domain/run/short-request.ts';
+import { shortRequest } from '../../chaos/model/short-request.ts';
 import type { Executor } from '../engine/executor.ts';
 import { idleMs, reactionMs } from '../testbed/timing.ts';
 import type { Instance } from '../instance/instance.ts';
 import { connectionOf, type Exchange, type Trace } from '../traffic/trace.ts';
-import type { RestoreData } from '../../services/server-data.ts';
+import type { RestoreData } from '../../chaos/services/server-data.ts';
 
 /** Whether it is running, and no fault has left it in the middle of something. */
 export function isIntact(

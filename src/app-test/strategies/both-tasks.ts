@@ -1,6 +1,6 @@
 /** A variant of `overlap`: one worker gets both tasks, so that they share its memory and its connections. */
-import { amount } from '../../domain/amount.ts';
-import type { PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
+import { amount } from '../../base/domain/amount.ts';
+import type { PausePoint, TrialSpec } from '../../chaos/model/app-report.ts';
 import { drainMs } from '../testbed/timing.ts';
 import { notReached, pointNotReached } from './outcomes.ts';
 import { conclude, runTo, wait } from './steps.ts';

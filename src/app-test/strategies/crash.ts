@@ -2,7 +2,7 @@
 import { neverExpires, noTakeover, passed, pointNotReached } from './outcomes.ts';
 import { conclude, expireBeforeB, requireProof, runTo, takeOver } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
-import type { TrialSpec } from '../../domain/run/app-report.ts';
+import type { TrialSpec } from '../../chaos/model/app-report.ts';
 
 export const crash: Strategy = {
   // A crash after a read leaves the same state as a crash before it.

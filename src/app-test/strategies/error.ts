@@ -1,5 +1,5 @@
 /** `error`: one request of A fails without effect. B runs afterwards, or between A's later writes. */
-import { pointText, type TrialSpec } from '../../domain/run/app-report.ts';
+import { pointText, type TrialSpec } from '../../chaos/model/app-report.ts';
 import { isCommittedData, type RecordedRequest } from '../record/trial.ts';
 import type { HeldLock, InstanceState, TrialState } from './state.ts';
 import { neverExpires, notReached, passed, pointNotReached } from './outcomes.ts';

@@ -1,11 +1,11 @@
 /** The passing of the lock from A to B, which the faults of the lock client share. */
-import { formatDuration } from '../../domain/duration.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
 import {
   otherInstance,
   type InstanceName,
   type PausePoint,
   type TrialSpec,
-} from '../../domain/run/app-report.ts';
+} from '../../chaos/model/app-report.ts';
 import { maxOutwaitedLeaseMs, sessionGraceMs, waiterReactionMs } from '../testbed/timing.ts';
 import { deadlocked, neverExpires, notReached } from './outcomes.ts';
 import type { InstanceState } from './state.ts';

@@ -1,5 +1,5 @@
 /** `slow-holder` with a background renewal that reaches the server only after B has taken the lock. */
-import type { PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
+import type { PausePoint, TrialSpec } from '../../chaos/model/app-report.ts';
 import { idleMs } from '../testbed/timing.ts';
 import { guardedPoints } from './handover.ts';
 import { notReached, passed, pointNotReached } from './outcomes.ts';

@@ -2,7 +2,7 @@
  * `lock-request`: A takes the lock, B asks for it, and A releases it. The first trial shows the
  * requests of both lock clients. In each further one, one of them is delayed, fails or loses its reply.
  */
-import type { InstanceName, TrialSpec } from '../../domain/run/app-report.ts';
+import type { InstanceName, TrialSpec } from '../../chaos/model/app-report.ts';
 import { reactionMs, waiterReactionMs } from '../testbed/timing.ts';
 import { awaitProgress, lastWrite, vacate } from './handover.ts';
 import { deadlocked, notReached, passed, pointNotReached } from './outcomes.ts';

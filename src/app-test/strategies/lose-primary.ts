@@ -1,5 +1,5 @@
 /** `lose-primary`: the primary dies before it replicates A's writes, and B acquires on a replica. */
-import { lockChannel, type PausePoint, type TrialSpec } from '../../domain/run/app-report.ts';
+import { lockChannel, type PausePoint, type TrialSpec } from '../../chaos/model/app-report.ts';
 import { noTakeover, notReached, pointNotReached, afterTakeover } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { serverOutage } from './server-outage.ts';

@@ -15,7 +15,7 @@ import {
 } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
 import { sessionGraceMs } from '../testbed/timing.ts';
-import type { TrialSpec } from '../../domain/run/app-report.ts';
+import type { TrialSpec } from '../../chaos/model/app-report.ts';
 
 export const loseReply: Strategy = {
   plan({ acquirePoints, keepalivePoints, points, anyPoints }) {

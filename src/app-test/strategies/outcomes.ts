@@ -4,9 +4,9 @@ import {
   pointText,
   type InstanceName,
   type TrialSpec,
-} from '../../domain/run/app-report.ts';
+} from '../../chaos/model/app-report.ts';
 import type { TrialState } from './state.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { isSamePoint } from './points.ts';
 import type { StrategyResult, ProgramFacts } from './strategy.ts';
 

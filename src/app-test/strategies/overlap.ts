@@ -1,7 +1,7 @@
 /** `overlap`: nothing fails. B runs while A is held before a request and keeps its lease. */
-import type { PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import { formatDuration } from '../../domain/duration.ts';
+import type { PausePoint, TrialSpec } from '../../chaos/model/app-report.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
 import type { InstanceState, TrialState } from './state.ts';
 import { planBothTasks, runBothTasks } from './both-tasks.ts';
 import { maxOutwaitedLeaseMs } from '../testbed/timing.ts';

@@ -1,5 +1,5 @@
 /** Pairs: a trial is repeated with a second hold, at a request that the first run showed. */
-import type { PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
+import type { PausePoint, TrialSpec } from '../../chaos/model/app-report.ts';
 import type { RecordedRequest } from '../record/trial.ts';
 import type { TrialState } from './state.ts';
 import { selectPoints } from './points.ts';

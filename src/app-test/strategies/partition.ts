@@ -1,12 +1,12 @@
 /** `partition`: A holds the lock on an isolated primary or leader, and B takes it from the other servers. */
-import { lockChannel, type TrialSpec } from '../../domain/run/app-report.ts';
+import { lockChannel, type TrialSpec } from '../../chaos/model/app-report.ts';
 import { cutOffSilenceMs } from '../testbed/timing.ts';
 import { failoverPairs, runUnreplicated, stoppedEarly } from './lose-primary.ts';
 import { afterTakeover, neverExpires, noTakeover } from './outcomes.ts';
 import { pointsAfterTakeover } from './pairs.ts';
 import { conclude, expireBeforeB, requireProof, runTo, takeOver, wait } from './steps.ts';
 import type { ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { TrialState } from './state.ts';
 
 export const partition: Strategy = {

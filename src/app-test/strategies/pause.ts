@@ -1,11 +1,11 @@
 /** `pause`: A is stopped before a request, its lease ends, B takes over, and A resumes. */
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { neverExpires, noTakeover, pointNotReached, afterTakeover } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { expireBeforeB, finish, runTo, takeOver, wait } from './steps.ts';
 import type { StrategyResult, Place, ProgramFacts, Script, Strategy } from './strategy.ts';
 import { leaderIdleMs, reactionMs } from '../testbed/timing.ts';
-import type { TrialSpec, PausePoint } from '../../domain/run/app-report.ts';
+import type { TrialSpec, PausePoint } from '../../chaos/model/app-report.ts';
 
 export const pause: Strategy = {
   plan: (program) => [...idlePlaces(program), ...program.points.map((point) => ({ point }))],

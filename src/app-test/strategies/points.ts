@@ -1,6 +1,6 @@
 /** Chooses the points of trials from the requests of fault-free runs. */
-import { shortRequest } from '../../domain/run/short-request.ts';
-import { channelText, type PausePoint } from '../../domain/run/app-report.ts';
+import { shortRequest } from '../../chaos/model/short-request.ts';
+import { channelText, type PausePoint } from '../../chaos/model/app-report.ts';
 import { signatureOf } from '../traffic/trace.ts';
 
 export interface PointSelection {

@@ -1,6 +1,6 @@
 /** The strategy of each fault. */
-import type { AppFaultName } from '../../domain/run/app-faults.ts';
-import type { TrialSpec } from '../../domain/run/app-report.ts';
+import type { AppFaultName } from '../../chaos/model/app-faults.ts';
+import type { TrialSpec } from '../../chaos/model/app-report.ts';
 import { crash } from './crash.ts';
 import { cut } from './cut.ts';
 import { error } from './error.ts';
@@ -13,7 +13,7 @@ import type { ProgramFacts, Strategy } from './strategy.ts';
 import { serverOutage } from './server-outage.ts';
 import { partition } from './partition.ts';
 import { waiter } from './waiter.ts';
-import { isCustomFault, type FaultWith } from '../../domain/faults/table.ts';
+import { isCustomFault, type FaultWith } from '../../chaos/fault-table/table.ts';
 import { lockRequest } from './lock-request.ts';
 import { slowHolder } from './slow-holder.ts';
 

@@ -1,10 +1,10 @@
 /** A lock server fails or is replaced while A holds the lock, and B then contends. */
-import { lockChannel, type TrialSpec } from '../../domain/run/app-report.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { lockChannel, type TrialSpec } from '../../chaos/model/app-report.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { neverExpires, passed, pointNotReached, undelivered } from './outcomes.ts';
 import { conclude, requireProof, runTo, takeOver, wait } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
-import { traitsOf } from '../../domain/faults/table.ts';
+import { traitsOf } from '../../chaos/fault-table/table.ts';
 import type { Action } from '../record/action.ts';
 
 export const serverOutage: Strategy = {

@@ -2,8 +2,8 @@
  * `slow-holder`: one step of A's work takes longer than its lease, while its renewals get through.
  * Then B asks for the lock. In further trials, each of those renewals is late, fails or loses its reply.
  */
-import { lockChannel, type PausePoint, type TrialSpec } from '../../domain/run/app-report.ts';
-import type { Renewal } from '../../domain/run/violation.ts';
+import { lockChannel, type PausePoint, type TrialSpec } from '../../chaos/model/app-report.ts';
+import type { Renewal } from '../../chaos/model/violation.ts';
 import {
   idleMs,
   maxOutwaitedLeaseMs,

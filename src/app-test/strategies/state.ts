@@ -1,8 +1,8 @@
 /** What a strategy sees of a trial after each action. It is plain data. */
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import type { InstanceName, PausePoint } from '../../domain/run/app-report.ts';
-import type { Violation } from '../../domain/run/violation.ts';
-import type { LockEntry } from '../../services/services.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import type { InstanceName, PausePoint } from '../../chaos/model/app-report.ts';
+import type { Violation } from '../../chaos/model/violation.ts';
+import type { LockEntry } from '../../chaos/services/services.ts';
 import type { RecordedRequest } from '../record/trial.ts';
 
 /** What an instance is waiting for. */

@@ -1,10 +1,10 @@
 /** The parts of a schedule that strategies share. */
-import type { InstanceName, PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
+import type { InstanceName, PausePoint, TrialSpec } from '../../chaos/model/app-report.ts';
 import type { Action, Breakpoint, Condition, Trap } from '../record/action.ts';
 import type { TrialState } from './state.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { ProgramFacts, Script } from './strategy.ts';
-import { proofProblem } from '../../domain/result/proof.ts';
+import { proofProblem } from '../../chaos/result/proof.ts';
 
 export function wait(instance: InstanceName, until: Condition, withinMs?: number): Action<'wait'> {
   return { type: 'wait', instance, until, ...(withinMs !== undefined && { withinMs }) };

@@ -7,7 +7,7 @@ import { neverExpires, noTakeover, notReached, passed, pointNotReached } from '.
 import { conclude, expireBeforeB, requireProof, runTo, succeed, takeOver, wait } from './steps.ts';
 import type { StrategyResult, Place, ProgramFacts, Script, Strategy } from './strategy.ts';
 import { reactionMs, signalHandlerMs } from '../testbed/timing.ts';
-import type { TrialSpec } from '../../domain/run/app-report.ts';
+import type { TrialSpec } from '../../chaos/model/app-report.ts';
 import type { Action } from '../record/action.ts';
 
 export const stop: Strategy = {

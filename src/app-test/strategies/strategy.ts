@@ -1,9 +1,9 @@
 /** What a fault implements. A strategy is pure: it yields actions, and receives the state after each. */
-import type { OperationPair } from '../../domain/run/operation-pairs.ts';
+import type { OperationPair } from '../../chaos/model/operation-pairs.ts';
 import type { Interleaving } from '../traffic/interleaving.ts';
 import type { ScheduleEnding } from '../record/trial.ts';
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import type { PausePoint, TrialReport, TrialSpec } from '../../domain/run/app-report.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import type { PausePoint, TrialReport, TrialSpec } from '../../chaos/model/app-report.ts';
 import type { TrialObservation } from '../record/observation.ts';
 import type { Action } from '../record/action.ts';
 import type { TrialState } from './state.ts';

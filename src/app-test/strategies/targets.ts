@@ -1,6 +1,6 @@
 /** A trial is repeated with a fault at each request of the lock client that its first run showed. */
-import type { TrialVariant } from '../../domain/run/app-faults.ts';
-import type { InstanceName, TrialSpec } from '../../domain/run/app-report.ts';
+import type { TrialVariant } from '../../chaos/model/app-faults.ts';
+import type { InstanceName, TrialSpec } from '../../chaos/model/app-report.ts';
 import type { Trap } from '../record/action.ts';
 import { signatureOf } from '../traffic/trace.ts';
 import { notReached } from './outcomes.ts';

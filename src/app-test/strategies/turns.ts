@@ -1,12 +1,12 @@
 /** Runs the instances in turns while both keep their leases, so that a schedule can be repeated. */
-import { amount } from '../../domain/amount.ts';
+import { amount } from '../../base/domain/amount.ts';
 import type { Breakpoint, Trap } from '../record/action.ts';
 import type { InstanceState, TrialState } from './state.ts';
 import { deadlocked, notReached, undelivered } from './outcomes.ts';
 import { conclude, wait, start } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script } from './strategy.ts';
 import { maxStandbyMs } from '../testbed/timing.ts';
-import type { TrialVariant } from '../../domain/run/app-faults.ts';
+import type { TrialVariant } from '../../chaos/model/app-faults.ts';
 
 /** Lets B start up first if it can, so that its start does not use up the lease of A. */
 export function* startBoth(

@@ -1,7 +1,7 @@
 /** `waiter`: something happens to B while it waits for the lock that A holds. Then A releases it. */
-import { didNotWait } from '../../domain/result/untested.ts';
-import { formatDuration } from '../../domain/duration.ts';
-import type { TrialSpec, PausePoint } from '../../domain/run/app-report.ts';
+import { didNotWait } from '../../chaos/result/untested.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import type { TrialSpec, PausePoint } from '../../chaos/model/app-report.ts';
 import { idleMs, reactionMs, waiterReactionMs } from '../testbed/timing.ts';
 import { notReached, passed, pointNotReached } from './outcomes.ts';
 import type { TrialState } from './state.ts';

@@ -4,7 +4,7 @@ import { profileWith, type SurveyRun } from '../baseline/idle-run.ts';
 import { isOtherProgram } from '../file/schema.ts';
 import { leavesStartupData } from '../instance/sharing.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { TestPart } from './test-plan.ts';
 
 export interface CarryOver {

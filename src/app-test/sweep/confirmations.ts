@@ -1,7 +1,7 @@
 /** Chooses the trials to repeat with natural expiry, because they ran with a shortened lease. */
-import type { TrialReport, Unrepeated } from '../../domain/run/app-report.ts';
+import type { TrialReport, Unrepeated } from '../../chaos/model/app-report.ts';
 import { priority } from '../strategies/points.ts';
-import { failures } from '../../domain/result/trial.ts';
+import { failures } from '../../chaos/result/trial.ts';
 
 /** Each attempt waits for a whole lease. */
 const maxConfirmationsPerInvariant = 4;

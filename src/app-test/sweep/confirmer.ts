@@ -1,6 +1,6 @@
 /** Repeats violating trials with natural expiry. `confirmations.ts` chooses them. */
-import type { AppFaultName } from '../../domain/run/app-faults.ts';
-import type { TrialReport, Unrepeated } from '../../domain/run/app-report.ts';
+import type { AppFaultName } from '../../chaos/model/app-faults.ts';
+import type { TrialReport, Unrepeated } from '../../chaos/model/app-report.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import {
   confirmationCandidates,

@@ -1,14 +1,14 @@
 /** What a test did not cover. */
-import { shortRequest } from '../../domain/run/short-request.ts';
-import { amount } from '../../domain/amount.ts';
+import { shortRequest } from '../../chaos/model/short-request.ts';
+import { amount } from '../../base/domain/amount.ts';
 import {
   channelText,
   placeText,
   plannedId,
   trialId,
   type TrialReport,
-} from '../../domain/run/app-report.ts';
-import { gapsOfKind, type TestGap } from '../../domain/run/test-gaps.ts';
+} from '../../chaos/model/app-report.ts';
+import { gapsOfKind, type TestGap } from '../../chaos/model/test-gaps.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { maxSimilarNotes } from '../baseline/points.ts';
 import { incidentalNotes } from '../engine/incidental-writes.ts';
@@ -17,9 +17,9 @@ import { isTransactionControl } from '../traffic/transactions.ts';
 import { busyProcess, heldConnection } from '../record/trial.ts';
 import { labelOf, signatureOf } from '../traffic/trace.ts';
 import type { SchedulerOptions } from './scheduler.ts';
-import { groupBy } from '../../domain/group-by.ts';
-import { testTraitsOf } from '../../domain/faults/table.ts';
-import { variantTexts } from '../../domain/run/app-faults.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
+import { testTraitsOf } from '../../chaos/fault-table/table.ts';
+import { variantTexts } from '../../chaos/model/app-faults.ts';
 
 export function coverageGaps(
   baseline: Baseline,

@@ -1,5 +1,5 @@
 /** Decides whether a test is long enough to gain from further sets of servers. */
-import { idleJobs } from '../../platform/processes/idle-cores.ts';
+import { idleJobs } from '../../base/platform/processes/idle-cores.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { planTrials } from '../strategies/registry.ts';
 import type { Testbed } from '../testbed/testbed.ts';

@@ -1,7 +1,7 @@
 /** A key that expired during a trial may be the only cause of a difference from the serial runs. */
-import type { TrialReport } from '../../domain/run/app-report.ts';
-import { listOf } from '../../domain/amount.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import type { TrialReport } from '../../chaos/model/app-report.ts';
+import { listOf } from '../../base/domain/amount.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';

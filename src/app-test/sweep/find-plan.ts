@@ -1,12 +1,12 @@
 /** Finds the trial that an ID in `--only` stands for. */
-import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import type { AppFaultName } from '../../chaos/model/app-faults.ts';
 import {
   plannedId,
   trialId,
   type PausePoint,
   type TrialSpec,
-} from '../../domain/run/app-report.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+} from '../../chaos/model/app-report.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { planTrials, strategyOf } from '../strategies/registry.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';

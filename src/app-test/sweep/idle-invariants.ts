@@ -1,6 +1,6 @@
 /** Finds the SQL invariants that may hold whatever the program does. */
-import { listOf } from '../../domain/amount.ts';
-import { namesInSql } from '../../domain/sql/tokens.ts';
+import { listOf } from '../../base/domain/amount.ts';
+import { namesInSql } from '../../base/domain/sql/tokens.ts';
 import type { Invariant } from '../file/schema.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { isDataWrite } from '../traffic/transactions.ts';

@@ -1,7 +1,7 @@
 /** The parts of a trial's record and report that depend on the serial runs. */
-import { testTraitsOf } from '../../domain/faults/table.ts';
-import type { TrialReport } from '../../domain/run/app-report.ts';
-import type { Violation } from '../../domain/run/violation.ts';
+import { testTraitsOf } from '../../chaos/fault-table/table.ts';
+import type { TrialReport } from '../../chaos/model/app-report.ts';
+import type { Violation } from '../../chaos/model/violation.ts';
 import { withRows } from '../engine/recorder.ts';
 import type { Basis } from '../engine/serial-runs.ts';
 import type { TrialExecutor } from '../engine/trial-executor.ts';

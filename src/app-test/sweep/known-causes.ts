@@ -1,6 +1,6 @@
 /** Ends the search for further bugs in a part of a test that has already failed. */
-import type { TrialReport } from '../../domain/run/app-report.ts';
-import { failures } from '../../domain/result/trial.ts';
+import type { TrialReport } from '../../chaos/model/app-report.ts';
+import { failures } from '../../chaos/result/trial.ts';
 
 const maxFruitlessPairs = 10;
 

@@ -1,21 +1,21 @@
 /** Replays the trial of each cause once, to read the stacks of its marked steps. A replay decides nothing. */
-import { amount } from '../../domain/amount.ts';
+import { amount } from '../../base/domain/amount.ts';
 import {
   lockChannel,
   type AppReport,
   type Finding,
   type ScheduleStep,
   type TrialReport,
-} from '../../domain/run/app-report.ts';
-import { isFailure } from '../../domain/run/app-verdicts.ts';
-import { needGroups } from '../../reports/app/findings.ts';
+} from '../../chaos/model/app-report.ts';
+import { isFailure } from '../../chaos/model/app-verdicts.ts';
+import { needGroups } from '../reports/findings.ts';
 import { StackCollector, stepKey, type RuntimeSurvey } from '../locate/observers.ts';
 import { SourceTree } from '../locate/source-tree.ts';
 import { readers } from '../locate/readers.ts';
 import type { PartResult } from './part.ts';
 import { runTrial } from './trial.ts';
 import { TakeoverTimes } from '../engine/takeover.ts';
-import { packageFile } from '../../platform/package-files.ts';
+import { packageFile } from '../../base/platform/package-files.ts';
 
 export interface Locations {
   /** The steps with their frames, by the steps of the trial. */

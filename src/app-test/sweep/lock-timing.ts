@@ -1,11 +1,11 @@
 /** How the program uses its lock, for those who sign the checklist. It decides no verdict. */
-import { testTraitsOf } from '../../domain/faults/table.ts';
-import { groupBy } from '../../domain/group-by.ts';
-import { rangeOf } from '../../domain/result/lock-use.ts';
-import type { AppReport, TrialReport } from '../../domain/run/app-report.ts';
+import { testTraitsOf } from '../../chaos/fault-table/table.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
+import { rangeOf } from '../../chaos/result/lock-use.ts';
+import type { AppReport, TrialReport } from '../../chaos/model/app-report.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
-import type { TimeRange } from '../../domain/duration.ts';
+import type { TimeRange } from '../../base/domain/duration.ts';
 
 export function lockTiming(
   profile: TimingProfile | undefined,

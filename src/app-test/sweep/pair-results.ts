@@ -1,12 +1,12 @@
 /** What the parts of a test show together about its pairs of operations. */
-import { amount, listOf } from '../../domain/amount.ts';
-import type { AppProblem } from '../../domain/run/app-report.ts';
+import { amount, listOf } from '../../base/domain/amount.ts';
+import type { AppProblem } from '../../chaos/model/app-report.ts';
 import {
   operationName,
   pairName,
   type PairReport,
   isOfSecondCaller,
-} from '../../domain/run/operation-pairs.ts';
+} from '../../chaos/model/operation-pairs.ts';
 import { codeText, isError } from '../verdict/outcomes.ts';
 import type { PartResult } from './part.ts';
 import { type TestRequest, type TestState, runOf } from './test-state.ts';

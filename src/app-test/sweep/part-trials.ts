@@ -1,5 +1,5 @@
 /** The saved trials of one part of a test. */
-import type { TrialSpec } from '../../domain/run/app-report.ts';
+import type { TrialSpec } from '../../chaos/model/app-report.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import type { Testbed } from '../testbed/testbed.ts';

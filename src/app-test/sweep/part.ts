@@ -1,12 +1,12 @@
 /** Runs one part of a test: its baselines, and then its trials. */
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
-import type { AppProblem, TrialReport } from '../../domain/run/app-report.ts';
+import type { AppProblem, TrialReport } from '../../chaos/model/app-report.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { JvmSwitch } from '../instance/jvm-switch.ts';
 import type { JvmTuning } from '../instance/jvm-tuning.ts';
 import { KeptProcesses } from '../reuse/kept-processes.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { maskedWorkProblem } from '../verdict/masked-work.ts';
 import { serialProblem } from '../verdict/serial-coverage.ts';
 import { defaultJobs } from './default-jobs.ts';

@@ -1,7 +1,7 @@
 /** Applies the actions of a strategy. However it ends, the invariants are checked. */
-import { showsNotApplicable } from '../../domain/result/trial.ts';
-import type { TrialSpec } from '../../domain/run/app-report.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { showsNotApplicable } from '../../chaos/result/trial.ts';
+import type { TrialSpec } from '../../chaos/model/app-report.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { apply } from '../engine/apply.ts';
 import type { TrialExecutor } from '../engine/trial-executor.ts';

@@ -1,11 +1,11 @@
 /** What the user sees before the report: a line with the trials done and the time left, and notes. */
-import { amount } from '../../domain/amount.ts';
-import { formatDuration } from '../../domain/duration.ts';
-import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import { amount } from '../../base/domain/amount.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import type { AppFaultName } from '../../chaos/model/app-faults.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
-import type { TrialReport } from '../../domain/run/app-report.ts';
+import type { TrialReport } from '../../chaos/model/app-report.ts';
 import type { Testbed } from '../testbed/testbed.ts';
-import { failures } from '../../domain/result/trial.ts';
+import { failures } from '../../chaos/result/trial.ts';
 
 interface FaultCounts {
   /** The trials that are known so far. */

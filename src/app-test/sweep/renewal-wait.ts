@@ -1,5 +1,5 @@
 /** By default, a test waits out one long lease, to see whether the client renews it. */
-import { parseWait } from '../../domain/duration.ts';
+import { parseWait } from '../../base/domain/duration.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { Variables } from '../file/templates.ts';
 import { planTrials } from '../strategies/registry.ts';

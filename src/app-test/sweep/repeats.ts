@@ -1,5 +1,5 @@
 /** Decides which results need a second run of their trial, alone, with new processes and the full wait. */
-import type { TrialReport } from '../../domain/run/app-report.ts';
+import type { TrialReport } from '../../chaos/model/app-report.ts';
 import { findingsOf } from '../explain/findings.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import { judgeRepeat, withSerialVoid, withUnrepeated } from '../verdict/revisions.ts';

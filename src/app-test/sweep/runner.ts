@@ -1,14 +1,14 @@
 /** Runs an application test: prepare, find the points, run the trials, undo, and report. */
 import { EarlyEnd, startDeadline } from '../../chaos/early-end.ts';
-import { PermissionError, TargetError } from '../../domain/errors.ts';
-import type { AppProblem, AppReport } from '../../domain/run/app-report.ts';
-import { pairName } from '../../domain/run/operation-pairs.ts';
+import { PermissionError, TargetError } from '../../base/domain/errors.ts';
+import type { AppProblem, AppReport } from '../../chaos/model/app-report.ts';
+import { pairName } from '../../chaos/model/operation-pairs.ts';
 import { withJobLeases } from '../baseline/job-leases.ts';
 import { prepareLogins } from '../baseline/logins.ts';
 import { Secrets } from '../testbed/secrets.ts';
 import { openTestbed, type Testbed, openCleanup, type Cleanup } from '../testbed/testbed.ts';
 import { describeServers } from './server-notes.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { locateFindings, withLocations, withoutReplay } from './locations.ts';
 import { type TestServers, runPart, emptyResult } from './part.ts';
 import { RenewalWait } from './renewal-wait.ts';
@@ -22,7 +22,7 @@ import { clusterFailure } from './server-trials.ts';
 import { RuntimeSurvey } from '../locate/observers.ts';
 import { isExplainedFailure } from './confirmations.ts';
 import { JvmTuning } from '../instance/jvm-tuning.ts';
-import { replacesPrimary } from '../../domain/faults/table.ts';
+import { replacesPrimary } from '../../chaos/fault-table/table.ts';
 
 /** @throws {FencepostError} a server is unreachable at the start, or the lock is in use */
 export async function runAppTest(request: TestRequest): Promise<AppReport> {

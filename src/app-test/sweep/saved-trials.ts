@@ -2,8 +2,8 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { posix, relative } from 'node:path';
 import { addToTrialLog, type TrialLog } from '../../chaos/store/trial-log.ts';
-import { trialId, type TrialReport, type TrialSpec } from '../../domain/run/app-report.ts';
-import { isUntested } from '../../domain/result/trial.ts';
+import { trialId, type TrialReport, type TrialSpec } from '../../chaos/model/app-report.ts';
+import { isUntested } from '../../chaos/result/trial.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import type { Secrets } from '../testbed/secrets.ts';

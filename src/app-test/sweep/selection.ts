@@ -1,9 +1,9 @@
 /** How many trials of a fault run, and which of them first. */
-import { defaultTrialLimits, type AppFaultName } from '../../domain/run/app-faults.ts';
+import { defaultTrialLimits, type AppFaultName } from '../../chaos/model/app-faults.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { priority } from '../strategies/points.ts';
 import { anyPointOf } from '../traffic/trace.ts';
-import type { TrialSpec } from '../../domain/run/app-report.ts';
+import type { TrialSpec } from '../../chaos/model/app-report.ts';
 
 /** Undefined: the user has set none. */
 export interface TrialLimits extends Limits<number | undefined> {

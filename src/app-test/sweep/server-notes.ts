@@ -1,9 +1,9 @@
 /** What the servers of a test say about themselves. */
-import { ignoreExpected } from '../../domain/errors.ts';
-import type { TestedServer } from '../../domain/run/app-report.ts';
-import { stringToText } from '../../domain/text.ts';
-import type { DirectConnection } from '../../services/services.ts';
-import { listOf } from '../../domain/amount.ts';
+import { ignoreExpected } from '../../base/domain/errors.ts';
+import type { TestedServer } from '../../chaos/model/app-report.ts';
+import { stringToText } from '../../base/domain/text.ts';
+import type { DirectConnection } from '../../chaos/services/services.ts';
+import { listOf } from '../../base/domain/amount.ts';
 
 export interface ServerNotes {
   readonly servers: readonly TestedServer[];

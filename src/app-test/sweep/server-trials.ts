@@ -1,19 +1,19 @@
 /** The safety rules around each trial that acts on the lock servers. */
 import { permittedMs } from '../../chaos/live/permission.ts';
-import { amount } from '../../domain/amount.ts';
-import { expectedError } from '../../domain/errors.ts';
-import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import { amount } from '../../base/domain/amount.ts';
+import { expectedError } from '../../base/domain/errors.ts';
+import type { AppFaultName } from '../../chaos/model/app-faults.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { Testbed } from '../testbed/testbed.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
-import { serverFaultsFor } from '../../services/server-faults.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
+import { serverFaultsFor } from '../../chaos/services/server-faults.ts';
 import { planTrials, strategyOf } from '../strategies/registry.ts';
 import { roughDuration, type ExpectedCosts } from './progress.ts';
 import { limitsFor, type TrialLimits } from './selection.ts';
 import type { FaultOn } from '../../chaos/server-faults/fault.ts';
 import type { ServerSource } from '../../chaos/drivers/server-source.ts';
-import { isServerFault, replacesPrimary } from '../../domain/faults/table.ts';
-import { packageFile } from '../../platform/package-files.ts';
+import { isServerFault, replacesPrimary } from '../../chaos/fault-table/table.ts';
+import { packageFile } from '../../base/platform/package-files.ts';
 
 /** A typical election and rejoin, with the trial itself. Sentinel alone takes 10 s to demote a server. */
 const typicalTrialMs = 15_000;

@@ -3,8 +3,8 @@ import type { Baseline } from '../baseline/baseline.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { ReuseEvidence } from '../reuse/kept-processes.ts';
 import { parallelObstacle, reuseObstacle, wantsReuse } from '../instance/sharing.ts';
-import { formatDuration } from '../../domain/duration.ts';
-import { shortRequest } from '../../domain/run/short-request.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import { shortRequest } from '../../chaos/model/short-request.ts';
 
 const [minRestarts, maxRestartHints] = [2, 3];
 

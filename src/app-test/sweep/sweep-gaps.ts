@@ -1,8 +1,8 @@
 /** The trials that a sweep has left out. */
-import { amount } from '../../domain/amount.ts';
-import type { AppFaultName } from '../../domain/run/app-faults.ts';
-import type { PausePoint } from '../../domain/run/app-report.ts';
-import type { TestProgress } from '../../domain/run/test-progress.ts';
+import { amount } from '../../base/domain/amount.ts';
+import type { AppFaultName } from '../../chaos/model/app-faults.ts';
+import type { PausePoint } from '../../chaos/model/app-report.ts';
+import type { TestProgress } from '../../chaos/model/test-progress.ts';
 import { isSamePoint } from '../strategies/points.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 

@@ -1,12 +1,12 @@
 /** Divides a test into parts, each of which races one operation against another. */
-import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import type { AppFaultName } from '../../chaos/model/app-faults.ts';
 import {
   isOfSecondCaller,
   operationLabel,
   operationName,
   pairName,
   type OperationPair,
-} from '../../domain/run/operation-pairs.ts';
+} from '../../chaos/model/operation-pairs.ts';
 import type { SurveyedPair } from '../baseline/baseline.ts';
 import { readChannels } from '../baseline/channel-facts.ts';
 import { withoutPause, type FaultSelection } from '../baseline/fault-selection.ts';
@@ -22,10 +22,10 @@ import { isSentBy } from '../engine/at-most-once.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { AppFile } from '../file/read.ts';
 import { isOtherProgram, serialRules } from '../file/schema.ts';
-import { Inconclusive, ignoreInconclusive } from '../../services/inconclusive.ts';
+import { Inconclusive, ignoreInconclusive } from '../../chaos/services/inconclusive.ts';
 import { contestedObjects, type ChannelFacts } from '../traffic/footprints.ts';
 import type { SchedulerOptions } from './scheduler.ts';
-import { testTraitsOf } from '../../domain/faults/table.ts';
+import { testTraitsOf } from '../../chaos/fault-table/table.ts';
 
 export interface TestPart {
   readonly file: AppFile;

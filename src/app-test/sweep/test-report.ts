@@ -1,9 +1,9 @@
 /** Collects the facts of a test from its parts. `domain/result` judges them. */
 import { actionText } from '../file/actions.ts';
-import type { AppProblem, AppReport } from '../../domain/run/app-report.ts';
-import { invariantVerdicts } from '../../domain/run/app-verdicts.ts';
-import { gapFields, gapsOfKind, type TestGap } from '../../domain/run/test-gaps.ts';
-import { amount, listOf } from '../../domain/amount.ts';
+import type { AppProblem, AppReport } from '../../chaos/model/app-report.ts';
+import { invariantVerdicts } from '../../chaos/model/app-verdicts.ts';
+import { gapFields, gapsOfKind, type TestGap } from '../../chaos/model/test-gaps.ts';
+import { amount, listOf } from '../../base/domain/amount.ts';
 import { findingsOf } from '../explain/findings.ts';
 import { invariantsOf, serialRules, hasOnlySerial } from '../file/schema.ts';
 import { planTrials } from '../strategies/registry.ts';
@@ -20,11 +20,11 @@ import type { TestRequest, TestState } from './test-state.ts';
 import { coverageGaps } from './coverage.ts';
 import { idleInvariants } from './idle-invariants.ts';
 import { restartHints } from './speed-hints.ts';
-import { withTestOutcome, type TestEnding } from '../../domain/result/of-test.ts';
-import { lockAnswers } from '../../domain/run/app-answers.ts';
-import { processTable } from '../../platform/processes/system-table.ts';
-import type { TestFacts } from '../../domain/result/test-facts.ts';
-import type { PartProgress, TestProgress, TestScope } from '../../domain/run/test-progress.ts';
+import { withTestOutcome, type TestEnding } from '../../chaos/result/of-test.ts';
+import { lockAnswers } from '../../chaos/model/app-answers.ts';
+import { processTable } from '../../base/platform/processes/system-table.ts';
+import type { TestFacts } from '../../chaos/result/test-facts.ts';
+import type { PartProgress, TestProgress, TestScope } from '../../chaos/model/test-progress.ts';
 import { lockTiming } from './lock-timing.ts';
 
 export function reportOf(

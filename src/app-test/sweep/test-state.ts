@@ -1,6 +1,6 @@
 /** What a test was asked to do, and how far it got. */
-import type { AppProblem } from '../../domain/run/app-report.ts';
-import type { Shard } from '../../domain/run/shard.ts';
+import type { AppProblem } from '../../chaos/model/app-report.ts';
+import type { Shard } from '../../chaos/model/shard.ts';
 import type { FaultSelection } from '../baseline/fault-selection.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { ServersRequest } from '../testbed/servers.ts';
@@ -9,7 +9,7 @@ import type { PartOptions, PartResult } from './part.ts';
 import type { TestPlan, TestPart } from './test-plan.ts';
 import { isDeepStrictEqual } from 'node:util';
 import type { Locations } from './locations.ts';
-import type { TestOrigin } from '../../domain/run/provenance.ts';
+import type { TestOrigin } from '../../base/domain/provenance.ts';
 
 export interface TestRequest
   extends

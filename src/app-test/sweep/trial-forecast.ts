@@ -1,5 +1,5 @@
 /** Predicts how many trials will remain once the equivalent ones are skipped. It decides nothing. */
-import type { PausePoint, TrialSpec } from '../../domain/run/app-report.ts';
+import type { PausePoint, TrialSpec } from '../../chaos/model/app-report.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import type { Interleaving } from '../traffic/interleaving.ts';
 

@@ -1,6 +1,6 @@
 /** The order of the trials of one part, within a fault and across faults. */
-import type { AppFaultName } from '../../domain/run/app-faults.ts';
-import type { TrialSpec } from '../../domain/run/app-report.ts';
+import type { AppFaultName } from '../../chaos/model/app-faults.ts';
+import type { TrialSpec } from '../../chaos/model/app-report.ts';
 import { isReplicaWait } from '../strategies/lose-primary.ts';
 import { waitsOutLongLease } from '../strategies/slow-holder.ts';
 import type { ProgramFacts } from '../strategies/strategy.ts';

@@ -1,5 +1,5 @@
 /** Assigns waiting trials to free slots, of which there is one for each testbed. */
-import type { AppFaultName } from '../../domain/run/app-faults.ts';
+import type { AppFaultName } from '../../chaos/model/app-faults.ts';
 
 export interface Ticket {
   readonly fault: AppFaultName;

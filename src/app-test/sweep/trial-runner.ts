@@ -1,8 +1,8 @@
 /** Runs a planned trial in a slot of the queue, and repeats it if its result is in doubt. */
-import { formatDuration } from '../../domain/duration.ts';
-import { failsOnBreach } from '../../domain/result/trial.ts';
-import type { AppFaultName } from '../../domain/run/app-faults.ts';
-import { placeText, type TrialReport, type TrialSpec } from '../../domain/run/app-report.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import { failsOnBreach } from '../../chaos/result/trial.ts';
+import type { AppFaultName } from '../../chaos/model/app-faults.ts';
+import { placeText, type TrialReport, type TrialSpec } from '../../chaos/model/app-report.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { TakeoverTimes } from '../engine/takeover.ts';
 import type { TimelineBudget } from '../explain/timeline.ts';

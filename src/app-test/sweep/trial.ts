@@ -10,8 +10,8 @@ import {
   type AppProblem,
   type TrialReport,
   type TrialSpec,
-} from '../../domain/run/app-report.ts';
-import { toJsonText } from '../../platform/terminal/json.ts';
+} from '../../chaos/model/app-report.ts';
+import { toJsonText } from '../../base/platform/terminal/json.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { runPath, type Testbed } from '../testbed/testbed.ts';
 import type { TrialFacts, TrialRecord } from '../record/trial.ts';
@@ -30,8 +30,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { withCommentFrames } from '../locate/comments.ts';
-import { testTraitsOf, isServerFault } from '../../domain/faults/table.ts';
-import { EventLoopLag } from '../../platform/event-loop-lag.ts';
+import { testTraitsOf, isServerFault } from '../../chaos/fault-table/table.ts';
+import { EventLoopLag } from '../../base/platform/event-loop-lag.ts';
 import type { TrialTiming } from '../record/observation.ts';
 import { play } from './play.ts';
 import { lockIntervals } from './lock-timing.ts';

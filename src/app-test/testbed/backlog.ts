@@ -2,8 +2,8 @@
  * Reads which tasks are pending, without knowing the queue. A mark is a key that is not empty, such as
  * `jobs:delayed`, or the state of a row, such as `jobs (status = retry)`.
  */
-import { maskName } from '../../proxy/mask.ts';
-import type { KeyCollection, DataTable } from '../../services/server-data.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
+import type { KeyCollection, DataTable } from '../../chaos/services/server-data.ts';
 import { readServer } from './read-server.ts';
 import type { Testbed } from './testbed.ts';
 

@@ -1,10 +1,10 @@
 /** The HTTP and SMTP dependencies: stubs that fencepost answers itself, and the user's HTTP servers. */
-import { displayEndpoint, type Endpoint } from '../../domain/target.ts';
-import { startHttpProxy } from '../../proxy/http-proxy.ts';
-import type { Listener } from '../../proxy/listen.ts';
-import type { RequestGate } from '../../proxy/wire.ts';
+import { displayEndpoint, type Endpoint } from '../../base/domain/target.ts';
+import { startHttpProxy } from '../../chaos/proxy/http-proxy.ts';
+import type { Listener } from '../../chaos/proxy/listen.ts';
+import type { RequestGate } from '../../chaos/proxy/wire.ts';
 import type { Dependency } from '../file/dependencies.ts';
-import { endpointOf, type Service } from '../../services/services.ts';
+import { endpointOf, type Service } from '../../chaos/services/services.ts';
 import { openStubAddress } from './stub-address.ts';
 
 const nothing = (): Promise<undefined> => Promise.resolve(undefined);
@@ -36,7 +36,7 @@ export async function openStub(
 }
 
 async function startStub({ type, respond }: Dependency, gate: RequestGate): Promise<Listener> {
-  if (type === 'smtp') return (await import('../../proxy/smtp-stub.ts')).startSmtpStub(gate);
+  if (type === 'smtp') return (await import('../../chaos/proxy/smtp-stub.ts')).startSmtpStub(gate);
   const headers = { 'content-type': 'application/json', ...respond?.headers };
   const upstream = { status: respond?.status ?? 200, headers, body: respond?.body ?? '{}' };
   return startHttpProxy({ upstream, gate });

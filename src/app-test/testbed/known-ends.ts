@@ -3,7 +3,7 @@
  * full wait. A path is the answers, requests and replies of a process, in any order.
  */
 import { createHash } from 'node:crypto';
-import type { WireReply } from '../../proxy/wire.ts';
+import type { WireReply } from '../../chaos/proxy/wire.ts';
 
 interface PathStep {
   readonly signature: string;

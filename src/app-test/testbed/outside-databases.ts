@@ -1,6 +1,6 @@
 /** The databases whose addresses a program can read from its environment or from `.env` files. */
-import { databaseAddresses, type DatabaseAddress } from '../../domain/database-addresses.ts';
-import { readEnvFiles } from '../../platform/files/env-files.ts';
+import { databaseAddresses, type DatabaseAddress } from '../../base/domain/database-addresses.ts';
+import { readEnvFiles } from '../../base/platform/files/env-files.ts';
 import { inheritedEnv, type AppFile } from '../file/read.ts';
 import { allSteps } from '../file/schema.ts';
 import { environmentVariables, expand, variablesIn, type Variables } from '../file/templates.ts';

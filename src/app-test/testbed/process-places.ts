@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { resolve } from 'node:path';
 import { removeFolder } from '../../chaos/recovery/remove-folder.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
-import { releasePorts, reservePorts, thisProcess } from '../../lab/ports.ts';
+import { releasePorts, reservePorts, thisProcess } from '../../chaos/lab/ports.ts';
 import { portVariablesOf, type Dependency } from '../file/dependencies.ts';
 import type { Variables } from '../file/templates.ts';
 

@@ -1,5 +1,5 @@
 /** Reads the data of one temporary server. */
-import type { DataChanges, ServerData } from '../../services/server-data.ts';
+import type { DataChanges, ServerData } from '../../chaos/services/server-data.ts';
 import type { Testbed } from './testbed.ts';
 
 /** The limit for the rows that differ from those of `prepare`. */

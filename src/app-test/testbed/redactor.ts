@@ -2,8 +2,8 @@
 import { actionLists } from '../file/actions.ts';
 import { minSecretChars } from './secrets.ts';
 import { unescape } from 'node:querystring';
-import { findPasswords } from '../../domain/find-passwords.ts';
-import { blot, redactSecrets } from '../../domain/redact.ts';
+import { findPasswords } from '../../base/domain/find-passwords.ts';
+import { blot, redactSecrets } from '../../base/domain/redact.ts';
 import type { AppFile } from '../file/read.ts';
 import { expandValues, type Variables } from '../file/templates.ts';
 

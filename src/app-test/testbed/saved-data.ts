@@ -1,15 +1,20 @@
 /** Decides when the data that `prepare` left in the temporary servers is saved, and when it is reused. */
 import { randomUUID } from 'node:crypto';
-import { formatDuration } from '../../domain/duration.ts';
-import type { Environment } from '../../domain/env.ts';
-import { getOrInsert } from '../../domain/get-or-insert.ts';
-import { stringToText } from '../../domain/text.ts';
-import { DataStore, NotSaved, type DataEntry, type EntryFiles } from '../../lab/data-store.ts';
-import { cacheFolder, stateFolder } from '../../lab/folders.ts';
-import type { Lab } from '../../lab/lab.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import type { Environment } from '../../base/domain/env.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
+import { stringToText } from '../../base/domain/text.ts';
+import {
+  DataStore,
+  NotSaved,
+  type DataEntry,
+  type EntryFiles,
+} from '../../chaos/lab/data-store.ts';
+import { cacheFolder, stateFolder } from '../../chaos/lab/folders.ts';
+import type { Lab } from '../../chaos/lab/lab.ts';
 import type { AppFile } from '../file/read.ts';
 import type { DataKeeper, ServersRequest, Preparation } from './servers.ts';
-import { topologyOfConnection } from '../../services/services.ts';
+import { topologyOfConnection } from '../../chaos/services/services.ts';
 import { digestOfStamps, keyOf, readSources, stampProject } from './prepare-key.ts';
 
 export interface SavedDataOptions {

@@ -1,7 +1,7 @@
 /** The credentials that a test learns while it runs: captured values, cookies and fields of requests. */
-import { maskName } from '../../proxy/mask.ts';
-import { escapeRegExp } from '../../domain/glob.ts';
-import { blot } from '../../domain/redact.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
+import { escapeRegExp } from '../../base/domain/glob.ts';
+import { blot } from '../../base/domain/redact.ts';
 
 /** Replacing a shorter value would damage ordinary text. */
 export const minSecretChars = 4;

@@ -1,14 +1,14 @@
 /** Starts or connects to the lock service and the dependencies of an application. */
 import type { LoggedInCallers } from './caller-state.ts';
-import { lockChannel } from '../../domain/run/app-report.ts';
-import { InternalError } from '../../domain/errors.ts';
-import type { Target } from '../../domain/target.ts';
-import type { Lab } from '../../lab/lab.ts';
+import { lockChannel } from '../../chaos/model/app-report.ts';
+import { InternalError } from '../../base/domain/errors.ts';
+import type { Target } from '../../base/domain/target.ts';
+import type { Lab } from '../../chaos/lab/lab.ts';
 import { labServers } from '../../chaos/drivers/lab.ts';
 import type { LivePermissions } from '../../chaos/drivers/live-permissions.ts';
 import type { ChaosSystems } from '../../chaos/protocol/systems.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
-import type { Listener } from '../../proxy/listen.ts';
+import type { Listener } from '../../chaos/proxy/listen.ts';
 import { inheritedEnv } from '../file/read.ts';
 import type { Dependency } from '../file/dependencies.ts';
 import {
@@ -21,7 +21,7 @@ import {
 import { allSteps } from '../file/schema.ts';
 import { reservePlaces, type ProcessPlace } from './process-places.ts';
 import { httpServer, openStub } from './http-and-smtp.ts';
-import type { RestoreData } from '../../services/server-data.ts';
+import type { RestoreData } from '../../chaos/services/server-data.ts';
 import type {
   LockService,
   LockStore,
@@ -29,9 +29,9 @@ import type {
   AppSystem,
   AppSystems,
   DirectConnection,
-} from '../../services/services.ts';
-import { printable } from '../../platform/terminal/escape.ts';
-import { loadFeature } from '../../domain/feature.ts';
+} from '../../chaos/services/services.ts';
+import { printable } from '../../base/platform/terminal/escape.ts';
+import { loadFeature } from '../../base/domain/feature.ts';
 import type { ServerDriver } from '../../chaos/drivers/server-driver.ts';
 import type { ServerSource } from '../../chaos/drivers/server-source.ts';
 import {

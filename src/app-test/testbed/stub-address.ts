@@ -3,12 +3,12 @@
  * So each connection to it is relayed to the proxy of the process that opened it.
  */
 import { connect, createServer, type Socket } from 'node:net';
-import type { Endpoint } from '../../domain/target.ts';
-import { connectionOwnerTest } from '../../platform/processes/connections.ts';
-import { taggedProcesses } from '../../platform/processes/tagged-processes.ts';
-import { listenOnLoopback, type Listener } from '../../proxy/listen.ts';
-import { ignoreErrors } from '../../proxy/relay.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import type { Endpoint } from '../../base/domain/target.ts';
+import { connectionOwnerTest } from '../../base/platform/processes/connections.ts';
+import { taggedProcesses } from '../../base/platform/processes/tagged-processes.ts';
+import { listenOnLoopback, type Listener } from '../../chaos/proxy/listen.ts';
+import { ignoreErrors } from '../../chaos/proxy/relay.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 
 /** A running program, and its own proxy for one stub. */
 export interface StubClient {

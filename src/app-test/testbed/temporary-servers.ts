@@ -1,18 +1,18 @@
 /** Decides which servers a test starts, and starts those that come from the lab. */
-import { lockChannel } from '../../domain/run/app-report.ts';
-import { allEnded } from '../../domain/deferred.ts';
-import { UsageError } from '../../domain/errors.ts';
-import type { Target } from '../../domain/target.ts';
-import { installServers } from '../../lab/install/install.ts';
-import type { Lab, LabSpec } from '../../lab/lab.ts';
-import { testLabSpec, topologyOf } from '../../lab/lab-spec.ts';
-import { startLab } from '../../lab/start-lab.ts';
+import { lockChannel } from '../../chaos/model/app-report.ts';
+import { allEnded } from '../../base/domain/deferred.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import type { Target } from '../../base/domain/target.ts';
+import { installServers } from '../../chaos/lab/install/install.ts';
+import type { Lab, LabSpec } from '../../chaos/lab/lab.ts';
+import { testLabSpec, topologyOf } from '../../chaos/lab/lab-spec.ts';
+import { startLab } from '../../chaos/lab/start-lab.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { AppFile } from '../file/read.ts';
 import { isStub } from '../file/dependencies.ts';
 import type { Variables } from '../file/templates.ts';
-import type { LabRecipe } from '../../lab/recipe.ts';
-import type { CopiedDeployment } from '../../lab/compose/deployment.ts';
+import type { LabRecipe } from '../../chaos/lab/recipe.ts';
+import type { CopiedDeployment } from '../../chaos/lab/compose/deployment.ts';
 
 export interface LabsRequest {
   readonly file: AppFile;

@@ -4,18 +4,18 @@
  */
 import { markTarget } from '../../chaos/live/run-marker.ts';
 import { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
-import { signalTagged } from '../../platform/processes/tagged-processes.ts';
+import { signalTagged } from '../../base/platform/processes/tagged-processes.ts';
 import type { CommandLine } from '../file/shapes.ts';
 import { KnownEnds } from './known-ends.ts';
 import { createRedactor } from './redactor.ts';
 import { Secrets } from './secrets.ts';
 import { openServers, type Servers, type TestbedRequest } from './servers.ts';
-import type { Endpoint } from '../../domain/target.ts';
+import type { Endpoint } from '../../base/domain/target.ts';
 import { ServerDriver } from '../../chaos/drivers/server-driver.ts';
 import { Undoing } from '../../chaos/recovery/undoing.ts';
 import { startWatchdog } from '../../chaos/recovery/watchdog.ts';
-import type { AppProblem } from '../../domain/run/app-report.ts';
-import { isLeftBroken } from '../../domain/run/cluster-report.ts';
+import type { AppProblem } from '../../chaos/model/app-report.ts';
+import { isLeftBroken } from '../../chaos/model/cluster-report.ts';
 
 export interface LoginFacts {
   /** A login is valid only in the process that received it. */

@@ -2,8 +2,8 @@
  * Requests that seem to use a lock which the tracker does not follow, such as a session lock in a
  * database. This is a guess from their text, so it never causes a violation.
  */
-import type { WireRequest } from '../../proxy/wire.ts';
-import { stringToText } from '../../domain/text.ts';
+import type { WireRequest } from '../../chaos/proxy/wire.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import { hasLockWord } from '../../locks/conventions/lock-names.ts';
 
 /** The commands of a Redis transaction, and the digest of a script. */

@@ -1,8 +1,8 @@
 /** What each request of a run can affect or depend on. Two requests commute unless their footprints conflict. */
 import { transactionsOf } from './transactions.ts';
-import type { SchemaLinks } from '../../services/schema-links.ts';
+import type { SchemaLinks } from '../../chaos/services/schema-links.ts';
 import type { Exchange } from './trace.ts';
-import type { WrittenObject } from '../../proxy/facts.ts';
+import type { WrittenObject } from '../../chaos/proxy/facts.ts';
 
 /**
  * - `read`: it reads what is committed

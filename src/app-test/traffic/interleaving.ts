@@ -6,7 +6,7 @@
  * A plain read may also change sides, if a trial has shown that it gets the same reply there. That
  * trial is the witness: it held A at the same point, so it began with the same two prefixes.
  */
-import { getOrInsert } from '../../domain/get-or-insert.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { conflicts, type Footprint } from './footprints.ts';
 
 export interface InterleavedRequest {

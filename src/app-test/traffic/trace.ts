@@ -1,10 +1,10 @@
 /** The requests of one instance. All times are from `performance.now()`. */
-import { getOrInsert } from '../../domain/get-or-insert.ts';
-import type { WriteEffect } from '../../proxy/facts.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
+import type { WriteEffect } from '../../chaos/proxy/facts.ts';
 import { createHash } from 'node:crypto';
-import type { InstanceName, LockEffect, PausePoint } from '../../domain/run/app-report.ts';
-import type { WireReply, WireRequest } from '../../proxy/wire.ts';
-import type { TableUse } from '../../services/services.ts';
+import type { InstanceName, LockEffect, PausePoint } from '../../chaos/model/app-report.ts';
+import type { WireReply, WireRequest } from '../../chaos/proxy/wire.ts';
+import type { TableUse } from '../../chaos/services/services.ts';
 
 /** A request and its reply. */
 export interface Exchange {

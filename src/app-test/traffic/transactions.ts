@@ -1,6 +1,6 @@
 /** Follows the requests of an instance through their transactions. */
-import type { WriteEffect } from '../../proxy/facts.ts';
-import type { WireRequest } from '../../proxy/wire.ts';
+import type { WriteEffect } from '../../chaos/proxy/facts.ts';
+import type { WireRequest } from '../../chaos/proxy/wire.ts';
 import { connectionOf, type Exchange } from './trace.ts';
 
 export function isTransactionControl({ request }: Exchange): boolean {

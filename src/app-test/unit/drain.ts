@@ -1,7 +1,7 @@
 /** Decides when the workers of a run have finished all tasks, including retries and follow-up tasks. */
-import { exactDuration } from '../../domain/duration.ts';
-import { listOf } from '../../domain/amount.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
+import { exactDuration } from '../../base/domain/duration.ts';
+import { listOf } from '../../base/domain/amount.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Instance } from '../instance/instance.ts';
 import { idleMs, lockPollMs } from '../testbed/timing.ts';
 import { readPending, type Backlog } from '../testbed/backlog.ts';

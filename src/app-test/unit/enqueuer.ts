@@ -3,14 +3,14 @@
  * until its turn, so that its start-up does not use up the lease of the other instance.
  */
 import type { Socket } from 'node:net';
-import { deferred } from '../../domain/deferred.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import { expectedError } from '../../domain/errors.ts';
-import type { Listener } from '../../proxy/listen.ts';
-import { openProxyGroup } from '../../proxy/proxy-group.ts';
-import type { RequestGate } from '../../proxy/wire.ts';
-import { Inconclusive } from '../../services/inconclusive.ts';
-import { topologyOfConnection } from '../../services/services.ts';
+import { deferred } from '../../base/domain/deferred.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import { expectedError } from '../../base/domain/errors.ts';
+import type { Listener } from '../../chaos/proxy/listen.ts';
+import { openProxyGroup } from '../../chaos/proxy/proxy-group.ts';
+import type { RequestGate } from '../../chaos/proxy/wire.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
+import { topologyOfConnection } from '../../chaos/services/services.ts';
 import { taskNumbers, type Enqueueing } from '../file/enqueue.ts';
 import { addressVariables, type Variables } from '../file/templates.ts';
 import { runCommand, type CommandResult } from '../instance/actions.ts';

@@ -1,5 +1,5 @@
 /** Keeps workers from taking a task. Their requests for one wait in the proxy. */
-import { untilTrue } from '../../platform/until-true.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 import type { Instance } from '../instance/instance.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { reactionMs, tickMs } from '../testbed/timing.ts';

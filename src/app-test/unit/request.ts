@@ -2,7 +2,7 @@
  * A request: the instance sends its trigger, and the service answers. The work may go on after the
  * answer, in a thread or a queue. The service then waits for the next trigger.
  */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import { triggerOf } from '../file/actions.ts';
 import { maskedAnswer } from '../instance/caller.ts';
 import type { Instance } from '../instance/instance.ts';

@@ -2,9 +2,9 @@
  * A task: the user's command enqueues it, and a worker takes it. Meanwhile the polls of the other
  * worker wait in its proxy. After that, both work as the queue decides, until nothing is pending.
  */
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import { getOrInsert } from '../../domain/get-or-insert.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 import type { TaskCycle } from '../instance/cycle.ts';
 import type { Instance } from '../instance/instance.ts';
 import { drainMs, idleMs, tickMs } from '../testbed/timing.ts';

@@ -2,7 +2,7 @@
  * A term: the time for which a service keeps its lock. That is a leader, or a worker whose lock is
  * its queue's claim on a job. It takes the lock on its own, and its loop is stopped afterwards.
  */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { Instance } from '../instance/instance.ts';
 import { hasCovered, type Routine } from '../instance/routine.ts';
 import { idleMs } from '../testbed/timing.ts';

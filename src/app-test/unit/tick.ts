@@ -2,7 +2,7 @@
  * A tick: a timer of the service takes the lock, works and releases it. The first request of a tick
  * waits in the proxy until the instance has its turn, and the next tick until the run is drained.
  */
-import { lockChannel } from '../../domain/run/app-report.ts';
+import { lockChannel } from '../../chaos/model/app-report.ts';
 import type { TickCycle } from '../instance/cycle.ts';
 import type { Instance } from '../instance/instance.ts';
 import type { TimingProfile } from '../instance/profile.ts';

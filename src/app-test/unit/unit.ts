@@ -2,7 +2,7 @@
  * A unit of work is what each instance does once in a run: a process, a request, a tick, a task or
  * a term. The engine and the strategies know a program only through this interface.
  */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { Instance } from '../instance/instance.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 import type { WorkWatch } from './work-watch.ts';

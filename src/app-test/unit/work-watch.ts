@@ -1,5 +1,5 @@
 /** The observations from which each kind of unit tells its end: grants, releases and silence. */
-import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
+import { lockChannel, type InstanceName } from '../../chaos/model/app-report.ts';
 import type { Enqueueing } from '../file/enqueue.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';

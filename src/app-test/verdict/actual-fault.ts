@@ -1,6 +1,6 @@
 /** A trial is judged by the fault that really occurred, which is not always the planned one. */
-import { testTraitsOf } from '../../domain/faults/table.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import { testTraitsOf } from '../../chaos/fault-table/table.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { BaselineRecord } from '../record/result.ts';
 import type { ScheduleEnding, TrialFacts } from '../record/trial.ts';
 import { lagGuess, type Guess } from './guess.ts';

@@ -1,6 +1,6 @@
 /** Compares the tables of a run with those of a serial run, up to the names of generated values. */
-import { groupBy } from '../../domain/group-by.ts';
-import { without } from '../../domain/multiset.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
+import { without } from '../../base/domain/multiset.ts';
 import type { EncodedRow, TableChange } from '../record/result.ts';
 import { fits, TablePatterns } from './patterns.ts';
 import { unmetGoals, type Goal } from './renaming.ts';

@@ -1,7 +1,7 @@
 /** Compares what a lock client let its program do with what the server had granted. */
-import type { BuiltInInvariant, InstanceName } from '../../domain/run/app-report.ts';
-import { shortRequest } from '../../domain/run/short-request.ts';
-import type { ViolationCause } from '../../domain/run/violation.ts';
+import type { BuiltInInvariant, InstanceName } from '../../chaos/model/app-report.ts';
+import { shortRequest } from '../../chaos/model/short-request.ts';
+import type { ViolationCause } from '../../chaos/model/violation.ts';
 import {
   isCommittedData,
   type RecordedGrant,

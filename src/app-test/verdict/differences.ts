@@ -1,9 +1,9 @@
 /** Shows how a trial differs from a serial run, without credentials. */
-import { groupBy } from '../../domain/group-by.ts';
-import { amount } from '../../domain/amount.ts';
-import type { RowDifference, ValueDifference } from '../../domain/run/violation.ts';
-import { mailText } from '../../domain/run/mail-text.ts';
-import { stringToText } from '../../domain/text.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
+import { amount } from '../../base/domain/amount.ts';
+import type { RowDifference, ValueDifference } from '../../chaos/model/violation.ts';
+import { mailText } from '../../chaos/model/mail-text.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import { isNumberCell, wordsOf } from '../record/cells.ts';
 import { identityColumns, type EncodedCell, type RunResult } from '../record/result.ts';
 import { wholeRows } from '../record/rows.ts';

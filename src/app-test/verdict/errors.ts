@@ -1,5 +1,5 @@
 /** The `no-errors` invariant, and the warnings about errors that no serial run has. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { OperationRecord, RunResult } from '../record/result.ts';
 import type { TrialFacts } from '../record/trial.ts';
 import { hasFault } from './actual-fault.ts';

@@ -1,5 +1,5 @@
 /** A trial can take longer than a serial run, so a key with a TTL may outlast only one of them. */
-import { stringToText } from '../../domain/text.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import type { RunResult, SerialRun } from '../record/result.ts';
 import type { Reference } from './reference.ts';
 import { idOf, type TableName } from './tables.ts';

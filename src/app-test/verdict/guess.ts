@@ -1,7 +1,7 @@
 /** A guess is a fact that was inferred. It can make a failure inconclusive, but never a pass. */
-import { formatDuration } from '../../domain/duration.ts';
-import { namesOfFault, type AppFaultName } from '../../domain/run/app-faults.ts';
-import type { AppProblem } from '../../domain/run/app-report.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import { namesOfFault, type AppFaultName } from '../../chaos/model/app-faults.ts';
+import type { AppProblem } from '../../chaos/model/app-report.ts';
 import type { AcceptedRisk, RecordedViolation, TrialFacts } from '../record/trial.ts';
 
 /** An assumption that the record of the trial does not prove. */

@@ -1,6 +1,6 @@
 /** What the record shows about the consequences of a fault. */
 import { isCommittedData, type RecordedRequest, type TrialFacts } from '../record/trial.ts';
-import { testTraitsOf } from '../../domain/faults/table.ts';
+import { testTraitsOf } from '../../chaos/fault-table/table.ts';
 
 /** Whether fencepost ended the session that carried all the writes of A. A then could not go on, as after a crash. */
 export function endedWritingSession({ events, requests }: TrialFacts): boolean {

@@ -1,6 +1,6 @@
 /** What one invariant contributes to the verdict of a trial. */
-import type { AppProblem } from '../../domain/run/app-report.ts';
-import type { ViolationCause } from '../../domain/run/violation.ts';
+import type { AppProblem } from '../../chaos/model/app-report.ts';
+import type { ViolationCause } from '../../chaos/model/violation.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import type { Guess } from './guess.ts';
 

@@ -7,7 +7,7 @@ import {
   type InstanceName,
   type TrialReport,
   clientInvariants,
-} from '../../domain/run/app-report.ts';
+} from '../../chaos/model/app-report.ts';
 import type { AcceptedRisk, RecordedViolation, TrialFacts } from '../record/trial.ts';
 import type { SerialRule } from '../record/result.ts';
 import { endedWritingSession, isLedAgain } from './interruptions.ts';
@@ -32,8 +32,8 @@ import { judgeTimedWait } from './wait-timeout.ts';
 import { judgeRule } from './serial-rule.ts';
 import { breachesOf, worksWithoutLock } from './contract.ts';
 import { asItHappened } from './actual-fault.ts';
-import { isUnder } from '../../domain/run/app-faults.ts';
-import { testTraitsOf } from '../../domain/faults/table.ts';
+import { isUnder } from '../../chaos/model/app-faults.ts';
+import { testTraitsOf } from '../../chaos/fault-table/table.ts';
 
 export interface TrialVerdict extends Pick<
   TrialReport,

@@ -1,6 +1,6 @@
 /** What the record of a trial shows about the built-in invariants. */
-import { formatDuration } from '../../domain/duration.ts';
-import type { BuiltInInvariant } from '../../domain/run/app-report.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import type { BuiltInInvariant } from '../../chaos/model/app-report.ts';
 import {
   databaseLock,
   testedLock,

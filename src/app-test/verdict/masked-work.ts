@@ -1,7 +1,7 @@
 /** Finds differences between serial runs that a race may have caused, and that must not be taken for random values. */
-import type { AppProblem } from '../../domain/run/app-report.ts';
-import { stringToText } from '../../domain/text.ts';
-import { without } from '../../domain/multiset.ts';
+import type { AppProblem } from '../../chaos/model/app-report.ts';
+import { stringToText } from '../../base/domain/text.ts';
+import { without } from '../../base/domain/multiset.ts';
 import { isLongToken, isBinaryCell, wordsOf } from '../record/cells.ts';
 import {
   type EncodedCell,
@@ -14,7 +14,7 @@ import type { Reference } from './reference.ts';
 import { columnsOf, idOf, notIgnored, tablesOf } from './tables.ts';
 import { remainders } from './variation.ts';
 import { writtenBy } from './writes.ts';
-import { listOf } from '../../domain/amount.ts';
+import { listOf } from '../../base/domain/amount.ts';
 
 type Runs = Reference['repeats'][number];
 

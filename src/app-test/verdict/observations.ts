@@ -1,8 +1,8 @@
 /** Decides which observations of the engine are violations, and names their causes. */
-import { amount } from '../../domain/amount.ts';
-import { formatDuration } from '../../domain/duration.ts';
-import { shortRequest } from '../../domain/run/short-request.ts';
-import type { ViolationCause } from '../../domain/run/violation.ts';
+import { amount } from '../../base/domain/amount.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import { shortRequest } from '../../chaos/model/short-request.ts';
+import type { ViolationCause } from '../../chaos/model/violation.ts';
 import type { LockObservation, RequestCount } from '../record/observation.ts';
 import type { RecordedViolation, TrialFacts } from '../record/trial.ts';
 

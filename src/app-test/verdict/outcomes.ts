@@ -1,5 +1,5 @@
 /** What the outcome of an operation tells its caller. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import { isNumberCell } from '../record/cells.ts';
 import type { CallerOutcome, OperationRecord, RunResult } from '../record/result.ts';
 import { isEqual } from './comparison.ts';

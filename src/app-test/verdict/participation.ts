@@ -1,6 +1,6 @@
 /** Decides whether an operation took no part in a trial, so that its work may be missing. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
-import { maskName } from '../../proxy/mask.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
+import { maskName } from '../../chaos/proxy/mask.ts';
 import type { OperationRecord, RecordedWrite, RunResult } from '../record/result.ts';
 import { announcesSkip, hasFailed, type Proof } from './outcomes.ts';
 import type { Reference } from './reference.ts';

@@ -1,5 +1,5 @@
 /** Turns the rows of a serial run into patterns, in which each generated value is a variable. */
-import { getOrInsert } from '../../domain/get-or-insert.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { isLongToken, timeMsOf, wordsOf } from '../record/cells.ts';
 import { tableId, type EncodedCell, type EncodedRow, type TableChange } from '../record/result.ts';
 import { idOf, type RunTables } from './tables.ts';

@@ -1,9 +1,9 @@
 /** The `progress` invariant: a lock that is no longer needed must reach the instance that waits for it. */
-import { formatDuration } from '../../domain/duration.ts';
-import { otherInstance } from '../../domain/run/app-report.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import { otherInstance } from '../../chaos/model/app-report.ts';
 import type { TrialObservation } from '../record/observation.ts';
 import type { RecordedViolation, TrialFacts } from '../record/trial.ts';
-import { tolerateLine } from '../../domain/run/app-faults.ts';
+import { tolerateLine } from '../../chaos/model/app-faults.ts';
 import { lagGuess } from './guess.ts';
 import type { InvariantJudgement } from './invariant-judgement.ts';
 import { codeText } from './outcomes.ts';

@@ -1,6 +1,6 @@
 /** The serial runs of a test, with what they show about the values that the program generates. */
-import { getOrInsert } from '../../domain/get-or-insert.ts';
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type {
   BaselineRecord,
   OperationRecord,

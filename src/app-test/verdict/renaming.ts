@@ -1,6 +1,6 @@
 /** Searches for one renaming of the generated values under which every pattern has a row of its own. */
-import { getOrInsert } from '../../domain/get-or-insert.ts';
-import { groupBy } from '../../domain/group-by.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
 import type { EncodedRow } from '../record/result.ts';
 import { fits, type RowPattern, type Term, tokenAt } from './patterns.ts';
 

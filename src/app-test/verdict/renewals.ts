@@ -5,7 +5,7 @@ import {
   type RecordedRequest,
   type TrialFacts,
 } from '../record/trial.ts';
-import { testTraitsOf } from '../../domain/faults/table.ts';
+import { testTraitsOf } from '../../chaos/fault-table/table.ts';
 
 /** A lock without an expiry is lost when a rival reclaims it from a holder that has stopped its heartbeats. */
 export function wasLost({ end, expires }: RecordedGrant, { fault }: TrialFacts): boolean {

@@ -1,5 +1,5 @@
 /** The `lock-renewed` invariant: with `lock.mustRenew`, a holder that is running keeps its lease. */
-import { renewalInvariant } from '../../domain/run/app-report.ts';
+import { renewalInvariant } from '../../chaos/model/app-report.ts';
 import type { RecordedGrant, TrialFacts } from '../record/trial.ts';
 import { lagGuess } from './guess.ts';
 import type { InvariantJudgement } from './invariant-judgement.ts';

@@ -1,5 +1,5 @@
 /** How later runs change the verdict of a trial: its repetition, and further serial runs. */
-import type { AppProblem, TrialReport } from '../../domain/run/app-report.ts';
+import type { AppProblem, TrialReport } from '../../chaos/model/app-report.ts';
 
 type Judged = Pick<TrialReport, 'outcome' | 'problem' | 'violations' | 'exercised'>;
 

@@ -1,5 +1,5 @@
 /** An instance that was given an error, or found the lock busy, may log that and stop. No serial run has such an entry. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { RecordedWrite, RunResult, SerialOrder } from '../record/result.ts';
 import { wholeRows } from '../record/rows.ts';
 import type { RecordedRequest, TrialFacts } from '../record/trial.ts';

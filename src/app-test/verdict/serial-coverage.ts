@@ -1,12 +1,12 @@
 /** What the `serial` invariants of a test do not compare exactly. */
-import type { AppProblem } from '../../domain/run/app-report.ts';
-import { stringToText } from '../../domain/text.ts';
+import type { AppProblem } from '../../chaos/model/app-report.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import { type SerialRule, rulesUnder } from '../record/result.ts';
 import type { Reference } from './reference.ts';
 import { callersOf, columnsOf, idOf, tablesOf } from './tables.ts';
-import { listOf } from '../../domain/amount.ts';
-import { isUnder } from '../../domain/run/app-faults.ts';
-import { testTraitsOf } from '../../domain/faults/table.ts';
+import { listOf } from '../../base/domain/amount.ts';
+import { isUnder } from '../../chaos/model/app-faults.ts';
+import { testTraitsOf } from '../../chaos/fault-table/table.ts';
 
 type Treatment = 'masked' | 'lock' | 'renamed';
 

@@ -1,11 +1,11 @@
 /** Builds the messages for the result of a `serial` invariant. */
-import { groupBy } from '../../domain/group-by.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
 import { isHttpWrite, isKey, shownRow, valueDifferences, type Reveal } from './differences.ts';
-import { amount, listOf } from '../../domain/amount.ts';
-import { type AppProblem, type InstanceName, otherInstance } from '../../domain/run/app-report.ts';
-import { stringToText } from '../../domain/text.ts';
-import { mailText } from '../../domain/run/mail-text.ts';
-import { without } from '../../domain/multiset.ts';
+import { amount, listOf } from '../../base/domain/amount.ts';
+import { type AppProblem, type InstanceName, otherInstance } from '../../chaos/model/app-report.ts';
+import { stringToText } from '../../base/domain/text.ts';
+import { mailText } from '../../chaos/model/mail-text.ts';
+import { without } from '../../base/domain/multiset.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import type { SerialRule } from '../record/result.ts';
 import { wholeRows } from '../record/rows.ts';

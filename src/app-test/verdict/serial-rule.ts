@@ -1,7 +1,7 @@
 /** What one `serial` invariant contributes to the verdict of a trial. */
-import { listOf } from '../../domain/amount.ts';
-import { isUnder } from '../../domain/run/app-faults.ts';
-import type { AppProblem } from '../../domain/run/app-report.ts';
+import { listOf } from '../../base/domain/amount.ts';
+import { isUnder } from '../../chaos/model/app-faults.ts';
+import type { AppProblem } from '../../chaos/model/app-report.ts';
 import type { SerialRule } from '../record/result.ts';
 import type { TrialFacts } from '../record/trial.ts';
 import { hasFault, staleWorkers } from './actual-fault.ts';

@@ -1,5 +1,5 @@
 /** The `serial` invariant: one serial order must give the same data, outside effects and outcomes. */
-import type { InstanceName } from '../../domain/run/app-report.ts';
+import type { InstanceName } from '../../chaos/model/app-report.ts';
 import {
   instancesOf,
   type OperationRecord,

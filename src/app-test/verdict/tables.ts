@@ -1,7 +1,7 @@
 /** The data and the responses of a run as tables, and the parts of them that a comparison covers. */
-import { getOrInsert } from '../../domain/get-or-insert.ts';
-import { globMatcher } from '../../domain/glob.ts';
-import { parseText } from '../../domain/text.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
+import { globMatcher } from '../../base/domain/glob.ts';
+import { parseText } from '../../base/domain/text.ts';
 import {
   instancesOf,
   tableId,

@@ -2,8 +2,8 @@
  * Learns from runs in the same order which values are generated: IDs, random values and times. A slot is
  * the place of a token in a column, such as the first number in the second word of `orders.note`.
  */
-import { getOrInsert } from '../../domain/get-or-insert.ts';
-import { without } from '../../domain/multiset.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
+import { without } from '../../base/domain/multiset.ts';
 import { isLongToken, timeMsOf, wordsOf } from '../record/cells.ts';
 import type { EncodedRow, TableChange } from '../record/result.ts';
 import { columnsOf, idOf, type RunTables, type TableName } from './tables.ts';

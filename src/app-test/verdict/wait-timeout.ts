@@ -1,5 +1,5 @@
 /** Compares how long B waited for a busy lock with `lock.waitTimeout`. */
-import { formatDuration } from '../../domain/duration.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
 import type { TrialFacts } from '../record/trial.ts';
 import { lagGuess } from './guess.ts';
 import type { InvariantJudgement } from './invariant-judgement.ts';

@@ -1,7 +1,7 @@
 /** What the record shows about the wait of B for the lock. */
-import { groupBy } from '../../domain/group-by.ts';
-import { lockChannel, type InstanceName } from '../../domain/run/app-report.ts';
-import type { ViolationCause } from '../../domain/run/violation.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
+import { lockChannel, type InstanceName } from '../../chaos/model/app-report.ts';
+import type { ViolationCause } from '../../chaos/model/violation.ts';
 import type { InstanceEnd } from '../record/observation.ts';
 import type { RecordedRequest, RecordedViolation, TrialFacts } from '../record/trial.ts';
 

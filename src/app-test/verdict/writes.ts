@@ -1,7 +1,7 @@
 /** Tells the work of an operation from its other writes, by what the runs show about their targets. */
-import { getOrInsert } from '../../domain/get-or-insert.ts';
-import type { WrittenObject } from '../../proxy/facts.ts';
-import { without } from '../../domain/multiset.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
+import type { WrittenObject } from '../../chaos/proxy/facts.ts';
+import { without } from '../../base/domain/multiset.ts';
 import { timeMsOf, wordsOf } from '../record/cells.ts';
 import type {
   EncodedRow,

@@ -1,13 +1,13 @@
 /** Follows the health of a cluster through a run, and remembers what it had when it was whole. */
-import { amount } from '../../domain/amount.ts';
-import type { ClusterReport } from '../../domain/run/cluster-report.ts';
+import { amount } from '../../base/domain/amount.ts';
+import type { ClusterReport } from '../model/cluster-report.ts';
 import {
   problemTexts,
   type ClusterHealth,
   type HealthProblem,
   type ReplicaSet,
 } from '../protocol/cluster-access.ts';
-import { notApplied } from '../../domain/errors.ts';
+import { notApplied } from '../../base/domain/errors.ts';
 import { hazardsWithout, replicaSetsOf, type AbsentServer } from '../protocol/survival.ts';
 import type { ServerSource } from './server-source.ts';
 

@@ -1,6 +1,6 @@
 /** Judges a user's command by its effect, because an exit code proves nothing. */
-import { FaultNotApplied } from '../../domain/errors.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { FaultNotApplied } from '../../base/domain/errors.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 import { effectAfterFailureMs, probeIntervalMs, type CommandFailure } from './server-source.ts';
 
 /**

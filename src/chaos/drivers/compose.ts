@@ -1,10 +1,10 @@
 /** The servers of a private copy of a Compose project. A fixed subnet exists only once, so a run has one copy. */
-import { errorMessage } from '../../domain/errors.ts';
-import { defaultRecoveryMs, type ServerAction } from '../../domain/run/server-command.ts';
-import type { Target } from '../../domain/target.ts';
-import type { CopiedDeployment } from '../../lab/compose/deployment.ts';
-import type { ServerGroup } from '../../lab/compose/groups.ts';
-import type { ComposeCopy } from '../../lab/compose/start-copy.ts';
+import { errorMessage } from '../../base/domain/errors.ts';
+import { defaultRecoveryMs, type ServerAction } from '../fault-table/server-command.ts';
+import type { Target } from '../../base/domain/target.ts';
+import type { CopiedDeployment } from '../lab/compose/deployment.ts';
+import type { ServerGroup } from '../lab/compose/groups.ts';
+import type { ComposeCopy } from '../lab/compose/start-copy.ts';
 import type { ClusterHealth, Member } from '../protocol/cluster-access.ts';
 import type { ChaosSystems } from '../protocol/systems.ts';
 import type { Deployment, DeploymentDriver } from './driver.ts';

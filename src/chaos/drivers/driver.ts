@@ -1,6 +1,6 @@
 /** A driver provides the lock service of a run: lab servers, a copy of a Compose project, or a live target. */
-import type { TargetKind, Target } from '../../domain/target.ts';
-import type { ProcessIdentity } from '../../platform/processes/process-evidence.ts';
+import type { TargetKind, Target } from '../../base/domain/target.ts';
+import type { ProcessIdentity } from '../../base/platform/processes/process-evidence.ts';
 import type { ServerDriver } from './server-driver.ts';
 
 export interface ServerLog {

@@ -1,19 +1,19 @@
 /** The driver that starts a temporary lab for each cell. */
-import type { Lab } from '../../lab/lab.ts';
-import { advanceClock, withMovableClocks } from '../../lab/server-clock.ts';
-import { installServers } from '../../lab/install/install.ts';
-import { startLab } from '../../lab/start-lab.ts';
-import type { Listener } from '../../proxy/listen.ts';
+import type { Lab } from '../lab/lab.ts';
+import { advanceClock, withMovableClocks } from '../lab/server-clock.ts';
+import { installServers } from '../lab/install/install.ts';
+import { startLab } from '../lab/start-lab.ts';
+import type { Listener } from '../proxy/listen.ts';
 import type { DeploymentDriver } from './driver.ts';
 import { moveAddress } from './moved-address.ts';
-import { testLabSpec, topologyOf } from '../../lab/lab-spec.ts';
+import { testLabSpec, topologyOf } from '../lab/lab-spec.ts';
 import type { ChaosSystems } from '../protocol/systems.ts';
-import type { LabRecipe } from '../../lab/recipe.ts';
+import type { LabRecipe } from '../lab/recipe.ts';
 import { ServerDriver } from './server-driver.ts';
 import type { CommandFailure } from './server-source.ts';
 import type { Member } from '../protocol/cluster-access.ts';
-import { defaultRecoveryMs, type ServerAction } from '../../domain/run/server-command.ts';
-import { errorMessage } from '../../domain/errors.ts';
+import { defaultRecoveryMs, type ServerAction } from '../fault-table/server-command.ts';
+import { errorMessage } from '../../base/domain/errors.ts';
 
 /**
  * @param env locates the servers and lab records

@@ -10,10 +10,10 @@ import {
   type ServerAction,
   customFaultOf,
   type CustomFault,
-} from '../../domain/run/server-command.ts';
+} from '../fault-table/server-command.ts';
 import type { LiveOrigin } from '../recovery/undo-journal.ts';
-import type { LiveNeed } from '../../domain/faults/traits.ts';
-import { faultsWhere } from '../../domain/faults/table.ts';
+import type { LiveNeed } from '../fault-table/traits.ts';
+import { faultsWhere } from '../fault-table/table.ts';
 
 export interface LivePermissions {
   /** Faults named by `--allow`. Listings use `all` to assume every permission. */

@@ -1,15 +1,20 @@
 /** A live target, whose servers are controlled by the commands of a context. */
 import { lookup } from 'node:dns/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { UsageError } from '../../domain/errors.ts';
-import { urlWithoutPassword } from '../../domain/full-url.ts';
-import { displayEndpoint, displayTarget, type Endpoint, type Target } from '../../domain/target.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import { urlWithoutPassword } from '../../base/domain/full-url.ts';
+import {
+  displayEndpoint,
+  displayTarget,
+  type Endpoint,
+  type Target,
+} from '../../base/domain/target.ts';
 import type { ClusterAccess, Member } from '../protocol/cluster-access.ts';
 import type { DeploymentDriver } from './driver.ts';
 import { hasAbility, serverCommand, type LivePermissions } from './live-permissions.ts';
 import { runServerCommand } from './run-command.ts';
 import type { ServerSource } from './server-source.ts';
-import { customFaultOf, type RecoveryAction } from '../../domain/run/server-command.ts';
+import { customFaultOf, type RecoveryAction } from '../fault-table/server-command.ts';
 import type { Undo } from '../recovery/undo-journal.ts';
 
 export function liveDriver(target: Target): DeploymentDriver {

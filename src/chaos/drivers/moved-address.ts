@@ -1,8 +1,8 @@
 /** Forwards connections from one address to the current primary. */
 import { connect, createServer } from 'node:net';
-import type { Endpoint } from '../../domain/target.ts';
-import { listenOn, type Listener } from '../../proxy/listen.ts';
-import { withConnectLimit } from '../../proxy/connect-limit.ts';
+import type { Endpoint } from '../../base/domain/target.ts';
+import { listenOn, type Listener } from '../proxy/listen.ts';
+import { withConnectLimit } from '../proxy/connect-limit.ts';
 
 /** Listens at `from`, which must be free, until it is closed. */
 export function moveAddress(from: Endpoint, to: () => Endpoint): Promise<Listener> {

@@ -4,7 +4,7 @@ import {
   stateBefore,
   type Injection,
   type RecoveryAction,
-} from '../../domain/run/server-command.ts';
+} from '../fault-table/server-command.ts';
 import type { Member } from '../protocol/cluster-access.ts';
 import type { UndoJournal } from '../recovery/undo-journal.ts';
 import type { ServerSource } from './server-source.ts';

@@ -4,9 +4,9 @@
  */
 import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { systemCode } from '../../domain/errors.ts';
-import type { Endpoint, TlsOptions } from '../../domain/target.ts';
-import { tlsOptions } from '../../platform/tls-options.ts';
+import { systemCode } from '../../base/domain/errors.ts';
+import type { Endpoint, TlsOptions } from '../../base/domain/target.ts';
+import { tlsOptions } from '../../base/platform/tls-options.ts';
 import { requestTimeoutMs } from '../protocol/timing.ts';
 
 export interface Probe {

@@ -1,5 +1,5 @@
 /** Makes the repairs that a cluster needs, each once, and only after the cluster has had its time. */
-import { expectedError } from '../../domain/errors.ts';
+import { expectedError } from '../../base/domain/errors.ts';
 import type { Repair, Replication } from '../protocol/cluster-access.ts';
 import type { CommandFailure, ServerSource } from './server-source.ts';
 import type { ServerReach } from './server-state.ts';

@@ -3,10 +3,10 @@
  * cluster here. It acts on what it observes: the caller only says where to look.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { expectedError, FencepostError, UndoFailed } from '../../domain/errors.ts';
-import { groupBy } from '../../domain/group-by.ts';
-import type { RecoveryAction } from '../../domain/run/server-command.ts';
-import { displayEndpoint } from '../../domain/target.ts';
+import { expectedError, FencepostError, UndoFailed } from '../../base/domain/errors.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
+import type { RecoveryAction } from '../fault-table/server-command.ts';
+import { displayEndpoint } from '../../base/domain/target.ts';
 import type { HealthProblem, Member, Repair, Replication } from '../protocol/cluster-access.ts';
 import { Repairer, type RepairSource } from './repairer.ts';
 import { healthIntervalMs, type CommandFailure } from './server-source.ts';

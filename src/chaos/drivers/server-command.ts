@@ -1,7 +1,7 @@
 /** The time limit, the result and the display of a user's command for a live server. */
-import { blot, redactSecrets } from '../../domain/redact.ts';
-import { defaultRecoveryMs } from '../../domain/run/server-command.ts';
-import type { Secret } from '../../domain/target.ts';
+import { blot, redactSecrets } from '../../base/domain/redact.ts';
+import { defaultRecoveryMs } from '../fault-table/server-command.ts';
+import type { Secret } from '../../base/domain/target.ts';
 import type { CommandFailure } from './server-source.ts';
 
 export function commandLimitMs(recoveryMs: number): number {

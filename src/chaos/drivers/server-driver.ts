@@ -2,9 +2,9 @@
  * Takes the servers of any source down. It judges each action by its effect, prepares the way back
  * first, and injects nothing after an undo has failed.
  */
-import { formatDuration } from '../../domain/duration.ts';
-import { expectedError, notApplied } from '../../domain/errors.ts';
-import { longestHoldMs, type ClusterReport } from '../../domain/run/cluster-report.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import { expectedError, notApplied } from '../../base/domain/errors.ts';
+import { longestHoldMs, type ClusterReport } from '../model/cluster-report.ts';
 import type { ClusterHealth, Member } from '../protocol/cluster-access.ts';
 import { commandLimitMs } from './server-command.ts';
 import { pollHealth, type ServerSource } from './server-source.ts';
@@ -14,7 +14,7 @@ import {
   stateBefore,
   type Injection,
   type RecoveryAction,
-} from '../../domain/run/server-command.ts';
+} from '../fault-table/server-command.ts';
 import {
   intervalFor,
   isAffected,
@@ -25,7 +25,7 @@ import {
   watchProcess,
   watchAddress,
 } from './server-state.ts';
-import { neverAborted } from '../../domain/waiting.ts';
+import { neverAborted } from '../../base/domain/waiting.ts';
 import type { Outages } from './outages.ts';
 import { Repairer } from './repairer.ts';
 import { WayBack, type DriverOwner, type OwnMarker } from './way-back.ts';

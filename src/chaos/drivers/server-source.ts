@@ -1,11 +1,7 @@
 /** Where the servers of a run come from: the lab, a Compose file or a context. A source acts, and checks nothing. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type {
-  ServerAbility,
-  ServerAction,
-  RecoveryAction,
-} from '../../domain/run/server-command.ts';
-import type { Target } from '../../domain/target.ts';
+import type { ServerAbility, ServerAction, RecoveryAction } from '../fault-table/server-command.ts';
+import type { Target } from '../../base/domain/target.ts';
 import type { ClusterAccess, ClusterHealth, Member } from '../protocol/cluster-access.ts';
 import type { Undo } from '../recovery/undo-journal.ts';
 

@@ -1,13 +1,9 @@
 /** Observes whether a fault is acting on one server. A run and `heal` both judge their commands by this. */
-import { formatDuration } from '../../domain/duration.ts';
-import { UndoFailed } from '../../domain/errors.ts';
-import {
-  customFaultOf,
-  stateBefore,
-  type RecoveryAction,
-} from '../../domain/run/server-command.ts';
-import { displayEndpoint, type Target } from '../../domain/target.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import { UndoFailed } from '../../base/domain/errors.ts';
+import { customFaultOf, stateBefore, type RecoveryAction } from '../fault-table/server-command.ts';
+import { displayEndpoint, type Target } from '../../base/domain/target.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 import type { ClusterAccess, Member } from '../protocol/cluster-access.ts';
 import { answers } from './probe.ts';
 import { isDenial } from './server-command.ts';

@@ -1,8 +1,8 @@
 /** What a run keeps so that it can restore its cluster: the marker, the witness and the outages. */
-import { formatDuration } from '../../domain/duration.ts';
-import { expectedError, notApplied, UndoFailed } from '../../domain/errors.ts';
-import type { ClusterReport } from '../../domain/run/cluster-report.ts';
-import { stateBefore, type ServerAction } from '../../domain/run/server-command.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import { expectedError, notApplied, UndoFailed } from '../../base/domain/errors.ts';
+import type { ClusterReport } from '../model/cluster-report.ts';
+import { stateBefore, type ServerAction } from '../fault-table/server-command.ts';
 import {
   problemTexts,
   type ClusterHealth,

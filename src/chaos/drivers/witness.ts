@@ -3,7 +3,7 @@
  * so is the data that is older. Its names are unique, so only the run that wrote it ever removes it.
  */
 import { randomBytes } from 'node:crypto';
-import { expectedError } from '../../domain/errors.ts';
+import { expectedError } from '../../base/domain/errors.ts';
 import { witnessKey, type HealthProblem } from '../protocol/cluster-access.ts';
 import type { ServerSource } from './server-source.ts';
 

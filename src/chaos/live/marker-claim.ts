@@ -1,8 +1,8 @@
 /** Takes the run marker for `heal` or the watchdog, which begin while the cluster may be down. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { expectedError } from '../../domain/errors.ts';
-import type { OwnerToken } from '../../domain/lock/holder.ts';
-import type { Target } from '../../domain/target.ts';
+import { expectedError } from '../../base/domain/errors.ts';
+import type { OwnerToken } from '../../locks/model/holder.ts';
+import type { Target } from '../../base/domain/target.ts';
 import type { ChaosSystems } from '../protocol/systems.ts';
 import {
   inUse,

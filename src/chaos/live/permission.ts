@@ -2,8 +2,8 @@
  * Read-only safety checks before server faults on a live target: the operator's permission key, and
  * signs that the service is in real use.
  */
-import { FencepostError } from '../../domain/errors.ts';
-import { displayEndpoint, type Target } from '../../domain/target.ts';
+import { FencepostError } from '../../base/domain/errors.ts';
+import { displayEndpoint, type Target } from '../../base/domain/target.ts';
 import { withObserver } from '../protocol/observation.ts';
 import type { LockObserver, Surroundings } from '../protocol/protocol.ts';
 import { requestTimeoutMs } from '../protocol/timing.ts';
@@ -11,8 +11,8 @@ import type { ChaosSupport } from '../protocol/support.ts';
 import type { ChaosSystems } from '../protocol/systems.ts';
 import { permissionKey } from '../protocol/cluster-access.ts';
 import type { LivePermissions } from '../drivers/live-permissions.ts';
-import { looksLikeProduction, manyRecords } from '../../domain/real-use.ts';
-import { amount } from '../../domain/amount.ts';
+import { looksLikeProduction, manyRecords } from '../../base/domain/real-use.ts';
+import { amount } from '../../base/domain/amount.ts';
 
 /** Guards that the user can override with a recorded reason. */
 export const liveGuards = [

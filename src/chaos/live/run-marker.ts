@@ -9,18 +9,18 @@ import {
   PermissionError,
   TargetError,
   expectedError,
-} from '../../domain/errors.ts';
-import type { OwnerToken } from '../../domain/lock/holder.ts';
-import { urlWithoutPassword } from '../../domain/full-url.ts';
-import { displayTarget, type Target } from '../../domain/target.ts';
-import { stringToText } from '../../domain/text.ts';
+} from '../../base/domain/errors.ts';
+import type { OwnerToken } from '../../locks/model/holder.ts';
+import { urlWithoutPassword } from '../../base/domain/full-url.ts';
+import { displayTarget, type Target } from '../../base/domain/target.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import { withObserver } from '../protocol/observation.ts';
 import type { Grant, LockClient, LockProtocol } from '../protocol/protocol.ts';
 import { requestTimeoutMs } from '../protocol/timing.ts';
 import type { DriverJournal } from '../drivers/outages.ts';
 import type { ServerDriver } from '../drivers/server-driver.ts';
 import type { OwnMarker } from '../drivers/way-back.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 import type { ChaosSystems } from '../protocol/systems.ts';
 
 /** The only record of a run that is not under its own prefix. */

@@ -1,7 +1,7 @@
 /** What the server driver asks a lock system about its servers. */
-import type { Endpoint, Target } from '../../domain/target.ts';
-import type { Known } from '../../domain/known.ts';
-import type { IsolationReport } from '../../domain/run/cluster-report.ts';
+import type { Endpoint, Target } from '../../base/domain/target.ts';
+import type { Known } from '../../base/domain/known.ts';
+import type { IsolationReport } from '../model/cluster-report.ts';
 
 /** A server that holds data. A sentinel is not a member. */
 export interface Member {

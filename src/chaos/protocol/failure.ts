@@ -1,5 +1,5 @@
 /** Converts a service error to an operation outcome: a definite failure or unknown. */
-import { FencepostError } from '../../domain/errors.ts';
+import { FencepostError } from '../../base/domain/errors.ts';
 import type { Reply } from './protocol.ts';
 
 /**

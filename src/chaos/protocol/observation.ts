@@ -1,5 +1,5 @@
 /** What the observers of all systems share. */
-import { InternalError, TargetError } from '../../domain/errors.ts';
+import { InternalError, TargetError } from '../../base/domain/errors.ts';
 import type { LockObserver, LockProtocol, ProtocolContext } from './protocol.ts';
 
 export function observationFailed(

@@ -4,12 +4,12 @@
  * deliberately broken clients that controls use to prove that a scenario detects the defect.
  * Every protocol must pass test/contract/chaos/protocol/protocol.contract.ts.
  */
-import type { FencingToken } from '../../domain/lock/fence.ts';
-import type { OwnerToken } from '../../domain/lock/holder.ts';
-import type { NatEntry, Target } from '../../domain/target.ts';
-import type { Framing, RequestFrame } from '../../proxy/framing.ts';
-import type { ReplyRewriter } from '../../proxy/proxy.ts';
-import type { ProxyRoutes } from '../../proxy/wire.ts';
+import type { FencingToken } from '../../locks/model/fence.ts';
+import type { OwnerToken } from '../../locks/model/holder.ts';
+import type { NatEntry, Target } from '../../base/domain/target.ts';
+import type { Framing, RequestFrame } from '../proxy/framing.ts';
+import type { ReplyRewriter } from '../proxy/proxy.ts';
+import type { ProxyRoutes } from '../proxy/wire.ts';
 
 /** Mutation roles that scenarios name in `controls`. */
 export const mutationRoles = [

@@ -1,6 +1,6 @@
 /** What `run`, `test` and `heal` require of a lock system. Workers load it, so it must import its parts lazily. */
 import type { LockProtocol } from './protocol.ts';
-import type { Target, TargetKind, Endpoint } from '../../domain/target.ts';
+import type { Target, TargetKind, Endpoint } from '../../base/domain/target.ts';
 import type { SystemTraits } from './system-traits.ts';
 
 export interface ChaosSupport extends SystemTraits {

@@ -2,8 +2,8 @@
  * Decides whether a whole cluster goes on serving locks without some of its servers. Plans for a
  * context or a Compose file ask in advance, and the server driver asks again before each command.
  */
-import { amount } from '../../domain/amount.ts';
-import { valueOf } from '../../domain/known.ts';
+import { amount } from '../../base/domain/amount.ts';
+import { valueOf } from '../../base/domain/known.ts';
 import type { ClusterHealth, ReplicaSet } from './cluster-access.ts';
 
 /** Why a cluster would not survive, or why that is unknown. */

@@ -1,4 +1,4 @@
-import type { Endpoint, Target, TargetKind } from '../../domain/target.ts';
+import type { Endpoint, Target, TargetKind } from '../../base/domain/target.ts';
 import type { ClusterAccess } from './cluster-access.ts';
 
 /** What the common faults need to know about a lock system. */

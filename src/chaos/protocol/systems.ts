@@ -1,8 +1,8 @@
 /** The lock systems that support scenarios, and their protocols. The command line passes them in. */
-import { UsageError } from '../../domain/errors.ts';
+import { UsageError } from '../../base/domain/errors.ts';
 import type { LockProtocol } from './protocol.ts';
 import type { ChaosSupport } from './support.ts';
-import type { Target, TargetKind } from '../../domain/target.ts';
+import type { Target, TargetKind } from '../../base/domain/target.ts';
 
 export interface ChaosSystems<Support extends ChaosSupport = ChaosSupport> {
   /** The topologies that can be columns of the matrix. */

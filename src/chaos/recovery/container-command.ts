@@ -1,10 +1,10 @@
 /** Runs the user's `pause`, `resume` or `stop` command, during a test or from its undo journal. */
 import { spawn } from 'node:child_process';
 import { z } from 'zod';
-import { systemReason } from '../../domain/errors.ts';
-import { redactSecrets } from '../../domain/redact.ts';
-import { stringToText } from '../../domain/text.ts';
-import { sendSignal } from '../../platform/processes/tagged-processes.ts';
+import { systemReason } from '../../base/domain/errors.ts';
+import { redactSecrets } from '../../base/domain/redact.ts';
+import { stringToText } from '../../base/domain/text.ts';
+import { sendSignal } from '../../base/platform/processes/tagged-processes.ts';
 
 export const containerCommandShape = z.object({
   argv: z.array(z.string()),

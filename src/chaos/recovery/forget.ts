@@ -1,9 +1,9 @@
 /** Drops journal entries that can never be undone, such as those of a cluster that no longer exists. */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Environment } from '../../domain/env.ts';
-import { UsageError } from '../../domain/errors.ts';
-import { stateFolder } from '../../lab/folders.ts';
+import type { Environment } from '../../base/domain/env.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import { stateFolder } from '../lab/folders.ts';
 import {
   journalProcessState,
   listJournals,

@@ -1,6 +1,6 @@
 /** Removes the temporary folder of a program that has just been killed. */
 import { rm } from 'node:fs/promises';
-import { systemReason, UndoFailed } from '../../domain/errors.ts';
+import { systemReason, UndoFailed } from '../../base/domain/errors.ts';
 
 /** Retries, because a dying process may still create files. @throws {UndoFailed} */
 export async function removeFolder(path: string): Promise<void> {

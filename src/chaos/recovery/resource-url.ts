@@ -1,8 +1,8 @@
 /** The URL of the user's business database. Display it with `redactUrl`. */
-import { UsageError } from '../../domain/errors.ts';
-import { checkLocation, withoutOptions } from '../../domain/postgres-location.ts';
-import { redactUrl } from '../../domain/redact.ts';
-import type { WorkDatabaseKind } from '../../domain/run/sql-work.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import { checkLocation, withoutOptions } from '../../base/domain/postgres-location.ts';
+import { redactUrl } from '../../base/domain/redact.ts';
+import type { WorkDatabaseKind } from '../model/sql-work.ts';
 
 export function databaseOfUrl(url: string): WorkDatabaseKind | undefined {
   const scheme = URL.canParse(url) ? new URL(url).protocol : '';

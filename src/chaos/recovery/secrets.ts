@@ -1,5 +1,5 @@
-import { Secret } from '../../domain/target.ts';
-import type { Environment } from '../../domain/env.ts';
+import { Secret } from '../../base/domain/target.ts';
+import type { Environment } from '../../base/domain/env.ts';
 
 /** Credentials that the journal does not store. */
 export interface HealSecrets {

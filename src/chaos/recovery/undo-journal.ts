@@ -16,17 +16,17 @@ import {
 import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
-import { parseJson } from '../../domain/json.ts';
-import { stateFolder } from '../../lab/folders.ts';
-import { readIfPresent } from '../../platform/files/read-file.ts';
+import { parseJson } from '../../base/domain/json.ts';
+import { stateFolder } from '../lab/folders.ts';
+import { readIfPresent } from '../../base/platform/files/read-file.ts';
 import {
   openProcessReader,
   type ProcessIdentity,
-} from '../../platform/processes/process-evidence.ts';
-import { makeFolder } from '../../platform/files/make-folder.ts';
+} from '../../base/platform/processes/process-evidence.ts';
+import { makeFolder } from '../../base/platform/files/make-folder.ts';
 import { containerCommandShape } from './container-command.ts';
-import type { Environment } from '../../domain/env.ts';
-import { systemCode } from '../../domain/errors.ts';
+import type { Environment } from '../../base/domain/env.ts';
+import { systemCode } from '../../base/domain/errors.ts';
 
 const identity = z.object({ pid: z.int().positive(), startTime: z.string() });
 

@@ -1,5 +1,5 @@
 /** Undoes the setup of an execution in reverse order. Failures are reported, not thrown. */
-import { errorMessage } from '../../domain/errors.ts';
+import { errorMessage } from '../../base/domain/errors.ts';
 import type { Undo, UndoJournal } from './undo-journal.ts';
 
 export class Undoing {

@@ -2,10 +2,10 @@
 import { spawn } from 'node:child_process';
 import { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import { builtModule } from '../../platform/built-module.ts';
+import { builtModule } from '../../base/platform/built-module.ts';
 import type { HealSecrets } from './secrets.ts';
 
-const watchdogMain = fileURLToPath(builtModule('cli/entry/watchdog-main.js'));
+const watchdogMain = fileURLToPath(builtModule('main/entry/watchdog-main.js'));
 
 export interface Watchdog {
   /** Call this after the run has undone all its actions, or has told the user that a server is down. */

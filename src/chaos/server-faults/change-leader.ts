@@ -3,8 +3,8 @@
  * survive. etcd resets every lease to its full TTL, so a dead holder's lock outlasts its lease.
  */
 import { z } from 'zod';
-import { notApplied } from '../../domain/errors.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { notApplied } from '../../base/domain/errors.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 import { requestTimeoutMs } from '../protocol/timing.ts';
 import { pollIntervalMs, wholeEvidence } from './effects.ts';
 import {

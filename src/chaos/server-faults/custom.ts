@@ -1,11 +1,11 @@
 /** A fault that a context defines with three commands. Its `proof` is its only evidence. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
-import { exactDuration, parseDuration } from '../../domain/duration.ts';
-import { notApplied } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import { aimedRoles, type AimedRole, type CustomFault } from '../../domain/run/server-command.ts';
-import { waitShape } from '../../platform/files/shapes.ts';
+import { exactDuration, parseDuration } from '../../base/domain/duration.ts';
+import { notApplied } from '../../base/domain/errors.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import { aimedRoles, type AimedRole, type CustomFault } from '../fault-table/server-command.ts';
+import { waitShape } from '../../base/platform/files/shapes.ts';
 import { memberInRole, observeAgain, wholeEvidence, wholeServers } from './effects.ts';
 import {
   endOnce,
@@ -14,7 +14,7 @@ import {
   type ServerFault,
   type ServerFaultContext,
 } from './fault.ts';
-import { customFaultRow } from '../../domain/faults/server-faults.ts';
+import { customFaultRow } from '../fault-table/server-faults.ts';
 
 export function customFault({ name, server }: CustomFault): ServerFault {
   const roleOf = (options: FaultOptions): AimedRole =>

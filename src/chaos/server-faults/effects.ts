@@ -1,12 +1,12 @@
 /** The checks that server faults share. */
-import { notApplied } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import { untilFound } from '../../platform/until-true.ts';
+import { notApplied } from '../../base/domain/errors.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import { untilFound } from '../../base/platform/until-true.ts';
 import type { ServerDriver } from '../drivers/server-driver.ts';
 import { problemTexts, type Member } from '../protocol/cluster-access.ts';
 import type { ObservedState } from '../protocol/protocol.ts';
 import type { ServerFaultContext } from './fault.ts';
-import type { AimedRole } from '../../domain/run/server-command.ts';
+import type { AimedRole } from '../fault-table/server-command.ts';
 
 /** For polls that connect to several servers. */
 export const pollIntervalMs = 100;

@@ -4,9 +4,9 @@
  * come from an independent source, such as the server or the operating system.
  */
 import type { z } from 'zod';
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import { isInjection, type ServerAbility } from '../../domain/run/server-command.ts';
-import type { Target, TargetKind, Endpoint } from '../../domain/target.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import { isInjection, type ServerAbility } from '../fault-table/server-command.ts';
+import type { Target, TargetKind, Endpoint } from '../../base/domain/target.ts';
 import { permittingStep, type LivePermissions, hasAbility } from '../drivers/live-permissions.ts';
 import type { LockObserver, LockProtocol } from '../protocol/protocol.ts';
 import type { ClusterHealth, ReplicaSet } from '../protocol/cluster-access.ts';
@@ -15,9 +15,9 @@ import type { SystemTraits } from '../protocol/system-traits.ts';
 import type { Undo } from '../recovery/undo-journal.ts';
 import type { ServerDriver } from '../drivers/server-driver.ts';
 import type { CopyShape } from '../drivers/compose.ts';
-import type { IsolationReport } from '../../domain/run/cluster-report.ts';
-import type { LivePlace, ServerTraits } from '../../domain/faults/traits.ts';
-import { serverFaultRows } from '../../domain/faults/server-faults.ts';
+import type { IsolationReport } from '../model/cluster-report.ts';
+import type { LivePlace, ServerTraits } from '../fault-table/traits.ts';
+import { serverFaultRows } from '../fault-table/server-faults.ts';
 
 export type FaultOptions = Readonly<Record<string, string | number | boolean>>;
 

@@ -3,8 +3,8 @@
  * session. They are instant and leave nothing to undo.
  */
 import { z } from 'zod';
-import { notApplied } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/lock/evidence.ts';
+import { notApplied } from '../../base/domain/errors.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import type { Intervention, InterventionName, ObservedEnd } from '../protocol/protocol.ts';
 import type { SystemFault, SystemFaultContext } from './system-fault.ts';
 import { type ActiveFault, declaredFault } from './fault.ts';

@@ -1,6 +1,6 @@
 /** Measures for how long an isolated server goes on serving a client that uses only that server. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { IsolationReport } from '../../domain/run/cluster-report.ts';
+import type { IsolationReport } from '../model/cluster-report.ts';
 import type { LeaseProbe } from '../protocol/cluster-access.ts';
 import { pollIntervalMs } from './effects.ts';
 

@@ -4,9 +4,9 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
-import { parseDuration } from '../../domain/duration.ts';
-import { waitShape } from '../../platform/files/shapes.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { parseDuration } from '../../base/domain/duration.ts';
+import { waitShape } from '../../base/platform/files/shapes.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 import { pollIntervalMs, wholeEvidence } from './effects.ts';
 import {
   type ActiveFault,

@@ -1,7 +1,7 @@
 /** Kills a replica of the lock's primary, or a follower, and keeps it down until the fault ends. */
 import { z } from 'zod';
-import { notApplied } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/lock/evidence.ts';
+import { notApplied } from '../../base/domain/errors.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import { observeAgain, wholeEvidence, wholeServers } from './effects.ts';
 import {
   endOnce,

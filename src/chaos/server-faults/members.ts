@@ -1,11 +1,11 @@
 /** Gives faults direct access to each member of an etcd or ZooKeeper ensemble. */
-import { notApplied } from '../../domain/errors.ts';
+import { notApplied } from '../../base/domain/errors.ts';
 import { requestTimeoutMs } from '../protocol/timing.ts';
 import type { ServerFaultContext, FaultPlace } from './fault.ts';
 import type { MemberAccess, MemberRole } from '../protocol/system-traits.ts';
 import type { ServerDriver } from '../drivers/server-driver.ts';
 import { wholeServers } from './effects.ts';
-import { minServers } from '../../domain/faults/server-faults.ts';
+import { minServers } from '../fault-table/server-faults.ts';
 
 /** Returns the reason why member faults cannot run on this target, if any. */
 export function withoutMembers({ support }: FaultPlace): string | undefined {

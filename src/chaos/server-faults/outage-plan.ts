@@ -1,15 +1,15 @@
 /** Works out which of the user's commands a run will execute, and how many servers go down. Pure. */
-import { UsageError } from '../../domain/errors.ts';
+import { UsageError } from '../../base/domain/errors.ts';
 import {
   type ServerAbility,
   isInjection,
   isRecovery,
   recoveryOf,
-} from '../../domain/run/server-command.ts';
+} from '../fault-table/server-command.ts';
 import type { ServerSource } from '../drivers/server-source.ts';
 import type { ClusterHealth } from '../protocol/cluster-access.ts';
 import { dataHazard, replicaSetsOf, type Hazard } from '../protocol/survival.ts';
-import { longestHoldMs } from '../../domain/run/cluster-report.ts';
+import { longestHoldMs } from '../model/cluster-report.ts';
 import {
   faultHazards,
   serversInRole,

@@ -4,11 +4,11 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { formatDuration } from '../../domain/duration.ts';
-import { errorMessage, notApplied } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import { aimedRoles, type AimedRole } from '../../domain/run/server-command.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import { errorMessage, notApplied } from '../../base/domain/errors.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import { aimedRoles, type AimedRole } from '../fault-table/server-command.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 import type { ServerDriver } from '../drivers/server-driver.ts';
 import type { Member } from '../protocol/cluster-access.ts';
 import {

@@ -1,9 +1,9 @@
 /** Checks a live cluster before the first fault: it is whole, it suits the faults, and there is a way back. */
 import { isDeepStrictEqual } from 'node:util';
-import { amount } from '../../domain/amount.ts';
-import { exactDuration, formatDuration } from '../../domain/duration.ts';
-import { UsageError } from '../../domain/errors.ts';
-import { untilAborted } from '../../domain/waiting.ts';
+import { amount } from '../../base/domain/amount.ts';
+import { exactDuration, formatDuration } from '../../base/domain/duration.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import { untilAborted } from '../../base/domain/waiting.ts';
 import type { LivePermissions } from '../drivers/live-permissions.ts';
 import { pollHealth, type ServerSource } from '../drivers/server-source.ts';
 import type { LiveFinding } from '../live/permission.ts';
@@ -16,9 +16,9 @@ import {
   isInjection,
   isRecovery,
   type RecoveryAction,
-} from '../../domain/run/server-command.ts';
+} from '../fault-table/server-command.ts';
 import { isDenial } from '../drivers/server-command.ts';
-import { packageFile } from '../../platform/package-files.ts';
+import { packageFile } from '../../base/platform/package-files.ts';
 
 export function readHealth(
   { access, target, members }: ServerSource,

@@ -1,7 +1,7 @@
 /** A fault that a lock system provides for scenario steps. Unlike a `ServerFault`, it knows the step's worker. */
-import type { OwnerToken } from '../../domain/lock/holder.ts';
-import type { NewEvent } from '../../history/recorder.ts';
-import type { ServiceProxy } from '../../proxy/proxy.ts';
+import type { OwnerToken } from '../../locks/model/holder.ts';
+import type { NewEvent } from '../../locks/history/recorder.ts';
+import type { ServiceProxy } from '../proxy/proxy.ts';
 import type { LockObserver, LockProtocol } from '../protocol/protocol.ts';
 import type { FaultOn, ServerFaultContext } from './fault.ts';
 

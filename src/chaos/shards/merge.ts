@@ -1,6 +1,6 @@
 /** Merges the shards of `run` or `test`, and checks that they are exactly those of one run. */
-import { shardName, type ShardProblem } from '../../domain/run/shard.ts';
-import { UsageError } from '../../domain/errors.ts';
+import { shardName, type ShardProblem } from '../model/shard.ts';
+import { UsageError } from '../../base/domain/errors.ts';
 import type { StoredRun } from '../store/run-folder.ts';
 import { combineScenarios, type ScenarioShard } from './scenarios.ts';
 import { combineTrials, type TrialShard } from './trials.ts';

@@ -1,9 +1,9 @@
 /** Finds saved shards, and merges those that belong together. */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import type { AppReport } from '../../domain/run/app-report.ts';
-import type { RunReport } from '../../domain/run/run-report.ts';
-import { groupBy } from '../../domain/group-by.ts';
+import type { AppReport } from '../model/app-report.ts';
+import type { RunReport } from '../model/run-report.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
 import {
   findRunFolder,
   readRun,

@@ -1,15 +1,10 @@
 /** Combines the results in the shards of `run`. */
 import { join, relative } from 'node:path';
-import { isLeftBroken } from '../../domain/run/cluster-report.ts';
-import type {
-  CellReport,
-  ExecutionReport,
-  PlannedCell,
-  RunReport,
-} from '../../domain/run/run-report.ts';
-import type { ShardRecord, Merge } from '../../domain/run/shard.ts';
+import { isLeftBroken } from '../model/cluster-report.ts';
+import type { CellReport, ExecutionReport, PlannedCell, RunReport } from '../model/run-report.ts';
+import type { ShardRecord, Merge } from '../model/shard.ts';
 import type { FinishedRun } from '../store/run-folder.ts';
-import { withRunOutcome } from '../../domain/result/of-run.ts';
+import { withRunOutcome } from '../result/of-run.ts';
 
 export interface ScenarioShard extends FinishedRun {
   readonly report: RunReport & { readonly shard: ShardRecord<PlannedCell> };

@@ -1,6 +1,6 @@
 /** Assigns the trials of a test to shards. */
-import { trialId, type TrialSpec } from '../../domain/run/app-report.ts';
-import type { Shard } from '../../domain/run/shard.ts';
+import { trialId, type TrialSpec } from '../model/app-report.ts';
+import type { Shard } from '../model/shard.ts';
 import { sha256 } from '../store/run-seal.ts';
 
 /**

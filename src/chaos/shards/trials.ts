@@ -1,21 +1,16 @@
 /** Combines the facts in the shards of `test`. `domain/result` judges them as it does a whole test. */
-import { gapFields, gapsIn, gapsOfKind } from '../../domain/run/test-gaps.ts';
-import { mergedPairs } from '../../domain/run/operation-pairs.ts';
-import { exitCodes } from '../../domain/errors.ts';
-import {
-  trialId,
-  type AppProblem,
-  type AppReport,
-  type TrialSpec,
-} from '../../domain/run/app-report.ts';
-import { shardName, type ShardRecord, type Merge } from '../../domain/run/shard.ts';
+import { gapFields, gapsIn, gapsOfKind } from '../model/test-gaps.ts';
+import { mergedPairs } from '../model/operation-pairs.ts';
+import { exitCodes } from '../../base/domain/errors.ts';
+import { trialId, type AppProblem, type AppReport, type TrialSpec } from '../model/app-report.ts';
+import { shardName, type ShardRecord, type Merge } from '../model/shard.ts';
 import { isInShard } from './share.ts';
-import { bestFindings, invariantVerdicts } from '../../domain/run/app-verdicts.ts';
-import { withTestOutcome } from '../../domain/result/of-test.ts';
-import { lockAnswers } from '../../domain/run/app-answers.ts';
-import { groupBy } from '../../domain/group-by.ts';
-import { progressOf } from '../../domain/result/test-facts.ts';
-import type { PartProgress, TestProgress } from '../../domain/run/test-progress.ts';
+import { bestFindings, invariantVerdicts } from '../model/app-verdicts.ts';
+import { withTestOutcome } from '../result/of-test.ts';
+import { lockAnswers } from '../model/app-answers.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
+import { progressOf } from '../result/test-facts.ts';
+import type { PartProgress, TestProgress } from '../model/test-progress.ts';
 
 export type TrialShard = AppReport & { readonly shard: ShardRecord<string> };
 

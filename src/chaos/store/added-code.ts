@@ -3,7 +3,7 @@ import { realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
-import { entriesIn } from '../../platform/files/project-files.ts';
+import { entriesIn } from '../../base/platform/files/project-files.ts';
 import { isExcluded, isInside, statsOf } from './code-files.ts';
 import { scriptText } from './fingerprint.ts';
 import { gitList } from './project-digests.ts';

@@ -1,9 +1,9 @@
 /** Lists the files on disk that a program may run from, whether or not Git knows them. */
 import { existsSync, realpathSync, statSync, type Stats } from 'node:fs';
 import { relative } from 'node:path';
-import { systemCode } from '../../domain/errors.ts';
-import { cacheFolder, stateFolder } from '../../lab/folders.ts';
-import { entriesIn } from '../../platform/files/project-files.ts';
+import { systemCode } from '../../base/domain/errors.ts';
+import { cacheFolder, stateFolder } from '../lab/folders.ts';
+import { entriesIn } from '../../base/platform/files/project-files.ts';
 import { holdsRuns } from './own-folders.ts';
 
 /** The kinds of files that do not count as code, besides fencepost's own. The path of a folder ends with a slash. */

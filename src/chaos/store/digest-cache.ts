@@ -2,9 +2,9 @@
 import { readFileSync, type Stats } from 'node:fs';
 import { dirname, join } from 'node:path';
 import writeFileAtomic from 'write-file-atomic';
-import { parseJson } from '../../domain/json.ts';
-import { cacheFolder } from '../../lab/folders.ts';
-import { makeFolder } from '../../platform/files/make-folder.ts';
+import { parseJson } from '../../base/domain/json.ts';
+import { cacheFolder } from '../lab/folders.ts';
+import { makeFolder } from '../../base/platform/files/make-folder.ts';
 import { fileDigest } from './file-digest.ts';
 import { unlessUnusable } from './own-files.ts';
 import { sha256 } from './run-seal.ts';

@@ -1,7 +1,7 @@
 /** The digest of one file of a project. */
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, readFileSync, readSync, type Stats } from 'node:fs';
-import { systemCode } from '../../domain/errors.ts';
+import { systemCode } from '../../base/domain/errors.ts';
 import { archiveContents, isArchive } from './archive-contents.ts';
 
 const maxArchiveBytes = 256 * 1024 ** 2;

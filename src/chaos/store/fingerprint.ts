@@ -1,8 +1,8 @@
 /** Identifies the inputs of a sharded run, independently of the machine and the checkout's path. */
 import { readFileSync, statSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
-import { systemCode } from '../../domain/errors.ts';
-import type { Environment } from '../../domain/env.ts';
+import { systemCode } from '../../base/domain/errors.ts';
+import type { Environment } from '../../base/domain/env.ts';
 import { sha256 } from './run-seal.ts';
 
 const maxScriptBytes = 1024 ** 2;

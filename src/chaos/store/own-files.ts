@@ -11,9 +11,9 @@ import {
   type Stats,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { systemCode } from '../../domain/errors.ts';
-import { cacheFolder } from '../../lab/folders.ts';
-import { makeFolder } from '../../platform/files/make-folder.ts';
+import { systemCode } from '../../base/domain/errors.ts';
+import { cacheFolder } from '../lab/folders.ts';
+import { makeFolder } from '../../base/platform/files/make-folder.ts';
 
 const maxListed = 2000;
 /** They count in this process even if the cache cannot be written. */

@@ -1,7 +1,7 @@
 /** Recognizes the folders of runs by what fencepost wrote there, also after a download or a copy. */
 import { existsSync, readFileSync, readlinkSync, type Dirent } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { entriesIn } from '../../platform/files/project-files.ts';
+import { entriesIn } from '../../base/platform/files/project-files.ts';
 import { unlessUnusable } from './own-files.ts';
 import { sha256 } from './run-seal.ts';
 import { manifestName } from './saved-projects.ts';

@@ -1,7 +1,7 @@
 /** Tells the files that a program writes, such as a log with any name, from those that it runs from. */
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import type { TestedSource } from '../../domain/run/provenance.ts';
+import type { TestedSource } from '../../base/domain/provenance.ts';
 import { contentDigest } from './file-digest.ts';
 import { gitList, projectDigests, repositoryOf } from './project-digests.ts';
 import { writeRunFile } from './run-folder.ts';

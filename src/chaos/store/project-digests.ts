@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, fstatSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
-import { entriesIn } from '../../platform/files/project-files.ts';
+import { entriesIn } from '../../base/platform/files/project-files.ts';
 import { isArchive } from './archive-contents.ts';
 import {
   isExcluded,

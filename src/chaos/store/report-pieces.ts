@@ -1,6 +1,6 @@
 /** Serializes a run one cell at a time. Long work has thousands of cells, and its text has tens of megabytes. */
 import { randomUUID } from 'node:crypto';
-import type { RunReport } from '../../domain/run/run-report.ts';
+import type { RunReport } from '../model/run-report.ts';
 import { runReportShape } from './run-report-schema.ts';
 
 /** A schema that is compiled costs more than it saves for the few cells of most runs. */

@@ -12,20 +12,20 @@ import {
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
-import { parseJson } from '../../domain/json.ts';
-import { writeLine } from '../../history/format/write-history.ts';
-import type { AppReport } from '../../domain/run/app-report.ts';
-import type { History } from '../../domain/run/event.ts';
-import { failedPath, systemReason, UsageError } from '../../domain/errors.ts';
-import type { RunReport } from '../../domain/run/run-report.ts';
+import { parseJson } from '../../base/domain/json.ts';
+import { writeLine } from '../../locks/history/format/write-history.ts';
+import type { AppReport } from '../model/app-report.ts';
+import type { History } from '../../locks/model/history-event.ts';
+import { failedPath, systemReason, UsageError } from '../../base/domain/errors.ts';
+import type { RunReport } from '../model/run-report.ts';
 import type { ServerLog } from '../drivers/driver.ts';
 import { isRunLink, runMark } from './own-folders.ts';
 import { reportPieces } from './report-pieces.ts';
 import { runReportShape } from './run-report-schema.ts';
 import { checkSeal, unsealAppReport, type SealedAppReport } from './run-seal.ts';
-import { readTextSync, writtenByPrograms } from '../../platform/files/bounded-text.ts';
-import { makeFolder } from '../../platform/files/make-folder.ts';
-import { toJsonText } from '../../platform/terminal/json.ts';
+import { readTextSync, writtenByPrograms } from '../../base/platform/files/bounded-text.ts';
+import { makeFolder } from '../../base/platform/files/make-folder.ts';
+import { toJsonText } from '../../base/platform/terminal/json.ts';
 
 /** Returns a new run ID. IDs sort by time. */
 export function newRunId(now: Date): string {

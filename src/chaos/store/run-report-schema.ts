@@ -1,14 +1,14 @@
 /** The shape of `run.json`, checked when a finished run is read again. */
 import { z } from 'zod';
-import { reasonCodes, type ExecutionReport, type RunReport } from '../../domain/run/run-report.ts';
+import { reasonCodes, type ExecutionReport, type RunReport } from '../model/run-report.ts';
 import {
   statementOutcomes,
   confirmations,
   holderRelations,
   rejectionKinds,
-} from '../../domain/run/sql-work.ts';
-import { runEventKinds } from '../../domain/run/run-event.ts';
-import { serverPlaces } from '../../domain/run/provenance.ts';
+} from '../model/sql-work.ts';
+import { runEventKinds } from '../model/run-event.ts';
+import { serverPlaces } from '../../base/domain/provenance.ts';
 
 const verdict = z.enum(['held', 'violated', 'not-exercised', 'inconclusive']);
 const outcome = z.enum(['passed', 'failed', 'inconclusive', 'interrupted', 'unreachable']);

@@ -6,9 +6,9 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { EvidenceLost } from '../../domain/errors.ts';
-import type { AppReport } from '../../domain/run/app-report.ts';
-import type { RunFile, RunReport } from '../../domain/run/run-report.ts';
+import { EvidenceLost } from '../../base/domain/errors.ts';
+import type { AppReport } from '../model/app-report.ts';
+import type { RunFile, RunReport } from '../model/run-report.ts';
 import { reportPieces } from './report-pieces.ts';
 
 /** The files of a run that its report was made from, relative to the run's folder. */

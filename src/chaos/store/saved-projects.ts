@@ -2,8 +2,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { parseJson } from '../../domain/json.ts';
-import { entriesIn } from '../../platform/files/project-files.ts';
+import { parseJson } from '../../base/domain/json.ts';
+import { entriesIn } from '../../base/platform/files/project-files.ts';
 import { sha256 } from './run-seal.ts';
 
 /** Only a plain file has a size, and none in older run folders. `isOwn` marks a file of fencepost. */

@@ -1,9 +1,9 @@
 /** Compares the code of saved results with the files as they are now. */
 import { existsSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { amount } from '../../domain/amount.ts';
-import { globMatcher } from '../../domain/glob.ts';
-import type { CodeScope, SourceChange, TestedSource } from '../../domain/run/provenance.ts';
+import { amount } from '../../base/domain/amount.ts';
+import { globMatcher } from '../../base/domain/glob.ts';
+import type { CodeScope, SourceChange, TestedSource } from '../../base/domain/provenance.ts';
 import { statsOf } from './code-files.ts';
 import { scriptDigest } from './fingerprint.ts';
 import { isOwnFile, projectDigests, projectRoot, type ProjectDigests } from './project-digests.ts';

@@ -1,7 +1,7 @@
 /** Ties a test to the code that it ran, so that the checklist can tell when that code has changed. */
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import type { TestedSource } from '../../domain/run/provenance.ts';
+import type { TestedSource } from '../../base/domain/provenance.ts';
 import { scriptDigest } from './fingerprint.ts';
 import { sha256 } from './run-seal.ts';
 import { includedPaths, namedPaths } from './added-code.ts';

@@ -2,9 +2,9 @@
 import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { parseJson } from '../../domain/json.ts';
-import type { TestedSource } from '../../domain/run/provenance.ts';
-import { readTextSync, writtenByPrograms } from '../../platform/files/bounded-text.ts';
+import { parseJson } from '../../base/domain/json.ts';
+import type { TestedSource } from '../../base/domain/provenance.ts';
+import { readTextSync, writtenByPrograms } from '../../base/platform/files/bounded-text.ts';
 import { sha256 } from './run-seal.ts';
 
 const fileName = 'finished-trials.jsonl';

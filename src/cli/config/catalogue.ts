@@ -1,12 +1,12 @@
 /** All built-in and custom conventions, for lists, completion and validation. */
 import type { CustomConventions } from '../../locks/conventions/convention-set.ts';
-import { UsageError } from '../../domain/errors.ts';
-import { unrecognized, type ConventionId } from '../../domain/lock/lock.ts';
-import type { Environment } from '../../domain/env.ts';
-import { globMatcher } from '../../domain/glob.ts';
-import { stringToText } from '../../domain/text.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import { unrecognized, type ConventionId } from '../../locks/model/lock.ts';
+import type { Environment } from '../../base/domain/env.ts';
+import { globMatcher } from '../../base/domain/glob.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import { loadConventions } from './conventions-file.ts';
-import { didYouMean } from '../../domain/nearest.ts';
+import { didYouMean } from '../../base/domain/nearest.ts';
 import { conventionCatalogs } from '../../systems/registry.ts';
 import type { ConventionInfo } from '../../locks/conventions/convention.ts';
 

@@ -1,10 +1,10 @@
 /** Loads the config file and looks up contexts by name. */
 import { stat } from 'node:fs/promises';
-import { UsageError } from '../../domain/errors.ts';
-import { didYouMean } from '../../domain/nearest.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import { didYouMean } from '../../base/domain/nearest.ts';
 import type { Context, Contexts } from './contexts-schema.ts';
 import { userFilePath, readUserFile, usualPlace, type UserFile } from './user-file.ts';
-import type { Environment } from '../../domain/env.ts';
+import type { Environment } from '../../base/domain/env.ts';
 
 const configFile: UserFile = {
   what: 'config file',

@@ -1,25 +1,25 @@
 /** Schema and parser of `config.yaml`, which names targets. Unknown keys are rejected. */
 import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
-import { checkOwnerLink, type OwnerLink } from '../../domain/lock/owner-link.ts';
+import { checkOwnerLink, type OwnerLink } from '../../locks/model/owner-link.ts';
 import {
   type HookedServer,
   defaultRecoveryMs,
   aimedRoles,
   type CustomFault,
-} from '../../domain/run/server-command.ts';
-import type { Endpoint, Target } from '../../domain/target.ts';
-import { checkShape, parseOrReject, reject, waitShape } from '../../platform/files/shapes.ts';
+} from '../../chaos/fault-table/server-command.ts';
+import type { Endpoint, Target } from '../../base/domain/target.ts';
+import { checkShape, parseOrReject, reject, waitShape } from '../../base/platform/files/shapes.ts';
 import {
   readYaml,
   throwProblems,
   type FileKind,
   type FileProblem,
-} from '../../platform/files/yaml-source.ts';
+} from '../../base/platform/files/yaml-source.ts';
 import { problemOf, type LockNames } from './lock-names.ts';
 import { parseTarget } from '../../systems/registry.ts';
-import { homeFolder } from '../../platform/user.ts';
-import { jsonSchemaOf } from '../../platform/files/json-schema.ts';
+import { homeFolder } from '../../base/platform/user.ts';
+import { jsonSchemaOf } from '../../base/platform/files/json-schema.ts';
 
 /** The source of a password. The config file contains no passwords. */
 export type PasswordPlace =

@@ -1,7 +1,7 @@
 /** Finds and loads the custom conventions file. */
 import type { CustomConventions } from '../../locks/conventions/convention-set.ts';
 import { readUserFile, type UserFile } from './user-file.ts';
-import type { Environment } from '../../domain/env.ts';
+import type { Environment } from '../../base/domain/env.ts';
 import { conventionCatalogs } from '../../systems/registry.ts';
 
 const conventionsFile: UserFile = {

@@ -3,14 +3,14 @@ import { z } from 'zod';
 import type { ConventionCatalogs } from '../../locks/conventions/catalog.ts';
 import type { ConventionInfo } from '../../locks/conventions/convention.ts';
 import { FileEntry } from '../../locks/conventions/custom/entry.ts';
-import { jsonSchemaOf } from '../../platform/files/json-schema.ts';
-import { checkShape } from '../../platform/files/shapes.ts';
+import { jsonSchemaOf } from '../../base/platform/files/json-schema.ts';
+import { checkShape } from '../../base/platform/files/shapes.ts';
 import {
   readYaml,
   throwProblems,
   type FileKind,
   type FileProblem,
-} from '../../platform/files/yaml-source.ts';
+} from '../../base/platform/files/yaml-source.ts';
 
 const conventionsFile: FileKind = {
   code: 'bad-conventions',

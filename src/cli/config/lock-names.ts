@@ -4,8 +4,8 @@
  * and `{sha256:32}` is the first 32 digits.
  */
 import { createHash } from 'node:crypto';
-import { globMatcher, escapeRegExp } from '../../domain/glob.ts';
-import { parseText } from '../../domain/text.ts';
+import { globMatcher, escapeRegExp } from '../../base/domain/glob.ts';
+import { parseText } from '../../base/domain/text.ts';
 
 /** A glob over resource names and the template of their lock names. */
 export interface LockNames {

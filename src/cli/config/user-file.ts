@@ -1,9 +1,9 @@
 /** Finds a user file from the command line, the environment or its default path. */
 import { join } from 'node:path';
-import { systemCode, systemReason, UsageError } from '../../domain/errors.ts';
-import { readText, writtenByHand } from '../../platform/files/bounded-text.ts';
-import type { Environment } from '../../domain/env.ts';
-import { homeFolder } from '../../platform/user.ts';
+import { systemCode, systemReason, UsageError } from '../../base/domain/errors.ts';
+import { readText, writtenByHand } from '../../base/platform/files/bounded-text.ts';
+import type { Environment } from '../../base/domain/env.ts';
+import { homeFolder } from '../../base/platform/user.ts';
 
 /** A file that is read only when it is named. */
 export interface NamedFile {

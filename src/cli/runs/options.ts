@@ -1,5 +1,5 @@
 /** The parsed options that `run` and `test` share. */
-import type { Shard } from '../../domain/run/shard.ts';
+import type { Shard } from '../../chaos/model/shard.ts';
 import type { RunFormat } from '../output.ts';
 import type { ComposeOptions } from '../shared-options.ts';
 import type { TargetOptions } from '../target-options.ts';

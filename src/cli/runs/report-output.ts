@@ -1,10 +1,10 @@
 /** Renders the report of a run or a test. `run`, `test` and `report` print the same bytes. */
-import { toJsonText } from '../../platform/terminal/json.ts';
-import type { Paint } from '../../platform/terminal/paint.ts';
-import type { ReportDocument, TestResults } from '../../reports/model.ts';
-import { writeHtml } from '../../reports/writers/html.ts';
-import { writeJunit } from '../../reports/writers/junit.ts';
-import { writeMarkdown } from '../../reports/writers/markdown.ts';
+import { toJsonText } from '../../base/platform/terminal/json.ts';
+import type { Paint } from '../../base/platform/terminal/paint.ts';
+import type { ReportDocument, TestResults } from '../../base/reports/model.ts';
+import { writeHtml } from '../../base/reports/writers/html.ts';
+import { writeJunit } from '../../base/reports/writers/junit.ts';
+import { writeMarkdown } from '../../base/reports/writers/markdown.ts';
 import type { Io } from '../io.ts';
 import { paintFor, type RunFormat } from '../output.ts';
 

@@ -3,11 +3,11 @@
  * that matches a custom convention is not tested against the built-in ones. A context may restrict
  * the set, but a convention requested by ID is always available.
  */
-import { UsageError } from '../../domain/errors.ts';
-import { defaultLockPatterns, globMatcher } from '../../domain/glob.ts';
-import type { ConventionId } from '../../domain/lock/lock.ts';
-import { didYouMean } from '../../domain/nearest.ts';
-import { stringToText } from '../../domain/text.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import { defaultLockPatterns, globMatcher } from '../../base/domain/glob.ts';
+import type { ConventionId } from '../model/lock.ts';
+import { didYouMean } from '../../base/domain/nearest.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import type { ConventionInfo } from './convention.ts';
 import { lockNameTest, type LockNameTest } from './lock-names.ts';
 

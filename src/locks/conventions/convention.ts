@@ -2,18 +2,12 @@
  * A convention is the way in which one lock library stores its locks. It is a pure decoder of the
  * records that a backend has read.
  */
-import type { Fence } from '../../domain/lock/fence.ts';
-import type { Holder, Waiters } from '../../domain/lock/holder.ts';
-import type { Known } from '../../domain/known.ts';
-import type { Lease } from '../../domain/lock/lease.ts';
-import type {
-  Confidence,
-  ConventionId,
-  LockMode,
-  LockNote,
-  LockState,
-} from '../../domain/lock/lock.ts';
-import type { Text } from '../../domain/text.ts';
+import type { Fence } from '../model/fence.ts';
+import type { Holder, Waiters } from '../model/holder.ts';
+import type { Known } from '../../base/domain/known.ts';
+import type { Lease } from '../model/lease.ts';
+import type { Confidence, ConventionId, LockMode, LockNote, LockState } from '../model/lock.ts';
+import type { Text } from '../../base/domain/text.ts';
 import type { RenewalPolicy } from './renewal.ts';
 
 /** A decoded record. The backend supplies the lease, unless a holder has its own. */

@@ -1,6 +1,6 @@
 /** A JSON value that lists the holders of a lock, and stays when they leave: `{"max":3,"holders":[]}`. */
-import { parseJson } from '../../domain/json.ts';
-import { textToBytes, type Text } from '../../domain/text.ts';
+import { parseJson } from '../../base/domain/json.ts';
+import { textToBytes, type Text } from '../../base/domain/text.ts';
 
 export interface HolderDocument {
   readonly holders: number;

@@ -1,6 +1,6 @@
 /** Heuristics for recognizing a lock by its name. Shared by all backends. */
-import { defaultLockPatterns, globMatcher } from '../../domain/glob.ts';
-import type { Text } from '../../domain/text.ts';
+import { defaultLockPatterns, globMatcher } from '../../base/domain/glob.ts';
+import type { Text } from '../../base/domain/text.ts';
 import { unwrapString } from './serialized-string.ts';
 
 /**

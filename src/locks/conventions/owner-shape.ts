@@ -2,10 +2,10 @@
  * Heuristics for owner values: whether a value is random enough to identify one holder, and whether
  * it contains the holder's host.
  */
-import type { OwnerPlace } from '../../domain/lock/holder.ts';
-import { known, unknown, type Known } from '../../domain/known.ts';
-import type { LockNote } from '../../domain/lock/lock.ts';
-import { stringToText, type Text } from '../../domain/text.ts';
+import type { OwnerPlace } from '../model/holder.ts';
+import { known, unknown, type Known } from '../../base/domain/known.ts';
+import type { LockNote } from '../model/lock.ts';
+import { stringToText, type Text } from '../../base/domain/text.ts';
 import { payloadOf } from './serialized.ts';
 
 /** Values that are not random tokens and may be the same for every holder. */

@@ -2,7 +2,7 @@
  * The names of Patroni's records, which are the same on etcd and ZooKeeper.
  * @see patroni@de6b22c patroni/dcs/__init__.py
  */
-import { parseText, type Text } from '../../domain/text.ts';
+import { parseText, type Text } from '../../base/domain/text.ts';
 
 /** Excludes `optime/leader`, which stores the leader's log position. */
 export function isLeaderPath(path: Text): boolean {

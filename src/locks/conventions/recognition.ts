@@ -1,11 +1,11 @@
 /** The result of matching a record against conventions, on every system. */
-import { unknown } from '../../domain/known.ts';
+import { unknown } from '../../base/domain/known.ts';
 import {
   unrecognized,
   type Confidence,
   type ConventionId,
   type Recognition,
-} from '../../domain/lock/lock.ts';
+} from '../model/lock.ts';
 import type { Convention, ConventionInfo, Decoded } from './convention.ts';
 
 /** A convention that matches a record. */

@@ -1,7 +1,7 @@
 /** When a lock library renews, and how long a lease must be observed before silence is evidence. */
-import { formatDuration } from '../../domain/duration.ts';
-import { known, partial, unknown, type Known } from '../../domain/known.ts';
-import type { Recognition } from '../../domain/lock/lock.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import { known, partial, unknown, type Known } from '../../base/domain/known.ts';
+import type { Recognition } from '../model/lock.ts';
 
 /**
  * `never`: the library cannot extend a lease. `unknown`: the application decides when, or the

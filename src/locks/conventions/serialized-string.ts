@@ -1,5 +1,5 @@
 /** Strings as client libraries serialize them in keys and values. */
-import { bytesToText, textToBytes, type Text } from '../../domain/text.ts';
+import { bytesToText, textToBytes, type Text } from '../../base/domain/text.ts';
 
 /** Content is a string with one character per byte. */
 interface StringFormat {

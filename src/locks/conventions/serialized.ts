@@ -2,7 +2,7 @@
  * Separates the payload of a serialized owner value from its framing, which is the same for every
  * holder. Nothing is deserialized: values are untrusted, and only their randomness matters.
  */
-import { textToBytes, type Text } from '../../domain/text.ts';
+import { textToBytes, type Text } from '../../base/domain/text.ts';
 
 export interface Payload {
   /** The runs of printable text, without type names. */

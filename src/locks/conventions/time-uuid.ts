@@ -2,9 +2,9 @@
  * Extracts the creation time (on the creator's clock) and MAC address from a version 1 UUID.
  * @see RFC 9562, section 5.1
  */
-import type { OwnerPlace } from '../../domain/lock/holder.ts';
-import { known, unknown, type Known } from '../../domain/known.ts';
-import { stringToText } from '../../domain/text.ts';
+import type { OwnerPlace } from '../model/holder.ts';
+import { known, unknown, type Known } from '../../base/domain/known.ts';
+import { stringToText } from '../../base/domain/text.ts';
 
 /** UUID time counts 100 ns intervals since October 15, 1582. */
 const epochMs = Date.UTC(1582, 9, 15);

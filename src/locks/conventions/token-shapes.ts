@@ -2,7 +2,7 @@
  * Classifies owner tokens by length and alphabet. A shape identifies how a token was generated, not
  * the library, because several libraries share a shape.
  */
-import type { Text } from '../../domain/text.ts';
+import type { Text } from '../../base/domain/text.ts';
 import { timeUuidHex } from './time-uuid.ts';
 
 /**

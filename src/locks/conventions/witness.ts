@@ -1,5 +1,5 @@
 /** Checks a match against the other record that its library always writes. */
-import type { Text } from '../../domain/text.ts';
+import type { Text } from '../../base/domain/text.ts';
 import type { Convention } from './convention.ts';
 
 /** A record that can be marked as not belonging to the convention that asked for a witness. */

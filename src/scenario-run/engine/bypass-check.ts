@@ -2,8 +2,8 @@
  * Detects lock operations that bypassed the worker's proxies, and so every fault that the proxies
  * inject. It needs no client list from the server and works on every backend.
  */
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
 import type { Actor } from '../workers/actor.ts';
 import type { LockWatch } from './lock-watch.ts';
 import { usesLock } from '../plan/worker-demands.ts';

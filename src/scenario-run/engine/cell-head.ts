@@ -1,9 +1,9 @@
 /** The part of a cell's report that says what ran, and where. Pure. */
 import type { Deployment } from '../../chaos/drivers/driver.ts';
-import { redactUrl } from '../../domain/redact.ts';
-import type { CellReport } from '../../domain/run/run-report.ts';
-import { displayTarget } from '../../domain/target.ts';
-import { isRunDatabase } from '../../services/resource/run-database.ts';
+import { redactUrl } from '../../base/domain/redact.ts';
+import type { CellReport } from '../../chaos/model/run-report.ts';
+import { displayTarget } from '../../base/domain/target.ts';
+import { isRunDatabase } from '../../chaos/services/resource/run-database.ts';
 import type { Cell } from '../plan/cells.ts';
 import { seedOfRound } from '../plan/plan.ts';
 import type { RunRequest } from './run-request.ts';

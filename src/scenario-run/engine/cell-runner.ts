@@ -7,14 +7,14 @@ import {
   PermissionError,
   TargetError,
   expectedError,
-} from '../../domain/errors.ts';
+} from '../../base/domain/errors.ts';
 import type {
   ExecutionReport,
   CellReport,
   ControlReport,
   RunOutcome,
-} from '../../domain/run/run-report.ts';
-import type { ControlSpec } from '../../domain/run/scenario.ts';
+} from '../../chaos/model/run-report.ts';
+import type { ControlSpec } from '../../chaos/model/scenario.ts';
 import type { Cell } from '../plan/cells.ts';
 import { runExecution, type ExecutionResult } from './execution.ts';
 import type { Deployment } from '../../chaos/drivers/driver.ts';
@@ -37,17 +37,17 @@ import {
 import { SetUpGate } from './set-up-gate.ts';
 import type { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
 import { cellReasons, judgeCell, judgeControl } from './verdicts.ts';
-import { isRunDatabase } from '../../services/resource/run-database.ts';
+import { isRunDatabase } from '../../chaos/services/resource/run-database.ts';
 import { executionRequest } from './execution-request.ts';
 import type { ServerDriver } from '../../chaos/drivers/server-driver.ts';
-import { allEnded } from '../../domain/deferred.ts';
-import { noLockControl } from '../../domain/run/sql-work.ts';
+import { allEnded } from '../../base/domain/deferred.ts';
+import { noLockControl } from '../../chaos/model/sql-work.ts';
 import { withoutLockService } from '../work/control.ts';
 import { isBareInjection } from '../plan/generated-scenarios.ts';
 import { needsNoWorkers } from '../plan/situation-groups.ts';
 import { emptyExecution } from './without-workers.ts';
 import { retrySlowSetUp } from './slow-lab.ts';
-import { SlowLab } from '../../lab/server-process.ts';
+import { SlowLab } from '../../chaos/lab/server-process.ts';
 import { cellHead } from './cell-head.ts';
 
 export const executionsAtOnce = 3;

@@ -1,13 +1,13 @@
 /** Sets up an execution's observer, resource, proxies and workers, and registers their cleanup. */
 import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
-import { TargetError, UndoFailed } from '../../domain/errors.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
-import { urlWithoutPassword } from '../../domain/full-url.ts';
-import { displayTarget } from '../../domain/target.ts';
-import { stringToText } from '../../domain/text.ts';
+import { TargetError, UndoFailed } from '../../base/domain/errors.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
+import { urlWithoutPassword } from '../../base/domain/full-url.ts';
+import { displayTarget } from '../../base/domain/target.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import type { LockObserver } from '../../chaos/protocol/protocol.ts';
-import type { LedgerRow, Resource } from '../../services/resource/resource.ts';
+import type { LedgerRow, Resource } from '../../chaos/services/resource/resource.ts';
 import { workEnv } from '../work/checks.ts';
 import { openResource } from './open-resource.ts';
 import type { Actor } from '../workers/actor.ts';
@@ -18,7 +18,7 @@ import { LockWatch, type WatchedLock } from './lock-watch.ts';
 import { withGranularity } from '../plan/granularity.ts';
 import { isCustomCheck, CustomChecks } from '../resource/scenario-checks.ts';
 import { coded, type ExecutionProblem } from './problems.ts';
-import { HistoryRecorder } from '../../history/recorder.ts';
+import { HistoryRecorder } from '../../locks/history/recorder.ts';
 import { brokenRule } from '../file/schema.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import { requestTimeoutMs } from '../../chaos/protocol/timing.ts';
@@ -32,7 +32,7 @@ import {
   startActor,
   type WorkersOfExecution,
 } from './start-workers.ts';
-import { runDatabaseAt, isRunDatabase } from '../../services/resource/run-database.ts';
+import { runDatabaseAt, isRunDatabase } from '../../chaos/services/resource/run-database.ts';
 import { withObserver } from '../../chaos/protocol/observation.ts';
 
 export interface ExecutionEnvironment {

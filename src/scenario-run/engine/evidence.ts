@@ -2,9 +2,9 @@
  * Checks the evidence that a pass requires: faults took effect, operations ran, unsafe requests
  * arrived and the final state was read. Pure.
  */
-import type { FaultReport, StepReport } from '../../domain/run/run-report.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
-import type { LedgerRow } from '../../services/resource/resource.ts';
+import type { FaultReport, StepReport } from '../../chaos/model/run-report.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
+import type { LedgerRow } from '../../chaos/services/resource/resource.ts';
 import { coded, type ExecutionProblem } from './problems.ts';
 import type { Performed } from './step-runner.ts';
 

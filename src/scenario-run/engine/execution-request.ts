@@ -1,8 +1,8 @@
 /** The parameters and context of one execution of a scenario. */
-import type { StepReport } from '../../domain/run/run-report.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
-import type { Target } from '../../domain/target.ts';
-import type { ProcessIdentity } from '../../platform/processes/process-evidence.ts';
+import type { StepReport } from '../../chaos/model/run-report.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
+import type { Target } from '../../base/domain/target.ts';
+import type { ProcessIdentity } from '../../base/platform/processes/process-evidence.ts';
 import type { LockProtocol } from '../../chaos/protocol/protocol.ts';
 import type { Deployment } from '../../chaos/drivers/driver.ts';
 import type { UndoJournal } from '../../chaos/recovery/undo-journal.ts';

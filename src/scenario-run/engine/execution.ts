@@ -1,14 +1,14 @@
 /** One execution of a scenario: unchanged, or as a control with one safeguard removed. */
 import { hostname } from 'node:os';
-import { judge } from '../../history/invariants/judge.ts';
-import { FencepostError } from '../../domain/errors.ts';
-import type { History } from '../../domain/run/event.ts';
-import type { OwnerToken } from '../../domain/lock/holder.ts';
-import type { ExecutionReport } from '../../domain/run/run-report.ts';
-import type { LedgerRow } from '../../services/resource/resource.ts';
+import { judge } from '../invariants/judge.ts';
+import { FencepostError } from '../../base/domain/errors.ts';
+import type { History } from '../../locks/model/history-event.ts';
+import type { OwnerToken } from '../../locks/model/holder.ts';
+import type { ExecutionReport } from '../../chaos/model/run-report.ts';
+import type { LedgerRow } from '../../chaos/services/resource/resource.ts';
 import type { ExecutionContext, ExecutionRequest } from './execution-request.ts';
 import { missingEvidence } from './evidence.ts';
-import { eventText } from '../../history/timeline/event-text.ts';
+import { eventText } from '../timeline/event-text.ts';
 import { withGranularity } from '../plan/granularity.ts';
 import { ClockMeter } from './clock-meter.ts';
 import { LagMeter, type SilentTime } from './lag-meter.ts';
@@ -21,9 +21,9 @@ import { timelineOf } from './timeline.ts';
 import { heartbeatEveryMs } from '../../chaos/protocol/timing.ts';
 import { Undoing } from '../../chaos/recovery/undoing.ts';
 import { invariantReports } from './verdicts.ts';
-import { timeoutSignal } from '../../domain/waiting.ts';
+import { timeoutSignal } from '../../base/domain/waiting.ts';
 import { withStatements } from './work-evidence.ts';
-import { deferred } from '../../domain/deferred.ts';
+import { deferred } from '../../base/domain/deferred.ts';
 import { takeDatabase } from './open-resource.ts';
 import { isBareInjection } from '../plan/generated-scenarios.ts';
 

@@ -2,7 +2,7 @@
  * Lease expiry requires no injection. The evidence must show that the record existed, and that it
  * expired by the server's clock instead of being deleted.
  */
-import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import type { ObservedEnd } from '../../chaos/protocol/protocol.ts';
 import type { SeenHold } from './lock-watch.ts';
 

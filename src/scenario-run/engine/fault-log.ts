@@ -1,22 +1,22 @@
 /**
  * Tracks an execution's faults with their journal entries and evidence. Ends them in reverse order.
  */
-import { FaultNotApplied, FencepostError, errorMessage } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import type { EvidenceReport, FaultReport } from '../../domain/run/run-report.ts';
-import type { Step } from '../../domain/run/scenario.ts';
+import { FaultNotApplied, FencepostError, errorMessage } from '../../base/domain/errors.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import type { EvidenceReport, FaultReport } from '../../chaos/model/run-report.ts';
+import type { Step } from '../../chaos/model/scenario.ts';
 import type { Actor } from '../workers/actor.ts';
 import type { BypassCheck } from './bypass-check.ts';
 import type { Fault, FaultContext } from '../faults/fault.ts';
 import type { SharedFaultContext } from '../../chaos/server-faults/system-fault.ts';
 import { type ActiveFault, isAcross, type SideOf } from '../../chaos/server-faults/fault.ts';
-import type { HistoryRecorder } from '../../history/recorder.ts';
+import type { HistoryRecorder } from '../../locks/history/recorder.ts';
 import type { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
 import type { FindFault } from '../faults/catalog.ts';
 import { participantOf } from '../faults/participant.ts';
 import type { ResultMessage } from '../workers/worker-protocol.ts';
-import { stringToText } from '../../domain/text.ts';
-import { isProven } from '../../domain/result/proof.ts';
+import { stringToText } from '../../base/domain/text.ts';
+import { isProven } from '../../chaos/result/proof.ts';
 
 type FaultStep = Step & { kind: 'fault' };
 

@@ -1,6 +1,6 @@
 /** What each of the three steps in run-cells.ts runs for a fault. Pure. */
-import type { ExecutionReport } from '../../domain/run/run-report.ts';
-import { type HolderRelation, noLockControl } from '../../domain/run/sql-work.ts';
+import type { ExecutionReport } from '../../chaos/model/run-report.ts';
+import { type HolderRelation, noLockControl } from '../../chaos/model/sql-work.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import type { Cell } from '../plan/cells.ts';
 import { needsNoWorkers, type SituationGroup } from '../plan/situation-groups.ts';

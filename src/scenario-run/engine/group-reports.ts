@@ -1,8 +1,8 @@
 /** Builds the cells of a fault from its injection, its orders and the confirmation. Pure. */
-import { groupBy } from '../../domain/group-by.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
 import type { ReportedEnd } from '../../chaos/early-end.ts';
-import type { CellReport, ExecutionReport, InvariantReport } from '../../domain/run/run-report.ts';
-import { falseResult, noRow, sessionEnded, type OrdersReport } from '../../domain/run/sql-work.ts';
+import type { CellReport, ExecutionReport, InvariantReport } from '../../chaos/model/run-report.ts';
+import { falseResult, noRow, sessionEnded, type OrdersReport } from '../../chaos/model/sql-work.ts';
 import type { Cell } from '../plan/cells.ts';
 import type { SituationGroup } from '../plan/situation-groups.ts';
 import { adviceFor, transientAdvice } from '../work/advice.ts';
@@ -14,7 +14,7 @@ import { aroundFault, type GroupOrders, type PlayedOrder } from './group-plan.ts
 import { orderEvents } from './order-events.ts';
 import { coded, withProblems } from './problems.ts';
 import { cellReasons, invariantReports, judgeCell } from './verdicts.ts';
-import { invariantId } from '../../domain/run/scenario.ts';
+import { invariantId } from '../../chaos/model/scenario.ts';
 import { usesValue } from '../work/compile.ts';
 
 export interface GroupReplay {

@@ -2,7 +2,7 @@
  * Measures scheduler lag from this process's event loop and from the heartbeats of workers that no
  * fault silences. A verdict is unreliable if the machine stalls for much of a lease.
  */
-import { EventLoopLag } from '../../platform/event-loop-lag.ts';
+import { EventLoopLag } from '../../base/platform/event-loop-lag.ts';
 import type { Actor } from '../workers/actor.ts';
 
 export interface SilentTime {

@@ -3,16 +3,16 @@
  * service's order, and how each grant ended.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { OwnerToken } from '../../domain/lock/holder.ts';
+import type { OwnerToken } from '../../locks/model/holder.ts';
 import type {
   LockObserver,
   ObservedEnd,
   ObservedGrant,
   ObservedState,
 } from '../../chaos/protocol/protocol.ts';
-import type { HistoryRecorder } from '../../history/recorder.ts';
-import { expectedError, TargetError } from '../../domain/errors.ts';
-import { retryWhile } from '../../platform/retry.ts';
+import type { HistoryRecorder } from '../../locks/history/recorder.ts';
+import { expectedError, TargetError } from '../../base/domain/errors.ts';
+import { retryWhile } from '../../base/platform/retry.ts';
 
 export interface WatchedLock {
   readonly observer: LockObserver;

@@ -3,17 +3,21 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { withoutPassword } from '../../chaos/recovery/resource-url.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
-import { InputFileError, UsageError } from '../../domain/errors.ts';
-import { redactUrl } from '../../domain/redact.ts';
-import { identify } from '../../lab/kill.ts';
+import { InputFileError, UsageError } from '../../base/domain/errors.ts';
+import { redactUrl } from '../../base/domain/redact.ts';
+import { identify } from '../../chaos/lab/kill.ts';
 import { brokenRule } from '../file/schema.ts';
 import { startResourceServer } from '../resource/resource-server.ts';
-import { stockRun, type Resource, type ResourceServer } from '../../services/resource/resource.ts';
-import { isRunDatabase } from '../../services/resource/run-database.ts';
+import {
+  stockRun,
+  type Resource,
+  type ResourceServer,
+} from '../../chaos/services/resource/resource.ts';
+import { isRunDatabase } from '../../chaos/services/resource/run-database.ts';
 import type { PreparedWork } from '../work/prepare.ts';
 import { startWorkResource } from '../work/work-resource.ts';
 import type { ExecutionRequest } from './execution-request.ts';
-import { deferred } from '../../domain/deferred.ts';
+import { deferred } from '../../base/domain/deferred.ts';
 import { runSetup } from '../work/reset.ts';
 
 export async function openResource(request: ExecutionRequest, undoing: Undoing): Promise<Resource> {

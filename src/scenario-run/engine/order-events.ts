@@ -1,7 +1,7 @@
 /** Places the events of a fault among the statements of an order that ran on the database alone. Pure. */
-import type { RunEvent } from '../../domain/run/run-event.ts';
-import { eventPhrases } from '../../domain/run/schedule-words.ts';
-import { withCommits, type StatementReport } from '../../domain/run/sql-work.ts';
+import type { RunEvent } from '../../chaos/model/run-event.ts';
+import { eventPhrases } from '../../chaos/model/schedule-words.ts';
+import { withCommits, type StatementReport } from '../../chaos/model/sql-work.ts';
 import { needsNoWorkers, type SituationGroup } from '../plan/situation-groups.ts';
 import type { PreparedWork } from '../work/prepare.ts';
 import { aroundFault, type PlayedOrder } from './group-plan.ts';

@@ -1,6 +1,6 @@
 /** What makes an execution inconclusive: a code for programs and a message for people. */
-import type { ExecutionReport, ReasonCode } from '../../domain/run/run-report.ts';
-import { failedPath, FencepostError, systemReason, UsageError } from '../../domain/errors.ts';
+import type { ExecutionReport, ReasonCode } from '../../chaos/model/run-report.ts';
+import { failedPath, FencepostError, systemReason, UsageError } from '../../base/domain/errors.ts';
 
 export interface ExecutionProblem {
   readonly code: ReasonCode;

@@ -7,14 +7,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { withObserver } from '../../chaos/protocol/observation.ts';
-import { displayTarget, type Target } from '../../domain/target.ts';
+import { displayTarget, type Target } from '../../base/domain/target.ts';
 import { chooseCells, type Cell } from '../plan/cells.ts';
 import { newRunId } from '../../chaos/store/run-folder.ts';
 import type { RunRequest } from './run-request.ts';
 import { queryWorker, findRoute } from './start-workers.ts';
 import { requestTimeoutMs } from '../../chaos/protocol/timing.ts';
 import { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
-import type { Environment } from '../../domain/env.ts';
+import type { Environment } from '../../base/domain/env.ts';
 import { Undoing } from '../../chaos/recovery/undoing.ts';
 
 /**

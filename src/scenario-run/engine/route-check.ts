@@ -2,7 +2,7 @@
  * Searches the servers' client lists for connections of a worker that bypass its proxies. A server
  * that does not list its clients adds nothing: `BypassCheck` proves that the proxies were used.
  */
-import { displayEndpoint } from '../../domain/target.ts';
+import { displayEndpoint } from '../../base/domain/target.ts';
 import type { LockObserver, ServerConnections } from '../../chaos/protocol/protocol.ts';
 import type { Actor } from '../workers/actor.ts';
 import { coded, type ExecutionProblem } from './problems.ts';

@@ -7,10 +7,10 @@
  */
 import pLimit from 'p-limit';
 import type { EarlyEnd } from '../../chaos/early-end.ts';
-import { allEnded } from '../../domain/deferred.ts';
-import { FencepostError } from '../../domain/errors.ts';
-import { getOrInsert } from '../../domain/get-or-insert.ts';
-import type { CellReport, ExecutionReport } from '../../domain/run/run-report.ts';
+import { allEnded } from '../../base/domain/deferred.ts';
+import { FencepostError } from '../../base/domain/errors.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
+import type { CellReport, ExecutionReport } from '../../chaos/model/run-report.ts';
 import type { Cell } from '../plan/cells.ts';
 import { needsNoWorkers, situationGroups, type SituationGroup } from '../plan/situation-groups.ts';
 import { serverFaultsOf } from '../plan/require-faults.ts';

@@ -1,14 +1,14 @@
 /** The parameters and context of a run. */
 import type { RunDeadline } from '../../chaos/early-end.ts';
-import type { StepReport } from '../../domain/run/run-report.ts';
-import type { Target } from '../../domain/target.ts';
+import type { StepReport } from '../../chaos/model/run-report.ts';
+import type { Target } from '../../base/domain/target.ts';
 import type { Cell, CellRequest } from '../plan/cells.ts';
 import type { DeploymentDriver } from '../../chaos/drivers/driver.ts';
 import type { HealSecrets } from '../../chaos/recovery/secrets.ts';
-import type { Environment } from '../../domain/env.ts';
+import type { Environment } from '../../base/domain/env.ts';
 import type { ServerSource } from '../../chaos/drivers/server-source.ts';
 import type { PreparedWork } from '../work/prepare.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
 
 export interface RunRequest extends CellRequest {
   readonly seed: string;

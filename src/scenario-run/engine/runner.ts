@@ -4,7 +4,7 @@
  *
  * Every change is first written to an undo journal. If this process dies, a watchdog undoes them.
  */
-import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
+import type { CellReport, RunReport } from '../../chaos/model/run-report.ts';
 import { CellRunner } from './cell-runner.ts';
 import { chooseCells, type Cell, type CellRequest } from '../plan/cells.ts';
 import { planCell, planRun, type RunPlan } from '../plan/plan.ts';
@@ -14,8 +14,8 @@ import type { RunContext, RunRequest } from './run-request.ts';
 import { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
 import { startWatchdog } from '../../chaos/recovery/watchdog.ts';
 import { ServerDriver } from '../../chaos/drivers/server-driver.ts';
-import { isLeftBroken } from '../../domain/run/cluster-report.ts';
-import { withRunOutcome } from '../../domain/result/of-run.ts';
+import { isLeftBroken } from '../../chaos/model/cluster-report.ts';
+import { withRunOutcome } from '../../chaos/result/of-run.ts';
 import { needsNoWorkers } from '../plan/situation-groups.ts';
 import { runCells } from './run-cells.ts';
 

@@ -4,11 +4,11 @@
  */
 import { appendFileSync, cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeHistory } from '../../history/format/write-history.ts';
-import { failedPath, systemReason } from '../../domain/errors.ts';
-import { cutShortFault, type FaultEvent, type History } from '../../domain/run/event.ts';
-import type { ExecutionReport } from '../../domain/run/run-report.ts';
-import { makeFolder } from '../../platform/files/make-folder.ts';
+import { writeHistory } from '../../locks/history/format/write-history.ts';
+import { failedPath, systemReason } from '../../base/domain/errors.ts';
+import { cutShortFault, type FaultEvent, type History } from '../../locks/model/history-event.ts';
+import type { ExecutionReport } from '../../chaos/model/run-report.ts';
+import { makeFolder } from '../../base/platform/files/make-folder.ts';
 import { coded, withProblems } from './problems.ts';
 import { faultLines, writeRunFile } from '../../chaos/store/run-folder.ts';
 

@@ -1,6 +1,6 @@
 /** Decides which executions may overlap, and which are retried. Pure. */
-import type { ExecutionReport, ReasonCode } from '../../domain/run/run-report.ts';
-import type { ControlSpec, Scenario } from '../../domain/run/scenario.ts';
+import type { ExecutionReport, ReasonCode } from '../../chaos/model/run-report.ts';
+import type { ControlSpec, Scenario } from '../../chaos/model/scenario.ts';
 import { judgeControl } from './verdicts.ts';
 import { isBareInjection } from '../plan/generated-scenarios.ts';
 import type { Cell, CellRequest } from '../plan/cells.ts';

@@ -1,6 +1,6 @@
 /** Lets the generated scenarios of a run share their temporary servers, instead of starting them for each. */
 import type { Deployment, DeploymentDriver } from '../../chaos/drivers/driver.ts';
-import type { TargetKind } from '../../domain/target.ts';
+import type { TargetKind } from '../../base/domain/target.ts';
 
 /** A scenario with a server fault asks for a number of servers, and still gets its own. */
 export function sharingServers(

@@ -1,8 +1,8 @@
 /** Reruns a failing scenario with fewer steps, to find the steps that cause the failure. */
 import { join } from 'node:path';
-import { FencepostError } from '../../domain/errors.ts';
-import type { CellReport, RunReport } from '../../domain/run/run-report.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
+import { FencepostError } from '../../base/domain/errors.ts';
+import type { CellReport, RunReport } from '../../chaos/model/run-report.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
 import { seedOfRound, type MatrixColumn } from '../plan/plan.ts';
 import type { ScenarioSource } from '../plan/plan-file.ts';
 import { newRunId } from '../../chaos/store/run-folder.ts';

@@ -1,6 +1,6 @@
 /** Gives the lab's own servers time to answer on a busy machine. */
-import { TargetError } from '../../domain/errors.ts';
-import { SlowLab } from '../../lab/server-process.ts';
+import { TargetError } from '../../base/domain/errors.ts';
+import { SlowLab } from '../../chaos/lab/server-process.ts';
 
 const maxAttempts = 3;
 

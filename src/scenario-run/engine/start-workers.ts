@@ -1,10 +1,10 @@
 /** Starts an execution's workers, each behind its own proxies, and checks their clocks. */
-import { FencepostError, UsageError } from '../../domain/errors.ts';
-import type { Resource } from '../../services/resource/resource.ts';
+import { FencepostError, UsageError } from '../../base/domain/errors.ts';
+import type { Resource } from '../../chaos/services/resource/resource.ts';
 import { Actor } from '../workers/actor.ts';
 import type { ExecutionContext, ExecutionRequest } from './execution-request.ts';
 import type { ServiceRoute } from '../workers/open-proxy.ts';
-import type { HistoryRecorder } from '../../history/recorder.ts';
+import type { HistoryRecorder } from '../../locks/history/recorder.ts';
 import { callerOf } from '../file/policy.ts';
 import { brokenRule } from '../file/schema.ts';
 import { heartbeatEveryMs, requestTimeoutMs } from '../../chaos/protocol/timing.ts';
@@ -13,7 +13,7 @@ import { requireCapabilities } from '../plan/worker-demands.ts';
 import { createWorkerPool } from '../workers/worker-pool.ts';
 import { workerProtocolVersion, type InitMessage } from '../workers/worker-protocol.ts';
 import { startWorkerProxies, type WorkerProxies } from '../workers/worker-proxies.ts';
-import { issueWorkerTls } from '../../proxy/tls.ts';
+import { issueWorkerTls } from '../../chaos/proxy/tls.ts';
 import type { WorkerCommand, WorkerPool } from '../workers/worker.ts';
 
 const readyTimeoutMs = 15_000;

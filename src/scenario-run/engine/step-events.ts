@@ -1,9 +1,9 @@
 /** Turns the steps of an execution into the events of its timeline. Pure. */
-import { isServerFault } from '../../domain/faults/table.ts';
-import type { RunEvent } from '../../domain/run/run-event.ts';
-import { eventPhrases } from '../../domain/run/schedule-words.ts';
-import type { FaultReport, StepReport } from '../../domain/run/run-report.ts';
-import type { Scenario, Step } from '../../domain/run/scenario.ts';
+import { isServerFault } from '../../chaos/fault-table/table.ts';
+import type { RunEvent } from '../../chaos/model/run-event.ts';
+import { eventPhrases } from '../../chaos/model/schedule-words.ts';
+import type { FaultReport, StepReport } from '../../chaos/model/run-report.ts';
+import type { Scenario, Step } from '../../chaos/model/scenario.ts';
 import { optionsText } from '../file/step-text.ts';
 import type { FinishedStep, Performed } from './step-runner.ts';
 

@@ -2,18 +2,18 @@
  * Runs a scenario's steps in order. An unexpected reply is recorded and the scenario continues. If a
  * step cannot be performed, the remaining steps are reported as not reached.
  */
-import { FencepostError } from '../../domain/errors.ts';
-import type { FaultReport, StepReport } from '../../domain/run/run-report.ts';
-import type { Scenario, Step, StepExpectation } from '../../domain/run/scenario.ts';
-import { formatSpan, spanMs } from '../../domain/run/span.ts';
-import { stringToText } from '../../domain/text.ts';
+import { FencepostError } from '../../base/domain/errors.ts';
+import type { FaultReport, StepReport } from '../../chaos/model/run-report.ts';
+import type { Scenario, Step, StepExpectation } from '../../chaos/model/scenario.ts';
+import { formatSpan, spanMs } from '../../base/domain/span.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import type { ObservedState } from '../../chaos/protocol/protocol.ts';
-import { untilAborted } from '../../domain/waiting.ts';
+import { untilAborted } from '../../base/domain/waiting.ts';
 import type { Actor, Order, Sent } from '../workers/actor.ts';
 import type { FaultLog } from './fault-log.ts';
 import { expiryEvidence } from './expiry.ts';
 import type { LockWatch } from './lock-watch.ts';
-import type { HistoryRecorder } from '../../history/recorder.ts';
+import type { HistoryRecorder } from '../../locks/history/recorder.ts';
 import { findBegun } from '../file/step-order.ts';
 import { shownStepText, stepText } from '../file/step-text.ts';
 import type { RouteCheck } from './route-check.ts';
@@ -23,7 +23,7 @@ import {
   type OpMessage,
   type ResultMessage,
 } from '../workers/worker-protocol.ts';
-import { countWithCommits, type StatementReport } from '../../domain/run/sql-work.ts';
+import { countWithCommits, type StatementReport } from '../../chaos/model/sql-work.ts';
 import { workCodes } from '../work/work-resource.ts';
 
 export interface StepsContext {

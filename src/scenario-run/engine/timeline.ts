@@ -1,5 +1,5 @@
 /** Builds a human-readable timeline with one line per step. Pure. */
-import type { FaultReport, StepReport, TimelineEntry } from '../../domain/run/run-report.ts';
+import type { FaultReport, StepReport, TimelineEntry } from '../../chaos/model/run-report.ts';
 
 export function timelineOf(
   steps: readonly StepReport[],

@@ -6,15 +6,15 @@ import type {
   InvariantReport,
   ReasonCode,
   RunOutcome,
-} from '../../domain/run/run-report.ts';
-import { type ControlSpec, type Scenario, invariantId } from '../../domain/run/scenario.ts';
-import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
-import { formatSpan } from '../../domain/run/span.ts';
-import { joinVerdicts, type CheckResult } from '../../domain/run/verdict.ts';
+} from '../../chaos/model/run-report.ts';
+import { type ControlSpec, type Scenario, invariantId } from '../../chaos/model/scenario.ts';
+import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
+import { formatSpan } from '../../base/domain/span.ts';
+import { joinVerdicts, type CheckResult } from '../../chaos/model/verdict.ts';
 import type { ReportedEnd } from '../../chaos/early-end.ts';
-import { caseOutcome } from '../../domain/result/outcome.ts';
-import { caseVerdicts } from '../../domain/result/of-run.ts';
-import { controlProblems } from '../../domain/result/controls.ts';
+import { caseOutcome } from '../../chaos/result/outcome.ts';
+import { caseVerdicts } from '../../chaos/result/of-run.ts';
+import { controlProblems } from '../../chaos/result/controls.ts';
 
 /** One report per invariant of the scenario, in its order. */
 export function invariantReports(

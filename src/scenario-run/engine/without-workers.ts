@@ -1,11 +1,11 @@
 /** The execution of a fault that has no lock service to act on. Its orders are all that runs. */
-import { amount } from '../../domain/amount.ts';
-import type { ExecutionReport, FaultReport } from '../../domain/run/run-report.ts';
-import { sessionEnded } from '../../domain/run/sql-work.ts';
+import { amount } from '../../base/domain/amount.ts';
+import type { ExecutionReport, FaultReport } from '../../chaos/model/run-report.ts';
+import { sessionEnded } from '../../chaos/model/sql-work.ts';
 import type { Cell } from '../plan/cells.ts';
 import type { SituationGroup } from '../plan/situation-groups.ts';
 import type { PlayedOrder } from './group-plan.ts';
-import { HistoryRecorder } from '../../history/recorder.ts';
+import { HistoryRecorder } from '../../locks/history/recorder.ts';
 import { seedOfRound } from '../plan/plan.ts';
 import { saveExecution } from './save-execution.ts';
 import type { RunContext, RunRequest } from './run-request.ts';

@@ -1,7 +1,7 @@
 /** Adds the user's statements to the report of an execution. Pure. */
-import type { ExecutionReport, InvariantReport } from '../../domain/run/run-report.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
-import type { StatementReport } from '../../domain/run/sql-work.ts';
+import type { ExecutionReport, InvariantReport } from '../../chaos/model/run-report.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
+import type { StatementReport } from '../../chaos/model/sql-work.ts';
 import { adviceFor, type ViolationFacts } from '../work/advice.ts';
 import type { CompiledWork } from '../work/compile.ts';
 import { coded, withProblems } from './problems.ts';

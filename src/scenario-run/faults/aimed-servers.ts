@@ -1,6 +1,6 @@
 /** Limits a network fault to some of the independent servers: `servers: [4, 5]`. */
 import { z } from 'zod';
-import type { ServiceProxy } from '../../proxy/proxy.ts';
+import type { ServiceProxy } from '../../chaos/proxy/proxy.ts';
 import type { FaultContext } from './fault.ts';
 import type { FaultPlace } from '../../chaos/server-faults/fault.ts';
 

@@ -3,8 +3,8 @@
  * so that its requests reach the server in every protocol.
  */
 import { randomBytes } from 'node:crypto';
-import { FaultNotApplied, FencepostError } from '../../domain/errors.ts';
-import { stringToText } from '../../domain/text.ts';
+import { FaultNotApplied, FencepostError } from '../../base/domain/errors.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import type { AcquireRequest } from '../../chaos/protocol/protocol.ts';
 import type { FaultContext } from './fault.ts';
 

@@ -12,11 +12,11 @@ import { removeRecord } from './remove-record.ts';
 import { retryHerd } from './retry-herd.ts';
 import { starve } from './starve.ts';
 import { interventionNames } from '../../chaos/protocol/protocol.ts';
-import type { ScenarioSupport } from '../../services/scenario-support.ts';
+import type { ScenarioSupport } from '../../chaos/services/scenario-support.ts';
 import type { ChaosSystems } from '../../chaos/protocol/systems.ts';
 import { customFault } from '../../chaos/server-faults/custom.ts';
-import { UsageError } from '../../domain/errors.ts';
-import type { CustomFault } from '../../domain/run/server-command.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import type { CustomFault } from '../../chaos/fault-table/server-command.ts';
 import { commonServerFaults } from '../../chaos/server-faults/all.ts';
 
 export type FindFault = (name: string) => Fault | undefined;

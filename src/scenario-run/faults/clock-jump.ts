@@ -3,14 +3,14 @@
  * server's clock, see `server-clock-jump`.
  */
 import { z } from 'zod';
-import { formatDuration, parseDuration } from '../../domain/duration.ts';
-import { FencepostError } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import { durationShape } from '../../platform/files/shapes.ts';
+import { formatDuration, parseDuration } from '../../base/domain/duration.ts';
+import { FencepostError } from '../../base/domain/errors.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import { durationShape } from '../../base/platform/files/shapes.ts';
 import type { Received, WorkerHandle } from '../workers/worker.ts';
 import type { Fault, FaultContext } from './fault.ts';
 import { endOnce, type ActiveFault } from '../../chaos/server-faults/fault.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 import { channelOf } from './participant.ts';
 
 /**

@@ -1,8 +1,8 @@
 /** Crashes a worker by sending SIGKILL to its process group. There is nothing to undo. */
 import { z } from 'zod';
-import { within } from '../../domain/deferred.ts';
-import { notApplied } from '../../domain/errors.ts';
-import { openProcessReader } from '../../platform/processes/process-evidence.ts';
+import { within } from '../../base/domain/deferred.ts';
+import { notApplied } from '../../base/domain/errors.ts';
+import { openProcessReader } from '../../base/platform/processes/process-evidence.ts';
 import type { Fault, FaultContext } from './fault.ts';
 import type { ActiveFault } from '../../chaos/server-faults/fault.ts';
 import type { Participant } from './participant.ts';

@@ -5,14 +5,14 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import type { Direction, WorkerProxy } from '../../proxy/proxy.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import type { Direction, WorkerProxy } from '../../chaos/proxy/proxy.ts';
 import { workerBytes } from '../workers/worker-proxies.ts';
 import { aimedProxies, cannotAim, serversOption } from './aimed-servers.ts';
 import type { Fault, FaultContext } from './fault.ts';
 import { endOnce, type ActiveFault } from '../../chaos/server-faults/fault.ts';
 import { openCanaryClient, type CanaryClient } from './canary-client.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 
 /** Applies the cut to a proxy. Tests replace it to verify the evidence. */
 export interface Cutter {

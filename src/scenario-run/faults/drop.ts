@@ -4,11 +4,11 @@
  * server's state.
  */
 import { z } from 'zod';
-import { FencepostError } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/lock/evidence.ts';
+import { FencepostError } from '../../base/domain/errors.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import type { ObservedState } from '../../chaos/protocol/protocol.ts';
-import { untilTrue } from '../../platform/until-true.ts';
-import type { ArmedDrop, Dropped, DropRule, WorkerProxy } from '../../proxy/proxy.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
+import type { ArmedDrop, Dropped, DropRule, WorkerProxy } from '../../chaos/proxy/proxy.ts';
 import type { Received, WorkerHandle } from '../workers/worker.ts';
 import type { Fault, FaultContext } from './fault.ts';
 import { endOnce, type ActiveFault, type FaultPlace } from '../../chaos/server-faults/fault.ts';

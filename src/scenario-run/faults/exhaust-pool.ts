@@ -3,13 +3,13 @@
  * free connection and do not reach the service.
  */
 import { z } from 'zod';
-import type { Evidence } from '../../domain/lock/evidence.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import { heartbeatEveryMs } from '../../chaos/protocol/timing.ts';
 import type { Received, WorkerHandle } from '../workers/worker.ts';
 import type { Fault, FaultContext } from './fault.ts';
 import { endOnce, type ActiveFault, type FaultPlace } from '../../chaos/server-faults/fault.ts';
 import { workerBytes } from '../workers/worker-proxies.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 import { channelOf } from './participant.ts';
 
 /** Exhausts or frees the pool. Tests replace it to verify the evidence. */

@@ -4,12 +4,12 @@
  * are unaffected.
  */
 import { z } from 'zod';
-import { notApplied } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import type { WorkerProxy } from '../../proxy/proxy.ts';
+import { notApplied } from '../../base/domain/errors.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import type { WorkerProxy } from '../../chaos/proxy/proxy.ts';
 import type { Fault, FaultContext } from './fault.ts';
 import { endOnce, type ActiveFault } from '../../chaos/server-faults/fault.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 
 /** Applies the fault to a proxy. Tests replace it to verify the evidence. */
 interface HalfOpenInjector {

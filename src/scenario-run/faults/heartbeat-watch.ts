@@ -1,6 +1,6 @@
 /** Proves that a worker was silent by finding a gap in its heartbeats. */
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 import type { Received, WorkerHandle } from '../workers/worker.ts';
 
 const deadlineMs = 2000;

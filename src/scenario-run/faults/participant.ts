@@ -1,5 +1,5 @@
 /** The program that a fault acts on: a process group behind proxies. */
-import { notApplied } from '../../domain/errors.ts';
+import { notApplied } from '../../base/domain/errors.ts';
 import type { WorkerProxies } from '../workers/worker-proxies.ts';
 import type { WorkerHandle } from '../workers/worker.ts';
 

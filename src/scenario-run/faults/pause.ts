@@ -3,16 +3,16 @@
  * the gap in its heartbeats.
  */
 import { z } from 'zod';
-import { notApplied } from '../../domain/errors.ts';
-import type { Evidence } from '../../domain/lock/evidence.ts';
+import { notApplied } from '../../base/domain/errors.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import {
   idleEvidence,
   readProcesses,
   stoppedEvidence,
   waitUntilRunning,
   waitUntilStopped,
-} from '../../platform/processes/pause-evidence.ts';
-import { openProcessReader } from '../../platform/processes/process-evidence.ts';
+} from '../../base/platform/processes/pause-evidence.ts';
+import { openProcessReader } from '../../base/platform/processes/process-evidence.ts';
 import type { Fault, FaultContext } from './fault.ts';
 import { endOnce, type ActiveFault } from '../../chaos/server-faults/fault.ts';
 import { HeartbeatWatch } from './heartbeat-watch.ts';

@@ -6,16 +6,16 @@ import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import { parseDuration } from '../../domain/duration.ts';
-import { stringToText } from '../../domain/text.ts';
-import { durationShape } from '../../platform/files/shapes.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import { parseDuration } from '../../base/domain/duration.ts';
+import { stringToText } from '../../base/domain/text.ts';
+import { durationShape } from '../../base/platform/files/shapes.ts';
 import type { AcquireRequest, LockClient } from '../../chaos/protocol/protocol.ts';
 import { requestTimeoutMs } from '../../chaos/protocol/timing.ts';
 import { workerMutationOf } from '../workers/worker-mutations.ts';
 import type { Fault, FaultContext } from './fault.ts';
 import { endOnce, type ActiveFault, declaredFault } from '../../chaos/server-faults/fault.ts';
-import { untilTrue } from '../../platform/until-true.ts';
+import { untilTrue } from '../../base/platform/until-true.ts';
 
 /** The outcome of one acquire attempt. */
 type Answer = 'refused' | 'granted' | 'unknown';

@@ -6,8 +6,11 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
-import type { Evidence } from '../../domain/lock/evidence.ts';
-import { openProcessReader, type ProcessFacts } from '../../platform/processes/process-evidence.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import {
+  openProcessReader,
+  type ProcessFacts,
+} from '../../base/platform/processes/process-evidence.ts';
 import type { WorkerHandle } from '../workers/worker.ts';
 import { workerBytes } from '../workers/worker-proxies.ts';
 import type { Fault, FaultContext } from './fault.ts';

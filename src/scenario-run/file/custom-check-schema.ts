@@ -1,8 +1,8 @@
 /** The custom invariants in a scenario file: `- sql: { … }`, `- command: { … }`, `- http: { … }`. */
 import { z } from 'zod';
-import type { CustomCheck, CustomCheckTime } from '../../domain/run/invariant-spec.ts';
-import { checkShape, entriesOf, memberOf } from '../../platform/files/shapes.ts';
-import type { Path, FileProblem } from '../../platform/files/yaml-source.ts';
+import type { CustomCheck, CustomCheckTime } from '../../locks/model/invariant-spec.ts';
+import { checkShape, entriesOf, memberOf } from '../../base/platform/files/shapes.ts';
+import type { Path, FileProblem } from '../../base/platform/files/yaml-source.ts';
 
 const times = ['before', 'during', 'after'] as const satisfies readonly CustomCheckTime[];
 

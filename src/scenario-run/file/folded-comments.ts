@@ -1,8 +1,8 @@
 /** Finds SQL that has become part of a comment, because YAML joined its lines. */
-import type { SourcePosition } from '../../domain/errors.ts';
-import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
-import type { WorkOperation, WorkDatabaseKind } from '../../domain/run/sql-work.ts';
-import type { Path, YamlSource } from '../../platform/files/yaml-source.ts';
+import type { SourcePosition } from '../../base/domain/errors.ts';
+import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
+import type { WorkOperation, WorkDatabaseKind } from '../../chaos/model/sql-work.ts';
+import type { Path, YamlSource } from '../../base/platform/files/yaml-source.ts';
 
 const commentStarts: Readonly<Record<WorkDatabaseKind, RegExp>> = {
   postgres: /(?:^|\s)--/,

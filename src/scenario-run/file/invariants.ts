@@ -3,15 +3,15 @@
  * the user's own: `- sql: { name: …, query: …, rows: 0 }`, `- command: …`, `- http: …`.
  */
 import { z } from 'zod';
-import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
+import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
 import {
   checkShape,
   durationShape,
   entriesOf,
   spanShape,
   unknownWord,
-} from '../../platform/files/shapes.ts';
-import type { Path, FileProblem } from '../../platform/files/yaml-source.ts';
+} from '../../base/platform/files/shapes.ts';
+import type { Path, FileProblem } from '../../base/platform/files/yaml-source.ts';
 import { isCustomCheckKind, parseCustomCheck, customCheckKinds } from './custom-check-schema.ts';
 
 /** The available invariant names, each with its levels, if any. */

@@ -3,8 +3,8 @@
  * This joins the validators of those parts.
  */
 import { z } from 'zod';
-import { statementFaults } from '../../domain/faults/table.ts';
-import { jsonSchemaOf } from '../../platform/files/json-schema.ts';
+import { statementFaults } from '../../chaos/fault-table/table.ts';
+import { jsonSchemaOf } from '../../base/platform/files/json-schema.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import { customCheckShapes } from './custom-check-schema.ts';
 import { invariantOptions, type InvariantNames } from './invariants.ts';

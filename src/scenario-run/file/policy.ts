@@ -3,10 +3,10 @@
  * workers' behavior.
  */
 import { z } from 'zod';
-import type { Scenario } from '../../domain/run/scenario.ts';
-import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
-import { spanMs } from '../../domain/run/span.ts';
-import { spanShape, waitShape } from '../../platform/files/shapes.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
+import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
+import { spanMs } from '../../base/domain/span.ts';
+import { spanShape, waitShape } from '../../base/platform/files/shapes.ts';
 import type { InitMessage } from '../workers/worker-protocol.ts';
 
 export const policyShape = z.strictObject({

@@ -4,16 +4,16 @@
  */
 import { dirname } from 'node:path';
 import { z } from 'zod';
-import { UsageError } from '../../domain/errors.ts';
-import { kindOfTestFile } from '../../domain/run/file-kinds.ts';
-import { shellQuote } from '../../platform/terminal/escape.ts';
-import { type AcceptRule, type Scenario, invariantId } from '../../domain/run/scenario.ts';
-import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import { kindOfTestFile } from '../../chaos/model/file-kinds.ts';
+import { shellQuote } from '../../base/platform/terminal/escape.ts';
+import { type AcceptRule, type Scenario, invariantId } from '../../chaos/model/scenario.ts';
+import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
 import { mutationRoles } from '../../chaos/protocol/protocol.ts';
 import { parseInvariants, type InvariantNames } from './invariants.ts';
 import { policyInvariant, policyShape, policySpecs } from './policy.ts';
 import { checkStepOrder } from './step-order.ts';
-import { checkShape, memberOf, waitShape, unknownWord } from '../../platform/files/shapes.ts';
+import { checkShape, memberOf, waitShape, unknownWord } from '../../base/platform/files/shapes.ts';
 import { lockName, parseSteps, stepWords } from './steps.ts';
 import { workerMutations } from '../workers/worker-mutations.ts';
 import {
@@ -22,11 +22,11 @@ import {
   type FileKind,
   type Path,
   type FileProblem,
-} from '../../platform/files/yaml-source.ts';
+} from '../../base/platform/files/yaml-source.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
-import { noLockControl, stopNames, type SqlWork } from '../../domain/run/sql-work.ts';
+import { noLockControl, stopNames, type SqlWork } from '../../chaos/model/sql-work.ts';
 import { checkSqlScenario, sqlResourceShape, toSqlWork } from './sql-resource.ts';
-import { statementFaults } from '../../domain/faults/table.ts';
+import { statementFaults } from '../../chaos/fault-table/table.ts';
 
 const scenarioFile: FileKind = {
   code: 'bad-scenario',

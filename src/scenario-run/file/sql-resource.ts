@@ -1,7 +1,7 @@
 /** `resource: { kind: sql, … }` in a scenario file, and what it requires of the other keys. */
-import { durationShape } from '../../platform/files/shapes.ts';
+import { durationShape } from '../../base/platform/files/shapes.ts';
 import { z } from 'zod';
-import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
+import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
 import {
   statementLetter,
   workDatabases,
@@ -10,9 +10,9 @@ import {
   itemName,
   noRowRules,
   type WorkOperation,
-} from '../../domain/run/sql-work.ts';
-import type { FileProblem, Path, YamlSource } from '../../platform/files/yaml-source.ts';
-import { singleOrList } from '../../platform/files/json-schema.ts';
+} from '../../chaos/model/sql-work.ts';
+import type { FileProblem, Path, YamlSource } from '../../base/platform/files/yaml-source.ts';
+import { singleOrList } from '../../base/platform/files/json-schema.ts';
 import { findFoldedComments } from './folded-comments.ts';
 
 const usualRetries = 3;

@@ -2,8 +2,8 @@
  * Validates the step order before a run. No step may address a parked, paused or dead worker, or
  * resume one that is running.
  */
-import type { Step } from '../../domain/run/scenario.ts';
-import type { FileProblem } from '../../platform/files/yaml-source.ts';
+import type { Step } from '../../chaos/model/scenario.ts';
+import type { FileProblem } from '../../base/platform/files/yaml-source.ts';
 import type { FindFault } from '../faults/catalog.ts';
 import type { Fault } from '../faults/fault.ts';
 

@@ -1,7 +1,7 @@
 /** Describes steps for plans, progress and timelines. */
-import { isCustomFault, isServerFault } from '../../domain/faults/table.ts';
-import type { Step } from '../../domain/run/scenario.ts';
-import { allWork } from '../../domain/run/sql-work.ts';
+import { isCustomFault, isServerFault } from '../../chaos/fault-table/table.ts';
+import type { Step } from '../../chaos/model/scenario.ts';
+import { allWork } from '../../chaos/model/sql-work.ts';
 
 const verbs: Readonly<Record<string, string>> = {
   acquire: 'acquires',

@@ -3,11 +3,11 @@
  * `- pause: A`, `- wait: { lock: absent, within: 2x lease }`; each with `id` and `expect` if wanted.
  */
 import { z } from 'zod';
-import type { Step, StepExpectation } from '../../domain/run/scenario.ts';
-import { parseSpan } from '../../domain/run/span.ts';
+import type { Step, StepExpectation } from '../../chaos/model/scenario.ts';
+import { parseSpan } from '../../base/domain/span.ts';
 import { businessActions, parkPoints, type BusinessAction } from '../workers/worker-protocol.ts';
-import { checkShape, entriesOf, spanShape, unknownWord } from '../../platform/files/shapes.ts';
-import type { Path, FileProblem } from '../../platform/files/yaml-source.ts';
+import { checkShape, entriesOf, spanShape, unknownWord } from '../../base/platform/files/shapes.ts';
+import type { Path, FileProblem } from '../../base/platform/files/yaml-source.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import { isWorkStep, parseWorkStep } from './work-step.ts';
 

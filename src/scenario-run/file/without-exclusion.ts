@@ -2,9 +2,9 @@
  * Adapts a scenario to a protocol that allows several holders. Exclusion invariants become
  * report-only, and the business invariants determine the outcome.
  */
-import { UsageError } from '../../domain/errors.ts';
-import type { Scenario, Step } from '../../domain/run/scenario.ts';
-import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import type { Scenario, Step } from '../../chaos/model/scenario.ts';
+import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
 import { policyInvariant } from './policy.ts';
 
 /** Matches the invariants about mutual exclusion and waiting. */

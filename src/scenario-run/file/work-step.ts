@@ -1,10 +1,10 @@
 /** `- A: { work: 2 }` runs the user's statements up to a stop. To the worker, it is a `write`. */
 import { z } from 'zod';
-import { getOrInsert } from '../../domain/get-or-insert.ts';
-import type { Step } from '../../domain/run/scenario.ts';
-import { allWork } from '../../domain/run/sql-work.ts';
-import { checkShape, memberOf } from '../../platform/files/shapes.ts';
-import type { FileProblem, Path } from '../../platform/files/yaml-source.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
+import type { Step } from '../../chaos/model/scenario.ts';
+import { allWork } from '../../chaos/model/sql-work.ts';
+import { checkShape, memberOf } from '../../base/platform/files/shapes.ts';
+import type { FileProblem, Path } from '../../base/platform/files/yaml-source.ts';
 
 export const workOptions = z.strictObject({
   park: z.literal('before-send').optional(),

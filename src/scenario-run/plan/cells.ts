@@ -1,16 +1,16 @@
 /** Selects the scenario and column combinations before the run changes anything. */
-import { UsageError } from '../../domain/errors.ts';
-import type { NotApplicable } from '../../domain/run/run-report.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
-import type { TargetKind } from '../../domain/target.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import type { NotApplicable } from '../../chaos/model/run-report.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
+import type { TargetKind } from '../../base/domain/target.ts';
 import type { LockProtocol } from '../../chaos/protocol/protocol.ts';
 import type { LivePermissions } from '../../chaos/drivers/live-permissions.ts';
 import { FaultUnavailable, requireFaults } from './require-faults.ts';
 import type { MatrixColumn } from './plan.ts';
 import { withoutExclusion } from '../file/without-exclusion.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
-import { isRunDatabase, runDatabaseScheme } from '../../services/resource/run-database.ts';
-import type { Shard } from '../../domain/run/shard.ts';
+import { isRunDatabase, runDatabaseScheme } from '../../chaos/services/resource/run-database.ts';
+import type { Shard } from '../../chaos/model/shard.ts';
 import type { FaultPlace } from '../../chaos/server-faults/fault.ts';
 
 /** One scenario on one column, once. */

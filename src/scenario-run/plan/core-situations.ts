@@ -1,10 +1,10 @@
 /** The steps of each situation of `run core`, and what it checks of the lock. They take any work. Pure. */
 import type { LockProtocol } from '../../chaos/protocol/protocol.ts';
-import { statementTraitsOf } from '../../domain/faults/table.ts';
-import { isCoreFault, type CoreFault } from '../../domain/run/core.ts';
-import { invariantId, type Scenario } from '../../domain/run/scenario.ts';
-import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
-import { parseSpan } from '../../domain/run/span.ts';
+import { statementTraitsOf } from '../../chaos/fault-table/table.ts';
+import { isCoreFault, type CoreFault } from '../../chaos/model/core.ts';
+import { invariantId, type Scenario } from '../../chaos/model/scenario.ts';
+import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
+import { parseSpan } from '../../base/domain/span.ts';
 import {
   begin,
   finish,

@@ -1,6 +1,6 @@
 /** The default work of `run core`: A and B each close the same order, and write a note. Pure. */
 import { stringify } from 'yaml';
-import { coreSituations, databaseTokenScenario, type CoreFault } from '../../domain/run/core.ts';
+import { coreSituations, databaseTokenScenario, type CoreFault } from '../../chaos/model/core.ts';
 import {
   coreSteps,
   type CoreWork,

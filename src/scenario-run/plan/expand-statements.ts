@@ -4,10 +4,10 @@ import {
   type FaultPlace,
   runsIfPermitted,
 } from '../../chaos/server-faults/fault.ts';
-import { UsageError } from '../../domain/errors.ts';
-import type { NotApplicable } from '../../domain/run/run-report.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
-import type { TargetKind } from '../../domain/target.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import type { NotApplicable } from '../../chaos/model/run-report.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
+import type { TargetKind } from '../../base/domain/target.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import { usesValue, type CompiledWork } from '../work/compile.ts';
 import { onColumn, type CellRequest, noLockColumn } from './cells.ts';
@@ -16,13 +16,13 @@ import { scenariosOf } from './generated-scenarios.ts';
 import { allPermissions } from '../../chaos/drivers/live-permissions.ts';
 import { inTurnSituation } from './situation-steps.ts';
 import { situationsFor, withLockInvariants } from './core-situations.ts';
-import { coreSituationsOn } from '../../domain/run/core.ts';
+import { coreSituationsOn } from '../../chaos/model/core.ts';
 import {
   statementFaults,
   runsInLab,
   statementTraitsOf,
   traitsOf,
-} from '../../domain/faults/table.ts';
+} from '../../chaos/fault-table/table.ts';
 
 type Expanded = Required<Pick<CellRequest, 'scenarios' | 'leftOut'>>;
 

@@ -1,10 +1,10 @@
 /** Turns a situation and an order of the statements into an ordinary scenario. Pure. */
 import { stringify } from 'yaml';
-import { exactDuration } from '../../domain/duration.ts';
-import { InternalError } from '../../domain/errors.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
-import { stopNames } from '../../domain/run/sql-work.ts';
-import type { FileProblem } from '../../platform/files/yaml-source.ts';
+import { exactDuration } from '../../base/domain/duration.ts';
+import { InternalError } from '../../base/domain/errors.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
+import { stopNames } from '../../chaos/model/sql-work.ts';
+import type { FileProblem } from '../../base/platform/files/yaml-source.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import { parseSteps } from '../file/steps.ts';
 import { endToEndInvariants } from '../work/checks.ts';

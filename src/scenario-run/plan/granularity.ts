@@ -1,5 +1,5 @@
 /** Adjusts time bounds for servers that can expire a lease late. */
-import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
+import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
 import type { LockProtocol } from '../../chaos/protocol/protocol.ts';
 
 /** Extends each bound by the expiry granularity, once per lease in the bound. */

@@ -1,15 +1,15 @@
 /** Describes scenarios and their requirements for `run --list`. */
-import { type Scenario, type Step, invariantId } from '../../domain/run/scenario.ts';
-import { spanMs } from '../../domain/run/span.ts';
-import type { TargetKind } from '../../domain/target.ts';
-import { UsageError } from '../../domain/errors.ts';
+import { type Scenario, type Step, invariantId } from '../../chaos/model/scenario.ts';
+import { spanMs } from '../../base/domain/span.ts';
+import type { TargetKind } from '../../base/domain/target.ts';
+import { UsageError } from '../../base/domain/errors.ts';
 import type { LockProtocol } from '../../chaos/protocol/protocol.ts';
 import { onColumn } from './cells.ts';
 import { allPermissions, type LivePermissions } from '../../chaos/drivers/live-permissions.ts';
 import { serverFaultsOf, serversNeeded } from './require-faults.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
-import { stopNames } from '../../domain/run/sql-work.ts';
-import { defaultStatementFaults } from '../../domain/faults/table.ts';
+import { stopNames } from '../../chaos/model/sql-work.ts';
+import { defaultStatementFaults } from '../../chaos/fault-table/table.ts';
 
 export interface ListedScenario {
   readonly name: string;

@@ -5,13 +5,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { parseJson } from '../../domain/json.ts';
-import { systemReason, UsageError } from '../../domain/errors.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
+import { parseJson } from '../../base/domain/json.ts';
+import { systemReason, UsageError } from '../../base/domain/errors.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
 import { planRun, type CellPlan, type MatrixColumn, type RunPlan } from './plan.ts';
-import { readTextSync, writtenByPrograms } from '../../platform/files/bounded-text.ts';
-import type { TargetKind } from '../../domain/target.ts';
-import type { Shard } from '../../domain/run/shard.ts';
+import { readTextSync, writtenByPrograms } from '../../base/platform/files/bounded-text.ts';
+import type { TargetKind } from '../../base/domain/target.ts';
+import type { Shard } from '../../chaos/model/shard.ts';
 import { upgradeStepText } from '../file/step-text.ts';
 import { shardShape } from '../../chaos/store/run-report-schema.ts';
 

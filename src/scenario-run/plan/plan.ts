@@ -3,23 +3,23 @@
  * The same input gives the same plan and hash.
  */
 import { createHash } from 'node:crypto';
-import { UsageError } from '../../domain/errors.ts';
-import type { NotApplicable } from '../../domain/run/run-report.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import type { NotApplicable } from '../../chaos/model/run-report.ts';
 import {
   type ControlSpec,
   type Scenario,
   type Step,
   invariantId,
-} from '../../domain/run/scenario.ts';
-import { formatSpan, spanMs } from '../../domain/run/span.ts';
-import type { TargetKind } from '../../domain/target.ts';
+} from '../../chaos/model/scenario.ts';
+import { formatSpan, spanMs } from '../../base/domain/span.ts';
+import type { TargetKind } from '../../base/domain/target.ts';
 import { mutationRoles, type LockProtocol } from '../../chaos/protocol/protocol.ts';
 import { brokenRule } from '../file/schema.ts';
 import { stepText } from '../file/step-text.ts';
 import { workerMutationOf } from '../workers/worker-mutations.ts';
 import type { FindFault } from '../faults/catalog.ts';
-import type { Shard } from '../../domain/run/shard.ts';
-import { noLockControl, allStatements } from '../../domain/run/sql-work.ts';
+import type { Shard } from '../../chaos/model/shard.ts';
+import { noLockControl, allStatements } from '../../chaos/model/sql-work.ts';
 
 /** One column of the matrix: a kind of target and a protocol. */
 export interface MatrixColumn {

@@ -1,12 +1,12 @@
 /** Checks the requirements of a scenario's faults before the run changes anything. */
-import { UsageError } from '../../domain/errors.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
-import { groupBy } from '../../domain/group-by.ts';
-import type { NotApplicable } from '../../domain/run/run-report.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
+import type { NotApplicable } from '../../chaos/model/run-report.ts';
 import { stepToPermit, whyUnavailable, type FaultPlace } from '../../chaos/server-faults/fault.ts';
 import type { Fault } from '../faults/fault.ts';
 import type { ChaosCatalog, FindFault } from '../faults/catalog.ts';
-import { packageFile } from '../../platform/package-files.ts';
+import { packageFile } from '../../base/platform/package-files.ts';
 
 /** `fault-unavailable`, with what a report says about the scenario. */
 export class FaultUnavailable extends UsageError {

@@ -1,5 +1,5 @@
 /** The cells of each situation, which share one injection of its fault, and what they will cost. Pure. */
-import { groupBy } from '../../domain/group-by.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import { endToEndInvariants, isDataCheck } from '../work/checks.ts';
 import { usesValue } from '../work/compile.ts';

@@ -1,7 +1,7 @@
 /** The steps around the user's statements for each fault, as they would appear in a file. Pure. */
-import type { AimedRole } from '../../domain/run/server-command.ts';
-import type { HolderRelation } from '../../domain/run/sql-work.ts';
-import { isCustomFault, statementTraitsOf, type FaultWith } from '../../domain/faults/table.ts';
+import type { AimedRole } from '../../chaos/fault-table/server-command.ts';
+import type { HolderRelation } from '../../chaos/model/sql-work.ts';
+import { isCustomFault, statementTraitsOf, type FaultWith } from '../../chaos/fault-table/table.ts';
 
 export type WrittenSteps = readonly Readonly<Record<string, unknown>>[];
 

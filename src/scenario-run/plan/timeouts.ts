@@ -1,7 +1,7 @@
 /** Extends the timeouts of a scenario on servers that take longer than its file assumes. */
-import { longestTimerMs } from '../../domain/duration.ts';
-import type { Scenario, Step } from '../../domain/run/scenario.ts';
-import type { Span } from '../../domain/run/span.ts';
+import { longestTimerMs } from '../../base/domain/duration.ts';
+import type { Scenario, Step } from '../../chaos/model/scenario.ts';
+import type { Span } from '../../base/domain/span.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import { faultsOf } from './require-faults.ts';
 

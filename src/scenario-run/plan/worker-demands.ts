@@ -2,8 +2,8 @@
  * Compares a scenario's requirements with the capabilities in a custom worker's `ready` message.
  * The worker is started once for this check, before the first step.
  */
-import { UsageError } from '../../domain/errors.ts';
-import type { Scenario, Step } from '../../domain/run/scenario.ts';
+import { UsageError } from '../../base/domain/errors.ts';
+import type { Scenario, Step } from '../../chaos/model/scenario.ts';
 import type { LockProtocol } from '../../chaos/protocol/protocol.ts';
 import { planControl } from './plan.ts';
 import type { FindFault } from '../faults/catalog.ts';

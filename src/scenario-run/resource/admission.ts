@@ -1,7 +1,7 @@
 /** Decides whether the resource accepts a fencing token, given the last accepted one. Pure. */
-import type { FencingToken } from '../../domain/lock/fence.ts';
-import type { AcceptRule } from '../../domain/run/scenario.ts';
-import type { WriteRefusal } from '../../services/resource/resource.ts';
+import type { FencingToken } from '../../locks/model/fence.ts';
+import type { AcceptRule } from '../../chaos/model/scenario.ts';
+import type { WriteRefusal } from '../../chaos/services/resource/resource.ts';
 
 /** The owner and fencing token of a write. */
 export interface WriteClaim {

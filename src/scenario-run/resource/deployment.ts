@@ -3,7 +3,7 @@
  * server to start or kill.
  */
 import type { Deployment } from '../../chaos/drivers/driver.ts';
-import { runDatabaseAt } from '../../services/resource/run-database.ts';
+import { runDatabaseAt } from '../../chaos/services/resource/run-database.ts';
 
 /** The target is a placeholder: each execution has its own database. */
 export const runDatabaseDeployment: Deployment = {

@@ -9,12 +9,12 @@ import {
   type ResourceDatabase,
   type SqlSession,
   type SqlValue,
-} from '../../services/resource/database.ts';
+} from '../../chaos/services/resource/database.ts';
 import type {
   LeaseTableReply,
   LeaseRequest,
   LeaseStep,
-} from '../../services/resource/lease-request.ts';
+} from '../../chaos/services/resource/lease-request.ts';
 
 export const leaseTables = (countedKey: string): readonly string[] => [
   `leases (name TEXT PRIMARY KEY, owner TEXT, attempt BIGINT NOT NULL, fence BIGINT NOT NULL,

@@ -11,7 +11,7 @@ import {
   type DatabaseRow,
   type SqlSession,
   type SqlValue,
-} from '../../services/resource/database.ts';
+} from '../../chaos/services/resource/database.ts';
 
 export function openLibsql(file: string): ResourceDatabase {
   const writer = open(file);

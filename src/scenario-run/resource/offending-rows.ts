@@ -1,5 +1,5 @@
 /** Chooses the rows to show for an `sql` invariant that is violated. */
-import { FencepostError } from '../../domain/errors.ts';
+import { FencepostError } from '../../base/domain/errors.ts';
 import { maxShownRows, type Rows } from '../../chaos/custom-checks.ts';
 
 const constantSelect = /^\s*select\s+(?:1\s+)?from\b/i;

@@ -3,12 +3,12 @@ import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
-import { builtModule } from '../../platform/built-module.ts';
-import { InternalError, TargetError, UsageError } from '../../domain/errors.ts';
-import { LineSplitter } from '../../domain/line-splitter.ts';
-import { redactUrl } from '../../domain/redact.ts';
-import { stringToText } from '../../domain/text.ts';
-import { ResourceClient } from '../../services/resource/resource-client.ts';
+import { builtModule } from '../../base/platform/built-module.ts';
+import { InternalError, TargetError, UsageError } from '../../base/domain/errors.ts';
+import { LineSplitter } from '../../base/domain/line-splitter.ts';
+import { redactUrl } from '../../base/domain/redact.ts';
+import { stringToText } from '../../base/domain/text.ts';
+import { ResourceClient } from '../../chaos/services/resource/resource-client.ts';
 import {
   ledgerPage,
   resourceActions,
@@ -19,9 +19,9 @@ import {
   type ResourceServer,
   type ResourceRequest,
   type ResourceSettings,
-} from '../../services/resource/resource.ts';
+} from '../../chaos/services/resource/resource.ts';
 
-const serverMain = fileURLToPath(builtModule('cli/entry/resource-main.js'));
+const serverMain = fileURLToPath(builtModule('main/entry/resource-main.js'));
 
 const startTimeoutMs = 10_000;
 const requestTimeoutMs = 10_000;

@@ -1,15 +1,15 @@
 /** Runs the custom checks of a scenario before the first step, after each step, and at the end. */
 import { execFile } from 'node:child_process';
-import { amount } from '../../domain/amount.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
+import { amount } from '../../base/domain/amount.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
 import type {
   InvariantSpec,
   CustomCheck,
   CustomCheckTime,
-} from '../../domain/run/invariant-spec.ts';
-import { stringToText } from '../../domain/text.ts';
-import type { CheckResult } from '../../domain/run/verdict.ts';
-import { rowText } from '../../domain/run/row-text.ts';
+} from '../../locks/model/invariant-spec.ts';
+import { stringToText } from '../../base/domain/text.ts';
+import type { CheckResult } from '../../chaos/model/verdict.ts';
+import { rowText } from '../../chaos/model/row-text.ts';
 import {
   checkExit,
   checkHttp,

@@ -1,8 +1,8 @@
 /** The server side of the resource's JSON lines. A connection's requests run in order. */
 import type { Socket } from 'node:net';
 import { z } from 'zod';
-import { LineSplitter } from '../../domain/line-splitter.ts';
-import { resourceRequest, type ResourceRequest } from '../../services/resource/resource.ts';
+import { LineSplitter } from '../../base/domain/line-splitter.ts';
+import { resourceRequest, type ResourceRequest } from '../../chaos/services/resource/resource.ts';
 
 const withId = z.looseObject({ requestId: z.string() });
 

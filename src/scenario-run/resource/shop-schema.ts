@@ -3,9 +3,9 @@
  * its owner. There are no UNIQUE constraints on effects that an unprotected control must be able to
  * repeat.
  */
-import type { ResourceDatabase } from '../../services/resource/database.ts';
+import type { ResourceDatabase } from '../../chaos/services/resource/database.ts';
 import { leaseTables } from './lease-table.ts';
-import type { ResourceAction } from '../../services/resource/resource.ts';
+import type { ResourceAction } from '../../chaos/services/resource/resource.ts';
 
 /** The table and columns that store a subject's last token and owner. */
 export interface GuardTable {

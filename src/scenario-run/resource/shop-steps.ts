@@ -1,6 +1,6 @@
 /** The SQL that applies an admitted request. */
-import type { SqlSession } from '../../services/resource/database.ts';
-import type { ResourceAction, WriteRequest } from '../../services/resource/resource.ts';
+import type { SqlSession } from '../../chaos/services/resource/database.ts';
+import type { ResourceAction, WriteRequest } from '../../chaos/services/resource/resource.ts';
 
 const defaultTaskLeaseMs = 30_000;
 

@@ -2,8 +2,8 @@
  * Handles each shop request in one transaction: locks the subject's row, checks the token
  * (admission.ts), applies the business step and records the attempt in the ledger.
  */
-import { errorMessage } from '../../domain/errors.ts';
-import type { AcceptRule } from '../../domain/run/scenario.ts';
+import { errorMessage } from '../../base/domain/errors.ts';
+import type { AcceptRule } from '../../chaos/model/scenario.ts';
 import { admit } from './admission.ts';
 import {
   CommitUnknown,
@@ -12,7 +12,7 @@ import {
   type DatabaseRow,
   type SqlSession,
   type SqlValue,
-} from '../../services/resource/database.ts';
+} from '../../chaos/services/resource/database.ts';
 import type {
   DrawReply,
   DrawRequest,
@@ -21,7 +21,7 @@ import type {
   WriteRefusal,
   WriteReply,
   WriteRequest,
-} from '../../services/resource/resource.ts';
+} from '../../chaos/services/resource/resource.ts';
 import { guards } from './shop-schema.ts';
 import { applyStep } from './shop-steps.ts';
 

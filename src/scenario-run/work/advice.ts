@@ -1,5 +1,5 @@
 /** Says what would fix a violation, if the statements that ran fit a known pattern. It decides no verdict. Pure. */
-import { allStatements, type StatementReport } from '../../domain/run/sql-work.ts';
+import { allStatements, type StatementReport } from '../../chaos/model/sql-work.ts';
 import { usesFence, type CompiledStatement, type CompiledWork } from './compile.ts';
 
 export interface ViolationFacts {

@@ -2,8 +2,8 @@
 import { resolve } from 'node:path';
 import { withoutPassword } from '../../chaos/recovery/resource-url.ts';
 import { scriptText } from '../../chaos/store/fingerprint.ts';
-import { type Scenario, invariantId } from '../../domain/run/scenario.ts';
-import type { InvariantSpec } from '../../domain/run/invariant-spec.ts';
+import { type Scenario, invariantId } from '../../chaos/model/scenario.ts';
+import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
 import type { OpenWork } from './reset.ts';
 
 /** These read only the operations on the lock, which are the same in every order. */

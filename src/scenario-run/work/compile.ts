@@ -1,6 +1,6 @@
 /** Reads the setup files, and finds the `${name}` parameters of each statement. Contacts no server. */
 import { dirname, isAbsolute, join } from 'node:path';
-import { InputFileError, systemReason, type SourcePosition } from '../../domain/errors.ts';
+import { InputFileError, systemReason, type SourcePosition } from '../../base/domain/errors.ts';
 import {
   type SqlWork,
   type WorkStatement,
@@ -10,11 +10,11 @@ import {
   type WorkOperation,
   allWork,
   stopNames,
-} from '../../domain/run/sql-work.ts';
-import { readSqlFile } from '../../platform/files/sql-file.ts';
-import type { WorkSystem } from '../../services/work-database.ts';
+} from '../../chaos/model/sql-work.ts';
+import { readSqlFile } from '../../base/platform/files/sql-file.ts';
+import type { WorkSystem } from '../../chaos/services/work-database.ts';
 import { setupFiles, upPart } from './migrations.ts';
-import { nearestName } from '../../domain/nearest.ts';
+import { nearestName } from '../../base/domain/nearest.ts';
 
 export const builtInValues: readonly string[] = ['fence', 'worker', 'attempt'];
 

@@ -1,7 +1,7 @@
 /** The automatic control: does an invariant fail without the lock, and can each one fail at all? */
-import { traitsOf } from '../../domain/faults/table.ts';
-import type { ControlReport } from '../../domain/run/run-report.ts';
-import { noLockControl, allWork, statementLetter } from '../../domain/run/sql-work.ts';
+import { traitsOf } from '../../chaos/fault-table/table.ts';
+import type { ControlReport } from '../../chaos/model/run-report.ts';
+import { noLockControl, allWork, statementLetter } from '../../chaos/model/sql-work.ts';
 import { type CompiledWork, operationOf, stepsTo } from './compile.ts';
 import {
   growingTokens,
@@ -12,7 +12,7 @@ import {
   type AnyOrder,
 } from './orders.ts';
 import { playAll, type PlayOrder } from './replayer.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
 import { ordersOf, type OrderSpace } from './third-holder.ts';
 import type { OpenWork } from './reset.ts';
 import { findNeverFailed } from './mutations.ts';

@@ -1,16 +1,16 @@
 /** Chooses, starts and prepares the databases of the scenarios that have the user's own statements. */
 import pLimit from 'p-limit';
 import { databaseOfUrl } from '../../chaos/recovery/resource-url.ts';
-import { GuardRefused } from '../../domain/errors.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
-import type { WorkDatabaseKind } from '../../domain/run/sql-work.ts';
-import type { Lab } from '../../lab/lab.ts';
-import { printable } from '../../platform/terminal/escape.ts';
+import { GuardRefused } from '../../base/domain/errors.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
+import type { WorkDatabaseKind } from '../../chaos/model/sql-work.ts';
+import type { Lab } from '../../chaos/lab/lab.ts';
+import { printable } from '../../base/platform/terminal/escape.ts';
 import { compileWork, type CompiledWork } from './compile.ts';
-import type { WorkSession, WorkSystem, WorkDatabase } from '../../services/work-database.ts';
+import type { WorkSession, WorkSystem, WorkDatabase } from '../../chaos/services/work-database.ts';
 import { prepareWork, type PreparedWork } from './prepare.ts';
-import type { Environment } from '../../domain/env.ts';
-import type { LabRecipe } from '../../lab/recipe.ts';
+import type { Environment } from '../../base/domain/env.ts';
+import type { LabRecipe } from '../../chaos/lab/recipe.ts';
 import { startDatabase, withServerClock } from './lab-database.ts';
 
 export type Works = ReadonlyMap<string, CompiledWork>;

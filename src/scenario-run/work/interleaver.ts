@@ -4,10 +4,10 @@
  * and the later requests of its holder queue behind it.
  */
 import pLimit from 'p-limit';
-import { within } from '../../domain/deferred.ts';
-import { allWork, type StatementReport, type Takeover } from '../../domain/run/sql-work.ts';
+import { within } from '../../base/domain/deferred.ts';
+import { allWork, type StatementReport, type Takeover } from '../../chaos/model/sql-work.ts';
 import { type CompiledWork, operationOf } from './compile.ts';
-import type { WorkDatabase } from '../../services/work-database.ts';
+import type { WorkDatabase } from '../../chaos/services/work-database.ts';
 import { Job } from './job.ts';
 import type { WorkHolder } from './values.ts';
 import { afterPrelude, runPrelude } from './prelude-job.ts';

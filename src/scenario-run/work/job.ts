@@ -1,7 +1,7 @@
 /** One holder's way through the statements, on a connection of its own. */
-import { amount } from '../../domain/amount.ts';
-import { errorMessage } from '../../domain/errors.ts';
-import { rowText } from '../../domain/run/row-text.ts';
+import { amount } from '../../base/domain/amount.ts';
+import { errorMessage } from '../../base/domain/errors.ts';
+import { rowText } from '../../chaos/model/row-text.ts';
 import {
   allWork,
   countWithCommits,
@@ -11,10 +11,14 @@ import {
   abortKinds,
   sessionEnded,
   type WorkRejection,
-} from '../../domain/run/sql-work.ts';
-import { stringToText } from '../../domain/text.ts';
+} from '../../chaos/model/sql-work.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import { type CompiledOperation, type CompiledStatement, stepsTo } from './compile.ts';
-import type { StatementReply, WorkDatabase, WorkSession } from '../../services/work-database.ts';
+import type {
+  StatementReply,
+  WorkDatabase,
+  WorkSession,
+} from '../../chaos/services/work-database.ts';
 import { BoundValues, valueText, type WorkHolder } from './values.ts';
 
 /** The end of its transaction changes the outcome. */

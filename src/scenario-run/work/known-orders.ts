@@ -1,5 +1,5 @@
 /** Recognizes an order whose result is already known. */
-import { getOrInsert } from '../../domain/get-or-insert.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 
 /** From this turn on, these workers could go on. */
 interface Readiness {

@@ -1,17 +1,17 @@
 /** A temporary database for the user's statements, with a clock that an order can move. */
-import { TargetError } from '../../domain/errors.ts';
-import { installServers, type InstallOptions } from '../../lab/install/install.ts';
-import { testLabSpec } from '../../lab/lab-spec.ts';
-import type { Lab } from '../../lab/lab.ts';
-import type { LabRecipe } from '../../lab/recipe.ts';
+import { TargetError } from '../../base/domain/errors.ts';
+import { installServers, type InstallOptions } from '../../chaos/lab/install/install.ts';
+import { testLabSpec } from '../../chaos/lab/lab-spec.ts';
+import type { Lab } from '../../chaos/lab/lab.ts';
+import type { LabRecipe } from '../../chaos/lab/recipe.ts';
 import {
   hasClockFile,
   preloadError,
   setClockAhead,
   withMovableClocks,
-} from '../../lab/server-clock.ts';
-import { startLab } from '../../lab/start-lab.ts';
-import type { WorkDatabase, WorkSystem } from '../../services/work-database.ts';
+} from '../../chaos/lab/server-clock.ts';
+import { startLab } from '../../chaos/lab/start-lab.ts';
+import type { WorkDatabase, WorkSystem } from '../../chaos/services/work-database.ts';
 
 const trialJumpMs = 3_600_000;
 const installRemedy = "Install libfaketime with the system's package manager";

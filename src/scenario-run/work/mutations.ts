@@ -1,6 +1,6 @@
 /** Breaks the user's statements on purpose, to see which invariants notice that at the end. */
 import { isDeepStrictEqual } from 'node:util';
-import { allStatements } from '../../domain/run/sql-work.ts';
+import { allStatements } from '../../chaos/model/sql-work.ts';
 import {
   withStops,
   type CompiledOperation,

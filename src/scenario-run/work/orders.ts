@@ -1,5 +1,5 @@
 /** The orders in which the holders can run their statements and commits. Pure. */
-import type { HolderRelation, Takeover } from '../../domain/run/sql-work.ts';
+import type { HolderRelation, Takeover } from '../../chaos/model/sql-work.ts';
 import { usesValue, type CompiledOperation, type CompiledWork } from './compile.ts';
 import type { WorkHolder } from './values.ts';
 

@@ -1,6 +1,6 @@
 /** The worker that finishes a prelude before the first holder begins. */
-import { allWork, type StatementReport } from '../../domain/run/sql-work.ts';
-import type { WorkDatabase } from '../../services/work-database.ts';
+import { allWork, type StatementReport } from '../../chaos/model/sql-work.ts';
+import type { WorkDatabase } from '../../chaos/services/work-database.ts';
 import { usesValue, type CompiledOperation, type CompiledWork } from './compile.ts';
 import { Job } from './job.ts';
 import type { WorkHolder } from './values.ts';

@@ -1,12 +1,12 @@
 /** Before any fault: validates the user's statements on their database, and finds their orders. */
 import type { LimitFunction } from 'p-limit';
-import { ignoreExpected } from '../../domain/errors.ts';
-import { getOrInsert } from '../../domain/get-or-insert.ts';
-import type { ControlReport } from '../../domain/run/run-report.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
-import { allStatements, type StatementReport } from '../../domain/run/sql-work.ts';
-import { untilAborted } from '../../domain/waiting.ts';
-import { printable } from '../../platform/terminal/escape.ts';
+import { ignoreExpected } from '../../base/domain/errors.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
+import type { ControlReport } from '../../chaos/model/run-report.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
+import { allStatements, type StatementReport } from '../../chaos/model/sql-work.ts';
+import { untilAborted } from '../../base/domain/waiting.ts';
+import { printable } from '../../base/platform/terminal/escape.ts';
 import type { CustomChecks } from '../resource/scenario-checks.ts';
 import { badWork, type CompiledWork, type CompiledOperation } from './compile.ts';
 import { runControl, runsOnlyItsSteps } from './control.ts';

@@ -1,6 +1,6 @@
 /** Reports how far a long list of orders has come, and measures how long the rest will take. */
-import { amount, countWord } from '../../domain/amount.ts';
-import { formatDuration } from '../../domain/duration.ts';
+import { amount, countWord } from '../../base/domain/amount.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
 
 const noteEveryMs = 15_000;
 

@@ -1,10 +1,10 @@
 /** Runs orders of the user's statements on the database alone, with no lock and no worker processes. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { LimitFunction } from 'p-limit';
-import type { Scenario } from '../../domain/run/scenario.ts';
-import type { StatementReport } from '../../domain/run/sql-work.ts';
-import type { CheckResult } from '../../domain/run/verdict.ts';
-import { untilAborted } from '../../domain/waiting.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
+import type { StatementReport } from '../../chaos/model/sql-work.ts';
+import type { CheckResult } from '../../chaos/model/verdict.ts';
+import { untilAborted } from '../../base/domain/waiting.ts';
 import { CustomChecks } from '../resource/scenario-checks.ts';
 import { isDataCheck, withInvariants, workEnv } from './checks.ts';
 import { usesValue } from './compile.ts';

@@ -1,9 +1,9 @@
 /** Returns the user's database to the state after `setup`. */
-import { Interrupted, TargetError } from '../../domain/errors.ts';
-import { timeoutSignal, untilAborted } from '../../domain/waiting.ts';
-import type { RestoreData } from '../../services/server-data.ts';
+import { Interrupted, TargetError } from '../../base/domain/errors.ts';
+import { timeoutSignal, untilAborted } from '../../base/domain/waiting.ts';
+import type { RestoreData } from '../../chaos/services/server-data.ts';
 import { badWork, type CompiledWork } from './compile.ts';
-import type { WorkDatabase } from '../../services/work-database.ts';
+import type { WorkDatabase } from '../../chaos/services/work-database.ts';
 
 export interface OpenWork {
   readonly work: CompiledWork;

@@ -1,6 +1,6 @@
 /** Thousands of orders repeat a few statements with a few results, so each distinct report is kept once. */
-import { getOrInsert } from '../../domain/get-or-insert.ts';
-import type { StatementReport } from '../../domain/run/sql-work.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
+import type { StatementReport } from '../../chaos/model/sql-work.ts';
 
 export class SharedReports {
   /** By the text, which is long, and then by all other fields. */

@@ -1,7 +1,7 @@
 /** Chooses the time at which the orders begin on a lab server, so that no result depends on the hour of the run. */
-import { InputFileError } from '../../domain/errors.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
-import { allStatements } from '../../domain/run/sql-work.ts';
+import { InputFileError } from '../../base/domain/errors.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
+import { allStatements } from '../../chaos/model/sql-work.ts';
 import type { OpenWork } from './reset.ts';
 
 const startHour = 9;

@@ -2,9 +2,9 @@
  * Chooses the pauses with which the orders run. The longest is always among them. A shorter one is added
  * if it has other results, as when a lease has run out but the deadline of the job has not.
  */
-import { formatDuration } from '../../domain/duration.ts';
-import type { Scenario } from '../../domain/run/scenario.ts';
-import { allStatements } from '../../domain/run/sql-work.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
+import type { Scenario } from '../../chaos/model/scenario.ts';
+import { allStatements } from '../../chaos/model/sql-work.ts';
 import type { CompiledWork } from './compile.ts';
 import { literalTimeProblem } from './literal-times.ts';
 import {

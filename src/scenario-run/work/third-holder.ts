@@ -1,5 +1,5 @@
 /** While A is paused or after it has crashed, two operations run, such as a reaper and the next worker. */
-import type { HolderRelation, Takeover } from '../../domain/run/sql-work.ts';
+import type { HolderRelation, Takeover } from '../../chaos/model/sql-work.ts';
 import type { CompiledOperation, CompiledWork } from './compile.ts';
 import {
   commitSteps,

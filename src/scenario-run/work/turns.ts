@@ -1,6 +1,6 @@
 /** Takes the turns of one order, and checks the invariants on the way and at the end. */
-import { allWork, type Stop, type WorkStatement } from '../../domain/run/sql-work.ts';
-import { sleep } from '../../domain/waiting.ts';
+import { allWork, type Stop, type WorkStatement } from '../../chaos/model/sql-work.ts';
+import { sleep } from '../../base/domain/waiting.ts';
 import type { CustomChecks } from '../resource/scenario-checks.ts';
 import type { Interleaver } from './interleaver.ts';
 import { nextWorker, type ReadyLog } from './known-orders.ts';

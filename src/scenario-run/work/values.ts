@@ -1,7 +1,7 @@
 /** The values that one holder can bind: its own, and the columns that its statements returned. */
 import { isDeepStrictEqual } from 'node:util';
 import { builtInValues, type CompiledOperation } from './compile.ts';
-import type { StatementReply, WorkValue } from '../../services/work-database.ts';
+import type { StatementReply, WorkValue } from '../../chaos/services/work-database.ts';
 
 const maxLiteralChars = 40;
 const maxListItems = 5;

@@ -3,10 +3,10 @@
  * `value`, so every worker that can `write` can use it. It serves from the runner's process.
  */
 import { createServer } from 'node:net';
-import { errorMessage } from '../../domain/errors.ts';
-import { allWork, type Takeover } from '../../domain/run/sql-work.ts';
-import { listenOnLoopback } from '../../proxy/listen.ts';
-import type { ResourceDatabase } from '../../services/resource/database.ts';
+import { errorMessage } from '../../base/domain/errors.ts';
+import { allWork, type Takeover } from '../../chaos/model/sql-work.ts';
+import { listenOnLoopback } from '../../chaos/proxy/listen.ts';
+import type { ResourceDatabase } from '../../chaos/services/resource/database.ts';
 import { queryLease } from '../resource/lease-table.ts';
 import type {
   LedgerRow,
@@ -14,7 +14,7 @@ import type {
   ResourceRequest,
   WriteReply,
   WriteRequest,
-} from '../../services/resource/resource.ts';
+} from '../../chaos/services/resource/resource.ts';
 import { serveRequests } from '../resource/serve.ts';
 import { createTables } from '../resource/shop-schema.ts';
 import { drawFence } from '../resource/shop.ts';

@@ -3,10 +3,10 @@
  * in the history. Each acquire uses a new owner token.
  */
 import { randomBytes } from 'node:crypto';
-import type { HistoryAction } from '../../domain/run/event.ts';
-import type { OwnerToken } from '../../domain/lock/holder.ts';
-import { stringToText } from '../../domain/text.ts';
-import type { HistoryRecorder } from '../../history/recorder.ts';
+import type { HistoryAction } from '../../locks/model/history-event.ts';
+import type { OwnerToken } from '../../locks/model/holder.ts';
+import { stringToText } from '../../base/domain/text.ts';
+import type { HistoryRecorder } from '../../locks/history/recorder.ts';
 import type {
   InvokedMessage,
   LostMessage,

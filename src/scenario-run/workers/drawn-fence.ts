@@ -3,9 +3,9 @@
  * each grant and is valid only if it is issued during the lease. Earlier grants therefore have
  * smaller tokens, even if the lock service loses data.
  */
-import type { FencingToken } from '../../domain/lock/fence.ts';
+import type { FencingToken } from '../../locks/model/fence.ts';
 import type { AcquireRequest, Grant, LockClient, Reply } from '../../chaos/protocol/protocol.ts';
-import type { ResourceClient } from '../../services/resource/resource-client.ts';
+import type { ResourceClient } from '../../chaos/services/resource/resource-client.ts';
 
 /** Requests the next token of `lock` from the resource. Returns undefined on failure. */
 export async function requestFence(

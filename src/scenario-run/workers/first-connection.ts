@@ -1,5 +1,5 @@
 /** Opens a worker's connection to the lock service, before the scenario begins. */
-import { TargetError } from '../../domain/errors.ts';
+import { TargetError } from '../../base/domain/errors.ts';
 import type { LockClient, LockProtocol, ProtocolContext } from '../../chaos/protocol/protocol.ts';
 
 const maxAttempts = 4;

@@ -1,25 +1,25 @@
 /** Opens the proxies of one worker: to each endpoint of the lock service, and to the resource. */
-import { urlWithPassword } from '../../domain/full-url.ts';
+import { urlWithPassword } from '../../base/domain/full-url.ts';
 import {
   displayEndpoint,
   reachableAt,
   type Endpoint,
   type NatEntry,
   type Target,
-} from '../../domain/target.ts';
+} from '../../base/domain/target.ts';
 import type { WireFormat } from '../../chaos/protocol/protocol.ts';
-import { tlsOptions } from '../../platform/tls-options.ts';
-import { linesFraming, rawFraming, type RequestFrame } from '../../proxy/framing.ts';
-import { startHttp2Relay } from '../../proxy/http2-relay.ts';
-import { ProxyFaults } from '../../proxy/proxy-faults.ts';
+import { tlsOptions } from '../../base/platform/tls-options.ts';
+import { linesFraming, rawFraming, type RequestFrame } from '../../chaos/proxy/framing.ts';
+import { startHttp2Relay } from '../../chaos/proxy/http2-relay.ts';
+import { ProxyFaults } from '../../chaos/proxy/proxy-faults.ts';
 import type {
   RequestAction,
   ServiceProxy,
   TcpProxyOptions,
   WorkerProxy,
-} from '../../proxy/proxy.ts';
-import { startTcpProxy } from '../../proxy/tcp-proxy.ts';
-import type { WorkerTls } from '../../proxy/tls.ts';
+} from '../../chaos/proxy/proxy.ts';
+import { startTcpProxy } from '../../chaos/proxy/tcp-proxy.ts';
+import type { WorkerTls } from '../../chaos/proxy/tls.ts';
 import { WorkerTraffic } from './worker-traffic.ts';
 
 export interface ServiceRoute {

@@ -1,9 +1,9 @@
 /** A worker's acquire and confirm operations, with their mutations, and its retries in a failover. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { stringToText } from '../../domain/text.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import type { AcquireRequest, LockClient, Reply } from '../../chaos/protocol/protocol.ts';
 import type { WorkerMutation } from './worker-mutations.ts';
-import { retryWhile } from '../../platform/retry.ts';
+import { retryWhile } from '../../base/platform/retry.ts';
 
 /** Longer than any run. */
 const endlessMs = 3_600_000;

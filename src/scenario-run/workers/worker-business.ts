@@ -1,11 +1,11 @@
 /** The default worker's business operations: their requests and park points. */
 import type { Grant } from '../../chaos/protocol/protocol.ts';
-import type { ResourceClient } from '../../services/resource/resource-client.ts';
+import type { ResourceClient } from '../../chaos/services/resource/resource-client.ts';
 import {
   refusals,
   type ResourceAction,
   type WriteRequest,
-} from '../../services/resource/resource.ts';
+} from '../../chaos/services/resource/resource.ts';
 import type { BusinessOp, ParkPoint, ResultMessage } from './worker-protocol.ts';
 
 export type BusinessResult = Pick<

@@ -1,15 +1,15 @@
 /** The controller's side of the worker protocol: message parsing and the JSON Schema. */
 import { z } from 'zod';
-import { parseJson } from '../../domain/json.ts';
-import { stringToText } from '../../domain/text.ts';
-import { checkExactShape, entriesOf } from '../../platform/files/shapes.ts';
-import type { FileProblem } from '../../platform/files/yaml-source.ts';
+import { parseJson } from '../../base/domain/json.ts';
+import { stringToText } from '../../base/domain/text.ts';
+import { checkExactShape, entriesOf } from '../../base/platform/files/shapes.ts';
+import type { FileProblem } from '../../base/platform/files/yaml-source.ts';
 import {
   readReply,
   readRequest,
   writeReply,
   writeRequest,
-} from '../../services/resource/resource.ts';
+} from '../../chaos/services/resource/resource.ts';
 import {
   controllerMessage,
   workerMessage,

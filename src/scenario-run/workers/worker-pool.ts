@@ -4,12 +4,12 @@
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { builtModule } from '../../platform/built-module.ts';
+import { builtModule } from '../../base/platform/built-module.ts';
 import { WorkerProcess } from './worker-process.ts';
 import type { InitMessage } from './worker-protocol.ts';
 import type { WorkerCommand, WorkerHandle, WorkerPool } from './worker.ts';
 
-const workerMain = fileURLToPath(builtModule('cli/entry/worker-main.js'));
+const workerMain = fileURLToPath(builtModule('main/entry/worker-main.js'));
 
 const closeGraceMs = 500;
 

@@ -1,15 +1,15 @@
 /** Manages one worker process: its messages, operations, signals and exit. */
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
-import { deferred, within, type Deferred } from '../../domain/deferred.ts';
-import { FencepostError, TargetError, UsageError } from '../../domain/errors.ts';
-import { LineSplitter } from '../../domain/line-splitter.ts';
-import { stringToText } from '../../domain/text.ts';
+import { deferred, within, type Deferred } from '../../base/domain/deferred.ts';
+import { FencepostError, TargetError, UsageError } from '../../base/domain/errors.ts';
+import { LineSplitter } from '../../base/domain/line-splitter.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import {
   openProcessReader,
   signalGroup,
   type ProcessIdentity,
-} from '../../platform/processes/process-evidence.ts';
-import { sendSignal } from '../../platform/processes/tagged-processes.ts';
+} from '../../base/platform/processes/process-evidence.ts';
+import { sendSignal } from '../../base/platform/processes/tagged-processes.ts';
 import {
   encodeMessage,
   type ControllerMessage,

@@ -1,8 +1,8 @@
 /** A worker's proxies to each lock server and to the resource. */
-import type { Endpoint, Target } from '../../domain/target.ts';
+import type { Endpoint, Target } from '../../base/domain/target.ts';
 import type { LockProtocol } from '../../chaos/protocol/protocol.ts';
 import { openResourceProxy, openServiceProxies, type ServiceRoute } from './open-proxy.ts';
-import type { Direction, ServiceProxy, WorkerProxy } from '../../proxy/proxy.ts';
+import type { Direction, ServiceProxy, WorkerProxy } from '../../chaos/proxy/proxy.ts';
 import type { WorkerTraffic } from './worker-traffic.ts';
 
 export interface WorkerProxies {

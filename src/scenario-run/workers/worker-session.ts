@@ -2,14 +2,14 @@
  * The default worker's state: one lock, the latest grant, a renewal timer and at most one active
  * operation. It checks its lease only on request, so that the servers must reject stale operations.
  */
-import { stringToText } from '../../domain/text.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import {
   splitSteps,
   type Grant,
   type LockClient,
   type Reply,
 } from '../../chaos/protocol/protocol.ts';
-import type { ResourceClient } from '../../services/resource/resource-client.ts';
+import type { ResourceClient } from '../../chaos/services/resource/resource-client.ts';
 import { CallerDeadline } from './caller-deadline.ts';
 import { requestFence } from './drawn-fence.ts';
 import { runBusiness } from './worker-business.ts';

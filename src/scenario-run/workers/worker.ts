@@ -2,8 +2,8 @@
  * The runner's interface to workers. Each worker has its own process group and uses the worker
  * protocol. Implemented by worker-pool.ts.
  */
-import type { FencepostError } from '../../domain/errors.ts';
-import type { ProcessIdentity } from '../../platform/processes/process-evidence.ts';
+import type { FencepostError } from '../../base/domain/errors.ts';
+import type { ProcessIdentity } from '../../base/platform/processes/process-evidence.ts';
 import type {
   HeartbeatMessage,
   InitMessage,

@@ -1,6 +1,6 @@
 /** etcd in scenarios and in application tests. */
-import type { ScenarioSupport } from '../../services/scenario-support.ts';
-import type { AppSupport } from '../../services/services.ts';
+import type { ScenarioSupport } from '../../chaos/services/scenario-support.ts';
+import type { AppSupport } from '../../chaos/services/services.ts';
 
 export const chaos: ScenarioSupport = {
   protocols: [

@@ -2,8 +2,8 @@
  * Reads and ends etcd locks from outside, for the backend, for application tests, and for the
  * observers and interventions of scenarios. Each caller passes a connection of its own.
  */
-import { expectedError, type FencepostError } from '../../domain/errors.ts';
-import { neverAborted } from '../../domain/waiting.ts';
+import { expectedError, type FencepostError } from '../../base/domain/errors.ts';
+import { neverAborted } from '../../base/domain/waiting.ts';
 import type { EtcdConnection } from './client/connection.ts';
 import { rangeFields, type KeyRange } from './client/key-range.ts';
 import { leaseCall, toKey } from './client/reads.ts';

@@ -1,6 +1,6 @@
 /** The URL scheme of etcd. */
-import { accountOptions, tuningOptions } from '../../domain/client-options.ts';
-import type { UrlScheme } from '../../domain/target.ts';
+import { accountOptions, tuningOptions } from '../../base/domain/client-options.ts';
+import type { UrlScheme } from '../../base/domain/target.ts';
 
 export const etcdScheme: UrlScheme = {
   kind: 'etcd',

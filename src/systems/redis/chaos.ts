@@ -1,8 +1,8 @@
 /** Redis in scenarios and in application tests. */
-import { parseTargetUrl } from '../../domain/parse-target.ts';
+import { parseTargetUrl } from '../../base/domain/parse-target.ts';
 import { redisSchemes, databaseOf } from './target.ts';
-import type { ScenarioSupport } from '../../services/scenario-support.ts';
-import type { AppSupport } from '../../services/services.ts';
+import type { ScenarioSupport } from '../../chaos/services/scenario-support.ts';
+import type { AppSupport } from '../../chaos/services/services.ts';
 
 const kinds = ['redis', 'redis-sentinel', 'redis-cluster'];
 

@@ -6,8 +6,13 @@ import {
   ignoredOptions,
   tuningOptions,
   verifyOption,
-} from '../../domain/client-options.ts';
-import type { ClientOption, ClientSetting, PathParts, UrlProblem } from '../../domain/target.ts';
+} from '../../base/domain/client-options.ts';
+import type {
+  ClientOption,
+  ClientSetting,
+  PathParts,
+  UrlProblem,
+} from '../../base/domain/target.ts';
 
 const unverified: ClientSetting = { tls: { verify: 'none' } };
 

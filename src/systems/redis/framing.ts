@@ -1,5 +1,5 @@
 /** Splits a Redis connection into RESP values. */
-import { type Framing, splitterBy } from '../../proxy/framing.ts';
+import { type Framing, splitterBy } from '../../chaos/proxy/framing.ts';
 
 /** The number of nested values and payload bytes that follow a RESP header. */
 function respBody(

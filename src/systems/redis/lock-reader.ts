@@ -5,10 +5,10 @@
  */
 import { observationFailed } from '../../chaos/protocol/observation.ts';
 import type { Reply } from '../../chaos/protocol/protocol.ts';
-import type { FencingToken } from '../../domain/lock/fence.ts';
-import type { OwnerToken } from '../../domain/lock/holder.ts';
-import { textToBytes } from '../../domain/text.ts';
-import type { TargetError } from '../../domain/errors.ts';
+import type { FencingToken } from '../../locks/model/fence.ts';
+import type { OwnerToken } from '../../locks/model/holder.ts';
+import { textToBytes } from '../../base/domain/text.ts';
+import type { TargetError } from '../../base/domain/errors.ts';
 import type { RedisCommand, RedisSender } from './client/outcomes.ts';
 import { items, type RedisValue } from './client/replies.ts';
 import { fencedFields, fencedKeys } from './conventions/fenced-layout.ts';

@@ -8,7 +8,7 @@ export const redis: LockSystem<RedisBackend> = {
   schemes: redisSchemes,
   conventions: { load: async () => (await import('./conventions/catalog.ts')).catalog },
   chaos: { load: async () => (await import('./chaos.ts')).chaos },
-  wire: { load: async () => (await import('./wire.ts')).openProxy },
+  wire: { load: async () => (await import('./app/wire.ts')).openProxy },
   app: { load: async () => (await import('./chaos.ts')).app },
   lab: { load: async () => (await import('./lab/recipe.ts')).recipe },
   audit: { load: async () => (await import('./audit/suite.ts')).suite },

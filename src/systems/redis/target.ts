@@ -4,8 +4,8 @@ import {
   type Endpoint,
   type Target,
   type UrlScheme,
-} from '../../domain/target.ts';
-import { passwordHint } from '../../domain/client-options.ts';
+} from '../../base/domain/target.ts';
+import { passwordHint } from '../../base/domain/client-options.ts';
 import { clientOptions, databasePath, primaryOption, sentinelPath } from './client-options.ts';
 
 const defaultPort = 6379;

@@ -1,4 +1,4 @@
-import { runDatabaseScheme } from '../../services/resource/run-database.ts';
+import { runDatabaseScheme } from '../../chaos/services/resource/run-database.ts';
 import type { LockSystem } from '../system.ts';
 
 const scenariosOnly = { unsupported: 'it exists only while a scenario runs' };

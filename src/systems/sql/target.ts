@@ -1,6 +1,6 @@
 /** The URL options that PostgreSQL and MySQL clients share. The path is the database. */
-import { accountOptions, choiceOption, tuningOptions } from '../../domain/client-options.ts';
-import type { ClientOption, ClientSetting, UrlScheme } from '../../domain/target.ts';
+import { accountOptions, choiceOption, tuningOptions } from '../../base/domain/client-options.ts';
+import type { ClientOption, ClientSetting, UrlScheme } from '../../base/domain/target.ts';
 
 const sslMode = (sslmode: string): ClientSetting => ({ options: { sslmode } });
 

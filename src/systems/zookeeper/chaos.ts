@@ -1,8 +1,8 @@
 /** ZooKeeper in scenarios and in application tests. */
-import type { ScenarioSupport } from '../../services/scenario-support.ts';
-import type { AppSupport } from '../../services/services.ts';
+import type { ScenarioSupport } from '../../chaos/services/scenario-support.ts';
+import type { AppSupport } from '../../chaos/services/services.ts';
 import { serverPath } from './target.ts';
-import { shellQuote } from '../../platform/terminal/escape.ts';
+import { shellQuote } from '../../base/platform/terminal/escape.ts';
 
 export const chaos: ScenarioSupport = {
   protocols: [

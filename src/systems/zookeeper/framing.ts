@@ -1,5 +1,5 @@
 /** Splits a ZooKeeper connection into packets, each with a four-byte length prefix. */
-import { type Framing, splitterBy } from '../../proxy/framing.ts';
+import { type Framing, splitterBy } from '../../chaos/proxy/framing.ts';
 
 function prefixedEnd(bytes: Buffer): number | undefined {
   if (bytes.length < 4) return undefined;

@@ -1,7 +1,7 @@
 /** The URL scheme of ZooKeeper. The path is a chroot. */
-import { accountOptions, tuningOptions } from '../../domain/client-options.ts';
-import { isPort } from '../../domain/parse-target.ts';
-import type { Target, UrlProblem, UrlScheme } from '../../domain/target.ts';
+import { accountOptions, tuningOptions } from '../../base/domain/client-options.ts';
+import { isPort } from '../../base/domain/parse-target.ts';
+import type { Target, UrlProblem, UrlScheme } from '../../base/domain/target.ts';
 
 export const zooKeeperScheme: UrlScheme = {
   aliases: ['zookeeper'],

@@ -1,6 +1,6 @@
 /** Parses a history like `fencepost check` but runs no checks, to isolate their cost. */
 import { createReadStream } from 'node:fs';
-import { HistoryParser } from '../../../src/history/format/parse-history.ts';
+import { HistoryParser } from '../../../src/locks/history/format/parse-history.ts';
 
 const [file = ''] = process.argv.slice(2);
 const parser = new HistoryParser(file);

@@ -1,7 +1,7 @@
 /** What every SQL server must do for snapshots and for the `serial` invariant. */
 import { isDeepStrictEqual } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
-import type { DataTable } from '../../../src/services/server-data.ts';
+import type { DataTable } from '../../../src/chaos/services/server-data.ts';
 import { appSystems } from '../../../src/systems/registry.ts';
 import { parseTestSpec, startTestLab } from '../../helpers/lab.ts';
 

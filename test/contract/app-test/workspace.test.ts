@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { Testbed } from '../../../src/app-test/testbed/testbed.ts';
 import { openWorkspace } from '../../../src/app-test/instance/workspace.ts';
-import { portsFolder } from '../../../src/lab/folders.ts';
-import { listenOnLoopback } from '../../../src/proxy/listen.ts';
+import { portsFolder } from '../../../src/chaos/lab/folders.ts';
+import { listenOnLoopback } from '../../../src/chaos/proxy/listen.ts';
 
 /** Linux offers a listener one of 7,000 ports, so unprotected ports would be taken about 20 times. */
 const promised = 200;

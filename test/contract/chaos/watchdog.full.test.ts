@@ -8,7 +8,7 @@ import { heal } from '../../../src/chaos/heal.ts';
 import { secretsFrom } from '../../../src/chaos/recovery/secrets.ts';
 import { readJournal, UndoJournal } from '../../../src/chaos/recovery/undo-journal.ts';
 import { startWatchdog } from '../../../src/chaos/recovery/watchdog.ts';
-import { openProcessReader } from '../../../src/platform/processes/process-evidence.ts';
+import { openProcessReader } from '../../../src/base/platform/processes/process-evidence.ts';
 import { until } from '../../helpers/until.ts';
 import { catalog } from '../../helpers/chaos.ts';
 import { requireCleanJournals } from '../../../src/chaos/dirty-journals.ts';

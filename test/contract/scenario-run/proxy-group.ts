@@ -1,5 +1,5 @@
 /** Controls all of a worker's lock server proxies as one. */
-import type { WorkerProxy } from '../../../src/proxy/proxy.ts';
+import type { WorkerProxy } from '../../../src/chaos/proxy/proxy.ts';
 
 /** The proxy methods that tests use. */
 export type ProxyGroup = Pick<

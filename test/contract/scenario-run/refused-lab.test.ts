@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { TargetError } from '../../../src/domain/errors.ts';
+import { TargetError } from '../../../src/base/domain/errors.ts';
 import { scratchFolder } from '../../helpers/app-harness.ts';
 import { catalog } from '../../helpers/chaos.ts';
 import { runShipped } from './run-classic.ts';

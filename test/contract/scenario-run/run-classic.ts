@@ -7,9 +7,9 @@ import type { Fault } from '../../../src/scenario-run/faults/fault.ts';
 import { newRunId } from '../../../src/chaos/store/run-folder.ts';
 import { planScenarios, runScenarios } from '../../../src/scenario-run/engine/runner.ts';
 import { parseScenario } from '../../../src/scenario-run/file/schema.ts';
-import { checkers } from '../../../src/history/invariants/registry.ts';
-import type { CellReport } from '../../../src/domain/run/run-report.ts';
-import type { TargetKind } from '../../../src/domain/target.ts';
+import { checkers } from '../../../src/scenario-run/invariants/registry.ts';
+import type { CellReport } from '../../../src/chaos/model/run-report.ts';
+import type { TargetKind } from '../../../src/base/domain/target.ts';
 import { parseTarget } from '../../../src/systems/registry.ts';
 import { catalog } from '../../helpers/chaos.ts';
 

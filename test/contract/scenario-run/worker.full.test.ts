@@ -7,7 +7,7 @@ import {
   openResourceProxy,
   openServiceProxies,
 } from '../../../src/scenario-run/workers/open-proxy.ts';
-import type { WorkerProxy } from '../../../src/proxy/proxy.ts';
+import type { WorkerProxy } from '../../../src/chaos/proxy/proxy.ts';
 import { createWorkerPool } from '../../../src/scenario-run/workers/worker-pool.ts';
 import type {
   InitMessage,
@@ -15,11 +15,11 @@ import type {
   WorkerMessage,
 } from '../../../src/scenario-run/workers/worker-protocol.ts';
 import type { WorkerHandle } from '../../../src/scenario-run/workers/worker.ts';
-import { openProcessReader } from '../../../src/platform/processes/process-evidence.ts';
+import { openProcessReader } from '../../../src/base/platform/processes/process-evidence.ts';
 import type { LockObserver } from '../../../src/chaos/protocol/protocol.ts';
 import { redisFenced } from '../../../src/systems/redis/protocols/fenced.ts';
 import { startResourceServer } from '../../../src/scenario-run/resource/resource-server.ts';
-import type { ResourceServer } from '../../../src/services/resource/resource.ts';
+import type { ResourceServer } from '../../../src/chaos/services/resource/resource.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
 import { parseTarget } from '../../../src/systems/registry.ts';

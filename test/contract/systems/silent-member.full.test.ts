@@ -1,10 +1,10 @@
 /** A member stops answering while its connections stay open. SIGSTOP does that without root. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { ignoreExpected } from '../../../src/domain/errors.ts';
-import { stringToText } from '../../../src/domain/text.ts';
-import { neverAborted } from '../../../src/domain/waiting.ts';
-import type { Lab, LabServer } from '../../../src/lab/lab.ts';
+import { ignoreExpected } from '../../../src/base/domain/errors.ts';
+import { stringToText } from '../../../src/base/domain/text.ts';
+import { neverAborted } from '../../../src/base/domain/waiting.ts';
+import type { Lab, LabServer } from '../../../src/chaos/lab/lab.ts';
 import { throughFailover } from '../../../src/scenario-run/workers/worker-acquire.ts';
 import { openEtcdConnection } from '../../../src/systems/etcd/client/connection.ts';
 import { everyKey } from '../../../src/systems/etcd/client/key-range.ts';

@@ -1,5 +1,5 @@
 /** Application files for the programs that grant a bonus on a timer or for a task. */
-import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { fixture } from '../../helpers/app-harness.ts';
 
 /** @param variants the arguments of the program. @param tasks how many `prepare` enqueues */

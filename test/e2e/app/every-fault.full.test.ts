@@ -1,14 +1,14 @@
 /** A correct program passes one trial of each fault of `test`, with evidence that the fault took effect. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { AppFaultName } from '../../../src/domain/run/app-faults.ts';
-import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import type { AppFaultName } from '../../../src/chaos/model/app-faults.ts';
+import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { readRecords, saveRecords } from '../../helpers/known-verdicts.ts';
 import { appFile } from '../../helpers/live-runs.ts';
 import { nsClusterForTest } from '../../helpers/nscluster-runs.ts';
 import { expectExit, mailer, fixture } from '../../helpers/app-harness.ts';
 import { mailerOn } from './topology-apps.ts';
-import { appFaultNames } from '../../../src/domain/faults/table.ts';
+import { appFaultNames } from '../../../src/chaos/fault-table/table.ts';
 
 const onSentinel = ['crash-primary', 'freeze-primary', 'failover'];
 const notOnRedis = ['waiter', 'change-leader', 'partition', ...onSentinel];

@@ -1,6 +1,6 @@
 import { createServer } from 'node:http';
 import { expect, it, onTestFinished } from 'vitest';
-import { listenOnLoopback } from '../../../src/proxy/listen.ts';
+import { listenOnLoopback } from '../../../src/chaos/proxy/listen.ts';
 import { expectExit, mailer, startTest } from '../../helpers/app-harness.ts';
 
 it('passes a correct job under the faults of its file, with evidence for each trial', async () => {

@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cacheFolder } from '../../../src/lab/folders.ts';
+import { cacheFolder } from '../../../src/chaos/lab/folders.ts';
 import { project } from './coupon-project.ts';
 import { scratchFolder } from '../../helpers/app-harness.ts';
 

@@ -6,13 +6,13 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { readMergedRuns } from '../../../src/chaos/shards/saved.ts';
 import type { TrialShard } from '../../../src/chaos/shards/trials.ts';
-import type { AppReport, Finding } from '../../../src/domain/run/app-report.ts';
+import type { AppReport, Finding } from '../../../src/chaos/model/app-report.ts';
 import { mergeShards } from '../../../src/chaos/shards/merge.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
 import { mailer } from '../../helpers/app-harness.ts';
 import { codeSources } from '../../helpers/checklist.ts';
-import { resultOfTest } from '../../../src/domain/result/of-test.ts';
-import type { PointId } from '../../../src/domain/audit/point-ids.ts';
+import { resultOfTest } from '../../../src/chaos/result/of-test.ts';
+import type { PointId } from '../../../src/locks/model/audit/point-ids.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'fencepost-shards-'));
 const mergeTrialShards = (all: readonly TrialShard[]): AppReport => mergeShards(all) as AppReport;

@@ -1,6 +1,6 @@
 /** The race that shows each anomaly of docs/reference/fixing-violations.md, as an application file for any of the services. */
 import { fileURLToPath } from 'node:url';
-import type { AnomalyCode } from '../../../src/domain/run/violation.ts';
+import type { AnomalyCode } from '../../../src/chaos/model/violation.ts';
 
 export const pathOf = (name: string) => fileURLToPath(new URL(name, import.meta.url));
 

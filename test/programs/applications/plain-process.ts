@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { listenOnLoopback } from '../../../src/proxy/listen.ts';
+import { listenOnLoopback } from '../../../src/chaos/proxy/listen.ts';
 import type { Installation } from './catalog.ts';
 
 type Command = string | readonly string[];

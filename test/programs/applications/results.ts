@@ -1,7 +1,7 @@
 /** What the tests of the applications measured, saved in build/applications. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import type { AppReport } from '../../../src/domain/run/app-report.ts';
-import { operationName } from '../../../src/domain/run/operation-pairs.ts';
+import type { AppReport } from '../../../src/chaos/model/app-report.ts';
+import { operationName } from '../../../src/chaos/model/operation-pairs.ts';
 import type { RaceCounts } from './plain-races.ts';
 
 export function testResultOf(report: AppReport) {

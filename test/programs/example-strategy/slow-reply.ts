@@ -6,7 +6,7 @@ import type {
   Strategy,
   StrategyResult,
 } from '../../../src/app-test/strategies/strategy.ts';
-import type { TrialSpec } from '../../../src/domain/run/app-report.ts';
+import type { TrialSpec } from '../../../src/chaos/model/app-report.ts';
 
 export const slowReply: Strategy = {
   plan: ({ anyPoints }) => anyPoints.map((point) => ({ point })),

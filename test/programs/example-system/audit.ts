@@ -1,9 +1,9 @@
 import { constants, stat } from 'node:fs/promises';
-import type { Check, CommonFacts } from '../../../src/audit/check.ts';
-import { commonChecks } from '../../../src/audit/common.ts';
-import type { AuditSuite } from '../../../src/audit/suite.ts';
-import { known } from '../../../src/domain/known.ts';
-import { stringToText } from '../../../src/domain/text.ts';
+import type { Check, CommonFacts } from '../../../src/locks/audit/check.ts';
+import { commonChecks } from '../../../src/locks/audit/common.ts';
+import type { AuditSuite } from '../../../src/locks/audit/suite.ts';
+import { known } from '../../../src/base/domain/known.ts';
+import { stringToText } from '../../../src/base/domain/text.ts';
 import { writeAccess, type FileBackend } from './backend.ts';
 
 interface FolderFacts extends CommonFacts {

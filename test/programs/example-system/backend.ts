@@ -5,19 +5,19 @@
 import { access, constants, opendir, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { systemCode } from '../../../src/domain/errors.ts';
-import { globMatcher } from '../../../src/domain/glob.ts';
-import { known, unknown } from '../../../src/domain/known.ts';
+import { systemCode } from '../../../src/base/domain/errors.ts';
+import { globMatcher } from '../../../src/base/domain/glob.ts';
+import { known, unknown } from '../../../src/base/domain/known.ts';
 import type {
   IdentityRecord,
   LockDetail,
   LockRef,
   LockSnapshot,
-} from '../../../src/domain/lock/lock.ts';
-import type { ReleaseResult } from '../../../src/domain/lock/release.ts';
-import type { Ability, ServerInfo } from '../../../src/domain/lock/server-info.ts';
-import { displayTarget, type Target } from '../../../src/domain/target.ts';
-import { stringToText } from '../../../src/domain/text.ts';
+} from '../../../src/locks/model/lock.ts';
+import type { ReleaseResult } from '../../../src/locks/model/release.ts';
+import type { Ability, ServerInfo } from '../../../src/locks/model/server-info.ts';
+import { displayTarget, type Target } from '../../../src/base/domain/target.ts';
+import { stringToText } from '../../../src/base/domain/text.ts';
 import type { Backend } from '../../../src/locks/backend.ts';
 
 export interface FileBackend extends Backend {

@@ -1,5 +1,5 @@
 /** The fencepost command line with the example system added. */
-import { main } from '../../../src/cli/main.ts';
+import { main } from '../../../src/main/main.ts';
 import { registerSystem } from '../../../src/systems/registry.ts';
 import { files } from './system.ts';
 

@@ -1,5 +1,5 @@
 /** The anomaly of a generated program, where its techniques allow only one. */
-import type { AnomalyCode } from '../../../src/domain/run/violation.ts';
+import type { AnomalyCode } from '../../../src/chaos/model/violation.ts';
 import type { Program } from './program.ts';
 
 interface Traits {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pLimit from 'p-limit';
 import { afterAll, beforeAll } from 'vitest';
-import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { bundleInterpreter, writeApplication } from './application.ts';

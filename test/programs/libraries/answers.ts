@@ -3,7 +3,7 @@
  * `continued`, then `released`. It prints `failed` if the acquire or the release reported an error,
  * and `unhandled` for a rejection that it could not catch.
  */
-import type { InstanceName, TrialEvent } from '../../../src/domain/run/app-report.ts';
+import type { InstanceName, TrialEvent } from '../../../src/chaos/model/app-report.ts';
 import { leaseMs } from './libraries.ts';
 import type { MeasuredTrial } from './measure.ts';
 

@@ -8,7 +8,7 @@ import {
   type AppReport,
   type TrialReport,
   type TrialSpec,
-} from '../../../src/domain/run/app-report.ts';
+} from '../../../src/chaos/model/app-report.ts';
 import { startFencepost } from '../../helpers/fencepost.ts';
 import { appFileOf, type Library } from './libraries.ts';
 

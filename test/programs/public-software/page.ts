@@ -3,7 +3,7 @@ import { formatted } from '../../helpers/formatted.ts';
 import type { Installed } from './packages.ts';
 import { reproductions, type Reproduction } from './reproductions.ts';
 import { rows, savedRow, savedScript, type Row, type RowResult } from './results.ts';
-import type { FaultNeed } from '../../../src/domain/faults/traits.ts';
+import type { FaultNeed } from '../../../src/chaos/fault-table/traits.ts';
 
 const section = /(?<=<!-- public-software -->)[^]*(?=<!-- \/public-software -->)/;
 

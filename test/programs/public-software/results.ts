@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathOf, resultsFolder, type Installed } from './packages.ts';
-import type { FaultNeed } from '../../../src/domain/faults/traits.ts';
+import type { FaultNeed } from '../../../src/chaos/fault-table/traits.ts';
 
 export const rows = readFileSync(pathOf('expected.tsv'), 'utf8')
   .split('\n')

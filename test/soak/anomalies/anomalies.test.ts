@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { applicationFile, pathOf, races } from '../../programs/anomalies/cases.ts';
 import { expectExit } from '../../helpers/app-harness.ts';
 import { lightJvmOptions, mavenClasspath, mavenTimeoutMs } from '../../helpers/maven.ts';

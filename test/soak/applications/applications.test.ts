@@ -2,7 +2,7 @@
 import { createWriteStream, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { applications, installApplication } from '../../programs/applications/catalog.ts';
 import { withFindings, withSummary } from '../../programs/applications/page.ts';
 import { runPlainRaces } from '../../programs/applications/plain-races.ts';

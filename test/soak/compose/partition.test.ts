@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { Containers } from '../../../src/lab/compose/containers.ts';
-import { Partitions } from '../../../src/lab/compose/partition.ts';
-import type { CopiedService } from '../../../src/lab/compose/private-model.ts';
+import { Containers } from '../../../src/chaos/lab/compose/containers.ts';
+import { Partitions } from '../../../src/chaos/lab/compose/partition.ts';
+import type { CopiedService } from '../../../src/chaos/lab/compose/private-model.ts';
 import { composeFile } from '../../helpers/container-engine.ts';
 import { useEngine } from '../../helpers/compose-runs.ts';
 

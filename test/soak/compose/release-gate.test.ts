@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { ChecklistReport } from '../../../src/domain/audit/checklist.ts';
+import type { ChecklistReport } from '../../../src/release-gate/model/checklist.ts';
 import { compose, useEngine } from '../../helpers/compose-runs.ts';
 import { withFaults } from '../../helpers/shipped-scenarios.ts';
 

@@ -6,7 +6,7 @@ import { startFencepost } from '../../helpers/fencepost.ts';
 import { until } from '../../helpers/until.ts';
 import { inContainer } from '../../e2e/app/engine.ts';
 import { allSavedText, expectExit, startTest } from '../../helpers/app-harness.ts';
-import { exitCodes } from '../../../src/domain/errors.ts';
+import { exitCodes } from '../../../src/base/domain/errors.ts';
 
 it('tests a container through the proxy address', async () => {
   const { spec, alive } = inContainer('log-secrets', { proxyAddress: '127.0.0.2' });

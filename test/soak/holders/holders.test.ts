@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { TimeBounds } from '../../../src/domain/lock/lock.ts';
+import type { TimeBounds } from '../../../src/locks/model/lock.ts';
 import type { JavaThread } from '../../contract/locks/real-clients/jvm.ts';
 import { fencepost, startFencepost } from '../../helpers/fencepost.ts';
 import { useLab } from '../../helpers/servers.ts';

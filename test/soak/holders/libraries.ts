@@ -1,7 +1,7 @@
 /** Starts holders of eight libraries, and logs what each one sends to its server. */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
-import type { Lab } from '../../../src/lab/lab.ts';
+import type { Lab } from '../../../src/chaos/lab/lab.ts';
 import {
   redissonCommand,
   redissonVersions,
@@ -9,7 +9,7 @@ import {
   type Jvm,
 } from '../../contract/locks/real-clients/jvm.ts';
 import { drivers } from '../../contract/locks/release-contract/drivers.ts';
-import { getOrInsert } from '../../../src/domain/get-or-insert.ts';
+import { getOrInsert } from '../../../src/base/domain/get-or-insert.ts';
 import type { ClientCommand } from '../../contract/locks/real-clients/client-program.ts';
 
 export interface Library {

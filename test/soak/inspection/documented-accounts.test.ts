@@ -1,4 +1,4 @@
-import { describeAccounts } from '../../contract/audit/accounts.contract.ts';
+import { describeAccounts } from '../../contract/release-gate/audit/accounts.contract.ts';
 
 describeAccounts('moving', { newer: true });
 describeAccounts('sentinel', { newer: true, tls: true });

@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { hasJobEnded, isJobLive, type LockJob } from '../../../src/domain/lock/job.ts';
-import { lookUpJobs } from '../../../src/inspect/jobs/look-up-jobs.ts';
-import { open } from '../../contract/inspect/release/outcomes/operator.ts';
+import { hasJobEnded, isJobLive, type LockJob } from '../../../src/locks/model/job.ts';
+import { lookUpJobs } from '../../../src/on-call/jobs/look-up-jobs.ts';
+import { open } from '../../contract/on-call/release/outcomes/operator.ts';
 import { collect, everyLock, forever } from '../../contract/locks/backend/subject.ts';
 import {
   clientFile,
@@ -13,7 +13,7 @@ import {
   type ClientCommand,
 } from '../../contract/locks/real-clients/client-program.ts';
 import { cache, install, run } from '../../contract/locks/release-contract/drivers.ts';
-import { statesOf } from '../../contract/systems/redis/jobs/job-stage.ts';
+import { statesOf } from '../../contract/systems/redis/backend/jobs/job-stage.ts';
 import { useRedis } from '../../contract/systems/redis/restricted/server.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
 import { redisPort } from '../../helpers/redis.ts';

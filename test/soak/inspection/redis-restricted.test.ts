@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { reservePorts } from '../../../src/lab/ports.ts';
+import { reservePorts } from '../../../src/chaos/lab/ports.ts';
 import { connectToTarget } from '../../../src/systems/redis/client/routing.ts';
 import { queryRedis } from '../../../src/systems/redis/lab/query.ts';
 import { parseTarget } from '../../../src/systems/registry.ts';
@@ -18,11 +18,11 @@ import {
   open,
   release,
   token,
-} from '../../contract/inspect/release/outcomes/operator.ts';
+} from '../../contract/on-call/release/outcomes/operator.ts';
 import {
   cleanProperty,
   releaseProperties,
-} from '../../contract/inspect/release/outcomes/redis-subjects.ts';
+} from '../../contract/on-call/release/outcomes/redis-subjects.ts';
 import { testOptions } from '../../contract/systems/redis/redis-seeder.ts';
 import { lockNames, useRedis } from '../../contract/systems/redis/restricted/server.ts';
 

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { slotOf } from '../../../src/systems/redis/client/hash-slot.ts';
-import { stringToText } from '../../../src/domain/text.ts';
+import { stringToText } from '../../../src/base/domain/text.ts';
 import {
   redissonCommand,
   redissonVersions,

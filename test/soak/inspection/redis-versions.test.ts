@@ -2,11 +2,11 @@
 import { describe, expect, test } from 'vitest';
 import { queryRedis } from '../../../src/systems/redis/lab/query.ts';
 import { forever } from '../../contract/locks/backend/subject.ts';
-import { openRedisArena, plainLayout } from '../../contract/inspect/release/arenas/redis-arenas.ts';
-import { client, open, release, token } from '../../contract/inspect/release/outcomes/operator.ts';
-import { shortRace } from '../../contract/inspect/release/race-rounds.ts';
-import { describeReleaseRace } from '../../contract/inspect/release/race.contract.ts';
-import { describeJobLookup } from '../../contract/systems/redis/jobs/job-lookup.contract.ts';
+import { openRedisArena, plainLayout } from '../../contract/on-call/release/arenas/redis-arenas.ts';
+import { client, open, release, token } from '../../contract/on-call/release/outcomes/operator.ts';
+import { shortRace } from '../../contract/on-call/release/race-rounds.ts';
+import { describeReleaseRace } from '../../contract/on-call/release/race.contract.ts';
+import { describeJobLookup } from '../../contract/systems/redis/backend/jobs/job-lookup.contract.ts';
 import { describeRedisBackend } from '../../contract/systems/redis/redis-backend.contract.ts';
 import { rawRedis } from '../../contract/systems/redis/redis-seeder.ts';
 import { testTransactionsMatchScripts } from '../../contract/systems/redis/restricted/scriptless.contract.ts';

@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { parseText } from '../../../src/domain/text.ts';
+import { parseText } from '../../../src/base/domain/text.ts';
 import { enter, rawEtcd } from '../../contract/systems/etcd/etcd-seeder.ts';
 import { rawRedis } from '../../contract/systems/redis/redis-seeder.ts';
 import { RawZooKeeper } from '../../contract/systems/zookeeper/zookeeper-seeder.ts';

@@ -1,8 +1,8 @@
 /** An ensemble of three: a member down, and no quorum. */
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../src/locks/backend.ts';
-import { FencepostError } from '../../../src/domain/errors.ts';
-import { parseText } from '../../../src/domain/text.ts';
+import { FencepostError } from '../../../src/base/domain/errors.ts';
+import { parseText } from '../../../src/base/domain/text.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';

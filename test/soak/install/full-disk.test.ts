@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { shellQuote } from '../../../src/platform/terminal/escape.ts';
+import { shellQuote } from '../../../src/base/platform/terminal/escape.ts';
 import { inShell, type Ran } from '../../helpers/fencepost.ts';
 import { briefly, checked, token, unwatched, useReleaseStage } from '../../e2e/release-stage.ts';
 

@@ -4,13 +4,13 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import ZooKeeper from 'node-zookeeper-client';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { isRunning } from '../../../src/lab/kill.ts';
-import { listRecords } from '../../../src/lab/records.ts';
-import { querySocket } from '../../../src/lab/wire.ts';
+import { isRunning } from '../../../src/chaos/lab/kill.ts';
+import { listRecords } from '../../../src/chaos/lab/records.ts';
+import { querySocket } from '../../../src/chaos/lab/wire.ts';
 import {
   openProcessReader,
   type ProcessIdentity,
-} from '../../../src/platform/processes/process-evidence.ts';
+} from '../../../src/base/platform/processes/process-evidence.ts';
 import { labSpec, useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
 import { queryRedis } from '../../../src/systems/redis/lab/query.ts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
-import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { installApplication } from '../../programs/applications/catalog.ts';
 import { expectExit, fixture } from '../../helpers/app-harness.ts';
 import { isFullSoak } from '../size.ts';

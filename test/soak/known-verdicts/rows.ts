@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { expectExit, startTest } from '../../helpers/app-harness.ts';
 import { knownVerdicts, readRecords, saveRecords } from '../../helpers/known-verdicts.ts';
 

@@ -7,7 +7,7 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pLimit from 'p-limit';
 import { expect, it } from 'vitest';
-import { isFailure } from '../../../src/domain/run/app-verdicts.ts';
+import { isFailure } from '../../../src/chaos/model/app-verdicts.ts';
 import { program } from '../../helpers/fencepost.ts';
 import {
   mutantsOf,

@@ -2,7 +2,7 @@
 import { appendFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { ChecklistReport } from '../../../src/domain/audit/checklist.ts';
+import type { ChecklistReport } from '../../../src/release-gate/model/checklist.ts';
 import { program } from '../../helpers/fencepost.ts';
 import { payoutJob } from '../../helpers/live-runs.ts';
 import { nsClusterForTest } from '../../helpers/nscluster-runs.ts';

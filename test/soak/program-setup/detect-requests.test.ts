@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { ownServer, project } from '../../e2e/app/coupon-project.ts';
 import { fixture } from '../../helpers/app-harness.ts';
 import { harOf, sanitized, type HarExchange } from '../../helpers/har.ts';

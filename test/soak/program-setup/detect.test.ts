@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { apiKey, couponProject, ownServer, project } from '../../e2e/app/coupon-project.ts';
 import { fixture } from '../../helpers/app-harness.ts';
-import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { rowsOf } from '../../helpers/postgres.ts';
 import { useLab } from '../../helpers/servers.ts';
 

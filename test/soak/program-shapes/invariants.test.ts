@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { listenOnLoopback } from '../../../src/proxy/listen.ts';
+import { listenOnLoopback } from '../../../src/chaos/proxy/listen.ts';
 import { expectExit, mailer, trialBefore } from '../../helpers/app-harness.ts';
 
 describe('invariants', () => {

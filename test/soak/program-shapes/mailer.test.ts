@@ -1,6 +1,6 @@
 import { createServer } from 'node:http';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { listenOnLoopback } from '../../../src/proxy/listen.ts';
+import { listenOnLoopback } from '../../../src/chaos/proxy/listen.ts';
 import { expectExit, mailer, trialBefore } from '../../helpers/app-harness.ts';
 
 /** For tests that never wait for the lease: a busy machine cannot make this one expire. */

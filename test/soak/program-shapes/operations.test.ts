@@ -2,7 +2,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { allSavedText, expectExit, scratchFolder } from '../../helpers/app-harness.ts';
 import {
   counters,

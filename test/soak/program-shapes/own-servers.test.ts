@@ -3,8 +3,8 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { readProcesses } from '../../../src/platform/processes/pause-evidence.ts';
-import { taggedProcesses } from '../../../src/platform/processes/tagged-processes.ts';
+import { readProcesses } from '../../../src/base/platform/processes/pause-evidence.ts';
+import { taggedProcesses } from '../../../src/base/platform/processes/tagged-processes.ts';
 import { pythonWith } from '../../contract/locks/real-clients/python.ts';
 import {
   allSavedText,

@@ -3,10 +3,10 @@ import { execFile } from 'node:child_process';
 import { createServer } from 'node:http';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { listenOnLoopback } from '../../../src/proxy/listen.ts';
+import { listenOnLoopback } from '../../../src/chaos/proxy/listen.ts';
 import { openProxy } from '../../../src/systems/sql/postgres/app/proxy.ts';
 import { pythonWith } from '../../contract/locks/real-clients/python.ts';
-import { proxyTo } from '../../contract/proxy/fake-gate.ts';
+import { proxyTo } from '../../contract/chaos/proxy/fake-gate.ts';
 import { expectExit, fixture } from '../../helpers/app-harness.ts';
 import { useLab } from '../../helpers/servers.ts';
 

@@ -1,6 +1,6 @@
 /** The SMTP stub, and the address of a stub that a setup step stores in the data. */
 import { describe, expect, it } from 'vitest';
-import type { AppReport } from '../../../src/domain/run/app-report.ts';
+import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { pythonWith } from '../../contract/locks/real-clients/python.ts';
 import { allSavedText, expectExit, fixture } from '../../helpers/app-harness.ts';
 

@@ -7,17 +7,17 @@ import {
   openEtcdArena,
   queueLayout,
   singleKeyLayout,
-} from '../../contract/inspect/release/arenas/etcd-arenas.ts';
-import { openRedisArena } from '../../contract/inspect/release/arenas/redis-arenas.ts';
+} from '../../contract/on-call/release/arenas/etcd-arenas.ts';
+import { openRedisArena } from '../../contract/on-call/release/arenas/redis-arenas.ts';
 import {
   guidLayout,
   openZooKeeperArena,
   plainEphemeralLayout,
   sequentialLayout,
   writtenEphemeralLayout,
-} from '../../contract/inspect/release/arenas/zookeeper-arenas.ts';
-import { shortRace } from '../../contract/inspect/release/race-rounds.ts';
-import { describeReleaseRace } from '../../contract/inspect/release/race.contract.ts';
+} from '../../contract/on-call/release/arenas/zookeeper-arenas.ts';
+import { shortRace } from '../../contract/on-call/release/race-rounds.ts';
+import { describeReleaseRace } from '../../contract/on-call/release/race.contract.ts';
 import { rawRedis } from '../../contract/systems/redis/redis-seeder.ts';
 import {
   describeRedisTopologyRaces,

@@ -6,7 +6,7 @@ import {
   newOwner,
   oldOwner,
   useUndoSubjects,
-} from '../../contract/inspect/release/undo-subjects.ts';
+} from '../../contract/on-call/release/undo-subjects.ts';
 import { forever } from '../../contract/locks/backend/subject.ts';
 import { inspect } from '../../contract/systems/sql/database.ts';
 

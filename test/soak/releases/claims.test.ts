@@ -10,7 +10,7 @@ import {
   operatorEnv,
   runLine,
   suggestedIn,
-} from '../../contract/inspect/release/suggested-commands.ts';
+} from '../../contract/on-call/release/suggested-commands.ts';
 import { useClients } from '../../contract/locks/real-clients/client-program.ts';
 import { operatorOf } from '../../contract/systems/sql/command-line.ts';
 import { connect } from '../../contract/systems/sql/database.ts';

@@ -3,7 +3,7 @@
  * a frozen holder: fencepost ends the hold in one run, and the library in the other.
  */
 import { describe, expect, test } from 'vitest';
-import { within } from '../../../src/domain/deferred.ts';
+import { within } from '../../../src/base/domain/deferred.ts';
 import { useCommands } from '../../contract/locks/real-clients/commands.ts';
 import type { ClientCommand } from '../../contract/locks/real-clients/client-program.ts';
 import { startJvm, type JavaThread, type Jvm } from '../../contract/locks/real-clients/jvm.ts';

@@ -1,7 +1,7 @@
 /** The release dialogue and the bulk release on every backend other than a single Redis. */
 import { randomUUID } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { parseText } from '../../../src/domain/text.ts';
+import { parseText } from '../../../src/base/domain/text.ts';
 import { queryRedis } from '../../../src/systems/redis/lab/query.ts';
 import { enter, rawEtcd } from '../../contract/systems/etcd/etcd-seeder.ts';
 import { useDatabase } from '../../contract/systems/sql/database.ts';

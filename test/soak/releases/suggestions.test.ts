@@ -8,7 +8,7 @@ import {
   operatorEnv,
   runLine,
   suggestedIn,
-} from '../../contract/inspect/release/suggested-commands.ts';
+} from '../../contract/on-call/release/suggested-commands.ts';
 import {
   readFixtures,
   resolveTime,

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { trialId, type AppReport } from '../../../src/domain/run/app-report.ts';
+import { trialId, type AppReport } from '../../../src/chaos/model/app-report.ts';
 import {
   expectExit,
   fixture,

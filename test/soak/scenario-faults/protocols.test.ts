@@ -1,8 +1,8 @@
 /** The protocol contract on every topology except a single Redis, which test/contract covers. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { LockClient, LockObserver } from '../../../src/chaos/protocol/protocol.ts';
-import { stringToText } from '../../../src/domain/text.ts';
-import type { WorkerProxy } from '../../../src/proxy/proxy.ts';
+import { stringToText } from '../../../src/base/domain/text.ts';
+import type { WorkerProxy } from '../../../src/chaos/proxy/proxy.ts';
 import { openServiceProxies } from '../../../src/scenario-run/workers/open-proxy.ts';
 import { parseTarget, openProtocol } from '../../../src/systems/registry.ts';
 import { describeProtocol } from '../../contract/chaos/protocol/protocol.contract.ts';

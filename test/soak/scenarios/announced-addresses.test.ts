@@ -1,7 +1,7 @@
 /** An ordinary Sentinel or Cluster client stays on a worker's proxies without reading `nat=`. */
 import { Cluster, Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
-import { displayEndpoint } from '../../../src/domain/target.ts';
+import { displayEndpoint } from '../../../src/base/domain/target.ts';
 import { openServiceProxies } from '../../../src/scenario-run/workers/open-proxy.ts';
 import { redisServers } from '../../../src/systems/redis/client/routing.ts';
 import { redisWire } from '../../../src/systems/redis/protocols/client.ts';

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { writeHistory } from '../../../src/history/format/write-history.ts';
-import type { JudgedHistory } from '../../../src/domain/run/check-report.ts';
-import type { History, HistoryHeader } from '../../../src/domain/run/event.ts';
+import { writeHistory } from '../../../src/locks/history/format/write-history.ts';
+import type { JudgedHistory } from '../../../src/chaos/model/check-report.ts';
+import type { History, HistoryHeader } from '../../../src/locks/model/history-event.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
 import { HistoryBuilder } from '../../helpers/history-builder.ts';
 

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { fencepost, type Ran } from '../../helpers/fencepost.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { scenarioFile } from '../../helpers/shipped-scenarios.ts';
-import type { RunReport } from '../../../src/domain/run/run-report.ts';
+import type { RunReport } from '../../../src/chaos/model/run-report.ts';
 import { queryRedis } from '../../../src/systems/redis/lab/query.ts';
 
 const shipped = scenarioFile('primary-lost-unreplicated');

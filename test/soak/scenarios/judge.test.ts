@@ -1,8 +1,8 @@
 /** Compares the history checker with an exhaustive search on many histories. */
 import { expect, test } from 'vitest';
-import { compareWithSearch } from '../../unit/history/invariants/lock-histories.ts';
-import { compareWithWorlds } from '../../unit/history/invariants/lost-replies.ts';
-import { compareShared } from '../../unit/history/invariants/shared-search.ts';
+import { compareWithSearch } from '../../unit/scenario-run/invariants/lock-histories.ts';
+import { compareWithWorlds } from '../../unit/scenario-run/invariants/lost-replies.ts';
+import { compareShared } from '../../unit/scenario-run/invariants/shared-search.ts';
 
 test('the checker and an exhaustive search agree on 20,000 random histories', () => {
   const seen = compareWithSearch(20_000);

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { LabServer } from '../../../src/lab/lab.ts';
+import type { LabServer } from '../../../src/chaos/lab/lab.ts';
 import { fencepost, type Ran } from '../../helpers/fencepost.ts';
 import { accounts, onCluster, onSentinel } from '../../helpers/documented-accounts.ts';
 import { useLab } from '../../helpers/servers.ts';

@@ -11,7 +11,7 @@ import { expectBypassDetected } from '../../e2e/proxy-bypass.ts';
 const lab = useLab({ system: 'redis' });
 const start = (changes: object, ...args: readonly string[]): ReturnType<typeof startScenario> =>
   startScenario(changes, ['--target', lab.target, '-o', 'json', ...args]);
-const builtIn = fileURLToPath(new URL('../../../dist/cli/entry/worker-main.js', import.meta.url));
+const builtIn = fileURLToPath(new URL('../../../dist/main/entry/worker-main.js', import.meta.url));
 
 /** The built-in worker, with `code` run first in the scenario's folder. */
 const workerWith = (code: string): object => ({

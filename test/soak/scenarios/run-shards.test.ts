@@ -2,8 +2,8 @@ import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { ChecklistReport } from '../../../src/domain/audit/checklist.ts';
-import type { RunReport } from '../../../src/domain/run/run-report.ts';
+import type { ChecklistReport } from '../../../src/release-gate/model/checklist.ts';
+import type { RunReport } from '../../../src/chaos/model/run-report.ts';
 import { inShell } from '../../helpers/fencepost.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'fencepost-shards-'));

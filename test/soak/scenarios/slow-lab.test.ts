@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { DeploymentDriver } from '../../../src/chaos/drivers/driver.ts';
 import { liveDriver } from '../../../src/chaos/drivers/live.ts';
-import type { CellReport } from '../../../src/domain/run/run-report.ts';
+import type { CellReport } from '../../../src/chaos/model/run-report.ts';
 import { parseTarget } from '../../../src/systems/registry.ts';
 import { runShipped } from '../../contract/scenario-run/run-classic.ts';
 import { catalog } from '../../helpers/chaos.ts';

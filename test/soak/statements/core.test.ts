@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { RunReport } from '../../../src/domain/run/run-report.ts';
-import { coreResults } from '../../../src/reports/run/core.ts';
+import type { RunReport } from '../../../src/chaos/model/run-report.ts';
+import { coreResults } from '../../../src/scenario-run/reports/core.ts';
 import { scratchFolder } from '../../helpers/app-harness.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
 import {

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { noRows } from '../../helpers/own-statements.ts';
 import { firstViolation, usePreparedWork } from '../../helpers/replayed-statements.ts';
 import { operationPairs } from '../../../src/scenario-run/work/orders.ts';
-import { neverAborted } from '../../../src/domain/waiting.ts';
+import { neverAborted } from '../../../src/base/domain/waiting.ts';
 import type { PreparedWork } from '../../../src/scenario-run/work/prepare.ts';
 
 const setup = `CREATE TABLE running (worker varchar(9));

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import type { RunReport } from '../../../src/domain/run/run-report.ts';
+import type { RunReport } from '../../../src/chaos/model/run-report.ts';
 import { noRows, runStatements, useStatementFiles } from '../../helpers/own-statements.ts';
 import { useLab } from '../../helpers/servers.ts';
 import {

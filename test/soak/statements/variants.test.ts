@@ -19,7 +19,7 @@ import {
 } from '../../helpers/own-statements.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { startStaging } from '../../helpers/staging.ts';
-import type { RunReport } from '../../../src/domain/run/run-report.ts';
+import type { RunReport } from '../../../src/chaos/model/run-report.ts';
 
 const fileOf = useStatementFiles();
 

@@ -6,7 +6,7 @@ import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import type { LivePermissions } from '../../../src/chaos/drivers/live-permissions.ts';
-import { groupBy } from '../../../src/domain/group-by.ts';
+import { groupBy } from '../../../src/base/domain/group-by.ts';
 import { catalog } from '../../helpers/chaos.ts';
 import { nsKinds, type NsKind } from '../../helpers/nscluster.ts';
 import {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { lockAnswers } from '../../../src/domain/run/app-answers.ts';
-import type { AppReport } from '../../../src/domain/run/app-report.ts';
-import { answerLines } from '../../../src/reports/app/answers.ts';
+import { lockAnswers } from '../../../src/chaos/model/app-answers.ts';
+import type { AppReport } from '../../../src/chaos/model/app-report.ts';
+import { answerLines } from '../../../src/app-test/reports/answers.ts';
 
 const trial = { fault: 'pause', takeover: true, exercised: ['balance', 'lock-expires'] };
 const report = {

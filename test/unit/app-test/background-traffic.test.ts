@@ -7,7 +7,7 @@ import {
 } from '../../../src/app-test/traffic/background.ts';
 import { Trace, type BackgroundTraffic } from '../../../src/app-test/traffic/trace.ts';
 import { workOf } from '../../../src/app-test/traffic/transactions.ts';
-import { describeStatements } from '../../../src/systems/sql/request.ts';
+import { describeStatements } from '../../../src/systems/sql/statements/request.ts';
 import { parseStatements } from '../../../src/systems/sql/postgres/app/parse.ts';
 
 const [poll, beat, check, take] = [

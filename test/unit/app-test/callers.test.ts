@@ -1,5 +1,5 @@
 /** What a caller sends and captures, and which operations conflict. */
-import { normalizeStatement } from '../../../src/systems/sql/statement.ts';
+import { normalizeStatement } from '../../../src/systems/sql/statements/statement.ts';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -13,7 +13,7 @@ import { Trace } from '../../../src/app-test/traffic/trace.ts';
 import { appSystems } from '../../../src/systems/registry.ts';
 import { tableLinksOf } from '../../../src/systems/sql/app/table-links.ts';
 import { parseStatements } from '../../../src/systems/sql/postgres/app/parse.ts';
-import { describeStatements } from '../../../src/systems/sql/request.ts';
+import { describeStatements } from '../../../src/systems/sql/statements/request.ts';
 import { scratchFolder } from '../../helpers/app-harness.ts';
 
 const systems = await appSystems();

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Trace } from '../../../src/app-test/traffic/trace.ts';
 import type { LockScope } from '../../../src/app-test/lock/grant.ts';
 import { LockTracker } from '../../../src/app-test/lock/tracker.ts';
-import type { LockEntry } from '../../../src/services/services.ts';
-import { RedisCodec } from '../../../src/systems/redis/wire.ts';
+import type { LockEntry } from '../../../src/chaos/services/services.ts';
+import { RedisCodec } from '../../../src/systems/redis/app/wire.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
 afterEach(() => void vi.useRealTimers());

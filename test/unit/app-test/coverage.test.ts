@@ -5,9 +5,9 @@ import { planTrials } from '../../../src/app-test/strategies/registry.ts';
 import { coverageGaps } from '../../../src/app-test/sweep/coverage.ts';
 import type { SchedulerOptions } from '../../../src/app-test/sweep/scheduler.ts';
 import { pointOf, Trace } from '../../../src/app-test/traffic/trace.ts';
-import { trialId, type TrialReport } from '../../../src/domain/run/app-report.ts';
+import { trialId, type TrialReport } from '../../../src/chaos/model/app-report.ts';
 import { parseStatements } from '../../../src/systems/sql/postgres/app/parse.ts';
-import { describeStatements } from '../../../src/systems/sql/request.ts';
+import { describeStatements } from '../../../src/systems/sql/statements/request.ts';
 
 const deletes = (...tables: readonly string[]) => tables.map((table) => `DELETE FROM ${table}`);
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { parseAppFile } from '../../../src/app-test/file/read.ts';
 import { ignoreMatcher } from '../../../src/app-test/verdict/tables.ts';
-import { mailText } from '../../../src/domain/run/mail-text.ts';
+import { mailText } from '../../../src/chaos/model/mail-text.ts';
 import { appSystems } from '../../../src/systems/registry.ts';
 
 const systems = await appSystems();

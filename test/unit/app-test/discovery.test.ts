@@ -3,7 +3,7 @@ import type { Exchange } from '../../../src/app-test/traffic/trace.ts';
 import { LockDiscovery } from '../../../src/app-test/lock/discovery.ts';
 import { emptyStore } from '../../../src/app-test/testbed/servers.ts';
 import type { InstanceGrant } from '../../../src/app-test/lock/grant.ts';
-import type { RecordKind } from '../../../src/services/services.ts';
+import type { RecordKind } from '../../../src/chaos/services/services.ts';
 
 /** @param use words: nx, script, plain; expires; released; work; undeclared */
 function grant(record: string, use: string): InstanceGrant {

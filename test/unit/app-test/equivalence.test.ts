@@ -1,7 +1,7 @@
 /** Which requests commute, and which schedules are therefore equivalent. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { SchemaLinks } from '../../../src/services/schema-links.ts';
+import type { SchemaLinks } from '../../../src/chaos/services/schema-links.ts';
 import {
   conflicts,
   footprintsOf,
@@ -13,11 +13,11 @@ import {
   Interleaving,
 } from '../../../src/app-test/traffic/interleaving.ts';
 import { Trace } from '../../../src/app-test/traffic/trace.ts';
-import { RedisCodec } from '../../../src/systems/redis/wire.ts';
+import { RedisCodec } from '../../../src/systems/redis/app/wire.ts';
 import { updatedKeyOf } from '../../../src/systems/sql/app/row-scopes.ts';
 import { tableLinksOf } from '../../../src/systems/sql/app/table-links.ts';
 import { parseStatements } from '../../../src/systems/sql/postgres/app/parse.ts';
-import { describeStatements } from '../../../src/systems/sql/request.ts';
+import { describeStatements } from '../../../src/systems/sql/statements/request.ts';
 import {
   mayUnhideWrites,
   parseStatements as parseMysql,

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { hasExpiringRecord } from '../../../src/app-test/engine/expiring-records.ts';
 import type { TrialExecutor } from '../../../src/app-test/engine/trial-executor.ts';
-import type { LockEntry } from '../../../src/services/services.ts';
+import type { LockEntry } from '../../../src/chaos/services/services.ts';
 
 const leaseMs = 10_000;
 

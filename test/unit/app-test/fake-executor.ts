@@ -4,7 +4,7 @@ import type { Action } from '../../../src/app-test/record/action.ts';
 import type { RecordedRequest, TrialFacts } from '../../../src/app-test/record/trial.ts';
 import type { InstanceState, TrialState } from '../../../src/app-test/strategies/state.ts';
 import type { ProgramFacts } from '../../../src/app-test/strategies/strategy.ts';
-import type { PausePoint, TrialSpec } from '../../../src/domain/run/app-report.ts';
+import type { PausePoint, TrialSpec } from '../../../src/chaos/model/app-report.ts';
 import { strategyOf } from '../../../src/app-test/strategies/registry.ts';
 
 export function point(request: string, more: Partial<PausePoint> = {}): PausePoint {

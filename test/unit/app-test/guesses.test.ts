@@ -2,9 +2,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { BaselineRecord } from '../../../src/app-test/record/result.ts';
-import { getOrInsert } from '../../../src/domain/get-or-insert.ts';
+import { getOrInsert } from '../../../src/base/domain/get-or-insert.ts';
 import type { TrialFacts } from '../../../src/app-test/record/trial.ts';
-import { appFaultNames } from '../../../src/domain/faults/table.ts';
+import { appFaultNames } from '../../../src/chaos/fault-table/table.ts';
 import { savedNames, savedRecords, type SavedTest } from '../../helpers/known-verdicts.ts';
 import { reportOfSaved } from './judge-saved.ts';
 

@@ -4,7 +4,7 @@ import type { Invariant } from '../../../src/app-test/file/schema.ts';
 import { idleInvariants } from '../../../src/app-test/sweep/idle-invariants.ts';
 import { Trace } from '../../../src/app-test/traffic/trace.ts';
 import { parseStatements } from '../../../src/systems/sql/postgres/app/parse.ts';
-import { describeStatements } from '../../../src/systems/sql/request.ts';
+import { describeStatements } from '../../../src/systems/sql/statements/request.ts';
 
 function gapsOf(query: string, statements: readonly string[], channel = 'db') {
   const trace = new Trace();

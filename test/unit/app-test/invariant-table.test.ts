@@ -1,7 +1,7 @@
 /** Under which fault the table of a report lists accepted damage. */
 import { expect, test } from 'vitest';
-import type { AppReport } from '../../../src/domain/run/app-report.ts';
-import { countedTest, invariantResults } from '../../../src/domain/run/invariant-results.ts';
+import type { AppReport } from '../../../src/chaos/model/app-report.ts';
+import { countedTest, invariantResults } from '../../../src/chaos/result/invariant-results.ts';
 
 const damage = { invariant: 'paid-once', kind: 'sql', tolerated: 'It has no fence.' };
 const trial = (fault: string, more: object = {}) => ({

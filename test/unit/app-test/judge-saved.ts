@@ -1,13 +1,13 @@
 import { explain } from '../../../src/app-test/explain/explain.ts';
 import { findingsOf } from '../../../src/app-test/explain/findings.ts';
 import { maskedWorkProblem } from '../../../src/app-test/verdict/masked-work.ts';
-import { withTestOutcome } from '../../../src/domain/result/of-test.ts';
-import type { TestFacts } from '../../../src/domain/result/test-facts.ts';
+import { withTestOutcome } from '../../../src/chaos/result/of-test.ts';
+import type { TestFacts } from '../../../src/chaos/result/test-facts.ts';
 import type { BaselineRecord } from '../../../src/app-test/record/result.ts';
-import { getOrInsert } from '../../../src/domain/get-or-insert.ts';
+import { getOrInsert } from '../../../src/base/domain/get-or-insert.ts';
 import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
 import { Reference } from '../../../src/app-test/verdict/reference.ts';
-import type { TrialReport } from '../../../src/domain/run/app-report.ts';
+import type { TrialReport } from '../../../src/chaos/model/app-report.ts';
 import type { SavedTest } from '../../helpers/known-verdicts.ts';
 
 /** A reference takes long to build. */

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { KnownCauses } from '../../../src/app-test/sweep/known-causes.ts';
-import type { TrialReport } from '../../../src/domain/run/app-report.ts';
+import type { TrialReport } from '../../../src/chaos/model/app-report.ts';
 
 /** Each letter is a pair with that cause. `.` passes, and `?` has a tolerated violation. */
 function stopsAfter(results: string) {

@@ -1,7 +1,7 @@
 /** The anomaly and the marked steps of saved trials, including those of whole applications. */
 import { expect, it } from 'vitest';
 import { findingsOf } from '../../../src/app-test/explain/findings.ts';
-import { exhibitAdvice, exhibitsOf } from '../../../src/reports/app/exhibits.ts';
+import { exhibitAdvice, exhibitsOf } from '../../../src/app-test/reports/exhibits.ts';
 import { savedRecords } from '../../helpers/known-verdicts.ts';
 import { judgeSaved } from './judge-saved.ts';
 

@@ -5,7 +5,7 @@ import type { TrialFacts } from '../../../src/app-test/record/trial.ts';
 import { isDoubtful } from '../../../src/app-test/sweep/repeats.ts';
 import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
 import { Reference } from '../../../src/app-test/verdict/reference.ts';
-import type { TrialReport } from '../../../src/domain/run/app-report.ts';
+import type { TrialReport } from '../../../src/chaos/model/app-report.ts';
 import { trialFacts } from './fake-executor.ts';
 import { tester } from './serial-tester.ts';
 

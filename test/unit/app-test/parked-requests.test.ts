@@ -2,8 +2,8 @@ import { Socket } from 'node:net';
 import { expect, it } from 'vitest';
 import { ParkedRequests } from '../../../src/app-test/instance/parked-requests.ts';
 import { Trace } from '../../../src/app-test/traffic/trace.ts';
-import { Tap } from '../../../src/proxy/tap.ts';
-import { RedisCodec } from '../../../src/systems/redis/wire.ts';
+import { Tap } from '../../../src/chaos/proxy/tap.ts';
+import { RedisCodec } from '../../../src/systems/redis/app/wire.ts';
 
 const incr = (key: string) => `*2\r\n$4\r\nINCR\r\n$${key.length}\r\n${key}\r\n`;
 const send = (trace: Trace, key: string) =>

@@ -1,7 +1,7 @@
 /** Plays a strategy against the fake executor, and judges what it recorded. */
 import type { ProgramFacts } from '../../../src/app-test/strategies/strategy.ts';
 import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
-import type { TrialSpec } from '../../../src/domain/run/app-report.ts';
+import type { TrialSpec } from '../../../src/chaos/model/app-report.ts';
 import { play, trialFacts } from './fake-executor.ts';
 import { tester } from './serial-tester.ts';
 

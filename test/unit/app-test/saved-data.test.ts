@@ -5,8 +5,8 @@ import { afterEach, expect, it, vi } from 'vitest';
 import type { ServersRequest, Preparation } from '../../../src/app-test/testbed/servers.ts';
 import { SavedData, type SavedDataOptions } from '../../../src/app-test/testbed/saved-data.ts';
 import { parseAppFile } from '../../../src/app-test/file/read.ts';
-import { DataStore } from '../../../src/lab/data-store.ts';
-import type { Lab } from '../../../src/lab/lab.ts';
+import { DataStore } from '../../../src/chaos/lab/data-store.ts';
+import type { Lab } from '../../../src/chaos/lab/lab.ts';
 import { appSystems } from '../../../src/systems/registry.ts';
 import { scratchFolder } from '../../helpers/app-harness.ts';
 

@@ -5,7 +5,7 @@ import type { TimingProfile } from '../../../src/app-test/instance/profile.ts';
 import { parallelObstacle, reuseObstacle } from '../../../src/app-test/instance/sharing.ts';
 import type { FinishedTrial } from '../../../src/app-test/strategies/strategy.ts';
 import { TrialProgress } from '../../../src/app-test/sweep/progress.ts';
-import { deferred } from '../../../src/domain/deferred.ts';
+import { deferred } from '../../../src/base/domain/deferred.ts';
 import { TrialOrder } from '../../../src/app-test/sweep/trial-order.ts';
 import { point, program } from './fake-executor.ts';
 import { TrialQueue, type Ticket } from '../../../src/app-test/sweep/trial-queue.ts';

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { pause } from '../../../src/app-test/strategies/pause.ts';
 import type { FinishedTrial, ProgramFacts } from '../../../src/app-test/strategies/strategy.ts';
 import { DistinctTrials } from '../../../src/app-test/sweep/distinct-trials.ts';
-import type { TrialSpec } from '../../../src/domain/run/app-report.ts';
+import type { TrialSpec } from '../../../src/chaos/model/app-report.ts';
 
 function runBatch(request: string, outcome: string, maxPairs: number) {
   const write = { id: 'write', request: 'UPDATE job', writes: true };

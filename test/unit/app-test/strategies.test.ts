@@ -1,14 +1,14 @@
 import { requestKind } from '../../../src/app-test/unit/request.ts';
 import { termKind } from '../../../src/app-test/unit/term.ts';
 import { describe, expect, test } from 'vitest';
-import { Inconclusive } from '../../../src/services/inconclusive.ts';
+import { Inconclusive } from '../../../src/chaos/services/inconclusive.ts';
 import { planTrials, strategyOf } from '../../../src/app-test/strategies/registry.ts';
 import type { StrategyResult } from '../../../src/app-test/strategies/strategy.ts';
-import type { AppFaultName } from '../../../src/domain/run/app-faults.ts';
-import { trialId, type TrialReport, type TrialSpec } from '../../../src/domain/run/app-report.ts';
+import type { AppFaultName } from '../../../src/chaos/model/app-faults.ts';
+import { trialId, type TrialReport, type TrialSpec } from '../../../src/chaos/model/app-report.ts';
 import { anywhere, lock, play, point, program, request } from './fake-executor.ts';
 import { playAndJudge } from './play-and-judge.ts';
-import { appFaultNames, testTraitsOf } from '../../../src/domain/faults/table.ts';
+import { appFaultNames, testTraitsOf } from '../../../src/chaos/fault-table/table.ts';
 
 const update = point('UPDATE');
 const at = (fault: AppFaultName, more: Partial<TrialSpec> = {}) => ({

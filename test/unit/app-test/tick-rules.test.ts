@@ -4,7 +4,7 @@ import { workEndOf } from '../../../src/app-test/baseline/lone-run.ts';
 import { changedFields } from '../../../src/app-test/engine/data-fields.ts';
 import { afterRefusals, fieldsOutside } from '../../../src/app-test/engine/incidental-writes.ts';
 import { Trace, type Exchange } from '../../../src/app-test/traffic/trace.ts';
-import type { DataRow } from '../../../src/services/server-data.ts';
+import type { DataRow } from '../../../src/chaos/services/server-data.ts';
 
 describe('changedFields', () => {
   const state = (rows: DataRow[], removed: DataRow[] = []) =>

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { TimelineBudget } from '../../../src/app-test/explain/timeline.ts';
-import type { TrialReport } from '../../../src/domain/run/app-report.ts';
+import type { TrialReport } from '../../../src/chaos/model/app-report.ts';
 
 const events = [{ kind: 'hold' }, ...Array.from({ length: 199 }, () => ({ kind: 'request' }))];
 const trial = (outcome: string) =>

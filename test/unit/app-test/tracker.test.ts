@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { observedViolations } from '../../../src/app-test/verdict/observations.ts';
 import { Trace } from '../../../src/app-test/traffic/trace.ts';
 import { LockTracker } from '../../../src/app-test/lock/tracker.ts';
-import type { LockEntry } from '../../../src/services/services.ts';
+import type { LockEntry } from '../../../src/chaos/services/services.ts';
 
 /** A tracker for a live server whose one record is `state.entries`. */
 function setUp() {

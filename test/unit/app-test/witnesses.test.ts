@@ -8,7 +8,7 @@ import {
 } from '../../../src/app-test/traffic/interleaving.ts';
 import { readResults } from '../../../src/app-test/traffic/read-results.ts';
 import { Trace } from '../../../src/app-test/traffic/trace.ts';
-import { ReadDigest } from '../../../src/systems/sql/read-digest.ts';
+import { ReadDigest } from '../../../src/systems/sql/statements/read-digest.ts';
 
 /** `check` reads, and skips the next step if it gets a 1. Rows 0 and 1 are in one table. */
 interface Step {

@@ -17,7 +17,7 @@ import { makeRunFolder } from '../../../src/chaos/store/run-folder.ts';
 import { saveOutputs } from '../../../src/chaos/store/program-outputs.ts';
 import { SourceChanges } from '../../../src/chaos/store/source-changes.ts';
 import { testedSource } from '../../../src/chaos/store/tested-source.ts';
-import { parseChecklist } from '../../../src/cli/config/checklist-schema.ts';
+import { parseChecklist } from '../../../src/release-gate/file/checklist-schema.ts';
 
 function testedProject(
   hasGit: boolean,

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { ClusterHealth, ReplicaSet } from '../../../src/chaos/protocol/cluster-access.ts';
 import { whyUnavailable } from '../../../src/chaos/server-faults/fault.ts';
 import { planOutages } from '../../../src/chaos/server-faults/outage-plan.ts';
-import { known, unknown } from '../../../src/domain/known.ts';
+import { known, unknown } from '../../../src/base/domain/known.ts';
 import { openProtocol, parseTarget } from '../../../src/systems/registry.ts';
 import { catalog } from '../../helpers/chaos.ts';
 

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { outputRedactor } from '../../../src/cli/output-redactor.ts';
-import { redactUrl } from '../../../src/domain/redact.ts';
+import { redactUrl } from '../../../src/base/domain/redact.ts';
 import {
   escapeMarkdown,
   escapeXml,
   printable,
   shellQuote,
-} from '../../../src/platform/terminal/escape.ts';
+} from '../../../src/base/platform/terminal/escape.ts';
 import { parseTarget } from '../../../src/systems/registry.ts';
 
 test.each([

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { stringToText } from '../../../src/domain/text.ts';
+import { stringToText } from '../../../src/base/domain/text.ts';
 import { maskSecrets } from '../../../src/locks/owner-secrets.ts';
 
 test.each([

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { toScenario } from '../../../src/cli/commands/run/scenario-files.ts';
+import { toScenario } from '../../../src/scenario-run/commands/run/scenario-files.ts';
 import { withTimeoutsFor } from '../../../src/scenario-run/plan/timeouts.ts';
 import { catalog } from '../../helpers/chaos.ts';
 

@@ -3,8 +3,11 @@ import { packetOf } from '../../../src/systems/sql/mysql/app/packets.ts';
 import { PreparedStatement } from '../../../src/systems/sql/mysql/app/prepared-statement.ts';
 import { parseStatements as parseMysql } from '../../../src/systems/sql/mysql/app/parse.ts';
 import { parseStatements } from '../../../src/systems/sql/postgres/app/parse.ts';
-import { describeStatements } from '../../../src/systems/sql/request.ts';
-import { normalizeStatement, withExecutableComments } from '../../../src/systems/sql/statement.ts';
+import { describeStatements } from '../../../src/systems/sql/statements/request.ts';
+import {
+  normalizeStatement,
+  withExecutableComments,
+} from '../../../src/systems/sql/statements/statement.ts';
 
 /** On MySQL if PostgreSQL does not accept it. */
 function requestOf(sql: string) {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { losesNothing } from '../../../src/systems/sql/backend/data-loss.ts';
-import { withExecutableComments } from '../../../src/systems/sql/statement.ts';
+import { withExecutableComments } from '../../../src/systems/sql/statements/statement.ts';
 
 const isSafe = (sql: string) => losesNothing(sql, withExecutableComments(sql, 'mysql'));
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { parseStatements as parseMysql } from '../../../src/systems/sql/mysql/app/parse.ts';
 import { parseStatements as parsePostgres } from '../../../src/systems/sql/postgres/app/parse.ts';
-import { describeStatements } from '../../../src/systems/sql/request.ts';
-import { effectOf } from '../../../src/systems/sql/statement-facts.ts';
-import { normalizeStatement } from '../../../src/systems/sql/statement.ts';
-import { TransactionLog } from '../../../src/systems/sql/transaction-log.ts';
+import { describeStatements } from '../../../src/systems/sql/statements/request.ts';
+import { effectOf } from '../../../src/systems/sql/statements/statement-facts.ts';
+import { normalizeStatement } from '../../../src/systems/sql/statements/statement.ts';
+import { TransactionLog } from '../../../src/systems/sql/statements/transaction-log.ts';
 
 const mayWrite = (name: string) => name === 'debit';
 const postgres = (sql: string) => parsePostgres(sql, mayWrite);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Writers } from '../../../src/services/server-contents.ts';
+import type { Writers } from '../../../src/chaos/services/server-contents.ts';
 import { qualifiesTable, selectsDatabase } from '../../../src/systems/sql/app/named-databases.ts';
 
 function reachesShop(kind: keyof Writers, text: string) {

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { commitStepsOf } from '../../../src/app-test/lock/commits.ts';
 import { Trace } from '../../../src/app-test/traffic/trace.ts';
 import { skipAttributes } from '../../../src/systems/sql/mysql/app/packets.ts';
-import { normalizeStatement } from '../../../src/systems/sql/statement.ts';
+import { normalizeStatement } from '../../../src/systems/sql/statements/statement.ts';
 
 it.each([
   ['mysql', String.raw`SELECT 'a\'b', "c\"d", 'e''f', 0xAB # g`, 'SELECT ?'],

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { chainLines } from '../../../src/reports/locks/chain.ts';
+import { chainLines } from '../../../src/on-call/reports/chain.ts';
 import { WaitGraph } from '../../../src/systems/sql/backend/wait-graph.ts';
 
 /** @param edges the blockers of each waiter */

@@ -2,15 +2,19 @@
 import fc from 'fast-check';
 import { serialize } from 'pg-protocol';
 import { describe, expect, test } from 'vitest';
-import { grpcSplitter, linesFraming, type FrameSplitter } from '../../../src/proxy/framing.ts';
-import type { WireCodec } from '../../../src/proxy/wire.ts';
-import { EtcdCodec } from '../../../src/systems/etcd/wire.ts';
+import {
+  grpcSplitter,
+  linesFraming,
+  type FrameSplitter,
+} from '../../../src/chaos/proxy/framing.ts';
+import type { WireCodec } from '../../../src/chaos/proxy/wire.ts';
+import { EtcdCodec } from '../../../src/systems/etcd/app/wire.ts';
 import { respFraming } from '../../../src/systems/redis/framing.ts';
-import { RedisCodec } from '../../../src/systems/redis/wire.ts';
-import { MysqlCodec } from '../../../src/systems/sql/mysql/wire.ts';
-import { PostgresCodec } from '../../../src/systems/sql/postgres/wire.ts';
+import { RedisCodec } from '../../../src/systems/redis/app/wire.ts';
+import { MysqlCodec } from '../../../src/systems/sql/mysql/app/wire.ts';
+import { PostgresCodec } from '../../../src/systems/sql/postgres/app/wire.ts';
 import { zooKeeperFraming } from '../../../src/systems/zookeeper/framing.ts';
-import { ZooKeeperCodec } from '../../../src/systems/zookeeper/wire.ts';
+import { ZooKeeperCodec } from '../../../src/systems/zookeeper/app/wire.ts';
 
 const password = 's3cretpw';
 const runs = { seed: 1, numRuns: 300 };

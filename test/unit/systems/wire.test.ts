@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { serialize } from 'pg-protocol';
 import { describe, expect, it } from 'vitest';
-import { maskName } from '../../../src/proxy/mask.ts';
-import { RedisCodec } from '../../../src/systems/redis/wire.ts';
-import { PostgresCodec } from '../../../src/systems/sql/postgres/wire.ts';
-import { normalizeStatement } from '../../../src/systems/sql/statement.ts';
+import { maskName } from '../../../src/chaos/proxy/mask.ts';
+import { RedisCodec } from '../../../src/systems/redis/app/wire.ts';
+import { PostgresCodec } from '../../../src/systems/sql/postgres/app/wire.ts';
+import { normalizeStatement } from '../../../src/systems/sql/statements/statement.ts';
 
 describe('PostgreSQL', () => {
   it('frames up to Sync or Flush and remembers statements, however the bytes are split', () => {

@@ -1,6 +1,6 @@
 /** Writes a recorded request as a step, and lets the caller replace each value in it. */
 import { unescape } from 'node:querystring';
-import { parseJson, jsonToken } from '../../../domain/json.ts';
+import { parseJson, jsonToken } from '../../../base/domain/json.ts';
 import type { WrittenStep } from '../draft.ts';
 import { headerIn, isReading, type NamedValue, type HarRequest } from './read.ts';
 

@@ -1,7 +1,7 @@
 /** Replays a recording against the program, and completes a draft with its steps. */
 import type { Testbed } from '../../testbed/testbed.ts';
 import { inheritedEnv } from '../../file/read.ts';
-import { Inconclusive, ignoreInconclusive } from '../../../services/inconclusive.ts';
+import { Inconclusive, ignoreInconclusive } from '../../../chaos/services/inconclusive.ts';
 import { onlyLock } from '../addresses.ts';
 import { withTables, type RequestFor, possibleLockServers } from '../detect.ts';
 import {
@@ -29,7 +29,7 @@ import { expectedInstead } from './refusal.ts';
 import { withReplay, type ReplaySteps } from './replay.ts';
 import type { HarRecording } from './select.ts';
 import { SessionTranslator } from './translator.ts';
-import { without } from '../../../domain/multiset.ts';
+import { without } from '../../../base/domain/multiset.ts';
 
 export interface RecordingInput {
   readonly recording: HarRecording;

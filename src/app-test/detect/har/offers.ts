@@ -1,8 +1,8 @@
 /** Lists the values in a response that a later request may send, each with the capture that takes it. */
 import { decodeHTMLAttribute } from 'entities/decode';
 import { Cookie } from 'tough-cookie';
-import { parseJsonExactly } from '../../../domain/json.ts';
-import { escapeRegExp } from '../../../domain/glob.ts';
+import { parseJsonExactly } from '../../../base/domain/json.ts';
+import { escapeRegExp } from '../../../base/domain/glob.ts';
 import type { CaptureRule } from '../../file/actions.ts';
 import type { HarResponse } from './read.ts';
 import { cookieText } from '../../instance/caller.ts';

@@ -1,7 +1,7 @@
 /** Reads a HAR file. No error quotes its content, which has passwords and cookies. */
 import { z } from 'zod';
-import { systemReason, UsageError } from '../../../domain/errors.ts';
-import { readTextSync, writtenByPrograms } from '../../../platform/files/bounded-text.ts';
+import { systemReason, UsageError } from '../../../base/domain/errors.ts';
+import { readTextSync, writtenByPrograms } from '../../../base/platform/files/bounded-text.ts';
 import { maxBodyChars } from '../../instance/actions.ts';
 
 export type NamedValue = readonly [name: string, value: string];

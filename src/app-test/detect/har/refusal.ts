@@ -1,6 +1,6 @@
 /** Decides whether the program answered a replayed request as it answered the recorded one. */
-import { parseJson } from '../../../domain/json.ts';
-import { memberOf } from '../../../platform/files/shapes.ts';
+import { parseJson } from '../../../base/domain/json.ts';
+import { memberOf } from '../../../base/platform/files/shapes.ts';
 import { headerIn, type HarRequest, type HarResponse } from './read.ts';
 import { isIdSegment, locationOf } from './sources.ts';
 

@@ -1,5 +1,5 @@
 /** Sends steps to a new process of the program, which begins with the data of the setup. */
-import { listeningPorts } from '../../../platform/processes/connections.ts';
+import { listeningPorts } from '../../../base/platform/processes/connections.ts';
 import { Executor } from '../../engine/executor.ts';
 import type { CallerState } from '../../testbed/caller-state.ts';
 import type { Testbed } from '../../testbed/testbed.ts';

@@ -1,6 +1,6 @@
 /** Finds the earlier response from which a recorded request took a value. */
 import { unescape } from 'node:querystring';
-import { escapeRegExp } from '../../../domain/glob.ts';
+import { escapeRegExp } from '../../../base/domain/glob.ts';
 import type { CaptureRule } from '../../file/actions.ts';
 import { captured } from '../../instance/capture.ts';
 import { csrfName, isOpaque } from './credentials.ts';

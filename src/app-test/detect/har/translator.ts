@@ -1,5 +1,5 @@
 /** Turns the requests of a recording into steps, one after the other, as their replay goes on. */
-import { escapeRegExp } from '../../../domain/glob.ts';
+import { escapeRegExp } from '../../../base/domain/glob.ts';
 import { isIdempotencyHeader } from '../../engine/data-state.ts';
 import { isSecretName } from '../../testbed/redactor.ts';
 import type { CaptureRule } from '../../file/actions.ts';

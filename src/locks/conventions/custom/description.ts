@@ -1,6 +1,6 @@
 /** The user's description of a custom convention. */
-import type { Confidence, ConventionId } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import type { Confidence, ConventionId } from '../../model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { Template } from './template.ts';
 
 /** The placeholder for the whole key, in templates for auxiliary keys and messages. */

@@ -1,11 +1,11 @@
 /** One entry of a conventions file, and the fields that entries for key-value stores share. */
 import { z } from 'zod';
-import { parseText, stringToText } from '../../../domain/text.ts';
+import { parseText, stringToText } from '../../../base/domain/text.ts';
 import { type Template, parseTemplate } from './template.ts';
 import { ownerCaptures } from './owner.ts';
 import { wholeKey, type CustomDescription, type OwnerSource } from './description.ts';
-import { checkShape } from '../../../platform/files/shapes.ts';
-import type { FileProblem } from '../../../platform/files/yaml-source.ts';
+import { checkShape } from '../../../base/platform/files/shapes.ts';
+import type { FileProblem } from '../../../base/platform/files/yaml-source.ts';
 
 export const templateShape = z
   .string()

@@ -1,8 +1,8 @@
 /** Extracts the owner from a custom convention's record. Never throws on any input. */
-import { parseJson } from '../../../domain/json.ts';
-import type { Holder, OwnerPlace } from '../../../domain/lock/holder.ts';
-import { known, mapKnown, type Known } from '../../../domain/known.ts';
-import { stringToText, textToBytes, type Text } from '../../../domain/text.ts';
+import { parseJson } from '../../../base/domain/json.ts';
+import type { Holder, OwnerPlace } from '../../model/holder.ts';
+import { known, mapKnown, type Known } from '../../../base/domain/known.ts';
+import { stringToText, textToBytes, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../convention.ts';
 import { placeInValue } from '../owner-shape.ts';
 import type { OwnerSource } from './description.ts';

@@ -3,7 +3,7 @@
  * are attacker-controlled, so templates match in one pass without the backtracking of regular
  * expressions.
  */
-import { parseText, type Text } from '../../../domain/text.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 
 export interface Template {
   /** The original text. */

@@ -5,23 +5,23 @@ import {
   type LockStore,
   type LockConnection,
   type RecordKind,
-} from '../../../services/services.ts';
-import { notCounted, type DatabaseContents } from '../../../services/server-contents.ts';
-import type { RestoreData } from '../../../services/server-data.ts';
+} from '../../../chaos/services/services.ts';
+import { notCounted, type DatabaseContents } from '../../../chaos/services/server-contents.ts';
+import type { RestoreData } from '../../../chaos/services/server-data.ts';
 import { rangeCall, statusCall, grantCall } from '../client/reads.ts';
 import { type EtcdConnection, openEtcdConnection } from '../client/connection.ts';
-import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
-import { parseText, textToBytes } from '../../../domain/text.ts';
-import { transact, keepAlive } from '../protocols/client.ts';
-import { tlsOptions } from '../../../platform/tls-options.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
-import { neverAborted } from '../../../domain/waiting.ts';
-import { recordOf } from '../wire.ts';
+import { displayEndpoint, type Endpoint, type Target } from '../../../base/domain/target.ts';
+import { parseText, textToBytes } from '../../../base/domain/text.ts';
+import { transact, keepAlive } from '../client/lock-calls.ts';
+import { tlsOptions } from '../../../base/platform/tls-options.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
+import { neverAborted } from '../../../base/domain/waiting.ts';
+import { recordOf } from './wire.ts';
 import { prefixRange, everyKey, rangeFields } from '../client/key-range.ts';
 import { etcdConventions } from '../conventions/built-in.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 import { readQueue, readTtlMs, deleteKeys, endLease } from '../lock-reader.ts';
-import type { LockSession } from '../../../proxy/wire.ts';
+import type { LockSession } from '../../../chaos/proxy/wire.ts';
 
 const maxKeys = 200;
 const maxSavedKeys = 1000;

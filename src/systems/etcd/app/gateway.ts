@@ -4,12 +4,12 @@
  * @see https://etcd.io/docs/v3.5/dev-guide/api_grpc_gateway/
  */
 import { z } from 'zod';
-import { parseJson } from '../../../domain/json.ts';
-import { bytesToText } from '../../../domain/text.ts';
-import type { ApiCall, DecodedReply } from '../../../proxy/http-proxy.ts';
-import { httpReply } from '../../../proxy/http-wire.ts';
-import type { ProxyRoutes } from '../../../proxy/wire.ts';
-import { knownMethods, proxyUrl, requestOf, txnReply } from '../wire.ts';
+import { parseJson } from '../../../base/domain/json.ts';
+import { bytesToText } from '../../../base/domain/text.ts';
+import type { ApiCall, DecodedReply } from '../../../chaos/proxy/http-proxy.ts';
+import { httpReply } from '../../../chaos/proxy/http-wire.ts';
+import type { ProxyRoutes } from '../../../chaos/proxy/wire.ts';
+import { knownMethods, proxyUrl, requestOf, txnReply } from './wire.ts';
 
 const accepted = httpReply(200);
 

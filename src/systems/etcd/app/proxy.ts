@@ -1,12 +1,12 @@
 /** A proxy for etcd clients. One port serves gRPC and the JSON gateway. */
-import { startHttp2Relay } from '../../../proxy/http2-relay.ts';
-import { displayEndpoint } from '../../../domain/target.ts';
-import { startHttpProxy } from '../../../proxy/http-proxy.ts';
-import { startHttpVersionSwitch } from '../../../proxy/http-version-switch.ts';
-import { Tap } from '../../../proxy/tap.ts';
-import { EtcdCodec } from '../wire.ts';
+import { startHttp2Relay } from '../../../chaos/proxy/http2-relay.ts';
+import { displayEndpoint } from '../../../base/domain/target.ts';
+import { startHttpProxy } from '../../../chaos/proxy/http-proxy.ts';
+import { startHttpVersionSwitch } from '../../../chaos/proxy/http-version-switch.ts';
+import { Tap } from '../../../chaos/proxy/tap.ts';
+import { EtcdCodec } from './wire.ts';
 import { decodeGatewayCall } from './gateway.ts';
-import type { OpenWireProxy } from '../../../proxy/wire.ts';
+import type { OpenWireProxy } from '../../../chaos/proxy/wire.ts';
 
 export const openProxy: OpenWireProxy = async ({ endpoint, tls }, gate, routes) =>
   startHttpVersionSwitch(

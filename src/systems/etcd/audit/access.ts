@@ -1,7 +1,7 @@
 /** Checks of cluster access and user permissions. */
-import { valueOf } from '../../../domain/known.ts';
-import { judgeDeclaredFences } from '../../../audit/declared.ts';
-import { judgeBy, notApplicable, reading, judgeFact } from '../../../audit/readings.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import { judgeDeclaredFences } from '../../../locks/audit/declared.ts';
+import { judgeBy, notApplicable, reading, judgeFact } from '../../../locks/audit/readings.ts';
 import type { EtcdCheck } from './facts.ts';
 
 export const openCluster: EtcdCheck = {

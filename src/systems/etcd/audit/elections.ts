@@ -1,5 +1,5 @@
 /** Estimates the leader changes that an upgrade or a chaos test explains, from the members' metrics. */
-import { valueOf } from '../../../domain/known.ts';
+import { valueOf } from '../../../base/domain/known.ts';
 import type { EtcdFacts } from './facts.ts';
 
 type Samples = ReadonlyMap<string, number>;

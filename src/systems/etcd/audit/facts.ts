@@ -2,9 +2,9 @@
  * The facts that an audit reads from etcd: the status and metrics of each target member, and the
  * cluster's leases and users. A denied read leaves its fact unknown.
  */
-import type { Check, CommonFacts } from '../../../audit/check.ts';
-import type { Known } from '../../../domain/known.ts';
-import type { Text } from '../../../domain/text.ts';
+import type { Check, CommonFacts } from '../../../locks/audit/check.ts';
+import type { Known } from '../../../base/domain/known.ts';
+import type { Text } from '../../../base/domain/text.ts';
 
 /** An entry of the member list. */
 export interface EtcdPeer {

@@ -1,11 +1,11 @@
 /** Checks of locks and their leases. */
-import { formatDuration } from '../../../domain/duration.ts';
-import { valueOf } from '../../../domain/known.ts';
-import type { Lease } from '../../../domain/lock/lease.ts';
-import type { Threshold } from '../../../domain/audit/profile.ts';
-import { limit, type Limits } from '../../../audit/check.ts';
-import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
-import { judgeBy, reading } from '../../../audit/readings.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import type { Lease } from '../../../locks/model/lease.ts';
+import type { Threshold } from '../../../locks/model/audit/profile.ts';
+import { limit, type Limits } from '../../../locks/audit/check.ts';
+import { judgeLocks, sampleReads } from '../../../locks/audit/locks.ts';
+import { judgeBy, reading } from '../../../locks/audit/readings.ts';
 import type { EtcdCheck } from './facts.ts';
 
 export const immortalKeys: EtcdCheck = {

@@ -1,8 +1,8 @@
 /** Checks of the cluster: its size, its leader, its versions. */
-import { amount } from '../../../domain/amount.ts';
-import { formatDuration } from '../../../domain/duration.ts';
-import { versionNumber, versionWord, type Threshold } from '../../../domain/audit/profile.ts';
-import { limit } from '../../../audit/check.ts';
+import { amount } from '../../../base/domain/amount.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { versionNumber, versionWord, type Threshold } from '../../../locks/model/audit/profile.ts';
+import { limit } from '../../../locks/audit/check.ts';
 import {
   failIf,
   inForm,
@@ -11,7 +11,7 @@ import {
   notApplicable,
   reading,
   judgeFact,
-} from '../../../audit/readings.ts';
+} from '../../../locks/audit/readings.ts';
 import { explainedChanges, startMetric } from './elections.ts';
 import { everyMember, metrics, statuses } from './readings.ts';
 import type { EtcdCheck } from './facts.ts';

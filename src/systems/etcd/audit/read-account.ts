@@ -1,11 +1,11 @@
 /** Reads whether etcd has authentication enabled, and what the auditing account may do. */
-import { noUser } from '../../../audit/common.ts';
+import { noUser } from '../../../locks/audit/common.ts';
 import { EtcdConnection } from '../client/connection.ts';
-import { FencepostError } from '../../../domain/errors.ts';
+import { FencepostError } from '../../../base/domain/errors.ts';
 import type { EtcdFacts } from './facts.ts';
-import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import { shownUser, type Target } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
+import { known, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
+import { shownUser, type Target } from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import type { BackendOptions } from '../../../locks/backend.ts';
 import { permissionsOf, writes, rolesOf } from '../client/permissions.ts';
 

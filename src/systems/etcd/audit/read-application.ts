@@ -8,12 +8,12 @@ import {
   type ApplicationRights,
   type DeniedStep,
   type LockTrial,
-} from '../../../domain/audit/application-rights.ts';
-import { FencepostError } from '../../../domain/errors.ts';
-import { known, unknown, type Known } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+} from '../../../locks/model/audit/application-rights.ts';
+import { FencepostError } from '../../../base/domain/errors.ts';
+import { known, unknown, type Known } from '../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import { readIdentity } from '../backend/identity.ts';
 import { covers, everyKey, keyRange, queueRange } from '../client/key-range.ts';
 import { permissionsOf, rangeOf, reads, rolesOf, writes } from '../client/permissions.ts';

@@ -3,18 +3,18 @@ import type { Call } from '../client/member.ts';
 import type { EtcdConnection, MemberAnswer } from '../client/connection.ts';
 import { readMetrics } from '../client/metrics.ts';
 import type { EtcdFacts, EtcdMemberFacts, EtcdStatus } from './facts.ts';
-import { FencepostError } from '../../../domain/errors.ts';
-import { known, partial, unknown, type Known, mapKnown } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import { displayEndpoint } from '../../../domain/target.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+import { FencepostError } from '../../../base/domain/errors.ts';
+import { known, partial, unknown, type Known, mapKnown } from '../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import { displayEndpoint } from '../../../base/domain/target.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import { readAccount } from './read-account.ts';
 import { readApplication, writesAll } from './read-application.ts';
 import { permissionsOf } from '../client/permissions.ts';
 import { readLeases } from '../backend/leases.ts';
-import { sleep } from '../../../domain/waiting.ts';
+import { sleep } from '../../../base/domain/waiting.ts';
 import { orUnknown, readAlarms, readMembers } from '../backend/probe.ts';
-import type { FactRequest } from '../../../audit/suite.ts';
+import type { FactRequest } from '../../../locks/audit/suite.ts';
 import type { EtcdBackend } from '../backend/etcd-backend.ts';
 
 /** The maximum number of leases whose keys are read. */

@@ -1,7 +1,7 @@
 /** Converts the replies of etcd members to audit readings. */
 import type { EtcdFacts, EtcdMemberFacts, EtcdStatus } from './facts.ts';
-import { unknown } from '../../../domain/known.ts';
-import { reading, type Description, type Reading } from '../../../audit/readings.ts';
+import { unknown } from '../../../base/domain/known.ts';
+import { reading, type Description, type Reading } from '../../../locks/audit/readings.ts';
 
 /** One reading per member, from its status. */
 export function statuses(

@@ -1,8 +1,8 @@
 /** Checks of conditions that delay or block lock writes: disk latency, quota and alarms. */
-import type { Threshold } from '../../../domain/audit/profile.ts';
-import { valueOf } from '../../../domain/known.ts';
-import { limit } from '../../../audit/check.ts';
-import { failIf, judgeReadings, judgeBy, judgeFact } from '../../../audit/readings.ts';
+import type { Threshold } from '../../../locks/model/audit/profile.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import { limit } from '../../../locks/audit/check.ts';
+import { failIf, judgeReadings, judgeBy, judgeFact } from '../../../locks/audit/readings.ts';
 import { metrics, statuses } from './readings.ts';
 import type { EtcdCheck } from './facts.ts';
 

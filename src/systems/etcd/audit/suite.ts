@@ -1,13 +1,13 @@
-import { applicationCheck } from '../../../audit/application.ts';
-import { commonChecks } from '../../../audit/common.ts';
-import type { AuditSuite } from '../../../audit/suite.ts';
+import { applicationCheck } from '../../../locks/audit/application.ts';
+import { commonChecks } from '../../../locks/audit/common.ts';
+import type { AuditSuite } from '../../../locks/audit/suite.ts';
 import * as access from './access.ts';
 import * as leases from './leases.ts';
 import * as members from './members.ts';
 import * as storage from './storage.ts';
 import type { EtcdBackend } from '../backend/etcd-backend.ts';
 import type { EtcdFacts } from './facts.ts';
-import { requiringAllMembers } from '../../../audit/all-members.ts';
+import { requiringAllMembers } from '../../../locks/audit/all-members.ts';
 import { everyMember } from './readings.ts';
 
 const checks = [

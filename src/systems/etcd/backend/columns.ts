@@ -1,5 +1,5 @@
 /** The meaning of the `ls` columns on etcd. */
-import type { ColumnMeanings } from '../../../domain/lock/column-meanings.ts';
+import type { ColumnMeanings } from '../../../locks/model/column-meanings.ts';
 
 export const etcdColumns: ColumnMeanings = {
   NAME: 'The key prefix of a queued lock, or the key of a single-key lock.',

@@ -3,11 +3,11 @@
  * attach another lock after the last read. A watch from the release revision shows which keys were
  * deleted, and whether any was newer than the release.
  */
-import { FencepostError } from '../../../domain/errors.ts';
-import { known, unknown, type Known } from '../../../domain/known.ts';
-import type { EndedSession, ReleaseResult } from '../../../domain/lock/release.ts';
-import { bytesToText, type Text } from '../../../domain/text.ts';
-import { neverAborted } from '../../../domain/waiting.ts';
+import { FencepostError } from '../../../base/domain/errors.ts';
+import { known, unknown, type Known } from '../../../base/domain/known.ts';
+import type { EndedSession, ReleaseResult } from '../../../locks/model/release.ts';
+import { bytesToText, type Text } from '../../../base/domain/text.ts';
+import { neverAborted } from '../../../base/domain/waiting.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { openWatch, readUntil, type KeyEvent, type Watch } from '../client/watch.ts';
 import { leaseHex } from '../conventions/queue.ts';

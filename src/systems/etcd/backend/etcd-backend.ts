@@ -1,6 +1,6 @@
 /** The etcd backend for one cluster. Assembles the modules in this folder. */
-import { UsageError } from '../../../domain/errors.ts';
-import { displayTarget, type Target } from '../../../domain/target.ts';
+import { UsageError } from '../../../base/domain/errors.ts';
+import { displayTarget, type Target } from '../../../base/domain/target.ts';
 import { EtcdConnection } from '../client/connection.ts';
 import { selectConventions } from '../../../locks/conventions/convention-set.ts';
 import { etcdConventions } from '../conventions/built-in.ts';

@@ -4,10 +4,10 @@
  * the floor never decreases and never overwrites other data.
  */
 import type { ITxnRequest } from 'etcd3';
-import type { FencingToken } from '../../../domain/lock/fence.ts';
-import type { FloorPreview } from '../../../domain/lock/release.ts';
-import type { Text } from '../../../domain/text.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import type { FencingToken } from '../../../locks/model/fence.ts';
+import type { FloorPreview } from '../../../locks/model/release.ts';
+import type { Text } from '../../../base/domain/text.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { queueOf } from '../conventions/queue.ts';
 import type { StoredGrant } from './identity.ts';

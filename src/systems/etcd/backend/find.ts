@@ -1,7 +1,7 @@
 /** Finds the record behind a name: a queue of keys under `name/`, or the key `name` itself. */
-import { FencepostError, UsageError } from '../../../domain/errors.ts';
-import type { LockNote, LockRef } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import { FencepostError, UsageError } from '../../../base/domain/errors.ts';
+import type { LockNote, LockRef } from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { confidenceRank, forcedMatch } from '../../../locks/conventions/recognition.ts';
 import { withWitness } from '../../../locks/conventions/witness.ts';
 import { queueRange } from '../client/key-range.ts';

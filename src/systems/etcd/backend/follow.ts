@@ -1,12 +1,12 @@
 /** Follows locks with a watch on their range. Leases have no watch and are polled. */
 import pLimit from 'p-limit';
-import { FencepostError } from '../../../domain/errors.ts';
-import { bytesToText, textToBytes } from '../../../domain/text.ts';
+import { FencepostError } from '../../../base/domain/errors.ts';
+import { bytesToText, textToBytes } from '../../../base/domain/text.ts';
 import { rangeCall } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { openWatch, type KeyEvent, type Watch } from '../client/watch.ts';
 import { possibleQueueOf, queueOf } from '../conventions/queue.ts';
-import type { LockRef } from '../../../domain/lock/lock.ts';
+import type { LockRef } from '../../../locks/model/lock.ts';
 import type { LockFollower, LockQuery, FollowerEvents } from '../../../locks/backend.ts';
 import { prefixRange, within, type KeyRange } from '../client/key-range.ts';
 import { literalHead, rereadLocks } from './list.ts';

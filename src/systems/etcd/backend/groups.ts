@@ -3,7 +3,7 @@
  * complete at the first key outside its prefix, so only prefixes that enclose the current key are
  * open.
  */
-import type { Text } from '../../../domain/text.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { firstInQueue, olderKey, queueOf } from '../conventions/queue.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 

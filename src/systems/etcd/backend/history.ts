@@ -3,11 +3,11 @@
  * only a live lease proves that the deletion was explicit. Compaction limits the history, and can
  * occur during the replay.
  */
-import type { FenceRecord } from '../../../domain/lock/fence.ts';
-import { FencepostError } from '../../../domain/errors.ts';
-import { known, unknown, type Known } from '../../../domain/known.ts';
-import type { LockRef } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import type { FenceRecord } from '../../../locks/model/fence.ts';
+import { FencepostError } from '../../../base/domain/errors.ts';
+import { known, unknown, type Known } from '../../../base/domain/known.ts';
+import type { LockRef } from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { replayEvents } from '../client/watch.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import type { LockHistory } from '../../../locks/backend.ts';

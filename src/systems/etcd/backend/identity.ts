@@ -4,8 +4,8 @@
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import type { ConventionId, IdentityRecord, LockIdentity } from '../../../domain/lock/lock.ts';
-import { parseText } from '../../../domain/text.ts';
+import type { ConventionId, IdentityRecord, LockIdentity } from '../../../locks/model/lock.ts';
+import { parseText } from '../../../base/domain/text.ts';
 import { toIdentityRecord, parseIdentityRecord } from '../../../locks/identity-record.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 

@@ -5,8 +5,8 @@ import type {
   LockRef,
   LockSnapshot,
   OwnerEvidence,
-} from '../../../domain/lock/lock.ts';
-import { known, unknown } from '../../../domain/known.ts';
+} from '../../../locks/model/lock.ts';
+import { known, unknown } from '../../../base/domain/known.ts';
 import { detachedLease, isOnOwnLease, leaseHex } from '../conventions/queue.ts';
 import { sharedOwnerNote } from '../../../locks/conventions/owner-shape.ts';
 import { findLock, type Found } from './find.ts';

@@ -1,9 +1,9 @@
 /** Queries the remaining and granted TTL of leases, with limited concurrency. */
 import pLimit from 'p-limit';
-import { FencepostError } from '../../../domain/errors.ts';
-import { unknown, known, type Known } from '../../../domain/known.ts';
-import type { Lease } from '../../../domain/lock/lease.ts';
-import type { Text } from '../../../domain/text.ts';
+import { FencepostError } from '../../../base/domain/errors.ts';
+import { unknown, known, type Known } from '../../../base/domain/known.ts';
+import type { Lease } from '../../../locks/model/lease.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { leaseCall } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { leaseHex } from '../conventions/queue.ts';

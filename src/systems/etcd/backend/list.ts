@@ -3,10 +3,10 @@
  * holders' leases. Memory does not grow with the number of keys.
  */
 import type { LimitFunction } from 'p-limit';
-import { FencepostError } from '../../../domain/errors.ts';
-import { globMatcher } from '../../../domain/glob.ts';
-import { markMaybeData, type LockRef, type LockSnapshot } from '../../../domain/lock/lock.ts';
-import { bytesToText, textToBytes, type Text, parseText } from '../../../domain/text.ts';
+import { FencepostError } from '../../../base/domain/errors.ts';
+import { globMatcher } from '../../../base/domain/glob.ts';
+import { markMaybeData, type LockRef, type LockSnapshot } from '../../../locks/model/lock.ts';
+import { bytesToText, textToBytes, type Text, parseText } from '../../../base/domain/text.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import type { ListTally, LockQuery } from '../../../locks/backend.ts';
 import { ahead } from '../../../locks/streams.ts';

@@ -1,7 +1,7 @@
 /** Go's mutex and election wait for every older key under their prefix, even for application data. */
-import { warning } from '../../../domain/lock/diagnosis.ts';
-import { blockingKeyNote } from '../../../domain/lock/effect.ts';
-import type { LockNote } from '../../../domain/lock/lock.ts';
+import { warning } from '../../../locks/model/diagnosis.ts';
+import { blockingKeyNote } from '../../../locks/model/effect.ts';
+import type { LockNote } from '../../../locks/model/lock.ts';
 import { firstInQueue } from '../conventions/queue.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 import type { Recognized } from './recognize.ts';

@@ -1,9 +1,9 @@
 /** Checks during planning that the account may write every key that a release changes. */
-import { FencepostError } from '../../../domain/errors.ts';
-import { valueOf } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { Preflight, PreviewOptions } from '../../../domain/lock/release.ts';
-import type { Text } from '../../../domain/text.ts';
+import { FencepostError } from '../../../base/domain/errors.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import type { Preflight, PreviewOptions } from '../../../locks/model/release.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { readIdentity } from './identity.ts';
 import { previewRelease } from './preview.ts';
 import type { EtcdContext } from './context.ts';

@@ -1,9 +1,9 @@
 /** Previews a release from the snapshot, without querying the server. */
-import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import { blockingKeyNote } from '../../../domain/lock/effect.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { PreviewOptions, ReleasePreview } from '../../../domain/lock/release.ts';
-import type { Text } from '../../../domain/text.ts';
+import { known, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
+import { blockingKeyNote } from '../../../locks/model/effect.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import type { PreviewOptions, ReleasePreview } from '../../../locks/model/release.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { type Obstacle, unrecognizedFormat } from '../../../locks/ability.ts';
 import { firstWaiter, releasePreview } from '../../../locks/release-preview.ts';
 import { leaseHex } from '../conventions/queue.ts';

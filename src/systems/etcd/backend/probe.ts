@@ -1,9 +1,9 @@
 /** Reports the cluster's version, topology, health and capabilities. */
 import type { IMember } from 'etcd3';
-import { FencepostError } from '../../../domain/errors.ts';
-import { known, partial, unknown, type Known } from '../../../domain/known.ts';
-import type { Ability, Capabilities, ServerInfo } from '../../../domain/lock/server-info.ts';
-import { stringToText } from '../../../domain/text.ts';
+import { FencepostError } from '../../../base/domain/errors.ts';
+import { known, partial, unknown, type Known } from '../../../base/domain/known.ts';
+import type { Ability, Capabilities, ServerInfo } from '../../../locks/model/server-info.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import { seesLeader, type EtcdConnection, type MemberAnswer } from '../client/connection.ts';
 import { readServerView } from './server-view.ts';
 

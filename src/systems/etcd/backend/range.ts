@@ -2,8 +2,8 @@
  * Reads key ranges in pages at one revision. Pages shrink when replies are large, so memory stays
  * bounded for many keys and for large values.
  */
-import { FencepostError } from '../../../domain/errors.ts';
-import { textToBytes, type Text } from '../../../domain/text.ts';
+import { FencepostError } from '../../../base/domain/errors.ts';
+import { textToBytes, type Text } from '../../../base/domain/text.ts';
 import { rangeCall, type ReplyHeader, type RangeReply } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { keyRange, type KeyRange } from '../client/key-range.ts';

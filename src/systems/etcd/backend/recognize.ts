@@ -1,5 +1,5 @@
 /** Determines a record's convention, and whether it counts as a lock. */
-import type { Confidence } from '../../../domain/lock/lock.ts';
+import type { Confidence } from '../../../locks/model/lock.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import { plainEtcd } from '../conventions/single-key.ts';
 import {

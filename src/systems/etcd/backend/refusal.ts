@@ -1,10 +1,10 @@
 /** Explains a denied range read, so that it is not mistaken for an empty result. */
-import { FencepostError, PermissionError } from '../../../domain/errors.ts';
-import { bytesToText, type Text } from '../../../domain/text.ts';
+import { FencepostError, PermissionError } from '../../../base/domain/errors.ts';
+import { bytesToText, type Text } from '../../../base/domain/text.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { prefixRange, type KeyRange } from '../client/key-range.ts';
 import { permissionsOf, rangeOf, reads, rolesOf } from '../client/permissions.ts';
-import { shellQuote } from '../../../platform/terminal/escape.ts';
+import { shellQuote } from '../../../base/platform/terminal/escape.ts';
 
 /**
  * @param what the range that was requested, e.g. `every key` or `keys that begin with /locks`

@@ -4,12 +4,12 @@
  * transaction is never resent after a lost reply.
  */
 import type { ITxnRequest, ITxnResponse } from 'etcd3';
-import { FencepostError, Interrupted, expectedError } from '../../../domain/errors.ts';
-import { unknown } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { ReleaseOptions, ReleaseResult } from '../../../domain/lock/release.ts';
-import { neverAborted } from '../../../domain/waiting.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { FencepostError, Interrupted, expectedError } from '../../../base/domain/errors.ts';
+import { unknown } from '../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import type { ReleaseOptions, ReleaseResult } from '../../../locks/model/release.ts';
+import { neverAborted } from '../../../base/domain/waiting.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import {
   refusedRelease,
   unknownRelease,

@@ -1,8 +1,8 @@
 /** Folds the events of one lock's keys into its past holders. Pure. */
-import type { FenceRecord } from '../../../domain/lock/fence.ts';
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import { valueOf } from '../../../domain/known.ts';
-import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
+import type { FenceRecord } from '../../../locks/model/fence.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import { bytesToText, stringToText, type Text } from '../../../base/domain/text.ts';
 import type { KeyEvent } from '../client/watch.ts';
 import { plainEtcd } from '../conventions/single-key.ts';
 import { inQueueOrder, queueOf } from '../conventions/queue.ts';

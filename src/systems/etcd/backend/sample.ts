@@ -2,11 +2,11 @@
  * Reads the lease of one etcd grant for the lease sampler. etcd rounds TTLs down to whole seconds,
  * and resets all of them after a restart or an election.
  */
-import { mapKnown, valueOf } from '../../../domain/known.ts';
-import type { RenewalSample } from '../../../domain/lock/lease.ts';
-import { noSample } from '../../../domain/lock/liveness.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import { minWindowMsOf, resolutionMsOf } from '../../../domain/lock/renewal.ts';
+import { mapKnown, valueOf } from '../../../base/domain/known.ts';
+import type { RenewalSample } from '../../../locks/model/lease.ts';
+import { noSample } from '../../../locks/model/liveness.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import { minWindowMsOf, resolutionMsOf } from '../../../locks/model/renewal.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { bindingSchedule, overdueAfterMs } from '../../../locks/conventions/renewal.ts';
 import {

@@ -1,6 +1,6 @@
 /** Identifies the responding member and its role. */
-import { known, unknown } from '../../../domain/known.ts';
-import { FencepostError } from '../../../domain/errors.ts';
+import { known, unknown } from '../../../base/domain/known.ts';
+import { FencepostError } from '../../../base/domain/errors.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { leaseCall, statusCall } from '../client/reads.ts';
 import type { SnapshotContext } from './snapshot.ts';

@@ -1,7 +1,7 @@
 /** Builds a `LockSnapshot` from a record, its convention and its leases. */
-import type { Waiters } from '../../../domain/lock/holder.ts';
-import type { LockNote, LockSnapshot, ServerView } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import type { Waiters } from '../../../locks/model/holder.ts';
+import type { LockNote, LockSnapshot, ServerView } from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { toRecognition, undecoded } from '../../../locks/conventions/recognition.ts';
 import { decodeBlockedQueue, leaseHex } from '../conventions/queue.ts';
@@ -11,8 +11,8 @@ import { holderOf, otherKeyFinding } from './other-keys.ts';
 import type { Recognized } from './recognize.ts';
 import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 import { withMaskedOwners } from '../../../locks/owner-secrets.ts';
-import { atLeast } from '../../../domain/lock/times.ts';
-import type { Lease } from '../../../domain/lock/lease.ts';
+import { atLeast } from '../../../locks/model/times.ts';
+import type { Lease } from '../../../locks/model/lease.ts';
 
 export interface SnapshotContext {
   readonly clusterId: string;

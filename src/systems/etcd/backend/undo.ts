@@ -1,8 +1,8 @@
 /** Puts back a deleted key that had no lease. It gets a new, and so a higher, create revision. */
 import type { ITxnRequest, ITxnResponse } from 'etcd3';
 import { z } from 'zod';
-import { bytesToText, parseText } from '../../../domain/text.ts';
-import { neverAborted } from '../../../domain/waiting.ts';
+import { bytesToText, parseText } from '../../../base/domain/text.ts';
+import { neverAborted } from '../../../base/domain/waiting.ts';
 import {
   deniedUndo,
   parseUndo,
@@ -10,7 +10,7 @@ import {
   takenSince,
   type Restoration,
 } from '../../../locks/restoration.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import { keyRange, queueRange, rangeFields } from '../client/key-range.ts';
 import { replayEvents } from '../client/watch.ts';
 import type { EtcdContext } from './context.ts';

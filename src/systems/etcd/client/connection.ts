@@ -8,10 +8,10 @@ import {
   Interrupted,
   PermissionError,
   TargetError,
-} from '../../../domain/errors.ts';
-import { displayTarget, type Target } from '../../../domain/target.ts';
-import { untilAborted, neverAborted } from '../../../domain/waiting.ts';
-import { clientCommonName } from '../../../platform/tls-files.ts';
+} from '../../../base/domain/errors.ts';
+import { displayTarget, type Target } from '../../../base/domain/target.ts';
+import { untilAborted, neverAborted } from '../../../base/domain/waiting.ts';
+import { clientCommonName } from '../../../base/platform/tls-files.ts';
 import { statusCall } from './reads.ts';
 import { isMemberTrouble, toFencepostError, type ErrorContext } from './errors.ts';
 import { callOptions, EtcdMember, readCredentials, type Call } from './member.ts';
@@ -22,8 +22,8 @@ import {
   withoutStatus,
   type MemberAnswer,
 } from './member-answers.ts';
-import { IdleCheck } from '../../../platform/silent-members.ts';
-import { retryWhile } from '../../../platform/retry.ts';
+import { IdleCheck } from '../../../base/platform/silent-members.ts';
+import { retryWhile } from '../../../base/platform/retry.ts';
 
 export { seesLeader, type MemberAnswer };
 

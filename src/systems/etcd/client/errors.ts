@@ -2,7 +2,7 @@
  * Translates etcd and gRPC failures into fencepost errors. Parsing of statuses and error text
  * belongs in this module.
  */
-import { passwordHint } from '../../../domain/client-options.ts';
+import { passwordHint } from '../../../base/domain/client-options.ts';
 import { etcdScheme } from '../target.ts';
 import {
   FencepostError,
@@ -11,8 +11,8 @@ import {
   TargetError,
   type ErrorDetails,
   errorMessage,
-} from '../../../domain/errors.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+} from '../../../base/domain/errors.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 
 /** The operation that failed. It determines whether the error is definite. */
 export interface ErrorContext {

@@ -1,5 +1,5 @@
 /** Key ranges in etcd's notation. An `end` of one zero byte means unbounded. */
-import { textToBytes, type Text } from '../../../domain/text.ts';
+import { textToBytes, type Text } from '../../../base/domain/text.ts';
 
 /** The range [from, end), or the single key `from` if `end` is undefined. */
 export interface KeyRange {

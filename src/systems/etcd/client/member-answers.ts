@@ -1,5 +1,5 @@
 /** Evaluates the members' replies to a status request. */
-import { PermissionError, TargetError, type FencepostError } from '../../../domain/errors.ts';
+import { PermissionError, TargetError, type FencepostError } from '../../../base/domain/errors.ts';
 import type { EtcdMember } from './member.ts';
 import type { MemberStatus } from './reads.ts';
 

@@ -15,8 +15,8 @@ import {
 } from '@grpc/grpc-js';
 import { noop } from 'cockatiel';
 import { Etcd3, type IOptions } from 'etcd3';
-import { displayEndpoint, type Endpoint, type TlsOptions } from '../../../domain/target.ts';
-import { readTlsFiles } from '../../../platform/tls-files.ts';
+import { displayEndpoint, type Endpoint, type TlsOptions } from '../../../base/domain/target.ts';
+import { readTlsFiles } from '../../../base/platform/tls-files.ts';
 import { tokenRefusal } from './errors.ts';
 
 /** The raw RPC clients of etcd3. Its helpers are not used. */

@@ -1,8 +1,8 @@
 /** Reads a member's /metrics over HTTP on its client port. Access is often blocked. */
-import { known, unknown, type Known } from '../../../domain/known.ts';
-import { displayEndpoint, type Endpoint, type TlsOptions } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
-import { httpGet, type HttpTls } from '../../../platform/http-get.ts';
+import { known, unknown, type Known } from '../../../base/domain/known.ts';
+import { displayEndpoint, type Endpoint, type TlsOptions } from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
+import { httpGet, type HttpTls } from '../../../base/platform/http-get.ts';
 import { readCredentials } from './member.ts';
 
 const maxBodyBytes = 8 * 1024 * 1024;

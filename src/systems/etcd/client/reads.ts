@@ -1,6 +1,6 @@
 /** Status, range and lease requests, with etcd3's replies converted to `Text` and `bigint`. */
 import type { IKeyValue, IResponseHeader } from 'etcd3';
-import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
+import { bytesToText, stringToText, type Text } from '../../../base/domain/text.ts';
 import type { EtcdKey } from '../conventions/types.ts';
 import { rangeFields, type KeyRange } from './key-range.ts';
 import type { Call } from './member.ts';

@@ -3,9 +3,9 @@
  * reports the compact revision and never reconnects.
  */
 import type { IEvent, IKeyValue, IWatchCreateRequest, IWatchRequest, IWatchResponse } from 'etcd3';
-import { type FencepostError, Interrupted, TargetError } from '../../../domain/errors.ts';
-import { stringToText } from '../../../domain/text.ts';
-import { Wakeable } from '../../../domain/waiting.ts';
+import { type FencepostError, Interrupted, TargetError } from '../../../base/domain/errors.ts';
+import { stringToText } from '../../../base/domain/text.ts';
+import { Wakeable } from '../../../base/domain/waiting.ts';
 import type { EtcdConnection, MemberStream } from './connection.ts';
 import { rangeFields, type KeyRange } from './key-range.ts';
 

@@ -1,5 +1,5 @@
 /** Builds an etcd convention from a custom description: one key, or a queue of leased keys. */
-import type { Text } from '../../../domain/text.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { decodeKey, decodeQueue, queueOf } from './queue.ts';
 import { readOwner, withOwners } from '../../../locks/conventions/custom/owner.ts';

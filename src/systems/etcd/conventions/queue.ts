@@ -2,14 +2,14 @@
  * Shared decoding for etcd conventions. A lock is a single key, or a queue of `name/<lease id>`
  * keys in which the oldest is the holder.
  */
-import type { Holder, OwnerToken, Waiter, Waiters } from '../../../domain/lock/holder.ts';
-import { known, unknown } from '../../../domain/known.ts';
-import type { LockNote } from '../../../domain/lock/lock.ts';
-import { parseText, stringToText, type Text } from '../../../domain/text.ts';
+import type { Holder, OwnerToken, Waiter, Waiters } from '../../../locks/model/holder.ts';
+import { known, unknown } from '../../../base/domain/known.ts';
+import type { LockNote } from '../../../locks/model/lock.ts';
+import { parseText, stringToText, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { placeInValue, weakness } from '../../../locks/conventions/owner-shape.ts';
 import type { EtcdKey, EtcdRecord } from './types.ts';
-import { operatorHoldPrefix } from '../../../domain/lock/release.ts';
+import { operatorHoldPrefix } from '../../../locks/model/release.ts';
 
 /** A lease id as etcdctl prints it. */
 export function leaseHex(lease: bigint): Text {

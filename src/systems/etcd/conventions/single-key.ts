@@ -1,7 +1,7 @@
 /** Conventions in which the lock is a single key, held by the client that creates it. */
-import { known, unknown, type Known } from '../../../domain/known.ts';
-import type { OwnerPlace, Waiters } from '../../../domain/lock/holder.ts';
-import { parseText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
+import { known, unknown, type Known } from '../../../base/domain/known.ts';
+import type { OwnerPlace, Waiters } from '../../../locks/model/holder.ts';
+import { parseText, stringToText, textToBytes, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { decodeKey, isOnOwnLease, leaseHex } from './queue.ts';
 import { holderDocument } from '../../../locks/conventions/holder-document.ts';

@@ -7,16 +7,16 @@ import {
   type MissingGrant,
   type LeaseProbe,
 } from '../../../chaos/protocol/cluster-access.ts';
-import { expectedError } from '../../../domain/errors.ts';
-import type { Target, Endpoint } from '../../../domain/target.ts';
-import { neverAborted } from '../../../domain/waiting.ts';
+import { expectedError } from '../../../base/domain/errors.ts';
+import type { Target, Endpoint } from '../../../base/domain/target.ts';
+import { neverAborted } from '../../../base/domain/waiting.ts';
 import { prefixRange } from '../client/key-range.ts';
 import type { Call } from '../client/member.ts';
 import { rangeCall, writeProbeCall, grantCall } from '../client/reads.ts';
 import { connectTo, discover, entryPoints, health } from './membership.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
 import { etcdWitnesses } from './witnesses.ts';
-import { keepAlive } from '../protocols/client.ts';
+import { keepAlive } from '../client/lock-calls.ts';
 
 export const etcdCluster: ClusterAccess = {
   greeting: 'GET /version HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n',

@@ -5,11 +5,11 @@ import type {
   Member,
 } from '../../../chaos/protocol/cluster-access.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
-import { expectedError } from '../../../domain/errors.ts';
-import { known, partial, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import { distinctEndpoints, type Endpoint, type Target } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
-import { neverAborted } from '../../../domain/waiting.ts';
+import { expectedError } from '../../../base/domain/errors.ts';
+import { known, partial, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
+import { distinctEndpoints, type Endpoint, type Target } from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
+import { neverAborted } from '../../../base/domain/waiting.ts';
 import { readMembers } from '../backend/probe.ts';
 import { EtcdConnection } from '../client/connection.ts';
 import { statusCall, type MemberStatus } from '../client/reads.ts';

@@ -1,7 +1,7 @@
 /** Reads and writes the keys of a witness. A read is linearizable, so it needs a quorum. */
 import type { WitnessStore } from '../../../chaos/protocol/cluster-access.ts';
-import type { Target } from '../../../domain/target.ts';
-import { neverAborted } from '../../../domain/waiting.ts';
+import type { Target } from '../../../base/domain/target.ts';
+import { neverAborted } from '../../../base/domain/waiting.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import type { KeyRange } from '../client/key-range.ts';
 import { rangeCall } from '../client/reads.ts';

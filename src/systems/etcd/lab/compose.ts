@@ -1,14 +1,14 @@
 /** etcd in a Compose file. Every image takes its flags and their `ETCD_` variables. */
-import { expectedError, PermissionError } from '../../../domain/errors.ts';
-import type { Target } from '../../../domain/target.ts';
-import { neverAborted } from '../../../domain/waiting.ts';
+import { expectedError, PermissionError } from '../../../base/domain/errors.ts';
+import type { Target } from '../../../base/domain/target.ts';
+import { neverAborted } from '../../../base/domain/waiting.ts';
 import {
   captures,
   type ComposeSupport,
   type ServerHints,
   type ServiceSettings,
-} from '../../../lab/compose/support.ts';
-import { requestTimeoutMs } from '../../../lab/wire.ts';
+} from '../../../chaos/lab/compose/support.ts';
+import { requestTimeoutMs } from '../../../chaos/lab/wire.ts';
 import { EtcdConnection } from '../client/connection.ts';
 import { rangeCall } from '../client/reads.ts';
 import { memberStatus } from '../protocols/members.ts';

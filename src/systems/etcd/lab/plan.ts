@@ -1,10 +1,10 @@
 /** Plans an etcd lab of one or three members: flags, readiness, and rejoining after data loss. */
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { TargetError } from '../../../domain/errors.ts';
-import { stringToText } from '../../../domain/text.ts';
-import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
-import { requireProgram, type LabProgram } from '../../../lab/programs.ts';
+import { TargetError } from '../../../base/domain/errors.ts';
+import { stringToText } from '../../../base/domain/text.ts';
+import type { LabPlan, LabDeployment, ServerPlan } from '../../../chaos/lab/plan.ts';
+import { requireProgram, type LabProgram } from '../../../chaos/lab/programs.ts';
 import { findEtcd } from './program.ts';
 import { postJson, type ClientCertificate } from './query.ts';
 

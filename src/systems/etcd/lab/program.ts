@@ -1,6 +1,6 @@
-import type { Environment } from '../../../domain/env.ts';
-import { findProgram, queryVersion, type LabProgram } from '../../../lab/programs.ts';
-import type { ServerProgram } from '../../../lab/recipe.ts';
+import type { Environment } from '../../../base/domain/env.ts';
+import { findProgram, queryVersion, type LabProgram } from '../../../chaos/lab/programs.ts';
+import type { ServerProgram } from '../../../chaos/lab/recipe.ts';
 
 export const etcdProgram: ServerProgram = {
   name: 'etcd',

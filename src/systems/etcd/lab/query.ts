@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
-import { requestTimeoutMs } from '../../../lab/wire.ts';
+import { requestTimeoutMs } from '../../../chaos/lab/wire.ts';
 
 export interface ClientCertificate {
   readonly certFile: string;

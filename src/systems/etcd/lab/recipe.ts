@@ -1,4 +1,4 @@
-import type { LabRecipe } from '../../../lab/recipe.ts';
+import type { LabRecipe } from '../../../chaos/lab/recipe.ts';
 import { planEtcd } from './plan.ts';
 import { etcdProgram } from './program.ts';
 

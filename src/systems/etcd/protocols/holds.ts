@@ -1,7 +1,7 @@
 /** Folds the events of one lock's keys into its grants. Pure. */
 import type { KeyEvent } from '../client/watch.ts';
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import { bytesToText } from '../../../domain/text.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
+import { bytesToText } from '../../../base/domain/text.ts';
 
 /** One grant: the revisions during which its key was first in the queue. */
 export interface RevisionGrant {

@@ -1,6 +1,6 @@
 /** Operator actions that bypass the holder: deleting its key or revoking its lease. */
 import { type EtcdConnection, openEtcdConnection } from '../client/connection.ts';
-import { lockRange, type EtcdLayout } from './client.ts';
+import { lockRange, type EtcdLayout } from '../client/lock-calls.ts';
 import { keyRange } from '../client/key-range.ts';
 import type {
   Intervention,

@@ -5,7 +5,7 @@
  * Go programs can read it. Lock names must not nest: `a` and `a/b` would block each other.
  */
 import type { ICompare, IRequestOp } from 'etcd3';
-import { bytesToText } from '../../../domain/text.ts';
+import { bytesToText } from '../../../base/domain/text.ts';
 import { openWatch } from '../client/watch.ts';
 import {
   etcdWire,
@@ -18,7 +18,7 @@ import {
   transact,
   untilDeleted,
   type Granted,
-} from './client.ts';
+} from '../client/lock-calls.ts';
 import { openEtcdConnection } from '../client/connection.ts';
 import { etcdInterventions } from './interventions.ts';
 import { observeEtcdLocks } from './observer.ts';
@@ -29,13 +29,13 @@ import type {
   LockProtocol,
   Reply,
 } from '../../../chaos/protocol/protocol.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import { rangeFields } from '../client/key-range.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { endLease } from '../lock-reader.ts';
 import { EtcdLockClient, leaseMutations } from './skeleton.ts';
 import { isMemberTrouble } from '../client/errors.ts';
-import { retryWhile } from '../../../platform/retry.ts';
+import { retryWhile } from '../../../base/platform/retry.ts';
 
 const memberCheckEveryMs = 1000;
 

@@ -1,8 +1,8 @@
 /** Queries the roles of etcd members, and transfers leadership. */
 import { EtcdConnection } from '../client/connection.ts';
-import { FencepostError } from '../../../domain/errors.ts';
-import type { Endpoint, Target } from '../../../domain/target.ts';
-import { neverAborted } from '../../../domain/waiting.ts';
+import { FencepostError } from '../../../base/domain/errors.ts';
+import type { Endpoint, Target } from '../../../base/domain/target.ts';
+import { neverAborted } from '../../../base/domain/waiting.ts';
 import { statusCall, type MemberStatus } from '../client/reads.ts';
 
 function connectTo(target: Target, endpoint: Endpoint, timeoutMs: number): EtcdConnection {

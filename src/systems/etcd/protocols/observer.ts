@@ -3,13 +3,13 @@
  * revisions since it was opened. etcd stores no reason for a deletion, so a release is identified
  * by its record. Other causes are inferred from polls, and from whether the lease outlived the key.
  */
-import { expectedError } from '../../../domain/errors.ts';
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
+import { expectedError } from '../../../base/domain/errors.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
 import { type EtcdConnection, openEtcdConnection } from '../client/connection.ts';
 import { covers, everyKey, prefixRange, rangeFields, type KeyRange } from '../client/key-range.ts';
 import { rangeCall, statusCall } from '../client/reads.ts';
 import { replayEvents } from '../client/watch.ts';
-import { lockRange, nameBytes, releaseKey, type EtcdLayout } from './client.ts';
+import { lockRange, nameBytes, releaseKey, type EtcdLayout } from '../client/lock-calls.ts';
 import { HoldLog, type RevisionGrant } from './holds.ts';
 import type {
   LockObserver,
@@ -19,9 +19,9 @@ import type {
   ProtocolContext,
   Surroundings,
 } from '../../../chaos/protocol/protocol.ts';
-import { neverAborted } from '../../../domain/waiting.ts';
+import { neverAborted } from '../../../base/domain/waiting.ts';
 import { observationFailed, requireRunPrefix } from '../../../chaos/protocol/observation.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import { leaseHex } from '../conventions/queue.ts';
 import { readQueue, readTtlMs, deleteKeys } from '../lock-reader.ts';
 

@@ -4,7 +4,7 @@
  * late.
  */
 import type { ICompare } from 'etcd3';
-import { etcdWire, grantLease, nameBytes, transact } from './client.ts';
+import { etcdWire, grantLease, nameBytes, transact } from '../client/lock-calls.ts';
 import { openEtcdConnection } from '../client/connection.ts';
 import { etcdInterventions } from './interventions.ts';
 import { observeEtcdLocks } from './observer.ts';
@@ -16,7 +16,7 @@ import {
   type Reply,
 } from '../../../chaos/protocol/protocol.ts';
 import { pollWhileBusy } from '../../../chaos/protocol/poll.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import { endLease } from '../lock-reader.ts';
 import { EtcdLockClient, leaseMutations } from './skeleton.ts';
 

@@ -10,8 +10,8 @@ import {
   type Reply,
   type LostListener,
 } from '../../../chaos/protocol/protocol.ts';
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import { bytesToText } from '../../../domain/text.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
+import { bytesToText } from '../../../base/domain/text.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import { rangeFields } from '../client/key-range.ts';
 import {
@@ -25,8 +25,8 @@ import {
   transact,
   type EtcdLayout,
   type Granted,
-} from './client.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+} from '../client/lock-calls.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import { leaseCall } from '../client/reads.ts';
 
 /** The mutations of both protocols, apart from those of the fencing token. */

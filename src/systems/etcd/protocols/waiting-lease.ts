@@ -1,6 +1,6 @@
 /** Keeps a contender's lease alive while it waits in an etcd queue. */
 import type { EtcdConnection } from '../client/connection.ts';
-import { keepAlive, type Granted } from './client.ts';
+import { keepAlive, type Granted } from '../client/lock-calls.ts';
 import type { Reply } from '../../../chaos/protocol/protocol.ts';
 
 export const leaseEnded: Reply<never> = {

@@ -1,9 +1,9 @@
 /** Lets a program log in to a temporary Redis server with the credentials of its own server. */
 import { connect, createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
-import type { Endpoint } from '../../../domain/target.ts';
-import { rawFraming, type FrameSplitter } from '../../../proxy/framing.ts';
-import { listenOnLoopback, type Listener } from '../../../proxy/listen.ts';
+import type { Endpoint } from '../../../base/domain/target.ts';
+import { rawFraming, type FrameSplitter } from '../../../chaos/proxy/framing.ts';
+import { listenOnLoopback, type Listener } from '../../../chaos/proxy/listen.ts';
 import { respFraming } from '../framing.ts';
 import { parseResp, serializeResp } from './resp-tree.ts';
 

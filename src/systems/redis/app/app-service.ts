@@ -4,15 +4,15 @@ import {
   type LockConnection,
   type ServerDescription,
   type ServerOrigin,
-} from '../../../services/services.ts';
+} from '../../../chaos/services/services.ts';
 import {
   displayEndpoint,
   reachableAt,
   type Endpoint,
   type NatEntry,
   type Target,
-} from '../../../domain/target.ts';
-import { tlsOptions } from '../../../platform/tls-options.ts';
+} from '../../../base/domain/target.ts';
+import { tlsOptions } from '../../../base/platform/tls-options.ts';
 import { serverConnection, type ClientOptions, type RedisSender } from '../client/outcomes.ts';
 import { fieldsOf, items } from '../client/replies.ts';
 import { connectToTarget, sentinelConnection } from '../client/routing.ts';

@@ -1,11 +1,11 @@
 /** Counts the keys that the user's code can reach on the user's Redis servers. */
-import { getOrInsert } from '../../../domain/get-or-insert.ts';
-import type { Target } from '../../../domain/target.ts';
+import { getOrInsert } from '../../../base/domain/get-or-insert.ts';
+import type { Target } from '../../../base/domain/target.ts';
 import {
   otherDatabases,
   type DatabaseContents,
   type Writers,
-} from '../../../services/server-contents.ts';
+} from '../../../chaos/services/server-contents.ts';
 import type { RedisSender, TargetConnection } from '../client/outcomes.ts';
 import { databaseOf } from '../target.ts';
 

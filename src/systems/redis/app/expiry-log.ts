@@ -1,6 +1,6 @@
 /** Has temporary Redis servers report the keys that expire. It changes their configuration. */
-import { bytesToText } from '../../../domain/text.ts';
-import type { ExpiryLog } from '../../../services/server-data.ts';
+import { bytesToText } from '../../../base/domain/text.ts';
+import type { ExpiryLog } from '../../../chaos/services/server-data.ts';
 import type { KeyTracking } from '../client/connection.ts';
 import { tolerated } from '../client/errors.ts';
 import type { ServerConnection, TargetConnection } from '../client/outcomes.ts';

@@ -1,7 +1,7 @@
 /** Reads and writes whole keys of a temporary Redis server, in every database. */
-import type { DataRow } from '../../../services/server-data.ts';
-import { TargetError } from '../../../domain/errors.ts';
-import { bytesToText, stringToText, textToBytes } from '../../../domain/text.ts';
+import type { DataRow } from '../../../chaos/services/server-data.ts';
+import { TargetError } from '../../../base/domain/errors.ts';
+import { bytesToText, stringToText, textToBytes } from '../../../base/domain/text.ts';
 import type { RedisCommand, RedisSender } from '../client/outcomes.ts';
 import { items, type RedisValue } from '../client/replies.ts';
 

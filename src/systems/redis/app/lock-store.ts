@@ -1,14 +1,14 @@
 /** Reads any Redis key as a lock: a string has one entry, and a collection has one per member. */
-import type { LockEntry, LockStore, RecordKind } from '../../../services/services.ts';
-import { displayTarget, type Target } from '../../../domain/target.ts';
-import { isWholeName } from '../../../domain/glob.ts';
-import { unknown } from '../../../domain/known.ts';
-import { parseText, textToBytes } from '../../../domain/text.ts';
-import { TargetError } from '../../../domain/errors.ts';
+import type { LockEntry, LockStore, RecordKind } from '../../../chaos/services/services.ts';
+import { displayTarget, type Target } from '../../../base/domain/target.ts';
+import { isWholeName } from '../../../base/domain/glob.ts';
+import { unknown } from '../../../base/domain/known.ts';
+import { parseText, textToBytes } from '../../../base/domain/text.ts';
+import { TargetError } from '../../../base/domain/errors.ts';
 import { redisConventions } from '../conventions/built-in.ts';
 import type { RedisRecord } from '../conventions/types.ts';
 import { isMaintenanceLock } from './housekeeping.ts';
-import { maxTokenBytes } from '../wire.ts';
+import { maxTokenBytes } from './wire.ts';
 import { items, type RedisValue } from '../client/replies.ts';
 import type { RedisCommand, RedisSender, TargetConnection } from '../client/outcomes.ts';
 import { scanKeys } from '../lock-reader.ts';

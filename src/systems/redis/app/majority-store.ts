@@ -1,5 +1,5 @@
 /** Reads a Redlock: its holder is the owner that a majority of the servers have. */
-import type { LockEntry, LockStore } from '../../../services/services.ts';
+import type { LockEntry, LockStore } from '../../../chaos/services/services.ts';
 import { majorityOf } from '../backend/topologies/redlock-votes.ts';
 
 /** @param stores one for each server */

@@ -1,5 +1,5 @@
 /** What a test of a queue worker requires of a temporary Redis server. */
-import type { KeyCollection } from '../../../services/server-data.ts';
+import type { KeyCollection } from '../../../chaos/services/server-data.ts';
 import type { RedisSender } from '../client/outcomes.ts';
 import { items } from '../client/replies.ts';
 import { send } from './key-values.ts';

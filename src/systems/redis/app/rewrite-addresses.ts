@@ -1,6 +1,6 @@
 /** Replaces the server addresses in Sentinel and Cluster replies with the addresses of their proxies. */
-import type { Endpoint } from '../../../domain/target.ts';
-import type { ProxyRoutes } from '../../../proxy/wire.ts';
+import type { Endpoint } from '../../../base/domain/target.ts';
+import type { ProxyRoutes } from '../../../chaos/proxy/wire.ts';
 import { parseResp, serializeResp, type RespNode } from './resp-tree.ts';
 
 export const redirection = /^-(?:MOVED|ASK) /;

@@ -4,9 +4,9 @@ import {
   type DataChanges,
   type DataTable,
   type TrackedData,
-} from '../../../services/server-data.ts';
-import type { WatchWrites } from '../../../services/services.ts';
-import { without } from '../../../domain/multiset.ts';
+} from '../../../chaos/services/server-data.ts';
+import type { WatchWrites } from '../../../chaos/services/services.ts';
+import { without } from '../../../base/domain/multiset.ts';
 import type { ServerConnection, TargetConnection } from '../client/outcomes.ts';
 import { readAllKeys, rowsOf, send, type KeyValue } from './key-values.ts';
 import { readCollections, unblockReads } from './queues.ts';

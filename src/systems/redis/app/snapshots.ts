@@ -1,7 +1,7 @@
 /** Restores and compares only the keys that a Redis server reports as changed. */
 import { isDeepStrictEqual } from 'node:util';
 import pLimit from 'p-limit';
-import { bytesToText } from '../../../domain/text.ts';
+import { bytesToText } from '../../../base/domain/text.ts';
 import type { KeyTracking } from '../client/connection.ts';
 import { tolerated } from '../client/errors.ts';
 import type { ServerConnection, TargetConnection } from '../client/outcomes.ts';

@@ -1,7 +1,7 @@
 /** What a command may change, and what its reply proves about that. */
-import type { DataAccess, WriteEffect } from '../../../proxy/facts.ts';
-import { maskName } from '../../../proxy/mask.ts';
-import type { WireReply, WireRequest } from '../../../proxy/wire.ts';
+import type { DataAccess, WriteEffect } from '../../../chaos/proxy/facts.ts';
+import { maskName } from '../../../chaos/proxy/mask.ts';
+import type { WireReply, WireRequest } from '../../../chaos/proxy/wire.ts';
 
 /** Unless it fails, such a command has written, even if the key already had that value. */
 const alwaysWrites =

@@ -1,6 +1,6 @@
 /** Checks of who can reach and release locks. */
-import { valueOf } from '../../../domain/known.ts';
-import { judgeBy, reading, type Reading } from '../../../audit/readings.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import { judgeBy, reading, type Reading } from '../../../locks/audit/readings.ts';
 import { setting } from './readings.ts';
 import type { RedisCheck } from './facts.ts';
 

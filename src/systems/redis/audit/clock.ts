@@ -1,10 +1,10 @@
 /** Checks of clocks and network latency, which change the effective length of a lease. */
-import { valueOf } from '../../../domain/known.ts';
-import { formatDuration } from '../../../domain/duration.ts';
-import type { Threshold } from '../../../domain/audit/profile.ts';
-import { leaseSource, limit } from '../../../audit/check.ts';
-import { judgeBy, reading, judgeFact } from '../../../audit/readings.ts';
-import { sampleReads } from '../../../audit/locks.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import type { Threshold } from '../../../locks/model/audit/profile.ts';
+import { leaseSource, limit } from '../../../locks/audit/check.ts';
+import { judgeBy, reading, judgeFact } from '../../../locks/audit/readings.ts';
+import { sampleReads } from '../../../locks/audit/locks.ts';
 import type { RedisCheck } from './facts.ts';
 
 const minTtl: Threshold = {

@@ -1,6 +1,6 @@
 /** Checks of a Redis Cluster: slots, replicas, and locks that span slots. */
 import type { ClusterLine, ClusterNodeFacts, ClusterCheck } from './group-facts.ts';
-import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
+import { judgeLocks, sampleReads } from '../../../locks/audit/locks.ts';
 import {
   failIf,
   judgeReadings,
@@ -8,7 +8,7 @@ import {
   reading,
   type Description,
   type Reading,
-} from '../../../audit/readings.ts';
+} from '../../../locks/audit/readings.ts';
 import { setting } from './readings.ts';
 
 export const allSlots: ClusterCheck = {

@@ -1,9 +1,9 @@
 /** Checks of whether locks survive a failover or a restart. */
-import { formatDuration } from '../../../domain/duration.ts';
-import type { Weights } from '../../../domain/audit/audit-report.ts';
-import type { Threshold } from '../../../domain/audit/profile.ts';
-import { limit, type Limits } from '../../../audit/check.ts';
-import { either, judgeBy, notApplicable, whole } from '../../../audit/readings.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import type { Weights } from '../../../locks/model/audit/audit-report.ts';
+import type { Threshold } from '../../../locks/model/audit/profile.ts';
+import { limit, type Limits } from '../../../locks/audit/check.ts';
+import { either, judgeBy, notApplicable, whole } from '../../../locks/audit/readings.ts';
 import { info, setting } from './readings.ts';
 import type { RedisCheck } from './facts.ts';
 

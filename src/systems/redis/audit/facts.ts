@@ -2,9 +2,9 @@
  * The facts that an audit reads from one Redis server with cheap commands. A denied command leaves
  * its fact unknown, and names the required permission.
  */
-import type { Check, CommonFacts } from '../../../audit/check.ts';
-import type { Known } from '../../../domain/known.ts';
-import type { Text } from '../../../domain/text.ts';
+import type { Check, CommonFacts } from '../../../locks/audit/check.ts';
+import type { Known } from '../../../base/domain/known.ts';
+import type { Text } from '../../../base/domain/text.ts';
 
 /** The settings that are read, each by its own CONFIG GET. */
 export const auditedSettings = [

@@ -1,8 +1,8 @@
 /** Checks that fencing counters are durable. A counter that rolls back reissues old tokens. */
-import type { Weights } from '../../../domain/audit/audit-report.ts';
-import { valueOf } from '../../../domain/known.ts';
-import { nothingSeen, sampleReads } from '../../../audit/locks.ts';
-import { either, judgeBy, notApplicable, reading } from '../../../audit/readings.ts';
+import type { Weights } from '../../../locks/model/audit/audit-report.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import { nothingSeen, sampleReads } from '../../../locks/audit/locks.ts';
+import { either, judgeBy, notApplicable, reading } from '../../../locks/audit/readings.ts';
 import { info, setting } from './readings.ts';
 import type { RedisCheck } from './facts.ts';
 

@@ -1,8 +1,8 @@
 /** The audit facts of Sentinel, Cluster and Redlock deployments. */
-import type { Known } from '../../../domain/known.ts';
+import type { Known } from '../../../base/domain/known.ts';
 import type { RedisFacts } from './facts.ts';
-import type { Text } from '../../../domain/text.ts';
-import type { Check, TargetFacts } from '../../../audit/check.ts';
+import type { Text } from '../../../base/domain/text.ts';
+import type { Check, TargetFacts } from '../../../locks/audit/check.ts';
 
 /** One of the servers. */
 export interface RedisNode {

@@ -1,12 +1,12 @@
 /** Applies checks to the Redis topologies, and combines the results of several servers. */
-import type { Judgement } from '../../../domain/audit/audit-report.ts';
-import { groupBy } from '../../../domain/group-by.ts';
+import type { Judgement } from '../../../locks/model/audit/audit-report.ts';
+import { groupBy } from '../../../base/domain/group-by.ts';
 import type { RedisFacts } from './facts.ts';
 import { serverMode } from '../client/info.ts';
 import type { RedisGroupFacts, RedisNode, TopologyFacts } from './group-facts.ts';
-import type { AuditFacts, Check, Limits } from '../../../audit/check.ts';
-import { UsageError } from '../../../domain/errors.ts';
-import { valueOf } from '../../../domain/known.ts';
+import type { AuditFacts, Check, Limits } from '../../../locks/audit/check.ts';
+import { UsageError } from '../../../base/domain/errors.ts';
+import { valueOf } from '../../../base/domain/known.ts';
 
 export function onlyFor<F extends RedisGroupFacts>(
   kind: F['kind'],

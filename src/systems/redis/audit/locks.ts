@@ -1,10 +1,10 @@
 /** Checks of Redis locks themselves. */
-import { formatDuration } from '../../../domain/duration.ts';
-import type { Threshold } from '../../../domain/audit/profile.ts';
-import { limit } from '../../../audit/check.ts';
-import { judgeLocks, sampleReads, nothingSeen } from '../../../audit/locks.ts';
-import { valueOf } from '../../../domain/known.ts';
-import { notApplicable } from '../../../audit/readings.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import type { Threshold } from '../../../locks/model/audit/profile.ts';
+import { limit } from '../../../locks/audit/check.ts';
+import { judgeLocks, sampleReads, nothingSeen } from '../../../locks/audit/locks.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import { notApplicable } from '../../../locks/audit/readings.ts';
 import type { RedisCheck } from './facts.ts';
 
 const maxTtl: Threshold = {

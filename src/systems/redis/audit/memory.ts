@@ -1,11 +1,11 @@
 /** Checks of memory, eviction and unrelated data, which can evict locks or block acquires. */
-import { countWord } from '../../../domain/amount.ts';
-import { formatDuration } from '../../../domain/duration.ts';
-import { valueOf } from '../../../domain/known.ts';
-import type { Threshold } from '../../../domain/audit/profile.ts';
-import { limit } from '../../../audit/check.ts';
-import { sampleReads } from '../../../audit/locks.ts';
-import { either, judgeBy, reading, whole } from '../../../audit/readings.ts';
+import { countWord } from '../../../base/domain/amount.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import type { Threshold } from '../../../locks/model/audit/profile.ts';
+import { limit } from '../../../locks/audit/check.ts';
+import { sampleReads } from '../../../locks/audit/locks.ts';
+import { either, judgeBy, reading, whole } from '../../../locks/audit/readings.ts';
 import { info, setting } from './readings.ts';
 import type { RedisCheck } from './facts.ts';
 

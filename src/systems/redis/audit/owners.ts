@@ -1,7 +1,7 @@
 /** Checks of lock records: owner tokens, fencing tokens and leftover queues. */
-import { valueOf } from '../../../domain/known.ts';
-import { isFencedElsewhere } from '../../../audit/lock-group.ts';
-import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import { isFencedElsewhere } from '../../../locks/audit/lock-group.ts';
+import { judgeLocks, sampleReads } from '../../../locks/audit/locks.ts';
 import type { RedisCheck } from './facts.ts';
 
 export const tokens: RedisCheck = {

@@ -1,8 +1,14 @@
 /** Checks of conditions that delay renewals or disconnect holders. */
-import { formatDuration } from '../../../domain/duration.ts';
-import type { Threshold } from '../../../domain/audit/profile.ts';
-import { limit, type Limits } from '../../../audit/check.ts';
-import { judgeBy, notApplicable, reading, whole, judgeFact } from '../../../audit/readings.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import type { Threshold } from '../../../locks/model/audit/profile.ts';
+import { limit, type Limits } from '../../../locks/audit/check.ts';
+import {
+  judgeBy,
+  notApplicable,
+  reading,
+  whole,
+  judgeFact,
+} from '../../../locks/audit/readings.ts';
 import { info, setting } from './readings.ts';
 import type { RedisCheck } from './facts.ts';
 

@@ -1,9 +1,12 @@
 /** Reads an application's permissions on its locks with ACL DRYRUN, which executes nothing. */
-import type { ApplicationRights, DeniedStep } from '../../../domain/audit/application-rights.ts';
-import { known, unknown, type Known } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import type {
+  ApplicationRights,
+  DeniedStep,
+} from '../../../locks/model/audit/application-rights.ts';
+import { known, unknown, type Known } from '../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import { bytesToText, stringToText, type Text } from '../../../base/domain/text.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import { answered } from '../client/support.ts';
 import { dangerousFor } from './read-rights.ts';
 import type { Command, RedisConnection } from '../client/connection.ts';

@@ -1,12 +1,12 @@
 /** Samples a Redis server's clock and short leases over a brief period. */
-import { known, valueOf, type Known } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { known, valueOf, type Known } from '../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
 import type { RedisClock, ShortLock } from './facts.ts';
 import { answered } from '../client/support.ts';
 import type { RedisConnection } from '../client/connection.ts';
 import { storedKey } from '../backend/release/identity.ts';
 import { parseTime } from '../backend/page.ts';
-import { sleep } from '../../../domain/waiting.ts';
+import { sleep } from '../../../base/domain/waiting.ts';
 import { asNumber } from '../client/replies.ts';
 
 const [clockSamples, clockPauseMs] = [20, 20];

@@ -1,12 +1,12 @@
 /** Collects the audit facts of one server, using only cheap read-only commands. */
-import { known, unknown, type Known } from '../../../domain/known.ts';
+import { known, unknown, type Known } from '../../../base/domain/known.ts';
 import {
   auditedSettings,
   type AuditedSetting,
   type RedisFacts,
   type SlowCommand,
 } from './facts.ts';
-import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
+import { bytesToText, stringToText, type Text } from '../../../base/domain/text.ts';
 import { answered } from '../client/support.ts';
 import { readApplication, type Sampled } from './read-application.ts';
 import { readClock, watchShortLocks } from './read-clock.ts';

@@ -1,5 +1,5 @@
 /** Collects the audit facts of each server in a deployment, and of its topology. */
-import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
+import { known, mapKnown, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
 import type {
   ClusterFacts,
   ClusterLine,
@@ -10,8 +10,8 @@ import type {
   SentinelStatus,
   TopologyFacts,
 } from './group-facts.ts';
-import { FencepostError } from '../../../domain/errors.ts';
-import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
+import { FencepostError } from '../../../base/domain/errors.ts';
+import { bytesToText, stringToText, type Text } from '../../../base/domain/text.ts';
 import { answered } from '../client/support.ts';
 import type { Sampled } from './read-application.ts';
 import { infoFields, readAuditFacts } from './read-facts.ts';
@@ -19,7 +19,7 @@ import type { Command, RedisConnection } from '../client/connection.ts';
 import { isAclRefusal, tolerated } from '../client/errors.ts';
 import { asArray, asBuffer } from '../client/replies.ts';
 import type { Sentinels } from '../client/sentinel.ts';
-import type { FactRequest } from '../../../audit/suite.ts';
+import type { FactRequest } from '../../../locks/audit/suite.ts';
 import { firstGrant } from '../backend/topologies/redlock-release.ts';
 import type { RedisBackend } from '../backend/types.ts';
 

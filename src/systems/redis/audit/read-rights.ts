@@ -1,9 +1,9 @@
 /** Reads the fencing counters and the permissions of the server's users. */
-import { known, partial, type Known } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { known, partial, type Known } from '../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
 import type { FenceKey, UserRights } from './facts.ts';
-import type { Text } from '../../../domain/text.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import type { Text } from '../../../base/domain/text.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import { answered } from '../client/support.ts';
 import type { Command, RedisConnection } from '../client/connection.ts';
 import { asArray, asNumber, asText } from '../client/replies.ts';

@@ -1,9 +1,9 @@
 /** Settings and INFO fields of a Redis server as readings. */
 import type { AuditedSetting, RedisFacts } from './facts.ts';
 import { infoField } from '../client/info.ts';
-import { partial, unknown } from '../../../domain/known.ts';
-import type { AuditFacts } from '../../../audit/check.ts';
-import type { Reading } from '../../../audit/readings.ts';
+import { partial, unknown } from '../../../base/domain/known.ts';
+import type { AuditFacts } from '../../../locks/audit/check.ts';
+import type { Reading } from '../../../locks/audit/readings.ts';
 
 type RedisAuditFacts = AuditFacts<RedisFacts>;
 

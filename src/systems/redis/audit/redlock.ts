@@ -1,11 +1,11 @@
 /** Checks that the servers of a Redlock form a valid quorum. */
-import { formatDuration } from '../../../domain/duration.ts';
-import { groupBy } from '../../../domain/group-by.ts';
-import { valueOf } from '../../../domain/known.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { groupBy } from '../../../base/domain/group-by.ts';
+import { valueOf } from '../../../base/domain/known.ts';
 import { infoField, infoNumber } from '../client/info.ts';
 import type { RedisNode, RedlockCheck } from './group-facts.ts';
-import type { Text } from '../../../domain/text.ts';
-import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
+import type { Text } from '../../../base/domain/text.ts';
+import { judgeLocks, sampleReads } from '../../../locks/audit/locks.ts';
 import {
   failIf,
   judgeReadings,
@@ -13,7 +13,7 @@ import {
   judgeTogether,
   reading,
   type Reading,
-} from '../../../audit/readings.ts';
+} from '../../../locks/audit/readings.ts';
 
 export const majority: RedlockCheck = {
   id: 'K01',

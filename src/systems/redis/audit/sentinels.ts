@@ -1,9 +1,9 @@
 /** Checks of the sentinels and their failover settings. */
-import { formatDuration } from '../../../domain/duration.ts';
-import { valueOf } from '../../../domain/known.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { valueOf } from '../../../base/domain/known.ts';
 import type { SentinelFacts, SentinelStatus, SentinelCheck } from './group-facts.ts';
-import { isFencedElsewhere } from '../../../audit/lock-group.ts';
-import { judgeLocks, sampleReads } from '../../../audit/locks.ts';
+import { isFencedElsewhere } from '../../../locks/audit/lock-group.ts';
+import { judgeLocks, sampleReads } from '../../../locks/audit/locks.ts';
 import {
   failIf,
   judgeReadings,
@@ -13,7 +13,7 @@ import {
   reading,
   type Description,
   type Reading,
-} from '../../../audit/readings.ts';
+} from '../../../locks/audit/readings.ts';
 import { lostLock } from './durability.ts';
 
 function words(

@@ -1,7 +1,7 @@
 /** Checks of the server itself: its role and its version. */
-import { versionNumber, versionWord, type Threshold } from '../../../domain/audit/profile.ts';
-import { limit, type Limits } from '../../../audit/check.ts';
-import { either, inForm, judgeBy, reading } from '../../../audit/readings.ts';
+import { versionNumber, versionWord, type Threshold } from '../../../locks/model/audit/profile.ts';
+import { limit, type Limits } from '../../../locks/audit/check.ts';
+import { either, inForm, judgeBy, reading } from '../../../locks/audit/readings.ts';
 import { info } from './readings.ts';
 import type { RedisCheck } from './facts.ts';
 

@@ -1,7 +1,7 @@
-import { applicationCheck } from '../../../audit/application.ts';
-import { commonChecks } from '../../../audit/common.ts';
-import { sampleReads } from '../../../audit/locks.ts';
-import type { AuditSuite } from '../../../audit/suite.ts';
+import { applicationCheck } from '../../../locks/audit/application.ts';
+import { commonChecks } from '../../../locks/audit/common.ts';
+import { sampleReads } from '../../../locks/audit/locks.ts';
+import type { AuditSuite } from '../../../locks/audit/suite.ts';
 import * as access from './access.ts';
 import * as clock from './clock.ts';
 import * as cluster from './cluster.ts';

@@ -1,5 +1,5 @@
 /** Checks whether users can run dangerous commands. */
-import { notApplicable, judgeFact } from '../../../audit/readings.ts';
+import { notApplicable, judgeFact } from '../../../locks/audit/readings.ts';
 import type { RedisCheck } from './facts.ts';
 
 export const dangerousRights: RedisCheck = {

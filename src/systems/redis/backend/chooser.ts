@@ -1,6 +1,6 @@
 /** Decides which records of a page are listed, and counts the others. */
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { ListTally, LockQuery } from '../../../locks/backend.ts';
 import { namesData } from '../../../locks/conventions/lock-names.ts';
 import { processInValue } from '../../../locks/conventions/owner-shape.ts';
@@ -19,7 +19,7 @@ import {
   recognize,
   type Recognized,
   type RedisConventions,
-} from './recognize.ts';
+} from '../conventions/recognize.ts';
 import { Recent } from './scan/recent.ts';
 import { toSnapshot, type SnapshotContext } from './snapshot.ts';
 

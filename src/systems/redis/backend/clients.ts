@@ -1,5 +1,5 @@
 /** The connections of one Redis server, from CLIENT LIST. */
-import { type Known } from '../../../domain/known.ts';
+import { type Known } from '../../../base/domain/known.ts';
 import type { RequestOptions, Sender } from '../client/connection.ts';
 import { answered } from '../client/support.ts';
 import { asBuffer, parsePairs } from '../client/replies.ts';

@@ -1,5 +1,5 @@
 /** The meaning of the `ls` columns on Redis. */
-import type { ColumnMeanings } from '../../../domain/lock/column-meanings.ts';
+import type { ColumnMeanings } from '../../../locks/model/column-meanings.ts';
 
 export const redisColumns: ColumnMeanings = {
   NAME: 'The Redis key.',

@@ -1,12 +1,12 @@
 /** Completes a listing page with the rest of large records and each lock's siblings. */
-import { globMatcher } from '../../../domain/glob.ts';
-import type { Text } from '../../../domain/text.ts';
+import { globMatcher } from '../../../base/domain/glob.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { lockFieldsOf, readField } from './field-locks.ts';
 import type { RequestOptions, Sender } from '../client/connection.ts';
 import { isPartial } from './large-records.ts';
 import type { RecordReader } from './reader.ts';
 import { countedLocks, isCounterOf } from './counters.ts';
-import type { Recognized, RedisConventions } from './recognize.ts';
+import type { Recognized, RedisConventions } from '../conventions/recognize.ts';
 import { withSiblings, type Incomplete } from './siblings.ts';
 import type { RedisRecord } from '../conventions/types.ts';
 

@@ -1,13 +1,13 @@
 /** Describes a key that no convention recognizes. */
-import { formatDuration } from '../../../domain/duration.ts';
-import { valueOf } from '../../../domain/known.ts';
-import type { RecordContent } from '../../../domain/lock/lock.ts';
-import { maskOf } from '../../../domain/secret-values.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import type { RecordContent } from '../../../locks/model/lock.ts';
+import { maskOf } from '../../../base/domain/secret-values.ts';
 import { anyMember } from '../conventions/member.ts';
 import { shownMember } from '../conventions/members.ts';
 import { plainRedis } from '../conventions/plain.ts';
 import type { RedisRecord } from '../conventions/types.ts';
-import { markerContent } from './recognize.ts';
+import { markerContent } from '../conventions/recognize.ts';
 
 export function contentOf(record: RedisRecord): RecordContent {
   const { key, type, value, fields = [], members = [], memberCount, tooBig } = record;

@@ -1,7 +1,7 @@
 /** Finds the counters that have a lock's name, while the lock itself is at another key. */
-import type { Text } from '../../../domain/text.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
-import type { RedisConventions } from './recognize.ts';
+import type { RedisConventions } from '../conventions/recognize.ts';
 
 interface CountedLock {
   readonly key: Text;

@@ -1,7 +1,7 @@
 /** Names the other Redis databases that have keys, for a listing that found no lock. */
-import { amount } from '../../../domain/amount.ts';
-import { urlWithoutPassword } from '../../../domain/full-url.ts';
-import { displayTarget, type Target } from '../../../domain/target.ts';
+import { amount } from '../../../base/domain/amount.ts';
+import { urlWithoutPassword } from '../../../base/domain/full-url.ts';
+import { displayTarget, type Target } from '../../../base/domain/target.ts';
 import type { ListTally } from '../../../locks/backend.ts';
 import type { RedisConnection } from '../client/connection.ts';
 import { tolerated } from '../client/errors.ts';

@@ -3,14 +3,14 @@
  * match the owner value. A denied query gives an unknown finding that names the required
  * permission.
  */
-import { formatDuration } from '../../../domain/duration.ts';
-import { known, mapKnown, unknown, valueOf } from '../../../domain/known.ts';
-import type { LockSnapshot, OwnerEvidence } from '../../../domain/lock/lock.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { known, mapKnown, unknown, valueOf } from '../../../base/domain/known.ts';
+import type { LockSnapshot, OwnerEvidence } from '../../../locks/model/lock.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import type { Sender } from '../client/connection.ts';
 import { listClients, type ClientRow } from './clients.ts';
 import type { IdleTime } from './idle-time.ts';
-import { suspectList } from '../../../domain/lock/likely-client.ts';
+import { suspectList } from '../../../locks/model/likely-client.ts';
 
 interface Context {
   readonly sender: Sender;

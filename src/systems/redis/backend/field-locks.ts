@@ -1,13 +1,13 @@
 /** Reads locks that are single fields of a hash, without reading the hash's other values. */
-import { unknown } from '../../../domain/known.ts';
-import type { Text } from '../../../domain/text.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { unknown } from '../../../base/domain/known.ts';
+import type { Text } from '../../../base/domain/text.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import type { RequestOptions, Sender } from '../client/connection.ts';
 import { isAclRefusal } from '../client/errors.ts';
 import { asArray, asBuffer, asNumber, asText } from '../client/replies.ts';
 import type { FieldLocks, RedisConvention, RedisRecord } from '../conventions/types.ts';
 import { absentRecord, toRecord } from './page.ts';
-import type { Recognized } from './recognize.ts';
+import type { Recognized } from '../conventions/recognize.ts';
 
 export interface FieldLock {
   readonly record: RedisRecord;

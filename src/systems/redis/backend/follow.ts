@@ -1,7 +1,7 @@
 /** Follows locks with client tracking, which names each written key, and rereads those keys. */
-import { groupBy } from '../../../domain/group-by.ts';
-import type { LockRef, LockSnapshot } from '../../../domain/lock/lock.ts';
-import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
+import { groupBy } from '../../../base/domain/group-by.ts';
+import type { LockRef, LockSnapshot } from '../../../locks/model/lock.ts';
+import { bytesToText, stringToText, type Text } from '../../../base/domain/text.ts';
 import type {
   FollowerEvents,
   LockFollower,
@@ -9,11 +9,11 @@ import type {
   ReportedByServer,
   RereadNotes,
 } from '../../../locks/backend.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import type { RedisConnection } from '../client/connection.ts';
 import { tolerated } from '../client/errors.ts';
 import { keysFor, rereadLocks, type ListContext, type RereadKey } from './list.ts';
-import type { RedisConventions } from './recognize.ts';
+import type { RedisConventions } from '../conventions/recognize.ts';
 import { withCachedSubscribers } from './tracking/cached-subscribers.ts';
 import { KeyTracker, maxWritesPerSecond } from './tracking/key-tracker.ts';
 import { KnownKeys } from './tracking/known-keys.ts';

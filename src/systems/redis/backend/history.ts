@@ -3,15 +3,15 @@
  * releases to a stream. For other locks, only the current holder is known.
  */
 import { fencedEntryTypes, fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
-import type { FenceRecord } from '../../../domain/lock/fence.ts';
-import { known, partial, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import { hasLapsed } from '../../../domain/lock/lock-now.ts';
-import type { LockRef, LockSnapshot } from '../../../domain/lock/lock.ts';
-import { parseText, stringToText, type Text } from '../../../domain/text.ts';
+import type { FenceRecord } from '../../../locks/model/fence.ts';
+import { known, partial, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
+import { hasLapsed } from '../../../locks/model/lock-now.ts';
+import type { LockRef, LockSnapshot } from '../../../locks/model/lock.ts';
+import { parseText, stringToText, type Text } from '../../../base/domain/text.ts';
 import { fencepostFenced } from '../conventions/fencepost-fenced.ts';
 import type { RedisRecord } from '../conventions/types.ts';
 import type { LockHistory } from '../../../locks/backend.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import type { Sender } from '../client/connection.ts';
 import { findLock, type Found, type InspectContext } from './inspect.ts';
 import { asArray, toValue, pairsOf } from '../client/replies.ts';

@@ -1,11 +1,11 @@
 /** The time since any client accessed a key. A grant and a renewal are such accesses. */
-import { known, unknown, type Known } from '../../../domain/known.ts';
-import type { Text } from '../../../domain/text.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { known, unknown, type Known } from '../../../base/domain/known.ts';
+import type { Text } from '../../../base/domain/text.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import type { RequestOptions, Sender } from '../client/connection.ts';
 import { isRejection, whyUnanswered } from '../client/support.ts';
 import type { RedisRecord } from '../conventions/types.ts';
-import type { Recognized } from './recognize.ts';
+import type { Recognized } from '../conventions/recognize.ts';
 
 /** Milliseconds since any client last accessed the key. */
 export type IdleTime = Known<number>;

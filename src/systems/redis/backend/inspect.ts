@@ -1,8 +1,8 @@
 /** Inspects one lock: resolves its name, reads its record and auxiliary keys, and adds evidence. */
 import { renewalFractionsOf } from '../../../locks/conventions/renewal.ts';
-import { UsageError } from '../../../domain/errors.ts';
-import type { LockDetail, LockNote, LockRef } from '../../../domain/lock/lock.ts';
-import { parseText, type Text } from '../../../domain/text.ts';
+import { UsageError } from '../../../base/domain/errors.ts';
+import type { LockDetail, LockNote, LockRef } from '../../../locks/model/lock.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import { forcedMatch } from '../../../locks/conventions/recognition.ts';
 import type { Sender } from '../client/connection.ts';
 import { isAclRefusal } from '../client/errors.ts';
@@ -11,7 +11,12 @@ import { gatherEvidence } from './evidence.ts';
 import { findField, lockFieldsOf } from './field-locks.ts';
 import { leftoversIn } from './release/leftovers.ts';
 import type { RecordReader, PartialPage } from './reader.ts';
-import { ownerOfHelper, recognize, type Recognized, type RedisConventions } from './recognize.ts';
+import {
+  ownerOfHelper,
+  recognize,
+  type Recognized,
+  type RedisConventions,
+} from '../conventions/recognize.ts';
 import { withSiblings, type Incomplete } from './siblings.ts';
 import { toSnapshot, type SnapshotContext } from './snapshot.ts';
 import { isPartial } from './large-records.ts';
@@ -26,7 +31,7 @@ import { plainRedis } from '../conventions/plain.ts';
 import { contentOf, isMarker } from './content.ts';
 import { maskSecrets } from '../../../locks/owner-secrets.ts';
 import { idleTime, type IdleTime } from './idle-time.ts';
-import { valueOf } from '../../../domain/known.ts';
+import { valueOf } from '../../../base/domain/known.ts';
 
 export interface InspectContext {
   readonly sender: Sender;

@@ -1,5 +1,5 @@
 /** Compares two readings of a key's TTL. PTTL does not count as an access, so it can be polled. */
-import { deadlineMove, type TtlReading } from '../../../domain/lock/renewal.ts';
+import { deadlineMove, type TtlReading } from '../../../locks/model/renewal.ts';
 
 export interface PttlReading {
   /** As PTTL returns it: -1 without a TTL, and -2 without a key. */

@@ -1,5 +1,5 @@
 /** Reads the rest of a large hash, set, sorted set or list in pages, once it is known to be a lock's. */
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import type { RequestOptions, Sender } from '../client/connection.ts';
 import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
 import { absentRecord, toRecord } from './page.ts';

@@ -10,8 +10,8 @@ import {
   type ConventionId,
   type LockNote,
   type LockSnapshot,
-} from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+} from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { ListTally, LockQuery } from '../../../locks/backend.ts';
 import { ahead } from '../../../locks/streams.ts';
 import type { Sender } from '../client/connection.ts';
@@ -21,7 +21,7 @@ import { findField } from './field-locks.ts';
 import { hasLockWord } from '../../../locks/conventions/lock-names.ts';
 import { keyFilter } from './scan/key-filter.ts';
 import { scanPages, type Scan } from './scan/pages.ts';
-import type { RedisConventions } from './recognize.ts';
+import type { RedisConventions } from '../conventions/recognize.ts';
 import type { RecordReader } from './reader.ts';
 import { ownersOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
 import { completed, type Candidate } from './complete-candidates.ts';

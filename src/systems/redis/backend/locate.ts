@@ -1,16 +1,16 @@
 /** Finds a missing lock under a serialized key or in another database, without scanning. */
-import type { Target } from '../../../domain/target.ts';
-import type { Text } from '../../../domain/text.ts';
+import type { Target } from '../../../base/domain/target.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { BackendOptions } from '../../../locks/backend.ts';
 import { serializedForms } from '../../../locks/conventions/serialized-string.ts';
-import { shellQuote } from '../../../platform/terminal/escape.ts';
+import { shellQuote } from '../../../base/platform/terminal/escape.ts';
 import { RedisConnection } from '../client/connection.ts';
 import { tolerated } from '../client/errors.ts';
 import { serverTarget } from '../target.ts';
 import { otherDatabases } from './databases.ts';
 import { candidateKeys } from './inspect.ts';
 import { RecordReader } from './reader.ts';
-import type { RedisConventions } from './recognize.ts';
+import type { RedisConventions } from '../conventions/recognize.ts';
 
 interface Server {
   readonly target: Target;

@@ -1,5 +1,5 @@
 /** The commands that the scripts that release, restore and clean run for a plan, with placeholder values. */
-import { type Text, parseText } from '../../../domain/text.ts';
+import { type Text, parseText } from '../../../base/domain/text.ts';
 import type { StoredLeftovers } from './release/leftovers.ts';
 import { writtenKeys } from './release/written-keys.ts';
 import type { RedisGrant, RedisRelease, RedisTidy } from '../conventions/types.ts';

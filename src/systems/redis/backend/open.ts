@@ -1,5 +1,5 @@
 /** Opens the backend of a Redis topology, and loads only that topology's code. */
-import type { Target } from '../../../domain/target.ts';
+import type { Target } from '../../../base/domain/target.ts';
 import type { BackendOptions } from '../../../locks/backend.ts';
 import { openRedisBackend, openSentinelBackend } from './redis-backend.ts';
 import type { RedisBackend } from './types.ts';

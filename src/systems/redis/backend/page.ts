@@ -1,7 +1,7 @@
 /** Parses script and command replies into pages of raw records. */
 import { isAscii } from 'node:buffer';
-import { known, unknown, type Known } from '../../../domain/known.ts';
-import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
+import { known, unknown, type Known } from '../../../base/domain/known.ts';
+import { bytesToText, stringToText, type Text } from '../../../base/domain/text.ts';
 import { badReply } from '../client/errors.ts';
 import { asArray, asBuffer, asNumber, asText } from '../client/replies.ts';
 import { isRejection, whyUnanswered } from '../client/support.ts';

@@ -2,8 +2,8 @@
  * Reads pages with pipelined commands, for accounts that cannot run scripts. Each key takes several
  * round trips, and is omitted if its type changes in between.
  */
-import type { Known } from '../../../domain/known.ts';
-import { bytesToText } from '../../../domain/text.ts';
+import type { Known } from '../../../base/domain/known.ts';
+import { bytesToText } from '../../../base/domain/text.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
 import { isAclRefusal, isUnknownCommand } from '../client/errors.ts';
 import { parseTime, toRecord, typeNamed, type Page, withIdleTimes } from './page.ts';

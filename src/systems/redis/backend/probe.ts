@@ -1,12 +1,12 @@
 /** Probes the server and the account's permissions without changing data. */
-import { known, type Known, valueOf } from '../../../domain/known.ts';
-import type { Ability, Capabilities, ServerInfo } from '../../../domain/lock/server-info.ts';
-import { stringToText } from '../../../domain/text.ts';
+import { known, type Known, valueOf } from '../../../base/domain/known.ts';
+import type { Ability, Capabilities, ServerInfo } from '../../../locks/model/server-info.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import { toAbility } from '../../../locks/ability.ts';
 import type { Command, RedisConnection, RequestOptions } from '../client/connection.ts';
 import { infoField, infoNumber } from '../client/info.ts';
 import { isCommandUnavailable, isRejection, whyUnanswered } from '../client/support.ts';
-import { versionNumber } from '../../../domain/audit/profile.ts';
+import { versionNumber } from '../../../locks/model/audit/profile.ts';
 import { parseTime } from './page.ts';
 import {
   lineageOf,

@@ -2,19 +2,19 @@
  * Reads raw records, by keyspace page or by name. Uses a script where the server runs it and it sees
  * every key, and pipelines otherwise.
  */
-import { groupBy } from '../../../domain/group-by.ts';
-import type { Text } from '../../../domain/text.ts';
+import { groupBy } from '../../../base/domain/group-by.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { Argument, Command, RequestOptions, Sender } from '../client/connection.ts';
 import { isCrossSlot, isSlotSplit, tolerated, unreadable } from '../client/errors.ts';
 import { isRejection, type ScriptKind } from '../client/support.ts';
-import { announced, announceScanned } from './own-reads.ts';
+import { announced, announceScanned } from '../client/own-reads.ts';
 import { joined, keysSeenBy, parsePage, type Page } from './page.ts';
 import { pipelinedKeys, pipelinedPage } from './pipelined-reader.ts';
 import { keysScript, pageScript } from './scripts/read.ts';
 import type { KeyFilter } from './scan/key-filter.ts';
 import { slotOf } from '../client/hash-slot.ts';
-import type { FencepostError } from '../../../domain/errors.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import type { FencepostError } from '../../../base/domain/errors.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 
 export interface PageRequest {
   readonly cursor: string;

@@ -1,13 +1,13 @@
 /** The backend for one Redis server, addressed directly or through sentinels. */
-import type { Endpoint, Target } from '../../../domain/target.ts';
+import type { Endpoint, Target } from '../../../base/domain/target.ts';
 import { selectConventions } from '../../../locks/conventions/convention-set.ts';
 import { redisConventions } from '../conventions/built-in.ts';
 import type { Backend, BackendOptions, ListTally } from '../../../locks/backend.ts';
 import { flatten } from '../../../locks/streams.ts';
-import { known, valueOf } from '../../../domain/known.ts';
-import type { ServerView, LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { ServerInfo } from '../../../domain/lock/server-info.ts';
-import type { ReleaseResult } from '../../../domain/lock/release.ts';
+import { known, valueOf } from '../../../base/domain/known.ts';
+import type { ServerView, LockSnapshot } from '../../../locks/model/lock.ts';
+import type { ServerInfo } from '../../../locks/model/server-info.ts';
+import type { ReleaseResult } from '../../../locks/model/release.ts';
 import { refusedRelease } from '../../../locks/release-results.ts';
 import { cleanLeftovers } from './release/clean.ts';
 import { redisColumns } from './columns.ts';
@@ -36,8 +36,8 @@ import {
   type SentinelView,
 } from '../client/sentinel-view.ts';
 import type { RedisBackend } from './types.ts';
-import { findJobs } from '../jobs/find-jobs.ts';
-import { oneJobServer } from '../jobs/servers.ts';
+import { findJobs } from './jobs/find-jobs.ts';
+import { oneJobServer } from './jobs/servers.ts';
 import { locate } from './locate.ts';
 import { findWaiters } from './waiters/find-waiters.ts';
 import { waitersLeftAsleep } from './waiters/left-asleep.ts';

@@ -1,9 +1,9 @@
 /** Reads the TTL of one Redis grant for the lease sampler. */
-import { unknown, valueOf } from '../../../domain/known.ts';
-import type { RenewalSample } from '../../../domain/lock/lease.ts';
-import { noSample } from '../../../domain/lock/liveness.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import { watchedLease } from '../../../domain/lock/lock-now.ts';
+import { unknown, valueOf } from '../../../base/domain/known.ts';
+import type { RenewalSample } from '../../../locks/model/lease.ts';
+import { noSample } from '../../../locks/model/liveness.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import { watchedLease } from '../../../locks/model/lock-now.ts';
 import { bindingSchedule, overdueAfterMs } from '../../../locks/conventions/renewal.ts';
 import {
   changedHands,
@@ -18,11 +18,11 @@ import { unreadable } from '../client/errors.ts';
 import { ttlLease } from '../conventions/parts.ts';
 import { readField } from './field-locks.ts';
 import { hasSameDeadline, type PttlReading } from './key-deadline.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import { grantBytes } from './release/grant.ts';
 import { readIdentity, type StoredRecord } from './release/identity.ts';
 import type { RecordReader } from './reader.ts';
-import type { RedisConventions } from './recognize.ts';
+import type { RedisConventions } from '../conventions/recognize.ts';
 import { readServerFacts } from './server-view.ts';
 import { withSiblings } from './siblings.ts';
 import { isPartial } from './large-records.ts';

@@ -2,9 +2,9 @@
  * Identifies the server and its role with ROLE and INFO, and with HELLO for what they leave open. A
  * failover can change the role at any time.
  */
-import { known, unknown, type Known, valueOf } from '../../../domain/known.ts';
-import type { ServerView } from '../../../domain/lock/lock.ts';
-import { stringToText } from '../../../domain/text.ts';
+import { known, unknown, type Known, valueOf } from '../../../base/domain/known.ts';
+import type { ServerView } from '../../../locks/model/lock.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import type { Command, RedisConnection, RequestOptions, Sender } from '../client/connection.ts';
 import { isAclRefusal, redirection } from '../client/errors.ts';
 import { slotOf } from '../client/hash-slot.ts';

@@ -1,7 +1,7 @@
 /** Reads the siblings that a convention requests: auxiliary keys and channel subscribers. */
-import { known, partial, unknown, type Known, type Unknown } from '../../../domain/known.ts';
-import type { Text } from '../../../domain/text.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { known, partial, unknown, type Known, type Unknown } from '../../../base/domain/known.ts';
+import type { Text } from '../../../base/domain/text.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import type { Command, RequestOptions, Sender } from '../client/connection.ts';
 import { totalSubscribers } from '../client/subscriber-counts.ts';
 import { isRejection, lacksShardedChannels, whyUnanswered } from '../client/support.ts';

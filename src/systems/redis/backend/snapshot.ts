@@ -1,23 +1,23 @@
 /** Builds a `LockSnapshot` from a raw record and its convention. */
-import type { Lease } from '../../../domain/lock/lease.ts';
-import { unknown, valueOf } from '../../../domain/known.ts';
+import type { Lease } from '../../../locks/model/lease.ts';
+import { unknown, valueOf } from '../../../base/domain/known.ts';
 import type {
   LockIdentity,
   LockNote,
   LockRef,
   LockSnapshot,
   ServerView,
-} from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+} from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { toRecognition, undecoded } from '../../../locks/conventions/recognition.ts';
 import { hasRunOut } from '../conventions/parts.ts';
 import { toIdentity, type GrantSource } from './release/identity.ts';
-import type { Recognized } from './recognize.ts';
+import type { Recognized } from '../conventions/recognize.ts';
 import { decodeRead, unreadHolders } from './unread.ts';
 import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
 import { maskSecrets, withMaskedOwners } from '../../../locks/owner-secrets.ts';
-import { atLeast } from '../../../domain/lock/times.ts';
+import { atLeast } from '../../../locks/model/times.ts';
 import { bindingSchedule } from '../../../locks/conventions/renewal.ts';
 import { minIdleMs, mayOverstateIdle } from './idle-time.ts';
 

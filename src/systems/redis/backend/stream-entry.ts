@@ -1,5 +1,5 @@
 /** Parses the history stream of a fenced lock, for the backend and for the protocol observers. */
-import type { Text } from '../../../domain/text.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { badReply } from '../client/errors.ts';
 import { fieldsOf, items, type RedisValue } from '../client/replies.ts';
 import { fencedEntryFields } from '../conventions/fenced-layout.ts';

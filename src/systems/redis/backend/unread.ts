@@ -1,7 +1,7 @@
 /** Keeps content that was not read from being decoded as empty. */
 import type { Decoded } from '../../../locks/conventions/convention.ts';
-import { TargetError } from '../../../domain/errors.ts';
-import { partial, unknown, valueOf } from '../../../domain/known.ts';
+import { TargetError } from '../../../base/domain/errors.ts';
+import { partial, unknown, valueOf } from '../../../base/domain/known.ts';
 import { isPartial } from './large-records.ts';
 import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
 

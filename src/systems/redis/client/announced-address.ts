@@ -1,6 +1,6 @@
 /** Explains a failed connection to an address that Sentinel or Cluster announced. */
-import { TargetError, type FencepostError } from '../../../domain/errors.ts';
-import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
+import { TargetError, type FencepostError } from '../../../base/domain/errors.ts';
+import { displayEndpoint, type Endpoint, type Target } from '../../../base/domain/target.ts';
 import { rootCause } from './errors.ts';
 
 /** Returns other errors, and errors about an address in the URL, unchanged. */

@@ -2,15 +2,15 @@
  * The slot map of a Redis Cluster. Nodes may disagree after a failover; the highest epoch wins.
  * CLUSTER SLOTS returns {first, last, {host, port, id, …}, {replica}, …} for each range.
  */
-import type { Ability } from '../../../domain/lock/server-info.ts';
+import type { Ability } from '../../../locks/model/server-info.ts';
 import {
   displayEndpoint,
   reachableAt,
   type Endpoint,
   type NatEntry,
   type Target,
-} from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
+} from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import { badReply } from './errors.ts';
 import { asArray, asBuffer, asNumber, asText, parsePairs } from './replies.ts';
 

@@ -2,15 +2,15 @@
  * Pipelines the backend's commands to the nodes that serve their keys. Commands without a key go to
  * the home node. Reads follow MOVED and ASK. A write is never resent.
  */
-import { groupBy } from '../../../domain/group-by.ts';
-import type { Text } from '../../../domain/text.ts';
+import { groupBy } from '../../../base/domain/group-by.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { Cluster } from './cluster.ts';
 import type { Command, RedisConnection, RequestOptions, Sender } from './connection.ts';
 import { redirection, tolerated } from './errors.ts';
 import { asArray } from './replies.ts';
 import { totalSubscribers } from './subscriber-counts.ts';
 import type { ServerSupport } from './support.ts';
-import type { FencepostError } from '../../../domain/errors.ts';
+import type { FencepostError } from '../../../base/domain/errors.ts';
 import { keyOf } from './hash-slot.ts';
 
 interface Answer {

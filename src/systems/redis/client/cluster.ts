@@ -5,15 +5,15 @@ import {
   TargetError,
   UsageError,
   expectedError,
-} from '../../../domain/errors.ts';
+} from '../../../base/domain/errors.ts';
 import {
   displayEndpoint,
   displayTarget,
   type Endpoint,
   type NatEntry,
   type Target,
-} from '../../../domain/target.ts';
-import type { Text } from '../../../domain/text.ts';
+} from '../../../base/domain/target.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { ClusterMap, disagreements, noHost, parseNodeList, resolveAddress } from './cluster-map.ts';
 import { slotOf } from './hash-slot.ts';
 import type { RedisConnectionOptions, RedisConnection } from './connection.ts';
@@ -21,7 +21,7 @@ import { tolerated, type Redirection } from './errors.ts';
 import { ConnectionPool } from './pool.ts';
 import { sendWithEquivalents } from './equivalents.ts';
 import { pollServers } from './poll-servers.ts';
-import { headStartMs, resultWithin } from '../../../platform/silent-members.ts';
+import { headStartMs, resultWithin } from '../../../base/platform/silent-members.ts';
 
 /** Ends a loop of nodes that redirect to each other. */
 const maxRedirections = 5;

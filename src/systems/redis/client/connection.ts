@@ -4,15 +4,15 @@
  */
 import { createRequire } from 'node:module';
 import type { Redis } from 'ioredis';
-import { Interrupted, PermissionError } from '../../../domain/errors.ts';
-import { untilAborted, neverAborted } from '../../../domain/waiting.ts';
-import { tlsOptions } from '../../../platform/tls-options.ts';
+import { Interrupted, PermissionError } from '../../../base/domain/errors.ts';
+import { untilAborted, neverAborted } from '../../../base/domain/waiting.ts';
+import { tlsOptions } from '../../../base/platform/tls-options.ts';
 import {
   displayEndpoint,
   displayTarget,
   type Endpoint,
   type Target,
-} from '../../../domain/target.ts';
+} from '../../../base/domain/target.ts';
 import { rootCause, tolerated, toFencepostError, type ErrorContext } from './errors.ts';
 import { explainAnnounced } from './announced-address.ts';
 import { withDeadline } from './deadline.ts';

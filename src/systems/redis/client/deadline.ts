@@ -1,5 +1,5 @@
 /** The time limit of a request. */
-import { Interrupted } from '../../../domain/errors.ts';
+import { Interrupted } from '../../../base/domain/errors.ts';
 import { requestTimeout, type ErrorContext } from './errors.ts';
 
 /**

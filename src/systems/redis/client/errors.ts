@@ -7,10 +7,10 @@ import {
   PermissionError,
   TargetError,
   systemCode,
-} from '../../../domain/errors.ts';
-import type { Endpoint } from '../../../domain/target.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
-import { permissionRemedy, refusedAction } from '../backend/missing-rights.ts';
+} from '../../../base/domain/errors.ts';
+import type { Endpoint } from '../../../base/domain/target.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
+import { permissionRemedy, refusedAction } from './missing-rights.ts';
 
 /** The operation that failed, which determines whether the failure is definite. */
 export interface ErrorContext {

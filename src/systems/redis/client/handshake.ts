@@ -1,6 +1,6 @@
 /** The commands that start a connection, and which of their errors are fatal. */
-import { UsageError } from '../../../domain/errors.ts';
-import type { Target } from '../../../domain/target.ts';
+import { UsageError } from '../../../base/domain/errors.ts';
+import type { Target } from '../../../base/domain/target.ts';
 import { databaseOf } from '../target.ts';
 import { toFencepostError, type ErrorContext } from './errors.ts';
 import type { Command, RedisConnectionOptions } from './session.ts';

@@ -1,7 +1,7 @@
 /** Redis Cluster hash slots. Keys in one slot share a node and can be updated atomically. */
 import calculateSlot from 'cluster-key-slot';
-import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { bytesToText, stringToText, type Text } from '../../../base/domain/text.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 
 /** 0 to 16383: CRC16 of the part between the first braces, or of the whole key. */
 export function slotOf(key: Text): number {

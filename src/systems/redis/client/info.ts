@@ -1,5 +1,5 @@
 /** The fields of INFO. A hosted server omits many of them, and a missing field is never zero. */
-import { known, unknown, type Known } from '../../../domain/known.ts';
+import { known, unknown, type Known } from '../../../base/domain/known.ts';
 import { asBuffer, parsePairs } from './replies.ts';
 import type { RequestOptions, Sender } from './session.ts';
 import { absent, answered } from './support.ts';

@@ -10,14 +10,14 @@ import {
   TargetError,
   UsageError,
   type FencepostError,
-} from '../../../domain/errors.ts';
+} from '../../../base/domain/errors.ts';
 import {
   displayTarget,
   type Endpoint,
   type NatEntry,
   type Target,
-} from '../../../domain/target.ts';
-import { neverAborted } from '../../../domain/waiting.ts';
+} from '../../../base/domain/target.ts';
+import { neverAborted } from '../../../base/domain/waiting.ts';
 import { databaseOf, serverTarget } from '../target.ts';
 import {
   RedisConnection,

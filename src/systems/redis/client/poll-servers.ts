@@ -1,7 +1,7 @@
 /** Queries the sentinels or the cluster nodes of a target, without waiting long for silent ones. */
-import { expectedError, TargetError, type FencepostError } from '../../../domain/errors.ts';
-import { neverAborted, untilAborted } from '../../../domain/waiting.ts';
-import { headStartMs, pollMembers } from '../../../platform/silent-members.ts';
+import { expectedError, TargetError, type FencepostError } from '../../../base/domain/errors.ts';
+import { neverAborted, untilAborted } from '../../../base/domain/waiting.ts';
+import { headStartMs, pollMembers } from '../../../base/platform/silent-members.ts';
 import type { RedisConnectionOptions } from './session.ts';
 
 /** Frozen hosts can silence most sentinels. A longer wait for a route would use up a lease. */

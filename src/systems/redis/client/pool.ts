@@ -1,5 +1,5 @@
 /** One connection for each data server of a Sentinel or Cluster target. */
-import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
+import { displayEndpoint, type Endpoint, type Target } from '../../../base/domain/target.ts';
 import { serverTarget } from '../target.ts';
 import { RedisConnection, type RedisConnectionOptions } from './connection.ts';
 

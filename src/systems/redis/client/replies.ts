@@ -1,5 +1,5 @@
 /** Validates and decodes Redis replies. */
-import { bytesToText, stringToText, type Text } from '../../../domain/text.ts';
+import { bytesToText, stringToText, type Text } from '../../../base/domain/text.ts';
 import { badReply } from './errors.ts';
 
 /** @throws {TargetError} `bad-reply` */

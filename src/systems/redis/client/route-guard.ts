@@ -1,11 +1,11 @@
 /** Notices when the cached primary of a Sentinel group or of a cluster slot is out of date. */
-import type { FencepostError } from '../../../domain/errors.ts';
-import { neverAborted } from '../../../domain/waiting.ts';
-import { IdleCheck } from '../../../platform/silent-members.ts';
+import type { FencepostError } from '../../../base/domain/errors.ts';
+import { neverAborted } from '../../../base/domain/waiting.ts';
+import { IdleCheck } from '../../../base/platform/silent-members.ts';
 import type { RedisConnection } from './connection.ts';
 import { tolerated } from './errors.ts';
 import { notSent, ServerConnection, type ClientOptions, type RedisSender } from './outcomes.ts';
-import { getOrInsert } from '../../../domain/get-or-insert.ts';
+import { getOrInsert } from '../../../base/domain/get-or-insert.ts';
 
 /** The server for a command, or the reason that none was found. */
 export type Route = RedisConnection | FencepostError;

@@ -3,16 +3,16 @@
  * not sent, or if the server refused it with READONLY, CLUSTERDOWN, MOVED or ASK. An unknown
  * outcome is final.
  */
-import { TargetError, UsageError, type FencepostError } from '../../../domain/errors.ts';
+import { TargetError, UsageError, type FencepostError } from '../../../base/domain/errors.ts';
 import {
   displayTarget,
   reachableAt,
   type Endpoint,
   type NatEntry,
   type Target,
-} from '../../../domain/target.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
-import { neverAborted } from '../../../domain/waiting.ts';
+} from '../../../base/domain/target.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
+import { neverAborted } from '../../../base/domain/waiting.ts';
 import { Cluster } from './cluster.ts';
 import { parseRedirection, tolerated } from './errors.ts';
 import { keyOf } from './hash-slot.ts';

@@ -3,8 +3,8 @@
  * servers' account is tried first, then no authentication.
  */
 import { readFileSync } from 'node:fs';
-import { systemReason, UsageError } from '../../../domain/errors.ts';
-import { Secret, type Target } from '../../../domain/target.ts';
+import { systemReason, UsageError } from '../../../base/domain/errors.ts';
+import { Secret, type Target } from '../../../base/domain/target.ts';
 import { sentinelParams } from '../target.ts';
 
 /** Both fields are undefined for an unauthenticated connection. */

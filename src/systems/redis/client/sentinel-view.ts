@@ -1,7 +1,7 @@
 /** Evaluates what the sentinels report: which server is the primary, and whether it is healthy. */
-import type { Ability } from '../../../domain/lock/server-info.ts';
-import { displayEndpoint, type Endpoint } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
+import type { Ability } from '../../../locks/model/server-info.ts';
+import { displayEndpoint, type Endpoint } from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 
 /** One sentinel's reply to SENTINEL MASTER. */
 export interface SentinelReport {

@@ -10,7 +10,7 @@ import {
   TargetError,
   UsageError,
   expectedError,
-} from '../../../domain/errors.ts';
+} from '../../../base/domain/errors.ts';
 import {
   displayEndpoint,
   displayTarget,
@@ -18,8 +18,8 @@ import {
   type Endpoint,
   type NatEntry,
   type Target,
-} from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
+} from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import {
   RedisConnection,
   type Command,

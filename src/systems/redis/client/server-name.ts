@@ -1,7 +1,7 @@
 /** The names against which a server's TLS certificate is verified. */
 import { isIP } from 'node:net';
 import { checkServerIdentity, type ConnectionOptions } from 'node:tls';
-import type { Target } from '../../../domain/target.ts';
+import type { Target } from '../../../base/domain/target.ts';
 
 /**
  * A cluster can announce IP addresses while its certificate has only its host name, as on Azure. An

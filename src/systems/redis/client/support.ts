@@ -2,8 +2,8 @@
  * What a server supports. A command is answered, refused for this account, or absent from the server.
  * Each connection learns this from the replies that it gets, so it costs no request.
  */
-import { TargetError, type FencepostError } from '../../../domain/errors.ts';
-import { known, unknown, type Known, type Unknown } from '../../../domain/known.ts';
+import { TargetError, type FencepostError } from '../../../base/domain/errors.ts';
+import { known, unknown, type Known, type Unknown } from '../../../base/domain/known.ts';
 import { isAclRefusal, isUnknownCommand, rootCause, tolerated } from './errors.ts';
 import type { Command, Transport } from './command.ts';
 

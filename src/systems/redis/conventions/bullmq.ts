@@ -3,8 +3,8 @@
  * identifies the worker. A job without its lock is considered stalled and is reassigned.
  * @see taskforcesh/bullmq@352d3c7 src/commands, src/classes/worker.ts
  */
-import type { LockNote } from '../../../domain/lock/lock.ts';
-import { parseText, stringToText, type Text } from '../../../domain/text.ts';
+import type { LockNote } from '../../../locks/model/lock.ts';
+import { parseText, stringToText, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { stringLock } from './string-lock.ts';
 import { everyHalf } from '../../../locks/conventions/renewal.ts';

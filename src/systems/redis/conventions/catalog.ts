@@ -3,10 +3,10 @@ import { redisConventions } from './built-in.ts';
 import { customRedis } from './custom.ts';
 import { jobShape, parseJob } from './jobs/syntax.ts';
 import type { Wake } from './types.ts';
-import { parseText } from '../../../domain/text.ts';
+import { parseText } from '../../../base/domain/text.ts';
 import type { Template } from '../../../locks/conventions/custom/template.ts';
 import { wholeKey } from '../../../locks/conventions/custom/description.ts';
-import { durationShape, entriesOf } from '../../../platform/files/shapes.ts';
+import { durationShape, entriesOf } from '../../../base/platform/files/shapes.ts';
 import {
   type FileEntry,
   commonFields,

@@ -1,8 +1,8 @@
 /** Builds a custom Redis convention: a string or hash, its fencing counter and notifications. */
-import type { Fence } from '../../../domain/lock/fence.ts';
-import type { Waiters } from '../../../domain/lock/holder.ts';
-import { known, unknown } from '../../../domain/known.ts';
-import { parseText, type Text } from '../../../domain/text.ts';
+import type { Fence } from '../../../locks/model/fence.ts';
+import type { Waiters } from '../../../locks/model/holder.ts';
+import { known, unknown } from '../../../base/domain/known.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { weakness } from '../../../locks/conventions/owner-shape.ts';
 import { parseToken } from './parts.ts';

@@ -3,9 +3,9 @@
  * process. It is renewed every third of its lease. Waiters poll.
  * @see madelson/DistributedLock@3da3eaf RedisMutexPrimitive.cs, RedLockHelper.cs
  */
-import type { OwnerPlace } from '../../../domain/lock/holder.ts';
-import { known, unknown, type Known } from '../../../domain/known.ts';
-import { parseText, type Text } from '../../../domain/text.ts';
+import type { OwnerPlace } from '../../../locks/model/holder.ts';
+import { known, unknown, type Known } from '../../../base/domain/known.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import { oneOfSeveral, stringLock } from './string-lock.ts';
 import { everyThird } from '../../../locks/conventions/renewal.ts';
 

@@ -4,9 +4,9 @@
  * waiter, not a holder.
  * @see madelson/DistributedLock@3da3eaf RedisReaderWriterLockPrimitives.cs
  */
-import type { Holder } from '../../../domain/lock/holder.ts';
-import { known } from '../../../domain/known.ts';
-import { parseText, type Text } from '../../../domain/text.ts';
+import type { Holder } from '../../../locks/model/holder.ts';
+import { known } from '../../../base/domain/known.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { handlePlace, isHandle } from './distributed-lock-mutex.ts';
 import { memberGrant } from './members.ts';

@@ -11,10 +11,10 @@ import {
   parseFencedKey,
   type FencedKeys,
 } from './fenced-layout.ts';
-import type { Fence } from '../../../domain/lock/fence.ts';
-import { known, mapKnown, unknown, type Known } from '../../../domain/known.ts';
-import type { LockNote } from '../../../domain/lock/lock.ts';
-import { parseText, stringToText, type Text } from '../../../domain/text.ts';
+import type { Fence } from '../../../locks/model/fence.ts';
+import { known, mapKnown, unknown, type Known } from '../../../base/domain/known.ts';
+import type { LockNote } from '../../../locks/model/lock.ts';
+import { parseText, stringToText, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { placeInValue } from '../../../locks/conventions/owner-shape.ts';
 import { bareRelease, pollingWaiters, parseToken } from './parts.ts';

@@ -3,7 +3,7 @@
  * RedisExpireHuey stores the same name as a string under `huey.r.<app>.`. The value is a constant.
  * @see huey 3.5.5 api.py (TaskLock), storage.py
  */
-import { parseText, type Text } from '../../../domain/text.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import { bareRelease } from './parts.ts';
 import { stringLock } from './string-lock.ts';
 import type { RedisConvention, RedisGrant, RedisRecord } from './types.ts';

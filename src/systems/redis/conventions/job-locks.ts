@@ -1,5 +1,5 @@
 /** Strings that keep a second job out of a queue, and that hold the ID of the first. */
-import { stringToText, type Text } from '../../../domain/text.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import { tokenShape } from '../../../locks/conventions/token-shapes.ts';
 import { asynqJobs, asynqUniqueKey } from './jobs/asynq.ts';
 import { bullmqJobs, queueMetaKey } from './jobs/bullmq.ts';

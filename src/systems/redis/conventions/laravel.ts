@@ -5,8 +5,8 @@
  * @see laravel/framework@bd71b45 Illuminate/Cache/RedisLock.php, Queue/Middleware/WithoutOverlapping.php,
  * Console/CacheCommandMutex.php, Redis/Limiters/ConcurrencyLimiter.php
  */
-import type { Confidence } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import type { Confidence } from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { laravelJobs, uniqueJobPrefix } from './jobs/laravel.ts';
 import { stringLock } from './string-lock.ts';

@@ -1,7 +1,7 @@
 /** Any set, sorted set or hash in which each member takes one slot of a limit. Data looks the same. */
-import { known, partial } from '../../../domain/known.ts';
-import { maskOf } from '../../../domain/secret-values.ts';
-import type { Text } from '../../../domain/text.ts';
+import { known, partial } from '../../../base/domain/known.ts';
+import { maskOf } from '../../../base/domain/secret-values.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { placeInValue } from '../../../locks/conventions/owner-shape.ts';
 import { memberGrant, shownMember } from './members.ts';
 import { bareRelease, entryOf } from './parts.ts';

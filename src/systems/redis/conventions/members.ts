@@ -2,11 +2,11 @@
  * Semaphore holders stored in a sorted set, with expiry times as scores. An expired member is not a
  * holder, but remains until the next acquire removes it.
  */
-import type { Holder, OwnerPlace, Waiters } from '../../../domain/lock/holder.ts';
-import { known, valueOf, type Known } from '../../../domain/known.ts';
-import type { Lease } from '../../../domain/lock/lease.ts';
-import type { LockNote } from '../../../domain/lock/lock.ts';
-import { stringToText, textToBytes, type Text } from '../../../domain/text.ts';
+import type { Holder, OwnerPlace, Waiters } from '../../../locks/model/holder.ts';
+import { known, valueOf, type Known } from '../../../base/domain/known.ts';
+import type { Lease } from '../../../locks/model/lease.ts';
+import type { LockNote } from '../../../locks/model/lock.ts';
+import { stringToText, textToBytes, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { ttlLease, hasRunOut, entryOf } from './parts.ts';
 import type { RedisGrant, RedisLeftover, RedisRecord, RedisSibling } from './types.ts';

@@ -1,5 +1,5 @@
 /** A shared lock that is a set of process names, such as Pulp's. Lists of workers look alike. */
-import { known } from '../../../domain/known.ts';
+import { known } from '../../../base/domain/known.ts';
 import { hasLockWord } from '../../../locks/conventions/lock-names.ts';
 import { isProcessName, placeInValue } from '../../../locks/conventions/owner-shape.ts';
 import { memberGrant } from './members.ts';

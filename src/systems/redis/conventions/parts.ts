@@ -1,11 +1,11 @@
 /** Parts that several Redis conventions decode or release in the same way. */
 
-import { unknown } from '../../../domain/known.ts';
-import type { FencingToken } from '../../../domain/lock/fence.ts';
-import type { Waiters } from '../../../domain/lock/holder.ts';
-import type { Lease } from '../../../domain/lock/lease.ts';
-import type { LockNote } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import { unknown } from '../../../base/domain/known.ts';
+import type { FencingToken } from '../../../locks/model/fence.ts';
+import type { Waiters } from '../../../locks/model/holder.ts';
+import type { Lease } from '../../../locks/model/lease.ts';
+import type { LockNote } from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { RedisRelease } from './types.ts';
 
 /** A release that only removes the grant. A convention adds what its library also does. */

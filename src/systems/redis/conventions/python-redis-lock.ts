@@ -3,8 +3,8 @@
  * release pushes one element to that list. A signal list alone is not a held lock.
  * @see ionelmc/python-redis-lock@e448f12 src/redis_lock/__init__.py
  */
-import type { Confidence } from '../../../domain/lock/lock.ts';
-import { parseText, type Text } from '../../../domain/text.ts';
+import type { Confidence } from '../../../locks/model/lock.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { looksLikeData } from '../../../locks/conventions/owner-shape.ts';
 import { stringLock } from './string-lock.ts';

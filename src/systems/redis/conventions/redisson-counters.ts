@@ -3,9 +3,9 @@
  * They match only if the user selects the convention, or if their channel has subscribers.
  * @see redisson/redisson@66863978 RedissonSemaphore, RedissonCountDownLatch
  */
-import { known, unknown } from '../../../domain/known.ts';
-import type { LockNote } from '../../../domain/lock/lock.ts';
-import { parseText, type Text } from '../../../domain/text.ts';
+import { known, unknown } from '../../../base/domain/known.ts';
+import type { LockNote } from '../../../locks/model/lock.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { orphansOn, subscribedWaiters, subscribersOf } from './members.ts';
 import { bareRelease, orphanNote } from './parts.ts';

@@ -4,10 +4,10 @@
  * separately, and the key expires with the last one.
  * @see redisson/redisson@66863978 RedissonFasterMultiLock
  */
-import type { Holder } from '../../../domain/lock/holder.ts';
-import { known, unknown, valueOf } from '../../../domain/known.ts';
-import type { LockNote } from '../../../domain/lock/lock.ts';
-import { type Text, parseText } from '../../../domain/text.ts';
+import type { Holder } from '../../../locks/model/holder.ts';
+import { known, unknown, valueOf } from '../../../base/domain/known.ts';
+import type { LockNote } from '../../../locks/model/lock.ts';
+import { type Text, parseText } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { redissonWatchdog } from '../../../locks/conventions/renewal.ts';
 import { subscribedWaiters } from './members.ts';

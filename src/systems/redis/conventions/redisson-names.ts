@@ -3,7 +3,7 @@
  * contains `{`.
  * @see redisson/redisson@66863978 RedissonObject.prefixName, suffixName
  */
-import { parseText, type Text } from '../../../domain/text.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 
 /** `prefix:{name}`, or `prefix:name`. */
 export function prefixed(prefix: string, name: Text): Text {

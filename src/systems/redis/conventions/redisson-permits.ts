@@ -4,9 +4,9 @@
  * record, because only it identifies holders.
  * @see redisson/redisson@66863978 RedissonPermitExpirableSemaphore
  */
-import { unknown } from '../../../domain/known.ts';
-import type { Confidence, LockNote } from '../../../domain/lock/lock.ts';
-import { parseText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
+import { unknown } from '../../../base/domain/known.ts';
+import type { Confidence, LockNote } from '../../../locks/model/lock.ts';
+import { parseText, stringToText, textToBytes, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import {
   expiredMembers,

@@ -3,11 +3,11 @@
  * `<owner>:write` for the writer. Each read hold has a separate key whose TTL is its lease.
  * @see redisson/redisson@66863978 RedissonReadLock, RedissonWriteLock
  */
-import type { Holder } from '../../../domain/lock/holder.ts';
-import type { Lease } from '../../../domain/lock/lease.ts';
-import { known, unknown } from '../../../domain/known.ts';
-import type { LockNote } from '../../../domain/lock/lock.ts';
-import { parseText, stringToText, type Text } from '../../../domain/text.ts';
+import type { Holder } from '../../../locks/model/holder.ts';
+import type { Lease } from '../../../locks/model/lease.ts';
+import { known, unknown } from '../../../base/domain/known.ts';
+import type { LockNote } from '../../../locks/model/lock.ts';
+import { parseText, stringToText, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { orphansOn, subscribedWaiters } from './members.ts';
 import { bareRelease, ttlLease, hasRunOut, orphanNote, entryOf } from './parts.ts';

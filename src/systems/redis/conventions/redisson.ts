@@ -4,11 +4,11 @@
  * lock adds a token counter. Only these keys distinguish them from RLock.
  * @see redisson/redisson@66863978 RedissonLock, RedissonFairLock, RedissonFencedLock
  */
-import type { Fence } from '../../../domain/lock/fence.ts';
-import type { Waiter, Waiters } from '../../../domain/lock/holder.ts';
-import { known, unknown, valueOf } from '../../../domain/known.ts';
-import type { Confidence, LockNote } from '../../../domain/lock/lock.ts';
-import { parseText, stringToText, type Text } from '../../../domain/text.ts';
+import type { Fence } from '../../../locks/model/fence.ts';
+import type { Waiter, Waiters } from '../../../locks/model/holder.ts';
+import { known, unknown, valueOf } from '../../../base/domain/known.ts';
+import type { Confidence, LockNote } from '../../../locks/model/lock.ts';
+import { parseText, stringToText, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { subscribedWaiters, subscribersOf } from './members.ts';
 import { bareRelease, ttlLease, parseToken, orphanNote } from './parts.ts';

@@ -3,8 +3,8 @@
  * queued and deleted when it finishes, so a killed worker leaves it forever.
  * @see defunkt/resque-lock@22f276b lib/resque/plugins/lock.rb
  */
-import type { Confidence } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import type { Confidence } from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { stringLock } from './string-lock.ts';
 
 /** A Ruby class name, with an optional Resque namespace. */

@@ -3,9 +3,9 @@
  * holder owns a majority of them. Waiters use key tracking, so a deletion notifies them.
  * @see redis/rueidis@256d25a rueidislock/lock.go
  */
-import type { Lease } from '../../../domain/lock/lease.ts';
-import { known, unknown } from '../../../domain/known.ts';
-import { parseText, type Text } from '../../../domain/text.ts';
+import type { Lease } from '../../../locks/model/lease.ts';
+import { known, unknown } from '../../../base/domain/known.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { bareRelease, ttlLease } from './parts.ts';
 import { heldForUnknown } from './string-lock.ts';

@@ -3,8 +3,8 @@
  * lockAtLeastFor, the key can remain after the job has finished.
  * @see lukas-krecan/ShedLock@2495b14 RedisLockProvider
  */
-import { known, unknown } from '../../../domain/known.ts';
-import { parseText, type Text } from '../../../domain/text.ts';
+import { known, unknown } from '../../../base/domain/known.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { shedLockKeepAlive } from '../../../locks/conventions/renewal.ts';
 import { stringLock } from './string-lock.ts';

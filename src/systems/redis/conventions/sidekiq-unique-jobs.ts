@@ -4,9 +4,9 @@
  * recognized but cannot be released.
  * @see mhenrixon/sidekiq-unique-jobs@76aa8c9 lib/sidekiq_unique_jobs/lua
  */
-import { known, unknown } from '../../../domain/known.ts';
-import type { Confidence } from '../../../domain/lock/lock.ts';
-import { parseText, stringToText, type Text } from '../../../domain/text.ts';
+import { known, unknown } from '../../../base/domain/known.ts';
+import type { Confidence } from '../../../locks/model/lock.ts';
+import { parseText, stringToText, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { sidekiqJobs } from './jobs/sidekiq.ts';
 import { bareRelease, entryOf } from './parts.ts';

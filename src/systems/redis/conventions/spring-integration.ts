@@ -3,7 +3,7 @@
  * sleep for a whole lease unless they are notified. Spin lock waiters poll.
  * @see spring-projects/spring-integration@f369e89 RedisLockRegistry.java
  */
-import { parseText, type Text } from '../../../domain/text.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import { tokenShape } from '../../../locks/conventions/token-shapes.ts';
 import { usuallyAfter } from '../../../locks/conventions/renewal.ts';
 import { bareRelease } from './parts.ts';

@@ -2,12 +2,12 @@
  * Locks that use `SET key token NX PX ttl` and a compare-and-delete script. Each library specifies
  * only its token format, key name and renewal behavior.
  */
-import { formatDuration } from '../../../domain/duration.ts';
-import { warning } from '../../../domain/lock/diagnosis.ts';
-import type { OwnerPlace, Waiters } from '../../../domain/lock/holder.ts';
-import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import type { Confidence, LockNote } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { warning } from '../../../locks/model/diagnosis.ts';
+import type { OwnerPlace, Waiters } from '../../../locks/model/holder.ts';
+import { known, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
+import type { Confidence, LockNote } from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { looksLikeOwner, placeInValue, weakness } from '../../../locks/conventions/owner-shape.ts';
 import { unwrapString } from '../../../locks/conventions/serialized-string.ts';

@@ -4,8 +4,8 @@
  * other token was taken.
  * @see redis-semaphore 0.2.2 (PyPI) redis_semaphore/__init__.py
  */
-import { known, unknown, valueOf } from '../../../domain/known.ts';
-import { parseText, type Text } from '../../../domain/text.ts';
+import { known, unknown, valueOf } from '../../../base/domain/known.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import { bareRelease, entryOf } from './parts.ts';
 import { heldForUnknown } from './string-lock.ts';
 import type { RedisConvention, RedisRecord } from './types.ts';

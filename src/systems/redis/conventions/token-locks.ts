@@ -2,8 +2,8 @@
  * String locks (string-lock.ts) recognized by token format and sometimes by key name. Libraries
  * that share a token format are all reported as candidates.
  */
-import type { Confidence } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import type { Confidence } from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { celeryOnceJobs } from './jobs/celery.ts';
 import { notifyingSpring, springIntegration } from './spring-integration.ts';
 import { oneOfSeveral, recreates, stringLock, type StringLayout } from './string-lock.ts';

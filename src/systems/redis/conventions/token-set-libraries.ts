@@ -2,8 +2,8 @@
  * Libraries that store their holders in a sorted set. Rate limiters and session indexes have the
  * same shape, so each match needs further evidence: a marker, the key name or the TTL.
  */
-import { valueOf } from '../../../domain/known.ts';
-import { parseText, type Text } from '../../../domain/text.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import { hasLockWord, namesData } from '../../../locks/conventions/lock-names.ts';
 import { looksLikeOwner } from '../../../locks/conventions/owner-shape.ts';
 import { everyThird, usuallyAfter } from '../../../locks/conventions/renewal.ts';

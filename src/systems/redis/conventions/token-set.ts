@@ -1,9 +1,9 @@
 /** Decodes a sorted set whose members are owner tokens and whose scores are times. */
-import { groupBy } from '../../../domain/group-by.ts';
-import type { Holder, OwnerPlace } from '../../../domain/lock/holder.ts';
-import type { Known } from '../../../domain/known.ts';
-import type { LockMode, LockNote } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import { groupBy } from '../../../base/domain/group-by.ts';
+import type { Holder, OwnerPlace } from '../../../locks/model/holder.ts';
+import type { Known } from '../../../base/domain/known.ts';
+import type { LockMode, LockNote } from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { placeInValue, weakness } from '../../../locks/conventions/owner-shape.ts';
 import {

@@ -1,7 +1,7 @@
 /** The records and conventions of Redis. */
-import type { Text } from '../../../domain/text.ts';
-import type { Known } from '../../../domain/known.ts';
-import type { Confidence } from '../../../domain/lock/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
+import type { Known } from '../../../base/domain/known.ts';
+import type { Confidence } from '../../../locks/model/lock.ts';
 import type { Convention, Decoded } from '../../../locks/conventions/convention.ts';
 import type { Template } from '../../../locks/conventions/custom/template.ts';
 import type { CustomDescription } from '../../../locks/conventions/custom/description.ts';

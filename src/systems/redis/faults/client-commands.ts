@@ -1,6 +1,6 @@
 /** Refuses a fault that requires a CLIENT subcommand which a hosted server does not have. */
-import { TargetError, UsageError } from '../../../domain/errors.ts';
-import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
+import { TargetError, UsageError } from '../../../base/domain/errors.ts';
+import { displayEndpoint, type Endpoint, type Target } from '../../../base/domain/target.ts';
 import { isUnknownCommand } from '../client/errors.ts';
 import { withServer } from './redis-servers.ts';
 

@@ -1,7 +1,7 @@
 /** Finds the servers of a Redis deployment for the server driver, and points them at a primary. */
 import { isDeepStrictEqual } from 'node:util';
 import type { ClusterAccess } from '../../../chaos/protocol/cluster-access.ts';
-import type { Endpoint, Target } from '../../../domain/target.ts';
+import type { Endpoint, Target } from '../../../base/domain/target.ts';
 import { redisServers } from '../client/routing.ts';
 import { missingGrants } from './grants.ts';
 import { readHealth } from './health.ts';

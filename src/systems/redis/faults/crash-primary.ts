@@ -10,9 +10,9 @@ import {
   type ServerFaultContext,
   declaredFault,
 } from '../../../chaos/server-faults/fault.ts';
-import { notApplied } from '../../../domain/errors.ts';
-import type { Evidence } from '../../../domain/lock/evidence.ts';
-import { untilTrue } from '../../../platform/until-true.ts';
+import { notApplied } from '../../../base/domain/errors.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
+import { untilTrue } from '../../../base/platform/until-true.ts';
 import { infoOf } from './one-redis.ts';
 import {
   awaitSuccessor,

@@ -1,7 +1,7 @@
 /** Who votes in each Redis topology, and what would keep a replica from being promoted. */
 import type { ClusterHealth } from '../../../chaos/protocol/cluster-access.ts';
-import { known, partial, valueOf } from '../../../domain/known.ts';
-import { displayEndpoint, type Target } from '../../../domain/target.ts';
+import { known, partial, valueOf } from '../../../base/domain/known.ts';
+import { displayEndpoint, type Target } from '../../../base/domain/target.ts';
 import { replyText, type DataServer, type ReplicationFacts } from './redis-servers.ts';
 import { addressIn, readSentinelVoters, sentinelFields } from './sentinels.ts';
 

@@ -3,7 +3,7 @@
  * evict keys that have a TTL. `allkeys-lru` also evicts the fencing counter.
  */
 import { z } from 'zod';
-import type { Evidence } from '../../../domain/lock/evidence.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
 import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import { type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import {
@@ -13,7 +13,7 @@ import {
   setMemory,
   withoutDecidingRedis,
 } from './one-redis.ts';
-import { untilTrue } from '../../../platform/until-true.ts';
+import { untilTrue } from '../../../base/platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
 /** Lowers and restores the memory limit. Tests replace it to verify the evidence checks. */

@@ -9,7 +9,7 @@ import {
   type ServerFaultContext,
   declaredFault,
 } from '../../../chaos/server-faults/fault.ts';
-import type { Evidence } from '../../../domain/lock/evidence.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
 import {
   elapsedText,
   lockFate,

@@ -8,13 +8,18 @@ import {
   type AccountUse,
   type MissingGrant,
 } from '../../../chaos/protocol/cluster-access.ts';
-import { expectedError } from '../../../domain/errors.ts';
-import { displayEndpoint, shownUser, type Endpoint, type Target } from '../../../domain/target.ts';
+import { expectedError } from '../../../base/domain/errors.ts';
+import {
+  displayEndpoint,
+  shownUser,
+  type Endpoint,
+  type Target,
+} from '../../../base/domain/target.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 import { redisServers, sentinelConnection } from '../client/routing.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';
 import { sentinelParams } from '../target.ts';
-import { replacesPrimary } from '../../../domain/faults/table.ts';
+import { replacesPrimary } from '../../../chaos/fault-table/table.ts';
 import { requireClientCommands } from './client-commands.ts';
 import { missingPromotionGrants } from './sentinel-account.ts';
 import { addressIn, sentinelFields } from './sentinels.ts';

@@ -5,12 +5,12 @@ import type {
   Member,
   ReplicaSet,
 } from '../../../chaos/protocol/cluster-access.ts';
-import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
-import { untilTrue } from '../../../platform/until-true.ts';
+import { displayEndpoint, type Endpoint, type Target } from '../../../base/domain/target.ts';
+import { untilTrue } from '../../../base/platform/until-true.ts';
 import { connectionTo, factsAt, factsOf, ownersOfSlot, replyText } from './redis-servers.ts';
 import { settingOf } from '../client/setting.ts';
 import { addressIn, sentinelFields } from './sentinels.ts';
-import { known, unknown } from '../../../domain/known.ts';
+import { known, unknown } from '../../../base/domain/known.ts';
 import { openSlotsIn } from './cluster-nodes.ts';
 import { readElections, type Elections, type Server } from './elections.ts';
 

@@ -11,8 +11,8 @@ import {
   type ServerFaultContext,
   declaredFault,
 } from '../../../chaos/server-faults/fault.ts';
-import { notApplied } from '../../../domain/errors.ts';
-import type { Evidence } from '../../../domain/lock/evidence.ts';
+import { notApplied } from '../../../base/domain/errors.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
 import {
   cannotChoose,
   order,

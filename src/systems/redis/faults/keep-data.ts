@@ -1,6 +1,6 @@
 /** Saves the server's data files for a later `restart-older`. The server is not affected. */
 import { z } from 'zod';
-import { notApplied } from '../../../domain/errors.ts';
+import { notApplied } from '../../../base/domain/errors.ts';
 import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import { type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import { keepData } from './kept-data.ts';

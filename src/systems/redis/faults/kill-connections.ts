@@ -3,10 +3,10 @@
  * operator would. Requests in flight may be lost, and the worker must reconnect.
  */
 import { z } from 'zod';
-import { notApplied } from '../../../domain/errors.ts';
-import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import type { Evidence } from '../../../domain/lock/evidence.ts';
-import type { WorkerProxy } from '../../../proxy/proxy.ts';
+import { notApplied } from '../../../base/domain/errors.ts';
+import { known, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
+import type { WorkerProxy } from '../../../chaos/proxy/proxy.ts';
 import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import {
   type ActiveFault,
@@ -14,7 +14,7 @@ import {
   declaredFault,
 } from '../../../chaos/server-faults/fault.ts';
 import { connectionTo } from './redis-servers.ts';
-import { untilTrue } from '../../../platform/until-true.ts';
+import { untilTrue } from '../../../base/platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 
 /** Closes a connection by address. Tests replace it to verify the evidence checks. */

@@ -3,8 +3,8 @@
  * the migration, and MOVED afterward. Clients must follow with the same owner token.
  */
 import { z } from 'zod';
-import { notApplied } from '../../../domain/errors.ts';
-import type { Evidence } from '../../../domain/lock/evidence.ts';
+import { notApplied } from '../../../base/domain/errors.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
 import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import {
   endOnce,
@@ -21,9 +21,9 @@ import {
   withServer,
 } from './redis-servers.ts';
 import { items } from '../client/replies.ts';
-import { textToBytes } from '../../../domain/text.ts';
-import type { Endpoint, Target } from '../../../domain/target.ts';
-import { urlWithoutPassword } from '../../../domain/full-url.ts';
+import { textToBytes } from '../../../base/domain/text.ts';
+import type { Endpoint, Target } from '../../../base/domain/target.ts';
+import { urlWithoutPassword } from '../../../base/domain/full-url.ts';
 import type { Undo } from '../../../chaos/recovery/undo-journal.ts';
 
 /** Sends CLUSTER SETSLOT. Tests replace it to verify the evidence checks. */

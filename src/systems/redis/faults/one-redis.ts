@@ -1,7 +1,7 @@
 /** Selects the Redis server for a fault and reads its lock record. */
 import { isDeepStrictEqual } from 'node:util';
-import { notApplied } from '../../../domain/errors.ts';
-import { displayEndpoint, type Endpoint } from '../../../domain/target.ts';
+import { notApplied } from '../../../base/domain/errors.ts';
+import { displayEndpoint, type Endpoint } from '../../../base/domain/target.ts';
 import type { SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import type { FaultPlace } from '../../../chaos/server-faults/fault.ts';
 import { openReplicated, connectionTo, replyText } from './redis-servers.ts';

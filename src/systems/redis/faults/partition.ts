@@ -7,8 +7,8 @@ import {
   restGoesOn,
   type PartitionSides,
 } from '../../../chaos/server-faults/partition.ts';
-import type { Evidence } from '../../../domain/lock/evidence.ts';
-import { distinctEndpoints, type Endpoint } from '../../../domain/target.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
+import { distinctEndpoints, type Endpoint } from '../../../base/domain/target.ts';
 import { redisServers } from '../client/routing.ts';
 import { elapsedText, requireSuccessor, untilWritable } from './primary-change.ts';
 import {

@@ -4,12 +4,12 @@
  * shorter timeout marks the primary as down, because its pings queue behind a write.
  */
 import { z } from 'zod';
-import { parseDuration } from '../../../domain/duration.ts';
-import { TargetError, notApplied } from '../../../domain/errors.ts';
-import type { Evidence } from '../../../domain/lock/evidence.ts';
-import { urlWithoutPassword } from '../../../domain/full-url.ts';
-import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
-import { waitShape } from '../../../platform/files/shapes.ts';
+import { parseDuration } from '../../../base/domain/duration.ts';
+import { TargetError, notApplied } from '../../../base/domain/errors.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
+import { urlWithoutPassword } from '../../../base/domain/full-url.ts';
+import { displayEndpoint, type Endpoint, type Target } from '../../../base/domain/target.ts';
+import { waitShape } from '../../../base/platform/files/shapes.ts';
 import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import { type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import { infoOf, reachOneRedis, withoutOneRedis } from './one-redis.ts';

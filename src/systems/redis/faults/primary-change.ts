@@ -6,10 +6,10 @@ import type {
   ServerFaultContext,
 } from '../../../chaos/server-faults/fault.ts';
 import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
-import { formatDuration } from '../../../domain/duration.ts';
-import { expectedError, notApplied } from '../../../domain/errors.ts';
-import type { Endpoint, TargetKind } from '../../../domain/target.ts';
-import { untilTrue } from '../../../platform/until-true.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { expectedError, notApplied } from '../../../base/domain/errors.ts';
+import type { Endpoint, TargetKind } from '../../../base/domain/target.ts';
+import { untilTrue } from '../../../base/platform/until-true.ts';
 import { connectToTarget } from '../client/routing.ts';
 import {
   faultClient,

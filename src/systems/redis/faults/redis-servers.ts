@@ -1,11 +1,11 @@
 /** Direct queries to a run's Redis servers, for use by faults. */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { notApplied } from '../../../domain/errors.ts';
-import type { TargetKind, Endpoint, Target } from '../../../domain/target.ts';
+import { notApplied } from '../../../base/domain/errors.ts';
+import type { TargetKind, Endpoint, Target } from '../../../base/domain/target.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
 import type { ServerFaultContext, FaultPlace } from '../../../chaos/server-faults/fault.ts';
-import { untilTrue } from '../../../platform/until-true.ts';
+import { untilTrue } from '../../../base/platform/until-true.ts';
 import {
   serverConnection,
   type ServerConnection,

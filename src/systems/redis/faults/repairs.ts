@@ -1,7 +1,7 @@
 /** The changes that bring a Redis deployment back to one primary for each key, without losing its data. */
 import { witnessKey, type Repair } from '../../../chaos/protocol/cluster-access.ts';
-import { notApplied } from '../../../domain/errors.ts';
-import type { Endpoint, Target } from '../../../domain/target.ts';
+import { notApplied } from '../../../base/domain/errors.ts';
+import type { Endpoint, Target } from '../../../base/domain/target.ts';
 import { sentinelConnection } from '../client/routing.ts';
 import { settingOf } from '../client/setting.ts';
 import { primaryNameOf } from '../target.ts';

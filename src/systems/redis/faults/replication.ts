@@ -8,8 +8,8 @@ import {
   type Member,
   type Replication,
 } from '../../../chaos/protocol/cluster-access.ts';
-import { listOf } from '../../../domain/amount.ts';
-import type { Target } from '../../../domain/target.ts';
+import { listOf } from '../../../base/domain/amount.ts';
+import type { Target } from '../../../base/domain/target.ts';
 import { countOwnSlots, hasSilentReplicaSet, slotCount } from './cluster-nodes.ts';
 import type { Server } from './elections.ts';
 import { keyExists } from './one-redis.ts';

@@ -4,13 +4,13 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
-import { parseDuration } from '../../../domain/duration.ts';
-import type { Evidence } from '../../../domain/lock/evidence.ts';
-import { waitShape } from '../../../platform/files/shapes.ts';
+import { parseDuration } from '../../../base/domain/duration.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
+import { waitShape } from '../../../base/platform/files/shapes.ts';
 import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import { type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import { keyExists, infoOf, openOneRedis, withoutOneRedis, type OneRedis } from './one-redis.ts';
-import { untilFound } from '../../../platform/until-true.ts';
+import { untilFound } from '../../../base/platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 import { observeAgain } from '../../../chaos/server-faults/effects.ts';
 

@@ -4,14 +4,14 @@
  * Queries before and after the restart provide the evidence.
  */
 import { z } from 'zod';
-import { notApplied } from '../../../domain/errors.ts';
-import type { Evidence } from '../../../domain/lock/evidence.ts';
+import { notApplied } from '../../../base/domain/errors.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';
 import type { SystemFault, SystemFaultContext } from '../../../chaos/server-faults/system-fault.ts';
 import { type ActiveFault, declaredFault } from '../../../chaos/server-faults/fault.ts';
 import { cutTail, isDataKept, putBack } from './kept-data.ts';
 import { keyExists, infoOf, openOneRedis, withoutDecidingRedis } from './one-redis.ts';
-import { untilTrue } from '../../../platform/until-true.ts';
+import { untilTrue } from '../../../base/platform/until-true.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 import { settingOf } from '../client/setting.ts';
 import { observeAgain } from '../../../chaos/server-faults/effects.ts';

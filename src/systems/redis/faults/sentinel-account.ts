@@ -1,7 +1,7 @@
 /** Checks that the account with which Sentinel logs in to the servers may promote a replica. */
 import type { MissingGrant } from '../../../chaos/protocol/cluster-access.ts';
-import { groupBy } from '../../../domain/group-by.ts';
-import type { Endpoint, Target } from '../../../domain/target.ts';
+import { groupBy } from '../../../base/domain/group-by.ts';
+import type { Endpoint, Target } from '../../../base/domain/target.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 import { connectionTo, replyText } from './redis-servers.ts';
 

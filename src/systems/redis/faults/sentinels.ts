@@ -1,15 +1,15 @@
 /** What the sentinels report about the primary and about each other. They are the voters of a failover. */
 import type { ClusterHealth } from '../../../chaos/protocol/cluster-access.ts';
 import { isMajority } from '../../../chaos/protocol/survival.ts';
-import { amount } from '../../../domain/amount.ts';
-import { known, partial } from '../../../domain/known.ts';
+import { amount } from '../../../base/domain/amount.ts';
+import { known, partial } from '../../../base/domain/known.ts';
 import {
   displayEndpoint,
   distinctEndpoints,
   reachableAt,
   type Endpoint,
   type Target,
-} from '../../../domain/target.ts';
+} from '../../../base/domain/target.ts';
 import { fieldsOf, items } from '../client/replies.ts';
 import { sentinelConnection } from '../client/routing.ts';
 import { primaryNameOf } from '../target.ts';

@@ -9,9 +9,9 @@ import {
   type FaultPlace,
   declaredFault,
 } from '../../../chaos/server-faults/fault.ts';
-import { parseDuration } from '../../../domain/duration.ts';
-import type { Evidence } from '../../../domain/lock/evidence.ts';
-import { durationShape } from '../../../platform/files/shapes.ts';
+import { parseDuration } from '../../../base/domain/duration.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
+import { durationShape } from '../../../base/platform/files/shapes.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 import { items } from '../client/replies.ts';
 import { holdOn, infoOf, openOneRedis, withoutOneRedis, type OneRedis } from './one-redis.ts';

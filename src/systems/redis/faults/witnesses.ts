@@ -1,7 +1,7 @@
 /** Reads and writes the keys of a witness through the target's address, as a client would. */
 import type { WitnessStore } from '../../../chaos/protocol/cluster-access.ts';
 import { observationFailed } from '../../../chaos/protocol/observation.ts';
-import type { Target } from '../../../domain/target.ts';
+import type { Target } from '../../../base/domain/target.ts';
 import type { TargetConnection } from '../client/outcomes.ts';
 import type { RedisValue } from '../client/replies.ts';
 import { connectToTarget } from '../client/routing.ts';

@@ -1,9 +1,9 @@
 /** Builds a Redis Cluster of three primaries with one replica each. */
 import { join } from 'node:path';
-import { TargetError } from '../../../domain/errors.ts';
-import { stringToText } from '../../../domain/text.ts';
-import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
-import { untilTrue } from '../../../platform/until-true.ts';
+import { TargetError } from '../../../base/domain/errors.ts';
+import { stringToText } from '../../../base/domain/text.ts';
+import type { LabPlan, LabDeployment, ServerPlan } from '../../../chaos/lab/plan.ts';
+import { untilTrue } from '../../../base/platform/until-true.ts';
 import { request, dataDirectives, isLockedOut, labUrl, planRedisServer } from './server.ts';
 
 const primaries = 3;

@@ -1,7 +1,7 @@
 /** Redis, Valkey and Sentinel in a Compose file, as the official and the Bitnami images configure them. */
 import { isIP } from 'node:net';
-import { PermissionError } from '../../../domain/errors.ts';
-import type { Endpoint } from '../../../domain/target.ts';
+import { PermissionError } from '../../../base/domain/errors.ts';
+import type { Endpoint } from '../../../base/domain/target.ts';
 import {
   captures,
   type ComposeRole,
@@ -9,7 +9,7 @@ import {
   type ServerAnswer,
   type ServerHints,
   type ServiceSettings,
-} from '../../../lab/compose/support.ts';
+} from '../../../chaos/lab/compose/support.ts';
 import type { ServerConnection } from '../client/outcomes.ts';
 import { fieldsOf, items, parsePairs } from '../client/replies.ts';
 import { replyText, withServer } from '../faults/redis-servers.ts';

@@ -1,5 +1,5 @@
 /** One Redis, a primary with two replicas, or independent ones for Redlock. */
-import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
+import type { LabPlan, LabDeployment, ServerPlan } from '../../../chaos/lab/plan.ts';
 import { request, dataDirectives, isLockedOut, labUrl, planRedisServer } from './server.ts';
 
 export async function planRedis(deployment: LabDeployment): Promise<LabPlan> {

@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Environment } from '../../../domain/env.ts';
-import { TargetError } from '../../../domain/errors.ts';
+import type { Environment } from '../../../base/domain/env.ts';
+import { TargetError } from '../../../base/domain/errors.ts';
 import {
   findProgram,
   programVariable,
   queryVersion,
   type LabProgram,
-} from '../../../lab/programs.ts';
-import type { ServerProgram } from '../../../lab/recipe.ts';
+} from '../../../chaos/lab/programs.ts';
+import type { ServerProgram } from '../../../chaos/lab/recipe.ts';
 
 export const redisProgram: ServerProgram = {
   name: 'redis',

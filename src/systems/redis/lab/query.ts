@@ -1,5 +1,5 @@
 /** Sends commands to a lab's Redis server without a client library. */
-import { querySocket } from '../../../lab/wire.ts';
+import { querySocket } from '../../../chaos/lab/wire.ts';
 
 /** Pipelines the commands and returns the concatenated raw replies. */
 export function queryRedis(

@@ -1,4 +1,4 @@
-import type { LabRecipe } from '../../../lab/recipe.ts';
+import type { LabRecipe } from '../../../chaos/lab/recipe.ts';
 import { planRedisCluster } from './cluster.ts';
 import { planRedis, planRedlock } from './plan.ts';
 import { clockPreloads, redisProgram } from './program.ts';

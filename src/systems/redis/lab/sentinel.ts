@@ -1,7 +1,7 @@
 /** A primary with two replicas, watched by three sentinels. */
 import { createHash } from 'node:crypto';
-import { isPlainName } from '../../../lab/lab-spec.ts';
-import type { LabPlan, LabDeployment } from '../../../lab/plan.ts';
+import { isPlainName } from '../../../chaos/lab/lab-spec.ts';
+import type { LabPlan, LabDeployment } from '../../../chaos/lab/plan.ts';
 import { request, isLockedOut, labUrl, planRedisServer, type Directive } from './server.ts';
 import { planReplicated } from './plan.ts';
 import { primaryNameOf } from '../target.ts';

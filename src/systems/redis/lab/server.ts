@@ -1,8 +1,8 @@
 /** Configuration, readiness checks and queries for a lab's redis-server in any role. */
 import { join } from 'node:path';
-import type { UncopiedState } from '../../../lab/lab.ts';
-import type { LabDeployment, ServerPlan } from '../../../lab/plan.ts';
-import { requireProgram } from '../../../lab/programs.ts';
+import type { UncopiedState } from '../../../chaos/lab/lab.ts';
+import type { LabDeployment, ServerPlan } from '../../../chaos/lab/plan.ts';
+import { requireProgram } from '../../../chaos/lab/programs.ts';
 import { findRedis } from './program.ts';
 import { queryRedis } from './query.ts';
 

@@ -1,7 +1,7 @@
 /** Keeps a worker's Sentinel or Cluster client on its proxies, with the codec that `test` uses. */
-import type { ReplyRewriter } from '../../../proxy/proxy.ts';
-import type { ProxyRoutes } from '../../../proxy/wire.ts';
-import { RedisCodec } from '../wire.ts';
+import type { ReplyRewriter } from '../../../chaos/proxy/proxy.ts';
+import type { ProxyRoutes } from '../../../chaos/proxy/wire.ts';
+import { RedisCodec } from '../app/wire.ts';
 
 /** The `flags` field of an entry of SENTINEL SENTINELS. */
 const sentinelFlags = /\r\nflags\r\n\$\d+\r\n(?:\w+,)*sentinel\b/;

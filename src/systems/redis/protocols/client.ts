@@ -1,6 +1,6 @@
 /** Script execution and request classification for the Redis protocols. */
 import type { Reply, WireFormat } from '../../../chaos/protocol/protocol.ts';
-import type { RequestFrame } from '../../../proxy/framing.ts';
+import type { RequestFrame } from '../../../chaos/proxy/framing.ts';
 import { respFraming } from '../framing.ts';
 import { items, type RedisValue } from '../client/replies.ts';
 import type { RedisArgument, RedisSender } from '../client/outcomes.ts';

@@ -1,6 +1,6 @@
 /** Reads the stream in which the fenced Redis protocols record grants and releases in order. */
 import { fencedEntryTypes, fencedHistoryLength, fencedKeys } from '../conventions/fenced-layout.ts';
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
 import type { ObservedEnd, ObservedGrant } from '../../../chaos/protocol/protocol.ts';
 import type { LockTrack } from './lock-track.ts';
 import { items, type RedisValue } from '../client/replies.ts';

@@ -5,7 +5,7 @@
  */
 import { removeRecord } from './interventions.ts';
 import { fencedKeys } from '../conventions/fenced-layout.ts';
-import { textToBytes } from '../../../domain/text.ts';
+import { textToBytes } from '../../../base/domain/text.ts';
 import {
   everyVariant,
   type AcquireRequest,

@@ -1,5 +1,5 @@
 /** Infers how grants ended from the polls of one lock record. */
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
 import type { RecordPoll } from '../lock-reader.ts';
 
 interface Seen {

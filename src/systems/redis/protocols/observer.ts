@@ -1,5 +1,5 @@
 /** What the Redis observers share, and the observer of the protocols with one primary. */
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
 import type {
   ServerConnections,
   Surroundings,

@@ -1,6 +1,6 @@
 /** Connections to the Redlock servers, which are queried in parallel with a short timeout. */
-import { TargetError, UsageError } from '../../../domain/errors.ts';
-import { displayTarget } from '../../../domain/target.ts';
+import { TargetError, UsageError } from '../../../base/domain/errors.ts';
+import { displayTarget } from '../../../base/domain/target.ts';
 import { runScript, type ScriptReply } from './client.ts';
 import {
   serverConnection,

@@ -2,9 +2,9 @@
  * The Redlock observer reads every server and reports the owner with a majority. An unreadable
  * server counts as not having the lock. A majority must be readable.
  */
-import { type TargetError, expectedError } from '../../../domain/errors.ts';
-import type { FencingToken } from '../../../domain/lock/fence.ts';
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
+import { type TargetError, expectedError } from '../../../base/domain/errors.ts';
+import type { FencingToken } from '../../../locks/model/fence.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
 import type {
   LockObserver,
   ObservedState,

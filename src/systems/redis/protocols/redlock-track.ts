@@ -2,7 +2,7 @@
  * Determines how a Redlock grant ended. Each server is tracked separately, because their clocks and
  * read times are not comparable.
  */
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
 import { LockTrack } from './lock-track.ts';
 import type { RecordPoll } from '../lock-reader.ts';
 

@@ -5,8 +5,8 @@
  * https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/
  */
 import { fencedKeys } from '../conventions/fenced-layout.ts';
-import type { FencingToken } from '../../../domain/lock/fence.ts';
-import { textToBytes } from '../../../domain/text.ts';
+import type { FencingToken } from '../../../locks/model/fence.ts';
+import { textToBytes } from '../../../base/domain/text.ts';
 import { notOwner } from '../../../chaos/protocol/failure.ts';
 import { pollWhileBusy } from '../../../chaos/protocol/poll.ts';
 import {

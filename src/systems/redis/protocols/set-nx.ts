@@ -3,7 +3,7 @@
  * Without a fencing token, nothing rejects a stale holder's write. Without a history, the observer
  * relies on polls.
  */
-import { textToBytes } from '../../../domain/text.ts';
+import { textToBytes } from '../../../base/domain/text.ts';
 import {
   everyVariant,
   noFence,

@@ -2,7 +2,7 @@
  * Redis locks with `WAIT`: a grant succeeds only after a replica acknowledges it. A failover can
  * still lose the lock, because a different replica may be promoted.
  */
-import { textToBytes } from '../../../domain/text.ts';
+import { textToBytes } from '../../../base/domain/text.ts';
 import type {
   AcquireRequest,
   Grant,

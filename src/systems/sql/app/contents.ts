@@ -1,7 +1,7 @@
 /** Counts the rows of a user's database. */
-import { countWithinMs, type RecordCount } from '../../../services/server-contents.ts';
-import { manyRecords } from '../../../domain/real-use.ts';
-import { amount } from '../../../domain/amount.ts';
+import { countWithinMs, type RecordCount } from '../../../chaos/services/server-contents.ts';
+import { manyRecords } from '../../../base/domain/real-use.ts';
+import { amount } from '../../../base/domain/amount.ts';
 import type { SendSql } from './read-tables.ts';
 
 export const maxTables = 2000;

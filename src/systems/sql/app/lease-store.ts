@@ -1,14 +1,14 @@
 /** Lease rows and session locks as the lock of an application test. A record is a lock name. */
-import { RowLocked } from '../../../services/inconclusive.ts';
+import { RowLocked } from '../../../chaos/services/inconclusive.ts';
 import {
   serviceTimeoutMs,
   type LeaseTables,
   type LockEntry,
   type LockStore,
   type TableUse,
-} from '../../../services/services.ts';
-import { TargetError } from '../../../domain/errors.ts';
-import type { Target } from '../../../domain/target.ts';
+} from '../../../chaos/services/services.ts';
+import { TargetError } from '../../../base/domain/errors.ts';
+import type { Target } from '../../../base/domain/target.ts';
 import { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import type { SessionClaim, Dialect, Gap, Reader } from '../backend/dialect.ts';
 import { rowLockName } from '../backend/row-snapshot.ts';
@@ -22,7 +22,7 @@ import { serverView } from '../backend/context.ts';
 import { describeJobTable } from './job-tables.ts';
 import { RowEntries, whyUnusable } from './row-entries.ts';
 import { suggestConvention } from './suggest-convention.ts';
-import type { WireRequest } from '../../../proxy/wire.ts';
+import type { WireRequest } from '../../../chaos/proxy/wire.ts';
 import { isLeaseTable, tableUse } from './table-use.ts';
 
 const maxHeldRows = 1000;

@@ -1,5 +1,5 @@
 /** Finds the databases and schemas that the user's code names. A match only widens the check before a write. */
-import type { Writers } from '../../../services/server-contents.ts';
+import type { Writers } from '../../../chaos/services/server-contents.ts';
 
 /** A shell or a program may have escaped them. */
 const quotes = String.raw`[\\"'\x60]*`;

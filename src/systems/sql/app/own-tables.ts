@@ -2,10 +2,10 @@
  * Lets `setup` run again on the user's database without a DROP TABLE, which could hit a table of the
  * user. A table that `setup` creates gets a comment, and only a table with that comment is dropped.
  */
-import type { SqlAccess } from '../../../services/services.ts';
-import { statementTimeoutMs, type WorkDatabase } from '../../../services/work-database.ts';
-import { TargetError } from '../../../domain/errors.ts';
-import { timeoutSignal } from '../../../domain/waiting.ts';
+import type { SqlAccess } from '../../../chaos/services/services.ts';
+import { statementTimeoutMs, type WorkDatabase } from '../../../chaos/services/work-database.ts';
+import { TargetError } from '../../../base/domain/errors.ts';
+import { timeoutSignal } from '../../../base/domain/waiting.ts';
 import type { Statement } from './script.ts';
 
 export const ownTableComment = 'Created by fencepost run, which replaces it';

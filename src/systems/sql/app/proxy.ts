@@ -1,9 +1,9 @@
 /** A database proxy has two stages: the decoder, and TLS to the server. */
 import type { Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
-import { startRelay } from '../../../proxy/relay.ts';
-import type { OpenWireProxy } from '../../../proxy/wire.ts';
-import type { MayWrite } from '../statement-facts.ts';
+import { startRelay } from '../../../chaos/proxy/relay.ts';
+import type { OpenWireProxy } from '../../../chaos/proxy/wire.ts';
+import type { MayWrite } from '../statements/statement-facts.ts';
 
 /** What the decoder needs to know about the functions of a server. */
 export interface FunctionCatalog {

@@ -1,6 +1,10 @@
 /** Compares the tables of a temporary database with their copies, for the `serial` invariant. */
-import { maxPreparedRows, type DataRow, type DataTable } from '../../../services/server-data.ts';
-import type { KeyOrigin } from '../../../domain/sql/columns.ts';
+import {
+  maxPreparedRows,
+  type DataRow,
+  type DataTable,
+} from '../../../chaos/services/server-data.ts';
+import type { KeyOrigin } from '../../../base/domain/sql/columns.ts';
 
 export type SendSql = (statement: string) => Promise<readonly DataRow[]>;
 

@@ -1,6 +1,6 @@
 /** What the snapshots of all SQL servers share. */
-import type { RestoreData } from '../../../services/server-data.ts';
-import { TargetError } from '../../../domain/errors.ts';
+import type { RestoreData } from '../../../chaos/services/server-data.ts';
+import { TargetError } from '../../../base/domain/errors.ts';
 
 /** A constraint, a trigger or a missing feature can make the server refuse the saved rows. */
 export function unlessRefused(restore: RestoreData): RestoreData {

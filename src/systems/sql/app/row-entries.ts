@@ -1,5 +1,5 @@
 /** Interprets the rows of lease tables as the entries of a lock, and ends their leases. */
-import type { LockEntry } from '../../../services/services.ts';
+import type { LockEntry } from '../../../chaos/services/services.ts';
 import { neverMs } from '../backend/row-snapshot.ts';
 import {
   backdateStatement,

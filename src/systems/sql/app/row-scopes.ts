@@ -1,6 +1,10 @@
 /** Which rows a statement addresses, given the values of its parameters. */
-import type { RowScope } from '../../../proxy/facts.ts';
-import { maxListedValues, type Operand, type StatementFacts } from '../statement-facts.ts';
+import type { RowScope } from '../../../chaos/proxy/facts.ts';
+import {
+  maxListedValues,
+  type Operand,
+  type StatementFacts,
+} from '../statements/statement-facts.ts';
 
 /** Undefined for NULL, and for a type that is not decoded. */
 export type BoundValue = string | undefined;

@@ -1,5 +1,5 @@
 /** Finds the database that SQL scripts create for themselves, so that the program can be given it. */
-import { TargetError } from '../../../domain/errors.ts';
+import { TargetError } from '../../../base/domain/errors.ts';
 import type { Statement } from './script.ts';
 
 const fillsDatabase =

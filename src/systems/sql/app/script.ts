@@ -1,5 +1,5 @@
 /** Splits an SQL script into statements, as psql and the mysql client do, and locates their errors. */
-import { errorMessage, TargetError } from '../../../domain/errors.ts';
+import { errorMessage, TargetError } from '../../../base/domain/errors.ts';
 
 export interface Statement {
   /** Without leading comments and the delimiter. */

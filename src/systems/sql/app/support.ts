@@ -1,6 +1,10 @@
 /** A database in application tests: as a dependency, and as the lock service. */
-import type { AppSupport, DirectConnection, ServerOrigin } from '../../../services/services.ts';
-import { displayEndpoint, type Target } from '../../../domain/target.ts';
+import type {
+  AppSupport,
+  DirectConnection,
+  ServerOrigin,
+} from '../../../chaos/services/services.ts';
+import { displayEndpoint, type Target } from '../../../base/domain/target.ts';
 import { FileEntry } from '../../../locks/conventions/custom/entry.ts';
 import type { Dialect } from '../backend/dialect.ts';
 import { sslModeOf } from '../client/tls.ts';

@@ -1,6 +1,6 @@
 /** Builds the links between tables from the rows of a catalog query. */
-import type { TableLinks } from '../../../services/schema-links.ts';
-import type { SqlRow } from '../../../services/services.ts';
+import type { TableLinks } from '../../../chaos/services/schema-links.ts';
+import type { SqlRow } from '../../../chaos/services/services.ts';
 
 /**
  * Tables with the same name in several schemas are merged.

@@ -1,8 +1,8 @@
 /** Separates the statements for the lock from those for business data in the same database. */
-import type { TableUse } from '../../../services/services.ts';
+import type { TableUse } from '../../../chaos/services/services.ts';
 import { columnNames } from '../backend/table-fit.ts';
 import type { LeaseTable } from '../backend/tables.ts';
-import type { WireRequest } from '../../../proxy/wire.ts';
+import type { WireRequest } from '../../../chaos/proxy/wire.ts';
 
 export function isLeaseTable(name: string, tables: readonly LeaseTable[]): boolean {
   const bare = (table: string): string => table.toLowerCase().replace(/.*\./, '');

@@ -1,7 +1,7 @@
 /** What an audit reads of a database. */
-import type { CommonFacts } from '../../../audit/check.ts';
-import type { Known } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import type { CommonFacts } from '../../../locks/audit/check.ts';
+import type { Known } from '../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
 import type { SqlContext } from '../backend/context.ts';
 import type { LeaseTable } from '../backend/tables.ts';
 

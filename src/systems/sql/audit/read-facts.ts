@@ -1,4 +1,4 @@
-import { known, mapKnown, partial, valueOf } from '../../../domain/known.ts';
+import { known, mapKnown, partial, valueOf } from '../../../base/domain/known.ts';
 import { isPooled, type SqlContext } from '../backend/context.ts';
 import { rowSnapshot } from '../backend/row-snapshot.ts';
 import { isClaimed } from '../backend/row-statements.ts';

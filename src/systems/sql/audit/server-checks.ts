@@ -1,9 +1,9 @@
 /** Checks of sessions, poolers and replication. */
-import { limit, type Check } from '../../../audit/check.ts';
-import { judgeBy, notApplicable, reading, judgeFact } from '../../../audit/readings.ts';
-import type { Threshold } from '../../../domain/audit/profile.ts';
-import { formatDuration } from '../../../domain/duration.ts';
-import { known, unknown, valueOf } from '../../../domain/known.ts';
+import { limit, type Check } from '../../../locks/audit/check.ts';
+import { judgeBy, notApplicable, reading, judgeFact } from '../../../locks/audit/readings.ts';
+import type { Threshold } from '../../../locks/model/audit/profile.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { known, unknown, valueOf } from '../../../base/domain/known.ts';
 import type { SqlFacts } from './facts.ts';
 
 const maxWait: Threshold = {

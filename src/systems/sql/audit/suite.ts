@@ -1,5 +1,5 @@
-import { commonChecks } from '../../../audit/common.ts';
-import type { AuditSuite } from '../../../audit/suite.ts';
+import { commonChecks } from '../../../locks/audit/common.ts';
+import type { AuditSuite } from '../../../locks/audit/suite.ts';
 import type { SqlBackend } from '../backend/sql-backend.ts';
 import type { ReadSettings, SqlFacts } from './facts.ts';
 import { deadSessions, oldWaiters, pooledLocks, replication } from './server-checks.ts';

@@ -1,11 +1,11 @@
 /** Checks of lease tables and their rows. */
-import { limit, type Check } from '../../../audit/check.ts';
-import { judgeBy, notApplicable, reading } from '../../../audit/readings.ts';
-import type { Judgement } from '../../../domain/audit/audit-report.ts';
-import type { Threshold } from '../../../domain/audit/profile.ts';
-import { formatDuration } from '../../../domain/duration.ts';
-import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { limit, type Check } from '../../../locks/audit/check.ts';
+import { judgeBy, notApplicable, reading } from '../../../locks/audit/readings.ts';
+import type { Judgement } from '../../../locks/model/audit/audit-report.ts';
+import type { Threshold } from '../../../locks/model/audit/profile.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { known, mapKnown, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
 import { identifiesGrant, renewalColumn } from '../backend/row-statements.ts';
 import type { LeaseTable } from '../backend/tables.ts';
 import type { SqlFacts, TableFacts } from './facts.ts';

@@ -1,13 +1,13 @@
 /** A session that others wait for is a holder, whatever kind of lock it has. Its lock is `blocker:ID`. */
-import { amount } from '../../../domain/amount.ts';
-import { formatDuration } from '../../../domain/duration.ts';
-import { expectedError } from '../../../domain/errors.ts';
-import { partial, valueOf } from '../../../domain/known.ts';
-import { isElection, warning, withNotes } from '../../../domain/lock/diagnosis.ts';
-import type { ChainLink } from '../../../domain/lock/holder.ts';
-import type { LockNote, LockSnapshot } from '../../../domain/lock/lock.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
-import { sleep } from '../../../domain/waiting.ts';
+import { amount } from '../../../base/domain/amount.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { expectedError } from '../../../base/domain/errors.ts';
+import { partial, valueOf } from '../../../base/domain/known.ts';
+import { isElection, warning, withNotes } from '../../../locks/model/diagnosis.ts';
+import type { ChainLink } from '../../../locks/model/holder.ts';
+import type { LockNote, LockSnapshot } from '../../../locks/model/lock.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
+import { sleep } from '../../../base/domain/waiting.ts';
 import { Rejected } from '../client/connection.ts';
 import { blockerConvention } from '../conventions/built-in.ts';
 import type { SqlContext } from './context.ts';

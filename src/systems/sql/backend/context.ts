@@ -1,7 +1,7 @@
 /** What one listing or inspection works with. */
-import { groupBy } from '../../../domain/group-by.ts';
-import { known } from '../../../domain/known.ts';
-import type { ServerView } from '../../../domain/lock/lock.ts';
+import { groupBy } from '../../../base/domain/group-by.ts';
+import { known } from '../../../base/domain/known.ts';
+import type { ServerView } from '../../../locks/model/lock.ts';
 import type { SqlConnection } from '../client/connection.ts';
 import { sessionLockId } from '../conventions/built-in.ts';
 import type { Claims, DatabaseInfo, DatabaseSession, Dialect, Reader } from './dialect.ts';

@@ -1,5 +1,5 @@
 /** Decides whether a waiting statement is known to lose no data. Any other statement may. */
-import { isTransactional } from '../statement.ts';
+import { isTransactional } from '../statements/statement.ts';
 
 /** Both servers report this much of a statement. A cut may fall before a character of four bytes. */
 const reportedBytes = 1020;

@@ -1,8 +1,8 @@
 /** What differs between the databases. Everything else in this folder is shared. */
-import type { Known } from '../../../domain/known.ts';
-import type { ReleaseEffect } from '../../../domain/lock/effect.ts';
-import type { Preflight } from '../../../domain/lock/release.ts';
-import type { Text } from '../../../domain/text.ts';
+import type { Known } from '../../../base/domain/known.ts';
+import type { ReleaseEffect } from '../../../locks/model/effect.ts';
+import type { Preflight } from '../../../locks/model/release.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { Result, Row, SqlConnection, SqlDriver } from '../client/connection.ts';
 import type { TableBehavior } from './effects/table-behavior.ts';
 

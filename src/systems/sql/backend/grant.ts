@@ -1,10 +1,10 @@
 /** The identity of a grant: what a release compares, and the token that names it. */
 import { createHash } from 'node:crypto';
-import type { IdentityRecord, LockIdentity, LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import type { IdentityRecord, LockIdentity, LockSnapshot } from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { DatabaseSession } from './dialect.ts';
 import type { LeaseRow } from './row-statements.ts';
-import type { GrantMarks } from '../../../domain/lock/grant-marks.ts';
+import type { GrantMarks } from '../../../locks/model/grant-marks.ts';
 
 export interface RowGrant {
   readonly table: Text;

@@ -1,6 +1,6 @@
 /** Some libraries store a hash in place of the name that the application uses. */
 import { createHash } from 'node:crypto';
-import { parseText, textToBytes, type Text } from '../../../domain/text.ts';
+import { parseText, textToBytes, type Text } from '../../../base/domain/text.ts';
 
 const defaultRegion = 'DEFAULT';
 

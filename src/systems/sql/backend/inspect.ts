@@ -1,13 +1,13 @@
 /** Finds one lock by name, among the session locks and in every lease table. */
-import { PermissionError, UsageError } from '../../../domain/errors.ts';
-import { known, unknown, valueOf } from '../../../domain/known.ts';
+import { PermissionError, UsageError } from '../../../base/domain/errors.ts';
+import { known, unknown, valueOf } from '../../../base/domain/known.ts';
 import type {
   LockDetail,
   LockRef,
   LockSnapshot,
   OwnerEvidence,
-} from '../../../domain/lock/lock.ts';
-import { stringToText } from '../../../domain/text.ts';
+} from '../../../locks/model/lock.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import { withNamedHolder } from '../../../locks/named-holder.ts';
 import { orUnknown } from '../client/connection.ts';
 import { blockerConvention, sessionLockId } from '../conventions/built-in.ts';

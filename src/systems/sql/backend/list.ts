@@ -1,12 +1,12 @@
 /** Lists the session locks, and then each lease table. */
-import { UsageError } from '../../../domain/errors.ts';
-import { globMatcher, isWholeName } from '../../../domain/glob.ts';
-import { valueOf } from '../../../domain/known.ts';
-import { markMaybeData, type LockSnapshot } from '../../../domain/lock/lock.ts';
-import { tablesOf } from '../../../domain/lock/row.ts';
-import { nearestName } from '../../../domain/nearest.ts';
-import type { Text } from '../../../domain/text.ts';
-import { sleep } from '../../../domain/waiting.ts';
+import { UsageError } from '../../../base/domain/errors.ts';
+import { globMatcher, isWholeName } from '../../../base/domain/glob.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import { markMaybeData, type LockSnapshot } from '../../../locks/model/lock.ts';
+import { tablesOf } from '../../../locks/model/row.ts';
+import { nearestName } from '../../../base/domain/nearest.ts';
+import type { Text } from '../../../base/domain/text.ts';
+import { sleep } from '../../../base/domain/waiting.ts';
 import type { ListTally, LockQuery } from '../../../locks/backend.ts';
 import { ahead } from '../../../locks/streams.ts';
 import { orUnknown, Rejected } from '../client/connection.ts';

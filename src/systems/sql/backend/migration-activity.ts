@@ -1,8 +1,8 @@
 /** A migration row names no connection. The database's other sessions can still show a live owner. */
 import { hostname, networkInterfaces } from 'node:os';
-import { known, unknown, valueOf } from '../../../domain/known.ts';
-import type { LockDetail, LockSnapshot, OwnerEvidence } from '../../../domain/lock/lock.ts';
-import { isLoopback } from '../../../domain/target.ts';
+import { known, unknown, valueOf } from '../../../base/domain/known.ts';
+import type { LockDetail, LockSnapshot, OwnerEvidence } from '../../../locks/model/lock.ts';
+import { isLoopback } from '../../../base/domain/target.ts';
 import type { SqlContext } from './context.ts';
 import type { Activity } from './dialect.ts';
 import { describeSession } from './session-snapshot.ts';

@@ -1,7 +1,7 @@
 /** Interprets the rows of a migration tool's lock table. */
-import { unknown } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import { unknown } from '../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { rowSnapshot, type Origin } from './row-snapshot.ts';
 import { parseRow, rowValueCount, type LeaseRow } from './row-statements.ts';
 import type { LeaseTable } from './tables.ts';

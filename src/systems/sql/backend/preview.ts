@@ -1,9 +1,9 @@
 /** Describes what a release would do, or why it is impossible. */
-import { unknown } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { PreviewOptions, ReleasePreview } from '../../../domain/lock/release.ts';
-import type { Ability } from '../../../domain/lock/server-info.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+import { unknown } from '../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import type { PreviewOptions, ReleasePreview } from '../../../locks/model/release.ts';
+import type { Ability } from '../../../locks/model/server-info.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import { releasePreview, firstWaiter } from '../../../locks/release-preview.ts';
 import { partialMigration } from '../conventions/built-in.ts';
 import { deletesRow } from '../conventions/lease-table.ts';

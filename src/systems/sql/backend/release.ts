@@ -1,9 +1,9 @@
 /** Releases one grant: a row by one conditional statement, a session lock by ending the session. */
-import { FencepostError, Interrupted } from '../../../domain/errors.ts';
-import { known, valueOf } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { Preflight, ReleaseResult } from '../../../domain/lock/release.ts';
-import { sleep, neverAborted } from '../../../domain/waiting.ts';
+import { FencepostError, Interrupted } from '../../../base/domain/errors.ts';
+import { known, valueOf } from '../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import type { Preflight, ReleaseResult } from '../../../locks/model/release.ts';
+import { sleep, neverAborted } from '../../../base/domain/waiting.ts';
 import {
   refusedRelease,
   alreadyGone,

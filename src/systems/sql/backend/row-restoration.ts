@@ -1,8 +1,8 @@
 /** Puts back the values that the release of a row has saved. */
-import { LockChanged } from '../../../domain/errors.ts';
-import { valueOf } from '../../../domain/known.ts';
-import type { Preflight } from '../../../domain/lock/release.ts';
-import { parseText, stringToText } from '../../../domain/text.ts';
+import { LockChanged } from '../../../base/domain/errors.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import type { Preflight } from '../../../locks/model/release.ts';
+import { parseText, stringToText } from '../../../base/domain/text.ts';
 import { holderChanged } from '../../../locks/release-results.ts';
 import {
   deniedUndo,
@@ -14,7 +14,7 @@ import {
   type Restoration,
   type UndoResult,
 } from '../../../locks/restoration.ts';
-import { lazySchema } from '../../../platform/lazy-schema.ts';
+import { lazySchema } from '../../../base/platform/lazy-schema.ts';
 import { Rejected } from '../client/connection.ts';
 import { readRowClock } from './claims/ages.ts';
 import { cellOf, type Cells } from './claims/marks.ts';

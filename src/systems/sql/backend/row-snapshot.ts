@@ -1,11 +1,11 @@
 /** Interprets one row of a lease table. */
-import { formatDuration } from '../../../domain/duration.ts';
-import { known, partial, unknown, type Known } from '../../../domain/known.ts';
-import type { Fence } from '../../../domain/lock/fence.ts';
-import type { Holder } from '../../../domain/lock/holder.ts';
-import type { Lease } from '../../../domain/lock/lease.ts';
-import type { LockNote, LockSnapshot, Recognition, ServerView } from '../../../domain/lock/lock.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { known, partial, unknown, type Known } from '../../../base/domain/known.ts';
+import type { Fence } from '../../../locks/model/fence.ts';
+import type { Holder } from '../../../locks/model/holder.ts';
+import type { Lease } from '../../../locks/model/lease.ts';
+import type { LockNote, LockSnapshot, Recognition, ServerView } from '../../../locks/model/lock.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import { maxOffsetMs, minOffsetMs, offsetsInUseMs } from '../conventions/time-zones.ts';
 import type { DatabaseInfo } from './dialect.ts';
 import { GrantIdentity } from './grant.ts';
@@ -19,8 +19,8 @@ import {
 } from './row-statements.ts';
 import type { LeaseTable } from './tables.ts';
 import { maskSecrets } from '../../../locks/owner-secrets.ts';
-import { atLeast, exactly } from '../../../domain/lock/times.ts';
-import { packageFile } from '../../../platform/package-files.ts';
+import { atLeast, exactly } from '../../../locks/model/times.ts';
+import { packageFile } from '../../../base/platform/package-files.ts';
 
 export interface Origin {
   readonly clusterId: string;

@@ -1,5 +1,5 @@
 /** Reads the rows of a lease table: all of them in pages, or one by its lock name. */
-import { textToBytes, type Text } from '../../../domain/text.ts';
+import { textToBytes, type Text } from '../../../base/domain/text.ts';
 import { Rejected } from '../client/connection.ts';
 import type { Reader, SqlColumn } from './dialect.ts';
 import {

@@ -1,9 +1,9 @@
 /** Observes a lease row. A change of its expiry, its heartbeat or an ignored column is a renewal. */
-import { formatDuration } from '../../../domain/duration.ts';
-import { partial, unknown } from '../../../domain/known.ts';
-import type { RenewalSample } from '../../../domain/lock/lease.ts';
-import { noSample } from '../../../domain/lock/liveness.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { partial, unknown } from '../../../base/domain/known.ts';
+import type { RenewalSample } from '../../../locks/model/lease.ts';
+import { noSample } from '../../../locks/model/liveness.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
 import {
   changedHands,
   gone,

@@ -1,12 +1,12 @@
 /** Observes the session of a holder before its release, and the sessions that waited for it afterwards. */
-import { amount } from '../../../domain/amount.ts';
-import { formatDuration } from '../../../domain/duration.ts';
-import { unknown } from '../../../domain/known.ts';
-import type { RenewalSample } from '../../../domain/lock/lease.ts';
-import { noSample } from '../../../domain/lock/liveness.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import { stringToText } from '../../../domain/text.ts';
-import { sleep } from '../../../domain/waiting.ts';
+import { amount } from '../../../base/domain/amount.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { unknown } from '../../../base/domain/known.ts';
+import type { RenewalSample } from '../../../locks/model/lease.ts';
+import { noSample } from '../../../locks/model/liveness.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import { stringToText } from '../../../base/domain/text.ts';
+import { sleep } from '../../../base/domain/waiting.ts';
 import {
   changedHands,
   gone,

@@ -1,15 +1,15 @@
 /** Interprets the claims on one session lock. */
-import { known, partial, unknown, type Known } from '../../../domain/known.ts';
-import type { Holder, Waiters } from '../../../domain/lock/holder.ts';
-import type { Lease } from '../../../domain/lock/lease.ts';
-import type { LockNote, LockRef, LockSnapshot, Recognition } from '../../../domain/lock/lock.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+import { known, partial, unknown, type Known } from '../../../base/domain/known.ts';
+import type { Holder, Waiters } from '../../../locks/model/holder.ts';
+import type { Lease } from '../../../locks/model/lease.ts';
+import type { LockNote, LockRef, LockSnapshot, Recognition } from '../../../locks/model/lock.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import { sessionLockId } from '../conventions/built-in.ts';
 import type { SessionClaim, Claims, Gap, Reader, DatabaseSession } from './dialect.ts';
 import { GrantIdentity } from './grant.ts';
 import type { Origin } from './row-snapshot.ts';
 import type { WaitGraph } from './wait-graph.ts';
-import { atLeast } from '../../../domain/lock/times.ts';
+import { atLeast } from '../../../locks/model/times.ts';
 
 export interface SessionLock {
   readonly ref: LockRef;

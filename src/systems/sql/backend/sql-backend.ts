@@ -1,21 +1,21 @@
 /** The backend of PostgreSQL and MySQL: session locks and lease tables of one database. */
-import { expectedError, PermissionError } from '../../../domain/errors.ts';
-import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import type { ReleaseEffect } from '../../../domain/lock/effect.ts';
-import type { FenceRecord } from '../../../domain/lock/fence.ts';
-import type { RenewalSample } from '../../../domain/lock/lease.ts';
-import type { LockDetail, LockRef, LockSnapshot } from '../../../domain/lock/lock.ts';
+import { expectedError, PermissionError } from '../../../base/domain/errors.ts';
+import { known, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
+import type { ReleaseEffect } from '../../../locks/model/effect.ts';
+import type { FenceRecord } from '../../../locks/model/fence.ts';
+import type { RenewalSample } from '../../../locks/model/lease.ts';
+import type { LockDetail, LockRef, LockSnapshot } from '../../../locks/model/lock.ts';
 import type {
   Preflight,
   PreviewOptions,
   ReleaseOptions,
   ReleasePreview,
   ReleaseResult,
-} from '../../../domain/lock/release.ts';
-import { claimConvention } from '../../../domain/lock/row.ts';
-import type { Ability, ServerInfo } from '../../../domain/lock/server-info.ts';
-import { displayTarget, type Target } from '../../../domain/target.ts';
-import { parseText, stringToText, type Text } from '../../../domain/text.ts';
+} from '../../../locks/model/release.ts';
+import { claimConvention } from '../../../locks/model/row.ts';
+import type { Ability, ServerInfo } from '../../../locks/model/server-info.ts';
+import { displayTarget, type Target } from '../../../base/domain/target.ts';
+import { parseText, stringToText, type Text } from '../../../base/domain/text.ts';
 import type {
   Backend,
   BackendOptions,

@@ -6,7 +6,7 @@ import {
   type TableDescription,
 } from '../conventions/lease-table.ts';
 import type { SqlColumn } from './dialect.ts';
-import { packageFile } from '../../../platform/package-files.ts';
+import { packageFile } from '../../../base/platform/package-files.ts';
 
 export interface OwnerTable {
   readonly sql: string;

@@ -1,7 +1,7 @@
 /** Finds lease tables in the catalogue, by their names and columns. */
-import { globMatcher } from '../../../domain/glob.ts';
-import { valueOf } from '../../../domain/known.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+import { globMatcher } from '../../../base/domain/glob.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import { hasLockWord, namesAccount } from '../../../locks/conventions/lock-names.ts';
 import type { Row } from '../client/connection.ts';

@@ -1,7 +1,7 @@
 /** Writes the release of a row, and saves what it overwrites. Only values are saved, never SQL. */
-import { valueOf } from '../../../domain/known.ts';
-import type { Ability } from '../../../domain/lock/server-info.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import type { Ability } from '../../../locks/model/server-info.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import { cellOf } from './claims/marks.ts';
 import type { RowChange } from './claims/row-change.ts';
 import { isSecretCell, maxCellChars, shownPair, writeAndReadImage } from './claims/row-image.ts';

@@ -1,6 +1,6 @@
 /** Follows who waits for whom, the same way on every database. Pure. */
-import type { ChainLink } from '../../../domain/lock/holder.ts';
-import { stringToText } from '../../../domain/text.ts';
+import type { ChainLink } from '../../../locks/model/holder.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import type { Wait, Waits } from './dialect.ts';
 
 /** A shorter wait is normal on a busy database. */

@@ -1,21 +1,21 @@
 /** One lazily opened database connection. It sends one statement at a time, and never resends one. */
 import type { ConnectionOptions } from 'node:tls';
 import pLimit from 'p-limit';
-import { formatDuration } from '../../../domain/duration.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
 import {
   errorMessage,
   type FencepostError,
   Interrupted,
   PermissionError,
   TargetError,
-} from '../../../domain/errors.ts';
-import { known, unknown, type Known } from '../../../domain/known.ts';
-import { displayEndpoint, type Target } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
-import { untilAborted } from '../../../domain/waiting.ts';
+} from '../../../base/domain/errors.ts';
+import { known, unknown, type Known } from '../../../base/domain/known.ts';
+import { displayEndpoint, type Target } from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
+import { untilAborted } from '../../../base/domain/waiting.ts';
 import type { BackendOptions } from '../../../locks/backend.ts';
 import { tlsPolicy } from './tls.ts';
-import { packageFile } from '../../../platform/package-files.ts';
+import { packageFile } from '../../../base/platform/package-files.ts';
 
 /** Every value is text, so that 64-bit numbers and microseconds are exact. */
 export type Row = readonly (string | null)[];

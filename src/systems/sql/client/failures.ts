@@ -1,6 +1,6 @@
 /** The errors of fencepost's own connections to a database in an application test. */
-import { TargetError } from '../../../domain/errors.ts';
-import { displayEndpoint, type Endpoint } from '../../../domain/target.ts';
+import { TargetError } from '../../../base/domain/errors.ts';
+import { displayEndpoint, type Endpoint } from '../../../base/domain/target.ts';
 import { messageOf } from './connection.ts';
 
 export function cannotConnect(

@@ -1,6 +1,6 @@
 import type { ConnectionOptions } from 'node:tls';
-import type { Target } from '../../../domain/target.ts';
-import { readTlsFiles } from '../../../platform/tls-files.ts';
+import type { Target } from '../../../base/domain/target.ts';
+import { readTlsFiles } from '../../../base/platform/tls-files.ts';
 
 export interface TlsPolicy {
   readonly tls: ConnectionOptions | undefined;

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import type { ConventionCatalog } from '../../../locks/conventions/catalog.ts';
 import { commonFields } from '../../../locks/conventions/custom/entry.ts';
-import { singleOrList } from '../../../platform/files/json-schema.ts';
-import { durationShape } from '../../../platform/files/shapes.ts';
+import { singleOrList } from '../../../base/platform/files/json-schema.ts';
+import { durationShape } from '../../../base/platform/files/shapes.ts';
 import { builtInConventions } from './built-in.ts';
 import { deletesRow, tableConvention } from './lease-table.ts';
 import { isZoneSetting } from './time-zones.ts';

@@ -1,5 +1,5 @@
 /** A lease table is described as data. The built-in ones have the same form as a user's. */
-import { stringToText } from '../../../domain/text.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import type { ConventionInfo } from '../../../locks/conventions/convention.ts';
 import type { RenewalPolicy } from '../../../locks/conventions/renewal.ts';
 

@@ -1,5 +1,5 @@
-import { booleanOption, ignoredOptions } from '../../../domain/client-options.ts';
-import type { UrlScheme } from '../../../domain/target.ts';
+import { booleanOption, ignoredOptions } from '../../../base/domain/client-options.ts';
+import type { UrlScheme } from '../../../base/domain/target.ts';
 import { sqlScheme } from '../target.ts';
 
 export const mysqlScheme: UrlScheme = sqlScheme({

@@ -1,5 +1,5 @@
 /** PostgreSQL in application tests. */
-import type { AppSupport } from '../../../services/services.ts';
+import type { AppSupport } from '../../../chaos/services/services.ts';
 import { databaseSupport } from '../app/support.ts';
 
 export const app: AppSupport = databaseSupport({

@@ -1,4 +1,4 @@
-import type { ResourceDatabase } from '../../../services/resource/database.ts';
+import type { ResourceDatabase } from '../../../chaos/services/resource/database.ts';
 import type { LockSystem } from '../../system.ts';
 import type { SqlBackend } from '../backend/sql-backend.ts';
 import type * as AttemptLog from './resource/attempt-log.ts';

@@ -1,6 +1,6 @@
-import { ignoredOptions } from '../../../domain/client-options.ts';
-import { searchPathOption } from '../../../domain/postgres-location.ts';
-import type { UrlScheme } from '../../../domain/target.ts';
+import { ignoredOptions } from '../../../base/domain/client-options.ts';
+import { searchPathOption } from '../../../base/domain/postgres-location.ts';
+import type { UrlScheme } from '../../../base/domain/target.ts';
 import { renamedOption, sqlScheme } from '../target.ts';
 
 export const postgresScheme: UrlScheme = sqlScheme({

@@ -5,8 +5,8 @@ import {
   leaseReply,
   type LeaseRequest,
   type LeaseStep,
-} from '../../../services/resource/lease-request.ts';
-import { ResourceClient } from '../../../services/resource/resource-client.ts';
+} from '../../../chaos/services/resource/lease-request.ts';
+import { ResourceClient } from '../../../chaos/services/resource/resource-client.ts';
 import type { ProtocolContext, Reply } from '../../../chaos/protocol/protocol.ts';
 
 /** A row of the table as text. */

@@ -1,6 +1,6 @@
 /** Reads the lease table from the outside, and frees a row by hand as an operator would. */
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import { bytesToText, textToBytes } from '../../../domain/text.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
+import { bytesToText, textToBytes } from '../../../base/domain/text.ts';
 import type {
   LockObserver,
   ObservedEnd,

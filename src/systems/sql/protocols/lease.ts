@@ -4,8 +4,8 @@
  * asks gets the next number at once, so that conditional writes alone decide whose result counts.
  */
 import { notOwner } from '../../../chaos/protocol/failure.ts';
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import type { LeaseStep } from '../../../services/resource/lease-request.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
+import type { LeaseStep } from '../../../chaos/services/resource/lease-request.ts';
 import { pollWhileBusy } from '../../../chaos/protocol/poll.ts';
 import {
   betweenRequestsOf,
@@ -21,7 +21,7 @@ import {
 } from '../../../chaos/protocol/protocol.ts';
 import { ResourceLeaseTable, type ResourceLeaseRow } from './lease-connection.ts';
 import { LeaseObserver, removeRow } from './lease-observer.ts';
-import { linesFraming } from '../../../proxy/framing.ts';
+import { linesFraming } from '../../../chaos/proxy/framing.ts';
 
 const noLock = { prevented: 'this protocol has no lock, so no worker relies on this record' };
 

@@ -5,26 +5,26 @@ import {
   type LockEntry,
   type LockStore,
   type LockConnection,
-} from '../../../services/services.ts';
-import type { RestoreData } from '../../../services/server-data.ts';
-import { valueOf } from '../../../domain/known.ts';
+} from '../../../chaos/services/services.ts';
+import type { RestoreData } from '../../../chaos/services/server-data.ts';
+import { valueOf } from '../../../base/domain/known.ts';
 import { parseServer } from '../backend/ensemble.ts';
 import { fourLetterWord } from '../client/four-letter-words.ts';
 import { ifPresent } from '../client/errors.ts';
 import { attach } from '../client/attach.ts';
 import type { LeanConnection } from '../client/connection.ts';
 import { chrootOf } from '../client/chroot.ts';
-import { isWholeName } from '../../../domain/glob.ts';
-import { displayEndpoint, type Target } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
-import { tlsOptions } from '../../../platform/tls-options.ts';
-import type { LockSession } from '../../../proxy/wire.ts';
-import { expectedError } from '../../../domain/errors.ts';
-import { sequenceSuffix } from '../wire.ts';
+import { isWholeName } from '../../../base/domain/glob.ts';
+import { displayEndpoint, type Target } from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
+import { tlsOptions } from '../../../base/platform/tls-options.ts';
+import type { LockSession } from '../../../chaos/proxy/wire.ts';
+import { expectedError } from '../../../base/domain/errors.ts';
+import { sequenceSuffix } from './wire.ts';
 import { childPaths, closeOtherSession, readLockNodes, removeTree } from '../lock-reader.ts';
 import { isConnectionLost } from '../client/answers.ts';
 import { zooKeeperContents } from './contents.ts';
-import { retryWhile } from '../../../platform/retry.ts';
+import { retryWhile } from '../../../base/platform/retry.ts';
 
 const maxChildren = 200;
 const pingEveryMs = 1000;

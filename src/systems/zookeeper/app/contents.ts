@@ -6,9 +6,9 @@ import {
   type DatabaseContents,
   type RecordCount,
   type Writers,
-} from '../../../services/server-contents.ts';
-import { manyRecords } from '../../../domain/real-use.ts';
-import { amount } from '../../../domain/amount.ts';
+} from '../../../chaos/services/server-contents.ts';
+import { manyRecords } from '../../../base/domain/real-use.ts';
+import { amount } from '../../../base/domain/amount.ts';
 import type { LeanConnection } from '../client/connection.ts';
 import { childPaths } from '../lock-reader.ts';
 

@@ -1,6 +1,6 @@
 /** Checks of lock permissions, encryption and monitoring access. */
-import { known, unknown } from '../../../domain/known.ts';
-import { noLocks, nothingSeen } from '../../../audit/locks.ts';
+import { known, unknown } from '../../../base/domain/known.ts';
+import { noLocks, nothingSeen } from '../../../locks/audit/locks.ts';
 import {
   failIf,
   inForm,
@@ -8,7 +8,7 @@ import {
   judgeEach,
   reading,
   judgeFact,
-} from '../../../audit/readings.ts';
+} from '../../../locks/audit/readings.ts';
 import { settings } from './readings.ts';
 import type { ZooKeeperCheck } from './facts.ts';
 

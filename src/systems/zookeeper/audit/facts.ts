@@ -2,9 +2,9 @@
  * Audit data for a ZooKeeper ensemble: the status of each member in the target, and the sampled
  * locks. Denied or disabled queries produce unknown values.
  */
-import type { Check, CommonFacts } from '../../../audit/check.ts';
-import type { Known } from '../../../domain/known.ts';
-import type { Text } from '../../../domain/text.ts';
+import type { Check, CommonFacts } from '../../../locks/audit/check.ts';
+import type { Known } from '../../../base/domain/known.ts';
+import type { Text } from '../../../base/domain/text.ts';
 
 /** The state that a member reports. `member` is its `host:port`. */
 export interface ZooKeeperMemberFacts {

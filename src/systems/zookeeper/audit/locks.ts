@@ -1,10 +1,10 @@
 /** Checks of lock nodes: lifetime, waiter watches, empty parents, owners and sequence numbers. */
-import { valueOf } from '../../../domain/known.ts';
-import type { Threshold } from '../../../domain/audit/profile.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import type { Threshold } from '../../../locks/model/audit/profile.ts';
 import type { LockFolder, ZooKeeperCheck } from './facts.ts';
-import { limit } from '../../../audit/check.ts';
-import { judgeLocks, noLocks, nothingSeen, sampleReads } from '../../../audit/locks.ts';
-import { notApplicable, judgeFact } from '../../../audit/readings.ts';
+import { limit } from '../../../locks/audit/check.ts';
+import { judgeLocks, noLocks, nothingSeen, sampleReads } from '../../../locks/audit/locks.ts';
+import { notApplicable, judgeFact } from '../../../locks/audit/readings.ts';
 
 export const ephemeralLocks: ZooKeeperCheck = {
   id: 'Z03',

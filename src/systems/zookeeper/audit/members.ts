@@ -1,7 +1,7 @@
 /** Checks of ensemble size, leadership and write durability. */
-import { unknown, valueOf } from '../../../domain/known.ts';
-import type { Threshold } from '../../../domain/audit/profile.ts';
-import { limit } from '../../../audit/check.ts';
+import { unknown, valueOf } from '../../../base/domain/known.ts';
+import type { Threshold } from '../../../locks/model/audit/profile.ts';
+import { limit } from '../../../locks/audit/check.ts';
 import {
   failIf,
   judgeReadings,
@@ -11,7 +11,7 @@ import {
   reading,
   type Reading,
   judgeFact,
-} from '../../../audit/readings.ts';
+} from '../../../locks/audit/readings.ts';
 import { everyVoter, numbers, properties, settings } from './readings.ts';
 import type { ZooKeeperCheck } from './facts.ts';
 

@@ -1,8 +1,8 @@
 /** Determines the audit account's identity and whether it can modify locks. */
 import { createHash, X509Certificate } from 'node:crypto';
-import { known, unknown, type Known } from '../../../domain/known.ts';
-import type { Target } from '../../../domain/target.ts';
-import { readTlsFiles } from '../../../platform/tls-files.ts';
+import { known, unknown, type Known } from '../../../base/domain/known.ts';
+import type { Target } from '../../../base/domain/target.ts';
+import { readTlsFiles } from '../../../base/platform/tls-files.ts';
 import { permissionBits, isAnyone, permissions } from '../backend/acl.ts';
 import { ifReadable } from '../client/errors.ts';
 import type { AclEntry, ZooKeeperSession } from '../client/session.ts';

@@ -7,9 +7,9 @@ import {
   type ApplicationRights,
   type DeniedStep,
   type LockTrial,
-} from '../../../domain/audit/application-rights.ts';
-import { partial, type Known } from '../../../domain/known.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+} from '../../../locks/model/audit/application-rights.ts';
+import { partial, type Known } from '../../../base/domain/known.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import { anyone, permissionBits, isAnyone, lettersOf, permissions } from '../backend/acl.ts';
 import type { ParentAcl } from './read-locks.ts';
 

@@ -1,5 +1,5 @@
 /** Collects audit data with inexpensive, read-only queries to each member in the target. */
-import { noUser } from '../../../audit/common.ts';
+import { noUser } from '../../../locks/audit/common.ts';
 import { queryAdminServer } from '../client/admin-server.ts';
 import { readConnections } from '../client/members.ts';
 import {
@@ -9,10 +9,10 @@ import {
   type MemberQuery,
 } from '../client/reports.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
-import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import { isLoopback, shownUser, type Target } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
-import { untilAborted, sleep } from '../../../domain/waiting.ts';
+import { known, mapKnown, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
+import { isLoopback, shownUser, type Target } from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
+import { untilAborted, sleep } from '../../../base/domain/waiting.ts';
 import type { ZooKeeperFacts, ZooKeeperMemberFacts } from './facts.ts';
 import { anyone, lettersOf } from '../backend/acl.ts';
 import { adminPort } from '../target.ts';
@@ -21,7 +21,7 @@ import { applicationRights } from './read-application.ts';
 import { readFolders, readParents, sessionsOf, readQueues } from './read-locks.ts';
 import { readMembers, type MemberState } from '../backend/ensemble.ts';
 import { readConfig } from '../backend/fingerprint.ts';
-import type { FactRequest } from '../../../audit/suite.ts';
+import type { FactRequest } from '../../../locks/audit/suite.ts';
 import type { ZooKeeperBackend } from '../backend/zookeeper-backend.ts';
 
 /** A member with more outstanding requests than this is polled again. */

@@ -1,14 +1,21 @@
 /** Reads the ACLs, folders, sessions and stranded waiters of the sampled locks. */
-import { waiterCount } from '../../../domain/lock/diagnosis.ts';
+import { waiterCount } from '../../../locks/model/diagnosis.ts';
 import { readWatches } from '../client/members.ts';
 import { withCoverage } from '../backend/coverage.ts';
 import { isRefused, isNoNode, ifReadable } from '../client/errors.ts';
 import type { AclEntry, ZooKeeperSession } from '../client/session.ts';
 import { chrootOf } from '../client/chroot.ts';
-import { known, mapKnown, partial, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
-import { untilAborted, sleep } from '../../../domain/waiting.ts';
+import {
+  known,
+  mapKnown,
+  partial,
+  unknown,
+  valueOf,
+  type Known,
+} from '../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
+import { untilAborted, sleep } from '../../../base/domain/waiting.ts';
 import type { LockFolder, SampledSession, LockQueue } from './facts.ts';
 import { findLock } from '../backend/find.ts';
 import { readIdentity } from '../backend/identity.ts';

@@ -1,7 +1,7 @@
 /** Converts the members' replies to audit readings. */
-import { known, mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
+import { known, mapKnown, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
 import type { ZooKeeperFacts } from './facts.ts';
-import { reading, type Description, type Reading } from '../../../audit/readings.ts';
+import { reading, type Description, type Reading } from '../../../locks/audit/readings.ts';
 
 /** A `conf` setting of each member. */
 export function settings({ members }: ZooKeeperFacts, name: string): readonly Reading[] {

@@ -1,10 +1,10 @@
 /** Checks of session timeouts and causes of early session expiry. */
-import { formatDuration } from '../../../domain/duration.ts';
-import { valueOf } from '../../../domain/known.ts';
-import type { Threshold } from '../../../domain/audit/profile.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import type { Threshold } from '../../../locks/model/audit/profile.ts';
 import type { ZooKeeperFacts, ZooKeeperCheck } from './facts.ts';
-import { leaseSource, limit, type Limits } from '../../../audit/check.ts';
-import { nothingSeen } from '../../../audit/locks.ts';
+import { leaseSource, limit, type Limits } from '../../../locks/audit/check.ts';
+import { nothingSeen } from '../../../locks/audit/locks.ts';
 import {
   failIf,
   judgeReadings,
@@ -14,7 +14,7 @@ import {
   whole,
   type Description,
   type Reading,
-} from '../../../audit/readings.ts';
+} from '../../../locks/audit/readings.ts';
 import { numbers, settings } from './readings.ts';
 
 const longest: Threshold = {

@@ -1,13 +1,13 @@
-import { applicationCheck } from '../../../audit/application.ts';
-import { commonChecks } from '../../../audit/common.ts';
-import type { AuditSuite } from '../../../audit/suite.ts';
+import { applicationCheck } from '../../../locks/audit/application.ts';
+import { commonChecks } from '../../../locks/audit/common.ts';
+import type { AuditSuite } from '../../../locks/audit/suite.ts';
 import * as access from './access.ts';
 import * as locks from './locks.ts';
 import * as members from './members.ts';
 import * as sessions from './sessions.ts';
 import type { ZooKeeperBackend } from '../backend/zookeeper-backend.ts';
 import type { ZooKeeperFacts } from './facts.ts';
-import { requiringAllMembers } from '../../../audit/all-members.ts';
+import { requiringAllMembers } from '../../../locks/audit/all-members.ts';
 import { everyVoter } from './readings.ts';
 
 const checks = [

@@ -1,5 +1,5 @@
 /** The source of each `ls` column on ZooKeeper. */
-import type { ColumnMeanings } from '../../../domain/lock/column-meanings.ts';
+import type { ColumnMeanings } from '../../../locks/model/column-meanings.ts';
 
 export const zookeeperColumns: ColumnMeanings = {
   NAME: 'The parent node of the contenders, or the node itself where a lock is one node.',

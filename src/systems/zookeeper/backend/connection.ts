@@ -2,10 +2,10 @@
  * The backend's session and the member that serves it. The session opens on first use and reopens
  * after a loss, because reads are safe to repeat.
  */
-import { TargetError } from '../../../domain/errors.ts';
-import { valueOf } from '../../../domain/known.ts';
-import type { ServerView } from '../../../domain/lock/lock.ts';
-import { displayTarget, type Target } from '../../../domain/target.ts';
+import { TargetError } from '../../../base/domain/errors.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import type { ServerView } from '../../../locks/model/lock.ts';
+import { displayTarget, type Target } from '../../../base/domain/target.ts';
 import { openSession, type ZooKeeperSession } from '../client/session.ts';
 import type { BackendOptions } from '../../../locks/backend.ts';
 import { readMembers, readServerView } from './ensemble.ts';

@@ -1,7 +1,7 @@
 /** Connections and watches are local to one member, so a missing one may be on another member. */
-import { partial, valueOf, type Known, known } from '../../../domain/known.ts';
-import type { ServerView } from '../../../domain/lock/lock.ts';
-import type { Target } from '../../../domain/target.ts';
+import { partial, valueOf, type Known, known } from '../../../base/domain/known.ts';
+import type { ServerView } from '../../../locks/model/lock.ts';
+import type { Target } from '../../../base/domain/target.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { countMembers } from './ensemble.ts';
 import { readFingerprint } from './fingerprint.ts';

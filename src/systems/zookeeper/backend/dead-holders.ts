@@ -1,6 +1,6 @@
 /** Gives a listing the verdict that `show` has on holders whose session is not connected. */
-import { diagnoseHolder } from '../../../domain/lock/diagnosis.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { diagnoseHolder } from '../../../locks/model/diagnosis.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
 import { readAllConnections } from './coverage.ts';
 import { inspectLock, type InspectContext } from './inspect.ts';
 import type { Connections } from './snapshot.ts';

@@ -1,6 +1,6 @@
 /** ZooKeeper accepts any digest password. Only a protected node that can be read shows that it is right. */
-import { PermissionError } from '../../../domain/errors.ts';
-import { displayTarget } from '../../../domain/target.ts';
+import { PermissionError } from '../../../base/domain/errors.ts';
+import { displayTarget } from '../../../base/domain/target.ts';
 import { ifReadable } from '../client/errors.ts';
 import { usesSasl } from '../target.ts';
 import { anyone, permissions } from './acl.ts';

@@ -1,8 +1,8 @@
 /** Queries each member's role, version and availability. */
-import { unknown, type Known } from '../../../domain/known.ts';
-import type { ServerView } from '../../../domain/lock/lock.ts';
-import { displayEndpoint, displayTarget, type Target } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
+import { unknown, type Known } from '../../../base/domain/known.ts';
+import type { ServerView } from '../../../locks/model/lock.ts';
+import { displayEndpoint, displayTarget, type Target } from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { queryAdminServer } from '../client/admin-server.ts';
 import { ifReadable } from '../client/errors.ts';

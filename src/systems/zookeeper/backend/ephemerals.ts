@@ -1,8 +1,8 @@
 /** The other ephemeral nodes of the holder's session, as the members' `dump` lists them. */
-import { known, partial, type Known } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { Target } from '../../../domain/target.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+import { known, partial, type Known } from '../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import type { Target } from '../../../base/domain/target.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import { readEphemerals } from '../client/dump.ts';
 import { readIdentity } from './identity.ts';
 

@@ -1,7 +1,7 @@
 /** Resolves a name to a lock node, a semaphore's permits or a single contender. */
-import { UsageError } from '../../../domain/errors.ts';
-import type { LockRef } from '../../../domain/lock/lock.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+import { UsageError } from '../../../base/domain/errors.ts';
+import type { LockRef } from '../../../locks/model/lock.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import { withWitness } from '../../../locks/conventions/witness.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { namesAt, withGate } from './gate.ts';

@@ -3,7 +3,7 @@
  * node's czxid and creation time are immutable and identical on every member.
  */
 import { createHash } from 'node:crypto';
-import { known, unknown, type Known } from '../../../domain/known.ts';
+import { known, unknown, type Known } from '../../../base/domain/known.ts';
 import { ifReadable } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { childPath } from '../lock-reader.ts';

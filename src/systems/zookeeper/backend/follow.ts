@@ -1,8 +1,8 @@
 /** Follows locks by rereading their children and holders. */
-import { FencepostError } from '../../../domain/errors.ts';
-import type { LockRef } from '../../../domain/lock/lock.ts';
-import type { Target } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
+import { FencepostError } from '../../../base/domain/errors.ts';
+import type { LockRef } from '../../../locks/model/lock.ts';
+import type { Target } from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import { ifReadable } from '../client/errors.ts';
 import type { WatchEvent } from '../client/connection.ts';
 import { watchTree } from '../client/tree-watch.ts';

@@ -1,7 +1,7 @@
 /** A semaphore's gate is a lock acquired before a permit. Its contenders are the waiters. */
 import { isRefused, isNoNode } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
-import type { Text } from '../../../domain/text.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { recognize, type ZooKeeperConventions } from './recognize.ts';
 import { bareRecord, rawPath, readLockRecord } from './records.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';

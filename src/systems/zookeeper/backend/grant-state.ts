@@ -1,7 +1,7 @@
 /** Rereads a node to check whether the grant is unchanged or the lock has a new holder. */
-import { valueOf } from '../../../domain/known.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import { stringToText } from '../../../domain/text.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import { isRefused, isNoNode, ifReadable } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import type { FindContext } from './find.ts';

@@ -1,9 +1,9 @@
 /** ZooKeeper's only lock history is the current contenders and a count of child changes. */
 import type { LockHistory } from '../../../locks/backend.ts';
-import type { FenceRecord } from '../../../domain/lock/fence.ts';
-import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import type { LockDetail } from '../../../domain/lock/lock.ts';
-import { stringToText } from '../../../domain/text.ts';
+import type { FenceRecord } from '../../../locks/model/fence.ts';
+import { known, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
+import type { LockDetail } from '../../../locks/model/lock.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import type { InspectedLock } from './inspect.ts';
 import { fenceOf } from './snapshot.ts';
 

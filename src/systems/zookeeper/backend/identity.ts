@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import type { LockIdentity } from '../../../domain/lock/lock.ts';
+import type { LockIdentity } from '../../../locks/model/lock.ts';
 import { toIdentityRecord, parseIdentityRecord } from '../../../locks/identity-record.ts';
 
 const decimal = z

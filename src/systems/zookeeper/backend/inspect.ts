@@ -1,6 +1,6 @@
 /** Reads one lock in full: its ordered contenders, sessions, clients and watches. */
-import { known, unknown, valueOf } from '../../../domain/known.ts';
-import type { Lease } from '../../../domain/lock/lease.ts';
+import { known, unknown, valueOf } from '../../../base/domain/known.ts';
+import type { Lease } from '../../../locks/model/lease.ts';
 import {
   unrecognized,
   type LockDetail,
@@ -9,9 +9,9 @@ import {
   type OwnerEvidence,
   type ServerView,
   type RecordContent,
-} from '../../../domain/lock/lock.ts';
-import type { Target } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
+} from '../../../locks/model/lock.ts';
+import type { Target } from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import { readAllConnections, readAllWatches } from './coverage.ts';
 import { withSharedSession } from './ephemerals.ts';
 import { findLock, type FindContext } from './find.ts';
@@ -21,9 +21,9 @@ import { nodeOf, toSnapshot, type Connections } from './snapshot.ts';
 import { withWatches } from './watching.ts';
 import { withNamedHolder } from '../../../locks/named-holder.ts';
 import type { ZooKeeperRecord } from '../conventions/types.ts';
-import { maskOf } from '../../../domain/secret-values.ts';
+import { maskOf } from '../../../base/domain/secret-values.ts';
 import { silenceMs } from './times.ts';
-import { formatDuration } from '../../../domain/duration.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
 import { renewalFractionsOf } from '../../../locks/conventions/renewal.ts';
 
 export interface InspectContext extends FindContext {

@@ -2,19 +2,19 @@
  * Lists locks by walking the tree, with one request per parent. By default, only holders are read
  * and waiters are counted by name.
  */
-import { Interrupted } from '../../../domain/errors.ts';
+import { Interrupted } from '../../../base/domain/errors.ts';
 import type { LockQuery, ListTally } from '../../../locks/backend.ts';
 import { sequentialNodes } from '../conventions/plain.ts';
 import { plainPersistent } from '../conventions/plain-ephemeral.ts';
-import { globMatcher } from '../../../domain/glob.ts';
-import { valueOf, unknown } from '../../../domain/known.ts';
+import { globMatcher } from '../../../base/domain/glob.ts';
+import { valueOf, unknown } from '../../../base/domain/known.ts';
 import {
   markMaybeData,
   unrecognized,
   type LockSnapshot,
   type ServerView,
-} from '../../../domain/lock/lock.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+} from '../../../locks/model/lock.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { isRefused, ifReadable } from '../client/errors.ts';
 import { witnessed } from './find.ts';

@@ -8,10 +8,10 @@ import {
   isNoNode,
 } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { Preflight } from '../../../domain/lock/release.ts';
-import type { Target } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import type { Preflight } from '../../../locks/model/release.ts';
+import type { Target } from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import { anyone, permissions } from './acl.ts';
 import type { FindContext } from './find.ts';
 import { canGuard } from './guarded-write.ts';

@@ -1,22 +1,22 @@
 /** Previews a release from the snapshot, without any requests. */
-import type { Waiter } from '../../../domain/lock/holder.ts';
-import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import { unrecognized, type LockSnapshot } from '../../../domain/lock/lock.ts';
-import type { Ability } from '../../../domain/lock/server-info.ts';
+import type { Waiter } from '../../../locks/model/holder.ts';
+import { known, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
+import { unrecognized, type LockSnapshot } from '../../../locks/model/lock.ts';
+import type { Ability } from '../../../locks/model/server-info.ts';
 import type {
   FloorPreview,
   PreviewOptions,
   ReleasedRecord,
   ReleasePreview,
-} from '../../../domain/lock/release.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+} from '../../../locks/model/release.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import { type Obstacle, unrecognizedFormat } from '../../../locks/ability.ts';
 import { firstWaiter, releasePreview } from '../../../locks/release-preview.ts';
 import { readIdentity, type NodeIdentity } from './identity.ts';
 import type { ZooKeeperConventions } from './recognize.ts';
 import { siblingNoteOf } from './siblings.ts';
-import { blockingKeyNote } from '../../../domain/lock/effect.ts';
-import { shellQuote } from '../../../platform/terminal/escape.ts';
+import { blockingKeyNote } from '../../../locks/model/effect.ts';
+import { shellQuote } from '../../../base/platform/terminal/escape.ts';
 
 /** A hold must replace the record atomically, but a new node joins the end of the queue. */
 export const noHold = {

@@ -1,8 +1,8 @@
 /** Probes the ensemble's identity, health and capabilities. */
-import { known, partial, unknown, type Known } from '../../../domain/known.ts';
-import type { ServerView } from '../../../domain/lock/lock.ts';
-import type { Ability, Capabilities, ServerInfo } from '../../../domain/lock/server-info.ts';
-import type { Target } from '../../../domain/target.ts';
+import { known, partial, unknown, type Known } from '../../../base/domain/known.ts';
+import type { ServerView } from '../../../locks/model/lock.ts';
+import type { Ability, Capabilities, ServerInfo } from '../../../locks/model/server-info.ts';
+import type { Target } from '../../../base/domain/target.ts';
 import { toAbility } from '../../../locks/ability.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { readMembers, type MemberState } from './ensemble.ts';

@@ -1,5 +1,5 @@
 /** Limits the number of requests per second. */
-import { sleep } from '../../../domain/waiting.ts';
+import { sleep } from '../../../base/domain/waiting.ts';
 
 /** Each call waits for its turn; without a limit it returns at once. */
 export function rateLimiter(

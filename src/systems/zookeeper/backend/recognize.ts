@@ -1,7 +1,7 @@
 /** Selects the convention with the highest confidence. Ties become candidates. */
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import { sequentialNodes } from '../conventions/plain.ts';
-import { unrecognized, type ConventionId } from '../../../domain/lock/lock.ts';
+import { unrecognized, type ConventionId } from '../../../locks/model/lock.ts';
 import { forcedMatch, toRecognition, surestClaim } from '../../../locks/conventions/recognition.ts';
 import type { Recognized } from './snapshot.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';

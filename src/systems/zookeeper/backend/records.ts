@@ -1,6 +1,6 @@
 /** Reads one parent with its children into the record that conventions decode. */
 import pLimit, { type LimitFunction } from 'p-limit';
-import { bytesToText, stringToText, textToBytes, type Text } from '../../../domain/text.ts';
+import { bytesToText, stringToText, textToBytes, type Text } from '../../../base/domain/text.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { isNoNode } from '../client/errors.ts';
 import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';

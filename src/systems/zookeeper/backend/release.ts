@@ -5,12 +5,12 @@
  * and confirm the czxid; they can strand a waiter, so the operator must accept them. A lock whose
  * state is in its data is released by a write instead. An unanswered request is never resent.
  */
-import type { ReleaseOptions, ReleaseResult } from '../../../domain/lock/release.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
-import { FencepostError, Interrupted } from '../../../domain/errors.ts';
-import { unknown } from '../../../domain/known.ts';
-import type { Text } from '../../../domain/text.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import type { ReleaseOptions, ReleaseResult } from '../../../locks/model/release.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import { FencepostError, Interrupted } from '../../../base/domain/errors.ts';
+import { unknown } from '../../../base/domain/known.ts';
+import type { Text } from '../../../base/domain/text.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import {
   type RefusedRelease,
   refusedRelease,

@@ -1,15 +1,15 @@
 /** Samples whether a grant's node persists and its session sends packets. */
-import { formatDuration } from '../../../domain/duration.ts';
-import { known, valueOf, type Known, mapKnown } from '../../../domain/known.ts';
-import type { LeaseObservation, RenewalSample } from '../../../domain/lock/lease.ts';
-import type { LockSnapshot } from '../../../domain/lock/lock.ts';
+import { formatDuration } from '../../../base/domain/duration.ts';
+import { known, valueOf, type Known, mapKnown } from '../../../base/domain/known.ts';
+import type { LeaseObservation, RenewalSample } from '../../../locks/model/lease.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
 import { autoLimitMs, type SampleRequest, windowLengthMs } from '../../../locks/lease-sampler.ts';
 import { readIdentity } from './identity.ts';
 import type { InspectContext } from './inspect.ts';
 import { readGrantState, type GrantState } from './grant-state.ts';
 import { readConnections } from '../client/members.ts';
-import { sleep } from '../../../domain/waiting.ts';
-import { noSample } from '../../../domain/lock/liveness.ts';
+import { sleep } from '../../../base/domain/waiting.ts';
+import { noSample } from '../../../locks/model/liveness.ts';
 
 /** Counts packets from the owner's session during the window as renewals. */
 export async function sampleSession(

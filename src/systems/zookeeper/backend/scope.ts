@@ -1,6 +1,6 @@
 /** The part of the tree in which a pattern can match. */
-import { isWholeName } from '../../../domain/glob.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+import { isWholeName } from '../../../base/domain/glob.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import { isRefused } from '../client/errors.ts';
 import { sequentialNodes } from '../conventions/plain.ts';
 import type { FindContext } from './find.ts';

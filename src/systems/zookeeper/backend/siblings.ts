@@ -2,10 +2,10 @@
  * A lock's path can have children that are not its contenders. Some libraries wait for them too, so
  * the first contender need not be the holder. Only its watch proves that it waits.
  */
-import { valueOf, type Known } from '../../../domain/known.ts';
-import { warning } from '../../../domain/lock/diagnosis.ts';
-import { blockingKeyNote } from '../../../domain/lock/effect.ts';
-import type { LockNote, LockSnapshot } from '../../../domain/lock/lock.ts';
+import { valueOf, type Known } from '../../../base/domain/known.ts';
+import { warning } from '../../../locks/model/diagnosis.ts';
+import { blockingKeyNote } from '../../../locks/model/effect.ts';
+import type { LockNote, LockSnapshot } from '../../../locks/model/lock.ts';
 import type { Watches } from '../client/members.ts';
 import { sequentialNodes } from '../conventions/plain.ts';
 import { orderContenders, type Contender } from '../conventions/queue.ts';

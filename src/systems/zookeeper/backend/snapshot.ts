@@ -1,19 +1,19 @@
 /** Turns a decoded ZooKeeper record into a lock snapshot: leases are sessions, identity is czxid. */
-import { groupBy } from '../../../domain/group-by.ts';
+import { groupBy } from '../../../base/domain/group-by.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { sharedOwnerNote } from '../../../locks/conventions/owner-shape.ts';
-import type { Fence } from '../../../domain/lock/fence.ts';
-import type { Holder, Waiter } from '../../../domain/lock/holder.ts';
-import { mapKnown, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import type { Lease } from '../../../domain/lock/lease.ts';
+import type { Fence } from '../../../locks/model/fence.ts';
+import type { Holder, Waiter } from '../../../locks/model/holder.ts';
+import { mapKnown, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
+import type { Lease } from '../../../locks/model/lease.ts';
 import {
   unrecognized,
   type LockNote,
   type LockSnapshot,
   type Recognition,
   type ServerView,
-} from '../../../domain/lock/lock.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+} from '../../../locks/model/lock.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import { createIdentity, holdsGuid } from './identity.ts';
 import type { MemberConnection } from '../client/member-connection.ts';
 import { rawPath, unreadSession } from './records.ts';
@@ -21,7 +21,7 @@ import { childPath } from '../lock-reader.ts';
 import type { ZooKeeperChild, ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 import { childNamed } from '../conventions/children.ts';
 import { withMaskedOwners } from '../../../locks/owner-secrets.ts';
-import { atLeast } from '../../../domain/lock/times.ts';
+import { atLeast } from '../../../locks/model/times.ts';
 import { decodeBlockedQueue } from '../conventions/queue.ts';
 import { siblingFinding, type ServerWatches } from './siblings.ts';
 import { ageMs, heldRange, silenceMs } from './times.ts';

@@ -1,9 +1,9 @@
 /** What creation times and connection statistics show about a hold. */
-import { valueOf, type Known } from '../../../domain/known.ts';
-import { exactly } from '../../../domain/lock/times.ts';
+import { valueOf, type Known } from '../../../base/domain/known.ts';
+import { exactly } from '../../../locks/model/times.ts';
 import type { MemberConnection } from '../client/member-connection.ts';
 import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';
-import type { TimeBounds } from '../../../domain/lock/lock.ts';
+import type { TimeBounds } from '../../../locks/model/lock.ts';
 
 /** ZooKeeper does not report its clock, so this uses the local one. A future time shows that they differ. */
 export function ageMs(node: ZooKeeperChild | undefined): number | undefined {

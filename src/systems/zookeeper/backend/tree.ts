@@ -1,5 +1,5 @@
 /** Walks the node tree with bounded concurrency. The caller selects the children to visit. */
-import { Interrupted } from '../../../domain/errors.ts';
+import { Interrupted } from '../../../base/domain/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { isRefused, isNoNode } from '../client/errors.ts';
 import { childPath } from '../lock-reader.ts';

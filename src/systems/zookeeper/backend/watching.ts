@@ -1,16 +1,16 @@
 /** Matches watches to waiters. A waiter without a watch is stranded. */
 import { orderContenders, predecessorsOf, type Contender } from '../conventions/queue.ts';
-import type { Waiter } from '../../../domain/lock/holder.ts';
-import { known, unknown, valueOf, type Known } from '../../../domain/known.ts';
-import type { LockNote, LockSnapshot } from '../../../domain/lock/lock.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+import type { Waiter } from '../../../locks/model/holder.ts';
+import { known, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
+import type { LockNote, LockSnapshot } from '../../../locks/model/lock.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import type { Watches } from '../client/members.ts';
 import { rawPath } from './records.ts';
 import type { ServerWatches } from './siblings.ts';
 import { childPath } from '../lock-reader.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 import { childNamed } from '../conventions/children.ts';
-import { warning } from '../../../domain/lock/diagnosis.ts';
+import { warning } from '../../../locks/model/diagnosis.ts';
 
 export interface WatchedQueue extends ServerWatches {
   readonly record: ZooKeeperRecord;

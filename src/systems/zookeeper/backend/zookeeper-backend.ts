@@ -1,10 +1,10 @@
 /** The ZooKeeper backend, which reaches an ensemble through any of its members. */
-import { Interrupted } from '../../../domain/errors.ts';
+import { Interrupted } from '../../../base/domain/errors.ts';
 import { selectConventions } from '../../../locks/conventions/convention-set.ts';
 import { zookeeperConventions } from '../conventions/built-in.ts';
-import type { LockRef, LockSnapshot } from '../../../domain/lock/lock.ts';
-import { displayTarget, type Target } from '../../../domain/target.ts';
-import { untilAborted } from '../../../domain/waiting.ts';
+import type { LockRef, LockSnapshot } from '../../../locks/model/lock.ts';
+import { displayTarget, type Target } from '../../../base/domain/target.ts';
+import { untilAborted } from '../../../base/domain/waiting.ts';
 import { zookeeperColumns } from './columns.ts';
 import type { Backend, BackendOptions, ListTally, LockQuery } from '../../../locks/backend.ts';
 import { LazySession, memberTimeoutMs } from './connection.ts';

@@ -1,5 +1,5 @@
 /** Parses the connections and watches that the AdminServer reports. */
-import { stringToText } from '../../../domain/text.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import type { MemberConnection } from './member-connection.ts';
 
 export function connectionsFromAdmin(

@@ -1,8 +1,8 @@
 /** Sends an AdminServer command over HTTP, preserving 64-bit integers. */
-import { known, unknown, type Known, mapKnown, valueOf } from '../../../domain/known.ts';
-import type { Target } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
-import { httpGet } from '../../../platform/http-get.ts';
+import { known, unknown, type Known, mapKnown, valueOf } from '../../../base/domain/known.ts';
+import type { Target } from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
+import { httpGet } from '../../../base/platform/http-get.ts';
 import { adminPort } from '../target.ts';
 import { connectionsFromAdmin } from './admin-replies.ts';
 import { withSessionOn } from './member-session.ts';

@@ -1,6 +1,6 @@
 /** Converts the error numbers in server replies to fencepost errors. */
-import { FencepostError, TargetError } from '../../../domain/errors.ts';
-import { displayTarget, type Target } from '../../../domain/target.ts';
+import { FencepostError, TargetError } from '../../../base/domain/errors.ts';
+import { displayTarget, type Target } from '../../../base/domain/target.ts';
 import { toFencepostError, zooKeeperCodes } from './errors.ts';
 
 /**

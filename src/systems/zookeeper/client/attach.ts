@@ -2,18 +2,22 @@
  * Opens a `LeanConnection` and creates or resumes a session. The member's reply shows whether the
  * session is alive or expired.
  */
-import { TargetError, type FencepostError } from '../../../domain/errors.ts';
+import { TargetError, type FencepostError } from '../../../base/domain/errors.ts';
 import {
   displayEndpoint,
   displayTarget,
   type Endpoint,
   type Target,
-} from '../../../domain/target.ts';
+} from '../../../base/domain/target.ts';
 import { sessionExpired } from './answers.ts';
 import { JuteFrames, JuteReader, JuteWriter } from './jute.ts';
 import { LeanConnection, type SessionIdentity } from './connection.ts';
 import { connectFailure, notServing, openSocket, tlsFailure, unreachable } from './socket.ts';
-import { firstToConnect, noteSilence, responsiveFirst } from '../../../platform/silent-members.ts';
+import {
+  firstToConnect,
+  noteSilence,
+  responsiveFirst,
+} from '../../../base/platform/silent-members.ts';
 
 export interface Attachment {
   readonly target: Target;

@@ -1,6 +1,6 @@
 /** The path of a target is a chroot: every node path is relative to it. */
-import { TargetError } from '../../../domain/errors.ts';
-import { displayTarget, type Target } from '../../../domain/target.ts';
+import { TargetError } from '../../../base/domain/errors.ts';
+import { displayTarget, type Target } from '../../../base/domain/target.ts';
 import type { NodeStat } from './node-stat.ts';
 
 /** Empty, or a path without a trailing slash. */

@@ -5,14 +5,14 @@
  */
 import type { Socket } from 'node:net';
 import { chrootOf, fullPath } from './chroot.ts';
-import type { Endpoint, Target } from '../../../domain/target.ts';
+import type { Endpoint, Target } from '../../../base/domain/target.ts';
 import { usesSasl } from '../target.ts';
 import { answerError } from './answers.ts';
 import { toFencepostError, ifPresent } from './errors.ts';
 import { JuteReader, JuteWriter } from './jute.ts';
 import { saslLogin } from './sasl.ts';
 import type { NodeStat } from './node-stat.ts';
-import { noteSilence } from '../../../platform/silent-members.ts';
+import { noteSilence } from '../../../base/platform/silent-members.ts';
 
 /** The credentials for resuming a session. */
 export interface SessionIdentity {

@@ -1,6 +1,6 @@
 /** Reads sessions and ephemeral nodes with `dump`, from the AdminServer or the four-letter word. */
-import { known, unknown, type Known } from '../../../domain/known.ts';
-import type { Target } from '../../../domain/target.ts';
+import { known, unknown, type Known } from '../../../base/domain/known.ts';
+import type { Target } from '../../../base/domain/target.ts';
 import { queryAdminServer } from './admin-server.ts';
 import { fourLetterWord } from './four-letter-words.ts';
 import { toSessionId } from './admin-replies.ts';

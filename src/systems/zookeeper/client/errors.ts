@@ -1,7 +1,7 @@
 /** Converts node-zookeeper-client errors to fencepost errors, marking definite failures. */
-import { FencepostError, PermissionError, TargetError } from '../../../domain/errors.ts';
-import { displayTarget, type Target } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
+import { FencepostError, PermissionError, TargetError } from '../../../base/domain/errors.ts';
+import { displayTarget, type Target } from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import { usesSasl } from '../target.ts';
 
 /** The ZooKeeper error numbers that the backend handles. */

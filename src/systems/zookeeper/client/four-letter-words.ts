@@ -1,7 +1,7 @@
 /** Four-letter words are plain-text commands on the client port. They are often disabled. */
-import { known, unknown, type Known } from '../../../domain/known.ts';
-import type { Endpoint, Target } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
+import { known, unknown, type Known } from '../../../base/domain/known.ts';
+import type { Endpoint, Target } from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import type { MemberConnection } from './member-connection.ts';
 import { openSocket } from './socket.ts';
 

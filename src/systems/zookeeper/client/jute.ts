@@ -3,7 +3,7 @@
  * Covers only the records that `LeanConnection` exchanges.
  * @see apache/zookeeper zookeeper-jute/src/main/resources/zookeeper.jute
  */
-import { splitterBy } from '../../../proxy/framing.ts';
+import { splitterBy } from '../../../chaos/proxy/framing.ts';
 import type { NodeStat } from './node-stat.ts';
 
 /** Builds a length-prefixed frame. */

@@ -3,7 +3,7 @@
  * an uncaught exception when a server replies with an error number that it does not know.
  */
 import type { Socket } from 'node:net';
-import type { Target } from '../../../domain/target.ts';
+import type { Target } from '../../../base/domain/target.ts';
 import { JuteFrames, JuteWriter } from './jute.ts';
 import { openSocket } from './socket.ts';
 

@@ -1,5 +1,5 @@
 /** A client connection as one member reports it, by AdminServer or four-letter word. */
-import type { Text } from '../../../domain/text.ts';
+import type { Text } from '../../../base/domain/text.ts';
 
 export interface MemberConnection {
   readonly sessionId: bigint;

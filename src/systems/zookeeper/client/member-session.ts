@@ -1,7 +1,7 @@
 /** A short session on one chosen member. It shows who that member is. */
-import { expectedError } from '../../../domain/errors.ts';
-import { unknown, type Known } from '../../../domain/known.ts';
-import type { Target } from '../../../domain/target.ts';
+import { expectedError } from '../../../base/domain/errors.ts';
+import { unknown, type Known } from '../../../base/domain/known.ts';
+import type { Target } from '../../../base/domain/target.ts';
 import { openSession, type ZooKeeperSession } from './session.ts';
 
 const sessionTimeoutMs = 10_000;

@@ -2,12 +2,12 @@
  * Reads each member's connections and watches from the AdminServer, falling back to four-letter
  * words. A refusal is never parsed as data.
  */
-import { known, partial, unknown, type Known } from '../../../domain/known.ts';
-import { displayEndpoint, type Target } from '../../../domain/target.ts';
+import { known, partial, unknown, type Known } from '../../../base/domain/known.ts';
+import { displayEndpoint, type Target } from '../../../base/domain/target.ts';
 import { queryAdminServer } from './admin-server.ts';
 import type { MemberConnection } from './member-connection.ts';
 import { fourLetterWord, parseConnections, parseWatches } from './four-letter-words.ts';
-import { pollMembers } from '../../../platform/silent-members.ts';
+import { pollMembers } from '../../../base/platform/silent-members.ts';
 import { connectionsFromAdmin, watchesFromAdmin } from './admin-replies.ts';
 
 /** Session id to the paths it watches. */

@@ -1,6 +1,6 @@
 /** Checks that a member accepts connections. The client library reports no reason and never gives up. */
-import type { TargetError } from '../../../domain/errors.ts';
-import { displayEndpoint, type Endpoint, type Target } from '../../../domain/target.ts';
+import type { TargetError } from '../../../base/domain/errors.ts';
+import { displayEndpoint, type Endpoint, type Target } from '../../../base/domain/target.ts';
 import { connectFailure, openSocket, unreachable } from './socket.ts';
 
 /** @returns the failure, if any */

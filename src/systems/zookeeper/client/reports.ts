@@ -1,7 +1,7 @@
 /** Reads a member's metrics, settings and system properties. */
-import { known, unknown, type Known, mapKnown } from '../../../domain/known.ts';
-import type { Target } from '../../../domain/target.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+import { known, unknown, type Known, mapKnown } from '../../../base/domain/known.ts';
+import type { Target } from '../../../base/domain/target.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import { queryAdminServer } from './admin-server.ts';
 import { fourLetterWord } from './four-letter-words.ts';
 

@@ -1,8 +1,8 @@
 /** The SASL login. It belongs to a connection, so every new connection of a session repeats it. */
 import { randomUUID } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { PermissionError } from '../../../domain/errors.ts';
-import { displayTarget, type Target } from '../../../domain/target.ts';
+import { PermissionError } from '../../../base/domain/errors.ts';
+import { displayTarget, type Target } from '../../../base/domain/target.ts';
 import { answerChallenge } from './digest-md5.ts';
 import { JuteFrames, JuteReader, JuteWriter } from './jute.ts';
 import { unreachable } from './socket.ts';

@@ -4,8 +4,8 @@
  * reconnect, including deletes that have timed out.
  */
 import { chrootOf, requireChroot, fullPath } from './chroot.ts';
-import { PermissionError, TargetError, type FencepostError } from '../../../domain/errors.ts';
-import { displayTarget, type Endpoint, type Target } from '../../../domain/target.ts';
+import { PermissionError, TargetError, type FencepostError } from '../../../base/domain/errors.ts';
+import { displayTarget, type Endpoint, type Target } from '../../../base/domain/target.ts';
 import { usesSasl } from '../target.ts';
 import { toFencepostError } from './errors.ts';
 import { addOperation, type TransactionOperation, type RawTransaction } from './transaction.ts';
@@ -19,7 +19,7 @@ import {
 import { saslLogin } from './sasl.ts';
 import { noSessionHint, notServing, tlsFailure } from './socket.ts';
 import type { NodeStat } from './node-stat.ts';
-import { firstToConnect, responsiveFirst } from '../../../platform/silent-members.ts';
+import { firstToConnect, responsiveFirst } from '../../../base/platform/silent-members.ts';
 
 interface RawStat {
   readonly czxid: Buffer;

@@ -1,10 +1,10 @@
 /** Opens a TCP or TLS connection to a member, and explains why that failed. */
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { TargetError } from '../../../domain/errors.ts';
-import { displayTarget, type Endpoint, type Target } from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
-import { tlsOptions } from '../../../platform/tls-options.ts';
+import { TargetError } from '../../../base/domain/errors.ts';
+import { displayTarget, type Endpoint, type Target } from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
+import { tlsOptions } from '../../../base/platform/tls-options.ts';
 
 /**
  * @param onReady called when requests can be sent; with TLS, after the server has been verified

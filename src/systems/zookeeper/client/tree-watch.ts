@@ -2,7 +2,7 @@
  * A persistent recursive watch (ZooKeeper 3.6 or later) on a dedicated session that sends pings and
  * holds no locks.
  */
-import type { Target } from '../../../domain/target.ts';
+import type { Target } from '../../../base/domain/target.ts';
 import { attach } from './attach.ts';
 import type { WatchEvent } from './connection.ts';
 

@@ -5,7 +5,7 @@
  * @see apache/curator@88dee99 curator-recipes LockInternals, InterProcessReadWriteLock,
  *   InterProcessSemaphoreV2, LeaderLatch, LeaderSelector
  */
-import { parseText, type Text } from '../../../domain/text.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import { sequenceSuffix } from './sequence.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { queueConvention } from './layout.ts';

@@ -1,5 +1,5 @@
 /** Builds a custom ZooKeeper convention: one node, or a queue of sequential children. */
-import { parseText, type Text } from '../../../domain/text.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import { parseSequence } from './sequence.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { plainEphemeral } from './plain-ephemeral.ts';

@@ -3,7 +3,7 @@
  * have no GUID, so custom recipes can look the same.
  * @see madelson/DistributedLock@3da3eaf DistributedLock.ZooKeeper
  */
-import { unknown } from '../../../domain/known.ts';
+import { unknown } from '../../../base/domain/known.ts';
 import { sequenceSuffix } from './sequence.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { queueConvention } from './layout.ts';

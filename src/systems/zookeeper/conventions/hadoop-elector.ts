@@ -4,9 +4,9 @@
  * that the next instance can fence the old one before it starts.
  * @see apache/hadoop@00e37c8 ActiveStandbyElector
  */
-import { known, unknown } from '../../../domain/known.ts';
-import type { LockNote } from '../../../domain/lock/lock.ts';
-import { parseText } from '../../../domain/text.ts';
+import { known, unknown } from '../../../base/domain/known.ts';
+import type { LockNote } from '../../../locks/model/lock.ts';
+import { parseText } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { sessionPings } from '../../../locks/conventions/renewal.ts';
 import { ownerOf } from './queue.ts';

@@ -4,7 +4,7 @@
  * identifier that the application gave, or empty. A Lock made with `ephemeral=False` outlives its client.
  * @see python-zk/kazoo@4476a3b kazoo/recipe/lock.py
  */
-import { parseText, type Text } from '../../../domain/text.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import { sessionPings } from '../../../locks/conventions/renewal.ts';
 import { sequenceSuffix } from './sequence.ts';
 import { queueConvention } from './layout.ts';

@@ -1,6 +1,6 @@
 /** Builds a queue convention from one pattern of child names. */
-import type { Confidence } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import type { Confidence } from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { sessionPings } from '../../../locks/conventions/renewal.ts';
 import { parseSequence } from './sequence.ts';
 import { decodeQueue } from './queue.ts';

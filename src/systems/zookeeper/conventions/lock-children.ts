@@ -1,5 +1,5 @@
 /** Sequential children with a lock word in their own names, such as Hive's `LOCK-SHARED-`. */
-import type { Text } from '../../../domain/text.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { hasLockWord, wordsOf } from '../../../locks/conventions/lock-names.ts';
 import { sessionPings } from '../../../locks/conventions/renewal.ts';
 import { bareLock, sequentialNodes } from './plain.ts';

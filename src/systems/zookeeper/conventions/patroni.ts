@@ -3,7 +3,7 @@
  * Deleting it triggers a PostgreSQL failover, so it is never force-released.
  * @see patroni@de6b22c patroni/dcs/zookeeper.py
  */
-import type { Confidence } from '../../../domain/lock/lock.ts';
+import type { Confidence } from '../../../locks/model/lock.ts';
 import {
   isInDefaultNamespace,
   isLeaderPath,

@@ -2,11 +2,11 @@
  * Semaphores with one node per permit. Clients queue at a gate lock first, so the gate determines
  * the order of waiters. The order of permits is irrelevant.
  */
-import { known, unknown } from '../../../domain/known.ts';
-import type { LockNote } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import { known, unknown } from '../../../base/domain/known.ts';
+import type { LockNote } from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
-import type { Waiters } from '../../../domain/lock/holder.ts';
+import type { Waiters } from '../../../locks/model/holder.ts';
 import {
   isWeakOwner,
   orderContenders,

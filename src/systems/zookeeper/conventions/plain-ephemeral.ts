@@ -2,7 +2,7 @@
  * A single ephemeral node, as in simple locks and leader flags. Its creator is the holder. Other
  * clients wait for its deletion and then create the same name.
  */
-import { known, unknown } from '../../../domain/known.ts';
+import { known, unknown } from '../../../base/domain/known.ts';
 import {
   hasLockWord,
   namesActivity,

@@ -2,10 +2,10 @@
  * Ordering rules of the ZooKeeper lock recipe: the lowest sequential child holds the lock, and each
  * waiter watches a predecessor. Each library's module defines its node names.
  */
-import type { Holder, Waiter } from '../../../domain/lock/holder.ts';
-import { known, unknown } from '../../../domain/known.ts';
-import type { LockMode, LockNote } from '../../../domain/lock/lock.ts';
-import type { Text } from '../../../domain/text.ts';
+import type { Holder, Waiter } from '../../../locks/model/holder.ts';
+import { known, unknown } from '../../../base/domain/known.ts';
+import type { LockMode, LockNote } from '../../../locks/model/lock.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import { hasWrapped, inSequenceOrder } from './sequence.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { weakness } from '../../../locks/conventions/owner-shape.ts';

@@ -3,10 +3,10 @@
  * time and no owner. A release writes a past time.
  * @see lukas-krecan/ShedLock@2495b14 ZookeeperCuratorLockProvider
  */
-import { unknown } from '../../../domain/known.ts';
-import type { Lease } from '../../../domain/lock/lease.ts';
-import type { Confidence, LockNote } from '../../../domain/lock/lock.ts';
-import { stringToText, type Text } from '../../../domain/text.ts';
+import { unknown } from '../../../base/domain/known.ts';
+import type { Lease } from '../../../locks/model/lease.ts';
+import type { Confidence, LockNote } from '../../../locks/model/lock.ts';
+import { stringToText, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
 

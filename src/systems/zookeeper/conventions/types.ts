@@ -1,5 +1,5 @@
 /** The records and conventions of ZooKeeper. */
-import type { Text } from '../../../domain/text.ts';
+import type { Text } from '../../../base/domain/text.ts';
 import type { Convention } from '../../../locks/conventions/convention.ts';
 import type { Witnessed } from '../../../locks/conventions/witness.ts';
 import type { Template } from '../../../locks/conventions/custom/template.ts';

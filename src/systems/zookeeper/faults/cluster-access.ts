@@ -8,9 +8,9 @@ import {
   type LeaseProbe,
 } from '../../../chaos/protocol/cluster-access.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
-import { expectedError } from '../../../domain/errors.ts';
-import { shownUser, type Target, type Endpoint } from '../../../domain/target.ts';
-import { shellQuote } from '../../../platform/terminal/escape.ts';
+import { expectedError } from '../../../base/domain/errors.ts';
+import { shownUser, type Target, type Endpoint } from '../../../base/domain/target.ts';
+import { shellQuote } from '../../../base/platform/terminal/escape.ts';
 import type { LeanConnection } from '../client/connection.ts';
 import { isRefused } from '../client/errors.ts';
 import { LeaseSession } from '../protocols/lease.ts';

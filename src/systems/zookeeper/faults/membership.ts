@@ -7,16 +7,16 @@ import {
 } from '../../../chaos/protocol/cluster-access.ts';
 import type { MemberRole } from '../../../chaos/protocol/system-traits.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
-import { amount } from '../../../domain/amount.ts';
-import { expectedError } from '../../../domain/errors.ts';
-import { known, partial, valueOf } from '../../../domain/known.ts';
+import { amount } from '../../../base/domain/amount.ts';
+import { expectedError } from '../../../base/domain/errors.ts';
+import { known, partial, valueOf } from '../../../base/domain/known.ts';
 import {
   displayEndpoint,
   distinctEndpoints,
   type Endpoint,
   type Target,
-} from '../../../domain/target.ts';
-import { stringToText } from '../../../domain/text.ts';
+} from '../../../base/domain/target.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import type { LeanConnection } from '../client/connection.ts';
 import { fourLetterWord } from '../client/four-letter-words.ts';
 import { LeaseSession } from '../protocols/lease.ts';

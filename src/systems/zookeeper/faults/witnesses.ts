@@ -1,7 +1,7 @@
 /** Reads and writes the keys of a witness, as persistent nodes below the chroot. */
 import type { WitnessStore } from '../../../chaos/protocol/cluster-access.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
-import type { Target } from '../../../domain/target.ts';
+import type { Target } from '../../../base/domain/target.ts';
 import type { LeanConnection } from '../client/connection.ts';
 import { ifPresent } from '../client/errors.ts';
 import { LeaseSession } from '../protocols/lease.ts';

@@ -1,12 +1,12 @@
 /** ZooKeeper in a Compose file, as the official, the Bitnami and the Confluent images configure it. */
-import type { Target } from '../../../domain/target.ts';
+import type { Target } from '../../../base/domain/target.ts';
 import {
   captures,
   type ComposeSupport,
   type ServerHints,
   type ServiceSettings,
-} from '../../../lab/compose/support.ts';
-import { requestTimeoutMs } from '../../../lab/wire.ts';
+} from '../../../chaos/lab/compose/support.ts';
+import { requestTimeoutMs } from '../../../chaos/lab/wire.ts';
 import { sendFourLetterWord } from '../client/four-letter-words.ts';
 import { zooKeeperScheme } from '../target.ts';
 

@@ -2,9 +2,9 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import type { LabPlan, LabDeployment, ServerPlan } from '../../../lab/plan.ts';
-import { requireProgram } from '../../../lab/programs.ts';
-import { querySocket } from '../../../lab/wire.ts';
+import type { LabPlan, LabDeployment, ServerPlan } from '../../../chaos/lab/plan.ts';
+import { requireProgram } from '../../../chaos/lab/programs.ts';
+import { querySocket } from '../../../chaos/lab/wire.ts';
 import { findJava } from './java.ts';
 import { findZooKeeperJars, type ZooKeeperProgram } from './program.ts';
 import { prepareSecurity, type Security } from './security.ts';

@@ -1,6 +1,6 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
-import type { Environment } from '../../../domain/env.ts';
+import type { Environment } from '../../../base/domain/env.ts';
 import {
   badBinary,
   folderEntries,
@@ -8,8 +8,8 @@ import {
   findOnPath,
   treeFolder,
   type LabProgram,
-} from '../../../lab/programs.ts';
-import type { ServerProgram } from '../../../lab/recipe.ts';
+} from '../../../chaos/lab/programs.ts';
+import type { ServerProgram } from '../../../chaos/lab/recipe.ts';
 
 export interface ZooKeeperProgram {
   readonly java: LabProgram;

@@ -1,4 +1,4 @@
-import type { LabRecipe } from '../../../lab/recipe.ts';
+import type { LabRecipe } from '../../../chaos/lab/recipe.ts';
 import { javaProgram } from './java.ts';
 import { planZooKeeper } from './plan.ts';
 import { zooKeeperJars } from './program.ts';

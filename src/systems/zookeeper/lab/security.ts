@@ -1,8 +1,8 @@
 /** The TLS and SASL configuration of a lab's ZooKeeper servers. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { UsageError } from '../../../domain/errors.ts';
-import type { LabDeployment } from '../../../lab/plan.ts';
+import { UsageError } from '../../../base/domain/errors.ts';
+import type { LabDeployment } from '../../../chaos/lab/plan.ts';
 
 export interface Security {
   /** Lines of zoo.cfg, including the user's options. */

@@ -5,7 +5,7 @@
 import { isNodeError, zooKeeperCodes, isNoNode } from '../client/errors.ts';
 import { definiteCodes, isConnectionLost, isSessionExpired } from '../client/answers.ts';
 import { operations } from '../client/connection.ts';
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
 import { failureOf } from '../../../chaos/protocol/failure.ts';
 import type {
   LostListener,
@@ -17,8 +17,8 @@ import type {
 import { LeaseSession } from './lease.ts';
 import { zooKeeperFraming } from '../framing.ts';
 import { requireChroot } from '../client/chroot.ts';
-import { expectedError } from '../../../domain/errors.ts';
-import { retryWhile } from '../../../platform/retry.ts';
+import { expectedError } from '../../../base/domain/errors.ts';
+import { retryWhile } from '../../../base/platform/retry.ts';
 
 /** The default tick. Sessions expire at the first tick after their timeout. */
 export const tickMs = 2000;

@@ -3,8 +3,8 @@
  * derived from the owner token, so an owner's node can be found by name.
  */
 import { createHash } from 'node:crypto';
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import { textToBytes } from '../../../domain/text.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
+import { textToBytes } from '../../../base/domain/text.ts';
 import { inSequenceOrder, parseSequence } from '../conventions/sequence.ts';
 
 /** A node in the lock's queue. */

@@ -4,9 +4,9 @@
  * number.
  */
 import type { WatchEvent } from '../client/connection.ts';
-import { expectedError } from '../../../domain/errors.ts';
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import { bytesToText } from '../../../domain/text.ts';
+import { expectedError } from '../../../base/domain/errors.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
+import { bytesToText } from '../../../base/domain/text.ts';
 import type { ObservedEnd } from '../../../chaos/protocol/protocol.ts';
 import { lockPath } from './client.ts';
 import { ifPresent } from '../client/errors.ts';

@@ -6,8 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isConnectionLost, isSessionExpired } from '../client/answers.ts';
 import { attach, type Attachment } from '../client/attach.ts';
 import type { LeanConnection } from '../client/connection.ts';
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import { bytesToText } from '../../../domain/text.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
+import { bytesToText } from '../../../base/domain/text.ts';
 import type {
   Intervention,
   InterventionName,

@@ -9,10 +9,10 @@ import { NodeError, ifPresent } from '../client/errors.ts';
 import { isConnectionLost, isSessionExpired, sessionExpired } from '../client/answers.ts';
 import { attach, servingMember } from '../client/attach.ts';
 import type { LeanConnection, WatchEvent } from '../client/connection.ts';
-import { TargetError, expectedError } from '../../../domain/errors.ts';
-import { displayTarget, type Endpoint, type Target } from '../../../domain/target.ts';
+import { TargetError, expectedError } from '../../../base/domain/errors.ts';
+import { displayTarget, type Endpoint, type Target } from '../../../base/domain/target.ts';
 import type { ProtocolContext } from '../../../chaos/protocol/protocol.ts';
-import { IdleCheck, noteSilence } from '../../../platform/silent-members.ts';
+import { IdleCheck, noteSilence } from '../../../base/platform/silent-members.ts';
 
 /** The delay between reconnection attempts. */
 const pauseMs = 100;

@@ -4,8 +4,8 @@
  * connection lists.
  */
 import { sendFourLetterWord } from '../client/four-letter-words.ts';
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import type { Target } from '../../../domain/target.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
+import type { Target } from '../../../base/domain/target.ts';
 import type {
   LockObserver,
   ObservedEnd,

@@ -20,7 +20,7 @@ import { LeaseSession } from './lease.ts';
 import { zooKeeperInterventions } from './interventions.ts';
 import { observeZooKeeperLocks } from './observer.ts';
 import { busy, isOwnedBy, ZooKeeperLockClient, preventedBySessions } from './skeleton.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 
 export const zooKeeperPlainEphemeral: LockProtocol = {

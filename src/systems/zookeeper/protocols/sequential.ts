@@ -15,7 +15,7 @@ import type {
   Reply,
   GrantReply,
 } from '../../../chaos/protocol/protocol.ts';
-import { textToBuffer } from '../../../platform/text-buffer.ts';
+import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import {
   failure,
   isOver,

@@ -5,8 +5,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MemberConnection } from '../client/member-connection.ts';
 import { readConnections } from '../client/members.ts';
-import { valueOf, type Known } from '../../../domain/known.ts';
-import type { Target } from '../../../domain/target.ts';
+import { valueOf, type Known } from '../../../base/domain/known.ts';
+import type { Target } from '../../../base/domain/target.ts';
 import { readSessionTable } from '../client/dump.ts';
 
 /** `alive`: it outlived the observed node. */

@@ -9,8 +9,8 @@ import type {
   Reply,
   LostListener,
 } from '../../../chaos/protocol/protocol.ts';
-import type { OwnerToken } from '../../../domain/lock/holder.ts';
-import { bytesToText } from '../../../domain/text.ts';
+import type { OwnerToken } from '../../../locks/model/holder.ts';
+import { bytesToText } from '../../../base/domain/text.ts';
 import { failure, isOver, Leases, lockPath } from './client.ts';
 import type { LeaseSession } from './lease.ts';
 import type { NodeStat } from '../client/node-stat.ts';

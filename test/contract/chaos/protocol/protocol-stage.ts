@@ -6,7 +6,7 @@ import type {
   MutationRole,
   ObservedState,
 } from '../../../../src/chaos/protocol/protocol.ts';
-import type { OwnerToken } from '../../../../src/domain/lock/holder.ts';
+import type { OwnerToken } from '../../../../src/locks/model/holder.ts';
 import type { LabHandle } from '../../../helpers/servers.ts';
 import type { AnsweredBy, ProxyGroup } from '../../scenario-run/proxy-group.ts';
 

@@ -6,8 +6,8 @@
 import { randomBytes } from 'node:crypto';
 import { beforeEach, afterEach, describe, expect, test } from 'vitest';
 import { openServiceProxies } from '../../../../src/scenario-run/workers/open-proxy.ts';
-import type { OwnerToken } from '../../../../src/domain/lock/holder.ts';
-import { stringToText } from '../../../../src/domain/text.ts';
+import type { OwnerToken } from '../../../../src/locks/model/holder.ts';
+import { stringToText } from '../../../../src/base/domain/text.ts';
 import type {
   Grant,
   LockObserver,

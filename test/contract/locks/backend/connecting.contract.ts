@@ -2,8 +2,8 @@
 import { getEventListeners, setMaxListeners } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import { FencepostError } from '../../../../src/domain/errors.ts';
-import { valueOf } from '../../../../src/domain/known.ts';
+import { FencepostError } from '../../../../src/base/domain/errors.ts';
+import { valueOf } from '../../../../src/base/domain/known.ts';
 import { deadPort, silentServer } from '../../../helpers/tcp.ts';
 import { until } from '../../../helpers/until.ts';
 import { collect, everyLock, forever, type World } from './subject.ts';

@@ -1,10 +1,10 @@
 /** Contract for following locks by server notifications or polling. */
 import { describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import type { Text } from '../../../../src/domain/text.ts';
-import type { LockChange } from '../../../../src/inspect/watch/changes.ts';
-import { followDefaults, type FollowOptions } from '../../../../src/inspect/watch/follow.ts';
-import { watchLocks } from '../../../../src/inspect/watch/watch-locks.ts';
+import type { Text } from '../../../../src/base/domain/text.ts';
+import type { LockChange } from '../../../../src/on-call/watch/changes.ts';
+import { followDefaults, type FollowOptions } from '../../../../src/on-call/watch/follow.ts';
+import { watchLocks } from '../../../../src/on-call/watch/watch-locks.ts';
 import { gate, type Gate } from '../../../helpers/tcp.ts';
 import { until } from '../../../helpers/until.ts';
 import { collect, everyLock, type World } from './subject.ts';

@@ -1,8 +1,8 @@
 /** How locks are listed and inspected. */
 import { describe, expect, test } from 'vitest';
-import { valueOf } from '../../../../src/domain/known.ts';
-import type { LockSnapshot } from '../../../../src/domain/lock/lock.ts';
-import { bytesToText, parseText, type Text } from '../../../../src/domain/text.ts';
+import { valueOf } from '../../../../src/base/domain/known.ts';
+import type { LockSnapshot } from '../../../../src/locks/model/lock.ts';
+import { bytesToText, parseText, type Text } from '../../../../src/base/domain/text.ts';
 import {
   collect,
   everyLock,

@@ -1,8 +1,8 @@
 /** Contract for releasing exactly one grant. */
 import { describe, expect, test } from 'vitest';
-import { valueOf } from '../../../../src/domain/known.ts';
-import { parseText } from '../../../../src/domain/text.ts';
-import { changeWords } from '../../../../src/inspect/release/expected-grant.ts';
+import { valueOf } from '../../../../src/base/domain/known.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
+import { changeWords } from '../../../../src/on-call/release/expected-grant.ts';
 import { expectFree, forever, type World } from './subject.ts';
 
 export function describeReleasing(world: World): void {

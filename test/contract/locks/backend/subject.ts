@@ -1,10 +1,10 @@
 /** Shared types and helpers for the backend contract. */
 import { setMaxListeners } from 'node:events';
 import { expect } from 'vitest';
-import { defaultLockPatterns } from '../../../../src/domain/glob.ts';
+import { defaultLockPatterns } from '../../../../src/base/domain/glob.ts';
 import type { Backend, LockQuery } from '../../../../src/locks/backend.ts';
-import type { LockDetail, LockRef, LockSnapshot } from '../../../../src/domain/lock/lock.ts';
-import type { Text } from '../../../../src/domain/text.ts';
+import type { LockDetail, LockRef, LockSnapshot } from '../../../../src/locks/model/lock.ts';
+import type { Text } from '../../../../src/base/domain/text.ts';
 
 /** All permitted differences between backends. */
 export interface BackendFacts {

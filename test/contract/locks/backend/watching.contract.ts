@@ -1,7 +1,7 @@
 /** Contract for lease sampling and lock history. */
 import { describe, expect, test } from 'vitest';
-import { valueOf } from '../../../../src/domain/known.ts';
-import { judgeLiveness } from '../../../../src/domain/lock/liveness.ts';
+import { valueOf } from '../../../../src/base/domain/known.ts';
+import { judgeLiveness } from '../../../../src/locks/model/liveness.ts';
 import { collect, elapsed, forever, type World } from './subject.ts';
 
 export function describeWatching(world: World): void {

@@ -6,14 +6,14 @@ import type { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
-import { parseText } from '../../../../src/domain/text.ts';
+import type { LockDetail } from '../../../../src/locks/model/lock.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../backend/subject.ts';
 import { grantLease, hex, openTarget, rawEtcd, seedEtcd } from '../../systems/etcd/etcd-seeder.ts';
-import { formatGuard } from '../../inspect/release/dialogue-plan.ts';
+import { formatGuard } from '../../on-call/release/dialogue-plan.ts';
 import { checkExpectation, readFixtures, type Fixture } from './fixture.ts';
-import { operatorHoldPrefix } from '../../../../src/domain/lock/release.ts';
+import { operatorHoldPrefix } from '../../../../src/locks/model/release.ts';
 
 const stepSchema = z.array(z.string()).min(1);
 const fixtures = readFixtures('etcd', stepSchema);

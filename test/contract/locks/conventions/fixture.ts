@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { z } from 'zod';
-import { valueOf } from '../../../../src/domain/known.ts';
-import type { LockSnapshot } from '../../../../src/domain/lock/lock.ts';
+import { valueOf } from '../../../../src/base/domain/known.ts';
+import type { LockSnapshot } from '../../../../src/locks/model/lock.ts';
 
 const expectationSchema = z.object({
   name: z.string(),

@@ -6,12 +6,12 @@ import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import { valueOf } from '../../../../src/domain/known.ts';
-import type { LockDetail, LockSnapshot } from '../../../../src/domain/lock/lock.ts';
-import { parseText } from '../../../../src/domain/text.ts';
+import { valueOf } from '../../../../src/base/domain/known.ts';
+import type { LockDetail, LockSnapshot } from '../../../../src/locks/model/lock.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../backend/subject.ts';
-import { formatGuard } from '../../inspect/release/dialogue-plan.ts';
+import { formatGuard } from '../../on-call/release/dialogue-plan.ts';
 import { openTarget, rawRedis } from '../../systems/redis/redis-seeder.ts';
 import { readFixtures, type Fixture, resolveWord } from './fixture.ts';
 

@@ -5,10 +5,10 @@
 import type { Redis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import { valueOf } from '../../../../src/domain/known.ts';
-import type { LockDetail, LockRef } from '../../../../src/domain/lock/lock.ts';
-import type { ReleaseResult } from '../../../../src/domain/lock/release.ts';
-import { parseText } from '../../../../src/domain/text.ts';
+import { valueOf } from '../../../../src/base/domain/known.ts';
+import type { LockDetail, LockRef } from '../../../../src/locks/model/lock.ts';
+import type { ReleaseResult } from '../../../../src/locks/model/release.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
 import { forever } from '../backend/subject.ts';

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
-import { parseText } from '../../../../src/domain/text.ts';
+import type { LockDetail } from '../../../../src/locks/model/lock.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import { unwrapString } from '../../../../src/locks/conventions/serialized-string.ts';
 import { fencepost } from '../../../helpers/fencepost.ts';

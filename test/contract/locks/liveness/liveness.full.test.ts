@@ -1,6 +1,6 @@
 /** A holder is reported as dead only if a renewal is overdue, and as alive only if it renewed. */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { parseText } from '../../../../src/domain/text.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import { fencepost, startFencepost } from '../../../helpers/fencepost.ts';
 import { redisDo, redisPort } from '../../../helpers/redis.ts';
 import { useLab } from '../../../helpers/servers.ts';

@@ -1,8 +1,8 @@
 /** Observes a lock as `show` does, with hooks for changing the server between reads. */
 import { onTestFinished } from 'vitest';
-import { judgeLiveness } from '../../../../src/domain/lock/liveness.ts';
-import { parseText } from '../../../../src/domain/text.ts';
-import { noRenewal } from '../../../../src/inspect/release/guards/owner.ts';
+import { judgeLiveness } from '../../../../src/locks/model/liveness.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
+import { noRenewal } from '../../../../src/on-call/release/guards/owner.ts';
 import { forever } from '../backend/subject.ts';
 import { openTarget } from '../../systems/redis/redis-seeder.ts';
 

@@ -1,6 +1,6 @@
 /** A ZooKeeper connection or watch is reported as missing only if no ensemble member has it. */
 import { expect, onTestFinished, test } from 'vitest';
-import { parseText } from '../../../../src/domain/text.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { gate } from '../../../helpers/tcp.ts';
 import { until } from '../../../helpers/until.ts';

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { afterEach, vi } from 'vitest';
-import { LineSplitter } from '../../../../src/domain/line-splitter.ts';
+import { LineSplitter } from '../../../../src/base/domain/line-splitter.ts';
 import { until } from '../../../helpers/until.ts';
 
 export interface ClientCommand {

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { findOnPath } from '../../../../src/lab/programs.ts';
+import { findOnPath } from '../../../../src/chaos/lab/programs.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { useClients, type Client, type ClientCommand } from './client-program.ts';
 import { untilWatched } from './etcd-watchers.ts';

@@ -1,6 +1,6 @@
 /** Shared steps for real clients: plan a release, force it, and check that the waiter acquires. */
 import { expect } from 'vitest';
-import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
+import type { LockDetail } from '../../../../src/locks/model/lock.ts';
 import type { Client } from './client-program.ts';
 import type { Executed, Operator, Plan } from './operator.ts';
 

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { delimiter } from 'node:path';
-import { findOnPath } from '../../../../src/lab/programs.ts';
+import { findOnPath } from '../../../../src/chaos/lab/programs.ts';
 import { clientFile, type ClientCommand } from './client-program.ts';
 
 /** Paths of Debian's libcurator-recipes-java and its dependencies. */

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { delimiter } from 'node:path';
 import { createInterface } from 'node:readline';
 import { onTestFinished } from 'vitest';
-import type { Lab } from '../../../../src/lab/lab.ts';
+import type { Lab } from '../../../../src/chaos/lab/lab.ts';
 import { lightJvmOptions, mavenClasspath } from '../../../helpers/maven.ts';
 import { clientFile, type ClientCommand } from './client-program.ts';
 

@@ -5,7 +5,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import type { Lab } from '../../../../src/lab/lab.ts';
+import type { Lab } from '../../../../src/chaos/lab/lab.ts';
 import { clientFile, nodeClient, type ClientCommand } from '../real-clients/client-program.ts';
 import {
   coordinationCommand,

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { labServers } from '../../../../src/chaos/drivers/lab.ts';
-import type { Listener } from '../../../../src/proxy/listen.ts';
+import type { Listener } from '../../../../src/chaos/proxy/listen.ts';
 import type { FaultContext } from '../../../../src/scenario-run/faults/fault.ts';
 import { openProtocol } from '../../../../src/systems/registry.ts';
 import { catalog } from '../../../helpers/chaos.ts';

@@ -1,7 +1,7 @@
 /** Contract for losing a Redis primary: an unreplicated grant is lost with it. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { labServers } from '../../../../src/chaos/drivers/lab.ts';
-import type { Listener } from '../../../../src/proxy/listen.ts';
+import type { Listener } from '../../../../src/chaos/proxy/listen.ts';
 import { holdReplication } from '../../../../src/systems/redis/faults/hold-replication.ts';
 import { losePrimary } from '../../../../src/systems/redis/faults/lose-primary.ts';
 import { redisFenced } from '../../../../src/systems/redis/protocols/fenced.ts';

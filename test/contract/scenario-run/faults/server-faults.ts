@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { labServers } from '../../../../src/chaos/drivers/lab.ts';
 import type { Fault, FaultContext } from '../../../../src/scenario-run/faults/fault.ts';
 import { whyUnavailable } from '../../../../src/chaos/server-faults/fault.ts';
-import { FaultNotApplied } from '../../../../src/domain/errors.ts';
+import { FaultNotApplied } from '../../../../src/base/domain/errors.ts';
 import type { LockProtocol } from '../../../../src/chaos/protocol/protocol.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
 import { catalog } from '../../../helpers/chaos.ts';
@@ -11,7 +11,7 @@ import type { LabHandle } from '../../../helpers/servers.ts';
 import { openFaultStage, played, unproven, type FaultStage } from './fault-stage.ts';
 import { workersOnly } from '../../../../src/chaos/drivers/live-permissions.ts';
 import { ServerDriver } from '../../../../src/chaos/drivers/server-driver.ts';
-import type { ServerAbility } from '../../../../src/domain/run/server-command.ts';
+import type { ServerAbility } from '../../../../src/chaos/fault-table/server-command.ts';
 
 interface ServerFaultFacts {
   readonly fault: Fault;

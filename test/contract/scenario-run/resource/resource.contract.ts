@@ -3,14 +3,14 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { AcceptRule } from '../../../../src/domain/run/scenario.ts';
-import { ResourceClient } from '../../../../src/services/resource/resource-client.ts';
+import type { AcceptRule } from '../../../../src/chaos/model/scenario.ts';
+import { ResourceClient } from '../../../../src/chaos/services/resource/resource-client.ts';
 import { startResourceServer } from '../../../../src/scenario-run/resource/resource-server.ts';
 import type {
   ResourceServer,
   WriteReply,
   WriteRequest,
-} from '../../../../src/services/resource/resource.ts';
+} from '../../../../src/chaos/services/resource/resource.ts';
 
 let requests = 0;
 

@@ -1,7 +1,7 @@
 /** How many orders long work needs, and how many round trips and retained statements they cost. */
 import { Socket } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { neverAborted } from '../../../../src/domain/waiting.ts';
+import { neverAborted } from '../../../../src/base/domain/waiting.ts';
 import { growingTokens } from '../../../../src/scenario-run/work/orders.ts';
 import { playAll } from '../../../../src/scenario-run/work/replayer.ts';
 import { runSetup } from '../../../../src/scenario-run/work/reset.ts';

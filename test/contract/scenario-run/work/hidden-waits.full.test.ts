@@ -1,9 +1,9 @@
 /** Silence is no evidence of a wait for a lock. */
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
-import { chaosCatalog } from '../../../../src/cli/chaos-catalog.ts';
-import { toScenario } from '../../../../src/cli/commands/run/scenario-files.ts';
-import { neverAborted } from '../../../../src/domain/waiting.ts';
+import { chaosCatalog } from '../../../../src/scenario-run/commands/catalog.ts';
+import { toScenario } from '../../../../src/scenario-run/commands/run/scenario-files.ts';
+import { neverAborted } from '../../../../src/base/domain/waiting.ts';
 import { compileWork } from '../../../../src/scenario-run/work/compile.ts';
 import { Interleaver } from '../../../../src/scenario-run/work/interleaver.ts';
 import { statementFailures } from '../../../../src/scenario-run/work/replayer.ts';

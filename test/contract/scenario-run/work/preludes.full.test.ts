@@ -1,6 +1,6 @@
 /** Operations that have something to do only after another one. */
 import { expect, test } from 'vitest';
-import { neverAborted } from '../../../../src/domain/waiting.ts';
+import { neverAborted } from '../../../../src/base/domain/waiting.ts';
 import { inTurnOrder, operationPairs } from '../../../../src/scenario-run/work/orders.ts';
 import { noRows } from '../../../helpers/own-statements.ts';
 import { firstViolation, usePreparedWork } from '../../../helpers/replayed-statements.ts';

@@ -2,13 +2,13 @@
 import { readFileSync } from 'node:fs';
 import pLimit from 'p-limit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { toScenario } from '../../../../src/cli/commands/run/scenario-files.ts';
-import { neverAborted } from '../../../../src/domain/waiting.ts';
+import { toScenario } from '../../../../src/scenario-run/commands/run/scenario-files.ts';
+import { neverAborted } from '../../../../src/base/domain/waiting.ts';
 import { compileWork } from '../../../../src/scenario-run/work/compile.ts';
-import type { WorkDatabase } from '../../../../src/services/work-database.ts';
+import type { WorkDatabase } from '../../../../src/chaos/services/work-database.ts';
 import { Interleaver } from '../../../../src/scenario-run/work/interleaver.ts';
 import { prepareWork } from '../../../../src/scenario-run/work/prepare.ts';
-import { chaosCatalog } from '../../../../src/cli/chaos-catalog.ts';
+import { chaosCatalog } from '../../../../src/scenario-run/commands/catalog.ts';
 import { workSystem as mysql } from '../../../../src/systems/sql/mysql/resource/work.ts';
 import { workSystem as postgres } from '../../../../src/systems/sql/postgres/resource/work.ts';
 import {

@@ -3,7 +3,7 @@ import type { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { EtcdConnection } from '../../../../src/systems/etcd/client/connection.ts';
 import { openWatch } from '../../../../src/systems/etcd/client/watch.ts';
-import { parseText, stringToText } from '../../../../src/domain/text.ts';
+import { parseText, stringToText } from '../../../../src/base/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, elapsed, forever } from '../../locks/backend/subject.ts';
 import { countingRelay } from './etcd-relay.ts';

@@ -2,8 +2,8 @@
 import type { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { findCheck } from '../../../helpers/audit-checks.ts';
-import type { AuditReport } from '../../../../src/domain/audit/audit-report.ts';
-import { parseText, stringToText } from '../../../../src/domain/text.ts';
+import type { AuditReport } from '../../../../src/locks/model/audit/audit-report.ts';
+import { parseText, stringToText } from '../../../../src/base/domain/text.ts';
 import { serverChecksOf } from '../../../helpers/audit-facts.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
@@ -14,7 +14,7 @@ import {
   statesOf,
   testClaims,
   type Judgements,
-} from '../../audit/stage.ts';
+} from '../../release-gate/audit/stage.ts';
 import { addUser, enableUsers, enter, grantLease, openTarget, rawEtcd } from './etcd-seeder.ts';
 
 const three = useLab({ system: 'etcd', members: 3 });

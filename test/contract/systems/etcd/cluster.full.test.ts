@@ -2,10 +2,10 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Etcd3 } from 'etcd3';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import { FencepostError } from '../../../../src/domain/errors.ts';
-import { valueOf } from '../../../../src/domain/known.ts';
-import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
-import { parseText } from '../../../../src/domain/text.ts';
+import { FencepostError } from '../../../../src/base/domain/errors.ts';
+import { valueOf } from '../../../../src/base/domain/known.ts';
+import type { LockDetail } from '../../../../src/locks/model/lock.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import { fencepost } from '../../../helpers/fencepost.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';

@@ -1,13 +1,13 @@
 /** Keys that block a lock without holding it, and values that are more than one holder's token. */
 import type { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { causeOf, diagnose, needsAttention } from '../../../../src/domain/lock/diagnosis.ts';
-import { parseText } from '../../../../src/domain/text.ts';
-import { verifyRelease } from '../../../../src/inspect/release/verify.ts';
+import { causeOf, diagnose, needsAttention } from '../../../../src/locks/model/diagnosis.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
+import { verifyRelease } from '../../../../src/on-call/release/verify.ts';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import { useLab } from '../../../helpers/servers.ts';
-import { dialoguePlan, objections } from '../../inspect/release/dialogue-plan.ts';
-import { execute, overriding } from '../../inspect/release/in-process.ts';
+import { dialoguePlan, objections } from '../../on-call/release/dialogue-plan.ts';
+import { execute, overriding } from '../../on-call/release/in-process.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
 import { enter, openTarget, rawEtcd } from './etcd-seeder.ts';
 

@@ -1,6 +1,6 @@
 /** Runs the backend contract on etcd, with key queues and authentication enabled. */
 import { beforeAll } from 'vitest';
-import { parseText } from '../../../../src/domain/text.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { describeBackend } from '../../locks/backend/backend.contract.ts';
 import { addUser, enableUsers, openTarget, queueSeeder, rawEtcd } from './etcd-seeder.ts';

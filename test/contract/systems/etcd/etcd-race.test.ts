@@ -1,12 +1,12 @@
 /** The release race on etcd, for each convention that fencepost can release. */
 import { useLab } from '../../../helpers/servers.ts';
-import { describeReleaseRace } from '../../inspect/release/race.contract.ts';
-import { shortRace } from '../../inspect/release/race-rounds.ts';
+import { describeReleaseRace } from '../../on-call/release/race.contract.ts';
+import { shortRace } from '../../on-call/release/race-rounds.ts';
 import {
   openEtcdArena,
   queueLayout,
   singleKeyLayout,
-} from '../../inspect/release/arenas/etcd-arenas.ts';
+} from '../../on-call/release/arenas/etcd-arenas.ts';
 
 const lab = useLab({ system: 'etcd' });
 

@@ -1,9 +1,9 @@
 /** An etcd relay that counts requests by method and can run an action while one is in flight. */
-import { startHttp2Relay } from '../../../../src/proxy/http2-relay.ts';
-import type { WorkerProxy } from '../../../../src/proxy/proxy.ts';
-import { Tap } from '../../../../src/proxy/tap.ts';
-import type { RequestGate, WireCodec } from '../../../../src/proxy/wire.ts';
-import { etcdWire } from '../../../../src/systems/etcd/protocols/client.ts';
+import { startHttp2Relay } from '../../../../src/chaos/proxy/http2-relay.ts';
+import type { WorkerProxy } from '../../../../src/chaos/proxy/proxy.ts';
+import { Tap } from '../../../../src/chaos/proxy/tap.ts';
+import type { RequestGate, WireCodec } from '../../../../src/chaos/proxy/wire.ts';
+import { etcdWire } from '../../../../src/systems/etcd/client/lock-calls.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
 
 export interface CountingRelay {

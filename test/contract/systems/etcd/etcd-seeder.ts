@@ -7,7 +7,7 @@ import {
   stringToText,
   textToBytes,
   type Text,
-} from '../../../../src/domain/text.ts';
+} from '../../../../src/base/domain/text.ts';
 import type { Seeder, SeededGrant } from '../../locks/backend/subject.ts';
 import { parseTarget, openBackend } from '../../../../src/systems/registry.ts';
 

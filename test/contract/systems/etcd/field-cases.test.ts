@@ -12,9 +12,9 @@ import {
   vi,
 } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import { valueOf } from '../../../../src/domain/known.ts';
-import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
-import { parseText, stringToText } from '../../../../src/domain/text.ts';
+import { valueOf } from '../../../../src/base/domain/known.ts';
+import type { LockDetail } from '../../../../src/locks/model/lock.ts';
+import { parseText, stringToText } from '../../../../src/base/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
 import {

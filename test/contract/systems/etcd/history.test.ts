@@ -2,9 +2,9 @@
 import type { Etcd3 } from 'etcd3';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import type { FenceRecord } from '../../../../src/domain/lock/fence.ts';
-import type { Known } from '../../../../src/domain/known.ts';
-import { parseText, stringToText, type Text } from '../../../../src/domain/text.ts';
+import type { FenceRecord } from '../../../../src/locks/model/fence.ts';
+import type { Known } from '../../../../src/base/domain/known.ts';
+import { parseText, stringToText, type Text } from '../../../../src/base/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
 import { countingRelay, type CountingRelay } from './etcd-relay.ts';

@@ -1,7 +1,7 @@
 /** The run observer reads a record and then its lease. The lease can end between the two reads. */
 import type { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { parseText, stringToText } from '../../../../src/domain/text.ts';
+import { parseText, stringToText } from '../../../../src/base/domain/text.ts';
 import { observeEtcdLocks } from '../../../../src/systems/etcd/protocols/observer.ts';
 import type { LockObserver } from '../../../../src/chaos/protocol/protocol.ts';
 import { useLab } from '../../../helpers/servers.ts';

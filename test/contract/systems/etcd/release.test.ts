@@ -2,10 +2,10 @@
 import type { Etcd3 } from 'etcd3';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import { valueOf } from '../../../../src/domain/known.ts';
-import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
-import type { ReleaseOptions, ReleaseResult } from '../../../../src/domain/lock/release.ts';
-import { parseText, stringToText, type Text } from '../../../../src/domain/text.ts';
+import { valueOf } from '../../../../src/base/domain/known.ts';
+import type { LockDetail } from '../../../../src/locks/model/lock.ts';
+import type { ReleaseOptions, ReleaseResult } from '../../../../src/locks/model/release.ts';
+import { parseText, stringToText, type Text } from '../../../../src/base/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { forever } from '../../locks/backend/subject.ts';
 import { countingRelay, type CountingRelay } from './etcd-relay.ts';

@@ -6,8 +6,8 @@
 import { Etcd3 } from 'etcd3';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
-import { parseText, stringToText, type Text } from '../../../../src/domain/text.ts';
+import type { LockDetail } from '../../../../src/locks/model/lock.ts';
+import { parseText, stringToText, type Text } from '../../../../src/base/domain/text.ts';
 import type { AcquireRequest, LockClient } from '../../../../src/chaos/protocol/protocol.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';

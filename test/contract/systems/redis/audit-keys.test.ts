@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { selectChecks } from '../../../helpers/audit-checks.ts';
 import { fencedKeys } from '../../../../src/systems/redis/conventions/fenced-layout.ts';
 import { useLab } from '../../../helpers/servers.ts';
-import { auditOf, testClaims } from '../../audit/stage.ts';
+import { auditOf, testClaims } from '../../release-gate/audit/stage.ts';
 import { openTarget, rawRedis } from './redis-seeder.ts';
 
 const lab = useLab({ system: 'redis' });

@@ -1,12 +1,12 @@
 /** Covers each check that a Redis lab can make pass and fail, and audits by restricted accounts. */
 import type { Redis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import type { AuditReport, Judgement } from '../../../../src/domain/audit/audit-report.ts';
+import type { AuditReport, Judgement } from '../../../../src/locks/model/audit/audit-report.ts';
 import { fencedKeys } from '../../../../src/systems/redis/conventions/fenced-layout.ts';
 import { serverChecksOf, soundGroup } from '../../../helpers/audit-facts.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
-import { auditOf, testClaims } from '../../audit/stage.ts';
+import { auditOf, testClaims } from '../../release-gate/audit/stage.ts';
 import { openTarget, rawRedis } from './redis-seeder.ts';
 
 const lab = useLab({ system: 'redis', members: 3 });

@@ -2,8 +2,8 @@
 import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
-import { parseText } from '../../../../src/domain/text.ts';
+import type { LockDetail } from '../../../../src/locks/model/lock.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import { relay } from '../../../helpers/tcp.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';

@@ -2,9 +2,9 @@
 import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { fencedKeys } from '../../../../src/systems/redis/conventions/fenced-layout.ts';
-import type { LockChange } from '../../../../src/inspect/watch/changes.ts';
-import { followDefaults } from '../../../../src/inspect/watch/follow.ts';
-import { watchLocks } from '../../../../src/inspect/watch/watch-locks.ts';
+import type { LockChange } from '../../../../src/on-call/watch/changes.ts';
+import { followDefaults } from '../../../../src/on-call/watch/follow.ts';
+import { watchLocks } from '../../../../src/on-call/watch/watch-locks.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
 import { everyLock } from '../../locks/backend/subject.ts';

@@ -2,14 +2,14 @@
 import { connect } from 'node:net';
 import type { Redis } from 'ioredis';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import { expectValue } from '../../../../src/domain/lock/grant-marks.ts';
-import { parseText } from '../../../../src/domain/text.ts';
-import type { RecordedHold } from '../../../../src/inspect/recordings/recorded-holds.ts';
+import { expectValue } from '../../../../src/locks/model/grant-marks.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
+import type { RecordedHold } from '../../../../src/on-call/recordings/recorded-holds.ts';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { listen } from '../../../helpers/tcp.ts';
-import { dialoguePlan } from '../../inspect/release/dialogue-plan.ts';
+import { dialoguePlan } from '../../on-call/release/dialogue-plan.ts';
 import { forever } from '../../locks/backend/subject.ts';
 import { openTarget, rawRedis } from './redis-seeder.ts';
 

@@ -1,6 +1,6 @@
 /** Runs the backend contract on one Redis server. */
 import { beforeAll } from 'vitest';
-import { parseText } from '../../../../src/domain/text.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import type { LabHandle } from '../../../helpers/servers.ts';
 import { describeBackend } from '../../locks/backend/backend.contract.ts';
 import type { BackendFacts } from '../../locks/backend/subject.ts';

@@ -1,14 +1,14 @@
 /** The release race on Redis, for each releasable convention. */
 import { useLab } from '../../../helpers/servers.ts';
-import { describeReleaseRace } from '../../inspect/release/race.contract.ts';
-import { shortRace } from '../../inspect/release/race-rounds.ts';
+import { describeReleaseRace } from '../../on-call/release/race.contract.ts';
+import { shortRace } from '../../on-call/release/race-rounds.ts';
 import {
   fencedLayout,
   openRedisArena,
   plainLayout,
   redissonLayout,
   type RedisLayout,
-} from '../../inspect/release/arenas/redis-arenas.ts';
+} from '../../on-call/release/arenas/redis-arenas.ts';
 
 const lab = useLab({ system: 'redis' });
 

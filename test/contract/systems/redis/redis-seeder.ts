@@ -1,7 +1,12 @@
 /** Raw Redis access for tests, including a seeder for plain locks. */
 import { Redis, type Cluster } from 'ioredis';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import { parseText, stringToText, textToBytes, type Text } from '../../../../src/domain/text.ts';
+import {
+  parseText,
+  stringToText,
+  textToBytes,
+  type Text,
+} from '../../../../src/base/domain/text.ts';
 import type { Seeder, SeededGrant } from '../../locks/backend/subject.ts';
 import { parseTarget, openBackend } from '../../../../src/systems/registry.ts';
 

@@ -2,17 +2,17 @@
 import { Cluster } from 'ioredis';
 import { describe } from 'vitest';
 import { useLab, usePatientLab } from '../../../helpers/servers.ts';
-import { describeReleaseRace, type RaceLength } from '../../inspect/release/race.contract.ts';
+import { describeReleaseRace, type RaceLength } from '../../on-call/release/race.contract.ts';
 import { rawRedis } from './redis-seeder.ts';
-import type { ReleaseArena } from '../../inspect/release/arenas/arena.ts';
+import type { ReleaseArena } from '../../on-call/release/arenas/arena.ts';
 import {
   fencedLayout,
   openRedisArena,
   plainLayout,
   redissonLayout,
   type RedisLayout,
-} from '../../inspect/release/arenas/redis-arenas.ts';
-import { openRedlockArena } from '../../inspect/release/arenas/redlock-arena.ts';
+} from '../../on-call/release/arenas/redis-arenas.ts';
+import { openRedlockArena } from '../../on-call/release/arenas/redlock-arena.ts';
 
 type OpenArena = (layout: RedisLayout) => Promise<ReleaseArena>;
 

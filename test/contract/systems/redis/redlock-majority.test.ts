@@ -1,8 +1,8 @@
 /** Redlock with servers that are unresponsive, slow, or hold another owner's record. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { openServiceProxies } from '../../../../src/scenario-run/workers/open-proxy.ts';
-import type { WorkerProxy } from '../../../../src/proxy/proxy.ts';
-import { stringToText } from '../../../../src/domain/text.ts';
+import type { WorkerProxy } from '../../../../src/chaos/proxy/proxy.ts';
+import { stringToText } from '../../../../src/base/domain/text.ts';
 import type { LockClient, LockObserver } from '../../../../src/chaos/protocol/protocol.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';

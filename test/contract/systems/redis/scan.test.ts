@@ -1,7 +1,7 @@
 /** Filtering on the server must not change the result of a listing. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseText } from '../../../../src/domain/text.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import type { LockQuery } from '../../../../src/locks/backend.ts';
 import { selectConventions } from '../../../../src/locks/conventions/convention-set.ts';
 import { keysFor } from '../../../../src/systems/redis/backend/list.ts';
@@ -10,7 +10,7 @@ import { redisConventions } from '../../../../src/systems/redis/conventions/buil
 import { fencedKeys } from '../../../../src/systems/redis/conventions/fenced-layout.ts';
 import { fencepost } from '../../../helpers/fencepost.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
-import { open } from '../../inspect/release/outcomes/operator.ts';
+import { open } from '../../on-call/release/outcomes/operator.ts';
 import { transactionsOnly, useRedis } from './restricted/server.ts';
 
 const redis = useRedis();

@@ -1,12 +1,12 @@
 /** Sessions that others wait for. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { needsAttention } from '../../../../src/domain/lock/diagnosis.ts';
-import { Triage } from '../../../../src/inspect/triage/triage.ts';
+import { needsAttention } from '../../../../src/locks/model/diagnosis.ts';
+import { Triage } from '../../../../src/on-call/triage/triage.ts';
 import { relay } from '../../../helpers/tcp.ts';
 import { until } from '../../../helpers/until.ts';
 import { forever } from '../../locks/backend/subject.ts';
-import { dialoguePlan, objections } from '../../inspect/release/dialogue-plan.ts';
+import { dialoguePlan, objections } from '../../on-call/release/dialogue-plan.ts';
 import { operatorOf, sessionGuards } from './command-line.ts';
 import {
   inspect,

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { ReleasePreview } from '../../../../src/domain/lock/release.ts';
+import type { ReleasePreview } from '../../../../src/locks/model/release.ts';
 import { forever } from '../../locks/backend/subject.ts';
 import { claimedRows, cronTable, days, exportsTable, hours, lookalikes } from './claim-schemas.ts';
 import { operatorOf } from './command-line.ts';

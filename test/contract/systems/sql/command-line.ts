@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import type { ChainLink } from '../../../../src/domain/lock/holder.ts';
-import type { ListSummary } from '../../../../src/reports/locks/list.ts';
-import type { StuckDiagnosis } from '../../../../src/reports/locks/stuck.ts';
+import type { ChainLink } from '../../../../src/locks/model/holder.ts';
+import type { ListSummary } from '../../../../src/on-call/reports/list.ts';
+import type { StuckDiagnosis } from '../../../../src/on-call/reports/stuck.ts';
 import { fencepost } from '../../../helpers/fencepost.ts';
 
 interface Listing {

@@ -3,7 +3,7 @@ import mysql from 'mysql2/promise';
 import pg from 'pg';
 import { afterAll, beforeAll, onTestFinished } from 'vitest';
 import { parseConventions } from '../../../../src/cli/config/conventions-schema.ts';
-import { parseText } from '../../../../src/domain/text.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import type { Backend, LockQuery } from '../../../../src/locks/backend.ts';
 import { conventionCatalogs, openBackend, parseTarget } from '../../../../src/systems/registry.ts';
 import { useLab } from '../../../helpers/servers.ts';

@@ -1,6 +1,6 @@
 /** Generates schemas in which side effects are attached to the claimed row `exports:3`. */
 import fc from 'fast-check';
-import type { RowEdit } from '../../../../src/domain/lock/row.ts';
+import type { RowEdit } from '../../../../src/locks/model/row.ts';
 
 export type Flavor = 'postgres' | 'mariadb' | 'mysql';
 

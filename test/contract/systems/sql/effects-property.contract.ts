@@ -1,11 +1,11 @@
 /** Compares plans with dumps of the whole database, on generated schemas. */
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
-import type { ReleaseEffect } from '../../../../src/domain/lock/effect.ts';
+import type { ReleaseEffect } from '../../../../src/locks/model/effect.ts';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import '../../../helpers/seed-properties.ts';
-import { dialoguePlan, objections } from '../../inspect/release/dialogue-plan.ts';
-import { execute, overriding } from '../../inspect/release/in-process.ts';
+import { dialoguePlan, objections } from '../../on-call/release/dialogue-plan.ts';
+import { execute, overriding } from '../../on-call/release/in-process.ts';
 import { dumpDatabase, missingFrom, type DumpedRow } from './database-dump.ts';
 import { connect, openSql, type TestDatabase } from './database.ts';
 import {

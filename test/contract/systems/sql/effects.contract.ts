@@ -2,8 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { until } from '../../../helpers/until.ts';
-import { dialoguePlan, objections, doubts } from '../../inspect/release/dialogue-plan.ts';
-import { execute, overriding } from '../../inspect/release/in-process.ts';
+import { dialoguePlan, objections, doubts } from '../../on-call/release/dialogue-plan.ts';
+import { execute, overriding } from '../../on-call/release/in-process.ts';
 import { operatorOf } from './command-line.ts';
 import { connect, openSql, type Session, type TestDatabase } from './database.ts';
 

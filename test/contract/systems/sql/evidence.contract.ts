@@ -2,9 +2,9 @@
 import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { isOtherRecord } from '../../../../src/domain/lock/lock.ts';
-import { executeRelease } from '../../../../src/inspect/release/execute.ts';
-import { AuditLog } from '../../../../src/inspect/release/audit-log.ts';
+import { isOtherRecord } from '../../../../src/locks/model/lock.ts';
+import { executeRelease } from '../../../../src/on-call/release/execute.ts';
+import { AuditLog } from '../../../../src/on-call/release-log/audit-log.ts';
 import { ConventionSet } from '../../../../src/locks/conventions/convention-set.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
 import { LeaseStore } from '../../../../src/systems/sql/app/lease-store.ts';
@@ -14,7 +14,7 @@ import { dialect as postgres } from '../../../../src/systems/sql/postgres/backen
 import { relay } from '../../../helpers/tcp.ts';
 import { until } from '../../../helpers/until.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
-import { dialoguePlan, objections, doubts } from '../../inspect/release/dialogue-plan.ts';
+import { dialoguePlan, objections, doubts } from '../../on-call/release/dialogue-plan.ts';
 import {
   inspect,
   listAll,

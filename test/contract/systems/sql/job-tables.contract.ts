@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { causeOf, diagnose, isOverdue } from '../../../../src/domain/lock/diagnosis.ts';
-import { parseText } from '../../../../src/domain/text.ts';
+import { causeOf, diagnose, isOverdue } from '../../../../src/locks/model/diagnosis.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import { forever } from '../../locks/backend/subject.ts';
-import { objections, doubts } from '../../inspect/release/dialogue-plan.ts';
+import { objections, doubts } from '../../on-call/release/dialogue-plan.ts';
 import { operatorOf } from './command-line.ts';
 import { inspect, listAll, useOwnDatabase, type TestDatabase } from './database.ts';
 

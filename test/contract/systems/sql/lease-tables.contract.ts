@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { valueOf } from '../../../../src/domain/known.ts';
-import { changeWords } from '../../../../src/inspect/release/expected-grant.ts';
+import { valueOf } from '../../../../src/base/domain/known.ts';
+import { changeWords } from '../../../../src/on-call/release/expected-grant.ts';
 import { forever } from '../../locks/backend/subject.ts';
 import { resolveTime } from '../../locks/conventions/fixture.ts';
 import { inSeconds, inspect, jobsConvention, listAll, type TestDatabase } from './database.ts';

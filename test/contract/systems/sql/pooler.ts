@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { unprivilegedAccount } from '../../../../src/lab/unprivileged.ts';
+import { unprivilegedAccount } from '../../../../src/chaos/lab/unprivileged.ts';
 import { silentServer } from '../../../helpers/tcp.ts';
 import { until } from '../../../helpers/until.ts';
 

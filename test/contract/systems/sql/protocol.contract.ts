@@ -3,14 +3,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { displayTarget } from '../../../../src/domain/target.ts';
-import { stringToText } from '../../../../src/domain/text.ts';
+import { displayTarget } from '../../../../src/base/domain/target.ts';
+import { stringToText } from '../../../../src/base/domain/text.ts';
 import { noLockAtAll } from '../../../../src/systems/sql/protocols/lease.ts';
 import { startResourceServer } from '../../../../src/scenario-run/resource/resource-server.ts';
-import type { ResourceServer } from '../../../../src/services/resource/resource.ts';
+import type { ResourceServer } from '../../../../src/chaos/services/resource/resource.ts';
 import { describeProtocol } from '../../chaos/protocol/protocol.contract.ts';
 import { take } from '../../chaos/protocol/protocol-stage.ts';
-import { runDatabaseAt } from '../../../../src/services/resource/run-database.ts';
+import { runDatabaseAt } from '../../../../src/chaos/services/resource/run-database.ts';
 
 /** @param url asked once the tests begin; undefined: the embedded database */
 export function describeSqlProtocols(name: string, url: () => string | undefined): void {

@@ -3,7 +3,13 @@ import pg from 'pg';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { allChecks } from '../../../helpers/audit-checks.ts';
 import { until } from '../../../helpers/until.ts';
-import { all, auditOf, judgementsOf, statesOf, testClaims } from '../../audit/stage.ts';
+import {
+  all,
+  auditOf,
+  judgementsOf,
+  statesOf,
+  testClaims,
+} from '../../release-gate/audit/stage.ts';
 import { forever } from '../../locks/backend/subject.ts';
 import {
   connect,

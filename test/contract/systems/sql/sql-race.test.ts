@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
-import { shortRace } from '../../inspect/release/race-rounds.ts';
-import { describeReleaseRace } from '../../inspect/release/race.contract.ts';
+import { shortRace } from '../../on-call/release/race-rounds.ts';
+import { describeReleaseRace } from '../../on-call/release/race.contract.ts';
 import { sqlSystems, useDatabase } from './database.ts';
 import { rowArena } from './subject.ts';
 

@@ -1,8 +1,8 @@
 /** A user's lease table in the backend contract and in the release race. */
-import { valueOf } from '../../../../src/domain/known.ts';
-import { stringToText } from '../../../../src/domain/text.ts';
+import { valueOf } from '../../../../src/base/domain/known.ts';
+import { stringToText } from '../../../../src/base/domain/text.ts';
 import type { BackendUnderTest, SeededGrant, Seeder } from '../../locks/backend/subject.ts';
-import { keepTrying, type ReleaseArena } from '../../inspect/release/arenas/arena.ts';
+import { keepTrying, type ReleaseArena } from '../../on-call/release/arenas/arena.ts';
 import { rawText } from '../../../../src/systems/sql/backend/rows.ts';
 import { connect, inSeconds, openSql, type TestDatabase } from './database.ts';
 

@@ -2,7 +2,7 @@ import { chmodSync, chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
-import { unprivilegedAccount } from '../../../../src/lab/unprivileged.ts';
+import { unprivilegedAccount } from '../../../../src/chaos/lab/unprivileged.ts';
 import { makeAuthority, makeCertificate } from '../../../helpers/certificates.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { forever } from '../../locks/backend/subject.ts';

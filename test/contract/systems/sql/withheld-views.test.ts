@@ -1,7 +1,7 @@
 /** A hardened PostgreSQL server withholds views and functions that every account has by default. */
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { selectChecks } from '../../../helpers/audit-checks.ts';
-import { auditOf } from '../../audit/stage.ts';
+import { auditOf } from '../../release-gate/audit/stage.ts';
 import { forever } from '../../locks/backend/subject.ts';
 import { inSeconds, inspect, listAll, openSql, useDatabase } from './database.ts';
 

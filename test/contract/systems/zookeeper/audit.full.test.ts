@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { checksOf, findCheck } from '../../../helpers/audit-checks.ts';
-import type { Lab } from '../../../../src/lab/lab.ts';
-import { reservePorts } from '../../../../src/lab/ports.ts';
-import { stringToText } from '../../../../src/domain/text.ts';
+import type { Lab } from '../../../../src/chaos/lab/lab.ts';
+import { reservePorts } from '../../../../src/chaos/lab/ports.ts';
+import { stringToText } from '../../../../src/base/domain/text.ts';
 import { makeAuthority, makeCertificate } from '../../../helpers/certificates.ts';
 import { labSpec, useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
@@ -20,7 +20,7 @@ import {
   withThresholds,
   type Judgements,
   type ThresholdValues,
-} from '../../audit/stage.ts';
+} from '../../release-gate/audit/stage.ts';
 import { aclOf, openTarget, RawZooKeeper } from './zookeeper-seeder.ts';
 import { startTestLab } from '../../../helpers/lab.ts';
 

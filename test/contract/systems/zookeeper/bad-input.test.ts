@@ -1,8 +1,8 @@
 /** Unusual targets and nodes: users, chroots, ACLs and sequence overflow. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend, ListTally } from '../../../../src/locks/backend.ts';
-import type { LockSnapshot } from '../../../../src/domain/lock/lock.ts';
-import { parseText } from '../../../../src/domain/text.ts';
+import type { LockSnapshot } from '../../../../src/locks/model/lock.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import { fencepost } from '../../../helpers/fencepost.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';

@@ -1,12 +1,12 @@
 /** An ensemble of three: an isolated follower, and the loss of the member that the clients use. */
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { attach } from '../../../../src/systems/zookeeper/client/attach.ts';
-import { parseText, stringToText } from '../../../../src/domain/text.ts';
+import { parseText, stringToText } from '../../../../src/base/domain/text.ts';
 import { zooKeeperSequential } from '../../../../src/systems/zookeeper/protocols/sequential.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
 import { take } from '../../chaos/protocol/protocol-stage.ts';
-import { waitUntilStopped } from '../../../../src/platform/processes/pause-evidence.ts';
+import { waitUntilStopped } from '../../../../src/base/platform/processes/pause-evidence.ts';
 import { queryZooKeeper } from '../../../../src/systems/zookeeper/lab/plan.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
 import { openTarget } from './zookeeper-seeder.ts';

@@ -1,8 +1,8 @@
 /** Real-world cases, set up as with zkCli and read through the adapter. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
-import { parseText } from '../../../../src/domain/text.ts';
+import type { LockDetail } from '../../../../src/locks/model/lock.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
 import { openTarget, RawZooKeeper } from './zookeeper-seeder.ts';

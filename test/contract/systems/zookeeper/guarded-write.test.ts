@@ -1,8 +1,8 @@
 /** A release wakes watchers, and does not touch the node of a new owner that takes the name at the last moment. */
 import zookeeper from 'node-zookeeper-client';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import type { ReleaseResult } from '../../../../src/domain/lock/release.ts';
-import { parseText } from '../../../../src/domain/text.ts';
+import type { ReleaseResult } from '../../../../src/locks/model/release.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import { fencepost } from '../../../helpers/fencepost.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { forever } from '../../locks/backend/subject.ts';

@@ -8,8 +8,8 @@ import { openServiceProxies } from '../../../../src/scenario-run/workers/open-pr
 import { attach } from '../../../../src/systems/zookeeper/client/attach.ts';
 import type { LeanConnection } from '../../../../src/systems/zookeeper/client/connection.ts';
 import { readWatches } from '../../../../src/systems/zookeeper/client/members.ts';
-import { valueOf } from '../../../../src/domain/known.ts';
-import { parseText, stringToText } from '../../../../src/domain/text.ts';
+import { valueOf } from '../../../../src/base/domain/known.ts';
+import { parseText, stringToText } from '../../../../src/base/domain/text.ts';
 import {
   contendersOf,
   namePrefix,

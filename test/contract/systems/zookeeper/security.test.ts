@@ -1,14 +1,14 @@
 /** TLS, client certificates and SASL DIGEST-MD5 on a real server. */
 import zookeeper from 'node-zookeeper-client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { parseText } from '../../../../src/domain/text.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
 import { attach } from '../../../../src/systems/zookeeper/client/attach.ts';
 import { readConnections } from '../../../../src/systems/zookeeper/client/members.ts';
 import { fencepost } from '../../../helpers/fencepost.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { forever } from '../../locks/backend/subject.ts';
-import { open, release, token } from '../../inspect/release/outcomes/operator.ts';
+import { open, release, token } from '../../on-call/release/outcomes/operator.ts';
 import { aclOf, RawZooKeeper } from './zookeeper-seeder.ts';
 
 const password = 'pä"ss\\s3cret';

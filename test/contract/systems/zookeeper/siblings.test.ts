@@ -1,8 +1,8 @@
 /** Children of a lock's path that are not its contenders. */
 import { randomUUID } from 'node:crypto';
 import { expect, onTestFinished, test } from 'vitest';
-import { parseText } from '../../../../src/domain/text.ts';
-import { verifyRelease } from '../../../../src/inspect/release/verify.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
+import { verifyRelease } from '../../../../src/on-call/release/verify.ts';
 import { everyLock } from '../../../../src/locks/backend.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { forever } from '../../locks/backend/subject.ts';

@@ -1,9 +1,9 @@
 /** A ZooKeeper watch reports changes before the next poll. */
 import { expect, onTestFinished, test } from 'vitest';
-import type { LockChange } from '../../../../src/inspect/watch/changes.ts';
-import { follow, followDefaults } from '../../../../src/inspect/watch/follow.ts';
-import type { Observation } from '../../../../src/inspect/watch/observation.ts';
-import { watchLocks } from '../../../../src/inspect/watch/watch-locks.ts';
+import type { LockChange } from '../../../../src/on-call/watch/changes.ts';
+import { follow, followDefaults } from '../../../../src/on-call/watch/follow.ts';
+import type { Observation } from '../../../../src/on-call/watch/observation.ts';
+import { watchLocks } from '../../../../src/on-call/watch/watch-locks.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
 import { everyLock } from '../../locks/backend/subject.ts';

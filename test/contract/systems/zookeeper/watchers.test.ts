@@ -1,7 +1,7 @@
 /** Waiter watches as seen by a read-only account, with and without server diagnostics. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import type { LockDetail } from '../../../../src/domain/lock/lock.ts';
-import { parseText } from '../../../../src/domain/text.ts';
+import type { LockDetail } from '../../../../src/locks/model/lock.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { forever } from '../../locks/backend/subject.ts';
 import { aclOf, openTarget, RawZooKeeper } from './zookeeper-seeder.ts';

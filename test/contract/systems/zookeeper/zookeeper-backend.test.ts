@@ -2,7 +2,7 @@
  * The backend contract for each ZooKeeper release procedure: names with a GUID and plain sequence
  * numbers. Nodes are world-readable and writable by one user.
  */
-import { parseText } from '../../../../src/domain/text.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { describeBackend } from '../../locks/backend/backend.contract.ts';
 import { aclOf, openTarget, queueSeeder } from './zookeeper-seeder.ts';

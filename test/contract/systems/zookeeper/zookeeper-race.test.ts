@@ -1,7 +1,7 @@
 /** The release race on ZooKeeper, for each releasable naming scheme. */
 import { useLab } from '../../../helpers/servers.ts';
-import { describeReleaseRace } from '../../inspect/release/race.contract.ts';
-import { shortRace } from '../../inspect/release/race-rounds.ts';
+import { describeReleaseRace } from '../../on-call/release/race.contract.ts';
+import { shortRace } from '../../on-call/release/race-rounds.ts';
 import {
   guidLayout,
   openZooKeeperArena,
@@ -9,7 +9,7 @@ import {
   sequentialLayout,
   writtenEphemeralLayout,
   type ZooKeeperLayout,
-} from '../../inspect/release/arenas/zookeeper-arenas.ts';
+} from '../../on-call/release/arenas/zookeeper-arenas.ts';
 
 const lab = useLab({
   system: 'zookeeper',

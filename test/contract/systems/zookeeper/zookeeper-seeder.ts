@@ -1,9 +1,14 @@
 /** Raw ZooKeeper access for tests, including a lock seeder. */
-import { deferred } from '../../../../src/domain/deferred.ts';
+import { deferred } from '../../../../src/base/domain/deferred.ts';
 import { createHash, randomUUID } from 'node:crypto';
 import zookeeper, { type Client } from 'node-zookeeper-client';
 import type { Backend } from '../../../../src/locks/backend.ts';
-import { parseText, stringToText, textToBytes, type Text } from '../../../../src/domain/text.ts';
+import {
+  parseText,
+  stringToText,
+  textToBytes,
+  type Text,
+} from '../../../../src/base/domain/text.ts';
 import type { SeededGrant, Seeder } from '../../locks/backend/subject.ts';
 import { parseTarget, openBackend } from '../../../../src/systems/registry.ts';
 

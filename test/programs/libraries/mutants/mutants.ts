@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { stringify } from 'yaml';
-import type { AppReport } from '../../../../src/domain/run/app-report.ts';
+import type { AppReport } from '../../../../src/chaos/model/app-report.ts';
 import { start } from '../../../helpers/fencepost.ts';
 import { parseTestSpec, startTestLab } from '../../../helpers/lab.ts';
 import { shuffled, type Edit } from './edits.ts';

@@ -2,9 +2,9 @@
 import { Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import type { GateSwitch } from '../../../../src/app-test/instance/gate-switch.ts';
-import type { LockEntry, LockStore } from '../../../../src/services/services.ts';
+import type { LockEntry, LockStore } from '../../../../src/chaos/services/services.ts';
 import { Trace } from '../../../../src/app-test/traffic/trace.ts';
-import type { WireReply, WireRequest } from '../../../../src/proxy/wire.ts';
+import type { WireReply, WireRequest } from '../../../../src/chaos/proxy/wire.ts';
 import { sleep } from '../../../helpers/virtual-clock.ts';
 
 /** The time that a server takes to answer. */

@@ -16,7 +16,7 @@ import { GateSwitch } from '../../../../src/app-test/instance/gate-switch.ts';
 import type { TimingProfile } from '../../../../src/app-test/instance/profile.ts';
 import type { Action, Breakpoint, Condition } from '../../../../src/app-test/record/action.ts';
 import type { TrialState } from '../../../../src/app-test/strategies/state.ts';
-import type { InstanceName } from '../../../../src/domain/run/app-report.ts';
+import type { InstanceName } from '../../../../src/chaos/model/app-report.ts';
 import { acquire, FakeLockServer, FakeProgram, release, signature } from './fake-program.ts';
 import { advanceUntil, sleep, useVirtualClock } from '../../../helpers/virtual-clock.ts';
 import { recordTrial } from '../../../../src/app-test/engine/recorder.ts';

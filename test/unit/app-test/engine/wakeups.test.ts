@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { Wakeups } from '../../../../src/app-test/engine/wakeups.ts';
-import { neverAborted } from '../../../../src/domain/waiting.ts';
+import { neverAborted } from '../../../../src/base/domain/waiting.ts';
 import { advanceUntil, sleep, useVirtualClock } from '../../../helpers/virtual-clock.ts';
 
 it.each([

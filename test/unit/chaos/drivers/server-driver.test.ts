@@ -6,12 +6,12 @@ import { redactCommand } from '../../../../src/chaos/drivers/server-command.ts';
 import { ServerDriver } from '../../../../src/chaos/drivers/server-driver.ts';
 import type { ServerSource } from '../../../../src/chaos/drivers/server-source.ts';
 import type { Undo } from '../../../../src/chaos/recovery/undo-journal.ts';
-import { Secret } from '../../../../src/domain/target.ts';
-import { listenOn } from '../../../../src/proxy/listen.ts';
+import { Secret } from '../../../../src/base/domain/target.ts';
+import { listenOn } from '../../../../src/chaos/proxy/listen.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
 import { until } from '../../../helpers/until.ts';
-import { known } from '../../../../src/domain/known.ts';
-import { deferred } from '../../../../src/domain/deferred.ts';
+import { known } from '../../../../src/base/domain/known.ts';
+import { deferred } from '../../../../src/base/domain/deferred.ts';
 
 const down = new Set<string>();
 const members = await Promise.all(

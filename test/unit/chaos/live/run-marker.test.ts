@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { markTarget } from '../../../../src/chaos/live/run-marker.ts';
 import type { ChaosSystems } from '../../../../src/chaos/protocol/systems.ts';
-import { TargetError } from '../../../../src/domain/errors.ts';
+import { TargetError } from '../../../../src/base/domain/errors.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
 
 test('releasing the marker closes the observer even if the cleanup fails', async () => {

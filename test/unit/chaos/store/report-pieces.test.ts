@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { reportPieces } from '../../../../src/chaos/store/report-pieces.ts';
 import { runReportShape } from '../../../../src/chaos/store/run-report-schema.ts';
-import type { RunReport } from '../../../../src/domain/run/run-report.ts';
-import { toJsonLine, toJsonText } from '../../../../src/platform/terminal/json.ts';
+import type { RunReport } from '../../../../src/chaos/model/run-report.ts';
+import { toJsonLine, toJsonText } from '../../../../src/base/platform/terminal/json.ts';
 import { hostileReport } from '../../../helpers/hostile-report.ts';
 
 function withCopies(count: number): RunReport {

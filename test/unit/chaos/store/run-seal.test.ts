@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { readRun, readRuns, writeRunFile } from '../../../../src/chaos/store/run-folder.ts';
 import { sealRun } from '../../../../src/chaos/store/run-seal.ts';
-import { EvidenceLost } from '../../../../src/domain/errors.ts';
-import type { RunReport } from '../../../../src/domain/run/run-report.ts';
+import { EvidenceLost } from '../../../../src/base/domain/errors.ts';
+import type { RunReport } from '../../../../src/chaos/model/run-report.ts';
 import { hostileReport } from '../../../helpers/hostile-report.ts';
 
 let out: string;

@@ -2,7 +2,7 @@
  * A cluster on a virtual clock. Its Redis servers have no persistence: one that restarts is empty,
  * and its replicas copy that. It catches up with the clock whenever it is used.
  */
-import { stringToText } from '../../../../src/domain/text.ts';
+import { stringToText } from '../../../../src/base/domain/text.ts';
 import { slotOf } from '../../../../src/systems/redis/client/hash-slot.ts';
 
 /** `moving` has an address that `promote` moves. `fixed` has no `promote`, but append-only files. */

@@ -9,7 +9,7 @@ import {
   UndoJournal,
   type Undo,
 } from '../../../../src/chaos/recovery/undo-journal.ts';
-import { urlWithoutPassword } from '../../../../src/domain/full-url.ts';
+import { urlWithoutPassword } from '../../../../src/base/domain/full-url.ts';
 import { scratchFolder } from '../../../helpers/app-harness.ts';
 import { advanceUntil } from '../../../helpers/virtual-clock.ts';
 import { found, type Topology } from './cluster.ts';

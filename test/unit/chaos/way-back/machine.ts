@@ -8,8 +8,8 @@ import { syncBuiltinESMExports } from 'node:module';
 import net from 'node:net';
 import { setImmediate } from 'node:timers/promises';
 import { onTestFinished, vi } from 'vitest';
-import { TargetError } from '../../../../src/domain/errors.ts';
-import type { Endpoint } from '../../../../src/domain/target.ts';
+import { TargetError } from '../../../../src/base/domain/errors.ts';
+import type { Endpoint } from '../../../../src/base/domain/target.ts';
 import {
   RedisConnection,
   type Command,

@@ -8,8 +8,8 @@ import type {
 } from '../../../../src/chaos/protocol/protocol.ts';
 import type { ChaosSupport } from '../../../../src/chaos/protocol/support.ts';
 import type { ChaosSystems } from '../../../../src/chaos/protocol/systems.ts';
-import { known } from '../../../../src/domain/known.ts';
-import type { Endpoint } from '../../../../src/domain/target.ts';
+import { known } from '../../../../src/base/domain/known.ts';
+import type { Endpoint } from '../../../../src/base/domain/target.ts';
 import { catalog } from '../../../helpers/chaos.ts';
 import { found } from './cluster.ts';
 import type { Machine } from './machine.ts';

@@ -1,7 +1,7 @@
 /** The whole table of endings, on a simulated cluster. The soak group `way-back` uses real servers. */
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { traitsOf } from '../../../../src/domain/faults/table.ts';
+import { traitsOf } from '../../../../src/chaos/fault-table/table.ts';
 import { scratchFolder } from '../../../helpers/app-harness.ts';
 import {
   endings,

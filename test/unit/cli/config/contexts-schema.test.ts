@@ -1,7 +1,7 @@
 /** Tests validation of `config.yaml`. */
 import { expect, test } from 'vitest';
 import { parseContexts } from '../../../../src/cli/config/contexts-schema.ts';
-import { InputFileError } from '../../../../src/domain/errors.ts';
+import { InputFileError } from '../../../../src/base/domain/errors.ts';
 
 function refusal(body: string): string {
   try {

@@ -2,9 +2,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseConventions } from '../../../../src/cli/config/conventions-schema.ts';
-import { InputFileError } from '../../../../src/domain/errors.ts';
-import { known, valueOf } from '../../../../src/domain/known.ts';
-import { bytesToText, parseText } from '../../../../src/domain/text.ts';
+import { InputFileError } from '../../../../src/base/domain/errors.ts';
+import { known, valueOf } from '../../../../src/base/domain/known.ts';
+import { bytesToText, parseText } from '../../../../src/base/domain/text.ts';
 import type { EtcdKey } from '../../../../src/systems/etcd/conventions/types.ts';
 import type { RedisRecord } from '../../../../src/systems/redis/conventions/types.ts';
 import { conventionCatalogs } from '../../../../src/systems/registry.ts';

@@ -1,8 +1,8 @@
 /** Tests common variations and mistakes in YAML input. All file formats share the reader. */
 import { expect, test } from 'vitest';
 import { parseContexts } from '../../../../src/cli/config/contexts-schema.ts';
-import { parseProfile } from '../../../../src/cli/config/profile-schema.ts';
-import { parseWaivers } from '../../../../src/cli/config/waivers-schema.ts';
+import { parseProfile } from '../../../../src/release-gate/file/profile-schema.ts';
+import { parseWaivers } from '../../../../src/release-gate/file/waivers-schema.ts';
 
 const file = (line: string): string =>
   `version: 1\ncontexts:\n  a:\n    target: redis://h\n    ${line}\n`;

@@ -1,12 +1,12 @@
 /** Tests the restriction of conventions by a context. */
 import { expect, test } from 'vitest';
-import { ownerOfHelper, recognize } from '../../../../src/systems/redis/backend/recognize.ts';
+import { ownerOfHelper, recognize } from '../../../../src/systems/redis/conventions/recognize.ts';
 import { recognize as recogniseEtcd } from '../../../../src/systems/etcd/backend/recognize.ts';
 import { ConventionSet } from '../../../../src/locks/conventions/convention-set.ts';
 import { etcdConventions } from '../../../../src/systems/etcd/conventions/built-in.ts';
 import { redisConventions } from '../../../../src/systems/redis/conventions/built-in.ts';
-import { unknown } from '../../../../src/domain/known.ts';
-import { parseText, stringToText } from '../../../../src/domain/text.ts';
+import { unknown } from '../../../../src/base/domain/known.ts';
+import { parseText, stringToText } from '../../../../src/base/domain/text.ts';
 
 const isLockName = (): boolean => true;
 const uuid1 = '5f1d3a2ab0c211eea1b20242ac120002';

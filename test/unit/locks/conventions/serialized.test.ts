@@ -5,7 +5,7 @@ import { serialize } from 'node:v8';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { weakness } from '../../../../src/locks/conventions/owner-shape.ts';
-import { bytesToText } from '../../../../src/domain/text.ts';
+import { bytesToText } from '../../../../src/base/domain/text.ts';
 
 const isDistinct = (bytes: Buffer): boolean => weakness(bytesToText(bytes)) === undefined;
 const size = (text: string, plus = 0): string => String.fromCharCode(text.length + plus);

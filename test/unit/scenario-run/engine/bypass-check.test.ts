@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { LockObserver } from '../../../../src/chaos/protocol/protocol.ts';
-import { HistoryRecorder } from '../../../../src/history/recorder.ts';
+import { HistoryRecorder } from '../../../../src/locks/history/recorder.ts';
 import { BypassCheck } from '../../../../src/scenario-run/engine/bypass-check.ts';
 import { LockWatch } from '../../../../src/scenario-run/engine/lock-watch.ts';
 import type { Actor } from '../../../../src/scenario-run/workers/actor.ts';

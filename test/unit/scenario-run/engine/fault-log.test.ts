@@ -9,10 +9,10 @@ import { FaultLog } from '../../../../src/scenario-run/engine/fault-log.ts';
 import type { Fault } from '../../../../src/scenario-run/faults/fault.ts';
 import type { SharedFaultContext } from '../../../../src/chaos/server-faults/system-fault.ts';
 import { endOnce } from '../../../../src/chaos/server-faults/fault.ts';
-import { untilTrue } from '../../../../src/platform/until-true.ts';
-import { HistoryRecorder } from '../../../../src/history/recorder.ts';
+import { untilTrue } from '../../../../src/base/platform/until-true.ts';
+import { HistoryRecorder } from '../../../../src/locks/history/recorder.ts';
 import { readJournal, UndoJournal } from '../../../../src/chaos/recovery/undo-journal.ts';
-import { FaultNotApplied } from '../../../../src/domain/errors.ts';
+import { FaultNotApplied } from '../../../../src/base/domain/errors.ts';
 
 let folder: string;
 let journal: UndoJournal;

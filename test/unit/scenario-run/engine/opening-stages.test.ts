@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { allPermissions } from '../../../../src/chaos/drivers/live-permissions.ts';
-import { readScenarios } from '../../../../src/cli/commands/run/scenario-files.ts';
+import { readScenarios } from '../../../../src/scenario-run/commands/run/scenario-files.ts';
 import { openingStages } from '../../../../src/scenario-run/engine/scheduling.ts';
 import { chooseCells } from '../../../../src/scenario-run/plan/cells.ts';
 import { catalog } from '../../../helpers/chaos.ts';

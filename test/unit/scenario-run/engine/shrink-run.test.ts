@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { shrinkFailing, type Shrinking } from '../../../../src/scenario-run/engine/shrink-run.ts';
-import type { RunReport } from '../../../../src/domain/run/run-report.ts';
+import type { RunReport } from '../../../../src/chaos/model/run-report.ts';
 
 test('reports only the invariants that the reduced scenario violates', async () => {
   const invariants = ['first', 'second'].map((invariant) => ({ invariant, verdict: 'violated' }));

@@ -10,9 +10,9 @@ import {
   type ExecutionReport,
   type ControlReport,
   type InvariantReport,
-} from '../../../../src/domain/run/run-report.ts';
-import type { Verdict } from '../../../../src/domain/run/verdict.ts';
-import { controlProblems } from '../../../../src/domain/result/controls.ts';
+} from '../../../../src/chaos/model/run-report.ts';
+import type { Verdict } from '../../../../src/chaos/model/verdict.ts';
+import { controlProblems } from '../../../../src/chaos/result/controls.ts';
 
 function invariant(verdict: Verdict, expected: Verdict = 'held'): InvariantReport {
   return {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { chaosCatalog } from '../../../../src/cli/chaos-catalog.ts';
-import { toScenario } from '../../../../src/cli/commands/run/scenario-files.ts';
+import { chaosCatalog } from '../../../../src/scenario-run/commands/catalog.ts';
+import { toScenario } from '../../../../src/scenario-run/commands/run/scenario-files.ts';
 
 const file = (sql: string, database = 'postgres') => `version: 1
 name: queue

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { checkers } from '../../../../src/history/invariants/registry.ts';
+import { checkers } from '../../../../src/scenario-run/invariants/registry.ts';
 import { parseScenario } from '../../../../src/scenario-run/file/schema.ts';
-import { InputFileError } from '../../../../src/domain/errors.ts';
-import type { Scenario } from '../../../../src/domain/run/scenario.ts';
+import { InputFileError } from '../../../../src/base/domain/errors.ts';
+import type { Scenario } from '../../../../src/chaos/model/scenario.ts';
 import { catalog } from '../../../helpers/chaos.ts';
 
 const known = Object.fromEntries(checkers.map(({ name, levels }) => [name, levels ?? []]));

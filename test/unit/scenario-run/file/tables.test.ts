@@ -1,7 +1,7 @@
 /** Checks that the docs list every invariant, control and lock protocol. */
 import { expect, test } from 'vitest';
 import { workerMutations } from '../../../../src/scenario-run/workers/worker-mutations.ts';
-import { checkers } from '../../../../src/history/invariants/registry.ts';
+import { checkers } from '../../../../src/scenario-run/invariants/registry.ts';
 import { mutationRoles } from '../../../../src/chaos/protocol/protocol.ts';
 import { sectionOf } from '../../../helpers/documents.ts';
 import { catalog } from '../../../helpers/chaos.ts';

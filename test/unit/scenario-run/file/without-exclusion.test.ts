@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { chooseCells } from '../../../../src/scenario-run/plan/cells.ts';
 import { parseScenario } from '../../../../src/scenario-run/file/schema.ts';
-import { invariantLevels } from '../../../../src/history/invariants/registry.ts';
-import type { Scenario } from '../../../../src/domain/run/scenario.ts';
+import { invariantLevels } from '../../../../src/scenario-run/invariants/registry.ts';
+import type { Scenario } from '../../../../src/chaos/model/scenario.ts';
 import { catalog } from '../../../helpers/chaos.ts';
 
 function shipped(name: string): Scenario {

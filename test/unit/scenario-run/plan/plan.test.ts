@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { checkers } from '../../../../src/history/invariants/registry.ts';
+import { checkers } from '../../../../src/scenario-run/invariants/registry.ts';
 import {
   planFileText,
   readPlanFile,

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { checkers } from '../../../../src/history/invariants/registry.ts';
+import { checkers } from '../../../../src/scenario-run/invariants/registry.ts';
 import { parseScenario } from '../../../../src/scenario-run/file/schema.ts';
 import { requireCapabilities } from '../../../../src/scenario-run/plan/worker-demands.ts';
 import { openProtocol } from '../../../../src/systems/registry.ts';

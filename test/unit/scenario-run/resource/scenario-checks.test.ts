@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { CustomChecks } from '../../../../src/scenario-run/resource/scenario-checks.ts';
 import { parseScenario } from '../../../../src/scenario-run/file/schema.ts';
-import { invariantLevels } from '../../../../src/history/invariants/registry.ts';
-import { UsageError } from '../../../../src/domain/errors.ts';
+import { invariantLevels } from '../../../../src/scenario-run/invariants/registry.ts';
+import { UsageError } from '../../../../src/base/domain/errors.ts';
 import { catalog } from '../../../helpers/chaos.ts';
 
 const text = (invariant: string): string => `name: own

@@ -1,8 +1,8 @@
 /** The advice for an old holder whose conditional write changed no row. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { chaosCatalog } from '../../../../src/cli/chaos-catalog.ts';
-import { toScenario } from '../../../../src/cli/commands/run/scenario-files.ts';
+import { chaosCatalog } from '../../../../src/scenario-run/commands/catalog.ts';
+import { toScenario } from '../../../../src/scenario-run/commands/run/scenario-files.ts';
 import { adviceFor } from '../../../../src/scenario-run/work/advice.ts';
 import { compileWork } from '../../../../src/scenario-run/work/compile.ts';
 import { workSystem } from '../../../../src/systems/sql/postgres/resource/work.ts';

@@ -2,12 +2,12 @@
 import { readFileSync } from 'node:fs';
 import pLimit from 'p-limit';
 import { expect, test } from 'vitest';
-import { chaosCatalog } from '../../../../src/cli/chaos-catalog.ts';
-import { toScenario } from '../../../../src/cli/commands/run/scenario-files.ts';
-import { neverAborted } from '../../../../src/domain/waiting.ts';
+import { chaosCatalog } from '../../../../src/scenario-run/commands/catalog.ts';
+import { toScenario } from '../../../../src/scenario-run/commands/run/scenario-files.ts';
+import { neverAborted } from '../../../../src/base/domain/waiting.ts';
 import { compileWork } from '../../../../src/scenario-run/work/compile.ts';
 import { prepareWork } from '../../../../src/scenario-run/work/prepare.ts';
-import type { WorkDatabase, WorkSession } from '../../../../src/services/work-database.ts';
+import type { WorkDatabase, WorkSession } from '../../../../src/chaos/services/work-database.ts';
 import { workSystem } from '../../../../src/systems/sql/postgres/resource/work.ts';
 import { useStatementFiles } from '../../../helpers/own-statements.ts';
 

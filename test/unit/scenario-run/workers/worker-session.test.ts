@@ -6,7 +6,7 @@ import type {
   WorkerMessage,
 } from '../../../../src/scenario-run/workers/worker-protocol.ts';
 import type { AcquireRequest, LockClient } from '../../../../src/chaos/protocol/protocol.ts';
-import { ResourceClient } from '../../../../src/services/resource/resource-client.ts';
+import { ResourceClient } from '../../../../src/chaos/services/resource/resource-client.ts';
 import { until } from '../../../helpers/until.ts';
 
 const init = { workerId: 'A', lock: 'own', leaseMs: 9000, renewEveryMs: null } as InitMessage;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { etcdWire } from '../../../../src/systems/etcd/protocols/client.ts';
-import { EtcdCodec } from '../../../../src/systems/etcd/wire.ts';
+import { etcdWire } from '../../../../src/systems/etcd/client/lock-calls.ts';
+import { EtcdCodec } from '../../../../src/systems/etcd/app/wire.ts';
 
 const field = (number: number, bytes: readonly number[]) => [
   (number << 3) | 2,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { neverAborted } from '../../../../src/domain/waiting.ts';
+import { neverAborted } from '../../../../src/base/domain/waiting.ts';
 import { activeChannels } from '../../../../src/systems/redis/backend/waiters/channels.ts';
 import type { RedisConnection } from '../../../../src/systems/redis/client/connection.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { clusterVoters } from '../../../../src/systems/redis/faults/elections.ts';
 import { gossipProblem } from '../../../../src/systems/redis/faults/health.ts';
-import { stringToText } from '../../../../src/domain/text.ts';
+import { stringToText } from '../../../../src/base/domain/text.ts';
 
 const line = (flags: string, link = 'connected') =>
   `07c3 127.0.0.1:7001@17001 ${flags} - 0 1426238317239 4 ${link}\n`;

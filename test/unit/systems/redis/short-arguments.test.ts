@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { shortArguments } from '../../../../src/systems/redis/jobs/short-arguments.ts';
+import { shortArguments } from '../../../../src/systems/redis/backend/jobs/short-arguments.ts';
 
 test.each([
   [[42, true, null], '42, true, null'],

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { known } from '../../../../src/domain/known.ts';
-import { parseText } from '../../../../src/domain/text.ts';
+import { known } from '../../../../src/base/domain/known.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import type { ClientRow } from '../../../../src/systems/redis/backend/clients.ts';
 import { minIdleMs } from '../../../../src/systems/redis/backend/idle-time.ts';
 import { toRecord } from '../../../../src/systems/redis/backend/page.ts';

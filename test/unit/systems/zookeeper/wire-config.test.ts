@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { JuteWriter } from '../../../../src/systems/zookeeper/client/jute.ts';
-import { ZooKeeperCodec } from '../../../../src/systems/zookeeper/wire.ts';
+import { ZooKeeperCodec } from '../../../../src/systems/zookeeper/app/wire.ts';
 
 /** A getData reply, with one field in place of the node's stat. */
 function configReply(...clients: string[]) {

@@ -1,18 +1,18 @@
 /** Executes a cleanup: checks the role, sends one script once, and reports the result. */
-import { FencepostError, Interrupted } from '../../../../domain/errors.ts';
-import { known, unknown, type Known } from '../../../../domain/known.ts';
-import type { LockDetail } from '../../../../domain/lock/lock.ts';
-import type { ReleaseResult } from '../../../../domain/lock/release.ts';
-import { bytesToText, stringToText, type Text, parseText } from '../../../../domain/text.ts';
+import { FencepostError, Interrupted } from '../../../../base/domain/errors.ts';
+import { known, unknown, type Known } from '../../../../base/domain/known.ts';
+import type { LockDetail } from '../../../../locks/model/lock.ts';
+import type { ReleaseResult } from '../../../../locks/model/release.ts';
+import { bytesToText, stringToText, type Text, parseText } from '../../../../base/domain/text.ts';
 import type { Command, RedisConnection, Sender } from '../../client/connection.ts';
 import { readLeftovers, type StoredLeftovers } from './leftovers.ts';
 import { roleProblem, misrouted } from './release.ts';
 import { asArray, asNumber } from '../../client/replies.ts';
 import { cleanScript } from '../scripts/clean.ts';
 import { countSubscribers } from '../siblings.ts';
-import { formatDuration } from '../../../../domain/duration.ts';
-import { neverAborted } from '../../../../domain/waiting.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import { formatDuration } from '../../../../base/domain/duration.ts';
+import { neverAborted } from '../../../../base/domain/waiting.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import { refusedRelease, unknownRelease } from '../../../../locks/release-results.ts';
 import { isCommandUnavailable } from '../../client/support.ts';
 import { cleanWithoutScript } from '../scriptless/clean.ts';

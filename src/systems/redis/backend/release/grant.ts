@@ -1,5 +1,5 @@
 /** A Redis grant: the part of a record that a release compares and removes. */
-import type { Text } from '../../../../domain/text.ts';
+import type { Text } from '../../../../base/domain/text.ts';
 import type { RedisConvention, RedisGrant, RedisRecord } from '../../conventions/types.ts';
 
 /**

@@ -5,16 +5,16 @@
  */
 import { createHash } from 'node:crypto';
 import type { z } from 'zod';
-import { lazySchema } from '../../../../platform/lazy-schema.ts';
-import type { IdentityRecord, LockIdentity } from '../../../../domain/lock/lock.ts';
-import { parseText, type Text } from '../../../../domain/text.ts';
-import { unknown } from '../../../../domain/known.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import { lazySchema } from '../../../../base/platform/lazy-schema.ts';
+import type { IdentityRecord, LockIdentity } from '../../../../locks/model/lock.ts';
+import { parseText, type Text } from '../../../../base/domain/text.ts';
+import { unknown } from '../../../../base/domain/known.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import { toIdentityRecord, parseIdentityRecord } from '../../../../locks/identity-record.ts';
 import { grantBytes } from './grant.ts';
-import type { RedisConventions } from '../recognize.ts';
+import type { RedisConventions } from '../../conventions/recognize.ts';
 import type { RedisConvention, RedisRecord, RedisSibling } from '../../conventions/types.ts';
-import type { GrantMarks } from '../../../../domain/lock/grant-marks.ts';
+import type { GrantMarks } from '../../../../locks/model/grant-marks.ts';
 import { marksOf } from './marks.ts';
 
 const stored = lazySchema((z) => {

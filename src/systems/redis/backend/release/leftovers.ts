@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto';
 import type { z } from 'zod';
 import { parseIdentityRecord } from '../../../../locks/identity-record.ts';
-import { lazySchema } from '../../../../platform/lazy-schema.ts';
-import type { IdentityRecord, Leftovers, LockDetail } from '../../../../domain/lock/lock.ts';
-import type { ReleasedRecord } from '../../../../domain/lock/release.ts';
-import { parseText, type Text } from '../../../../domain/text.ts';
+import { lazySchema } from '../../../../base/platform/lazy-schema.ts';
+import type { IdentityRecord, Leftovers, LockDetail } from '../../../../locks/model/lock.ts';
+import type { ReleasedRecord } from '../../../../locks/model/release.ts';
+import { parseText, type Text } from '../../../../base/domain/text.ts';
 import type { GrantSource } from './identity.ts';
 import type {
   RedisConvention,

@@ -1,7 +1,7 @@
 /** What tells a Redis grant from a later one with the same record, and how the server compares it. */
-import { valueOf } from '../../../../domain/known.ts';
-import type { GrantMarks, LeaseMark } from '../../../../domain/lock/grant-marks.ts';
-import type { Text } from '../../../../domain/text.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
+import type { GrantMarks, LeaseMark } from '../../../../locks/model/grant-marks.ts';
+import type { Text } from '../../../../base/domain/text.ts';
 import type { Decoded } from '../../../../locks/conventions/convention.ts';
 import type { RedisConvention, RedisRecord } from '../../conventions/types.ts';
 import { grantOf } from './grant.ts';

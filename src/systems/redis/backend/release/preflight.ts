@@ -1,6 +1,6 @@
 /** Checks during planning that the server has, and the account may run, every command of a plan. */
-import type { LockDetail, LockSnapshot } from '../../../../domain/lock/lock.ts';
-import type { Preflight, PreviewOptions } from '../../../../domain/lock/release.ts';
+import type { LockDetail, LockSnapshot } from '../../../../locks/model/lock.ts';
+import type { Preflight, PreviewOptions } from '../../../../locks/model/release.ts';
 import type { Command, RedisConnection } from '../../client/connection.ts';
 import { isAclRefusal, isUnknownCommand, tolerated } from '../../client/errors.ts';
 import { readIdentity } from './identity.ts';
@@ -14,11 +14,11 @@ import {
   type RestoredKeys,
 } from '../needed-commands.ts';
 import { planFor, recordUndoAbility, type RecordRelease } from './preview.ts';
-import type { RedisConventions } from '../recognize.ts';
+import type { RedisConventions } from '../../conventions/recognize.ts';
 import { asArray } from '../../client/replies.ts';
 import { preflightScript } from '../scripts/preflight.ts';
-import type { Text } from '../../../../domain/text.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import type { Text } from '../../../../base/domain/text.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import { isCommandUnavailable } from '../../client/support.ts';
 import type { RedisGrant } from '../../conventions/types.ts';
 import { dryRun } from '../scriptless/availability.ts';

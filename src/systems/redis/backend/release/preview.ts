@@ -1,14 +1,14 @@
 /** Previews a release from the snapshot, without querying the server. */
-import { known, unknown, valueOf, type Known } from '../../../../domain/known.ts';
-import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
-import type { Waiter } from '../../../../domain/lock/holder.ts';
+import { known, unknown, valueOf, type Known } from '../../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../../locks/model/lock.ts';
+import type { Waiter } from '../../../../locks/model/holder.ts';
 import type {
   FloorPreview,
   PreviewOptions,
   ReleasePreview,
-} from '../../../../domain/lock/release.ts';
-import type { Ability } from '../../../../domain/lock/server-info.ts';
-import { parseText, type Text } from '../../../../domain/text.ts';
+} from '../../../../locks/model/release.ts';
+import type { Ability } from '../../../../locks/model/server-info.ts';
+import { parseText, type Text } from '../../../../base/domain/text.ts';
 import { type Obstacle, unrecognizedFormat } from '../../../../locks/ability.ts';
 import { releasePreview } from '../../../../locks/release-preview.ts';
 import { hasRunOut, parseToken } from '../../conventions/parts.ts';
@@ -17,7 +17,7 @@ import { maskSecrets } from '../../../../locks/owner-secrets.ts';
 import { grantOf } from './grant.ts';
 import { slotOf } from '../../client/hash-slot.ts';
 import { readIdentity, type StoredRecord } from './identity.ts';
-import type { RedisConventions } from '../recognize.ts';
+import type { RedisConventions } from '../../conventions/recognize.ts';
 import { writtenKeys } from './written-keys.ts';
 import type { RedisGrant, RedisRecord, RedisRelease } from '../../conventions/types.ts';
 import { mayBeMultilock } from '../../conventions/redisson.ts';

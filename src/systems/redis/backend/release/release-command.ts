@@ -1,8 +1,8 @@
 /** Builds the arguments of the release script. See scripts/release.ts for the format. */
-import { InternalError } from '../../../../domain/errors.ts';
-import type { ReleaseOptions } from '../../../../domain/lock/release.ts';
-import { parseText, type Text } from '../../../../domain/text.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import { InternalError } from '../../../../base/domain/errors.ts';
+import type { ReleaseOptions } from '../../../../locks/model/release.ts';
+import { parseText, type Text } from '../../../../base/domain/text.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import type { Argument, Command } from '../../client/connection.ts';
 import type { RecordRelease } from './preview.ts';
 import { releaseScript } from '../scripts/release.ts';

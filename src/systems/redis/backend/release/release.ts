@@ -3,14 +3,14 @@
  * connection, and reports the result. The script is never resent after a lost reply.
  */
 import { fencedEntryTypes } from '../../conventions/fenced-layout.ts';
-import { FencepostError, InternalError, Interrupted } from '../../../../domain/errors.ts';
-import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
-import { known, unknown } from '../../../../domain/known.ts';
-import type { Endpoint } from '../../../../domain/target.ts';
-import type { ReleaseOptions, ReleaseResult } from '../../../../domain/lock/release.ts';
-import { bytesToText, stringToText } from '../../../../domain/text.ts';
-import { neverAborted } from '../../../../domain/waiting.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import { FencepostError, InternalError, Interrupted } from '../../../../base/domain/errors.ts';
+import type { LockSnapshot } from '../../../../locks/model/lock.ts';
+import { known, unknown } from '../../../../base/domain/known.ts';
+import type { Endpoint } from '../../../../base/domain/target.ts';
+import type { ReleaseOptions, ReleaseResult } from '../../../../locks/model/release.ts';
+import { bytesToText, stringToText } from '../../../../base/domain/text.ts';
+import { neverAborted } from '../../../../base/domain/waiting.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import {
   refusedRelease,
   alreadyGone,
@@ -25,7 +25,7 @@ import { readIdentity, type StoredRecord } from './identity.ts';
 import { impossible, noFloor, planFor, type RecordRelease } from './preview.ts';
 import { readField } from '../field-locks.ts';
 import { RecordReader } from '../reader.ts';
-import type { RedisConventions } from '../recognize.ts';
+import type { RedisConventions } from '../../conventions/recognize.ts';
 import { asArray, asBuffer, asNumber } from '../../client/replies.ts';
 import { atomicReleaseCommand } from './release-command.ts';
 import { readServerFacts } from '../server-view.ts';
@@ -36,7 +36,7 @@ import { infoNumber, readInfo } from '../../client/info.ts';
 import { answered, isCommandUnavailable } from '../../client/support.ts';
 import { needsTransaction, releaseWithoutScript } from '../scriptless/release.ts';
 import { saveRecord, withUndo } from './undo.ts';
-import { counterChange, hasNewLease } from '../../../../domain/lock/grant-marks.ts';
+import { counterChange, hasNewLease } from '../../../../locks/model/grant-marks.ts';
 import { markConditions, marksOf } from './marks.ts';
 
 export interface ReleaseContext {

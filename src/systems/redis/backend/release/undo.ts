@@ -1,8 +1,8 @@
 /** Saves the string, hash or field that a release removes, and puts it back. A fence counter stays raised. */
-import { valueOf } from '../../../../domain/known.ts';
-import type { ReleaseResult } from '../../../../domain/lock/release.ts';
-import { parseText, type Text } from '../../../../domain/text.ts';
-import { neverAborted } from '../../../../domain/waiting.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
+import type { ReleaseResult } from '../../../../locks/model/release.ts';
+import { parseText, type Text } from '../../../../base/domain/text.ts';
+import { neverAborted } from '../../../../base/domain/waiting.ts';
 import { refusedRelease } from '../../../../locks/release-results.ts';
 import {
   deniedUndo,
@@ -13,8 +13,8 @@ import {
   type Restoration,
   type UndoResult,
 } from '../../../../locks/restoration.ts';
-import { lazySchema } from '../../../../platform/lazy-schema.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import { lazySchema } from '../../../../base/platform/lazy-schema.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import type { RedisConnection } from '../../client/connection.ts';
 import { isCommandUnavailable } from '../../client/support.ts';
 import type { Command, Sender } from '../../client/session.ts';

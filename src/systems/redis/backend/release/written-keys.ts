@@ -1,5 +1,5 @@
 /** Lists the keys that a release writes. */
-import type { Text } from '../../../../domain/text.ts';
+import type { Text } from '../../../../base/domain/text.ts';
 import type { RedisRelease } from '../../conventions/types.ts';
 
 /** The keys of the script, in its order. On a Cluster all of them must be in one slot. */

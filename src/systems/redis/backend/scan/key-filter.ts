@@ -3,8 +3,8 @@
  * covers them all, and the keys that it returns are then tested against each. Like Redis, this
  * module matches bytes: its strings have one character per byte.
  */
-import type { Text } from '../../../../domain/text.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import type { Text } from '../../../../base/domain/text.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 
 export interface KeyFilter {
   readonly match: Buffer;

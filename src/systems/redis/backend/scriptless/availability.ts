@@ -1,6 +1,6 @@
 /** Finds out, without changing data, which writes are possible without a script. */
-import { stringToText, type Text } from '../../../../domain/text.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import { stringToText, type Text } from '../../../../base/domain/text.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import type { Command, RedisConnection, RequestOptions } from '../../client/connection.ts';
 import { isCommandUnavailable } from '../../client/support.ts';
 import { probeDeleteIfEqual } from './conditional-delete.ts';

@@ -1,6 +1,6 @@
 /** The cleanup of ../scripts/clean.ts, for an account or server without EVAL. */
-import { parseText, type Text } from '../../../../domain/text.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import { parseText, type Text } from '../../../../base/domain/text.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import type { Command, RequestOptions, Sender } from '../../client/connection.ts';
 import { asArray, asText } from '../../client/replies.ts';
 import type { StoredLeftovers } from '../release/leftovers.ts';

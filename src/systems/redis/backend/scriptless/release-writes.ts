@@ -1,7 +1,7 @@
 /** Computes the writes of a release from watched keys, because a transaction cannot branch. */
-import type { ReleaseOptions } from '../../../../domain/lock/release.ts';
-import { parseText, type Text } from '../../../../domain/text.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import type { ReleaseOptions } from '../../../../locks/model/release.ts';
+import { parseText, type Text } from '../../../../base/domain/text.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import type { Argument, Command } from '../../client/connection.ts';
 import { asArray, asText } from '../../client/replies.ts';
 import type {

@@ -1,7 +1,7 @@
 /** The release of ../scripts/release.ts, for an account or server without EVAL. */
 import { isDeepStrictEqual } from 'node:util';
-import type { ReleaseOptions } from '../../../../domain/lock/release.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import type { ReleaseOptions } from '../../../../locks/model/release.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import type { Command, RedisConnection, RequestOptions, Sender } from '../../client/connection.ts';
 import type { RedisGrant } from '../../conventions/types.ts';
 import type { RecordRelease } from '../release/preview.ts';
@@ -11,7 +11,7 @@ import { ReleaseWrites } from './release-writes.ts';
 import { Transaction, type ScriptlessReply } from './transaction.ts';
 import { isOtherLease, type MarkConditions } from '../release/marks.ts';
 import { dryRun } from './availability.ts';
-import { valueOf } from '../../../../domain/known.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
 import { parseTime } from '../page.ts';
 
 interface ReleaseTerms {

@@ -1,11 +1,11 @@
 /** Optimistic transactions with WATCH, MULTI and EXEC. Each needs a connection of its own. */
-import { stringToText, type Text } from '../../../../domain/text.ts';
+import { stringToText, type Text } from '../../../../base/domain/text.ts';
 import type { Command, RequestOptions, Sender } from '../../client/connection.ts';
 import { badReply, tolerated } from '../../client/errors.ts';
 import { asArray } from '../../client/replies.ts';
-import { valueOf } from '../../../../domain/known.ts';
-import { TargetError } from '../../../../domain/errors.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
+import { TargetError } from '../../../../base/domain/errors.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import { parseTime } from '../page.ts';
 
 /** A result in the format of the equivalent script in ../scripts. */

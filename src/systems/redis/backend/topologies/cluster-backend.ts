@@ -2,22 +2,22 @@
  * The Redis Cluster backend. It applies the single-server code to the node that serves each lock's
  * slot. A listing scans all primaries in parallel.
  */
-import { Interrupted } from '../../../../domain/errors.ts';
+import { Interrupted } from '../../../../base/domain/errors.ts';
 import { selectConventions } from '../../../../locks/conventions/convention-set.ts';
 import type { Restoration } from '../../../../locks/restoration.ts';
 import { redisConventions } from '../../conventions/built-in.ts';
-import { groupId } from '../../../../domain/lock/cluster-id.ts';
-import { known, unknown, type Known } from '../../../../domain/known.ts';
-import type { Cleaning } from '../../../../domain/lock/leftovers.ts';
-import type { LockDetail, LockRef, LockSnapshot } from '../../../../domain/lock/lock.ts';
-import type { ServerInfo } from '../../../../domain/lock/server-info.ts';
-import { displayEndpoint, type Target } from '../../../../domain/target.ts';
-import type { Text } from '../../../../domain/text.ts';
+import { groupId } from '../../../../locks/model/cluster-id.ts';
+import { known, unknown, type Known } from '../../../../base/domain/known.ts';
+import type { Cleaning } from '../../../../locks/model/leftovers.ts';
+import type { LockDetail, LockRef, LockSnapshot } from '../../../../locks/model/lock.ts';
+import type { ServerInfo } from '../../../../locks/model/server-info.ts';
+import { displayEndpoint, type Target } from '../../../../base/domain/target.ts';
+import type { Text } from '../../../../base/domain/text.ts';
 import { cleanLeftovers } from '../release/clean.ts';
 import { redisColumns } from '../columns.ts';
 import type { Backend, BackendOptions, ListTally, LockQuery } from '../../../../locks/backend.ts';
 import { flatten } from '../../../../locks/streams.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import { differingSlot, type ClusterMap, type ClusterNode } from '../../client/cluster-map.ts';
 import { ClusterSender } from '../../client/cluster-sender.ts';
 import { Cluster } from '../../client/cluster.ts';
@@ -39,7 +39,7 @@ import type { Page } from '../page.ts';
 import { previewRelease } from '../release/preview.ts';
 import { probeServer } from '../probe.ts';
 import { RecordReader, type PageRequest } from '../reader.ts';
-import type { RedisConventions } from '../recognize.ts';
+import type { RedisConventions } from '../../conventions/recognize.ts';
 import { releaseLock, type ReleaseContext } from '../release/release.ts';
 import { sampleLease } from '../sample.ts';
 import type { SnapshotContext } from '../snapshot.ts';
@@ -48,12 +48,12 @@ import { grantOf } from '../release/grant.ts';
 import type { RedisRecord } from '../../conventions/types.ts';
 import type { RedisBackend } from '../types.ts';
 import { noteOtherDatabases } from '../databases.ts';
-import { findJobs } from '../../jobs/find-jobs.ts';
-import { clusterJobServers } from '../../jobs/servers.ts';
+import { findJobs } from '../jobs/find-jobs.ts';
+import { clusterJobServers } from '../jobs/servers.ts';
 import { findWaiters } from '../waiters/find-waiters.ts';
 import { waitersLeftAsleep } from '../waiters/left-asleep.ts';
 import { reachable, type WaiterContext } from '../waiters/sleepers.ts';
-import type { Waiters } from '../../../../domain/lock/holder.ts';
+import type { Waiters } from '../../../../locks/model/holder.ts';
 
 /**
  * Connects lazily.

@@ -2,15 +2,15 @@
 import pLimit from 'p-limit';
 import { selectConventions } from '../../../../locks/conventions/convention-set.ts';
 import { redisConventions } from '../../conventions/built-in.ts';
-import { FencepostError, Interrupted } from '../../../../domain/errors.ts';
-import type { FenceRecord } from '../../../../domain/lock/fence.ts';
-import { unknown, type Known } from '../../../../domain/known.ts';
-import type { RenewalSample } from '../../../../domain/lock/lease.ts';
-import type { LockDetail, LockRef, LockSnapshot } from '../../../../domain/lock/lock.ts';
-import type { ServerInfo } from '../../../../domain/lock/server-info.ts';
-import type { ReleasePreview, ReleaseResult, Preflight } from '../../../../domain/lock/release.ts';
-import { displayTarget, type Target } from '../../../../domain/target.ts';
-import type { Cleaning } from '../../../../domain/lock/leftovers.ts';
+import { FencepostError, Interrupted } from '../../../../base/domain/errors.ts';
+import type { FenceRecord } from '../../../../locks/model/fence.ts';
+import { unknown, type Known } from '../../../../base/domain/known.ts';
+import type { RenewalSample } from '../../../../locks/model/lease.ts';
+import type { LockDetail, LockRef, LockSnapshot } from '../../../../locks/model/lock.ts';
+import type { ServerInfo } from '../../../../locks/model/server-info.ts';
+import type { ReleasePreview, ReleaseResult, Preflight } from '../../../../locks/model/release.ts';
+import { displayTarget, type Target } from '../../../../base/domain/target.ts';
+import type { Cleaning } from '../../../../locks/model/leftovers.ts';
 import { redlockColumns } from '../columns.ts';
 import type {
   Backend,
@@ -26,7 +26,7 @@ import { toDetail, type InspectContext } from '../inspect.ts';
 import { listLocks } from '../list.ts';
 import { clockOffset, probeServer } from '../probe.ts';
 import { RecordReader } from '../reader.ts';
-import type { RedisConventions } from '../recognize.ts';
+import type { RedisConventions } from '../../conventions/recognize.ts';
 import { contextOf } from '../server-view.ts';
 import {
   firstGrant,
@@ -52,7 +52,7 @@ import { sampleLease } from '../sample.ts';
 import type { SnapshotContext } from '../snapshot.ts';
 import { majorityOf } from './redlock-votes.ts';
 import { readCopies, type Source, hasOwner, type RedlockMember } from './redlock-read.ts';
-import type { Text } from '../../../../domain/text.ts';
+import type { Text } from '../../../../base/domain/text.ts';
 import { refusedRelease } from '../../../../locks/release-results.ts';
 import { preflightRelease } from '../release/preflight.ts';
 import { noteOtherDatabases } from '../databases.ts';
@@ -62,7 +62,7 @@ import { locate } from '../locate.ts';
 import { findWaiters } from '../waiters/find-waiters.ts';
 import { waitersLeftAsleep } from '../waiters/left-asleep.ts';
 import { reachable, type WaiterContext } from '../waiters/sleepers.ts';
-import type { Waiters } from '../../../../domain/lock/holder.ts';
+import type { Waiters } from '../../../../locks/model/holder.ts';
 
 /**
  * Connects lazily.

@@ -1,7 +1,7 @@
 /** Reads one lock on every server of a Redlock, in the same way as on a single server. */
-import { FencepostError, UsageError } from '../../../../domain/errors.ts';
-import { valueOf } from '../../../../domain/known.ts';
-import { markMaybeData, type LockRef, type LockSnapshot } from '../../../../domain/lock/lock.ts';
+import { FencepostError, UsageError } from '../../../../base/domain/errors.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
+import { markMaybeData, type LockRef, type LockSnapshot } from '../../../../locks/model/lock.ts';
 import { tolerated } from '../../client/errors.ts';
 import { findLock, type Found, type InspectContext } from '../inspect.ts';
 import { contextOf } from '../server-view.ts';
@@ -9,7 +9,7 @@ import type { NodeView } from './redlock-view.ts';
 import { toSnapshot, ownersOf } from '../snapshot.ts';
 import type { RedisConnection } from '../../client/connection.ts';
 import type { RecordReader } from '../reader.ts';
-import { isLock, type RedisConventions } from '../recognize.ts';
+import { isLock, type RedisConventions } from '../../conventions/recognize.ts';
 import { firstGrant } from './redlock-release.ts';
 import { readIdentity } from '../release/identity.ts';
 

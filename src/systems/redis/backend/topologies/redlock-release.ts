@@ -3,22 +3,22 @@
  * The release succeeds when a majority is known to lack the grant. Failures and unknown outcomes
  * are reported per server.
  */
-import { expectedError } from '../../../../domain/errors.ts';
-import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
+import { expectedError } from '../../../../base/domain/errors.ts';
+import type { LockSnapshot } from '../../../../locks/model/lock.ts';
 import type {
   ReleaseOptions,
   ReleasePreview,
   ReleaseResult,
   Preflight,
-} from '../../../../domain/lock/release.ts';
-import { parseText, stringToText } from '../../../../domain/text.ts';
+} from '../../../../locks/model/release.ts';
+import { parseText, stringToText } from '../../../../base/domain/text.ts';
 import {
   refusedRelease,
   unknownRelease,
   noRequestSent,
 } from '../../../../locks/release-results.ts';
 import { previewRelease } from '../release/preview.ts';
-import type { RedisConventions } from '../recognize.ts';
+import type { RedisConventions } from '../../conventions/recognize.ts';
 import { readRedlockIdentity, type RedlockIdentity } from './redlock-view.ts';
 import { majorityOf } from './redlock-votes.ts';
 

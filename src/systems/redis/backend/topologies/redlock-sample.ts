@@ -1,7 +1,7 @@
 /** Combines the renewal samples of the servers that have a copy of a Redlock. */
-import { TargetError } from '../../../../domain/errors.ts';
-import type { RenewalSample } from '../../../../domain/lock/lease.ts';
-import { renewalIsOverdue, sampleBefore } from '../../../../domain/lock/liveness.ts';
+import { TargetError } from '../../../../base/domain/errors.ts';
+import type { RenewalSample } from '../../../../locks/model/lease.ts';
+import { renewalIsOverdue, sampleBefore } from '../../../../locks/model/liveness.ts';
 
 /**
  * A renewal on any server shows a live holder. "Overdue" and "gone" must hold for every copy, so

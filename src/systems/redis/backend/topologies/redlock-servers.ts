@@ -2,11 +2,11 @@
  * Checks that Redlock servers are distinct, so that none votes twice. It compares run IDs, because
  * names such as `localhost` and `127.0.0.1` can be aliases. Pure.
  */
-import { groupId } from '../../../../domain/lock/cluster-id.ts';
-import { FencepostError, UsageError } from '../../../../domain/errors.ts';
-import { known, unknown, valueOf } from '../../../../domain/known.ts';
-import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
-import type { ServerInfo } from '../../../../domain/lock/server-info.ts';
+import { groupId } from '../../../../locks/model/cluster-id.ts';
+import { FencepostError, UsageError } from '../../../../base/domain/errors.ts';
+import { known, unknown, valueOf } from '../../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../../locks/model/lock.ts';
+import type { ServerInfo } from '../../../../locks/model/server-info.ts';
 import type { SnapshotContext } from '../snapshot.ts';
 
 export interface AnsweringServer {

@@ -4,10 +4,10 @@
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { FencepostError, TargetError } from '../../../../domain/errors.ts';
-import type { FenceRecord } from '../../../../domain/lock/fence.ts';
-import { known, unknown, valueOf, type Known, partial } from '../../../../domain/known.ts';
-import type { Lease } from '../../../../domain/lock/lease.ts';
+import { FencepostError, TargetError } from '../../../../base/domain/errors.ts';
+import type { FenceRecord } from '../../../../locks/model/fence.ts';
+import { known, unknown, valueOf, type Known, partial } from '../../../../base/domain/known.ts';
+import type { Lease } from '../../../../locks/model/lease.ts';
 import type {
   IdentityRecord,
   LockIdentity,
@@ -17,8 +17,8 @@ import type {
   ServerCopy,
   ServerView,
   LockRef,
-} from '../../../../domain/lock/lock.ts';
-import { formatDuration } from '../../../../domain/duration.ts';
+} from '../../../../locks/model/lock.ts';
+import { formatDuration } from '../../../../base/domain/duration.ts';
 import { parseIdentityRecord } from '../../../../locks/identity-record.ts';
 import {
   countVotes,
@@ -28,8 +28,8 @@ import {
   selectVote,
   type Vote,
 } from './redlock-votes.ts';
-import type { Text } from '../../../../domain/text.ts';
-import type { GrantMarks } from '../../../../domain/lock/grant-marks.ts';
+import type { Text } from '../../../../base/domain/text.ts';
+import type { GrantMarks } from '../../../../locks/model/grant-marks.ts';
 
 /** The state of a lock on one server. */
 export type NodeView =

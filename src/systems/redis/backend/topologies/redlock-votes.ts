@@ -1,9 +1,9 @@
 /** Counts the servers on which each owner has a copy of a Redlock. Pure. */
-import type { Holder } from '../../../../domain/lock/holder.ts';
-import { valueOf } from '../../../../domain/known.ts';
-import type { Lease } from '../../../../domain/lock/lease.ts';
-import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
-import type { Text } from '../../../../domain/text.ts';
+import type { Holder } from '../../../../locks/model/holder.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
+import type { Lease } from '../../../../locks/model/lease.ts';
+import type { LockSnapshot } from '../../../../locks/model/lock.ts';
+import type { Text } from '../../../../base/domain/text.ts';
 
 export interface Copy {
   readonly endpoint: string;

@@ -1,7 +1,7 @@
 /** Keeps client tracking running on every primary, and reports whenever it is not. */
 import { setMaxListeners } from 'node:events';
-import type { FencepostError } from '../../../../domain/errors.ts';
-import { sleep, untilAborted, Wakeable } from '../../../../domain/waiting.ts';
+import type { FencepostError } from '../../../../base/domain/errors.ts';
+import { sleep, untilAborted, Wakeable } from '../../../../base/domain/waiting.ts';
 import type { TrackingStatus } from '../../../../locks/backend.ts';
 import type { KeyTracking, RedisConnection } from '../../client/connection.ts';
 import { isAclRefusal, rootCause, tolerated } from '../../client/errors.ts';

@@ -1,10 +1,10 @@
 /** What a watch has learned about keys: the lock that each belongs to, or that it holds data. */
 import { createLRU } from 'lru.min';
-import type { LockRef, LockSnapshot } from '../../../../domain/lock/lock.ts';
-import type { Text } from '../../../../domain/text.ts';
+import type { LockRef, LockSnapshot } from '../../../../locks/model/lock.ts';
+import type { Text } from '../../../../base/domain/text.ts';
 import type { RedisConvention } from '../../conventions/types.ts';
 import type { RereadKey } from '../list.ts';
-import { ownerOfHelper, type RedisConventions } from '../recognize.ts';
+import { ownerOfHelper, type RedisConventions } from '../../conventions/recognize.ts';
 
 interface KnownLock {
   readonly ref: LockRef;

@@ -2,12 +2,12 @@
  * Chooses the key prefixes to track. None is empty, because that would track the whole keyspace.
  * Redis compares bytes, so strings here have one character per byte.
  */
-import { globMatcher } from '../../../../domain/glob.ts';
-import { bytesToText, stringToText, type Text } from '../../../../domain/text.ts';
+import { globMatcher } from '../../../../base/domain/glob.ts';
+import { bytesToText, stringToText, type Text } from '../../../../base/domain/text.ts';
 import type { LockQuery, TrackingStatus } from '../../../../locks/backend.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import { keysFor } from '../list.ts';
-import type { RedisConventions } from '../recognize.ts';
+import type { RedisConventions } from '../../conventions/recognize.ts';
 
 /** The server compares every written key with every prefix. */
 const maxPrefixes = 16;

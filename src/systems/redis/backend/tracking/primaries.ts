@@ -1,7 +1,7 @@
 /** The primaries that a watch follows, and how it notices a failover. */
-import { TargetError } from '../../../../domain/errors.ts';
-import { displayEndpoint } from '../../../../domain/target.ts';
-import type { Text } from '../../../../domain/text.ts';
+import { TargetError } from '../../../../base/domain/errors.ts';
+import { displayEndpoint } from '../../../../base/domain/target.ts';
+import type { Text } from '../../../../base/domain/text.ts';
 import type { ClusterNode } from '../../client/cluster-map.ts';
 import type { Cluster } from '../../client/cluster.ts';
 import type { RedisConnection } from '../../client/connection.ts';

@@ -2,14 +2,14 @@
  * Finds the keys that other clients keep asking for. A failed SET NX resets the idle time of a key
  * and leaves its deadline alone. Neither OBJECT IDLETIME nor PTTL resets it.
  */
-import type { Text } from '../../../../domain/text.ts';
-import { sleep } from '../../../../domain/waiting.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import type { Text } from '../../../../base/domain/text.ts';
+import { sleep } from '../../../../base/domain/waiting.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import type { Command, Sender } from '../../client/connection.ts';
 import { idleTime } from '../idle-time.ts';
 import { hasSameDeadline, type PttlReading } from '../key-deadline.ts';
-import { onOwnRead } from '../own-reads.ts';
-import { unknown, valueOf, type Known } from '../../../../domain/known.ts';
+import { onOwnRead } from '../../client/own-reads.ts';
+import { unknown, valueOf, type Known } from '../../../../base/domain/known.ts';
 
 export interface KeyAccesses {
   /** Undefined if the key was never left alone for long enough to tell. */

@@ -2,9 +2,9 @@
  * Matches the clients in a blocking pop with locks. Redis does not name the list, but it reports the
  * length of the command, which is that of its name, the list and the timeout. Pure.
  */
-import type { ConventionId } from '../../../../domain/lock/lock.ts';
-import type { Text } from '../../../../domain/text.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import type { ConventionId } from '../../../../locks/model/lock.ts';
+import type { Text } from '../../../../base/domain/text.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import type { ClientRow } from '../clients.ts';
 
 /** The list to which a lock's library pushes at a release. */

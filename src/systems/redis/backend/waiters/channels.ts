@@ -1,7 +1,7 @@
 /** Finds the channels on which an unknown library tells its waiters that a lock is free. */
-import { known, unknown, valueOf, type Known } from '../../../../domain/known.ts';
-import { groupBy } from '../../../../domain/group-by.ts';
-import type { Text } from '../../../../domain/text.ts';
+import { known, unknown, valueOf, type Known } from '../../../../base/domain/known.ts';
+import { groupBy } from '../../../../base/domain/group-by.ts';
+import type { Text } from '../../../../base/domain/text.ts';
 import type { RedisConnection, RequestOptions } from '../../client/connection.ts';
 import { infoNumber, readInfo } from '../../client/info.ts';
 import { asArray, asText } from '../../client/replies.ts';

@@ -1,12 +1,12 @@
 /** Finds the waiters of locks whose library stores no queue: clients that poll, block or subscribe. */
-import { amount } from '../../../../domain/amount.ts';
-import { formatDuration } from '../../../../domain/duration.ts';
-import { isPolled, type Demand, type Waiters } from '../../../../domain/lock/holder.ts';
-import { mayHideWaiters } from '../../../../domain/lock/demand.ts';
-import { ttlMsOf } from '../../../../domain/lock/lock-now.ts';
-import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
-import type { Text } from '../../../../domain/text.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import { amount } from '../../../../base/domain/amount.ts';
+import { formatDuration } from '../../../../base/domain/duration.ts';
+import { isPolled, type Demand, type Waiters } from '../../../../locks/model/holder.ts';
+import { mayHideWaiters } from '../../../../locks/model/demand.ts';
+import { ttlMsOf } from '../../../../locks/model/lock-now.ts';
+import type { LockSnapshot } from '../../../../locks/model/lock.ts';
+import type { Text } from '../../../../base/domain/text.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import type { Command } from '../../client/connection.ts';
 import { minPeriodMs, watchAccesses, type KeyAccesses } from './accesses.ts';
 import {
@@ -19,7 +19,7 @@ import {
   type WaiterContext,
 } from './sleepers.ts';
 import { withTraffic, type Traffic } from './traffic.ts';
-import { valueOf } from '../../../../domain/known.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
 import { isSharedInteger } from '../idle-time.ts';
 
 /** See `Backend.findWaiters`. */

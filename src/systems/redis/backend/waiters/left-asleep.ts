@@ -1,9 +1,9 @@
 /** After a release: finds the waiters that sleep on although the lock is free. */
-import { amount } from '../../../../domain/amount.ts';
-import { known, valueOf, type Known } from '../../../../domain/known.ts';
-import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
-import { sleep } from '../../../../domain/waiting.ts';
-import { textToBuffer } from '../../../../platform/text-buffer.ts';
+import { amount } from '../../../../base/domain/amount.ts';
+import { known, valueOf, type Known } from '../../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../../locks/model/lock.ts';
+import { sleep } from '../../../../base/domain/waiting.ts';
+import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import {
   clientsOfEach,
   findSleepers,

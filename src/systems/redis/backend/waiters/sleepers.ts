@@ -1,15 +1,15 @@
 /** Finds the waiters that sleep until a release notifies them: subscribers and blocked clients. */
-import { valueOf, type Known } from '../../../../domain/known.ts';
-import type { LockSnapshot } from '../../../../domain/lock/lock.ts';
-import { ttlMsOf } from '../../../../domain/lock/lock-now.ts';
-import type { Text } from '../../../../domain/text.ts';
+import { valueOf, type Known } from '../../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../../locks/model/lock.ts';
+import { ttlMsOf } from '../../../../locks/model/lock-now.ts';
+import type { Text } from '../../../../base/domain/text.ts';
 import type { RedisConnection, RequestOptions, Sender } from '../../client/connection.ts';
-import { Interrupted } from '../../../../domain/errors.ts';
+import { Interrupted } from '../../../../base/domain/errors.ts';
 import { tolerated } from '../../client/errors.ts';
 import { plainRedis } from '../../conventions/plain.ts';
 import type { RedisConvention } from '../../conventions/types.ts';
 import { listClients, type ClientRow } from '../clients.ts';
-import type { RedisConventions } from '../recognize.ts';
+import type { RedisConventions } from '../../conventions/recognize.ts';
 import { countSubscribers } from '../siblings.ts';
 import { isBlockedOnList, matchBlocked, type BlockedClients, type SignalList } from './blocked.ts';
 import { activeChannels, channelsByKey } from './channels.ts';

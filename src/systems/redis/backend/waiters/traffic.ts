@@ -1,8 +1,8 @@
 /** What else the clients of a server did while its keys were watched. */
-import { valueOf } from '../../../../domain/known.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
 import type { RedisConnection } from '../../client/connection.ts';
 import type { ClientRow } from '../clients.ts';
-import { onOwnRead } from '../own-reads.ts';
+import { onOwnRead } from '../../client/own-reads.ts';
 import { readInfo } from '../../client/info.ts';
 import { clientsOfEach, type ServerClients } from './sleepers.ts';
 

@@ -2,8 +2,8 @@
  * asynq's tasks. `asynq:{<queue>}:unique:<type>:<md5>` holds the ID of the task `asynq:{<queue>}:t:<id>`.
  * @see hibiken/asynq v0.26.0 internal/base/base.go, internal/rdb/rdb.go, processor.go, recoverer.go
  */
-import { parseJson } from '../../../../domain/json.ts';
-import { parseText } from '../../../../domain/text.ts';
+import { parseJson } from '../../../../base/domain/json.ts';
+import { parseText } from '../../../../base/domain/text.ts';
 import type { JobDeclaration, StoredState } from './declaration.ts';
 
 /** Captures the queue's prefix and the task's type. A task without a payload has no checksum. */

@@ -2,8 +2,8 @@
  * BullMQ's jobs. `<prefix>:<queue>:de:<id>` holds the ID of the job `<prefix>:<queue>:<job>`.
  * @see bullmq 6.7.0 commands/includes/deduplicateJob.lua, commands/moveToFinished-14.lua
  */
-import { parseJson } from '../../../../domain/json.ts';
-import { parseText, type Text } from '../../../../domain/text.ts';
+import { parseJson } from '../../../../base/domain/json.ts';
+import { parseText, type Text } from '../../../../base/domain/text.ts';
 import type { JobDeclaration, JobReading } from './declaration.ts';
 
 const throttled = 'a deduplication key with a TTL outlives its job on purpose (throttle mode)';

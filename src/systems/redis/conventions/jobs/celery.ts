@@ -4,8 +4,8 @@
  * @see kombu 5.7.0 transport/redis.py, celery-singleton 0.3.1, celery-once 3.0.1 helpers.py
  * @see celery 5.7.0 worker/control.py
  */
-import { parseJson } from '../../../../domain/json.ts';
-import { parseText, type Text } from '../../../../domain/text.ts';
+import { parseJson } from '../../../../base/domain/json.ts';
+import { parseText, type Text } from '../../../../base/domain/text.ts';
 import type { JobDeclaration, JobEntry, JobQueue, JobReading } from './declaration.ts';
 import { stringAt, unescaped, valueAt } from './documents.ts';
 

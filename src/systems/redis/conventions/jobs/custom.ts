@@ -1,6 +1,6 @@
 /** Builds a job declaration from the `job` of a custom convention. */
-import { parseJson } from '../../../../domain/json.ts';
-import { parseText, type Text } from '../../../../domain/text.ts';
+import { parseJson } from '../../../../base/domain/json.ts';
+import { parseText, type Text } from '../../../../base/domain/text.ts';
 import {
   fillTemplate,
   matchTemplate,

@@ -1,5 +1,5 @@
 /** How a convention says where the job that owns a lock is stored. `../../jobs/` does the search. */
-import type { Text } from '../../../../domain/text.ts';
+import type { Text } from '../../../../base/domain/text.ts';
 
 /** `finished` requires a state that is stored only after the job's work has stopped. */
 export type StoredState = 'scheduled' | 'queued' | 'running' | 'finished';

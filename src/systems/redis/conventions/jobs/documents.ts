@@ -1,5 +1,5 @@
 /** Reads values from the JSON of a job, which can have any shape. */
-import { textToBytes, type Text } from '../../../../domain/text.ts';
+import { textToBytes, type Text } from '../../../../base/domain/text.ts';
 
 export function valueAt(document: unknown, ...path: readonly (string | number)[]): unknown {
   let value = document;

@@ -3,8 +3,8 @@
  * name only in recent versions. In older ones, the ID is looked for among the job's properties.
  * @see laravel/framework 8.83 and @007696d Illuminate/Bus/UniqueLock.php, Queue/LuaScripts.php
  */
-import { parseJson } from '../../../../domain/json.ts';
-import { parseText, stringToText, type Text } from '../../../../domain/text.ts';
+import { parseJson } from '../../../../base/domain/json.ts';
+import { parseText, stringToText, type Text } from '../../../../base/domain/text.ts';
 import type { JobDeclaration, JobQueue } from './declaration.ts';
 import { stringAt, unescaped } from './documents.ts';
 

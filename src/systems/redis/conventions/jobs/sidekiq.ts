@@ -3,8 +3,8 @@
  * @see sidekiq/sidekiq 6.4.1 and @022ec0b lib/sidekiq/launcher.rb
  * @see mhenrixon/sidekiq-unique-jobs@09e14a8 lua/lock.lua, @5148d25 lua/lock_v9.lua, @0bbdeec fetch/reliable.rb
  */
-import { parseJson } from '../../../../domain/json.ts';
-import { parseText, type Text } from '../../../../domain/text.ts';
+import { parseJson } from '../../../../base/domain/json.ts';
+import { parseText, type Text } from '../../../../base/domain/text.ts';
 import type { JobDeclaration, JobHolder, JobQueue, JobRecord } from './declaration.ts';
 import { stringAt, valueAt } from './documents.ts';
 

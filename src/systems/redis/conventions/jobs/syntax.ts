@@ -1,7 +1,7 @@
 /** Parses the `job` of an entry in a conventions file. */
 import { z } from 'zod';
-import { didYouMean } from '../../../../domain/nearest.ts';
-import { parseText, stringToText } from '../../../../domain/text.ts';
+import { didYouMean } from '../../../../base/domain/nearest.ts';
+import { parseText, stringToText } from '../../../../base/domain/text.ts';
 import { templateShape, type FileEntry } from '../../../../locks/conventions/custom/entry.ts';
 import type { Template } from '../../../../locks/conventions/custom/template.ts';
 import { builtInJobs, customJobs, ownerPlaceholder } from './custom.ts';

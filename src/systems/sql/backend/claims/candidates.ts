@@ -1,8 +1,8 @@
 /** Lists the values that the operator can choose from, if none can be offered. Pure. */
-import { amount } from '../../../../domain/amount.ts';
-import { groupBy } from '../../../../domain/group-by.ts';
-import { missingValue, type RowEdit } from '../../../../domain/lock/row.ts';
-import { stringToText } from '../../../../domain/text.ts';
+import { amount } from '../../../../base/domain/amount.ts';
+import { groupBy } from '../../../../base/domain/group-by.ts';
+import { missingValue, type RowEdit } from '../../../../locks/model/row.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
 import { cellOf } from './marks.ts';
 import { isSecretCell, shownCell } from './row-image.ts';
 import type { RowView } from './row-view.ts';

@@ -1,6 +1,6 @@
 /** Decides which cells of a row are hidden. The screen and the release log both follow it. Pure. */
-import { blot, redactSecrets } from '../../../../domain/redact.ts';
-import { encodedMask, maskOf, namesSecret } from '../../../../domain/secret-values.ts';
+import { blot, redactSecrets } from '../../../../base/domain/redact.ts';
+import { encodedMask, maskOf, namesSecret } from '../../../../base/domain/secret-values.ts';
 import { cellOf, type Cells } from './marks.ts';
 import { isTimeField, type ClaimRoles } from './roles.ts';
 import type { TableField } from './shapes.ts';

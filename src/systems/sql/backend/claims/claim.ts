@@ -1,12 +1,12 @@
 /** Presents a claimed row as a lock. */
 import { createHash } from 'node:crypto';
-import { formatDuration } from '../../../../domain/duration.ts';
-import { groupBy } from '../../../../domain/group-by.ts';
-import { known, partial, unknown } from '../../../../domain/known.ts';
-import { warning, oldHoldMs } from '../../../../domain/lock/diagnosis.ts';
-import type { LockDetail, OwnerEvidence } from '../../../../domain/lock/lock.ts';
-import { claimConvention } from '../../../../domain/lock/row.ts';
-import { stringToText, type Text } from '../../../../domain/text.ts';
+import { formatDuration } from '../../../../base/domain/duration.ts';
+import { groupBy } from '../../../../base/domain/group-by.ts';
+import { known, partial, unknown } from '../../../../base/domain/known.ts';
+import { warning, oldHoldMs } from '../../../../locks/model/diagnosis.ts';
+import type { LockDetail, OwnerEvidence } from '../../../../locks/model/lock.ts';
+import { claimConvention } from '../../../../locks/model/row.ts';
+import { stringToText, type Text } from '../../../../base/domain/text.ts';
 import { placeInValue } from '../../../../locks/conventions/owner-shape.ts';
 import { toIdentityRecord } from '../../../../locks/identity-record.ts';
 import type { SqlContext } from '../context.ts';
@@ -37,7 +37,7 @@ import { withRowView } from './row-view.ts';
 import { readPeers } from './samples.ts';
 import type { TableField } from './shapes.ts';
 import { claimWords } from './vocabulary.ts';
-import { atLeast, exactly } from '../../../../domain/lock/times.ts';
+import { atLeast, exactly } from '../../../../locks/model/times.ts';
 
 export interface ClaimTable {
   readonly roles: ClaimRoles;

@@ -1,12 +1,12 @@
 /** Lists the possible claims of one table, and finds one by its name, `TABLE:KEY`. */
-import { amount } from '../../../../domain/amount.ts';
-import { UsageError } from '../../../../domain/errors.ts';
-import { groupBy } from '../../../../domain/group-by.ts';
-import type { LockDetail, LockSnapshot } from '../../../../domain/lock/lock.ts';
-import { claimConvention } from '../../../../domain/lock/row.ts';
-import type { Text } from '../../../../domain/text.ts';
+import { amount } from '../../../../base/domain/amount.ts';
+import { UsageError } from '../../../../base/domain/errors.ts';
+import { groupBy } from '../../../../base/domain/group-by.ts';
+import type { LockDetail, LockSnapshot } from '../../../../locks/model/lock.ts';
+import { claimConvention } from '../../../../locks/model/row.ts';
+import type { Text } from '../../../../base/domain/text.ts';
 import type { ListTally } from '../../../../locks/backend.ts';
-import { shellQuote } from '../../../../platform/terminal/escape.ts';
+import { shellQuote } from '../../../../base/platform/terminal/escape.ts';
 import type { SqlContext } from '../context.ts';
 import { rawText, readByKey } from '../rows.ts';
 import { claimDetail, claimName, readClaimTable, type ClaimTable } from './claim.ts';
@@ -17,7 +17,7 @@ import { rowCondition } from './row-view.ts';
 import { briefSample, deepSample, maxClaims, readClaimed, sampleTables } from './samples.ts';
 import { isDescribed } from './search.ts';
 import { shapeNamed, uniqueKeyOf, type TableShape } from './shapes.ts';
-import { packageFile } from '../../../../platform/package-files.ts';
+import { packageFile } from '../../../../base/platform/package-files.ts';
 
 const rowsPerStatement = 100;
 const maxShownStates = 8;

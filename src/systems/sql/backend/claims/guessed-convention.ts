@@ -1,6 +1,6 @@
 /** Drafts a conventions entry for a table that is built for locking. No row is read. */
-import type { UndescribedTable } from '../../../../domain/lock/undescribed-table.ts';
-import { stringToText } from '../../../../domain/text.ts';
+import type { UndescribedTable } from '../../../../locks/model/undescribed-table.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
 import { hasLockWord, namesAccount } from '../../../../locks/conventions/lock-names.ts';
 import { guessRoles } from '../../conventions/column-roles.ts';
 import type { SqlColumn } from '../dialect.ts';

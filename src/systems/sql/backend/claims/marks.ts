@@ -1,5 +1,5 @@
 /** Decides from the values of a row whether it is claimed. Pure. */
-import { stringToText } from '../../../../domain/text.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
 import { hasLockWord } from '../../../../locks/conventions/lock-names.ts';
 import { isProcessName } from '../../../../locks/conventions/owner-shape.ts';
 import { isStartTelling, isTimeField, markerFields, runTimesOf, type ClaimRoles } from './roles.ts';

@@ -1,6 +1,6 @@
 /** Offers the values that release a claimed row. Each comes from the table's own rows or definition. Pure. */
-import { groupBy } from '../../../../domain/group-by.ts';
-import { missingValue } from '../../../../domain/lock/row.ts';
+import { groupBy } from '../../../../base/domain/group-by.ts';
+import { missingValue } from '../../../../locks/model/row.ts';
 import {
   cellOf,
   claimMarks,

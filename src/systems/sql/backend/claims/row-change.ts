@@ -1,12 +1,12 @@
 /** Combines the release of a convention, if there is one, with the operator's `--set` and `--delete-row`. Pure. */
-import { UsageError } from '../../../../domain/errors.ts';
+import { UsageError } from '../../../../base/domain/errors.ts';
 import {
   missingValue,
   type RowAlternative,
   type RowEdit,
   type RowPreview,
-} from '../../../../domain/lock/row.ts';
-import { parseText, stringToText, type Text } from '../../../../domain/text.ts';
+} from '../../../../locks/model/row.ts';
+import { parseText, stringToText, type Text } from '../../../../base/domain/text.ts';
 import { deletesRow } from '../../conventions/lease-table.ts';
 import type { Syntax } from '../dialect.ts';
 import { assignedValues, hasGrant, type LeaseRow } from '../row-statements.ts';

@@ -1,5 +1,5 @@
 /** Reads whole rows, and prints their values without secrets. */
-import { stringToText, type Text } from '../../../../domain/text.ts';
+import { stringToText, type Text } from '../../../../base/domain/text.ts';
 import type { Row } from '../../client/connection.ts';
 import type { SqlContext } from '../context.ts';
 import type { Syntax } from '../dialect.ts';

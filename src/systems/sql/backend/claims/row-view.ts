@@ -1,6 +1,6 @@
 /** The whole row behind a lock. It stays in this process, because it may contain secrets. */
-import type { LockDetail, LockIdentity, LockSnapshot } from '../../../../domain/lock/lock.ts';
-import { stringToText } from '../../../../domain/text.ts';
+import type { LockDetail, LockIdentity, LockSnapshot } from '../../../../locks/model/lock.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
 import type { SqlContext } from '../context.ts';
 import type { Syntax } from '../dialect.ts';
 import { hasGrant, type LeaseRow } from '../row-statements.ts';

@@ -1,6 +1,6 @@
 /** The bounded queries that find claimed rows. Each reads a limited number of rows, whatever the size of the table. */
-import { groupBy } from '../../../../domain/group-by.ts';
-import { valueOf } from '../../../../domain/known.ts';
+import { groupBy } from '../../../../base/domain/group-by.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
 import { orUnknown, type Row } from '../../client/connection.ts';
 import type { SqlContext } from '../context.ts';
 import type { SqlColumn, Syntax } from '../dialect.ts';

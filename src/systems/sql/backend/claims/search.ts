@@ -1,8 +1,8 @@
 /** Searches every table without a convention for rows that have been claimed for unusually long. */
-import { amount } from '../../../../domain/amount.ts';
-import { valueOf } from '../../../../domain/known.ts';
-import type { ClaimSearch, PossibleClaims } from '../../../../domain/lock/row.ts';
-import type { Text } from '../../../../domain/text.ts';
+import { amount } from '../../../../base/domain/amount.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
+import type { ClaimSearch, PossibleClaims } from '../../../../locks/model/row.ts';
+import type { Text } from '../../../../base/domain/text.ts';
 import type { ListTally } from '../../../../locks/backend.ts';
 import { orUnknown } from '../../client/connection.ts';
 import type { SqlContext } from '../context.ts';

@@ -1,5 +1,5 @@
 /** In a table of settings or of migrations, a row is a lock by its name. Pure. */
-import { stringToText } from '../../../../domain/text.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
 import { hasLockWord } from '../../../../locks/conventions/lock-names.ts';
 import { looksLikeOwner } from '../../../../locks/conventions/owner-shape.ts';
 import { snakeWords, type TableField, type TableShape } from './shapes.ts';

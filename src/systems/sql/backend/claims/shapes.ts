@@ -1,6 +1,6 @@
 /** The columns and indexes of any table. */
-import { groupBy } from '../../../../domain/group-by.ts';
-import { stringToText, type Text } from '../../../../domain/text.ts';
+import { groupBy } from '../../../../base/domain/group-by.ts';
+import { stringToText, type Text } from '../../../../base/domain/text.ts';
 import type { Row } from '../../client/connection.ts';
 import type { SqlContext } from '../context.ts';
 import type { SqlColumn, Syntax } from '../dialect.ts';

@@ -1,5 +1,5 @@
 /** The catalog reads and bounded counts from which effects are predicted. None of them writes or locks a row. */
-import { mapKnown, valueOf, type Known } from '../../../../domain/known.ts';
+import { mapKnown, valueOf, type Known } from '../../../../base/domain/known.ts';
 import { orUnknown, type SqlConnection } from '../../client/connection.ts';
 import type { SqlContext } from '../context.ts';
 import type { IncomingKey, TableBehavior, QualifiedTable } from './table-behavior.ts';

@@ -1,7 +1,7 @@
 /** The effects of releasing one row. */
-import { valueOf } from '../../../../domain/known.ts';
-import type { ReleaseEffect } from '../../../../domain/lock/effect.ts';
-import { stringToText } from '../../../../domain/text.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
+import type { ReleaseEffect } from '../../../../locks/model/effect.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
 import { deletesRow } from '../../conventions/lease-table.ts';
 import { cellOf } from '../claims/marks.ts';
 import type { DescribedRow, RowChange } from '../claims/row-change.ts';

@@ -1,5 +1,5 @@
 /** What a database does by itself when a row of a table is written, according to its catalog. */
-import type { Text } from '../../../../domain/text.ts';
+import type { Text } from '../../../../base/domain/text.ts';
 
 export type WriteEvent = 'INSERT' | 'UPDATE' | 'DELETE';
 

@@ -1,7 +1,7 @@
 /** Compares the values of `--set` with what their columns contain, and with what the database then stored. */
-import { valueOf } from '../../../../domain/known.ts';
-import type { ReleaseEffect } from '../../../../domain/lock/effect.ts';
-import { stringToText } from '../../../../domain/text.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
+import type { ReleaseEffect } from '../../../../locks/model/effect.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
 import { cellOf, isCellSet, type Cells } from '../claims/marks.ts';
 import { isTimeField } from '../claims/roles.ts';
 import type { RowChange } from '../claims/row-change.ts';

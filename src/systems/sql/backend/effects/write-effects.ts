@@ -1,8 +1,8 @@
 /** Predicts what the database changes along with a write, and follows foreign keys to other tables. */
-import { amount } from '../../../../domain/amount.ts';
-import { valueOf, type Known } from '../../../../domain/known.ts';
-import type { ReleaseEffect } from '../../../../domain/lock/effect.ts';
-import { stringToText } from '../../../../domain/text.ts';
+import { amount } from '../../../../base/domain/amount.ts';
+import { valueOf, type Known } from '../../../../base/domain/known.ts';
+import type { ReleaseEffect } from '../../../../locks/model/effect.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
 import type { SqlContext } from '../context.ts';
 import { behaviorOf, countRows, maxCountedRows, refersTo } from './reads.ts';
 import type {

@@ -7,11 +7,11 @@ import {
   type SqlAccess,
   type SqlLogin,
   type SqlRow,
-} from '../../../../services/services.ts';
-import { TargetError } from '../../../../domain/errors.ts';
-import { parseTargetUrl } from '../../../../domain/parse-target.ts';
-import { displayEndpoint, type Endpoint, type Target } from '../../../../domain/target.ts';
-import { neverAborted } from '../../../../domain/waiting.ts';
+} from '../../../../chaos/services/services.ts';
+import { TargetError } from '../../../../base/domain/errors.ts';
+import { parseTargetUrl } from '../../../../base/domain/parse-target.ts';
+import { displayEndpoint, type Endpoint, type Target } from '../../../../base/domain/target.ts';
+import { neverAborted } from '../../../../base/domain/waiting.ts';
 import { mysqlScheme } from '../target.ts';
 import { mysqlContents } from './contents.ts';
 import { eraseMysql } from './erase.ts';

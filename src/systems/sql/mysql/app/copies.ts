@@ -1,6 +1,6 @@
 /** Copies, compares and restores one table inside a temporary MySQL or MariaDB server. */
 import { randomBytes } from 'node:crypto';
-import type { DataRow } from '../../../../services/server-data.ts';
+import type { DataRow } from '../../../../chaos/services/server-data.ts';
 import {
   changesFrom,
   noChanges,

@@ -1,5 +1,5 @@
 /** Returns a temporary MySQL or MariaDB server to its initial state. */
-import type { Target } from '../../../../domain/target.ts';
+import type { Target } from '../../../../base/domain/target.ts';
 import type { SendSql } from '../../app/read-tables.ts';
 import { syntax } from '../backend/syntax.ts';
 import { labDatabase } from '../target.ts';

@@ -1,6 +1,6 @@
 /** Reads from the information schema what a statement can reach beyond the tables that it names. */
-import type { SchemaLinks } from '../../../../services/schema-links.ts';
-import type { SqlAccess } from '../../../../services/services.ts';
+import type { SchemaLinks } from '../../../../chaos/services/schema-links.ts';
+import type { SqlAccess } from '../../../../chaos/services/services.ts';
 import { tableLinksOf } from '../../app/table-links.ts';
 import { isOwn, ownColumns, ownTables } from './catalog.ts';
 

@@ -5,7 +5,7 @@ import {
   requiredTerms,
   type SqlStructure,
   type TableReference,
-} from '../../../../domain/sql/reader.ts';
+} from '../../../../base/domain/sql/reader.ts';
 import {
   flattened,
   isWord,
@@ -13,7 +13,7 @@ import {
   tokenize,
   wordAt,
   type SqlTokens,
-} from '../../../../domain/sql/tokens.ts';
+} from '../../../../base/domain/sql/tokens.ts';
 import {
   isWritten,
   maxListedValues,
@@ -24,8 +24,8 @@ import {
   type StatementFacts,
   type StatementKind,
   type TableMention,
-} from '../../statement-facts.ts';
-import { withNumberedValues, type TokenSyntax } from '../../statement.ts';
+} from '../../statements/statement-facts.ts';
+import { withNumberedValues, type TokenSyntax } from '../../statements/statement.ts';
 import { pureWords } from './pure-words.ts';
 
 type ValueOf = (tokens: SqlTokens | undefined) => Operand;

@@ -1,8 +1,8 @@
 /** The MySQL proxy: it offers the program neither TLS nor compression, and may use TLS to the server. */
-import { tcpWireProxy } from '../../../../proxy/tcp-proxy.ts';
-import type { OpenWireProxy } from '../../../../proxy/wire.ts';
+import { tcpWireProxy } from '../../../../chaos/proxy/tcp-proxy.ts';
+import type { OpenWireProxy } from '../../../../chaos/proxy/wire.ts';
 import { databaseProxy } from '../../app/proxy.ts';
-import { MysqlCodec } from '../wire.ts';
+import { MysqlCodec } from './wire.ts';
 import { restrictGreeting } from './packets.ts';
 import { logInOverTls } from './server-tls.ts';
 

@@ -1,5 +1,5 @@
 /** Runs an SQL script on MySQL or MariaDB, including the output of mysqldump. */
-import { bytesOf } from '../../../../platform/files/byte-text.ts';
+import { bytesOf } from '../../../../base/platform/files/byte-text.ts';
 import type { SendSql } from '../../app/read-tables.ts';
 import { syntax as sqlSyntax } from '../backend/syntax.ts';
 import {

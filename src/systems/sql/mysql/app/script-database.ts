@@ -1,5 +1,5 @@
 /** Gives a temporary MySQL or MariaDB server the database that its scripts select. */
-import { parseTargetUrl } from '../../../../domain/parse-target.ts';
+import { parseTargetUrl } from '../../../../base/domain/parse-target.ts';
 import { scriptDatabase } from '../../app/script-database.ts';
 import { syntax } from '../backend/syntax.ts';
 import { openSessions } from '../client/sessions.ts';

@@ -1,5 +1,5 @@
 /** Reads, saves and restores the data of a temporary MySQL or MariaDB server. */
-import type { TrackedData } from '../../../../services/server-data.ts';
+import type { TrackedData } from '../../../../chaos/services/server-data.ts';
 import { budgetOf, type SendSql } from '../../app/read-tables.ts';
 import { unlessRefused } from '../../app/restore.ts';
 import type { Sessions } from '../client/sessions.ts';

@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { isIP, type Socket } from 'node:net';
 import { connect, type ConnectionOptions } from 'node:tls';
-import { ignoreErrors, readBytes } from '../../../../proxy/relay.ts';
+import { ignoreErrors, readBytes } from '../../../../chaos/proxy/relay.ts';
 import { headerBytes, packetOf, protocolVersion } from './packets.ts';
 
 const tlsCapability = 1 << 11;

@@ -3,7 +3,7 @@ import {
   maxPreparedRows,
   type DataChanges,
   type DataTable,
-} from '../../../../services/server-data.ts';
+} from '../../../../chaos/services/server-data.ts';
 import {
   budgetOf,
   compareTables,

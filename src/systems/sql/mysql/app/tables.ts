@@ -1,5 +1,5 @@
 /** Lists the tables of every database of a temporary MySQL or MariaDB server. */
-import type { DataRow } from '../../../../services/server-data.ts';
+import type { DataRow } from '../../../../chaos/services/server-data.ts';
 import { keyOrigins, type SendSql, type SqlTable } from '../../app/read-tables.ts';
 import {
   hasCounter,

@@ -1,5 +1,5 @@
-import { known, unknown, valueOf } from '../../../../domain/known.ts';
-import { stringToText } from '../../../../domain/text.ts';
+import { known, unknown, valueOf } from '../../../../base/domain/known.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
 import type { ReadSettings, ServerSettings } from '../../audit/facts.ts';
 import type { Reader } from '../../backend/dialect.ts';
 import { orUnknown } from '../../client/connection.ts';

@@ -1,9 +1,9 @@
 /** What sessions are doing, from the process list. Other users' sessions require PROCESS. */
-import { formatDuration } from '../../../../domain/duration.ts';
-import { known, partial, type Known } from '../../../../domain/known.ts';
+import { formatDuration } from '../../../../base/domain/duration.ts';
+import { known, partial, type Known } from '../../../../base/domain/known.ts';
 import { losesNothing } from '../../backend/data-loss.ts';
 import type { Activity, Reader, DatabaseSession } from '../../backend/dialect.ts';
-import { normalizeStatement, withExecutableComments } from '../../statement.ts';
+import { normalizeStatement, withExecutableComments } from '../../statements/statement.ts';
 import { readPrivileges } from './grants.ts';
 import { isMariaDb } from './version.ts';
 

@@ -1,6 +1,6 @@
 /** Reads the catalogue. MariaDB opens each table for it, and so can wait for a schema change. */
-import { partial, valueOf, type Known } from '../../../../domain/known.ts';
-import { stringToText } from '../../../../domain/text.ts';
+import { partial, valueOf, type Known } from '../../../../base/domain/known.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
 import type { DatabaseInfo, Gap, Reader } from '../../backend/dialect.ts';
 import { schemaChange } from '../../backend/migration-activity.ts';
 import { describeSession } from '../../backend/session-snapshot.ts';

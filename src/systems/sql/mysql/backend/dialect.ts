@@ -1,4 +1,4 @@
-import { valueOf } from '../../../../domain/known.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
 import type { OpenBackend } from '../../../../locks/backend.ts';
 import type { Dialect } from '../../backend/dialect.ts';
 import { SqlBackend } from '../../backend/sql-backend.ts';

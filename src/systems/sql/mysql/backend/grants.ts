@@ -1,6 +1,6 @@
 /** The privileges of this account and its active roles. */
-import { globMatcher } from '../../../../domain/glob.ts';
-import { stringToText } from '../../../../domain/text.ts';
+import { globMatcher } from '../../../../base/domain/glob.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
 import type { Reader } from '../../backend/dialect.ts';
 
 /** `database`: on every table of the current database. `anywhere`: on at least one object. */

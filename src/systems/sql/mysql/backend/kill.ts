@@ -1,6 +1,6 @@
 /** Ends a session: with KILL, or on Amazon RDS with the procedure that replaces it. */
-import { valueOf } from '../../../../domain/known.ts';
-import type { Preflight } from '../../../../domain/lock/release.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
+import type { Preflight } from '../../../../locks/model/release.ts';
 import type { Reader, DatabaseSession } from '../../backend/dialect.ts';
 import { orUnknown, Rejected } from '../../client/connection.ts';
 import { readPrivileges, type HasPrivilege } from './grants.ts';

@@ -1,6 +1,6 @@
 /** GET_LOCK locks. Their names are server-wide, and only instrumentation can list them. */
-import { valueOf } from '../../../../domain/known.ts';
-import { stringToText, type Text } from '../../../../domain/text.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
+import { stringToText, type Text } from '../../../../base/domain/text.ts';
 import type {
   SessionClaim,
   DatabaseInfo,

@@ -1,7 +1,7 @@
 /** Reads what is attached to a table. information_schema silently omits what the account may not see. */
-import { groupBy } from '../../../../domain/group-by.ts';
-import { valueOf } from '../../../../domain/known.ts';
-import { stringToText } from '../../../../domain/text.ts';
+import { groupBy } from '../../../../base/domain/group-by.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
 import type { Reader } from '../../backend/dialect.ts';
 import type {
   IncomingKey,

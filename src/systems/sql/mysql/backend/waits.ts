@@ -1,6 +1,6 @@
 /** The wait graph of the server, from InnoDB's lock waits and the metadata locks. */
-import { amount } from '../../../../domain/amount.ts';
-import { valueOf } from '../../../../domain/known.ts';
+import { amount } from '../../../../base/domain/amount.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
 import {
   preparedId,
   type Gap,

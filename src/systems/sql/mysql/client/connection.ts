@@ -2,7 +2,7 @@
 import { Socket } from 'node:net';
 import type { ConnectionOptions as TlsOptions } from 'node:tls';
 import mysql, { type Connection, type ConnectionOptions, type SslOptions } from 'mysql2';
-import { isLoopback, type Target } from '../../../../domain/target.ts';
+import { isLoopback, type Target } from '../../../../base/domain/target.ts';
 
 export const { Types, escapeId } = mysql;
 

@@ -1,5 +1,5 @@
 import type { QueryResult } from 'mysql2';
-import { systemCode } from '../../../../domain/errors.ts';
+import { systemCode } from '../../../../base/domain/errors.ts';
 import type { SqlDriver, Result } from '../../client/connection.ts';
 import { loginHint, openConnection } from './connection.ts';
 

@@ -1,11 +1,11 @@
 /** fencepost's own connections to MySQL in an application test. */
 import type { ConnectionOptions } from 'node:tls';
 import type { ConnectionOptions as Settings, RowDataPacket } from 'mysql2';
-import { serviceTimeoutMs, type SqlRow } from '../../../../services/services.ts';
-import { systemCode, TargetError } from '../../../../domain/errors.ts';
-import type { Target } from '../../../../domain/target.ts';
-import { bytesOf } from '../../../../platform/files/byte-text.ts';
-import { untilAborted } from '../../../../domain/waiting.ts';
+import { serviceTimeoutMs, type SqlRow } from '../../../../chaos/services/services.ts';
+import { systemCode, TargetError } from '../../../../base/domain/errors.ts';
+import type { Target } from '../../../../base/domain/target.ts';
+import { bytesOf } from '../../../../base/platform/files/byte-text.ts';
+import { untilAborted } from '../../../../base/domain/waiting.ts';
 import { cannotConnect, statementFailed } from '../../client/failures.ts';
 import { tlsPolicy } from '../../client/tls.ts';
 import { loginHint, openConnection, type MysqlConnection } from './connection.ts';

@@ -1,12 +1,12 @@
 /** MySQL and MariaDB in a Compose file, as the official and the Bitnami images configure them. */
-import { expectedError, systemCode } from '../../../../domain/errors.ts';
-import type { Target } from '../../../../domain/target.ts';
+import { expectedError, systemCode } from '../../../../base/domain/errors.ts';
+import type { Target } from '../../../../base/domain/target.ts';
 import {
   captures,
   type ComposeSupport,
   type ServerHints,
   type ServiceSettings,
-} from '../../../../lab/compose/support.ts';
+} from '../../../../chaos/lab/compose/support.ts';
 import { syntax } from '../backend/syntax.ts';
 import { openSessions } from '../client/sessions.ts';
 import { labDatabase, mysqlScheme } from '../target.ts';

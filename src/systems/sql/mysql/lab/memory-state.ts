@@ -1,6 +1,6 @@
 /** What a MySQL server loses when it restarts. */
-import { parseTargetUrl } from '../../../../domain/parse-target.ts';
-import type { UncopiedState } from '../../../../lab/lab.ts';
+import { parseTargetUrl } from '../../../../base/domain/parse-target.ts';
+import type { UncopiedState } from '../../../../chaos/lab/lab.ts';
 import { openSessions } from '../client/sessions.ts';
 import { mysqlScheme } from '../target.ts';
 

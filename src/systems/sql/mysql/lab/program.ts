@@ -1,6 +1,6 @@
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Environment } from '../../../../domain/env.ts';
+import type { Environment } from '../../../../base/domain/env.ts';
 import {
   configuredProgram,
   findOnPath,
@@ -9,8 +9,8 @@ import {
   queryVersion,
   treeFolder,
   type LabProgram,
-} from '../../../../lab/programs.ts';
-import type { ServerProgram } from '../../../../lab/recipe.ts';
+} from '../../../../chaos/lab/programs.ts';
+import type { ServerProgram } from '../../../../chaos/lab/recipe.ts';
 
 const serverFile = 'usr/sbin/mariadbd';
 

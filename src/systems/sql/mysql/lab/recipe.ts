@@ -1,11 +1,11 @@
 /** One MariaDB server, with the database `app` and a `root` account without a password. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { LabDeployment, LabPlan } from '../../../../lab/plan.ts';
-import { programVariable, requireProgram } from '../../../../lab/programs.ts';
-import type { LabRecipe } from '../../../../lab/recipe.ts';
-import { shareProgram, unprivilegedAccount } from '../../../../lab/unprivileged.ts';
-import { querySocket } from '../../../../lab/wire.ts';
+import type { LabDeployment, LabPlan } from '../../../../chaos/lab/plan.ts';
+import { programVariable, requireProgram } from '../../../../chaos/lab/programs.ts';
+import type { LabRecipe } from '../../../../chaos/lab/recipe.ts';
+import { shareProgram, unprivilegedAccount } from '../../../../chaos/lab/unprivileged.ts';
+import { querySocket } from '../../../../chaos/lab/wire.ts';
 import { labDatabase } from '../target.ts';
 import { findMariaDb, mariaDbProgram } from './program.ts';
 

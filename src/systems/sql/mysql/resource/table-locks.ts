@@ -1,5 +1,5 @@
 /** Tells whether a query would have to wait for a worker's lock on a whole table. */
-import { systemCode } from '../../../../domain/errors.ts';
+import { systemCode } from '../../../../base/domain/errors.ts';
 import type { SendSql } from '../../app/read-tables.ts';
 import { escapeId } from '../client/connection.ts';
 

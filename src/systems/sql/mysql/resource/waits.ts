@@ -1,6 +1,6 @@
 /** Tells whether a worker's statement waits for a lock. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { systemCode } from '../../../../domain/errors.ts';
+import { systemCode } from '../../../../base/domain/errors.ts';
 import type { SendSql } from '../../app/read-tables.ts';
 
 /** A thread that was granted such a lock keeps its state until it runs again. */

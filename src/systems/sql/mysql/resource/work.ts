@@ -1,27 +1,27 @@
 /** Runs the user's own statements on MySQL or MariaDB. */
 import type { FieldPacket, RowDataPacket } from 'mysql2';
-import { parseTargetUrl } from '../../../../domain/parse-target.ts';
+import { parseTargetUrl } from '../../../../base/domain/parse-target.ts';
 import {
   statementTimeoutMs,
   type StatementReply,
   type WorkSession,
   type WorkSystem,
   type WorkValue,
-} from '../../../../services/work-database.ts';
+} from '../../../../chaos/services/work-database.ts';
 import { openMysqlService } from '../app/app-service.ts';
 import { syntax } from '../app/run-script.ts';
 import { urlForScripts } from '../app/script-database.ts';
 import { Types, type MysqlConnection } from '../client/connection.ts';
 import { openSessions, type Sessions } from '../client/sessions.ts';
 import { mysqlScheme } from '../target.ts';
-import type { WorkRejection } from '../../../../domain/run/sql-work.ts';
+import type { WorkRejection } from '../../../../chaos/model/sql-work.ts';
 import { clockAhead, findFixedClock } from './clock.ts';
 import { IdleConnections } from './idle-connections.ts';
 import type { SendSql } from '../../app/read-tables.ts';
 import { statementFailed } from '../../client/failures.ts';
 import { isWaiting } from './waits.ts';
-import { within } from '../../../../domain/deferred.ts';
-import { serviceTimeoutMs } from '../../../../services/services.ts';
+import { within } from '../../../../base/domain/deferred.ts';
+import { serviceTimeoutMs } from '../../../../chaos/services/services.ts';
 import { locksTable } from './table-locks.ts';
 import { ownTables } from '../../app/own-tables.ts';
 import { tableMarks } from './table-marks.ts';

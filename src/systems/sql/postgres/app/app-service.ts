@@ -12,11 +12,11 @@ import {
   type SqlAccess,
   type SqlRow,
   type DirectConnection,
-} from '../../../../services/services.ts';
-import { systemCode, TargetError } from '../../../../domain/errors.ts';
-import { checkLocation, checkServerOptions } from '../../../../domain/postgres-location.ts';
-import type { Endpoint } from '../../../../domain/target.ts';
-import { neverAborted, untilAborted } from '../../../../domain/waiting.ts';
+} from '../../../../chaos/services/services.ts';
+import { systemCode, TargetError } from '../../../../base/domain/errors.ts';
+import { checkLocation, checkServerOptions } from '../../../../base/domain/postgres-location.ts';
+import type { Endpoint } from '../../../../base/domain/target.ts';
+import { neverAborted, untilAborted } from '../../../../base/domain/waiting.ts';
 import { cannotConnect, statementFailed } from '../../client/failures.ts';
 import { PostgresPool, type PostgresConnection, type PostgresWork } from '../client/connection.ts';
 import { postgresContents } from './contents.ts';

@@ -5,7 +5,7 @@ import {
   type DatabaseContents,
   type RecordCount,
   type Writers,
-} from '../../../../services/server-contents.ts';
+} from '../../../../chaos/services/server-contents.ts';
 import { countRows, maxDatabases, maxTables } from '../../app/contents.ts';
 import { namesSchema, selectsDatabase } from '../../app/named-databases.ts';
 import { escapeLiteral, type PostgresConnection } from '../client/connection.ts';

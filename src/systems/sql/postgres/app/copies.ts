@@ -1,6 +1,6 @@
 /** Copies, compares and restores tables inside a temporary PostgreSQL server, page by page. */
 import { randomUUID } from 'node:crypto';
-import type { DataRow } from '../../../../services/server-data.ts';
+import type { DataRow } from '../../../../chaos/services/server-data.ts';
 import { changesFrom, noChanges, type CompareRows, type TableCopy } from '../../app/read-tables.ts';
 import { escapeLiteral, type PostgresConnection } from '../client/connection.ts';
 import { rowsOf, savedPages } from './databases.ts';

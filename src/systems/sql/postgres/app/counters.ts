@@ -1,5 +1,5 @@
 /** Reads and advances the sequences of a temporary PostgreSQL server. */
-import type { Counters, DataRow } from '../../../../services/server-data.ts';
+import type { Counters, DataRow } from '../../../../chaos/services/server-data.ts';
 import { advanced } from '../../app/counter-room.ts';
 import { escapeLiteral, type PostgresConnection } from '../client/connection.ts';
 import { fileOf, inEachDatabase, rowsOf, sourceOf, type UseDatabase } from './databases.ts';

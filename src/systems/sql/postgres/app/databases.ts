@@ -1,5 +1,5 @@
 /** Access to every database of a temporary PostgreSQL server. */
-import type { DataRow } from '../../../../services/server-data.ts';
+import type { DataRow } from '../../../../chaos/services/server-data.ts';
 import type { PostgresConnection, PostgresWork } from '../client/connection.ts';
 
 /** Undefined names the database of the URL. */

@@ -1,5 +1,5 @@
 /** Reads from PostgreSQL's catalog what a statement can reach beyond the tables that it names. */
-import type { SchemaLinks } from '../../../../services/schema-links.ts';
+import type { SchemaLinks } from '../../../../chaos/services/schema-links.ts';
 import { tableLinksOf } from '../../app/table-links.ts';
 import { inEachDatabase, isOwn, rowsOf, type UseDatabase } from './databases.ts';
 

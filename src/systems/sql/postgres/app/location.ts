@@ -1,13 +1,13 @@
 /** Makes sessions use the schema that a URL selects, and asks the server whether they do. */
-import { UsageError } from '../../../../domain/errors.ts';
+import { UsageError } from '../../../../base/domain/errors.ts';
 import {
   isSameSearchPath,
   searchPathOf,
   withoutDriverSchema,
   withSearchPath,
-} from '../../../../domain/postgres-location.ts';
-import { stringToText } from '../../../../domain/text.ts';
-import type { DataRow } from '../../../../services/server-data.ts';
+} from '../../../../base/domain/postgres-location.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
+import type { DataRow } from '../../../../chaos/services/server-data.ts';
 import type { PostgresConnection } from '../client/connection.ts';
 import { rowsOf } from './databases.ts';
 

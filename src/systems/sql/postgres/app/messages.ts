@@ -3,7 +3,7 @@
  * parser for the server's side does not return the bytes of a message.
  * @see https://www.postgresql.org/docs/current/protocol-message-formats.html
  */
-import { statementText } from '../../statement.ts';
+import { statementText } from '../../statements/statement.ts';
 
 export const headerBytes = 5;
 const clientMessageTypes = 'BCDEFHPQSXcdfp';

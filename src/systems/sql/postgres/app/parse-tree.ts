@@ -13,7 +13,7 @@ import {
   type Equality,
   type Operand,
   type TableMention,
-} from '../../statement-facts.ts';
+} from '../../statements/statement-facts.ts';
 
 /** The fields that are read from any node of the parse tree. */
 export interface NodeFields extends RangeVar, SelectStmt, InsertStmt, UpdateStmt {

@@ -1,12 +1,12 @@
 /** Reads the facts of PostgreSQL statements with the server's own parser. */
 import { loadModule, parseSync } from 'libpg-query';
-import type { SqlRequestFacts } from '../../../../proxy/facts.ts';
+import type { SqlRequestFacts } from '../../../../chaos/proxy/facts.ts';
 import {
   statementOfKind,
   type MayWrite,
   type StatementFacts,
   type StatementKind,
-} from '../../statement-facts.ts';
+} from '../../statements/statement-facts.ts';
 import { namesOf, nodesIn, tablesIn, type NodeFields, type Nodes } from './parse-tree.ts';
 
 await loadModule();

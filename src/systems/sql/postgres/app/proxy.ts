@@ -1,8 +1,8 @@
 /** The PostgreSQL proxy: TLS from the program, then the decoder, then TLS to the server. */
-import { tcpWireProxy } from '../../../../proxy/tcp-proxy.ts';
-import type { OpenWireProxy } from '../../../../proxy/wire.ts';
+import { tcpWireProxy } from '../../../../chaos/proxy/tcp-proxy.ts';
+import type { OpenWireProxy } from '../../../../chaos/proxy/wire.ts';
 import { databaseProxy } from '../../app/proxy.ts';
-import { PostgresCodec } from '../wire.ts';
+import { PostgresCodec } from './wire.ts';
 import { acceptClient, connectServer } from '../client/handshake.ts';
 
 export const openProxy: OpenWireProxy = databaseProxy({

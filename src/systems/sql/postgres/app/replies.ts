@@ -1,10 +1,10 @@
 /** Pairs the messages of a PostgreSQL server with the requests that they answer. */
-import { amount } from '../../../../domain/amount.ts';
-import { injectedMessage } from '../../../../proxy/injected-error.ts';
-import type { ServerFrame, WireReply, WireRequest } from '../../../../proxy/wire.ts';
-import type { ReadDigest } from '../../read-digest.ts';
-import type { StatementFacts } from '../../statement-facts.ts';
-import { TransactionLog } from '../../transaction-log.ts';
+import { amount } from '../../../../base/domain/amount.ts';
+import { injectedMessage } from '../../../../chaos/proxy/injected-error.ts';
+import type { ServerFrame, WireReply, WireRequest } from '../../../../chaos/proxy/wire.ts';
+import type { ReadDigest } from '../../statements/read-digest.ts';
+import type { StatementFacts } from '../../statements/statement-facts.ts';
+import { TransactionLog } from '../../statements/transaction-log.ts';
 import { errorResponse, headerBytes, stringsOf, typeOf } from './messages.ts';
 
 export interface PendingReply {

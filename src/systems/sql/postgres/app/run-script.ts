@@ -1,5 +1,5 @@
 /** Runs an SQL script on PostgreSQL, including the plain output of pg_dump. */
-import { systemCode } from '../../../../domain/errors.ts';
+import { systemCode } from '../../../../base/domain/errors.ts';
 import {
   errorAt,
   lineBreaksIn,

@@ -1,5 +1,5 @@
 /** Reads, saves and restores the data of a temporary PostgreSQL server. */
-import type { TrackedData } from '../../../../services/server-data.ts';
+import type { TrackedData } from '../../../../chaos/services/server-data.ts';
 import { budgetOf } from '../../app/read-tables.ts';
 import { postgresCounters } from './counters.ts';
 import type { UseDatabase } from './databases.ts';

@@ -1,11 +1,11 @@
 /** Saves the rows and sequences of a temporary PostgreSQL server. Any other change invalidates the snapshot. */
-import { Inconclusive } from '../../../../services/inconclusive.ts';
+import { Inconclusive } from '../../../../chaos/services/inconclusive.ts';
 import {
   maxPreparedRows,
   type DataChanges,
   type DataTable,
   type RestoreData,
-} from '../../../../services/server-data.ts';
+} from '../../../../chaos/services/server-data.ts';
 import { budgetOf, compareTables, isSmall, type RowBudget } from '../../app/read-tables.ts';
 import { unlessRefused } from '../../app/restore.ts';
 import type { PostgresConnection } from '../client/connection.ts';

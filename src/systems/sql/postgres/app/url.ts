@@ -2,12 +2,12 @@
 import { isIP } from 'node:net';
 import { unescape } from 'node:querystring';
 import type { ConnectionOptions } from 'node:tls';
-import type { SqlLogin } from '../../../../services/services.ts';
-import { systemReason, UsageError } from '../../../../domain/errors.ts';
-import { searchPathOf, withoutOptions } from '../../../../domain/postgres-location.ts';
-import { displayEndpoint, type Endpoint } from '../../../../domain/target.ts';
-import { stringToText } from '../../../../domain/text.ts';
-import { readTextSync, writtenByHand } from '../../../../platform/files/bounded-text.ts';
+import type { SqlLogin } from '../../../../chaos/services/services.ts';
+import { systemReason, UsageError } from '../../../../base/domain/errors.ts';
+import { searchPathOf, withoutOptions } from '../../../../base/domain/postgres-location.ts';
+import { displayEndpoint, type Endpoint } from '../../../../base/domain/target.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
+import { readTextSync, writtenByHand } from '../../../../base/platform/files/bounded-text.ts';
 
 const optionalModes = ['disable', 'allow', 'prefer'];
 const requiredModes = ['require', 'verify-ca', 'verify-full'];

@@ -1,5 +1,5 @@
 /** Asks a PostgreSQL server what its replies do not show: whether a function may write, and whether it did. */
-import type { SqlRow, WatchWrites } from '../../../../services/services.ts';
+import type { SqlRow, WatchWrites } from '../../../../chaos/services/services.ts';
 import type { FunctionCatalog } from '../../app/proxy.ts';
 import type { PostgresPool } from '../client/connection.ts';
 

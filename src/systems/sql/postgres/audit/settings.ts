@@ -1,5 +1,5 @@
-import { known, mapKnown, partial, unknown, type Known } from '../../../../domain/known.ts';
-import { stringToText } from '../../../../domain/text.ts';
+import { known, mapKnown, partial, unknown, type Known } from '../../../../base/domain/known.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
 import type { ReadSettings } from '../../audit/facts.ts';
 import { orUnknown, type Row } from '../../client/connection.ts';
 

@@ -1,10 +1,10 @@
 /** What sessions are doing, from pg_stat_activity under the alias `a`. */
-import { formatDuration } from '../../../../domain/duration.ts';
-import { known, partial, type Known } from '../../../../domain/known.ts';
+import { formatDuration } from '../../../../base/domain/duration.ts';
+import { known, partial, type Known } from '../../../../base/domain/known.ts';
 import { losesNothing } from '../../backend/data-loss.ts';
 import type { Activity, DatabaseInfo, Reader, DatabaseSession } from '../../backend/dialect.ts';
 import type { Row } from '../../client/connection.ts';
-import { normalizeStatement } from '../../statement.ts';
+import { normalizeStatement } from '../../statements/statement.ts';
 
 export const activityRemedy = 'grant pg_read_all_stats';
 

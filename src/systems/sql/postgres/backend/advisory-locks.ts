@@ -1,5 +1,5 @@
 /** Advisory locks, from pg_locks and pg_stat_activity. Their keys are per database. */
-import { stringToText, type Text } from '../../../../domain/text.ts';
+import { stringToText, type Text } from '../../../../base/domain/text.ts';
 import {
   preparedTransaction,
   type SessionClaim,

@@ -2,9 +2,9 @@
  * Pgpool-II can take the end of one session for a shutdown of its server, and detach that server.
  * @see https://www.pgpool.net/docs/latest/en/html/restrictions.html
  */
-import { valueOf } from '../../../../domain/known.ts';
-import type { ReleaseEffect } from '../../../../domain/lock/effect.ts';
-import { stringToText } from '../../../../domain/text.ts';
+import { valueOf } from '../../../../base/domain/known.ts';
+import type { ReleaseEffect } from '../../../../locks/model/effect.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
 import { orUnknown, type SqlConnection } from '../../client/connection.ts';
 
 const setting = 'failover_on_backend_shutdown';

@@ -1,5 +1,5 @@
 /** Reads what is attached to a table, its partitions and its child tables. */
-import { stringToText } from '../../../../domain/text.ts';
+import { stringToText } from '../../../../base/domain/text.ts';
 import type { Reader } from '../../backend/dialect.ts';
 import type {
   IncomingKey,

@@ -1,6 +1,6 @@
 /** Every PostgreSQL connection that fencepost opens, alone or in a pool. */
 import pg from 'pg';
-import type { SqlRow } from '../../../../services/services.ts';
+import type { SqlRow } from '../../../../chaos/services/services.ts';
 
 export const { DatabaseError, escapeIdentifier, escapeLiteral } = pg;
 

@@ -13,8 +13,8 @@ import {
 } from 'node:tls';
 import { serialize } from 'pg-protocol';
 import sasl from 'pg/lib/crypto/sasl.js';
-import { proxyCertificate } from '../../../../proxy/certificate.ts';
-import { ignoreErrors, readBytes } from '../../../../proxy/relay.ts';
+import { proxyCertificate } from '../../../../chaos/proxy/certificate.ts';
+import { ignoreErrors, readBytes } from '../../../../chaos/proxy/relay.ts';
 
 const sslRequest = 80877103;
 const gssRequest = 80877104;

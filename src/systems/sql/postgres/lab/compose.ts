@@ -1,13 +1,13 @@
 /** PostgreSQL in a Compose file, as the official and the Bitnami images configure it. */
-import { systemCode } from '../../../../domain/errors.ts';
-import type { Target } from '../../../../domain/target.ts';
+import { systemCode } from '../../../../base/domain/errors.ts';
+import type { Target } from '../../../../base/domain/target.ts';
 import {
   captures,
   type ComposeSupport,
   type ServerHints,
   type ServiceSettings,
-} from '../../../../lab/compose/support.ts';
-import { requestTimeoutMs } from '../../../../lab/wire.ts';
+} from '../../../../chaos/lab/compose/support.ts';
+import { requestTimeoutMs } from '../../../../chaos/lab/wire.ts';
 import { PostgresConnection } from '../client/connection.ts';
 import { postgresScheme } from '../target.ts';
 

@@ -1,10 +1,10 @@
 /** One PostgreSQL server: its initialization, settings and readiness check. */
 import { basename, dirname, join } from 'node:path';
-import type { Environment } from '../../../../domain/env.ts';
-import type { LabPlan, LabDeployment } from '../../../../lab/plan.ts';
-import { requireProgram } from '../../../../lab/programs.ts';
-import { shareProgram, unprivilegedAccount } from '../../../../lab/unprivileged.ts';
-import { querySocket } from '../../../../lab/wire.ts';
+import type { Environment } from '../../../../base/domain/env.ts';
+import type { LabPlan, LabDeployment } from '../../../../chaos/lab/plan.ts';
+import { requireProgram } from '../../../../chaos/lab/programs.ts';
+import { shareProgram, unprivilegedAccount } from '../../../../chaos/lab/unprivileged.ts';
+import { querySocket } from '../../../../chaos/lab/wire.ts';
 import { findPostgres } from './program.ts';
 import { provideUserName } from './user-name.ts';
 

@@ -1,4 +1,4 @@
-import type { LabRecipe } from '../../../../lab/recipe.ts';
+import type { LabRecipe } from '../../../../chaos/lab/recipe.ts';
 import { mirrorsPostgres, planPostgres } from './plan.ts';
 import { postgresProgram } from './program.ts';
 import { userNamePrograms } from './user-name.ts';

@@ -1,11 +1,11 @@
 /** initdb refuses a user ID without a name. nss_wrapper supplies one, as in the official image. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Environment } from '../../../../domain/env.ts';
-import { TargetError } from '../../../../domain/errors.ts';
-import { libraryFolders, treeFolder, type LabProgram } from '../../../../lab/programs.ts';
-import type { ServerProgram } from '../../../../lab/recipe.ts';
-import { accountName, userId } from '../../../../platform/user.ts';
+import type { Environment } from '../../../../base/domain/env.ts';
+import { TargetError } from '../../../../base/domain/errors.ts';
+import { libraryFolders, treeFolder, type LabProgram } from '../../../../chaos/lab/programs.ts';
+import type { ServerProgram } from '../../../../chaos/lab/recipe.ts';
+import { accountName, userId } from '../../../../base/platform/user.ts';
 
 const name = 'libnss-wrapper';
 

@@ -2,10 +2,15 @@
  * Reads the write attempts that the user's resource logs in the PostgreSQL table or view
  * `lock_attempts`. Never writes.
  */
-import { errorMessage, Interrupted, TargetError, UsageError } from '../../../../domain/errors.ts';
-import { redactUrl } from '../../../../domain/redact.ts';
+import {
+  errorMessage,
+  Interrupted,
+  TargetError,
+  UsageError,
+} from '../../../../base/domain/errors.ts';
+import { redactUrl } from '../../../../base/domain/redact.ts';
 import { checkResourceUrl } from '../../../../chaos/recovery/resource-url.ts';
-import { searchPathOf } from '../../../../domain/postgres-location.ts';
+import { searchPathOf } from '../../../../base/domain/postgres-location.ts';
 import { DatabaseError, PostgresConnection, type PostgresWork } from '../client/connection.ts';
 
 /** One attempt, accepted or refused. */

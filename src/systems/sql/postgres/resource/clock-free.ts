@@ -2,7 +2,7 @@
  * Asks the server whether statements are independent of its clock. It parses them, and its catalog
  * describes each function and type that they resolve to. Whatever it cannot describe may read the clock.
  */
-import type { WorkSession } from '../../../../services/work-database.ts';
+import type { WorkSession } from '../../../../chaos/services/work-database.ts';
 import { DatabaseError } from '../client/connection.ts';
 
 /** Lower object IDs belong to PostgreSQL itself. */

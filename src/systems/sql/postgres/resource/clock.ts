@@ -1,5 +1,5 @@
 /** Moves the time in the text of the user's statements, for a server whose own clock cannot be moved. */
-import type { SqlAccess, SqlRow } from '../../../../services/services.ts';
+import type { SqlAccess, SqlRow } from '../../../../chaos/services/services.ts';
 import { isOwn } from '../app/databases.ts';
 import { syntax } from '../app/run-script.ts';
 

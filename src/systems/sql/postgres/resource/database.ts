@@ -10,8 +10,8 @@ import {
   type DatabaseRow,
   type SqlSession,
   type SqlValue,
-} from '../../../../services/resource/database.ts';
-import { searchPathOf } from '../../../../domain/postgres-location.ts';
+} from '../../../../chaos/services/resource/database.ts';
+import { searchPathOf } from '../../../../base/domain/postgres-location.ts';
 import {
   DatabaseError,
   escapeLiteral,

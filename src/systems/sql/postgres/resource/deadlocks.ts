@@ -2,7 +2,7 @@
  * Finds deadlocks for a server whose clock is ahead. Under libfaketime, the signal handler of a waiting
  * backend reads the real time, so `deadlock_timeout` never seems to have passed.
  */
-import type { SqlAccess } from '../../../../services/services.ts';
+import type { SqlAccess } from '../../../../chaos/services/services.ts';
 import { DatabaseError } from '../client/connection.ts';
 
 const queryCanceled = '57014';

@@ -1,7 +1,7 @@
 /** Checks that each connection keeps one server session, which a pooler in transaction mode does not provide. */
 import type { ClientConfig } from 'pg';
-import { UsageError } from '../../../../domain/errors.ts';
-import { displayEndpoint, type Endpoint } from '../../../../domain/target.ts';
+import { UsageError } from '../../../../base/domain/errors.ts';
+import { displayEndpoint, type Endpoint } from '../../../../base/domain/target.ts';
 import { cannotConnect } from '../../client/failures.ts';
 import { PostgresConnection } from '../client/connection.ts';
 

@@ -1,6 +1,6 @@
 /** Decides whether a table in an invariant's query is the run's or the user's. */
 import { parse } from 'libpg-query';
-import { runSchemaAlias } from '../../../../services/resource/database.ts';
+import { runSchemaAlias } from '../../../../chaos/services/resource/database.ts';
 import type { PostgresConnection } from '../client/connection.ts';
 
 interface QualifiedTable {

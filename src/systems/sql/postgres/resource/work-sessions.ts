@@ -1,7 +1,11 @@
 /** The workers' connections. They are reused, because a new backend costs more than a whole order. */
 import type { ClientConfig, FieldDef } from 'pg';
-import type { StatementReply, WorkSession, WorkValue } from '../../../../services/work-database.ts';
-import type { SqlAccess } from '../../../../services/services.ts';
+import type {
+  StatementReply,
+  WorkSession,
+  WorkValue,
+} from '../../../../chaos/services/work-database.ts';
+import type { SqlAccess } from '../../../../chaos/services/services.ts';
 import { DatabaseError, PostgresConnection } from '../client/connection.ts';
 import { withClockAhead } from './clock.ts';
 import type { DeadlockDetector } from './deadlocks.ts';

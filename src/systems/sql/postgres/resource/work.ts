@@ -1,10 +1,10 @@
 /** Runs the user's own statements on PostgreSQL. */
-import type { WorkRejection } from '../../../../domain/run/sql-work.ts';
+import type { WorkRejection } from '../../../../chaos/model/sql-work.ts';
 import {
   statementTimeoutMs,
   type WorkSession,
   type WorkSystem,
-} from '../../../../services/work-database.ts';
+} from '../../../../chaos/services/work-database.ts';
 import { ownTables } from '../../app/own-tables.ts';
 import { cannotConnect } from '../../client/failures.ts';
 import { clientConfig, openPostgresDatabase } from '../app/app-service.ts';

@@ -1,6 +1,6 @@
 /** A relay that puts the restrictions of a hosted service in front of real Redis servers. */
 import { connect, type Socket } from 'node:net';
-import { bytesToText } from '../../../../../src/domain/text.ts';
+import { bytesToText } from '../../../../../src/base/domain/text.ts';
 import { keyOf, slotOf } from '../../../../../src/systems/redis/client/hash-slot.ts';
 import { respFraming } from '../../../../../src/systems/redis/framing.ts';
 import { listen, type TestServer } from '../../../../helpers/tcp.ts';

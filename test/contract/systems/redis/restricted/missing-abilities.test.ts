@@ -1,16 +1,16 @@
 /** Removes commands and fields of INFO at random. Less evidence must never give a better result. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { expectedError } from '../../../../../src/domain/errors.ts';
-import { planRelease } from '../../../../../src/inspect/release/plan.ts';
+import { expectedError } from '../../../../../src/base/domain/errors.ts';
+import { planRelease } from '../../../../../src/on-call/release/plan.ts';
 import type { Backend } from '../../../../../src/locks/backend.ts';
 import { selectChecks } from '../../../../helpers/audit-checks.ts';
 import { redisDo, redisPort } from '../../../../helpers/redis.ts';
 import '../../../../helpers/seed-properties.ts';
 import { useLab, type LabHandle } from '../../../../helpers/servers.ts';
 import { silentServer, type TestServer } from '../../../../helpers/tcp.ts';
-import { auditOf } from '../../../audit/stage.ts';
-import { client, request, token } from '../../../inspect/release/outcomes/operator.ts';
+import { auditOf } from '../../../release-gate/audit/stage.ts';
+import { client, request, token } from '../../../on-call/release/outcomes/operator.ts';
 import { collect, everyLock, forever } from '../../../locks/backend/subject.ts';
 import { openTarget, rawRedis } from '../redis-seeder.ts';
 import { imitate, type Restrictions } from './imitation.ts';

@@ -1,8 +1,8 @@
 /** Minimal accounts, services that restrict scripts, and proxies. */
 import { describe, expect, test } from 'vitest';
-import { lockRef } from '../../../../../src/cli/lock-ref.ts';
+import { lockRef } from '../../../../../src/on-call/commands/common/lock-ref.ts';
 import { forever } from '../../../locks/backend/subject.ts';
-import { client, open, release, token } from '../../../inspect/release/outcomes/operator.ts';
+import { client, open, release, token } from '../../../on-call/release/outcomes/operator.ts';
 import { testTransactionsMatchScripts } from './scriptless.contract.ts';
 import { lockNames, useRedis } from './server.ts';
 

@@ -2,8 +2,8 @@
 import type { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { valueOf } from '../../../../../src/domain/known.ts';
-import { parseText } from '../../../../../src/domain/text.ts';
+import { valueOf } from '../../../../../src/base/domain/known.ts';
+import { parseText } from '../../../../../src/base/domain/text.ts';
 import type { Backend } from '../../../../../src/locks/backend.ts';
 import { forever } from '../../../locks/backend/subject.ts';
 import {
@@ -12,7 +12,7 @@ import {
   resolveTime,
   resolveWord,
 } from '../../../locks/conventions/fixture.ts';
-import { holdOwner, open } from '../../../inspect/release/outcomes/operator.ts';
+import { holdOwner, open } from '../../../on-call/release/outcomes/operator.ts';
 import { transactionsOnly, type useRedis } from './server.ts';
 
 async function contents(raw: Redis): Promise<unknown> {

@@ -7,7 +7,7 @@ import { redisPort } from '../../../../helpers/redis.ts';
 import { useLab } from '../../../../helpers/servers.ts';
 import { listen } from '../../../../helpers/tcp.ts';
 import { collect, everyLock, forever } from '../../../locks/backend/subject.ts';
-import { open } from '../../../inspect/release/outcomes/operator.ts';
+import { open } from '../../../on-call/release/outcomes/operator.ts';
 import { rawRedis } from '../redis-seeder.ts';
 
 export const transactionsOnly =

@@ -4,7 +4,7 @@ import type { Redis } from 'ioredis';
 import { describe, expect, test } from 'vitest';
 import { checksOf, findCheck } from '../../../../helpers/audit-checks.ts';
 import { fencedKeys } from '../../../../../src/systems/redis/conventions/fenced-layout.ts';
-import { stringToText } from '../../../../../src/domain/text.ts';
+import { stringToText } from '../../../../../src/base/domain/text.ts';
 import { useClockAhead } from '../../../../helpers/clock-ahead.ts';
 import { useLab, type LabHandle } from '../../../../helpers/servers.ts';
 import { until } from '../../../../helpers/until.ts';
@@ -15,7 +15,7 @@ import {
   statesOf,
   testClaims,
   type Judgements,
-} from '../../../audit/stage.ts';
+} from '../../../release-gate/audit/stage.ts';
 import { openTarget, rawRedis } from '../redis-seeder.ts';
 
 const group = {

@@ -2,9 +2,9 @@
 import { Cluster as RawCluster, Redis } from 'ioredis';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { slotOf } from '../../../../../src/systems/redis/client/hash-slot.ts';
-import { isSameCluster } from '../../../../../src/domain/lock/cluster-id.ts';
-import { valueOf } from '../../../../../src/domain/known.ts';
-import { parseText, stringToText, type Text } from '../../../../../src/domain/text.ts';
+import { isSameCluster } from '../../../../../src/locks/model/cluster-id.ts';
+import { valueOf } from '../../../../../src/base/domain/known.ts';
+import { parseText, stringToText, type Text } from '../../../../../src/base/domain/text.ts';
 import { useLab } from '../../../../helpers/servers.ts';
 import { until } from '../../../../helpers/until.ts';
 import { describeBackend } from '../../../locks/backend/backend.contract.ts';

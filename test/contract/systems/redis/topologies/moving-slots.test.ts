@@ -13,8 +13,8 @@ import { redisConventions } from '../../../../../src/systems/redis/conventions/b
 import { slotOf } from '../../../../../src/systems/redis/client/hash-slot.ts';
 import { fencedKeys } from '../../../../../src/systems/redis/conventions/fenced-layout.ts';
 import { openServiceProxies } from '../../../../../src/scenario-run/workers/open-proxy.ts';
-import type { LockDetail } from '../../../../../src/domain/lock/lock.ts';
-import { parseText, stringToText } from '../../../../../src/domain/text.ts';
+import type { LockDetail } from '../../../../../src/locks/model/lock.ts';
+import { parseText, stringToText } from '../../../../../src/base/domain/text.ts';
 import { useLab } from '../../../../helpers/servers.ts';
 import { until } from '../../../../helpers/until.ts';
 import { collect, everyLock, forever } from '../../../locks/backend/subject.ts';

@@ -1,6 +1,6 @@
 /** The backend contract for Redlock with five servers. */
 import { beforeAll } from 'vitest';
-import { parseText } from '../../../../../src/domain/text.ts';
+import { parseText } from '../../../../../src/base/domain/text.ts';
 import { useLab } from '../../../../helpers/servers.ts';
 import { describeBackend } from '../../../locks/backend/backend.contract.ts';
 import { openTarget, rawRedis } from '../redis-seeder.ts';

@@ -1,6 +1,6 @@
 /** Failover with an open connection: the old primary still accepts writes, which are lost. */
 import { expect, test } from 'vitest';
-import { stringToText } from '../../../../../src/domain/text.ts';
+import { stringToText } from '../../../../../src/base/domain/text.ts';
 import { useLab } from '../../../../helpers/servers.ts';
 import { until } from '../../../../helpers/until.ts';
 import { forever } from '../../../locks/backend/subject.ts';

@@ -1,13 +1,13 @@
 /** The backend contract and Sentinel-specific behavior of the Redis adapter. */
 import { beforeAll, describe, expect, test } from 'vitest';
-import { valueOf } from '../../../../../src/domain/known.ts';
-import { stringToText } from '../../../../../src/domain/text.ts';
+import { valueOf } from '../../../../../src/base/domain/known.ts';
+import { stringToText } from '../../../../../src/base/domain/text.ts';
 import { useLab } from '../../../../helpers/servers.ts';
 import { until } from '../../../../helpers/until.ts';
 import { describeBackend } from '../../../locks/backend/backend.contract.ts';
 import { collect, everyLock, forever } from '../../../locks/backend/subject.ts';
 import { openTarget, plainSeeder, rawRedis } from '../redis-seeder.ts';
-import { parseText } from '../../../../../src/domain/text.ts';
+import { parseText } from '../../../../../src/base/domain/text.ts';
 
 const lab = useLab({ system: 'redis-sentinel' });
 

@@ -7,7 +7,7 @@ import {
   parseTemplate,
   type Template,
 } from '../../../../../src/locks/conventions/custom/template.ts';
-import { bytesToText, parseText } from '../../../../../src/domain/text.ts';
+import { bytesToText, parseText } from '../../../../../src/base/domain/text.ts';
 
 function template(text: string): Template {
   const parsed = parseTemplate(text);

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import type { AuditFacts } from '../../../../../src/audit/check.ts';
+import type { AuditFacts } from '../../../../../src/locks/audit/check.ts';
 import { findCheck } from '../../../../helpers/audit-checks.ts';
-import type { Judgement } from '../../../../../src/domain/audit/audit-report.ts';
+import type { Judgement } from '../../../../../src/locks/model/audit/audit-report.ts';
 import type { EtcdFacts } from '../../../../../src/systems/etcd/audit/facts.ts';
-import { known, partial, unknown } from '../../../../../src/domain/known.ts';
-import type { LockSnapshot } from '../../../../../src/domain/lock/lock.ts';
-import { stringToText } from '../../../../../src/domain/text.ts';
+import { known, partial, unknown } from '../../../../../src/base/domain/known.ts';
+import type { LockSnapshot } from '../../../../../src/locks/model/lock.ts';
+import { stringToText } from '../../../../../src/base/domain/text.ts';
 import { lock, lockSample, serverChecksOf } from '../../../../helpers/audit-facts.ts';
 import { etcdFacts, member } from '../../../../helpers/etcd-audit-facts.ts';
 

@@ -4,7 +4,7 @@ import { Replay } from '../../../../../src/systems/etcd/backend/replay.ts';
 import type { KeyEvent } from '../../../../../src/systems/etcd/client/watch.ts';
 import { ConventionSet } from '../../../../../src/locks/conventions/convention-set.ts';
 import { etcdConventions } from '../../../../../src/systems/etcd/conventions/built-in.ts';
-import { parseText } from '../../../../../src/domain/text.ts';
+import { parseText } from '../../../../../src/base/domain/text.ts';
 import type { EtcdKey } from '../../../../../src/systems/etcd/conventions/types.ts';
 
 const first = { key: '/jobs/build/694d7a1b2c3d4e01', lease: 0x694d7a1b2c3d4e01n };

@@ -5,7 +5,7 @@ import {
   keyRange,
   prefixRange,
 } from '../../../../../src/systems/etcd/client/key-range.ts';
-import { parseText, textToBytes } from '../../../../../src/domain/text.ts';
+import { parseText, textToBytes } from '../../../../../src/base/domain/text.ts';
 
 const prefix = (name: string) => prefixRange(textToBytes(name));
 const key = (name: string) => keyRange(parseText(name));

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { etcdConventions } from '../../../../../src/systems/etcd/conventions/built-in.ts';
 import { isOnOwnLease, queueOf } from '../../../../../src/systems/etcd/conventions/queue.ts';
-import { bytesToText, parseText, type Text } from '../../../../../src/domain/text.ts';
+import { bytesToText, parseText, type Text } from '../../../../../src/base/domain/text.ts';
 import type { EtcdKey, EtcdRecord } from '../../../../../src/systems/etcd/conventions/types.ts';
 
 const bytes = fc.uint8Array({ maxLength: 40 }).map(bytesToText);

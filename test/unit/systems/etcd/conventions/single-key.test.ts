@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { pythonEtcd3 } from '../../../../../src/systems/etcd/conventions/single-key.ts';
-import { parseText } from '../../../../../src/domain/text.ts';
+import { parseText } from '../../../../../src/base/domain/text.ts';
 
 test('shows an operator hold on a python-etcd3 lock verbatim', () => {
   const value = parseText('fencepost-hold:ann@ops-1:1f3a');

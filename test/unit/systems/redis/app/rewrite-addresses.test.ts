@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { ProxyRoutes } from '../../../../../src/proxy/wire.ts';
+import type { ProxyRoutes } from '../../../../../src/chaos/proxy/wire.ts';
 import { rewriteAddresses } from '../../../../../src/systems/redis/app/rewrite-addresses.ts';
 
 const proxy = { host: '127.0.0.1', port: 40_001 };

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { AuditFacts } from '../../../../../src/audit/check.ts';
+import type { AuditFacts } from '../../../../../src/locks/audit/check.ts';
 import { findCheck } from '../../../../helpers/audit-checks.ts';
-import type { Judgement } from '../../../../../src/domain/audit/audit-report.ts';
-import { known, unknown } from '../../../../../src/domain/known.ts';
-import { stringToText } from '../../../../../src/domain/text.ts';
+import type { Judgement } from '../../../../../src/locks/model/audit/audit-report.ts';
+import { known, unknown } from '../../../../../src/base/domain/known.ts';
+import { stringToText } from '../../../../../src/base/domain/text.ts';
 import {
   facts,
   lock,

@@ -1,16 +1,16 @@
 /** Tests group-wide and per-server checks of Sentinel, Cluster and Redlock deployments. */
 import { describe, expect, test } from 'vitest';
-import type { AuditFacts, LockSample } from '../../../../../src/audit/check.ts';
+import type { AuditFacts, LockSample } from '../../../../../src/locks/audit/check.ts';
 import { checksOf, findCheck } from '../../../../helpers/audit-checks.ts';
-import type { Judgement } from '../../../../../src/domain/audit/audit-report.ts';
-import { known, unknown, type Known } from '../../../../../src/domain/known.ts';
+import type { Judgement } from '../../../../../src/locks/model/audit/audit-report.ts';
+import { known, unknown, type Known } from '../../../../../src/base/domain/known.ts';
 import type {
   ClusterNodeFacts,
   RedisGroupFacts,
   RedisNode,
   SentinelStatus,
 } from '../../../../../src/systems/redis/audit/group-facts.ts';
-import { stringToText } from '../../../../../src/domain/text.ts';
+import { stringToText } from '../../../../../src/base/domain/text.ts';
 import {
   facts,
   lock,

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { parseText } from '../../../../../src/domain/text.ts';
+import { parseText } from '../../../../../src/base/domain/text.ts';
 import { watchAccesses } from '../../../../../src/systems/redis/backend/waiters/accesses.ts';
 import type { Command, Sender } from '../../../../../src/systems/redis/client/connection.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseText } from '../../../../../src/domain/text.ts';
+import { parseText } from '../../../../../src/base/domain/text.ts';
 import { everyLock } from '../../../../../src/locks/backend.ts';
 import { selectConventions } from '../../../../../src/locks/conventions/convention-set.ts';
 import { TrackedPrefixes } from '../../../../../src/systems/redis/backend/tracking/prefixes.ts';

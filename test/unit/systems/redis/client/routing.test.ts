@@ -1,6 +1,6 @@
 /** Tests the error that a worker gets when Sentinel discovery fails. */
 import { expect, test } from 'vitest';
-import { TargetError } from '../../../../../src/domain/errors.ts';
+import { TargetError } from '../../../../../src/base/domain/errors.ts';
 import { deadPort } from '../../../../helpers/tcp.ts';
 import { parseTarget } from '../../../../../src/systems/registry.ts';
 import { connectToTarget } from '../../../../../src/systems/redis/client/routing.ts';

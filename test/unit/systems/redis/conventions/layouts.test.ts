@@ -5,8 +5,8 @@ import { placeInValue, weakness } from '../../../../../src/locks/conventions/own
 import { redisConventions } from '../../../../../src/systems/redis/conventions/built-in.ts';
 import { redisson } from '../../../../../src/systems/redis/conventions/redisson.ts';
 import { redissonReadWrite } from '../../../../../src/systems/redis/conventions/redisson-read-write.ts';
-import { known, unknown, valueOf } from '../../../../../src/domain/known.ts';
-import { bytesToText, parseText, type Text } from '../../../../../src/domain/text.ts';
+import { known, unknown, valueOf } from '../../../../../src/base/domain/known.ts';
+import { bytesToText, parseText, type Text } from '../../../../../src/base/domain/text.ts';
 import type {
   RedisConvention,
   RedisRecord,

@@ -1,10 +1,10 @@
 /** Tests the convention, confidence and candidates recognized for Redis strings. */
 import { describe, expect, test } from 'vitest';
-import { recognize } from '../../../../../src/systems/redis/backend/recognize.ts';
+import { recognize } from '../../../../../src/systems/redis/conventions/recognize.ts';
 import { ConventionSet } from '../../../../../src/locks/conventions/convention-set.ts';
 import { redisConventions } from '../../../../../src/systems/redis/conventions/built-in.ts';
-import { known } from '../../../../../src/domain/known.ts';
-import { parseText } from '../../../../../src/domain/text.ts';
+import { known } from '../../../../../src/base/domain/known.ts';
+import { parseText } from '../../../../../src/base/domain/text.ts';
 import type { RedisRecord } from '../../../../../src/systems/redis/conventions/types.ts';
 
 const conventions = new ConventionSet([], redisConventions);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { stringToText } from '../../../../../src/domain/text.ts';
+import { stringToText } from '../../../../../src/base/domain/text.ts';
 import { LockTrack } from '../../../../../src/systems/redis/protocols/lock-track.ts';
 import type { RecordPoll } from '../../../../../src/systems/redis/lock-reader.ts';
 

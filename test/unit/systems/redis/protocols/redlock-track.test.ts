@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { stringToText } from '../../../../../src/domain/text.ts';
+import { stringToText } from '../../../../../src/base/domain/text.ts';
 import { RedlockTrack } from '../../../../../src/systems/redis/protocols/redlock-track.ts';
 
 const owner = stringToText('a');

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { known } from '../../../../../src/domain/known.ts';
+import { known } from '../../../../../src/base/domain/known.ts';
 import { findCheck } from '../../../../helpers/audit-checks.ts';
 import { zkMember, zooKeeperFacts } from '../../../../helpers/zookeeper-audit-facts.ts';
 

@@ -13,8 +13,8 @@ import { sequentialNodes } from '../../../../../src/systems/zookeeper/convention
 import { patroniZooKeeper } from '../../../../../src/systems/zookeeper/conventions/patroni.ts';
 import { shedLockZooKeeper } from '../../../../../src/systems/zookeeper/conventions/shedlock.ts';
 import { zookeeperConventions } from '../../../../../src/systems/zookeeper/conventions/built-in.ts';
-import { valueOf } from '../../../../../src/domain/known.ts';
-import { bytesToText, parseText, type Text } from '../../../../../src/domain/text.ts';
+import { valueOf } from '../../../../../src/base/domain/known.ts';
+import { bytesToText, parseText, type Text } from '../../../../../src/base/domain/text.ts';
 import type {
   ZooKeeperChild,
   ZooKeeperRecord,

@@ -4,8 +4,8 @@ import {
   curatorReadWriteLock,
 } from '../../../../../src/systems/zookeeper/conventions/curator.ts';
 import { kazooLock } from '../../../../../src/systems/zookeeper/conventions/kazoo.ts';
-import { valueOf } from '../../../../../src/domain/known.ts';
-import { stringToText } from '../../../../../src/domain/text.ts';
+import { valueOf } from '../../../../../src/base/domain/known.ts';
+import { stringToText } from '../../../../../src/base/domain/text.ts';
 import { parseSequence } from '../../../../../src/systems/zookeeper/conventions/sequence.ts';
 import type {
   ZooKeeperChild,

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { stringToText } from '../../../../../src/domain/text.ts';
+import { stringToText } from '../../../../../src/base/domain/text.ts';
 import {
   contendersOf,
   isOf,

@@ -11,10 +11,10 @@ import { plainRedis } from '../../../../../../src/systems/redis/conventions/plai
 import { redisson } from '../../../../../../src/systems/redis/conventions/redisson.ts';
 import { ConventionSet } from '../../../../../../src/locks/conventions/convention-set.ts';
 import { redisConventions } from '../../../../../../src/systems/redis/conventions/built-in.ts';
-import { InternalError } from '../../../../../../src/domain/errors.ts';
-import { known } from '../../../../../../src/domain/known.ts';
-import type { IdentityRecord } from '../../../../../../src/domain/lock/lock.ts';
-import { bytesToText, parseText } from '../../../../../../src/domain/text.ts';
+import { InternalError } from '../../../../../../src/base/domain/errors.ts';
+import { known } from '../../../../../../src/base/domain/known.ts';
+import type { IdentityRecord } from '../../../../../../src/locks/model/lock.ts';
+import { bytesToText, parseText } from '../../../../../../src/base/domain/text.ts';
 import type { RedisRecord } from '../../../../../../src/systems/redis/conventions/types.ts';
 
 const conventions = new ConventionSet([], redisConventions);

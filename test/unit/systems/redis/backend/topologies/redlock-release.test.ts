@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { known } from '../../../../../../src/domain/known.ts';
-import type { IdentityRecord } from '../../../../../../src/domain/lock/lock.ts';
-import { stringToText } from '../../../../../../src/domain/text.ts';
+import { known } from '../../../../../../src/base/domain/known.ts';
+import type { IdentityRecord } from '../../../../../../src/locks/model/lock.ts';
+import { stringToText } from '../../../../../../src/base/domain/text.ts';
 import { ConventionSet } from '../../../../../../src/locks/conventions/convention-set.ts';
 import { toIdentity } from '../../../../../../src/systems/redis/backend/release/identity.ts';
 import { previewRedlock } from '../../../../../../src/systems/redis/backend/topologies/redlock-release.ts';

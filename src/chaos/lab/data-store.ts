@@ -1,0 +1,182 @@
+/** Copies of the data folders of labs, in the user's cache. An entry appears completely or not at all. */
+import { createHash } from 'node:crypto';
+import * as fs from 'node:fs';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { z } from 'zod';
+import type { Environment } from '../../base/domain/env.ts';
+import { systemCode, systemReason } from '../../base/domain/errors.ts';
+import { makeFolder } from '../../base/platform/files/make-folder.ts';
+import { cacheFolder } from './folders.ts';
+import type { Lab } from './lab.ts';
+
+/** Seed data often has times that are relative to its creation. */
+const maxAgeMs = 24 * 3_600_000;
+const manifestName = 'manifest.json';
+
+const manifestShape = z.object({
+  savedAtMs: z.number(),
+  bytes: z.number(),
+  /** By the name of each copied folder. */
+  digests: z.record(z.string(), z.string()),
+  /** The store does not interpret these: the stamps of the files that belong with the data. */
+  writtenFiles: z.record(z.string(), z.string()),
+  projectDigest: z.string().optional(),
+});
+export type DataEntry = z.infer<typeof manifestShape>;
+export type EntryFiles = Pick<DataEntry, 'writtenFiles' | 'projectDigest'>;
+
+/** The message completes the sentence "The data was not saved, because". */
+export class NotSaved extends Error {}
+
+export class DataStore {
+  readonly #folder: string;
+  readonly #maxBytes: number;
+
+  constructor(env: Environment, maxBytes = 2 * 1024 ** 3) {
+    this.#folder = join(cacheFolder(env), 'prepared');
+    this.#maxBytes = maxBytes;
+  }
+
+  /** @returns undefined if the entry is missing, unreadable or too old */
+  find(key: string): DataEntry | undefined {
+    try {
+      const text = fs.readFileSync(join(this.#folder, key, manifestName), 'utf8');
+      const entry = manifestShape.parse(JSON.parse(text));
+      return Math.abs(Date.now() - entry.savedAtMs) < maxAgeMs ? entry : undefined;
+    } catch {
+      return undefined;
+    }
+  }
+
+  /**
+   * Restarts the labs that have portable data.
+   * @param inspect sees the content of every file, and may throw
+   * @throws {NotSaved}
+   */
+  async save(
+    key: string,
+    labs: readonly Lab[],
+    files: EntryFiles,
+    inspect: (content: Buffer) => void,
+  ): Promise<void> {
+    const draft = `${key}.${process.pid}`;
+    const entry: DataEntry = { ...files, savedAtMs: Date.now(), bytes: 0, digests: {} };
+    const count = (content: Buffer): void => {
+      entry.bytes += content.length;
+      if (entry.bytes > this.#maxBytes) throw new NotSaved('it is too large');
+      inspect(content);
+    };
+    try {
+      makeFolder(join(this.#folder, draft), 0o700);
+      await eachDataFolder(labs, async (dataDir, name) => {
+        entry.digests[name] = await copyFolder(dataDir, join(this.#folder, draft, name), count);
+      });
+      const manifest = join(this.#folder, draft, manifestName);
+      await writeFile(manifest, JSON.stringify(entry), { mode: 0o600 });
+      this.rename(draft, key);
+      this.#prune();
+    } catch (error) {
+      this.remove(draft);
+      if (!isSystemError(error)) throw error;
+      throw new NotSaved(`${this.#folder} cannot be written: ${systemReason(error)}`);
+    }
+  }
+
+  /** Restarts the labs that have portable data. @returns false if a copy is damaged or missing */
+  async load(key: string, { digests }: DataEntry, labs: readonly Lab[]): Promise<boolean> {
+    let isIntact = true;
+    await eachDataFolder(labs, async (dataDir, name) => {
+      await rm(dataDir, { recursive: true });
+      // The digest is that of the copy, because another test may replace the entry meanwhile.
+      const digest = await copyFolder(join(this.#folder, key, name), dataDir).catch(() => '');
+      if (digest === digests[name]) return;
+      isIntact = false;
+      await rm(dataDir, { recursive: true, force: true });
+    });
+    return isIntact;
+  }
+
+  /** Does nothing if another process has taken the entry, or has just saved one under the new key. */
+  rename(key: string, newKey: string): void {
+    this.remove(newKey);
+    unlessSystemError(() => {
+      fs.renameSync(join(this.#folder, key), join(this.#folder, newKey));
+    });
+    this.remove(key);
+  }
+
+  remove(key: string): void {
+    unlessSystemError(() => {
+      fs.rmSync(join(this.#folder, key), { recursive: true, force: true });
+    });
+  }
+
+  /** Keeps the newest entries that fit. A recent folder without a manifest may be another test's draft. */
+  #prune(): void {
+    const entries = fs.readdirSync(this.#folder).map((key) => ({ key, ...this.find(key) }));
+    let totalBytes = 0;
+    for (const { key, bytes } of entries.sort((a, b) => (b.savedAtMs ?? 0) - (a.savedAtMs ?? 0))) {
+      totalBytes += bytes ?? 0;
+      const stats = fs.statSync(join(this.#folder, key), { throwIfNoEntry: false });
+      const idleMs = Date.now() - (stats?.mtimeMs ?? 0);
+      if (bytes === undefined ? idleMs > 3_600_000 : totalBytes > this.#maxBytes) this.remove(key);
+    }
+  }
+}
+
+/** The name of a copy depends on the system, and not on the role that the lab has in a test. */
+async function eachDataFolder(
+  labs: readonly Lab[],
+  work: (dataDir: string, name: string) => Promise<void>,
+): Promise<void> {
+  const results = await Promise.allSettled(
+    labs
+      .filter((lab) => lab.hasPortableData)
+      .map((lab) =>
+        lab.whileStopped(async () => {
+          const number = labs.filter(({ spec }) => spec.system === lab.spec.system).indexOf(lab);
+          for (const { name, dataDir } of lab.servers)
+            await work(dataDir, `${lab.spec.system}.${number}.${name}`);
+        }),
+      ),
+  );
+  for (const result of results) if (result.status === 'rejected') throw result.reason;
+}
+
+/** Only the owner can read the copy. @returns a digest of its names and contents */
+async function copyFolder(
+  source: string,
+  destination: string,
+  inspect?: (content: Buffer) => void,
+): Promise<string> {
+  const hash = createHash('sha256');
+  await mkdir(destination, 0o700);
+  const entries = await readdir(source, { withFileTypes: true });
+  for (const entry of entries.sort((a, b) => (a.name < b.name ? -1 : 1))) {
+    const [from, to] = [join(source, entry.name), join(destination, entry.name)];
+    hash.update(`\0${entry.name}\0`);
+    if (entry.isDirectory()) hash.update(await copyFolder(from, to, inspect));
+    else if (entry.isFile()) {
+      const content = await readFile(from);
+      inspect?.(content);
+      hash.update(content);
+      await writeFile(to, content, { mode: 0o600 });
+    } else throw new NotSaved('a server keeps data outside its folder, as in a tablespace');
+  }
+  return hash.digest('hex');
+}
+
+/** An error of the file system, and not of a server. */
+function isSystemError(error: unknown): boolean {
+  return /^(?:E[A-Z_]+|bad-folder)$/.test(systemCode(error, ''));
+}
+
+/** A test does not depend on its cache. */
+function unlessSystemError(work: () => void): void {
+  try {
+    work();
+  } catch (error) {
+    if (!isSystemError(error)) throw error;
+  }
+}

@@ -1,0 +1,59 @@
+/** The startup plan for a lab's servers, created by the system's recipe. */
+import type { Environment } from '../../base/domain/env.ts';
+import type { LabCertificates } from './certificates.ts';
+import type { LabSpec, UncopiedState } from './lab.ts';
+
+export interface SystemUser {
+  readonly uid: number;
+  readonly gid: number;
+}
+
+export interface ServerPlan {
+  readonly name: string;
+  readonly port: number;
+  readonly otherPorts: Readonly<Record<string, number>>;
+  readonly dataDir: string;
+  readonly logFile: string;
+  readonly file: string;
+  readonly args: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  /** Configuration files, by path; written before every start. */
+  readonly files: Readonly<Record<string, string>>;
+  /** The user that runs the server and owns its files. Defaults to the current user. */
+  readonly account?: SystemUser | undefined;
+  /** Each child process has its own process group. A kill then ends all processes of the lab. */
+  readonly detachesChildren?: true;
+  /** Stops the server cleanly. Set only if a server of another lab can start from its data folder. */
+  readonly stopSignal?: NodeJS.Signals | undefined;
+  /** Reads what a copy of the data folder would lose. Without `stopSignal`, that includes the data. */
+  readonly uncopiedState?: () => Promise<UncopiedState>;
+  /** Whether the server is ready. A rejection means not yet. */
+  readonly isReady: () => Promise<boolean>;
+  /**
+   * Announces a member that lost its data to its peers, if required. Returns its start arguments.
+   */
+  readonly rejoinEmpty?: (livingPorts: readonly number[]) => Promise<readonly string[]>;
+}
+
+export interface LabPlan {
+  readonly target: string;
+  readonly servers: readonly ServerPlan[];
+  /** Forms the cluster. Called once, after all servers are ready. */
+  readonly join?: () => Promise<void>;
+  /**
+   * Whether the cluster is ready (replicas in sync, sentinels agree). A rejection means not yet.
+   */
+  readonly isTogether?: () => Promise<boolean>;
+}
+
+/** The inputs to a plan. */
+export interface LabDeployment {
+  readonly id: string;
+  readonly folder: string;
+  readonly spec: LabSpec;
+  readonly env: Environment;
+  /** Reserves a port for this lab, plus the ports at the given offsets. */
+  readonly port: (...alsoAt: readonly number[]) => Promise<number>;
+  /** Certificates of this lab; undefined without TLS. */
+  readonly tls: LabCertificates | undefined;
+}

@@ -1,0 +1,90 @@
+/** How `fencepost test` selects and varies its faults. `domain/faults` declares them. */
+import { appFaultNames, isCustomFault, testTraitsOf } from '../fault-table/table.ts';
+import type { CustomFault } from '../fault-table/server-command.ts';
+
+/** One of `appFaultNames`, or a fault of a context. */
+export type AppFaultName = string;
+
+/** In `--fault`, `faults:` and `under`, it selects every fault that applies. */
+export const allFaults = 'all';
+
+/** The names by which `under` and `tolerate` can refer to a fault. */
+export function namesOfFault(fault: AppFaultName): readonly string[] {
+  return [fault, testTraitsOf(fault).formOf ?? []].flat();
+}
+
+/** The line of the application file that accepts these violations. A file can have that key only once. */
+export function tolerateLine(
+  risks: readonly { readonly invariant: string; readonly fault: AppFaultName }[],
+): string {
+  const entries = risks.map(({ invariant, fault }) => {
+    const name = /^[\w.-]+$/.test(invariant) ? invariant : JSON.stringify(invariant);
+    return `{ invariant: ${name}, fault: ${fault}, reason: WHY }`;
+  });
+  return `tolerate: [${[...new Set(entries)].join(', ')}]`;
+}
+
+/** Whether a `serial` invariant is checked under this fault. */
+export function isUnder({ under }: { readonly under: readonly string[] }, fault: string): boolean {
+  return [allFaults, ...namesOfFault(fault)].some((name) => under.includes(name));
+}
+
+/** The faults that `test` can run. A built-in name keeps its meaning, even if a context uses it. */
+export function appFaultsWith(defined: readonly CustomFault[] = []): readonly AppFaultName[] {
+  const custom = defined
+    .map(({ name }) => name)
+    .filter((name) => isCustomFault(name) && name !== allFaults);
+  return [...appFaultNames, ...new Set(custom)];
+}
+
+/** A fault that `all` or the default includes, but that does not apply to the test. */
+export interface SkippedFault {
+  readonly fault: AppFaultName;
+  readonly reason: string;
+  /** An opt-in or a command of the context would let it run. Absent in older reports. */
+  readonly lacksPermission?: boolean | undefined;
+  /** The lock system or the program cannot have this fault, so its absence is no gap. */
+  readonly isInapplicable?: true | undefined;
+}
+
+/** For each fault, unless an option sets another. */
+export const defaultTrialLimits = { maxPoints: 40, maxPairs: 100 } as const;
+
+export const trialVariants = [
+  'same-process',
+  'gives-up',
+  'expired',
+  'replicated',
+  'long-wait',
+  'wait-timeout',
+  'session-ends',
+  'rival-leaves',
+  'disconnected',
+  'early-release',
+  'holder-delay',
+  'holder-error',
+  'holder-lost-reply',
+  'waiter-delay',
+  'waiter-error',
+  'waiter-lost-reply',
+] as const;
+export type TrialVariant = (typeof trialVariants)[number];
+
+export const variantTexts: Readonly<Record<TrialVariant, string>> = {
+  'same-process': 'in one process',
+  'gives-up': 'until B gives up',
+  expired: 'after its lease',
+  replicated: 'after the lock was replicated',
+  'long-wait': 'for longer than a lease',
+  'wait-timeout': 'until its timeout',
+  'session-ends': "B's session ends",
+  'rival-leaves': 'a waiter ahead leaves',
+  disconnected: 'B is disconnected',
+  'early-release': 'A releases as B begins to wait',
+  'holder-delay': 'a renewal arrives after the takeover',
+  'holder-error': 'A gets an error',
+  'holder-lost-reply': 'A loses a reply',
+  'waiter-delay': 'B is delayed until the release',
+  'waiter-error': 'B gets an error',
+  'waiter-lost-reply': 'B loses a reply',
+};

@@ -1,0 +1,57 @@
+/** Copies bytes between two connections, optionally after a handshake on each. */
+import { connect, createServer, type Socket } from 'node:net';
+import type { Endpoint } from '../../base/domain/target.ts';
+import { listenOn, type Listener } from './listen.ts';
+
+/** Returns the sockets to join, such as TLS sockets around the given ones. A rejection closes both. */
+type Handshake = (client: Socket, server: Socket) => Promise<readonly [Socket, Socket]>;
+
+/** A socket error is followed by `close`, which the relay acts on. */
+export function ignoreErrors<T extends Socket>(socket: T): T {
+  return socket.on('error', () => undefined);
+}
+
+export function startRelay(
+  upstream: Endpoint,
+  handshake: Handshake,
+  host = '127.0.0.1',
+): Promise<Listener> {
+  const accept = (client: Socket): void => {
+    const server = connect({ host: upstream.host, port: upstream.port, noDelay: true });
+    const abandon = (): void => {
+      client.destroy();
+      server.destroy();
+    };
+    client.once('close', abandon);
+    handshake(ignoreErrors(client), ignoreErrors(server)).then(([left, right]) => {
+      client.off('close', abandon);
+      forward(left, right);
+      forward(right, left);
+    }, abandon);
+  };
+  return listenOn(createServer({ noDelay: true }, accept), host);
+}
+
+function forward(from: Socket, to: Socket): void {
+  const end = (): void => {
+    // The peer may never close its side, and must not keep this process alive.
+    to.unpipe(from).end().resume().unref();
+  };
+  if (from.destroyed) end();
+  else from.once('close', end).pipe(to);
+}
+
+/** Leaves later bytes in the socket. */
+export function readBytes(socket: Socket, length: number): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    const attempt = (): void => {
+      const bytes = socket.read(length) as Buffer | null;
+      if (bytes === null && !socket.destroyed) return;
+      socket.off('readable', attempt).off('close', attempt);
+      if (bytes?.length === length) resolve(bytes);
+      else reject(new Error('the connection closed during login'));
+    };
+    socket.on('readable', attempt).on('close', attempt);
+    attempt();
+  });
+}

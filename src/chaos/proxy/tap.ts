@@ -1,0 +1,179 @@
+/** Passes the traffic of one proxied connection through a codec and a gate. */
+import type { Socket } from 'node:net';
+import { errorMessage } from '../../base/domain/errors.ts';
+import { injectedReply } from './injected-error.ts';
+import { maxMessageBytes } from './size-limits.ts';
+import type {
+  ClientFrame,
+  CompleteRequest,
+  RequestGate,
+  ServerFrame,
+  WireCodec,
+  WireReply,
+  WireRequest,
+  ReplyLoss,
+} from './wire.ts';
+
+/** The proxy's side of a tap. */
+export interface TapOutput {
+  /** The client's connection. */
+  readonly client: Socket;
+  toServer(bytes: Buffer): void;
+  toClient(bytes: Buffer): void;
+  /** For a transport that reports errors itself: ends the call with the injected error. */
+  failCall?(): void;
+}
+
+/** The proxy calls each direction in order, and waits for a call before it makes the next. */
+export class Tap {
+  readonly #codec: WireCodec;
+  readonly #gate: RequestGate;
+  readonly #output: TapOutput;
+  readonly #inFlight = new Map<WireRequest, CompleteRequest>();
+  readonly #failed = new WeakSet<WireRequest>();
+  /** Received since the codec last returned a frame. */
+  readonly #heldBytes = { request: 0, reply: 0 };
+  #onIdle: (() => void) | undefined;
+  /** The latest frame from the client, if it is a blocking request. */
+  #blocking: ClientFrame | undefined;
+  /** Later requests wait behind one that is admitted again. */
+  #repeating: Promise<void> | undefined;
+  #serverClosed = false;
+  #dropping = false;
+  /** Once it is set, it takes the requests in place of the server. */
+  #queue: ((request: WireRequest) => void) | undefined;
+
+  constructor(codec: WireCodec, gate: RequestGate, output: TapOutput) {
+    this.#codec = codec;
+    this.#gate = gate;
+    this.#output = output;
+    gate.connected?.(output.client);
+  }
+
+  async fromClient(chunk: Buffer): Promise<void> {
+    this.#blocking = undefined;
+    if (this.#repeating !== undefined) await this.#repeating;
+    await this.#forward(chunk);
+  }
+
+  async #forward(chunk: Buffer): Promise<void> {
+    for (const frame of this.#decode('request', chunk, () => this.#codec.fromClient(chunk))) {
+      this.#blocking = frame.request?.blocking === true ? frame : undefined;
+      if (frame.request !== undefined) this.#queue?.(frame.request);
+      const bytes = this.#queue === undefined ? await this.#admit(frame) : undefined;
+      if (this.#dropping) return;
+      if (bytes !== undefined) this.#output.toServer(bytes);
+    }
+  }
+
+  async fromServer(chunk: Buffer): Promise<void> {
+    const frames = this.#decode('reply', chunk, () => this.#codec.fromServer(chunk));
+    for (const { bytes, completed } of frames) {
+      for (const [request, reply] of completed) await this.#complete(request, reply);
+      if (completed.some(([request]) => this.#repeat(request))) continue;
+      await this.#gate.untilReachable?.();
+      this.#output.toClient(bytes);
+    }
+  }
+
+  /** A request with another one behind it is not repeated, because that would change their order. */
+  #repeat(request: WireRequest): boolean {
+    const frame = this.#blocking;
+    if (frame?.request !== request || this.#gate.repeats?.(request) !== true) return false;
+    this.#repeating = this.#forward(frame.bytes);
+    return true;
+  }
+
+  /** @param reply the result of the requests in flight, if the server gave one as it closed */
+  async serverClosed(reply?: WireReply): Promise<void> {
+    this.#serverClosed = true;
+    for (const request of [...this.#inFlight.keys()]) await this.#complete(request, reply);
+    await this.#gate.untilReachable?.();
+  }
+
+  /** @returns the bytes to forward */
+  async #admit({ bytes, request, fail, subscribes }: ClientFrame): Promise<Buffer | undefined> {
+    if (subscribes !== undefined) await this.#noteSubscription(subscribes);
+    if (request === undefined) return bytes;
+    const isPipelined = this.#codec.serial && this.#inFlight.size > 0;
+    if (isPipelined) await new Promise<void>((resolve) => (this.#onIdle = resolve));
+    const complete = await this.#gate.admit(
+      request,
+      this.#codec.serial ? this.#output.client : undefined,
+      isPipelined,
+    );
+    if (complete === undefined) {
+      this.#drop(request);
+      return undefined;
+    }
+    this.#inFlight.set(request, complete);
+    const fails = this.#gate.fails?.(request) === true;
+    if (this.#serverClosed) await this.#complete(request, undefined);
+    else if (fails) return (await this.#fail(request, fail)) ?? bytes;
+    return bytes;
+  }
+
+  async #noteSubscription(subscribes: boolean): Promise<void> {
+    const { client } = this.#output;
+    if (subscribes) this.#lose(await this.#gate.subscribing?.(client));
+    else this.#gate.unsubscribing?.(client);
+  }
+
+  #drop(request: WireRequest): void {
+    this.#queue = this.#gate.queueBehind?.(request);
+    this.#dropping ||= this.#queue === undefined;
+  }
+
+  /** @returns the bytes to forward instead, if there are any */
+  async #fail(request: WireRequest, fail: ClientFrame['fail']): Promise<Buffer | undefined> {
+    if (this.#output.failCall !== undefined) {
+      this.#dropping = true;
+      await this.#complete(request, injectedReply);
+      await this.#gate.untilReachable?.();
+      this.#output.failCall();
+    } else if (fail !== undefined && request.effect !== 'control') {
+      this.#failed.add(request);
+      return fail();
+    }
+    return undefined;
+  }
+
+  async #complete(request: WireRequest, reply: WireReply | undefined): Promise<void> {
+    const failed = reply !== undefined && this.#failed.has(request);
+    const loss = await this.#inFlight.get(request)?.(
+      failed ? { ...reply, ...injectedReply } : reply,
+    );
+    this.#lose(loss);
+    this.#inFlight.delete(request);
+    if (this.#inFlight.size === 0) this.#onIdle?.();
+  }
+
+  #lose(loss: ReplyLoss | undefined): void {
+    if (loss === undefined) return;
+    this.#output.client.destroy();
+    loss.onClosed();
+  }
+
+  *#decode<Frame extends ClientFrame | ServerFrame>(
+    what: 'request' | 'reply',
+    chunk: Buffer,
+    decode: () => Iterable<Frame>,
+  ): Iterable<Frame> {
+    if (this.#dropping) return;
+    this.#heldBytes[what] += chunk.length;
+    if (this.#heldBytes[what] > maxMessageBytes) {
+      this.#dropping = true;
+      this.#gate.oversized?.(what);
+      return;
+    }
+    try {
+      for (const frame of decode()) {
+        if (frame.bytes.length > 0) this.#heldBytes[what] = 0;
+        yield frame;
+      }
+    } catch (error) {
+      this.#dropping = true;
+      this.#gate.undecodable(errorMessage(error));
+    }
+  }
+}

@@ -1,0 +1,295 @@
+/** The cases of `test`, from a report of any version: one for each fault. */
+import { exitCodes } from '../../base/domain/errors.ts';
+import {
+  builtInInvariants,
+  trialId,
+  type AppReport,
+  type Finding,
+  type TrialReport,
+  type AppProblem,
+} from '../model/app-report.ts';
+import { isLeftBroken } from '../model/cluster-report.ts';
+import { judgeResult } from './outcome.ts';
+import {
+  type Case,
+  type CaseServers,
+  type CaseVerdict,
+  type ChaosResult,
+  findingText,
+} from './result.ts';
+import type { Circumstance } from '../fault-table/traits.ts';
+import { traitsOf } from '../fault-table/table.ts';
+import { isAcceptable, upholds } from './trial.ts';
+import { amount } from '../../base/domain/amount.ts';
+import type { RunOutcome } from '../model/run-report.ts';
+import { judgeCombinations } from './combinations.ts';
+import { withoutUnusedFaults } from './left-out.ts';
+import { isUnfinished, progressOf, type TestFacts } from './test-facts.ts';
+import { coveredTrials, problemsOfTest } from './test-problems.ts';
+import { lockUseOf } from './lock-use.ts';
+import { isFailure } from '../model/app-verdicts.ts';
+
+export interface TestEnding {
+  readonly isInterrupted: boolean;
+  readonly undoFailed: boolean;
+  /** `--list` found the points, and ran no trial. */
+  readonly isListing?: boolean;
+}
+
+/** Judges a whole test, one shard, or the combined facts of all shards. */
+export function withTestOutcome(reported: TestFacts, ending: TestEnding): AppReport {
+  const { isListing = false } = ending;
+  const facts = withoutUnusedFaults(reported);
+  const problems = problemsOfTest(facts, isListing);
+  const { outcome, exitCode } = judgeResult(resultOf(facts, problems.all, ending));
+  const words: Readonly<Record<RunOutcome, AppReport['outcome']>> = {
+    passed: isListing ? 'listed' : passedWord(facts),
+    failed: 'violated',
+    inconclusive: 'inconclusive',
+    unreachable: 'inconclusive',
+    interrupted: 'interrupted',
+  };
+  const operations = isListing ? facts.operations : judgeCombinations(facts);
+  return { ...facts, problems: problems.shown, operations, outcome: words[outcome], exitCode };
+}
+
+function passedWord({ shard, trials }: TestFacts): AppReport['outcome'] {
+  return shard === undefined || trials.some(isAcceptable) ? 'passed' : 'empty';
+}
+
+/** Judges a saved test again. A stored pass must follow from the facts, and no other stored outcome becomes a pass. */
+export function resultOfTest(report: AppReport): ChaosResult {
+  const { outcome, exitCode } = report;
+  const ending = {
+    isInterrupted: outcome === 'interrupted',
+    undoFailed: exitCode === exitCodes.undo,
+  };
+  const result = resultOf(report, problemsOfTest(report, outcome === 'listed').all, ending);
+  if (outcome === 'passed' || judgeResult(result).outcome !== 'passed') return result;
+  return { ...result, problems: [`it was recorded as ${outcome}`] };
+}
+
+/**
+ * If the test ended early, that affects its unfinished and inconclusive faults. If it has none, that affects all
+ * faults.
+ */
+function casesOf(
+  test: TestFacts,
+  problems: readonly AppProblem[],
+  isInterrupted: boolean,
+): readonly Case[] {
+  const inconclusive = problems.flatMap(({ faults = [] }) => faults);
+  const faults = [
+    ...new Set([...test.faults, ...test.findings.map(({ fault }) => fault), ...inconclusive]),
+  ];
+  const open = faults.filter((fault) => isUnfinished(test, fault) || inconclusive.includes(fault));
+  return faults.map((fault) => {
+    const wasCutShort = open.length === 0 || open.includes(fault);
+    const own = problems.filter((one) => one.faults?.includes(fault));
+    const ends = wasCutShort ? problems.filter(isEarlyEnd) : [];
+    return {
+      ...caseOf(test, fault),
+      problems: [...new Set([...own, ...ends].map(({ message }) => message))],
+      endedAs: wasCutShort && isInterrupted ? 'interrupted' : undefined,
+    };
+  });
+}
+
+function isEarlyEnd({ code, faults, endedTest }: AppProblem): boolean {
+  return (code === 'not-finished' || endedTest === true) && faults === undefined;
+}
+
+function resultOf(
+  test: TestFacts,
+  problems: readonly AppProblem[],
+  { isInterrupted, undoFailed }: TestEnding,
+): ChaosResult {
+  const { runId, startedAt, merged, cluster, notChecked = [] } = test;
+  return {
+    runId,
+    startedAt,
+    lastStartedAt: merged?.lastStartedAt ?? startedAt,
+    oldestTrialAt: test.trials.flatMap(({ savedBy }) => savedBy?.startedAt ?? []).sort()[0],
+    cases: casesOf(test, problems, isInterrupted),
+    problems: problems
+      .filter((one) => one.faults === undefined && !isEarlyEnd(one))
+      .map(({ message }) => message),
+    // `test` does not start if a fault that the user named cannot run.
+    omissions: test.skippedFaults.map(({ fault, reason, lacksPermission }) => ({
+      name: fault,
+      reason,
+      isRequested: false,
+      lacksPermission,
+    })),
+    notChecked,
+    lockUse: lockUseOf(test),
+    cleanup: undoFailed || isLeftBroken(cluster) ? 'urgent' : 'done',
+  };
+}
+
+function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
+  const { name, origin } = test;
+  const trials = test.trials.filter((trial) => trial.fault === fault);
+  const findings = test.findings.filter((finding) => finding.fault === fault);
+  const passed = trials.filter(({ outcome }) => outcome === 'passed').length;
+  const untestedPairs = progressOf(test)
+    .untestedPairs.filter((one) => one.fault === fault)
+    .reduce((sum, { count }) => sum + count, 0);
+  const limit =
+    untestedPairs === 0
+      ? ''
+      : ` (${amount(untestedPairs, 'more schedule')} not run or not reached)`;
+  const circumstances = circumstancesOf(test, fault, trials);
+  return {
+    subject: name,
+    title: `${passed} of ${trials.length} trials passed${limit}${repeatText(trials)}`,
+    code: origin?.example === false ? 'program' : 'example',
+    source: origin?.source,
+    servers: serversOf(test),
+    fault,
+    circumstances,
+    ...(untestedPairs > 0 && couldShowMore(test, fault, circumstances) && { lacksPairs: true }),
+    verdicts: [...findings.map(findingVerdict), ...heldVerdicts(test, trials, findings)],
+    isPartial: !isComplete(test, fault),
+    isSample: origin?.isSample,
+    keyTrial: findings.find(isFailure)?.trial ?? lastWriteTrial(trials)?.id,
+    hasUnconfirmedViolation:
+      trials.some(({ problem }) => problem?.code === 'not-repeated') ||
+      findings.some(
+        ({ confirmed, tolerated, unrepeated }) =>
+          !confirmed && tolerated === undefined && unrepeated !== 'deadline',
+      ),
+  };
+}
+
+/** Whether a higher `--max-pairs` could have shown more circumstances. */
+function couldShowMore(
+  { origin }: TestFacts,
+  fault: string,
+  shown: readonly Circumstance[],
+): boolean {
+  return origin?.maxPairs !== undefined && shown.length < traitsOf(fault).standsFor.length;
+}
+
+function repeatText(trials: readonly TrialReport[]): string {
+  const count = trials.filter(({ unprovenAttempts }) => unprovenAttempts !== undefined).length;
+  return count === 0 ? '' : ` (${count} repeated, because the fault was not proven at first)`;
+}
+
+/** The trial at the last write. There, a holder has passed every check that could stop it. */
+function lastWriteTrial(trials: readonly TrialReport[]): TrialReport | undefined {
+  const singles = trials.filter(
+    (trial) =>
+      isAcceptable(trial) &&
+      (trial.pair ?? trial.timing) === undefined &&
+      [undefined, 'replicated'].includes(trial.variant),
+  );
+  const writes = singles.filter(isLateWrite);
+  return writes.findLast(({ blocked }) => blocked === undefined) ?? writes[0] ?? singles[0];
+}
+
+function findingVerdict({
+  invariant,
+  kind,
+  confirmed,
+  tolerated,
+  cause,
+  rows,
+}: Finding): CaseVerdict {
+  const isTolerated = tolerated !== undefined;
+  return {
+    invariant,
+    isDeclared: kind !== 'lock',
+    verdict: confirmed || isTolerated ? 'violated' : 'inconclusive',
+    expected: isTolerated ? 'violated' : 'held',
+    because: tolerated,
+    cause: cause?.code,
+    finding: findingText(rows?.[0], cause?.text),
+  };
+}
+
+function heldVerdicts(
+  { invariants, verdicts }: TestFacts,
+  trials: readonly TrialReport[],
+  findings: readonly Finding[],
+): readonly CaseVerdict[] {
+  const all =
+    verdicts ??
+    invariants.map((invariant) => ({
+      invariant,
+      builtIn: builtInInvariants.some((one) => one === invariant),
+    }));
+  return all
+    .filter(({ invariant }) => !findings.some((one) => one.invariant === invariant))
+    .filter(({ invariant }) => trials.some((trial) => upholds(trial, invariant)))
+    .map(({ invariant, builtIn }) => ({
+      invariant,
+      isDeclared: !builtIn,
+      verdict: 'held',
+      expected: 'held',
+    }));
+}
+
+function circumstancesOf(
+  test: TestFacts,
+  fault: string,
+  trials: readonly TrialReport[],
+): readonly Circumstance[] {
+  const decided = trials.filter(({ outcome }) => outcome === 'passed' || outcome === 'violated');
+  if (decided.length === 0) return [];
+  const overtaken = decided.filter(({ takeover }) => takeover);
+  // A circumstance that is `true` here needs no evidence beyond the proof of its fault.
+  const seen: Readonly<Record<Circumstance, boolean>> = {
+    pause: true,
+    'replica loss': true,
+    failover: true,
+    expiry: overtaken.some(({ expiry }) => expiry !== 'none'),
+    takeover: overtaken.length > 0,
+    resumption: overtaken.some(isLateWrite),
+    'late release': hasLateRelease(test, trials),
+    'second input': test.origin?.distinctB === true,
+  };
+  return traitsOf(fault).standsFor.filter((circumstance) => seen[circumstance]);
+}
+
+function isLateWrite({ point, timing, delivered }: TrialReport): boolean {
+  return timing === undefined && point.writes && point.lockEffect === undefined && delivered;
+}
+
+/**
+ * Whether A released while B held the lock, which occurs only in a pair. A trial also counts if the expired
+ * session of A could not deliver the release.
+ */
+function hasLateRelease({ points }: TestFacts, trials: readonly TrialReport[]): boolean {
+  const tested = trials
+    .filter(
+      ({ pair, takeover, outcome }) =>
+        pair !== undefined && takeover && ['passed', 'not-delivered'].includes(outcome),
+    )
+    .map(({ point }) => point.lockEffect);
+  const renews = points.some(({ lockEffect }) => lockEffect === 'renew');
+  return tested.includes('release') && (!renews || tested.includes('renew'));
+}
+
+function isComplete(test: TestFacts, fault: string): boolean {
+  if (test.origin?.isSample === true) return !isUnfinished(test, fault);
+  const covered = coveredTrials(test);
+  return (
+    test.origin?.only === undefined &&
+    !progressOf(test).parts.some(({ unfinishedFaults }) => unfinishedFaults?.includes(fault)) &&
+    test.planned.every((spec) => spec.fault !== fault || covered.has(trialId(spec)))
+  );
+}
+
+function serversOf({ lock, deployment, servers = [] }: TestFacts): CaseServers {
+  const versions = servers.flatMap(({ product, version }) =>
+    version === undefined ? [] : `${product} ${version}`,
+  );
+  return {
+    kind: lock.system === 'none' ? undefined : lock.system,
+    place: deployment?.place,
+    target: deployment?.target,
+    source: deployment?.source,
+    versions: [...new Set(versions)],
+  };
+}

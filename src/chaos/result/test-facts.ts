@@ -1,0 +1,67 @@
+/** What the engine of `test`, or the merge of its shards, reports for judging. */
+import { testTraitsOf } from '../fault-table/table.ts';
+import { lockChannel, type AppReport, type TrialReport } from '../model/app-report.ts';
+import { isFailure } from '../model/app-verdicts.ts';
+import { pairName, type OperationPair } from '../model/operation-pairs.ts';
+import { workDatabases } from '../model/sql-work.ts';
+import type { PartProgress, TestProgress } from '../model/test-progress.ts';
+import { preventsPass } from './trial.ts';
+
+export type TestFacts = Omit<AppReport, 'outcome' | 'exitCode'>;
+
+/** A report older than 0.7.0 has no `progress`. Its default requires no more evidence than that release did. */
+export function progressOf(test: TestFacts): TestProgress {
+  const { progress, faults, shard, lock, servers = [] } = test;
+  if (progress !== undefined) return progress;
+  const mayBeInDependency = ['none', ...workDatabases].includes(lock.system);
+  return {
+    // Before 0.7.0, the merge of shards required every fault.
+    namedFaults: shard === undefined ? [] : faults,
+    isDefault: false,
+    hasLockService: !mayBeInDependency || servers.some(({ name }) => name === lockChannel),
+    serialOnly: [],
+    parts: [{ faults, unfinishedFaults: undefined }],
+    expectedTrials: shard?.planned ?? [],
+    untestedPairs: [],
+  };
+}
+
+/** A fault that applies to no combination of operations gets an empty part, so that the fault cannot pass. */
+export function partsOf(test: TestFacts): readonly PartProgress[] {
+  const { parts } = progressOf(test);
+  const faults = test.faults.filter((fault) => !parts.some((part) => part.faults.includes(fault)));
+  return faults.length === 0 ? parts : [...parts, { faults, unfinishedFaults: undefined }];
+}
+
+export function trialsOf(
+  { combination, operations }: PartProgress,
+  trials: readonly TrialReport[],
+): readonly TrialReport[] {
+  if (combination === undefined) return trials;
+  const nameOf = (pair: OperationPair | undefined): string | undefined => pair && pairName(pair);
+  return trials.filter((trial) => nameOf(trial.operations) === nameOf(operations));
+}
+
+/** Whether the report shows a reason for which trials can be missing. */
+export function mayHaveEndedEarly({ problems, findings, trials }: TestFacts): boolean {
+  return (
+    problems.some(({ faults }) => faults === undefined) ||
+    findings.some(isFailure) ||
+    trials.some(preventsPass)
+  );
+}
+
+/** Whether the fault had trials left when the test ended, or may have had. */
+export function isUnfinished(test: TestFacts, fault: string, parts = partsOf(test)): boolean {
+  return parts.some(
+    ({ faults, unfinishedFaults }) =>
+      unfinishedFaults?.includes(fault) ?? (faults.includes(fault) && mayHaveEndedEarly(test)),
+  );
+}
+
+/** Whether a pass needs a conclusive trial of this fault. */
+export function isRequired(fault: string, { namedFaults, hasLockService }: TestProgress): boolean {
+  const { mayBeLeftOut } = testTraitsOf(fault);
+  if (namedFaults.includes(fault) || mayBeLeftOut === 'never') return true;
+  return mayBeLeftOut === 'without-lock-service' && hasLockService;
+}

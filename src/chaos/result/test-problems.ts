@@ -1,0 +1,204 @@
+/** Everything but a violation that keeps a test, or one of its faults, from passing. */
+import { listOf } from '../../base/domain/amount.ts';
+import { testTraitsOf } from '../fault-table/table.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
+import { renewalInvariant, type AppProblem, type ProblemCode } from '../model/app-report.ts';
+import type { PartProgress } from '../model/test-progress.ts';
+import {
+  isRequired,
+  isUnfinished,
+  mayHaveEndedEarly,
+  partsOf,
+  progressOf,
+  trialsOf,
+  type TestFacts,
+} from './test-facts.ts';
+import { preventsPass, trialProblem, showsNeedForLock, unrepeatedTexts } from './trial.ts';
+import { untestedFaults } from './untested.ts';
+import { isUnder } from '../model/app-faults.ts';
+
+export interface TestProblems {
+  readonly all: readonly AppProblem[];
+  /** The problems to print: without the gaps that a violation or another problem may explain. */
+  readonly shown: readonly AppProblem[];
+}
+
+/** These problems can have affected any trial, even if only one trial noticed them. */
+const sharedCodes: readonly ProblemCode[] = [
+  'proxy-bypassed',
+  'undecodable-traffic',
+  'state-not-reset',
+];
+
+/** @param isListing `--list` ran no trial on purpose */
+export function problemsOfTest(test: TestFacts, isListing: boolean): TestProblems {
+  // A stored problem with `faults` came from this function, so it is computed again.
+  const reported = test.problems.filter(({ faults }) => faults === undefined);
+  if (isListing) return { all: reported, shown: distinct(reported) };
+  const causes = [
+    ...reported,
+    ...acrossParts(test, (part) => trialProblems(test, part)),
+    ...acrossParts(test, (part) => unjudgedBreaches(test, part)),
+    ...unconfirmedFindings(test),
+  ];
+  const unexplained = acrossParts(test, (part) =>
+    reported.length > 0 || trialsOf(part, test.trials).some(preventsPass)
+      ? []
+      : gapsOfPart(test, part),
+  );
+  const lost = lostTrials(test);
+  const unchecked = [...uncheckedFaults(test), ...untestedRenewal(test)];
+  const isComplete = !mayHaveEndedEarly(test);
+  const shown = [...causes, ...(isComplete ? lost : []), ...unexplained];
+  return {
+    all: [...causes, ...lost, ...acrossParts(test, (part) => gapsOfPart(test, part)), ...unchecked],
+    shown: distinct(isComplete && shown.length === 0 ? unchecked : shown),
+  };
+}
+
+/** The required faults of a part that have no conclusive trial. */
+export function gapsOfPart(test: TestFacts, part: PartProgress): readonly AppProblem[] {
+  const trials = trialsOf(part, test.trials);
+  const due = part.faults.filter(
+    (fault) =>
+      isRequired(fault, progressOf(test)) &&
+      hasAllTrials(test, fault, [part]) &&
+      !trials.some((trial) => trial.fault === fault && preventsPass(trial)),
+  );
+  // 0.3.0 did not require a trial to exercise an invariant.
+  const isLenient = test.tool === '0.3.0' && test.progress === undefined;
+  return untestedFaults(due, trials).filter(
+    ({ code }) => !isLenient || code !== 'invariant-unchecked',
+  );
+}
+
+/**
+ * Whether this report should have every trial of the fault. It need not if it is a shard, or says why it ended
+ * early.
+ */
+function hasAllTrials(test: TestFacts, fault: string, parts = partsOf(test)): boolean {
+  return test.shard === undefined && !(isUnfinished(test, fault, parts) && mayHaveEndedEarly(test));
+}
+
+function trialProblems(test: TestFacts, part: PartProgress): readonly AppProblem[] {
+  return trialsOf(part, test.trials).flatMap((trial) => {
+    const problem = trialProblem(trial);
+    if (problem === undefined) return [];
+    return sharedCodes.includes(problem.code) ? problem : { ...problem, faults: [trial.fault] };
+  });
+}
+
+/** A faulty lock client is a violation once the data is known to need the lock. Another shard may have shown that. */
+function unjudgedBreaches(test: TestFacts, part: PartProgress): readonly AppProblem[] {
+  const trials = trialsOf(part, test.trials);
+  if (test.merged === undefined || !trials.some(showsNeedForLock)) return [];
+  const { namedFaults } = progressOf(test);
+  return trials
+    .filter(
+      ({ fault, breaches }) =>
+        breaches !== undefined && testTraitsOf(fault).testsClient && !namedFaults.includes(fault),
+    )
+    .map(({ fault }) => ({
+      code: 'invariant-unchecked',
+      message: `the lock client broke its contract under ${fault}, and another shard showed that the data depends on the lock`,
+      hint: `To get the finding, run the test with --fault ${fault}.`,
+      faults: [fault],
+    }));
+}
+
+function unconfirmedFindings({ findings }: TestFacts): readonly AppProblem[] {
+  return findings
+    .filter(({ confirmed, tolerated }) => !confirmed && tolerated === undefined)
+    .map(({ invariant, unrepeated, fault }) => ({
+      code: 'shortened-lease-only',
+      message: `${invariant} was violated when fencepost ended the lease early, and was not confirmed${unrepeated === undefined ? ' with natural expiry' : `: ${unrepeatedTexts[unrepeated]}`}`,
+      hint: `This can be a false alarm if the program correctly stops at its own lease deadline. To find out, ${unrepeated === 'unknown-lease' ? 'set lock.convention.lease' : 'run the test with --natural-expiry'}.`,
+      faults: [fault],
+    }));
+}
+
+/** The IDs of the trials that ran, or that equal one that did. */
+export function coveredTrials({ trials, equivalent }: TestFacts): ReadonlySet<string> {
+  return new Set([...trials.map(({ id }) => id), ...(equivalent?.points ?? [])]);
+}
+
+function lostTrials(test: TestFacts): readonly AppProblem[] {
+  const covered = coveredTrials(test);
+  const lost = progressOf(test).expectedTrials.filter((id) => !covered.has(id));
+  // A trial ID begins with its fault.
+  return [...groupBy(lost, (id) => id.slice(0, id.indexOf(':')))]
+    .filter(([fault]) => hasAllTrials(test, fault))
+    .flatMap(([fault, ids]) => ids.map((id) => ({ ...lostTrial(id, test), faults: [fault] })));
+}
+
+function lostTrial(id: string, { merged }: TestFacts): AppProblem {
+  if (merged === undefined)
+    return {
+      code: 'not-finished',
+      message: `trial ${id} has no result`,
+      hint: 'Run the test again.',
+    };
+  return {
+    code: 'shard-mismatched',
+    message: `no shard ran trial ${id}, because the program sent different requests on different shards`,
+    hint: 'Make the program do the same work on every machine, or run without --shard.',
+  };
+}
+
+/**
+ * A fault that the user named cannot pass on the lock alone, if the file asks for a check of the data.
+ * A fault that aborts the work has its data compared in each trial instead.
+ */
+function uncheckedFaults(test: TestFacts): readonly AppProblem[] {
+  const { namedFaults, serialOnly } = progressOf(test);
+  const [rule] = serialOnly;
+  if (rule === undefined || test.origin?.only !== undefined) return [];
+  return namedFaults
+    .filter((fault) => test.faults.includes(fault) && testTraitsOf(fault).aborts === undefined)
+    .filter((fault) => !serialOnly.some((one) => isUnder(one, fault)))
+    .map((fault) => ({
+      code: 'invariant-unchecked',
+      message: `no invariant checks the data under ${fault}`,
+      hint: `Add an invariant that must be satisfied after this fault, or set in ${rule.name}: under: [${[...rule.under, fault].join(', ')}]`,
+      faults: [fault],
+    }));
+}
+
+/** With `lock.mustRenew`, a pass needs a trial that showed whether the client keeps its lease. */
+function untestedRenewal(test: TestFacts): readonly AppProblem[] {
+  const fault = 'slow-holder';
+  const { trials, skippedFaults, origin } = test;
+  if (progressOf(test).mustRenew !== true || origin?.only !== undefined) return [];
+  const isTested = trials.some(({ exercised }) => exercised?.includes(renewalInvariant));
+  if (isTested || !hasAllTrials(test, fault)) return [];
+  const reason =
+    skippedFaults.find((one) => one.fault === fault)?.reason ??
+    trials.find((one) => one.fault === fault)?.note ??
+    'no trial showed a recognized lease while a slow step let its renewals through';
+  const message = `lock.mustRenew is set, but the renewal was not tested: ${reason}`;
+  const hint = `Make ${fault} apply, for example with a shorter lease or with lock.name. Otherwise remove lock.mustRenew.`;
+  return [{ code: 'invariant-unchecked', message, hint, faults: [fault] }];
+}
+
+/** A problem that only some combinations of operations have is preceded by their names. */
+function acrossParts(
+  test: TestFacts,
+  problemsOf: (part: PartProgress) => readonly AppProblem[],
+): readonly AppProblem[] {
+  const parts = partsOf(test);
+  const found = parts.flatMap((part) => problemsOf(part).map((problem) => ({ part, problem })));
+  return [...groupBy(found, ({ problem }) => problem.message).values()].flatMap((group) => {
+    const names = new Set(group.flatMap(({ part }) => part.combination ?? []));
+    const prefix = names.size === 0 || names.size === parts.length ? '' : `${listOf([...names])}: `;
+    return group.map(({ problem }) => ({ ...problem, message: prefix + problem.message }));
+  });
+}
+
+/** Merges the problems that have the same message, and joins their faults. */
+function distinct(problems: readonly AppProblem[]): readonly AppProblem[] {
+  return [...groupBy(problems, ({ message }) => message).values()].flatMap((group) => {
+    const shared = group.find(({ faults }) => faults === undefined);
+    const faults = [...new Set(group.flatMap((one) => one.faults ?? []))];
+    return shared ?? group.slice(0, 1).map((first) => ({ ...first, faults }));
+  });
+}

@@ -1,8 +1,0 @@
-/** Joins the registered systems with the faults of `run`, which are loaded only when they are needed. */
-import type { ChaosCatalog } from '../scenario-run/faults/catalog.ts';
-import { chaosSystems } from '../systems/registry.ts';
-
-export async function chaosCatalog(): Promise<ChaosCatalog> {
-  const { loadCatalog } = await import('../scenario-run/faults/catalog.ts');
-  return loadCatalog(await chaosSystems());
-}

@@ -1,0 +1,133 @@
+/** Decides which history files are parts of one run. Checked separately, the parts would hide conflicts. */
+import { fields } from '../model/event-fields.ts';
+import { wordIds, type EventTable } from '../model/event-table.ts';
+import type { ParsedHistory } from './parse-history.ts';
+import { UsageError } from '../../../base/domain/errors.ts';
+
+export interface NamedHistory extends ParsedHistory {
+  readonly name: string;
+}
+
+export type HistoryGroup = readonly [NamedHistory, ...NamedHistory[]];
+
+interface Candidate {
+  readonly history: NamedHistory;
+  readonly locks: ReadonlySet<string>;
+  readonly processes: ReadonlySet<string>;
+  /** NaN if the header has no `startedAt`. */
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+/** Processes of one run that write their own headers start at slightly different times. */
+const startSkewMs = 5000;
+
+/**
+ * Groups the files by run, in the order of each run's first file.
+ * @throws {UsageError} `ambiguous-histories` if two files may or may not belong to one run
+ */
+export function groupByRun(histories: readonly NamedHistory[]): readonly HistoryGroup[] {
+  if (histories.length === 1) return histories.map((history) => [history]);
+  const candidates = histories.map(candidateOf);
+  const remaining = new Set(candidates);
+  const groups: HistoryGroup[] = [];
+  for (const first of remaining) {
+    remaining.delete(first);
+    const group = takeRun(first, remaining);
+    const notes = [...first.history.notes, ...separationNotes(group, candidates)];
+    groups.push([{ ...first.history, notes }, ...group.slice(1).map(({ history }) => history)]);
+  }
+  return groups;
+}
+
+/** Removes from `remaining` the files that belong with `first`, directly or through another file. */
+function takeRun(first: Candidate, remaining: Set<Candidate>): readonly Candidate[] {
+  const group = [first];
+  for (const member of group) {
+    for (const other of remaining) {
+      if (!isSameRun(member, other)) continue;
+      const twin = group.find((one) => one !== member && repeatsOperations(one, other));
+      if (twin !== undefined) throw ambiguous(twin, other);
+      remaining.delete(other);
+      group.push(other);
+    }
+  }
+  return group;
+}
+
+function isSameRun(a: Candidate, b: Candidate): boolean {
+  const [left, right] = [a.history.header, b.history.header];
+  const identity = ['clock', 'runId', 'scenario', 'seed'] as const;
+  if (identity.some((field) => left[field] !== right[field])) return false;
+  // A file with only faults or completions names no lock.
+  if (a.startMs === b.startMs && Math.min(a.locks.size, b.locks.size) === 0) return true;
+  if (!intersects(a.locks, b.locks)) return false;
+  if (a.startMs === b.startMs) return !repeatsOperations(a, b);
+  if (intersects(a.processes, b.processes)) return false;
+  if (left.runId !== undefined) return left.scenario === undefined;
+  if (Math.max(a.startMs, b.startMs) > Math.min(a.endMs, b.endMs) + startSkewMs) return false;
+  throw ambiguous(a, b);
+}
+
+/** The same worker cannot use an operation id twice in one run. */
+function repeatsOperations(a: Candidate, b: Candidate): boolean {
+  if (!intersects(a.processes, b.processes)) return false;
+  return intersects(invocations(a.history.table), new Set(invocations(b.history.table)));
+}
+
+function* invocations(table: EventTable): Generator<string> {
+  const key = [fields.process, fields.worker, fields.op];
+  for (let row = 0; row < table.length; row += 1) {
+    if (table.id(fields.kind, row) !== wordIds.invoke) continue;
+    yield JSON.stringify(key.map((field) => table.text(field, row)));
+  }
+}
+
+function separationNotes(
+  group: readonly Candidate[],
+  all: readonly Candidate[],
+): readonly string[] {
+  const other = all.find(
+    (one) =>
+      one.history.header.runId === undefined &&
+      !group.includes(one) &&
+      group.some(({ locks }) => intersects(locks, one.locks)),
+  );
+  if (other === undefined) return [];
+  return [
+    `warning: ${other.history.name} uses the same lock but was checked as a separate run. If both files belong to one run, use --merge.`,
+  ];
+}
+
+function candidateOf(history: NamedHistory): Candidate {
+  const { header, table } = history;
+  const startMs = Date.parse(header.startedAt ?? '');
+  return {
+    history,
+    locks: distinct(table, fields.lock),
+    processes: distinct(table, fields.process),
+    startMs,
+    endMs: startMs + Math.max(0, ...table.lastNs.values()) / 1e6,
+  };
+}
+
+function distinct(table: EventTable, field: number): ReadonlySet<string> {
+  const ids = new Set<number>();
+  for (let row = 0; row < table.length; row += 1) ids.add(table.id(field, row));
+  return new Set([...ids].flatMap((id) => table.texts.text(id) ?? []));
+}
+
+function intersects(values: Iterable<string>, set: ReadonlySet<string>): boolean {
+  for (const value of values) if (set.has(value)) return true;
+  return false;
+}
+
+function ambiguous(a: Candidate, b: Candidate): UsageError {
+  return new UsageError(
+    `cannot determine whether "${a.history.name}" and "${b.history.name}" belong to one run`,
+    {
+      code: 'ambiguous-histories',
+      hint: 'Use --merge to check the files as one history, or --no-merge if they are separate runs.',
+    },
+  );
+}

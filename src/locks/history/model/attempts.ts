@@ -1,0 +1,113 @@
+/**
+ * Classifies each attempt on the resource as counted, refused, repeated, absent or unknown. The
+ * resource's ledger resolves attempts whose reply was lost.
+ */
+import type { HistoryAction } from '../../model/history-event.ts';
+import { fields } from './event-fields.ts';
+import type { ObservationRow } from './event-rows.ts';
+import type { Attempt, Fate, IndexedLock, Operation } from './history.ts';
+import { lastSeq } from './witness.ts';
+
+/** The attempts of business operations, in the order of their invocations. */
+export function attemptsOf(
+  business: readonly Operation[],
+  observations: readonly ObservationRow[],
+): readonly Attempt[] {
+  const ledger = readLedger(observations);
+  return business.map((operation) => attemptOf(operation, ledger));
+}
+
+/** Whether the attempt definitely reached the resource. */
+export function arrived(attempt: Attempt): boolean {
+  return attempt.fate === 'counted' || attempt.fate === 'refused' || attempt.fate === 'repeated';
+}
+
+/** Bookkeeping steps that share an effect's ID but are not the effect itself. */
+const aboutEffects: readonly (string | undefined)[] = ['enqueue', 'complete-effect', 'mark-sent'];
+
+/** Whether a ledger row is an accepted effect rather than a bookkeeping step. */
+export function rowCounts(row: ObservationRow): boolean {
+  return row.accepted !== false && !aboutEffects.includes(row.business);
+}
+
+/** Returns the complete ledger reads, in order. */
+export function ledgerReads(lock: IndexedLock): readonly ObservationRow[] {
+  return lock.observations.filter(
+    (fact) => fact.fact === 'read-to-end' && fact.resource !== undefined,
+  );
+}
+
+interface Ledger {
+  readonly rows: ReadonlyMap<string, readonly ObservationRow[]>;
+  /**
+   * Event number of the last complete read, by resource. The key `undefined` means any resource.
+   */
+  readonly readSeq: ReadonlyMap<string | undefined, number>;
+}
+
+/** Work on the protected resource; the other actions are on the lock. */
+export function isBusiness(action: HistoryAction): boolean {
+  return action === 'write' || action === 'effect' || action === 'checkpoint';
+}
+
+function readLedger(observations: readonly ObservationRow[]): Ledger {
+  const rows = new Map<string, ObservationRow[]>();
+  const readSeq = new Map<string | undefined, number>();
+  for (const fact of observations) {
+    if (fact.fact === 'read-to-end' && fact.resource !== undefined) {
+      readSeq.set(fact.resource, fact.seq).set(undefined, fact.seq);
+    }
+    if (fact.fact !== 'effect-row' || fact.effectId === undefined) continue;
+    const list = rows.get(fact.effectId);
+    if (list === undefined) rows.set(fact.effectId, [fact]);
+    else list.push(fact);
+  }
+  return { rows, readSeq };
+}
+
+function attemptOf(operation: Operation, ledger: Ledger): Attempt {
+  const { invoke, complete, grant } = operation;
+  const ownerId = invoke.id(fields.owner);
+  const attempt: Attempt = {
+    operation,
+    fate: operation.outcome === 'unknown' ? 'maybe' : knownFate(operation),
+    token: invoke.exact(fields.fence) ?? grant?.token,
+    ownerId: ownerId === 0 ? (grant?.ownerId ?? 0) : ownerId,
+    // Packs two IDs into one number. A table has far fewer than 2^26 strings.
+    row: invoke.id(fields.resource) * 2 ** 26 + invoke.id(fields.subject),
+    version: complete?.exact(fields.version),
+    seq: lastSeq(operation),
+  };
+  return operation.outcome === 'unknown' ? settle(attempt, ledger) : attempt;
+}
+
+/** Uses the ledger to resolve an attempt whose reply was lost. */
+function settle(attempt: Attempt, ledger: Ledger): Attempt {
+  const { invoke } = attempt.operation;
+  const row = matchingRow(attempt, ledger);
+  if (row !== undefined) {
+    const fate = row.accepted === false ? 'refused' : 'counted';
+    return { ...attempt, fate, version: row.exact(fields.order), seq: row.seq };
+  }
+  const read = ledger.readSeq.get(invoke.resource) ?? -1;
+  const settled = invoke.effectId !== undefined && read > lastSeq(attempt.operation);
+  return settled ? { ...attempt, fate: 'absent' } : attempt;
+}
+
+function knownFate({ outcome, complete }: Operation): Fate {
+  const code = complete?.code ?? '';
+  if (outcome === 'ok') {
+    return complete?.accepted === false || code === 'duplicate' ? 'repeated' : 'counted';
+  }
+  const refused = complete?.accepted === false || code.startsWith('stale');
+  return refused ? 'refused' : 'absent';
+}
+
+function matchingRow(attempt: Attempt, ledger: Ledger): ObservationRow | undefined {
+  const rows = ledger.rows.get(attempt.operation.invoke.effectId ?? '') ?? [];
+  return rows.find(
+    (row) =>
+      [undefined, attempt.token].includes(row.exact(fields.fence)) &&
+      [0, attempt.ownerId].includes(row.id(fields.owner)),
+  );
+}

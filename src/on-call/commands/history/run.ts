@@ -1,0 +1,251 @@
+/** Implements `history`: lists a lock's grants, oldest first, and reports their completeness. */
+import type { LockHistory } from '../../../locks/backend.ts';
+import { exitCodes, UsageError, type ExitCode } from '../../../base/domain/errors.ts';
+import type { FenceRecord, FencingToken } from '../../../locks/model/fence.ts';
+import type { Known } from '../../../base/domain/known.ts';
+import type { LockRef } from '../../../locks/model/lock.ts';
+import { parseText } from '../../../base/domain/text.ts';
+import { withRecorded } from '../../recordings/recorded-grants.ts';
+import type { JoinedGrant } from '../../../locks/model/lock-history.ts';
+import { withReleases } from '../../release-log/forced-releases.ts';
+import { counterSentence, joinedGrants, unexplained } from '../../lock-history/joined-grants.ts';
+import { auditRecordJson } from '../../reports/release-log.ts';
+import { joinedColumns, joinedGrantJson, releaseSentence } from '../../reports/history.ts';
+import { unknownSentence } from '../../reports/words.ts';
+import type { Io } from '../../../cli/io.ts';
+import { namedLock } from '../common/lock-name.ts';
+import { writeFoldedRows, writeNotes } from '../common/fitted-output.ts';
+import { progressOn, readWords, ticking } from '../../../cli/output.ts';
+import { openTarget, type OpenedTarget, type TargetOptions } from '../../../cli/target-options.ts';
+import { loggedReleases, type LoggedReleases } from './releases.ts';
+import {
+  missedSentences,
+  namedRecording,
+  recordedJson,
+  recordedSentences,
+  type Recorded,
+} from './recorded.ts';
+import { printable } from '../../../base/platform/terminal/escape.ts';
+
+export interface HistoryOptions extends TargetOptions {
+  readonly convention?: string;
+  readonly limit?: number;
+  /** A file of history events to show instead of the server's grants. */
+  readonly events?: string;
+  /** The PostgreSQL URL of the protected resource, whose log is merged with the events. */
+  readonly resource?: string;
+  readonly headers: boolean;
+  readonly output: string;
+}
+
+/**
+ * Lists past and current grants. An empty history is not an error. With a recording, the target is
+ * optional.
+ */
+export async function showHistory(word: string, given: HistoryOptions, io: Io): Promise<ExitCode> {
+  const { name, options } = await namedLock(word, given, io);
+  const ref: LockRef = {
+    name: parseText(name),
+    ...(options.convention === undefined ? {} : { convention: options.convention }),
+  };
+  const opened = await openUnlessOffline(options, io);
+  try {
+    const shown = await gather(opened, ref, options, io);
+    if (options.output === 'html') await writePage(shown, io);
+    else await write(shown, options, io);
+    writeNotes(statements(shown), io);
+    return exitCodes.ok;
+  } finally {
+    await opened?.backend.close();
+  }
+}
+
+async function openUnlessOffline(
+  options: HistoryOptions,
+  io: Io,
+): Promise<OpenedTarget | undefined> {
+  try {
+    return await openTarget(options, io);
+  } catch (error) {
+    const needsNone = options.recording !== undefined;
+    if (needsNone && error instanceof UsageError && error.code === 'no-target') return undefined;
+    throw error;
+  }
+}
+
+async function gather(
+  opened: OpenedTarget | undefined,
+  ref: LockRef,
+  options: HistoryOptions,
+  io: Io,
+): Promise<ShownHistory> {
+  const backend = opened?.backend;
+  const limit = Math.min(
+    options.limit ?? Infinity,
+    options.output === 'html' ? maxOnPage : Infinity,
+  );
+  const [target, name] = [backend?.display, ref.name];
+  const recorded = await readRecorded(opened, ref, options, io);
+  const log = await loggedReleases(name, targetsOf(target, recorded), options.auditLog, io);
+  // Other sources are joined with the server's full history. A token is compared with the one before.
+  const kept = recorded === undefined && log.releases.length === 0 ? limit + 1 : Infinity;
+  const server =
+    backend === undefined ? nothing : await newest(backend.history(ref, io.signal), kept, io);
+  const grants = join(server, recorded, log);
+  const total = server.total + grants.length - server.records.length;
+  return {
+    ...server,
+    ...log,
+    target,
+    name,
+    recorded: recorded && { ...recorded, missed: unexplained(recorded.missed, grants) },
+    total,
+    records: grants.slice(-limit),
+  };
+}
+
+async function readRecorded(
+  opened: OpenedTarget | undefined,
+  ref: LockRef,
+  options: HistoryOptions,
+  io: Io,
+): Promise<Recorded | undefined> {
+  const recorded = await namedRecording(opened, ref, options, io.signal);
+  if (!(recorded instanceof Error)) return recorded;
+  io.err(`fencepost: warning: ${printable(recorded.message)}\n`);
+  return undefined;
+}
+
+function targetsOf(target: string | undefined, recorded: Recorded | undefined): readonly string[] {
+  return target === undefined ? (recorded?.targets ?? []) : [target];
+}
+
+function join(
+  { records, counter }: ServerHistory,
+  recorded: Recorded | undefined,
+  { releases }: LoggedReleases,
+): readonly JoinedGrant[] {
+  const lock = recorded?.lock ?? { holds: [], anomalies: [] };
+  const hasSkipped = recorded?.missed.some(({ tokens }) => tokens !== undefined) === true;
+  return joinedGrants(withReleases(withRecorded(records, lock), releases), {
+    hasCounter: counter !== undefined || hasSkipped,
+    anomalies: lock.anomalies,
+    polled: recorded?.polled ?? [],
+    nowMs: Date.now(),
+  });
+}
+
+/** A larger page is slow to zoom. */
+const maxOnPage = 5000;
+
+const nothing: ServerHistory = {
+  records: [],
+  total: 0,
+  waiting: 0,
+  complete: undefined,
+  counter: undefined,
+};
+
+interface ShownHistory extends ServerHistory, LoggedReleases {
+  /** Undefined: only the recording was read. */
+  readonly target: string | undefined;
+  readonly name: string;
+  readonly recorded: Recorded | undefined;
+  readonly records: readonly JoinedGrant[];
+}
+
+interface ServerHistory {
+  /** The completeness of the server's history. */
+  readonly complete: Known<string> | undefined;
+  readonly counter: FencingToken | undefined;
+  /** The number of records before the limit is applied. */
+  readonly total: number;
+  /** The number of records that are queued waiters instead of grants. */
+  readonly waiting: number;
+  readonly records: readonly FenceRecord[];
+}
+
+async function newest(history: LockHistory, limit: number, io: Io): Promise<ServerHistory> {
+  const records: FenceRecord[] = [];
+  let [total, waiting] = [0, 0];
+  await ticking(
+    progressOn(io),
+    () => readWords(total, 'grants'),
+    async () => {
+      for await (const record of history.records) {
+        total += 1;
+        if (record.ended.how === 'waiting') waiting += 1;
+        records.push(record);
+        if (records.length > limit) records.shift();
+      }
+    },
+  );
+  return {
+    records,
+    total,
+    waiting,
+    complete: history.completeness(),
+    counter: history.counter?.(),
+  };
+}
+
+function write(shown: ShownHistory, options: HistoryOptions, io: Io): Promise<void> {
+  const { target, name, complete, counter, total, records } = shown;
+  const recording = shown.recorded && recordedJson(shown.recorded);
+  const releases = shown.releases.map(auditRecordJson);
+  const listed = {
+    rows: records,
+    columns: joinedColumns(records),
+    json: joinedGrantJson,
+    key: 'records',
+    document: { target, name, complete, counter, recording, releases, total },
+    line: { target, name },
+  };
+  return writeFoldedRows(listed, options, io);
+}
+
+async function writePage(shown: ShownHistory, io: Io): Promise<void> {
+  const { historyDocument } = await import('../../reports/history-page.ts');
+  const { writeHtml } = await import('../../../base/reports/writers/html.ts');
+  const { name, target, records: grants, recorded } = shown;
+  const [gaps, missed] = [recorded?.coverage.gaps ?? [], recorded?.missed ?? []];
+  await io.out(
+    writeHtml(historyDocument({ name, target, grants, gaps, missed, notes: statements(shown) })),
+  );
+}
+
+/** `fencepost log` lists all of them. */
+const maxReleaseNotes = 10;
+
+function statements(shown: ShownHistory): readonly string[] {
+  const { complete, counter, total, records, recorded, releases, warnings } = shown;
+  const amount =
+    records.length < total
+      ? `the newest ${records.length} of ${grantWords(shown)}`
+      : grantWords(shown);
+  const server = complete === undefined ? '' : ` · ${completeWords(complete, recorded)}`;
+  return [
+    amount + server,
+    counter === undefined ? undefined : counterSentence(counter, records),
+    ...(recorded === undefined
+      ? []
+      : [...recordedSentences(recorded), ...missedSentences(recorded)]),
+    ...releases.slice(-maxReleaseNotes).map(releaseSentence),
+    ...warnings,
+  ].filter((line) => line !== undefined);
+}
+
+function grantWords({ name, total, waiting }: ShownHistory): string {
+  if (total === 0) return `no grants found for "${name}"; check the name with \`fencepost ls\``;
+  const grants = total - waiting;
+  const queue = waiting === 0 ? '' : `, ${waiting} waiting`;
+  return `${grants} grant${grants === 1 ? '' : 's'}${queue}`;
+}
+
+function completeWords(complete: Known<string>, recorded: Recorded | undefined): string {
+  if (complete.kind === 'unknown' && recorded !== undefined)
+    return `outside the recording, completeness unknown: ${complete.reason}`;
+  if (complete.kind === 'unknown') return `completeness ${unknownSentence(complete)}`;
+  const gap = complete.kind === 'partial' ? ` (${complete.reason})` : '';
+  return `complete ${complete.value}${gap}`;
+}

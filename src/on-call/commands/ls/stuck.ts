@@ -1,0 +1,387 @@
+/** `ls --stuck`: buffers a listing, then ranks its locks and prints their fixes. */
+import {
+  isAbandoned,
+  isDisconnected,
+  type StuckCause,
+  needsAttention,
+} from '../../../locks/model/diagnosis.ts';
+import { type LockSnapshot, isOtherRecord, type LockRef } from '../../../locks/model/lock.ts';
+import { editFlags } from '../../release/edit-flags.ts';
+import {
+  cureOf,
+  fitsBulkRelease,
+  withDetail,
+  withoutRelease,
+  type Cure,
+} from '../../triage/cure.ts';
+import type { Backend, ListTally } from '../../../locks/backend.ts';
+import type { Subject } from '../../triage/observe.ts';
+import { Triage } from '../../triage/triage.ts';
+import { shellQuote } from '../../../base/platform/terminal/escape.ts';
+import {
+  cureLines,
+  maxPrintedCures,
+  doubtLines,
+  type DiagnosedLock,
+  type ExplainedCounts,
+  rankedJson,
+} from '../../reports/stuck.ts';
+import type { Context } from '../../../cli/config/contexts-schema.ts';
+import type { Io } from '../../../cli/io.ts';
+import { refFlags } from '../common/lock-ref.ts';
+import { aboutLock, expectFlag } from '../common/next-command.ts';
+import { withProgress } from '../../../cli/output.ts';
+import { targetFlag } from '../../../cli/target-options.ts';
+import { recordingFlag } from '../common/recording-option.ts';
+import type { ListOptions } from './options.ts';
+import type { ListingSink } from './output.ts';
+import type { SavedListing } from './save.ts';
+import type { Totals } from './totals.ts';
+import { urlsOfEnvironment } from '../../../cli/chosen-targets.ts';
+import { countExplained, explanationOf } from '../../triage/explanation.ts';
+import { diagnosisOf, verdictOf } from '../../triage/verdict.ts';
+import { hasHoldLimit, isTimed } from '../../triage/max-hold.ts';
+import { summaryLines, type ListedLock, type ListSummary } from '../../reports/list.ts';
+import { linesBelowTable, type RankedTable } from '../../reports/ranked-table.ts';
+import { hasJobEnded } from '../../../locks/model/job.ts';
+import { lockNow } from '../../../locks/model/lock-now.ts';
+import { markerRows, markerSubject, possibleSubject } from '../../triage/marker-rows.ts';
+import { ranked } from '../../triage/ranking.ts';
+import { unknown } from '../../../base/domain/known.ts';
+import { maxSightings, type Sightings } from '../../sightings/sightings.ts';
+
+/** A target. One read from a capture has only `display`. */
+interface Source {
+  readonly display?: string;
+  readonly backend?: Backend;
+  readonly context?: Context | undefined;
+}
+
+type Row = ListedLock & DiagnosedLock & { readonly cure: Cure | undefined };
+
+interface Output {
+  readonly sink: ListingSink;
+  readonly totals: Totals;
+  readonly save?: SavedListing | undefined;
+}
+
+/** Each of the first locks is read again, for the evidence about its holder. */
+const maxInspected = 20;
+/** Without `--limit`, the table ends after this many undecided locks. */
+const maxUndecidedRows = 15;
+/** With the heading, the lines below the table and two prompts, they fill 24 lines. */
+const maxBriefRows = 17;
+const maxKeptRows = 1000;
+const maxRememberedNames = 50_000;
+
+export class StuckListing {
+  readonly #sources: readonly Source[];
+  readonly #options: ListOptions;
+  readonly #io: Io;
+  readonly #triage: Triage;
+  readonly #sightings: Sightings | undefined;
+  readonly #markers: Subject[] = [];
+  /** By target and name: whether several locks have the name, so that it needs a convention. */
+  readonly #isShared = new Map<string, boolean>();
+  readonly #rows = new Map<Subject, Row>();
+  /** The markers that have a row, and how many others each stands for. */
+  #similar: ReadonlyMap<Subject, number> = new Map();
+  #unrankedMarkers = 0;
+  #table: RankedTable | undefined;
+
+  constructor(sources: readonly Source[], options: ListOptions, io: Io, sightings?: Sightings) {
+    this.#sightings = sightings;
+    this.#sources = sources;
+    this.#options = options;
+    this.#io = io;
+    this.#triage = new Triage(options.from === undefined ? (options.observe ?? 'auto') : 'off', {
+      maxHoldMs: options.maxHold,
+      sightings,
+      mayDropSymptoms:
+        this.#isTable && (options.save ?? options.state ?? options.limit) === undefined,
+    });
+  }
+
+  add(lock: LockSnapshot, target: number): void {
+    this.#triage.add(lock, target);
+    const name = `${target} ${lock.ref.name}`;
+    if (lock.state !== 'free' && this.#isShared.size < maxRememberedNames)
+      this.#isShared.set(name, this.#isShared.has(name));
+  }
+
+  /** A record that a word has selected. It may be application data, so it is only ranked. */
+  addPossible(lock: LockSnapshot, target: number): void {
+    if (lock.state === 'free') return;
+    if (this.#markers.length < maxKeptRows || isDisconnected(lock))
+      this.#markers.push(possibleSubject(lock, target));
+    else this.#unrankedMarkers += 1;
+  }
+
+  addMarkers({ markers, expiringMarkers, server }: ListTally, target: number): void {
+    const origin = server ?? { endpoint: this.#origin(target).target, role: unknown('not read') };
+    for (const marker of [markers, expiringMarkers].flatMap((all) => all?.candidates() ?? [])) {
+      const idleMs = this.#sightings?.markerIdleMs(marker) ?? marker.idleMs;
+      this.#markers.push(markerSubject({ ...marker, idleMs }, origin, target));
+    }
+  }
+
+  async print(output: Output): Promise<void> {
+    const { sink, totals, save } = output;
+    const backends = this.#sources.map(({ backend }) => backend);
+    const { subjects, unranked, summary } = await withProgress(
+      'observing the locks',
+      this.#io,
+      () => this.#triage.finish(backends, this.#markers, this.#io.signal),
+    );
+    const isSelected = ({ lock }: Subject): boolean =>
+      this.#options.state?.includes(lock.state) !== false;
+    this.#similar = markerRows(this.#markers.filter(isSelected));
+    const wanted = [...subjects.filter(isSelected), ...this.#similar.keys()];
+    const first = ranked(await this.#withDetails(ranked(wanted)));
+    const ordered = first.concat(unranked.filter(isSelected));
+    this.#remember(ordered);
+    const listed = await this.#listSymptoms(ordered, output);
+    const stuck = listed.filter(isStuck);
+    // A lock that has changed hands is not stuck.
+    const held = ordered.filter(({ hasMoved }) => hasMoved !== true);
+    const ranking = await this.#rowsOf(held.slice(0, this.#rowCount(stuck.length)));
+    const rows = this.#shownRows(ranking, totals.summary());
+    if (this.#isTable) for (const row of rows) await sink.lock(row);
+    const explained = { ...summary.explained };
+    for (const subject of ordered) countExplained(explained, subject);
+    if (rows.length + summary.checked > 0) this.#table = this.#tableOf(rows, explained);
+    const undecided = rows.filter(({ diagnosis }) => diagnosis.verdict !== 'stuck');
+    const lacksVerdicts = save !== undefined || this.#options.output === 'name';
+    const counts = { ...summary, explained, confirmed: stuck.length };
+    totals.setStuck({ ...counts, ranking: ranking.map(rankedJson) }, [
+      ...(this.#isTable && held.length > rows.length
+        ? [`the table has the ${rows.length} most suspicious locks; --limit N shows more`]
+        : []),
+      ...(this.#isBrief ? [] : await this.#cureLines(stuck, listed)),
+      ...doubtLines(undecided),
+      ...this.#maxHoldHint(undecided),
+      ...(lacksVerdicts && listed.length > stuck.length
+        ? ['--save and -o name include undecided locks; check each holder before a release']
+        : []),
+    ]);
+  }
+
+  /** After `print`: whether a search by word has led to neither a row nor a claim. */
+  isFruitless({ search, claims }: ListSummary): boolean {
+    return search !== undefined && (this.#table?.rows ?? 0) + (claims?.possible.length ?? 0) === 0;
+  }
+
+  /** An empty listing of the same targets. */
+  restarted(): StuckListing {
+    return new StuckListing(this.#sources, this.#options, this.#io, this.#sightings);
+  }
+
+  /** Whoever searches by a word wants to see the lock, even if it is explained. */
+  #shownRows(ranking: readonly Row[], { search }: ListSummary): readonly Row[] {
+    if (!this.#isBrief || search !== undefined) return ranking;
+    return ranking.filter(({ explanation }) => explanation === undefined);
+  }
+
+  #tableOf(rows: readonly Row[], allExplained: ExplainedCounts): RankedTable {
+    const explained = { ...allExplained };
+    for (const { explanation } of rows)
+      if (explanation !== undefined) explained[explanation] = (explained[explanation] ?? 0) - 1;
+    const folded = rows.find(({ similar }) => similar !== undefined);
+    const { marker } = this.#markers.find(({ lock }) => lock === folded?.lock) ?? {};
+    return {
+      first: rows[0],
+      rows: rows.length,
+      markerRows: rows.filter(({ lock }) => isOtherRecord(lock)).length,
+      markers: {
+        ranked: this.#similar.size,
+        similar: [...this.#similar.values()].reduce(
+          (sum, count) => sum + count,
+          this.#unrankedMarkers,
+        ),
+      },
+      foldedPattern: marker?.isNamed === false ? marker.family : undefined,
+      explained,
+      isLive: this.#options.from === undefined,
+    };
+  }
+
+  async #cureLines(
+    stuck: readonly Subject[],
+    listed: readonly Subject[],
+  ): Promise<readonly string[]> {
+    const lines = cureLines(await this.#rowsOf(stuck.slice(0, maxPrintedCures + 1)));
+    if (listed.length < 2 || !listed.every(({ lock }) => isAbandoned(lock))) return lines;
+    for (const subject of listed)
+      if (!fitsBulkRelease(subject, (await this.#diagnose(subject)).cure)) return lines;
+    return [...lines, ...this.#bulkCure()];
+  }
+
+  /** The lines for stderr, after `print`. */
+  notes(summary: ListSummary): readonly string[] {
+    const { errIsTerminal, columns } = this.#io;
+    if (this.#table === undefined || !this.#isBrief) return summaryLines(summary);
+    return linesBelowTable(summary, this.#table, errIsTerminal ? columns : undefined);
+  }
+
+  get #isBrief(): boolean {
+    return this.#options.output === 'table' && this.#options.verbose !== true;
+  }
+
+  get #isTable(): boolean {
+    return ['table', 'wide'].includes(this.#options.output);
+  }
+
+  /** Programs may release what they read, so other formats and captures get only the locks with a symptom. */
+  async #listSymptoms(
+    ordered: readonly Subject[],
+    { sink, totals, save }: Output,
+  ): Promise<readonly Subject[]> {
+    const listed: Subject[] = [];
+    for (const subject of ordered.filter(hasSymptom)) {
+      if (totals.full()) break;
+      listed.push(subject);
+      totals.count(subject.lock);
+      await save?.lock(subject.lock, subject.target);
+      if (!this.#isTable) await sink.lock(await this.#diagnose(subject));
+    }
+    return listed;
+  }
+
+  #rowCount(stuck: number): number {
+    const maxRows = this.#isBrief ? maxBriefRows : Infinity;
+    return this.#options.limit ?? Math.min(stuck + maxUndecidedRows, maxRows);
+  }
+
+  async #rowsOf(subjects: readonly Subject[]): Promise<readonly Row[]> {
+    const rows: Row[] = [];
+    for (const subject of subjects) rows.push(await this.#diagnose(subject));
+    return rows;
+  }
+
+  #remember(ordered: readonly Subject[]): void {
+    for (const { lock, readAtMs, hasMoved } of ordered.slice(0, maxSightings)) {
+      if (hasMoved !== true)
+        this.#sightings?.note(lockNow(lock, undefined, readAtMs, performance.now()));
+    }
+  }
+
+  #maxHoldHint(undecided: readonly DiagnosedLock[]): readonly string[] {
+    const { maxHold, from } = this.#options;
+    const canDecide = ({ lock }: DiagnosedLock): boolean =>
+      !isOtherRecord(lock) &&
+      hasHoldLimit(lock) &&
+      (isTimed(lock) || this.#sources.some((one) => one.backend?.hasTables !== true));
+    return (maxHold ?? from) === undefined && undecided.some(canDecide)
+      ? [
+          'if no healthy holder needs over 30s, ls --stuck --max-hold 30s watches that long and marks longer holds',
+        ]
+      : [];
+  }
+
+  async #withDetails(subjects: readonly Subject[]): Promise<readonly Subject[]> {
+    const detailed: Subject[] = [];
+    for (const subject of subjects.slice(0, maxInspected)) {
+      const backend = this.#sources[subject.target]?.backend;
+      detailed.push(
+        backend && !subject.marker ? await withDetail(subject, backend, this.#io.signal) : subject,
+      );
+    }
+    return [...detailed, ...subjects.slice(maxInspected)];
+  }
+
+  /** Planning is costly and can send requests, so only the first rows are planned, and each once. */
+  async #diagnose(subject: Subject): Promise<Row> {
+    const row = this.#rows.get(subject) ?? (await this.#plan(subject));
+    if (this.#rows.size < maxKeptRows) this.#rows.set(subject, row);
+    return row;
+  }
+
+  async #plan(subject: Subject): Promise<Row> {
+    const { lock, target } = subject;
+    const diagnosis = diagnosisOf(subject);
+    const usual = await this.#usualCure(subject);
+    const cure = diagnosis.verdict === 'stuck' ? usual : usual && withoutRelease(usual, subject);
+    const similar = this.#similar.get(subject);
+    const command = cure && this.#command(subject, cure);
+    return {
+      ...this.#origin(target),
+      lock,
+      diagnosis: { ...diagnosis, advice: usual?.advice ?? diagnosis.advice, command },
+      job: subject.job,
+      explanation: explanationOf(subject),
+      similar: similar === 0 ? undefined : similar,
+      cure,
+    };
+  }
+
+  async #usualCure(subject: Subject): Promise<Cure | undefined> {
+    const { lock, target } = subject;
+    const backend = this.#sources[target]?.backend;
+    if (backend === undefined) return undefined;
+    if (hasSymptom(subject)) return cureOf(subject, backend, this.#io.signal);
+    return { action: 'show', ref: lock.ref };
+  }
+
+  #origin(target: number): { readonly target: string; readonly context: string | undefined } {
+    const { backend, display = '', context } = this.#sources[target] ?? {};
+    return { target: backend?.display ?? display, context: context?.name };
+  }
+
+  #command(subject: Subject, { action, ref, expect, endSession = false, edit }: Cure): string {
+    const { target } = subject;
+    const context = this.#sources[target]?.context;
+    const { pattern = [] } = this.#options;
+    const selection = this.#selection(subject, ref);
+    // Production requires a reason on the command line, so the plan comes first.
+    const needsStatement = action === 'release' && !hasJobEnded(subject.job);
+    const reason = needsStatement ? '--holder-stopped "…"' : '--reason "…"';
+    const execution = context?.production === true ? reason : '--execute';
+    return aboutLock(action, ref.name, [
+      ...this.#targetFlags(target, action),
+      ...(action === 'clean' ? [] : recordingFlag(this.#options)),
+      ...refFlags({ pattern, ...selection }, ref),
+      ...editFlags(edit),
+      ...(endSession ? ['--end-session'] : []),
+      ...(action === 'show' ? [] : [...expectFlag(expect), execution]),
+    ]);
+  }
+
+  /** The convention, if the name alone would not select the record as a lock. */
+  #selection({ lock, target, marker }: Subject, { name }: LockRef): Pick<LockRef, 'convention'> {
+    if (marker !== undefined) return marker.holds === 'owner' ? {} : { convention: 'plain' };
+    const isShared = name === lock.ref.name && this.#isShared.get(`${target} ${name}`);
+    return isShared === true ? { convention: lock.recognition.convention } : {};
+  }
+
+  #targetFlags(index: number, action: StuckCause['action']): readonly string[] {
+    const context = this.#sources[index]?.context;
+    const usesOtherAccount = action !== 'show' && context?.release !== undefined;
+    const options: ListOptions = usesOtherAccount
+      ? { ...this.#options, passwordIsReadOnly: true }
+      : this.#options;
+    // The current context can change before the command is run.
+    if (context !== undefined) return targetFlag({ ...options, context: [context.name] });
+    if (this.#sources.length === 1) return targetFlag(options);
+    const urls = options.target ?? urlsOfEnvironment(this.#io) ?? [];
+    return targetFlag({ ...options, target: urls.slice(index, index + 1) });
+  }
+
+  /** Offered only for the complete listing of one target. */
+  #bulkCure(): readonly string[] {
+    const { save, state, limit } = this.#options;
+    if (this.#sources.length > 1 || (state ?? limit) !== undefined) return [];
+    const words = [shellQuote(save ?? 'FILE'), ...this.#targetFlags(0, 'release'), '--execute'];
+    return [
+      `To release all of them${save === undefined ? ', add --save FILE, then run' : ''}:`,
+      `  fencepost release --from ${words.join(' ')}`,
+    ];
+  }
+}
+
+function hasSymptom({ lock, marker }: Subject): boolean {
+  return marker === undefined && needsAttention(lock);
+}
+
+function isStuck(subject: Subject): boolean {
+  return verdictOf(subject).verdict === 'stuck';
+}

@@ -1,0 +1,116 @@
+/**
+ * Matches a resource's ledger to the operations. The ledger resolves lost replies and shows
+ * attempts that no caller recorded.
+ */
+import { fields } from '../../locks/history/model/event-fields.ts';
+import type { ObservationRow } from '../../locks/history/model/event-rows.ts';
+import type { ExactNumber } from '../../locks/history/model/event-table.ts';
+import type {
+  Attempt,
+  Fate,
+  HistoryGrant,
+  IndexedLock,
+  Operation,
+} from '../../locks/history/model/history.ts';
+
+export interface Ledger {
+  /** The ledger row that each operation wrote. */
+  readonly rowOf: ReadonlyMap<Operation, ObservationRow>;
+  /** Rows that no operation of the history explains. */
+  readonly alone: readonly ObservationRow[];
+}
+
+/** Each row belongs to one operation at most, and each operation has one row at most. */
+export function readLedger(lock: IndexedLock): Ledger {
+  const rowOf = new Map<Operation, ObservationRow>();
+  const alone: ObservationRow[] = [];
+  const open = new OpenAttempts(lock.attempts);
+  for (const row of lock.observations) {
+    // Completing an effect is not a second effect.
+    if (row.fact !== 'effect-row' || row.business === 'complete-effect') continue;
+    const found = open.take(row);
+    if (found === undefined) alone.push(row);
+    else rowOf.set(found.operation, row);
+  }
+  return { rowOf, alone };
+}
+
+type Mark = ExactNumber | string | undefined;
+
+/** Keys for finding a row's attempt. The first one that the row has is used. */
+const marks: readonly {
+  readonly ofRow: (row: ObservationRow) => Mark;
+  readonly ofAttempt: (attempt: Attempt) => Mark;
+}[] = [
+  { ofRow: (row) => row.exact(fields.fence), ofAttempt: ({ token }) => token },
+  { ofRow: (row) => row.effectId, ofAttempt: ({ operation }) => operation.invoke.effectId },
+  { ofRow: (row) => row.subject, ofAttempt: ({ operation }) => operation.invoke.subject },
+  { ofRow: () => 'any', ofAttempt: () => undefined },
+];
+
+/** Attempts not yet matched to a row, in order. */
+class OpenAttempts {
+  readonly #byMark: readonly ReadonlyMap<Mark, Set<Attempt>>[];
+
+  constructor(attempts: readonly Attempt[]) {
+    this.#byMark = marks.map(({ ofAttempt }) => {
+      const lists = new Map<Mark, Set<Attempt>>();
+      for (const attempt of attempts) {
+        const same = lists.get(ofAttempt(attempt));
+        if (same === undefined) lists.set(ofAttempt(attempt), new Set([attempt]));
+        else same.add(attempt);
+      }
+      return lists;
+    });
+  }
+
+  /** Removes and returns the first matching attempt. One without the key can match any row. */
+  take(row: ObservationRow): Attempt | undefined {
+    const at = marks.findIndex(({ ofRow }) => ofRow(row) !== undefined);
+    const lists = this.#byMark[at];
+    for (const mark of [marks[at]?.ofRow(row), undefined]) {
+      for (const attempt of lists?.get(mark) ?? []) {
+        if (!explains(attempt, row)) continue;
+        marks.forEach(({ ofAttempt }, other) => {
+          this.#byMark[other]?.get(ofAttempt(attempt))?.delete(attempt);
+        });
+        return attempt;
+      }
+    }
+    return undefined;
+  }
+}
+
+/** The grant that a row was written under, by its token or its owner. */
+export function grantOfRow(
+  { fence, owner }: ObservationRow,
+  lock: IndexedLock,
+): HistoryGrant | undefined {
+  return lock.grants.find((grant) =>
+    fence === undefined || grant.fence === undefined
+      ? owner !== undefined && grant.owner === owner
+      : grant.fence === fence && isSame(grant.owner, owner),
+  );
+}
+
+/** Returns an attempt's outcome from its reply, or else from the ledger. */
+export function fateIn({ rowOf }: Ledger, { operation, fate }: Attempt): Fate {
+  const row = fate === 'maybe' ? rowOf.get(operation) : undefined;
+  if (row === undefined) return fate;
+  return row.accepted === false ? 'refused' : 'counted';
+}
+
+function explains({ operation: { invoke }, ownerId, fate }: Attempt, row: ObservationRow): boolean {
+  const counted = row.accepted !== false;
+  return (
+    (ownerId === 0 || [0, ownerId].includes(row.id(fields.owner))) &&
+    isSame(invoke.effectId, row.effectId) &&
+    isSame(invoke.subject, row.subject) &&
+    (fate === 'maybe' || counted === (fate === 'counted'))
+  );
+}
+
+/** A missing value matches anything. */
+function isSame(a: string | undefined, b: string | undefined): boolean {
+  return a === undefined || b === undefined || a === b;
+}

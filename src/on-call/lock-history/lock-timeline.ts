@@ -1,0 +1,226 @@
+/**
+ * Builds a lock's timeline from client events: grants, renewals, the end of each hold, accepted and
+ * refused work, and intervals of concurrent work.
+ */
+import { isBusiness } from '../../locks/history/model/attempts.ts';
+import type { ObservationRow } from '../../locks/history/model/event-rows.ts';
+import type {
+  HistoryGrant,
+  HistoryFacts,
+  IndexedLock,
+  Operation,
+} from '../../locks/history/model/history.ts';
+import { grantName } from '../../locks/history/model/witness.ts';
+import { fateIn, grantOfRow, readLedger, type Ledger } from './ledger.ts';
+
+export interface LockTimelineEntry {
+  /** Nanoseconds since the first event. Undefined if the entry is on a different clock. */
+  readonly atNs: number | undefined;
+  readonly what: string;
+  /** Marks an anomaly, such as concurrent work. */
+  readonly flag: boolean;
+}
+
+/** Two attempts worked under one exclusive lock at once. */
+export interface WorkOverlap {
+  readonly first: string;
+  readonly second: string;
+  readonly fromNs: number;
+  readonly toNs: number;
+  /** The older attempt's work during the overlap, by outcome. */
+  readonly counted: number;
+  readonly refused: number;
+}
+
+export interface LockTimeline {
+  /** Sorted by time. */
+  readonly entries: readonly LockTimelineEntry[];
+  readonly overlaps: readonly WorkOverlap[];
+}
+
+/** More overlaps than this add nothing to an incident report. */
+const maxOverlaps = 1000;
+
+/**
+ * Builds the lock's timeline. Open-ended holds end at the last event.
+ * @param seen entries from other sources, merged by time
+ */
+export function tellLock(
+  lock: IndexedLock,
+  facts: Pick<HistoryFacts, 'endNs' | 'timeOf'>,
+  seen: readonly LockTimelineEntry[] = [],
+): LockTimeline {
+  const ledger = readLedger(lock);
+  const timeOf = (row: ObservationRow): number | undefined =>
+    row.clock === undefined ? facts.timeOf(row) : undefined;
+  const alone = ledger.alone.map((row) => ({
+    row,
+    atNs: timeOf(row),
+    grant: grantOfRow(row, lock),
+  }));
+  const overlaps = overlapsOf(lock, { endNs: facts.endNs, ledger, alone });
+  const entries = [
+    ...seen,
+    ...lock.grants.flatMap((grant, at) => grantEntries(grant, lock.grants[at - 1])),
+    ...lock.operations.flatMap((operation) => workEntry(operation, ledger)),
+    ...alone.map(rowEntry),
+    ...lock.observations.flatMap((fact) =>
+      fact.fact === 'removal' || fact.fact === 'expiry'
+        ? [
+            entry(
+              facts.timeOf(fact),
+              `record of ${fact.owner ?? '?'} ended: ${fact.cause ?? fact.fact} (${fact.witness})`,
+            ),
+          ]
+        : [],
+    ),
+    ...overlaps.map(({ fromNs, first, second }) =>
+      entry(fromNs, `${first} and ${second} work concurrently from here`, true),
+    ),
+  ];
+  const place = ({ atNs = Infinity }: LockTimelineEntry): number => atNs;
+  // Subtracting two unknown times would give NaN.
+  entries.sort((a, b) => (place(a) < place(b) ? -1 : place(a) > place(b) ? 1 : 0));
+  return { entries, overlaps };
+}
+
+function entry(atNs: number | undefined, what: string, flag = false): LockTimelineEntry {
+  return { atNs, what, flag };
+}
+
+function grantEntries(
+  grant: HistoryGrant,
+  before: HistoryGrant | undefined,
+): readonly LockTimelineEntry[] {
+  const name = grantName(grant);
+  const took = before !== undefined && before.worker !== grant.worker;
+  const lease = grant.leaseMs === undefined ? '' : `, lease ${grant.leaseMs} ms`;
+  const entries = [
+    entry(
+      grant.grantedNs,
+      `granted to ${name}${lease}${took ? `, after ${grantName(before)}` : ''}`,
+    ),
+    ...grant.renewals.map((renewal) => entry(renewal.replyNs, `renewed by ${name}`)),
+  ];
+  if (grant.release !== undefined)
+    entries.push(entry(grant.release.startNs, `released by ${name}`));
+  else if (grant.validUntilNs < Infinity) {
+    entries.push(entry(grant.validUntilNs, `lease of ${name} expired without a release`));
+  }
+  if (grant.lossNs < Infinity)
+    entries.push(entry(grant.lossNs, `${name} notified that it lost the lock`));
+  return entries;
+}
+
+function workEntry(operation: Operation, { rowOf }: Ledger): readonly LockTimelineEntry[] {
+  const { invoke, complete, outcome, replyNs, startNs } = operation;
+  if (!isBusiness(invoke.action)) return [];
+  const step = stepWords(invoke.worker, invoke.business ?? invoke.action, invoke);
+  if (outcome === 'unknown') {
+    const row = rowOf.get(operation);
+    const late = row === undefined ? '' : `; the resource reports ${decisionWords(row)}`;
+    return [entry(startNs, `${step}: no answer${late}`, row?.accepted === false)];
+  }
+  const code = complete?.code === undefined ? '' : ` ${complete.code}`;
+  const refused = outcome === 'fail';
+  return [entry(replyNs, `${step} ${refused ? 'REFUSED' : 'accepted'}${code}`, refused)];
+}
+
+/** An attempt that only the resource recorded. */
+interface LoneRow {
+  readonly row: ObservationRow;
+  readonly atNs: number | undefined;
+  readonly grant: HistoryGrant | undefined;
+}
+
+function rowEntry({ row, atNs, grant }: LoneRow): LockTimelineEntry {
+  const who = grant?.worker ?? (row.witness === 'ledger' ? row.owner : row.process) ?? '?';
+  const step = stepWords(who, row.business ?? 'work', row);
+  return entry(atNs, `${step} ${decisionWords(row)} (${row.witness})`, row.accepted === false);
+}
+
+function decisionWords({ accepted, cause }: ObservationRow): string {
+  const reason = cause === undefined ? '' : ` ${cause}`;
+  return `${accepted === false ? 'REFUSED' : 'accepted'}${reason}`;
+}
+
+function stepWords(
+  who: string,
+  what: string,
+  about: { readonly subject: string | undefined; readonly fence: bigint | undefined },
+): string {
+  const subject = about.subject === undefined ? '' : ` ${about.subject}`;
+  return `${who}: ${what}${subject}${about.fence === undefined ? '' : ` with fence ${about.fence}`}`;
+}
+
+interface Work {
+  readonly grant: HistoryGrant;
+  readonly fromNs: number;
+  readonly toNs: number;
+}
+
+interface WorkFacts {
+  readonly endNs: number;
+  readonly ledger: Ledger;
+  readonly alone: readonly LoneRow[];
+}
+
+/**
+ * Returns the period in which a holder worked. It ends at the release or loss notification, or else
+ * at the holder's deadline, because the holder may have died. Evidence of later work extends it.
+ */
+function workOf(grant: HistoryGrant, lock: IndexedLock, { endNs, alone }: WorkFacts): Work {
+  const stoppedNs = Math.min(grant.release?.startNs ?? Infinity, grant.lossNs);
+  const believed = stoppedNs === Infinity ? grant.validUntilNs : stoppedNs;
+  const signs = [
+    ...lock.attempts
+      .filter(({ operation }) => operation.grant === grant)
+      .map(({ operation: { startNs, replyNs } }) => (replyNs === Infinity ? startNs : replyNs)),
+    ...alone.flatMap((one) => (one.grant === grant && one.atNs !== undefined ? [one.atNs] : [])),
+  ];
+  const lastSign = signs.reduce((last, sign) => Math.max(last, sign), 0);
+  const toNs = Math.max(believed === Infinity ? endNs : believed, lastSign);
+  return { grant, fromNs: grant.grantedNs, toNs };
+}
+
+function overlapsOf(lock: IndexedLock, facts: WorkFacts): readonly WorkOverlap[] {
+  const work = lock.grants
+    .filter(({ sharing }) => sharing === undefined)
+    .map((grant) => workOf(grant, lock, facts))
+    .sort((a, b) => a.fromNs - b.fromNs);
+  const overlaps: WorkOverlap[] = [];
+  for (const [at, first] of work.entries()) {
+    for (const second of work.slice(at + 1)) {
+      if (second.fromNs >= first.toNs || overlaps.length >= maxOverlaps) break;
+      const toNs = Math.min(first.toNs, second.toNs);
+      const fates = fatesWithin(first.grant, { fromNs: second.fromNs, toNs }, lock, facts);
+      overlaps.push({
+        first: grantName(first.grant),
+        second: grantName(second.grant),
+        fromNs: second.fromNs,
+        toNs,
+        counted: fates.filter((fate) => fate === 'counted').length,
+        refused: fates.filter((fate) => fate === 'refused').length,
+      });
+    }
+  }
+  return overlaps;
+}
+
+/** Returns the outcomes of the work done under a grant in the interval. */
+function fatesWithin(
+  grant: HistoryGrant,
+  { fromNs, toNs }: Pick<Work, 'fromNs' | 'toNs'>,
+  lock: IndexedLock,
+  { ledger, alone }: WorkFacts,
+): readonly string[] {
+  return [
+    ...lock.attempts
+      .filter(({ operation: one }) => one.grant === grant)
+      .filter(({ operation: { startNs, replyNs } }) => startNs <= toNs && replyNs > fromNs)
+      .map((attempt) => fateIn(ledger, attempt)),
+    ...alone
+      .filter((one) => one.grant === grant && (one.atNs ?? -1) >= fromNs && (one.atNs ?? 0) <= toNs)
+      .map(({ row }) => (row.accepted === false ? 'refused' : 'counted')),
+  ];
+}

@@ -1,0 +1,54 @@
+/** What the tests saw of the lock, for the questions that a person signs. */
+import type { PointId } from '../../locks/model/audit/point-ids.ts';
+import { formatDuration, type TimeRange } from '../../base/domain/duration.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
+import { joinRanges, rangeOf, type LockUse } from '../../chaos/result/lock-use.ts';
+import type { CaseTrack } from './tracks.ts';
+
+const describers: Readonly<Partial<Record<PointId, (uses: readonly LockUse[]) => string>>> = {
+  scope: (uses) => `locks ${[...new Set(uses.flatMap(({ names }) => names))].join(', ')}`,
+  waiting(uses) {
+    const retries = joinRanges(uses.map(({ retryIntervals }) => retryIntervals));
+    return retries
+      ? `retries a busy lock after ${rangeText(retries)}`
+      : 'was not seen to retry a busy lock';
+  },
+  ttl(uses) {
+    const lease = rangeOf(uses.flatMap(({ leaseMs }) => leaseMs ?? []));
+    const hold = rangeOf(uses.flatMap(({ holdMs }) => holdMs ?? []));
+    return [
+      lease ? `has a lease of ${rangeText(lease)}` : 'has no lease of a known length',
+      ...(hold ? [`held the lock for ${rangeText(hold)} with the test data`] : []),
+      `and ${renewalText(uses)}`,
+    ].join(', ');
+  },
+};
+
+/** The shortest lease of the current code. */
+export function observedLeaseMs(tracks: readonly CaseTrack[]): number | undefined {
+  const own = tracks.filter(
+    ({ hasChanged, standing }) => !hasChanged && standing !== 'other-system',
+  );
+  return rangeOf(own.flatMap(({ result }) => result.lockUse?.leaseMs ?? []))?.minMs;
+}
+
+export function observedFor(id: PointId, tracks: readonly CaseTrack[]): readonly string[] {
+  const current = tracks.filter(
+    ({ outdated, standing }) => outdated === undefined && standing !== 'other-system',
+  );
+  const describe = describers[id];
+  return [...groupBy(current, ({ subject }) => subject)].flatMap(([subject, own]) => {
+    const uses = own.flatMap(({ result }) => result.lockUse ?? []);
+    return describe === undefined || uses.length === 0 ? [] : `${subject} ${describe(uses)}`;
+  });
+}
+
+function renewalText(uses: readonly LockUse[]): string {
+  const intervals = joinRanges(uses.map(({ renewalIntervals }) => renewalIntervals));
+  if (intervals) return `renews it every ${rangeText(intervals)}`;
+  return uses.some(({ renews }) => renews) ? 'renews it' : 'did not renew it during that work';
+}
+
+function rangeText({ minMs, maxMs }: TimeRange): string {
+  return [...new Set([formatDuration(minMs), formatDuration(maxMs)])].join(' to ');
+}

@@ -1,0 +1,219 @@
+/** Chooses the saved result that decides for each scenario, and for each fault of a test. */
+import type { SourceResult } from '../model/checklist.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
+import { isContrary, judgeResult } from '../../chaos/result/outcome.ts';
+import type { Case, ChaosResult } from '../../chaos/result/result.ts';
+import type { RunOutcome } from '../../chaos/model/run-report.ts';
+import {
+  standingOf,
+  standings,
+  type ServiceEvidence,
+  type Standing,
+  type SubjectFile,
+} from './evidence.ts';
+import { changedResult, staleText } from './staleness.ts';
+
+/** The cases of one result that have the same subject, fault and lock system. */
+export interface CaseTrack extends Pick<
+  Case,
+  | 'subject'
+  | 'fault'
+  | 'code'
+  | 'servers'
+  | 'source'
+  | 'isPartial'
+  | 'lacksPairs'
+  | 'isSample'
+  | 'keyTrial'
+  | 'hasUnconfirmedViolation'
+> {
+  readonly result: ChaosResult;
+  readonly cases: readonly Case[];
+  readonly standing: Standing;
+  readonly outcome: RunOutcome;
+  /** The tested code or Compose file has changed since the result. */
+  readonly hasChanged: boolean;
+  /** Why the result no longer counts as a pass. */
+  readonly outdated: Pick<SourceResult, 'state' | 'text'> | undefined;
+}
+
+/**
+ * Newest first, by the start of the last shard, so that a run between two shards cannot hide a problem in the
+ * later shard.
+ */
+export function allTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly CaseTrack[] {
+  const timeOf = ({ outcome, result }: CaseTrack): string =>
+    outcome === 'passed' ? result.startedAt : result.lastStartedAt;
+  const tracks = evidence.results
+    .flatMap((result) =>
+      [...groupBy(result.cases, (one) => keyOf(one, evidence)).values()].flatMap((cases) =>
+        trackOf(result, cases, evidence, maxAgeMs),
+      ),
+    )
+    .sort((a, b) => timeOf(b).localeCompare(timeOf(a)));
+  const onOwnServers = tracks.filter(
+    (one) =>
+      isOnOwnServers(one) && one.isSample !== true && one.outdated === undefined && hasRun(one),
+  );
+  // If the code could not start in the lab, its result on the team's servers decides.
+  return tracks.filter(
+    (track) =>
+      track.servers.place !== 'lab' ||
+      hasRun(track) ||
+      !onOwnServers.some(({ subject, code }) => subject === track.subject && code === track.code),
+  );
+}
+
+/** Whether the program reached its lock or a verdict, under any fault of the same test. */
+export function hasRun({ result: { lockUse, cases } }: CaseTrack): boolean {
+  return (
+    lockUse !== undefined ||
+    cases.some(({ verdicts }) =>
+      verdicts.some(({ verdict }) => ['held', 'violated'].includes(verdict)),
+    )
+  );
+}
+
+export function decidingTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly CaseTrack[] {
+  const groups = groupBy(allTracks(evidence, maxAgeMs), (one) => keyOf(one, evidence));
+  const deciding = [...groups.values()].flatMap((tracks) => decide(tracks) ?? []);
+  return deciding.filter(
+    (track) => !isCutShort(track) && !deciding.some((other) => retires(other, track)),
+  );
+}
+
+/** Whether the test found a violation, and did not run all of its trials. */
+export function endedAtViolation({ cases }: ChaosResult): boolean {
+  return (
+    cases.some(({ isPartial }) => isPartial) &&
+    cases.some(({ verdicts }) => verdicts.some(isContrary))
+  );
+}
+
+/** Whether a fault is unfinished only because the test stopped at a violation under another fault. */
+function isCutShort({ isPartial, outcome, result }: CaseTrack): boolean {
+  return isPartial && outcome === 'passed' && endedAtViolation(result);
+}
+
+/** Whether a current result makes an older result of the same subject irrelevant. */
+function retires(current: CaseTrack, old: CaseTrack): boolean {
+  const isFinal = !current.isPartial || current.outcome === 'failed';
+  const isWhole = isFinal && current.isSample !== true && current.outdated === undefined;
+  if (!isWhole || current.standing === 'other-system') return false;
+  if (current.subject !== old.subject || current.code !== old.code) return false;
+  if (old.isSample === true) return retiresSample(current, old);
+  // A fault that a scenario no longer has must not keep its point open.
+  return (
+    old.outdated !== undefined &&
+    old.outcome !== 'failed' &&
+    (old.hasChanged || isLater(current, old))
+  );
+}
+
+function retiresSample(current: CaseTrack, sample: CaseTrack): boolean {
+  if (sample.outdated !== undefined && sample.outcome !== 'failed') return true;
+  const isRepeated = current.standing === sample.standing && isLater(current, sample);
+  return current.fault === sample.fault && (sample.hasChanged || isRepeated);
+}
+
+function isLater(one: CaseTrack, other: CaseTrack): boolean {
+  return one.result.startedAt > other.result.startedAt;
+}
+
+/**
+ * The newest result decides, with three exceptions:
+ * - A partial test that found nothing replaces no result.
+ * - After a revert, the result of the restored code counts again.
+ * - A pass on less relevant servers does not replace the result of the same code on the team's servers.
+ */
+function decide(tracks: readonly CaseTrack[]): CaseTrack | undefined {
+  const conclusive = tracks.filter(({ isPartial, outcome }) => !isPartial || outcome !== 'passed');
+  const [latest = tracks[0]] = conclusive;
+  const restored = conclusive.find(({ source, hasChanged }) => source !== undefined && !hasChanged);
+  const newest = latest?.hasChanged === true ? (restored ?? latest) : latest;
+  if (newest?.outcome !== 'passed') return newest;
+  const closer = standings
+    .slice(standings.indexOf(newest.standing) + 1)
+    .flatMap(
+      (standing) => conclusive.find((one) => one.standing === standing && !one.hasChanged) ?? [],
+    );
+  const stands = ({ outcome, outdated }: CaseTrack): boolean =>
+    outcome === 'failed' || (outcome === 'passed' && outdated === undefined);
+  return closer.findLast(stands) ?? newest;
+}
+
+function keyOf(
+  { subject, code, fault, servers, isSample }: Case | CaseTrack,
+  { identify }: ServiceEvidence,
+): string {
+  return JSON.stringify([subject, code, fault, isSample, identify(servers.kind ?? '')?.system]);
+}
+
+function trackOf(
+  result: ChaosResult,
+  cases: readonly Case[],
+  evidence: ServiceEvidence,
+  maxAgeMs: number,
+): readonly CaseTrack[] {
+  const [first] = cases;
+  if (first === undefined) return [];
+  const change =
+    changedResult(first.source, evidence) ?? changedResult(first.servers.source, evidence);
+  const tooOld = staleText(result.oldestTrialAt ?? result.startedAt, maxAgeMs, evidence.nowMs);
+  return [
+    {
+      ...first,
+      result,
+      cases,
+      standing: standingOf(first.servers, evidence),
+      outcome: outcomeOf(result, cases),
+      hasChanged: change?.state === 'stale',
+      outdated: tooOld === undefined ? change : { state: 'stale', text: tooOld },
+    },
+  ];
+}
+
+/** A violation stands, even if the test was interrupted after it. */
+function outcomeOf(result: ChaosResult, cases: readonly Case[]): RunOutcome {
+  if (cases.some(({ verdicts }) => verdicts.some(isContrary))) return 'failed';
+  const { outcome, exitCode } = judgeResult({ ...result, cases, omissions: [] });
+  return outcome === 'passed' && exitCode !== 0 ? 'inconclusive' : outcome;
+}
+
+/** Whether a trial showed an unconfirmed violation. `--collect` does not repeat it, because a pass would hide it. */
+export function hasDoubtfulViolation({
+  hasUnconfirmedViolation,
+  isPartial,
+  outcome,
+  outdated,
+}: CaseTrack): boolean {
+  return (
+    hasUnconfirmedViolation === true &&
+    !isPartial &&
+    outcome === 'inconclusive' &&
+    outdated === undefined
+  );
+}
+
+export function trackName({
+  subject,
+  code,
+  fault,
+}: Pick<CaseTrack, 'subject' | 'code' | 'fault'>): string {
+  if (fault === undefined) return `scenario ${subject}`;
+  return `${code === 'statements' ? 'statements of' : 'test'} ${subject} (${fault})`;
+}
+
+export function isOnOwnServers({ standing }: CaseTrack): boolean {
+  return standing === 'deployment' || standing === 'other-servers';
+}
+
+/** Whether a result came from this file. Older results name only their subject. */
+export function isResultOf(file: SubjectFile, { subject, code, source }: CaseTrack): boolean {
+  return (
+    subject === file.name &&
+    code !== 'example' &&
+    (code === 'program') === file.isApplication &&
+    (source === undefined || file.isSource(source))
+  );
+}

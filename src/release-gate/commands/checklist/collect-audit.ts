@@ -1,0 +1,148 @@
+/** The first step of `checklist --collect`: identifies the chosen servers, and audits them. */
+import { standingOf, type ServiceEvidence } from '../../checklist/evidence.ts';
+import { observedLeaseMs } from '../../checklist/observed.ts';
+import { decidingTracks } from '../../checklist/tracks.ts';
+import type { GatedService } from '../../model/checklist.ts';
+import type { CaseServers } from '../../../chaos/result/result.ts';
+import { lockChannel } from '../../../chaos/model/app-report.ts';
+import { ignoreExpected } from '../../../base/domain/errors.ts';
+import { displayTarget, type Target } from '../../../base/domain/target.ts';
+import { isPlainName } from '../../../chaos/lab/lab-spec.ts';
+import { parseTarget, targetKinds } from '../../../systems/registry.ts';
+import { planCompose, withCopy } from '../../../cli/runs/compose.ts';
+import type { Io } from '../../../cli/io.ts';
+import { provenanceOf } from '../../../cli/runs/provenance.ts';
+import { namedTarget } from '../../../cli/target-options.ts';
+import { audit } from '../audit/run.ts';
+import { refuseLiveServerOptions, usage } from '../../../cli/runs/lab-options.ts';
+import type { ChecklistOptions } from './options.ts';
+import { collectedAuditFile, saveInRuns } from './saved-runs.ts';
+import { printable } from '../../../base/platform/terminal/escape.ts';
+import { lockIn } from '../../../scenario-run/commands/run/compose.ts';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { faultsWhere } from '../../../chaos/fault-table/table.ts';
+import { permissionsOf } from '../../../cli/runs/permission.ts';
+
+export type CollectingServers = Pick<CaseServers, 'kind' | 'place' | 'target'> & {
+  readonly primaryName?: string | undefined;
+};
+
+/** Programs often have the name of their Sentinel primary in their code, so the lab uses it too. */
+function labPrimaryName(target: Target | undefined): string | undefined {
+  const name = target?.scheme.primaryNameOf?.(target) ?? '';
+  return isPlainName(name) ? name : undefined;
+}
+
+/** A saved audit can have a URL that this version does not accept. */
+function targetOf({ target }: GatedService): Target | undefined {
+  try {
+    return target === undefined ? undefined : parseTarget(target);
+  } catch (error) {
+    ignoreExpected(error);
+    return undefined;
+  }
+}
+
+/** Adds the profile and the waivers beside the checklist, unless an option or a variable names others. */
+export function withFilesBeside(
+  checklistFile: string,
+  options: ChecklistOptions,
+  { env }: Io,
+): ChecklistOptions {
+  const beside = (name: 'profile' | 'waivers', variable: string): Partial<ChecklistOptions> => {
+    const file = join(dirname(checklistFile), `fencepost.${name}.yaml`);
+    return (env[variable] ?? '') === '' && existsSync(file) ? { [name]: file } : {};
+  };
+  return {
+    ...beside('profile', 'FENCEPOST_PROFILE'),
+    ...beside('waivers', 'FENCEPOST_WAIVERS'),
+    ...options,
+  };
+}
+
+/** @throws {UsageError} `which-target` if nothing from these servers could count */
+export async function auditChosenServers(
+  options: ChecklistOptions,
+  evidence: ServiceEvidence,
+  io: Io,
+): Promise<CollectingServers> {
+  const { services } = evidence;
+  if (options.lab === true || options.compose !== undefined) {
+    refuseLiveServerOptions(options);
+    const [service] = services;
+    if (service === undefined)
+      throw usage(
+        'which-target',
+        'the checklist does not name its lock system',
+        'Add `lock: { system: redis }` with your system, or pass its audit with --audit.',
+      );
+    if (options.compose !== undefined) return auditCopy(options, evidence, io);
+    if (evidence.audits.length === 0 && options.testsOnly !== true)
+      io.err(
+        'fencepost: the lab is not audited; to audit your lock service, use --target or --context instead of --lab\n',
+      );
+    return { kind: service.system, place: 'lab', primaryName: labPrimaryName(targetOf(service)) };
+  }
+  const chosen = await namedTarget(options, io);
+  const { target } = chosen;
+  // A mistyped fault must not wait until the lab has finished.
+  await permissionsOf({ faultNames: faultsWhere(() => true) }, chosen, options, io);
+  const servers = { kind: target.kind, ...provenanceOf(displayTarget(target), io.env) };
+  if (standingOf(servers, evidence) === 'other-system') {
+    const message = `the checklist is for ${services.map(({ system }) => system).join(' and ')}, but the target is ${target.kind}`;
+    throw usage(
+      'which-target',
+      message,
+      'Choose the servers of that system, or correct `lock` in the checklist.',
+    );
+  }
+  await saveAudit(options, evidence, io);
+  return { ...servers, primaryName: labPrimaryName(target) };
+}
+
+async function auditCopy(
+  options: ChecklistOptions,
+  evidence: ServiceEvidence,
+  io: Io,
+): Promise<CollectingServers> {
+  const place = 'compose';
+  const kinds = targetKinds().filter(
+    (kind) => standingOf({ kind, place }, evidence) !== 'other-system',
+  );
+  const plan = await planCompose(options, [{ name: lockChannel, kinds }], io);
+  return withCopy(plan, options, io, async ({ deployments }) => {
+    const lock = lockIn(deployments);
+    await saveAudit({ ...options, target: [lock.secretUrl] }, evidence, io);
+    return { kind: lock.kind, place };
+  });
+}
+
+export function leaseSeenIn(evidence: ServiceEvidence): number | undefined {
+  return observedLeaseMs(decidingTracks(evidence, Infinity));
+}
+
+async function saveAudit(
+  options: ChecklistOptions,
+  evidence: ServiceEvidence,
+  io: Io,
+): Promise<void> {
+  const file = collectedAuditFile(options.runs);
+  const out = (text: string): Promise<void> => {
+    saveInRuns(file, text, io);
+    return Promise.resolve();
+  };
+  const leaseMs = leaseSeenIn(evidence);
+  await audit(
+    {
+      ...options,
+      observedLeaseMs: leaseMs,
+      awaitsLease: leaseMs === undefined,
+      failOn: 'med',
+      output: 'json',
+    },
+    { ...io, out },
+  );
+  const inputs = [options.profile ?? [], options.waivers ?? []].flat().join(' and ');
+  io.err(`fencepost: audit in ${printable(file + (inputs && `, with ${inputs}`))}\n`);
+}

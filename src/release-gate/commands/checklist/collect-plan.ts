@@ -1,0 +1,196 @@
+/** The runs and tests of `checklist --collect`, and the servers of each. */
+import {
+  gatedFiles,
+  standingOf,
+  type SavedEvidence,
+  type ServiceEvidence,
+  type SubjectFile,
+} from '../../checklist/evidence.ts';
+import {
+  allTracks,
+  decidingTracks,
+  hasRun,
+  isResultOf,
+  type CaseTrack,
+} from '../../checklist/tracks.ts';
+import {
+  faultsToExplore,
+  faultsToTest,
+  isScenarioCollected,
+  sampleTrials,
+} from '../../checklist/wanted.ts';
+import { faultsToShow } from '../../checklist/rules.ts';
+import { changedResult, staleText } from '../../checklist/staleness.ts';
+import type { TrialLogHeader } from '../../../chaos/store/trial-log.ts';
+import type { Checklist } from '../../model/checklist.ts';
+import { isServerFault, runsInLab, traitsOf } from '../../../chaos/fault-table/table.ts';
+import { lockChannel } from '../../../chaos/model/app-report.ts';
+import { isSameService } from '../../../base/domain/provenance.ts';
+import type { CollectingServers } from './collect-audit.ts';
+import { scenarioArgument } from './next-steps.ts';
+import type { ChecklistOptions } from './options.ts';
+import { exitCodes, type ExitCode } from '../../../base/domain/errors.ts';
+
+export interface CollectJob extends Pick<
+  SubjectFile,
+  'name' | 'file' | 'isApplication' | 'faults'
+> {
+  readonly column?: string | undefined;
+  /** The checklist lists this scenario, which may be about the servers themselves. */
+  readonly isListed?: boolean;
+}
+
+/** One `run` or `test`. */
+export interface CollectStep {
+  /** Otherwise, it uses the servers of the command line. */
+  readonly isInLab: boolean;
+  readonly faults?: readonly string[];
+  readonly trials?: readonly string[];
+  /** How many trials on the team's servers may follow. */
+  readonly laterTrials?: number;
+}
+
+export interface Collection {
+  readonly checklist: Checklist;
+  readonly servers: CollectingServers;
+  readonly options: ChecklistOptions;
+  /** It is read again after each step. */
+  evidence: ServiceEvidence;
+}
+
+export function jobsOf({ checklist, servers, evidence }: Collection): readonly CollectJob[] {
+  const { identify, files } = evidence;
+  const fits = (kind: string): boolean =>
+    [undefined, identify(servers.kind ?? '')?.system].includes(identify(kind)?.system);
+  const own = gatedFiles(files, { ...evidence, services: [{ system: servers.kind ?? '' }] });
+  const listed = [...new Set([...checklist.points.values()].flatMap(({ scenarios }) => scenarios))]
+    .map((named) => named.split('@'))
+    .map(([name = '', column]) => ({
+      name,
+      column,
+      file: scenarioArgument(name, files),
+      isApplication: false,
+      isListed: true,
+    }))
+    .filter(({ column = '' }) => fits(column));
+  return [...own.filter(({ file }) => !listed.some((one) => one.file === file)), ...listed];
+}
+
+/** Each step is planned from the results of those before it. */
+export function stepsOf(job: CollectJob, collection: Collection): Iterable<CollectStep> {
+  const steps = job.isApplication ? testSteps : scenarioSteps;
+  return steps(job, collection, exploresInLab(collection.options));
+}
+
+/** After a step without a verdict: whether this code has never started in the lab, and other servers were chosen. */
+export function isUnfitForLab(
+  job: CollectJob,
+  { isInLab }: CollectStep,
+  collection: Collection,
+): boolean {
+  if (!isInLab || collection.servers.place !== 'live') return false;
+  return !tracksOf(job, collection).some(
+    (track) => track.servers.place === 'lab' && track.outdated === undefined && hasRun(track),
+  );
+}
+
+/** A copy is temporary anyway, and the database of a lease table has data that the lab would lack. */
+function exploresInLab({ compose, allowWrites = [] }: ChecklistOptions): boolean {
+  return compose === undefined && !allowWrites.includes(lockChannel);
+}
+
+function* testSteps(
+  job: CollectJob,
+  collection: Collection,
+  isInLab: boolean,
+): Iterable<CollectStep> {
+  const { checklist, servers, options, evidence } = collection;
+  const standing = standingOf(servers, evidence);
+  const allowed = (options.allow ?? []).filter(
+    (fault) => isServerFault(fault) && traitsOf(fault).test !== undefined,
+  );
+  const blocking = tracksOf(job, collection, decidingTracks).flatMap(
+    ({ outcome, outdated, fault = '' }) =>
+      outcome === 'passed' && outdated === undefined ? [] : fault,
+  );
+  const explored = faultsToExplore(
+    job.faults,
+    checklist,
+    servers.target === undefined ? undefined : allowed,
+  );
+  // Live servers get one trial of a server fault, and never all of its schedules.
+  const isLimited = isInLab || servers.place === 'live';
+  const wanted = [...new Set([...explored, ...blocking])].filter((fault) =>
+    isInLab ? runsInLab(fault) : !(isLimited && isServerFault(fault)),
+  );
+  const faults = faultsToTest(wanted, tracksOf(job, collection), isInLab ? 'lab' : standing);
+  if (faults.length > 0) yield { isInLab, faults, laterTrials: isLimited ? allowed.length : 0 };
+  const trials = isLimited ? sampleTrials(allowed, tracksOf(job, collection), standing) : [];
+  if (trials.length > 0) yield { isInLab: false, trials };
+}
+
+/** A scenario injects each fault once, so it can run on the team's servers as a whole. */
+function* scenarioSteps(
+  job: CollectJob,
+  collection: Collection,
+  hasLab: boolean,
+): Iterable<CollectStep> {
+  const { servers, options, evidence } = collection;
+  const { allow = [], lab = false } = options;
+  const mayUseLab = job.isListed !== true && hasLab;
+  const usesChosen = !mayUseLab || allow.length > 0;
+  if (
+    usesChosen &&
+    !isScenarioCollected(tracksOf(job, collection), standingOf(servers, evidence), allow)
+  )
+    yield { isInLab: lab };
+  const failovers = faultsToShow(['failover']).filter(runsInLab);
+  if (!mayUseLab || failovers.some((fault) => allow.includes(fault))) return;
+  if (!isScenarioCollected(tracksOf(job, collection), 'lab', failovers)) yield { isInLab: true };
+}
+
+/** The results of the job's file and column, without those of some third cluster. */
+function tracksOf(
+  job: CollectJob,
+  { checklist, servers, evidence }: Collection,
+  select = allTracks,
+): readonly CaseTrack[] {
+  const isElsewhere = ({ standing, servers: { target = '' } }: CaseTrack): boolean =>
+    standing === 'other-system' ||
+    (standing === 'other-servers' &&
+      servers.place === 'live' &&
+      !isSameService(target, servers.target ?? ''));
+  return select(evidence, shortestMaxAgeMs(checklist)).filter(
+    (track) =>
+      track.subject === job.name &&
+      (track.code === 'program') === job.isApplication &&
+      !isElsewhere(track) &&
+      evidence.files.every((file) => file.file !== job.file || isResultOf(file, track)) &&
+      track.cases.some(({ column }) => column === (job.column ?? column)),
+  );
+}
+
+function shortestMaxAgeMs({ points }: Checklist): number {
+  return Math.min(...[...points.values()].map(({ maxAgeMs }) => maxAgeMs));
+}
+
+/** Whether the saved trials of a run count for every point. */
+export function hasCurrentTrials(
+  { source, startedAt }: TrialLogHeader,
+  { checklist, evidence }: Collection,
+): boolean {
+  const tooOld = staleText(startedAt, shortestMaxAgeMs(checklist), evidence.nowMs);
+  return tooOld === undefined && changedResult(source, evidence) === undefined;
+}
+
+function newResults(before: SavedEvidence, after: SavedEvidence): SavedEvidence['results'] {
+  const known = new Set(before.results.map(({ runId }) => runId));
+  return after.results.filter(({ runId }) => !known.has(runId));
+}
+
+/** If so, no further fault may be injected. The exit code of a violation hides a failed undo. */
+export function leftFault(code: ExitCode, before: SavedEvidence, after: SavedEvidence): boolean {
+  return (
+    code === exitCodes.undo || newResults(before, after).some(({ cleanup }) => cleanup !== 'done')
+  );
+}

@@ -1,0 +1,197 @@
+/** `checklist --collect`: audits the servers, and runs what has no current result. */
+import {
+  withServices,
+  type SavedEvidence,
+  type ServiceEvidence,
+} from '../../checklist/evidence.ts';
+import type { Checklist } from '../../model/checklist.ts';
+import { exitCodes, TargetError, type ExitCode } from '../../../base/domain/errors.ts';
+import { traitsOf } from '../../../chaos/fault-table/table.ts';
+import { idleJobs } from '../../../base/platform/processes/idle-cores.ts';
+import { printable } from '../../../base/platform/terminal/escape.ts';
+import { reportError } from '../../../cli/exit.ts';
+import type { Io } from '../../../cli/io.ts';
+import { serverNameOf } from '../../../cli/runs/write-check.ts';
+import { runServerNames } from '../../../scenario-run/commands/run/written-servers.ts';
+import { run } from '../../../scenario-run/commands/run/run.ts';
+import type { TestOptions } from '../../../app-test/commands/test/options.ts';
+import { runTest } from '../../../app-test/commands/test/run.ts';
+import { auditChosenServers, leaseSeenIn, withFilesBeside } from './collect-audit.ts';
+import {
+  hasCurrentTrials,
+  isUnfitForLab,
+  jobsOf,
+  leftFault,
+  stepsOf,
+  type Collection,
+  type CollectJob,
+  type CollectStep,
+} from './collect-plan.ts';
+import type { ChecklistOptions } from './options.ts';
+import { unfitForLabText } from './remedy.ts';
+
+interface RunningCollection extends Collection {
+  /** How many trials may run side by side in the lab. */
+  readonly labJobs: number;
+}
+
+/** The checklist itself reports these. */
+const verdictCodes: readonly ExitCode[] = [exitCodes.ok, exitCodes.violated];
+/** Of a trial whose fault is not proven. */
+const maxAttempts = { lab: 3, chosen: 2 } as const;
+
+/** @returns the exit code of a step that gave no verdict, if any */
+export async function collect(
+  checklist: Checklist,
+  read: () => Promise<SavedEvidence>,
+  options: ChecklistOptions,
+  io: Io,
+): Promise<ExitCode | undefined> {
+  const endsAtMs = performance.now() + (options.deadline ?? Infinity);
+  // It is read before the audit and the tests add to the load.
+  const labJobs = options.jobs ?? (await idleJobs());
+  const auditOptions = withFilesBeside(checklist.file, options, io);
+  const servers = await auditChosenServers(auditOptions, withServices(checklist, await read()), io);
+  const collection = {
+    checklist,
+    servers,
+    options,
+    labJobs,
+    evidence: withServices(checklist, await read()),
+  };
+  const codes: ExitCode[] = [];
+  for (const [job, step] of allSteps(collection, io)) {
+    const leftMs = Math.floor(endsAtMs - performance.now());
+    if (leftMs <= 0) {
+      io.err('fencepost: --deadline was reached; run the same command to continue\n');
+      return exitCodes.inconclusive;
+    }
+    io.err(`fencepost: ${printable(`${job.file}: ${stepText(step)}`)}\n`);
+    const { code, mayNeedOwnServers } = await endOf(
+      runStep(job, { ...step, leftMs }, collection, io),
+      io,
+    );
+    const before = collection.evidence;
+    collection.evidence = withServices(checklist, await read());
+    if (leftFault(code, before, collection.evidence)) return exitCodes.undo;
+    if (io.signal.aborted) return exitCodes.interrupted;
+    // The audit must not judge by an assumed lease once a test has seen the real one.
+    if (hasNewLease(before, collection))
+      await auditChosenServers(auditOptions, collection.evidence, io);
+    const hasTimeLeft = performance.now() < endsAtMs;
+    const isUnfit = mayNeedOwnServers && hasTimeLeft && isUnfitForLab(job, step, collection);
+    if (isUnfit) io.err(unfitForLabText(job, step, options));
+    codes.push(isUnfit ? exitCodes.inconclusive : code);
+  }
+  return codes.find((code) => !verdictCodes.includes(code));
+}
+
+function hasNewLease(before: ServiceEvidence, { options, evidence }: Collection): boolean {
+  return options.lab !== true && leaseSeenIn(evidence) !== leaseSeenIn(before);
+}
+
+/** The code may require the team's account or data, or this machine may lack a server. Overload is no such reason. */
+async function endOf(
+  step: Promise<ExitCode>,
+  io: Io,
+): Promise<{ readonly code: ExitCode; readonly mayNeedOwnServers: boolean }> {
+  try {
+    const code = await step;
+    return { code, mayNeedOwnServers: !verdictCodes.includes(code) };
+  } catch (error) {
+    const mayNeedOwnServers = error instanceof TargetError && error.code !== 'lab-not-ready';
+    return { code: reportError(error, io), mayNeedOwnServers };
+  }
+}
+
+function* allSteps(collection: Collection, io: Io): Iterable<readonly [CollectJob, CollectStep]> {
+  for (const job of jobsOf(collection)) {
+    let isCurrent = true;
+    for (const step of stepsOf(job, collection)) {
+      isCurrent = false;
+      yield [job, step];
+    }
+    if (isCurrent) io.err(`fencepost: ${printable(job.file)}: its saved result is current\n`);
+  }
+}
+
+function stepText({ isInLab, faults, trials }: CollectStep): string {
+  const items = (faults ?? trials)?.join(', ');
+  return `running ${isInLab ? 'in the lab' : 'on your servers'}${items === undefined ? '' : `: ${items}`}`;
+}
+
+function inLab({
+  runs,
+  output,
+  connectTimeout,
+  timeout,
+  config,
+  conventions,
+  allowWrites,
+}: ChecklistOptions): ChecklistOptions {
+  return {
+    lab: true,
+    runs,
+    output,
+    connectTimeout,
+    timeout,
+    ...(config !== undefined && { config }),
+    ...(conventions !== undefined && { conventions }),
+    ...(allowWrites && { allowWrites }),
+  };
+}
+
+/** Its report goes to standard error, because the output is the checklist. */
+function runStep(
+  { file, column, isApplication }: CollectJob,
+  step: CollectStep & { readonly leftMs: number },
+  collection: RunningCollection,
+  io: Io,
+): Promise<ExitCode> {
+  const { isInLab, faults = [], trials, leftMs } = step;
+  const { options } = collection;
+  const { kind = '' } = collection.servers;
+  const out = (text: string): Promise<void> => {
+    io.err(text);
+    return Promise.resolve();
+  };
+  const stepIo = { ...io, out, tell: out };
+  const common = {
+    ...(isInLab ? inLab(options) : options),
+    ...(Number.isFinite(leftMs) && { deadline: leftMs }),
+    out: options.runs,
+    output: 'table',
+  } as const;
+  if (!isApplication) {
+    // The other names are the dependencies of application files.
+    const allowWrites = (options.allowWrites ?? []).filter((word) =>
+      runServerNames.includes(serverNameOf(word)),
+    );
+    const settings = { allowWrites, matrix: column ?? kind, repeat: 1, controls: true };
+    return run([file], { ...common, ...settings }, stepIo);
+  }
+  // Some faults are only for scenarios.
+  const allow = common.allow?.filter((one) => traitsOf(one).test !== undefined);
+  const selection = trials ? { only: trials.join() } : ({ fault: faults, failFast: true } as const);
+  const settings = testSettings(step, collection);
+  return runTest(file, { ...common, ...(allow && { allow }), ...selection, ...settings }, stepIo);
+}
+
+function testSettings(
+  { isInLab, laterTrials = 0 }: CollectStep,
+  collection: RunningCollection,
+): Pick<TestOptions, 'lockSystem' | 'primaryName' | 'jobs' | 'collecting'> {
+  const { kind = '', primaryName } = collection.servers;
+  return {
+    lockSystem: kind,
+    primaryName,
+    jobs: isInLab ? collection.labJobs : 1,
+    collecting: {
+      laterTrials,
+      maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'],
+      likeliestFirst: true,
+      areJobsOptional: collection.options.jobs === undefined,
+      isCurrent: (earlier) => hasCurrentTrials(earlier, collection),
+    },
+  };
+}

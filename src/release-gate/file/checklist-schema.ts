@@ -1,0 +1,215 @@
+/** Schema and parser of `fencepost.checklist.yaml`. */
+import { z } from 'zod';
+import type { CheckDescription } from '../../locks/model/audit/audit-report.ts';
+import type { Answer, Checklist, PointSources, GatedService } from '../model/checklist.ts';
+import { dayStartMs, normalDay } from '../../base/domain/day.ts';
+import { checkShape, durationShape, unknownWord } from '../../base/platform/files/shapes.ts';
+import {
+  readYaml,
+  throwProblems,
+  type FileKind,
+  type Path,
+  type FileProblem,
+} from '../../base/platform/files/yaml-source.ts';
+import { errorMessage } from '../../base/domain/errors.ts';
+import { targetUrl } from '../../base/domain/target.ts';
+import { parseTarget, targetKinds } from '../../systems/registry.ts';
+import { pointIds, type PointId } from '../../locks/model/audit/point-ids.ts';
+import { existsSync, realpathSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import type { CodeScope } from '../../base/domain/provenance.ts';
+import { jsonSchemaOf } from '../../base/platform/files/json-schema.ts';
+
+const checklistFile: FileKind = {
+  code: 'bad-checklist',
+  consequence: 'the checklist was not evaluated',
+};
+const usualMaxAgeMs = 7 * 86_400_000;
+
+const dayShape = z
+  .string()
+  .overwrite(normalDay)
+  .refine((day) => dayStartMs(day) !== undefined, {
+    error: 'write a date as 2027-01-31',
+  });
+
+const answerShape = z.strictObject({
+  who: z.string().min(2).max(200),
+  when: dayShape,
+  expires: dayShape,
+  text: z.string().min(3).max(5000),
+  link: z.url().optional(),
+  satisfied: z.boolean().optional(),
+  acceptsRisks: z.boolean().optional(),
+});
+
+const pointShape = z.strictObject({
+  checks: z.array(z.string()).max(100).optional(),
+  scenarios: z.array(z.string().min(1)).max(100).optional(),
+  maxAge: durationShape.optional(),
+  answer: answerShape.optional(),
+});
+
+const fileShape = z.strictObject({
+  version: z.literal(1),
+  service: z.string().min(1).max(200),
+  lock: z.strictObject({ system: z.string(), target: z.string().optional() }).optional(),
+  code: z
+    .strictObject({
+      include: z.array(z.string().min(1)).min(1).optional(),
+      exclude: z.array(z.string().min(1)).optional(),
+    })
+    .optional(),
+  maxAge: durationShape.optional(),
+  points: z.record(z.string(), z.unknown()),
+});
+
+/**
+ * Parses and validates a checklist.
+ * @param checks the checks that it may refer to
+ * @param nowMs the current time since the epoch
+ * @throws {InputFileError} with every error found, each with line and column
+ */
+export function parseChecklist(
+  text: string,
+  file: string,
+  checks: readonly CheckDescription[],
+  nowMs: number,
+): Checklist {
+  const source = readYaml(text, file, checklistFile);
+  const problems: FileProblem[] = [];
+  const parsed = checkShape(fileShape, source.value, [], problems);
+  const maxAgeMs = parsed?.maxAge ?? usualMaxAgeMs;
+  const points = new Map<PointId, PointSources>(
+    pointIds.map((id) => [id, toSources({}, maxAgeMs)]),
+  );
+  for (const [name, value] of Object.entries(parsed?.points ?? {})) {
+    const path = ['points', name];
+    const id = pointIds.find((one) => one === name);
+    if (id === undefined) {
+      problems.push({
+        path,
+        atKey: true,
+        ...unknownWord(name, pointIds, 'unknown checklist point'),
+      });
+      continue;
+    }
+    const point = checkShape(pointShape, value, path, problems);
+    if (point === undefined) continue;
+    checkIds(point.checks ?? [], checks, path, problems);
+    checkDays(point.answer, path, nowMs, problems);
+    points.set(id, toSources(point, maxAgeMs));
+  }
+  const lock = lockServiceOf(parsed, problems);
+  const code = codeScopeOf(parsed, file, problems);
+  throwProblems(problems, source, checklistFile);
+  return { file, lock, code, service: parsed?.service ?? '', points };
+}
+
+/** A mistyped path would keep old results current, so each must exist. */
+function codeScopeOf(
+  parsed: z.output<typeof fileShape> | undefined,
+  file: string,
+  problems: FileProblem[],
+): CodeScope | undefined {
+  if (parsed?.code === undefined) return undefined;
+  const folder = realpathSync(dirname(file));
+  const include = (parsed.code.include ?? []).flatMap((path, at) => {
+    if (existsSync(resolve(folder, path))) return realpathSync(resolve(folder, path));
+    problems.push({
+      path: ['code', 'include', at],
+      message: `"${path}" does not exist`,
+      hint: 'name a file or a folder, relative to the checklist',
+    });
+    return [];
+  });
+  return { include, exclude: (parsed.code.exclude ?? []).map((glob) => resolve(folder, glob)) };
+}
+
+function lockServiceOf(
+  parsed: z.output<typeof fileShape> | undefined,
+  problems: FileProblem[],
+): GatedService | undefined {
+  if (parsed?.lock === undefined) return undefined;
+  const { system, target } = parsed.lock;
+  if (!targetKinds().includes(system))
+    problems.push({
+      path: ['lock', 'system'],
+      ...unknownWord(system, targetKinds(), 'unknown lock system'),
+    });
+  try {
+    return {
+      system,
+      target: target === undefined ? undefined : targetUrl(parseTarget(target), ''),
+    };
+  } catch (error) {
+    problems.push({ path: ['lock', 'target'], message: errorMessage(error) });
+    return undefined;
+  }
+}
+
+function toSources(
+  { checks = [], scenarios = [], maxAge, answer }: z.output<typeof pointShape>,
+  maxAgeMs: number,
+): PointSources {
+  return {
+    checks,
+    scenarios,
+    maxAgeMs: maxAge ?? maxAgeMs,
+    answer: answer === undefined ? undefined : toAnswer(answer),
+  };
+}
+
+function toAnswer({ link, satisfied, ...answer }: z.output<typeof answerShape>): Answer {
+  return { ...answer, link, satisfied: satisfied ?? true };
+}
+
+function checkIds(
+  named: readonly string[],
+  checks: readonly CheckDescription[],
+  base: Path,
+  problems: FileProblem[],
+): void {
+  const ids = checks.map(({ id }) => id);
+  for (const [at, id] of named.entries()) {
+    if (ids.includes(id)) continue;
+    problems.push({ path: [...base, 'checks', at], ...unknownWord(id, ids, 'unknown check') });
+  }
+}
+
+function checkDays(
+  answer: z.output<typeof answerShape> | undefined,
+  base: Path,
+  nowMs: number,
+  problems: FileProblem[],
+): void {
+  if (answer === undefined) return;
+  const { when, expires } = answer;
+  if ((dayStartMs(when) ?? 0) > nowMs) {
+    const path = [...base, 'answer', 'when'];
+    problems.push({
+      path,
+      message: `"${when}" is in the future`,
+      hint: 'use the date of the sign-off',
+    });
+  }
+  if (expires <= when) {
+    const path = [...base, 'answer', 'expires'];
+    problems.push({
+      path,
+      message: `the expiry date "${expires}" is not after the signing date "${when}"`,
+    });
+  }
+}
+
+export function checklistJsonSchema(): object {
+  const point = pointShape.meta({ id: 'point' }).optional();
+  const shape = fileShape.extend({
+    lock: fileShape.shape.lock
+      .unwrap()
+      .extend({ system: z.enum(targetKinds()) })
+      .optional(),
+    points: z.strictObject(Object.fromEntries(pointIds.map((id) => [id, point]))),
+  });
+  return jsonSchemaOf('fencepost checklist', shape);
+}

@@ -1,0 +1,31 @@
+/** Loads the waiver file. It has no default path. */
+import { noteOwnFile } from '../../chaos/store/own-files.ts';
+import type { CheckDescription } from '../../locks/model/audit/audit-report.ts';
+import type { Waiver } from '../../locks/model/audit/waiver.ts';
+import { readUserFile, type NamedFile } from '../../cli/config/user-file.ts';
+import type { Environment } from '../../base/domain/env.ts';
+
+const waiverFile: NamedFile = {
+  what: 'waiver file',
+  flag: '--waivers',
+  variable: 'FENCEPOST_WAIVERS',
+  code: 'waiver-file',
+};
+
+/**
+ * Loads the waivers from the file named by the option or FENCEPOST_WAIVERS, if any.
+ * @throws {UsageError} the file cannot be read
+ * @throws {InputFileError} the file is invalid
+ */
+export async function loadWaivers(
+  named: string | undefined,
+  env: Environment,
+  checks: readonly CheckDescription[],
+): Promise<readonly Waiver[]> {
+  const found = await readUserFile(waiverFile, named, env);
+  if (found === undefined) return [];
+  const { parseWaivers } = await import('./waivers-schema.ts');
+  const waivers = parseWaivers(found.text, found.file, checks, Date.now());
+  noteOwnFile(found.file);
+  return waivers;
+}

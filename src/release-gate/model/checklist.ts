@@ -1,0 +1,205 @@
+/** The pre-deployment checklist: the evidence for its twelve points, and the results. */
+import type { ResultState, Severity } from '../../locks/model/audit/audit-report.ts';
+import type { CodeScope, Provenance } from '../../base/domain/provenance.ts';
+import type { CoverageRow } from '../../chaos/result/coverage.ts';
+import type { InvariantResult } from '../../chaos/result/invariant-results.ts';
+import type { PointId } from '../../locks/model/audit/point-ids.ts';
+
+/** A manual sign-off. */
+export interface Answer {
+  readonly who: string;
+  /** The sign-off date and the last valid date, in UTC: `2027-01-31`. */
+  readonly when: string;
+  readonly expires: string;
+  readonly text: string;
+  readonly link: string | undefined;
+  /** If false, the point fails. */
+  readonly satisfied: boolean;
+  /** The signer also accepts the risks that are listed for the point. */
+  readonly acceptsRisks?: boolean | undefined;
+}
+
+/** The evidence that the file lists for one point. */
+export interface PointSources {
+  readonly checks: readonly string[];
+  /** `name`, or `name@column` for one column of the matrix. */
+  readonly scenarios: readonly string[];
+  readonly maxAgeMs: number;
+  readonly answer: Answer | undefined;
+}
+
+/** The servers whose locks the checklist is about. */
+export interface GatedService {
+  /** A kind of target. */
+  readonly system: string;
+  /** Without its account. */
+  readonly target?: string | undefined;
+}
+
+export interface Checklist {
+  /** Undefined in older files, for which the audits decide. */
+  readonly lock?: GatedService | undefined;
+  readonly code?: CodeScope | undefined;
+  readonly file: string;
+  readonly service: string;
+  readonly points: ReadonlyMap<PointId, PointSources>;
+}
+
+/** The parts of a saved JSON audit that the checklist uses. */
+export interface SavedAudit {
+  readonly target: string;
+  readonly deployment?: Provenance | undefined;
+  readonly at: string;
+  readonly failOn: Severity;
+  readonly checks: readonly {
+    readonly id: string;
+    readonly title?: string | undefined;
+    readonly severity: Severity;
+    readonly state: ResultState;
+    /** A description of the finding. */
+    readonly text: string;
+    readonly sawNoLock?: boolean | undefined;
+  }[];
+  /** The failures that concern only locks which the profile does not name. */
+  readonly otherFindings?: readonly string[];
+}
+
+/**
+ * - `ok`: supports the point and is recent enough
+ * - `contradicted`: contradicts the point
+ * - `below-threshold`: a check failed below its audit's `--fail-on`; it does not block the point
+ * - `tolerated`: a violation that its file expects or tolerates
+ * - `risk`: the evidence is not about the deployment, or leaves something unchecked
+ * - `unknown`: could not be evaluated; a manual sign-off can replace it
+ * - `missing`, `stale`: absent, or too old
+ * - `idle`: does not apply
+ */
+export type SourceState =
+  | 'ok'
+  | 'contradicted'
+  | 'below-threshold'
+  | 'tolerated'
+  | 'risk'
+  | 'unknown'
+  | 'missing'
+  | 'stale'
+  | 'idle';
+
+/** Evidence that a command can collect. */
+export type NeededEvidence =
+  | { readonly kind: 'check'; readonly name: string }
+  | { readonly kind: 'scenario'; readonly name: string; readonly column: string | undefined }
+  | { readonly kind: 'test'; readonly file: string | undefined; readonly fault: string };
+
+/** The `source` of an answer that a person has yet to sign. */
+export const manualSignOff = 'manual sign-off';
+
+export interface SourceResult {
+  /** `check R04 on redis://h:1`, `scenario paused-holder-resumes`, `Orders team`. */
+  readonly source: string;
+  /** What an audit check is about. */
+  readonly title?: string | undefined;
+  readonly state: SourceState;
+  readonly text: string;
+  /** The next step if the state is not `ok`. */
+  readonly next?: string;
+  /** True if there is no result at all, not even an inconclusive one. */
+  readonly absent?: boolean;
+  readonly need?: NeededEvidence | undefined;
+  /** The fault to repeat on the team's own servers, because the lab cannot replace this result. */
+  readonly serverFault?: string | undefined;
+  /** It is the signed answer of its point. */
+  readonly isAnswer?: true;
+  /** The run whose report shows the violation. */
+  readonly runId?: string;
+  /** The code has changed since that run. */
+  readonly isOfEarlierBuild?: boolean;
+}
+
+export interface PointResult {
+  readonly number: number;
+  readonly id: PointId;
+  readonly question: string;
+  readonly state: 'answered' | 'failed' | 'unanswered';
+  readonly sources: readonly SourceResult[];
+  /** Also true if it has none. */
+  readonly areRisksAccepted?: boolean;
+  /** What the tests saw that helps to answer the question. */
+  readonly observed?: readonly string[];
+}
+
+/** Recommends a mechanism by the cost of duplicate work, if a lock is unsuitable or not enough. */
+export interface DecisionSeed {
+  readonly problem: string;
+  readonly cost: string;
+  readonly mechanism: string;
+  readonly lock: string;
+}
+
+export interface Signature extends Pick<Answer, 'who' | 'when' | 'expires'> {
+  readonly points: readonly number[];
+}
+
+const riskStates: readonly SourceState[] = ['below-threshold', 'tolerated', 'risk'];
+
+/** An unknown result is a risk once a signature has taken its place. */
+export function risksOfPoint({ state, sources }: PointResult): readonly SourceResult[] {
+  return sources.filter(
+    (one) => riskStates.includes(one.state) || (one.state === 'unknown' && state === 'answered'),
+  );
+}
+
+export interface TestedFaults {
+  readonly subject: string;
+  readonly servers: string;
+  /** Each fault had one trial there, instead of all. */
+  readonly isSample: boolean;
+  readonly faults: readonly string[];
+}
+
+export interface UntestedFile {
+  readonly file: string;
+  readonly reason: string;
+}
+
+export interface ChecklistReport {
+  readonly service: string;
+  readonly file: string;
+  /** ISO time by this machine's clock. */
+  readonly at: string;
+  readonly verdict: 'passed' | 'failed' | 'unanswered';
+  /** With `--tests-only`, it decides the exit code in place of `verdict`. */
+  readonly testsVerdict?: ChecklistReport['verdict'];
+  /** Of the folder of the file. */
+  readonly commit?: string | undefined;
+  readonly lockServices: readonly GatedService[];
+  /** Those of the evidence that counts, with their versions. */
+  readonly servers: readonly string[];
+  /** Each invariant of the team's code under each fault that has a result. */
+  readonly invariantResults: readonly InvariantResult[];
+  readonly coverage: readonly CoverageRow[];
+  readonly points: readonly PointResult[];
+  /** What does not block the release, but must be known to whoever signs it. */
+  readonly risks: readonly string[];
+  /** Those of `risks` that a waiver, a signature or `tolerate` covers. */
+  readonly acceptedRisks: readonly string[];
+  /** Statements were tested, but no program. */
+  readonly isProgramUntested: boolean;
+  /** The audits that count found no lock, so their checks of locks did not apply. */
+  readonly isAuditWithoutLocks?: true | undefined;
+  /** Which faults ran on which servers. */
+  readonly tested: readonly TestedFaults[];
+  /** For each subject, the faults that have no current result. */
+  readonly notTested: readonly string[];
+  /** The application files and scenarios beside the checklist that have no current result. */
+  readonly untestedFiles: readonly UntestedFile[];
+  /** The `--collect` command for the missing evidence. */
+  readonly remedy?: string | undefined;
+  /** Saved evidence about other servers or other locks. */
+  readonly notCounted: readonly string[];
+  readonly signatures: readonly Signature[];
+  /** A shell command that collects the missing evidence, and the command to run after it. */
+  readonly next?: { readonly collect: string; readonly evaluate: string };
+  /** For the point about alternatives. */
+  readonly decisions: readonly DecisionSeed[];
+}

@@ -1,0 +1,356 @@
+/** The checklist and its evidence for a terminal, as JSON and as test cases. */
+import {
+  type ChecklistReport,
+  type DecisionSeed,
+  type PointResult,
+  type SourceResult,
+  type SourceState,
+  manualSignOff,
+  risksOfPoint,
+} from '../model/checklist.ts';
+import { printable } from '../../base/platform/terminal/escape.ts';
+import { schemaVersion, toJsonText } from '../../base/platform/terminal/json.ts';
+import type { Paint } from '../../base/platform/terminal/paint.ts';
+import { hang } from '../../base/platform/terminal/width.ts';
+import type { TestCase, TestResults, Tone, TonedText } from '../../base/reports/model.ts';
+import type { InvariantResult } from '../../chaos/result/invariant-results.ts';
+import { invariantRecap, scrolls } from '../../chaos/reports/recap.ts';
+import {
+  invariantCases,
+  invariantLines,
+  violationText,
+} from '../../chaos/reports/invariant-table.ts';
+import { testsDecision } from './tests-decision.ts';
+import { oneLine } from '../../base/reports/writers/terminal.ts';
+import { amount } from '../../base/domain/amount.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
+
+const pointWords: Readonly<Record<PointResult['state'], string>> = {
+  answered: 'ok  ',
+  failed: 'FAIL',
+  unanswered: 'OPEN',
+};
+
+export const sourceWords: Readonly<Record<SourceState, string>> = {
+  ok: 'ok',
+  contradicted: 'failed',
+  'below-threshold': 'failed, but below the --fail-on severity',
+  tolerated: 'accepted risk',
+  risk: 'risk',
+  unknown: 'unknown',
+  missing: 'missing',
+  stale: 'stale',
+  idle: 'does not apply',
+};
+
+export const nextTitle = 'To collect the missing evidence, run:';
+
+/** The width when the output is not a terminal. */
+const defaultColumns = 100;
+
+interface TextOptions {
+  readonly columns?: number | undefined;
+  readonly verbose?: boolean | undefined;
+}
+
+export function renderChecklist(
+  report: ChecklistReport,
+  paint: Paint,
+  options: TextOptions = {},
+): readonly string[] {
+  const { columns = defaultColumns, verbose = false } = options;
+  const details = ({ id, sources }: PointResult): readonly string[] => [
+    ...sources.map(sourceText),
+    ...(id === 'alternatives' ? report.decisions.flatMap(decisionLines) : []),
+  ];
+  const listed = (title: string, items: readonly string[]): readonly string[] =>
+    items.length === 0
+      ? []
+      : ['', title, ...items.flatMap((text) => hang(`  - ${oneLine(text)}`, 4, columns))];
+  const decision = decisionSpan(report);
+  const subjects = [...resultsBySubject(report)];
+  const opening = [
+    paint.heading(`Checklist of ${oneLine(report.service)} at ${report.at}`),
+    ...subjects.flatMap(([subject, results], at) => [
+      ...(at === 0 ? [''] : []),
+      `Invariants of ${oneLine(subject)}:`,
+      ...invariantLines(results, paint, columns),
+      '',
+    ]),
+    ...report.points.flatMap((point) => [
+      ...questionLines(point, paint, columns),
+      ...(verbose
+        ? [...details(point), ...observedLines(point)]
+        : [
+            ...briefLines(point, report),
+            ...(point.state === 'answered' ? [] : observedLines(point)),
+          ]
+      ).flatMap((text) => hang(' '.repeat(10) + text, 12, columns)),
+    ]),
+  ];
+  // The last screen has the decision, the invariants, and as many risks as fit.
+  const caveats = [
+    ...listed('Not counted:', report.notCounted),
+    ...listed('Not tested:', untestedLines(report)),
+    ...listed('Accepted risks:', verbose ? report.acceptedRisks : []),
+    ...listed('Risks:', verbose ? openRisks(report) : briefRisks(report)),
+    ...acceptanceLines(report).flatMap((text) => hang(text, 0, columns)),
+  ];
+  const closing = [
+    ...listed('Missing:', missingLines(report)),
+    ...nextLines(report),
+    '',
+    ...hang(oneLine(decision.text), 2, columns).map((line) => paint[decision.tone](line)),
+    ...hang(countsText(report) + (verbose ? '' : ' · use --verbose for details'), 2, columns),
+  ];
+  const whole = [...opening, ...caveats, ...closing];
+  const recap = subjects.flatMap(([subject, results]) =>
+    invariantRecap(`Invariants of ${subject}:`, results, paint, columns),
+  );
+  if (recap.length === 0 || !scrolls(whole, options.columns)) return whole;
+  return [...opening, ...caveats, '', ...recap, ...closing];
+}
+
+export function resultsBySubject({
+  invariantResults,
+}: ChecklistReport): ReadonlyMap<string, readonly InvariantResult[]> {
+  return groupBy(invariantResults, ({ subject }) => subject);
+}
+
+/** After a failure, the risks would hide what blocks the release. */
+function briefRisks(report: ChecklistReport): readonly string[] {
+  const risks = openRisks(report);
+  const marked = report.points.filter(hasOpenRisk).map(({ number }) => number);
+  const place = marked.length === 0 ? '' : `, including those of ${pointsText(marked)}`;
+  return report.verdict === 'failed' && risks.length > 1
+    ? [`${risks.length} risks${place}. They did not cause the decision; --verbose lists them.`]
+    : risks;
+}
+
+function blockers({ state, sources }: PointResult): readonly SourceResult[] {
+  const isSigned = sources.some(({ isAnswer }) => isAnswer === true);
+  // A signature would not clear a failed point.
+  const needsSignature = !isSigned && state !== 'failed';
+  const blocking = ['contradicted', 'missing', 'stale', ...(needsSignature ? ['unknown'] : [])];
+  return sources.filter((one) => state !== 'answered' && blocking.includes(one.state));
+}
+
+const reasonOf = ({ state, text }: SourceResult): string => `${state} ${text}`;
+
+/** Joins the results that say the same. */
+export function distinctResults(results: readonly SourceResult[]): readonly SourceResult[] {
+  return [...groupBy(results, reasonOf).values()].flatMap((same) => {
+    const names = [...new Set(same.map(({ source }) => source))];
+    // "test pay (pause), test pay (cut)" becomes "test pay (pause, cut)".
+    const source = [...groupBy(names, (name) => name.replace(/\([^(]*\)$/, '('))]
+      .map(([head, group]) => group.join('').replaceAll(`)${head}`, ', '))
+      .join(', ');
+    return same.slice(0, 1).map((first) => ({ ...first, source }));
+  });
+}
+
+/** The results that block a point. Each reason is given only at the first point that has it. */
+export function briefLines(point: PointResult, { points }: ChecklistReport): readonly string[] {
+  const firstWith = (result: SourceResult): number =>
+    (points.find((one) => blockers(one).map(reasonOf).includes(reasonOf(result))) ?? point).number;
+  const results = distinctResults(blockers(point).filter(({ absent }) => absent !== true));
+  const earlier = new Set(results.map(firstWith).filter((number) => number !== point.number));
+  return [
+    ...results.filter((one) => firstWith(one) === point.number).map(resultText),
+    ...(earlier.size === 0 ? [] : [`see ${pointsText([...earlier])}`]),
+  ];
+}
+
+function pointsText(numbers: readonly number[]): string {
+  const sorted = [...new Set(numbers)].sort((a, b) => a - b);
+  return `${sorted.length === 1 ? 'point' : 'points'} ${sorted.join(', ')}`;
+}
+
+/** Each kind of missing evidence once, with the points that wait for it. */
+export function missingLines({ points, file }: ChecklistReport): readonly string[] {
+  const nameOf = ({
+    need,
+    serverFault,
+    source,
+    state,
+    absent,
+  }: SourceResult): string | undefined => {
+    if (need?.kind === 'check')
+      return 'an audit of your lock service, from --collect with --target or --context';
+    if (serverFault !== undefined)
+      return `a result of ${serverFault} on your own servers, from --collect with --context and --allow`;
+    if (absent !== true)
+      return state === 'unknown'
+        ? `a signed answer in ${file}, to accept an unknown result`
+        : undefined;
+    return source === manualSignOff ? `a signed answer in ${file}` : source;
+  };
+  const missing = points.flatMap((point) =>
+    blockers(point)
+      .flatMap((one) => nameOf(one) ?? [])
+      .map((name) => ({ name, point })),
+  );
+  return [...groupBy(missing, ({ name }) => name)].map(
+    ([name, same]) => `For ${pointsText(same.map(({ point }) => point.number))}: ${name}`,
+  );
+}
+
+export function untestedLines({ untestedFiles, notTested }: ChecklistReport): readonly string[] {
+  // The questions use "failover" for what `lose-primary` tests.
+  const faults = notTested.map((line) =>
+    line.replace(/(?<=[:,] )failover(?=,|$)/, 'a planned switch of the primary (failover)'),
+  );
+  return [...untestedFiles.map(({ file, reason }) => `${file}: ${reason}`), ...faults];
+}
+
+export function observedLines({ observed = [] }: PointResult): readonly string[] {
+  return observed.map((text) => oneLine(`observed: ${text}`));
+}
+
+export function openRisks({ risks, acceptedRisks }: ChecklistReport): readonly string[] {
+  return risks.filter((risk) => !acceptedRisks.includes(risk));
+}
+
+export function acceptanceLines(report: ChecklistReport): readonly string[] {
+  const text =
+    'To accept a risk, waive its check in fencepost.waivers.yaml, or add `acceptsRisks: true` to the answer of its point.';
+  return report.verdict === 'passed' && openRisks(report).length > 0 ? [text] : [];
+}
+
+function nextLines({ remedy }: ChecklistReport): readonly string[] {
+  return remedy === undefined ? [] : ['', nextTitle, '', `  ${printable(remedy)}`];
+}
+
+function questionLines(
+  point: PointResult,
+  paint: Paint,
+  columns: number | undefined,
+): readonly string[] {
+  const word = wordOf(point);
+  const head = `${word} ${String(point.number).padStart(2)}  `;
+  const [first = '', ...more] = hang(head + point.question + basisOf(point), head.length, columns);
+  return [paint[toneOf(point)](word) + first.slice(word.length), ...more];
+}
+
+/** Tells a point that rests on a signature from one that a test or an audit supports. */
+function basisOf({ state, sources }: PointResult): string {
+  if (state !== 'answered') return '';
+  const unknown = sources.flatMap((one) =>
+    one.state === 'unknown' ? (one.title ?? one.source) : [],
+  );
+  if (unknown.length > 0)
+    return oneLine(
+      ` (the signature accepts an unknown result: ${[...new Set(unknown)].join(', ')})`,
+    );
+  const supporting = sources.filter((one) => one.state === 'ok');
+  const isOnlySigned = supporting.length > 0 && supporting.every(({ isAnswer }) => isAnswer);
+  return isOnlySigned ? ' (signed, not measured)' : '';
+}
+
+function wordOf(point: PointResult): string {
+  return hasOpenRisk(point) ? 'RISK' : pointWords[point.state];
+}
+
+/** The point is answered in spite of a risk that nobody has accepted. */
+export function hasOpenRisk(point: PointResult): boolean {
+  return (
+    point.state === 'answered' && risksOfPoint(point).length > 0 && point.areRisksAccepted !== true
+  );
+}
+
+/** A failure stands until the changed code has passed that test. */
+function earlierBuildNote(points: ChecklistReport['points']): string {
+  const failures = points
+    .flatMap(({ sources }) => sources)
+    .filter(({ state, runId }) => state === 'contradicted' && runId !== undefined);
+  return failures.length > 0 && failures.every((one) => one.isOfEarlierBuild === true)
+    ? ' (in an earlier build; this one has not finished that test)'
+    : '';
+}
+
+/** Whether to ship. */
+export function decisionSpan(report: ChecklistReport): TonedText {
+  if (report.testsVerdict) return testsDecision(report.service, report.testsVerdict);
+  const { service, verdict, points, isProgramUntested, untestedFiles } = report;
+  const count = amount(points.filter(({ state }) => state === verdict).length, 'point');
+  if (verdict === 'failed') {
+    const violations = violationText(report.invariantResults);
+    const reason = violations ? violations + earlierBuildNote(points) : failedPointsText(points);
+    return { text: `Do not ship ${service}: ${reason}`, tone: 'bad' };
+  }
+  if (verdict === 'unanswered')
+    return { text: `Do not ship ${service} yet: ${count} open`, tone: 'bad' };
+  const risks = openRisks(report);
+  const files = untestedFiles.map(({ file }) => file).join(', ');
+  const limits = [
+    ...(isProgramUntested ? ['statements only; the program was not run'] : []),
+    ...(report.isAuditWithoutLocks === true ? ['the audit saw no lock'] : []),
+    ...(files === '' ? [] : [`not tested: ${files}`]),
+  ];
+  const limit = limits.length === 0 ? '' : ` (${limits.join('; ')})`;
+  return risks.length === 0
+    ? {
+        text: `Ship ${service}: every point is answered${limit}`,
+        tone: files === '' && report.isAuditWithoutLocks !== true ? 'good' : 'warn',
+      }
+    : {
+        text: `Ship ${service} only if you accept the ${amount(risks.length, 'listed risk')}${limit}`,
+        tone: 'warn',
+      };
+}
+
+function failedPointsText(points: readonly PointResult[]): string {
+  const failed = points.filter(({ state }) => state === 'failed');
+  return `${pointsText(failed.map(({ number }) => number))} failed (${failed.map(({ id }) => id).join(', ')})`;
+}
+
+export function toneOf(point: PointResult): Tone {
+  if (point.state === 'answered' && !hasOpenRisk(point)) return 'good';
+  return point.state === 'failed' ? 'bad' : 'warn';
+}
+
+function decisionLines(seed: DecisionSeed): readonly string[] {
+  return [
+    `· ${seed.problem} (cost of a duplicate: ${seed.cost})`,
+    `  ${seed.mechanism}; lock: ${seed.lock}`,
+  ];
+}
+
+function resultText({ source, state, text }: SourceResult): string {
+  return oneLine(`${sourceWords[state]}: ${source}: ${text}`);
+}
+
+export function sourceText(result: SourceResult): string {
+  const { state, next } = result;
+  const hasNext = state !== 'ok' && state !== 'idle' && next !== undefined;
+  return resultText(result) + (hasNext ? oneLine(`; next: ${next}`) : '');
+}
+
+export function countsText({ points, acceptedRisks }: ChecklistReport): string {
+  const count = (state: PointResult['state']): number =>
+    points.filter((point) => point.state === state).length;
+  const accepted =
+    acceptedRisks.length === 0 ? '' : ` · ${amount(acceptedRisks.length, 'risk')} already accepted`;
+  return `${count('answered')} answered · ${count('failed')} failed · ${count('unanswered')} open${accepted}`;
+}
+
+export function checklistJson(report: ChecklistReport): string {
+  return toJsonText({ schemaVersion, ...report });
+}
+
+/** The invariants, and one test case per point. An unanswered point is an error, so that CI does not pass it. */
+export function checklistTestResults(report: ChecklistReport): TestResults {
+  const { points, service, invariantResults, verdict } = report;
+  const cases = [...invariantCases(invariantResults, verdict === 'failed'), ...points.map(caseOf)];
+  return { name: 'fencepost checklist', suites: [{ name: service, cases }] };
+}
+
+function caseOf({ number, id, question, state, sources }: PointResult): TestCase {
+  const kind = state === 'failed' ? 'failure' : 'error';
+  const details = sources.map(sourceText);
+  return {
+    name: `${number} ${id}: ${question}`,
+    className: 'checklist',
+    result: state === 'answered' ? undefined : { kind, message: state, details },
+  };
+}

@@ -1,0 +1,48 @@
+/** Saves and renders the report of a `run`. */
+import { writeRunReport, type FinishedRun } from '../../../chaos/store/run-folder.ts';
+import { pictureOfExecution } from '../../timeline/run-pictures.ts';
+import { runReportShape } from '../../../chaos/store/run-report-schema.ts';
+import { sealRun } from '../../../chaos/store/run-seal.ts';
+import { UsageError } from '../../../base/domain/errors.ts';
+import { isCoreRun } from '../../../chaos/model/core.ts';
+import type { RunReport } from '../../../chaos/model/run-report.ts';
+import { renderCore } from '../../reports/core-terminal.ts';
+import { runDocument } from '../../reports/document.ts';
+import { runTestResults } from '../../reports/junit.ts';
+import { renderRun } from '../../reports/terminal.ts';
+import type { ReportForms } from '../../../cli/runs/report-output.ts';
+import type { Publication } from '../../../cli/runs/report-files.ts';
+
+export function runForms({ folder, report }: FinishedRun): ReportForms {
+  return {
+    terminal(paint, columns, verbose) {
+      const render = isCoreRun(report) && !verbose ? renderCore : renderRun;
+      return `${render(report, paint, columns).join('\n')}\n`;
+    },
+    // The keys are in schema order, so that a reloaded run prints the same bytes.
+    json: () => runReportShape.safeParse(report).data ?? report,
+    testResults: () => runTestResults(report),
+    document: () => runDocument(report, (execution) => pictureOfExecution(folder, execution)),
+    sarif() {
+      throw new UsageError('-o sarif requires a run of `fencepost test`', {
+        code: 'bad-option',
+        hint: 'for a run of scenarios, use -o junit',
+      });
+    },
+  };
+}
+
+export function runPublication(report: RunReport, folder: string): Publication {
+  let saved = report;
+  return {
+    folder,
+    exitCode: report.exitCode,
+    sources: Object.values(report.sources ?? {}),
+    hasSarif: false,
+    save() {
+      saved = sealRun(folder, report);
+      writeRunReport(folder, saved);
+    },
+    forms: () => runForms({ folder, report: saved }),
+  };
+}

@@ -1,0 +1,46 @@
+/** One job that is looked for, and what the current pass has found out about it. */
+import type { LockJob } from '../../../../locks/model/job.ts';
+import { stringToText, type Text } from '../../../../base/domain/text.ts';
+import type { JobHolder, JobReading, StoredState } from '../../conventions/jobs/declaration.ts';
+import type { RedisConvention } from '../../conventions/types.ts';
+import type { SearchGap } from './job-reader.ts';
+import { shortArguments } from './short-arguments.ts';
+
+export interface SoughtJob {
+  readonly holder: JobHolder;
+  readonly convention: RedisConvention;
+  readonly facts: Partial<
+    Record<'className' | 'shortArguments' | 'host' | 'foundIn', Text | undefined>
+  >;
+  state?: StoredState | undefined;
+  /** See `JobReading`. */
+  unprovenEnd?: string | undefined;
+  /** Why the job cannot be called finished or missing. */
+  gap?: SearchGap | undefined;
+  /** Set when the search for this job is over. */
+  result?: LockJob;
+}
+
+const maxNameCharacters = 100;
+
+/** A finished job may have been enqueued again, so a live state replaces that one. */
+export function noteReading(job: SoughtJob, reading: JobReading, key: Text): void {
+  const { state, doubt } = reading;
+  if (doubt !== undefined) job.gap ??= { reason: doubt };
+  job.unprovenEnd ??= reading.unprovenEnd;
+  const isNew = state !== undefined && (job.state === undefined || job.state === 'finished');
+  if (isNew) job.state = state;
+  const { facts } = job;
+  facts.className ??= nameOf(reading.className);
+  facts.shortArguments ??= shortArguments(reading.arguments);
+  facts.host ??= nameOf(reading.host);
+  if (isNew) facts.foundIn = key;
+}
+
+export function isAlive({ state }: SoughtJob): boolean {
+  return state !== undefined && state !== 'finished';
+}
+
+function nameOf(name: string | undefined): Text | undefined {
+  return name === undefined ? undefined : stringToText(name.slice(0, maxNameCharacters));
+}

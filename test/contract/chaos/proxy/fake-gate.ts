@@ -1,0 +1,68 @@
+/** A gate that admits everything, records it, and fails the requests that a test selects. */
+import { onTestFinished } from 'vitest';
+import type { Endpoint } from '../../../../src/base/domain/target.ts';
+import type { Listener } from '../../../../src/chaos/proxy/listen.ts';
+import type {
+  OpenWireProxy,
+  RequestGate,
+  WireReply,
+  WireRequest,
+} from '../../../../src/chaos/proxy/wire.ts';
+import { parseTarget } from '../../../../src/systems/registry.ts';
+
+export class FakeGate implements RequestGate {
+  /** Without control requests. */
+  readonly exchanges: { request: WireRequest; reply: WireReply | undefined }[] = [];
+  readonly problems: string[] = [];
+  #failNext: string | undefined;
+
+  /** Fails the next request whose text contains `text`. */
+  failNext(text: string) {
+    this.#failNext = text;
+  }
+
+  get injected() {
+    return this.exchanges
+      .filter(({ reply }) => reply?.injected === true && reply.status === 'rejected')
+      .map(({ request }) => request.text);
+  }
+
+  admit = (request: WireRequest) =>
+    Promise.resolve((reply: WireReply | undefined) => {
+      if (request.effect !== 'control') this.exchanges.push({ request, reply });
+      return Promise.resolve(undefined);
+    });
+
+  fails = ({ text }: WireRequest) => {
+    if (this.#failNext === undefined || !text.includes(this.#failNext)) return false;
+    this.#failNext = undefined;
+    return true;
+  };
+
+  undecodable = (reason: string) => {
+    this.problems.push(reason);
+  };
+
+  oversized = (what: string) => {
+    this.problems.push(`oversized ${what}`);
+  };
+}
+
+/** Closed after the test. */
+export async function gated(open: (gate: RequestGate) => Promise<Listener>) {
+  const gate = new FakeGate();
+  const proxy = await open(gate);
+  onTestFinished(() => proxy.close());
+  return { gate, endpoint: proxy.endpoint, address: addressOf(proxy.endpoint) };
+}
+
+/** A proxy to a lab server, and the target URL with the address of the proxy. */
+export async function proxyTo(target: string, openProxy: OpenWireProxy) {
+  const [endpoint] = parseTarget(target).endpoints;
+  const proxy = await gated((gate) => openProxy({ endpoint }, gate));
+  return { ...proxy, url: target.replace(addressOf(endpoint), proxy.address) };
+}
+
+const addressOf = ({ host, port }: Endpoint) => `${host}:${port}`;
+
+export const injectedError = /fencepost injected/;

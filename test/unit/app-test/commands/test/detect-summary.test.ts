@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest';
+import type { Verified } from '../../../../../src/app-test/detect/detect.ts';
+import type { ProbeResult } from '../../../../../src/app-test/detect/probe.ts';
+import { summaryLines } from '../../../../../src/app-test/commands/test/detect-summary.ts';
+
+function rows(label: string, verified: object, seen: object = {}, draft: object = {}) {
+  const whole = { draft: { servers: [], addresses: [], atMostOnce: [], ...draft }, ...verified };
+  return summaryLines(
+    whole as unknown as Verified,
+    { lockNames: [], ...seen } as unknown as ProbeResult,
+  ).filter((line) => line.startsWith(`${label}:`));
+}
+
+it('warns of the connections without a proxy, whatever the notes of the baselines say', () => {
+  const baseline = { profile: {}, notCovered: ['It could be without a proxy.'] };
+  expect(rows('Warning', { baseline })).toEqual([]);
+  expect(rows('Warning', { unproxied: [{ host: '127.0.0.1', port: 9200 }] })).toEqual([
+    expect.stringContaining('127.0.0.1:9200'),
+  ]);
+});

@@ -1,0 +1,45 @@
+import { expect, it } from 'vitest';
+import { parseEnvFile } from '../../../../../src/base/platform/files/env-syntax.ts';
+
+const start = 'HOST=h\nEMPTY=\nBASE=http://${HOST}\n';
+
+it.each([
+  ['A=${BASE}/v1', 'http://h/v1'],
+  ['A=$HOST.$OUT$UNSET', 'h.outer'],
+  ['OUT=own\nA=$OUT', 'outer'],
+  ['A=1\nA=${A}2', '12'],
+  ['A=${LATER}\nLATER=1', ''],
+  ['A=$constructor', ''],
+  ["A='pa${ss}word $$ \\n # it\\'s'", "pa${ss}word $$ \\n # it's"],
+  ['A="$HOST\\n\\t\\"\\\\\\$HOST \\d" # note', 'h\n\t"\\$HOST \\d'],
+  ['A="one\r\nB=two"\r\n', 'one\nB=two'],
+  ['A=$$HOST $1 5$', '$HOST $1 5$'],
+  ['A=${EMPTY:-a},${EMPTY-b},${UNSET-c},${HOST:-d}', 'a,,c,h'],
+  ['A=${EMPTY:+a},${EMPTY+b},${UNSET+c},${HOST:+d}', ',b,,d'],
+  ['A=${UNSET:-${EMPTY:-$HOST}}/${HOST:-${UNSET:?}}', 'h/h'],
+  ['A=${UNSET:-{"a":1}}', '{"a":1}'],
+  ['A=${HOST:?}${EMPTY?}', 'h'],
+  ['  export A = a#b c # note', 'a#b c'],
+  ['A: a\\n', 'a\\n'],
+  ['# A=1', undefined],
+  ['A= # note', ''],
+  ['source other\nA=${a.b} ${HOST:-', '${a.b} ${HOST:-'],
+  ['A=`a "b"`', 'a "b"'],
+])('reads %j', (text, value) => {
+  const report = () => expect.fail('no problem was expected');
+  expect(parseEnvFile(start + text, { OUT: 'outer' }, { report })['A']).toBe(value);
+});
+
+it('prefers its own lines to earlier files', () => {
+  const earlier = { A: 'old', B: 'b' };
+  expect(parseEnvFile('A=new\nC=$A$B', {}, { earlier })).toEqual({ A: 'new', C: 'newb' });
+});
+
+it.each([
+  ['A="a\nb"\nB=private${EMPTY:?private}', 6],
+  [`A=private\n${'A=$A$A\n'.repeat(20)}`, 19],
+])('reports the line of a value that cannot be expanded, without the value', (text, line) => {
+  const problems: unknown[] = [];
+  parseEnvFile(start + text, {}, { report: (...problem) => problems.push(problem) });
+  expect(problems).toEqual([[line, expect.not.stringContaining('private')]]);
+});

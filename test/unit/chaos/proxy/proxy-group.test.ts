@@ -1,0 +1,38 @@
+import { expect, it } from 'vitest';
+import { openProxyGroup } from '../../../../src/chaos/proxy/proxy-group.ts';
+import type { RequestGate, WireRequest } from '../../../../src/chaos/proxy/wire.ts';
+
+it('asks whether to fail the same copy of a request that it admitted', async () => {
+  const admitted = new Set<WireRequest>();
+  const gates: RequestGate[] = [];
+  await openProxyGroup(
+    {
+      seeds: [
+        { host: 'a', port: 1 },
+        { host: 'b', port: 1 },
+      ],
+      independent: true,
+    },
+    {
+      admit(request) {
+        admitted.add(request);
+        return Promise.resolve(undefined);
+      },
+      fails: (request) => admitted.has(request),
+      undecodable: () => undefined,
+    },
+    (gate, { server }) => {
+      gates.push(gate);
+      return Promise.resolve({
+        endpoint: server,
+        refuse: () => 0,
+        close: () => Promise.resolve(),
+      });
+    },
+  );
+  for (const gate of gates) {
+    const request = { text: 'SET a', effect: 'write' } as const;
+    await gate.admit(request);
+    expect(gate.fails?.(request)).toBe(true);
+  }
+});

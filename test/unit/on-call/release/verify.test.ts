@@ -1,0 +1,55 @@
+import { expect, test } from 'vitest';
+import { known } from '../../../../src/base/domain/known.ts';
+import { claimConvention } from '../../../../src/locks/model/row.ts';
+import { stringToText } from '../../../../src/base/domain/text.ts';
+import { neverAborted } from '../../../../src/base/domain/waiting.ts';
+import { verifyRelease, withRemainingBlocker } from '../../../../src/on-call/release/verify.ts';
+import type { Backend } from '../../../../src/locks/backend.ts';
+import { guardInput } from './guard-input.ts';
+
+const { detail } = guardInput({});
+
+/** Another owner holds the lock at the first poll, and then nobody does. */
+function backendWithTakeover(): Backend {
+  const holders = known([{ owner: stringToText('next'), holds: 1 }]);
+  const reads = [{ ...detail, holders, evidence: [] }];
+  return {
+    inspect: () => Promise.resolve(reads.shift()),
+    remainingBlocker: () => Promise.resolve(known('a subscriber')),
+  } as unknown as Backend;
+}
+
+test('a waiter that still sleeps is reported, although another has come and gone', async () => {
+  const backend = backendWithTakeover();
+  const seen = await verifyRelease(backend, detail, undefined, 300, neverAborted());
+  expect(await withRemainingBlocker(backend, detail, seen, neverAborted())).toMatchObject({
+    outcome: 'free',
+    takeovers: 1,
+    stillBlocked: 'a subscriber',
+  });
+});
+
+test('a claim is not called free after a takeover', async () => {
+  const claim = { ...detail, recognition: { ...detail.recognition, convention: claimConvention } };
+  const seen = await verifyRelease(backendWithTakeover(), claim, undefined, 300, neverAborted());
+  expect(seen).toMatchObject({
+    takeovers: 1,
+    note: expect.not.stringContaining('free') as unknown,
+  });
+});
+
+test.each([
+  ['is there at a second read', 'first', 'that holder has probably stopped too'],
+  ['has finished since', 'second', undefined],
+])('a successor whose session has ended, and which %s', async (_, later, stillBlocked) => {
+  const heldBy = (name: string) => ({
+    ...detail,
+    holders: known([{ owner: stringToText(name), holds: 1 }]),
+    identity: { ...detail.identity, expect: name },
+    evidence: [{ name: 'lease', source: 'server', points: 'likely-dead', finding: known('ended') }],
+  });
+  const reads = [heldBy('first'), heldBy(later)];
+  const backend = { inspect: () => Promise.resolve(reads.shift()) } as unknown as Backend;
+  const seen = await verifyRelease(backend, detail, undefined, 0, neverAborted());
+  expect([seen.outcome, seen.stillBlocked]).toEqual(['taken-over', stillBlocked]);
+});

@@ -1,0 +1,75 @@
+import { expect, test } from 'vitest';
+import { known, unknown } from '../../../../src/base/domain/known.ts';
+import { diagnose } from '../../../../src/locks/model/diagnosis.ts';
+import type { LockDetail } from '../../../../src/locks/model/lock.ts';
+import { withStoredExcess } from '../../../../src/on-call/triage/max-hold.ts';
+import type { Subject } from '../../../../src/on-call/triage/observe.ts';
+import { ranked } from '../../../../src/on-call/triage/ranking.ts';
+import { verdictOf } from '../../../../src/on-call/triage/verdict.ts';
+import { guardInput, sample } from '../release/guard-input.ts';
+
+function subject(detail: Partial<LockDetail>, seen: Partial<Subject> = {}): Subject {
+  const lock = diagnose(
+    guardInput({ detail: { evidence: [], heldForMs: unknown(''), ...detail } }).detail,
+  );
+  return { lock, target: 0, readAtMs: 0, undecided: undefined, ...seen };
+}
+
+const left = (ttlMs: number) => subject({ lease: { kind: 'ttl', ttlMs, grantedMs: unknown('') } });
+const silent = (minMs: number) => subject({ bounds: { sinceRenewal: { minMs } } });
+const held = (ms: number, longestMs: number) =>
+  subject({
+    state: 'no-ttl',
+    heldForMs: known(ms),
+    recorded: { grant: { heldForMs: known(ms) }, earlier: { count: 212, longestMs } },
+  });
+
+test.each([
+  ['less of the same lease left', left(400_000), left(595_000)],
+  ['a longer silence', silent(35_000), silent(15_000)],
+  ['no renewal', subject({}), subject({}, { sample: sample({ outcome: 'renewed' }) })],
+  ['the same holder throughout', subject({}), subject({}, { seemsMoved: true })],
+  ['an unusual hold', held(7_200_000, 3000), held(9_000_000, 10_000_000)],
+])('a lock with %s stands above its twin, and is undecided', (_, suspect, twin) => {
+  expect(ranked([twin, suspect])[0]).toBe(suspect);
+  expect(verdictOf(suspect).verdict).toBe('undecided');
+});
+
+const ttl = (ttlMs: number) => ({ kind: 'ttl', ttlMs, grantedMs: unknown('') }) as const;
+const polled = { kind: 'unknown', reason: '', demand: { seen: 'requests' } } as const;
+
+test('a wanted lock stands below an unusual hold, and above any other that is not renewed', () => {
+  const unusual = held(7_200_000, 3000);
+  const wanted = subject({ lease: ttl(600_000), waiters: polled });
+  const ancient = subject({ state: 'no-ttl', bounds: { held: { minMs: 80_000_000 } } });
+  const renewed = { ...wanted, sample: sample({ outcome: 'renewed' }) };
+  const expiring = subject({ lease: ttl(5000), waiters: polled });
+  const order = ranked([renewed, ancient, expiring, wanted, unusual]);
+  expect(order).toEqual([unusual, wanted, expiring, ancient, renewed]);
+});
+
+test('an age from two clocks ranks a lock, but does not make it stuck', () => {
+  const aged = (ms: number) =>
+    subject({ state: 'no-ttl', heldForMs: known(ms), hasEstimatedAge: true });
+  const old = aged(7_200_000);
+  expect(ranked([aged(60_000), old])[0]).toBe(old);
+  expect(verdictOf(old).verdict).toBe('undecided');
+  expect(withStoredExcess(old.lock, 1000)).toBe(old.lock);
+});
+
+test.each([
+  [false, 'stuck'],
+  [true, 'undecided'],
+])('renewals that have ceased, with mayRenewIrregularly %s, are %s', (isIrregular, verdict) => {
+  const intervals = { usualMs: 3000, longestMs: 3100 };
+  const renewals = { count: 9, intervals, lastAgoMs: 20_000, silentMs: 20_000 };
+  const recorded = { grant: { heldForMs: known(50_000), renewals } };
+  expect(verdictOf(subject({ recorded, mayRenewIrregularly: isIrregular })).verdict).toBe(verdict);
+});
+
+test('a long queue outweighs a renewal that happened to be seen', () => {
+  const queue = (count: number) => ({ kind: 'count', count, source: '' }) as const;
+  const long = subject({ waiters: queue(7) }, { sample: sample({ outcome: 'renewed' }) });
+  const short = subject({ waiters: queue(1), bounds: { sinceRenewal: { minMs: 8000 } } });
+  expect(ranked([short, long])[0]).toBe(long);
+});

@@ -1,0 +1,227 @@
+/** What `checklist --collect` runs, given the saved results of one program. */
+import { expect, test } from 'vitest';
+import { withServices } from '../../../../../src/release-gate/checklist/evidence.ts';
+import { judgeChecklist } from '../../../../../src/release-gate/checklist/judge.ts';
+import {
+  jobsOf,
+  leftFault,
+  stepsOf,
+} from '../../../../../src/release-gate/commands/checklist/collect-plan.ts';
+import { parseChecklist } from '../../../../../src/release-gate/file/checklist-schema.ts';
+import { traitsOf } from '../../../../../src/chaos/fault-table/table.ts';
+import type { Case, ChaosResult } from '../../../../../src/chaos/result/result.ts';
+import { evidenceOf } from '../../../../helpers/checklist.ts';
+
+const nowMs = Date.parse('2026-12-10T12:00:00Z');
+const kind = 'redis-sentinel';
+const serversAt = (host: string) =>
+  ({ kind, place: 'live', target: `redis+sentinel://${host}:26379/main`, versions: [] }) as const;
+const staging = serversAt('staging.example.com');
+const checklist = parseChecklist(
+  JSON.stringify({
+    version: 1,
+    service: 'pay',
+    lock: { system: kind, target: staging.target },
+    points: {},
+  }),
+  'checklist.yaml',
+  [],
+  nowMs,
+);
+const verdict = {
+  invariant: 'paid-once',
+  isDeclared: true,
+  verdict: 'held',
+  expected: 'held',
+} as const;
+const source = { paths: ['pay.yaml'], files: {}, tree: 'current' };
+
+const violated = { verdicts: [{ ...verdict, verdict: 'violated' }] } as const;
+const unproven = { problems: ['not proven'] };
+const interrupted = { endedAs: 'interrupted', isPartial: true } as const;
+const changed = { source: { ...source, tree: 'earlier' } };
+const sample = { servers: staging, isSample: true };
+
+type Run = Readonly<Record<string, Partial<Case>>>;
+const explored: Run = { pause: {}, 'lose-primary': {} };
+const sampled: Run = { 'lose-primary': sample, partition: sample };
+
+/** @param runs oldest first */
+function saved(runs: readonly Run[]) {
+  const results = runs.map((run, at): ChaosResult => {
+    const startedAt = new Date(nowMs - 1000 + at).toISOString();
+    const cases = Object.entries(run).map(([fault, own]): Case => ({
+      subject: 'pay',
+      title: '',
+      code: 'program',
+      source,
+      servers: { kind, place: 'lab', versions: [] },
+      fault,
+      circumstances: traitsOf(fault).standsFor,
+      verdicts: [verdict],
+      problems: [],
+      isPartial: false,
+      keyTrial: `${fault}:db:1`,
+      ...own,
+    }));
+    const omissions = [{ name: 'change-leader', reason: '', isRequested: false }];
+    return {
+      runId: `${at}`,
+      startedAt,
+      lastStartedAt: startedAt,
+      cases,
+      omissions,
+      problems: [],
+      notChecked: [],
+      cleanup: 'done',
+    };
+  });
+  return evidenceOf({
+    results,
+    nowMs,
+    files: [
+      {
+        name: 'pay',
+        file: 'pay.yaml',
+        isApplication: true,
+        kinds: [],
+        faults: ['pause'],
+        isSource: ({ paths }) => paths.includes('pay.yaml'),
+      },
+    ],
+    changeSince: ({ tree }) => (tree === 'current' ? undefined : { known: true, text: 'changed' }),
+  });
+}
+
+function nextStep(runs: readonly Run[], servers = staging, allowWrites: string[] = []) {
+  const options = {
+    runs: '',
+    output: '',
+    connectTimeout: 1,
+    timeout: 1,
+    allowWrites,
+    allow: ['lose-primary', 'partition'],
+  };
+  const collection = {
+    checklist,
+    servers,
+    options,
+    evidence: withServices(checklist, saved(runs)),
+  };
+  const [step] = jobsOf(collection).flatMap((job) => [...stepsOf(job, collection)]);
+  return step && `${step.isInLab ? 'lab' : 'cluster'} ${(step.faults ?? step.trials ?? []).join()}`;
+}
+
+/** The test itself skips the trials that have a saved result. */
+const wholeTest = 'lab pause,lose-primary,change-leader';
+
+test.each<[string, Run[], string | undefined]>([
+  ['nothing', [], wholeTest],
+  ['an interrupted test', [{ pause: {}, 'lose-primary': interrupted }], wholeTest],
+  ['a pass without pairs', [{ ...explored, pause: { lacksPairs: true } }], wholeTest],
+  ['a pass of other code', [{ ...explored, pause: changed }], wholeTest],
+  [
+    'a pass of another file',
+    [{ ...explored, pause: { source: { ...source, paths: ['other.yaml'] } } }],
+    wholeTest,
+  ],
+  [
+    'a failure of other code under another fault',
+    [{ crash: { ...violated, ...changed } }, explored],
+    `${wholeTest},crash`,
+  ],
+  ['a pass in the lab', [explored], 'cluster lose-primary:db:1,partition:db:1'],
+  [
+    'an unproven partition',
+    [explored, { ...sampled, partition: { ...sample, ...unproven } }],
+    'cluster partition:db:1',
+  ],
+  [
+    'a violating pair',
+    [{ pause: {}, 'lose-primary': { ...violated, keyTrial: 'lose-primary:db:1+db:2' } }],
+    'cluster lose-primary:db:1+db:2',
+  ],
+  [
+    'a violation that ended the test',
+    [{ pause: violated, 'lose-primary': { isPartial: true } }],
+    undefined,
+  ],
+  ['a violation and Ctrl-C', [{ ...explored, pause: { ...violated, ...interrupted } }], undefined],
+  [
+    'a violation that did not repeat',
+    [{ ...explored, pause: { ...unproven, hasUnconfirmedViolation: true } }, sampled],
+    undefined,
+  ],
+  [
+    'a violation that did not repeat, and an interruption',
+    [{ pause: { ...unproven, hasUnconfirmedViolation: true }, 'lose-primary': interrupted }],
+    'lab lose-primary,change-leader',
+  ],
+  [
+    'a pass of a client that waits for replicas',
+    [{ 'lose-primary': { keyTrial: 'lose-primary:db:1:replicated' }, pause: {} }],
+    'cluster lose-primary:db:1:replicated,partition:db:1',
+  ],
+  ['everything', [explored, sampled], undefined],
+])('after %s, it plans the next step', (_name, runs, step) => {
+  expect(nextStep(runs)).toBe(step);
+});
+
+test('without the lab, the cluster still gets one trial of each server fault', () => {
+  expect(nextStep([], staging, ['lock'])).toBe('cluster pause');
+  expect(nextStep([{ pause: { servers: staging } }], staging, ['lock'])).toBe(
+    'cluster lose-primary:db:1,partition:db:1',
+  );
+});
+
+test('the result of a third cluster does not stand for the chosen one', () => {
+  const [second, third] = [serversAt('second.example.com'), serversAt('third.example.com')];
+  const runs = [explored, { 'lose-primary': { ...sample, servers: third } }];
+  expect(nextStep(runs, third)).toBe('cluster partition:db:1');
+  expect(nextStep(runs, second)).toBe('cluster lose-primary:db:1,partition:db:1');
+});
+
+test('a result is as old as its oldest saved trial', () => {
+  const evidence = saved([explored, sampled]);
+  const results = evidence.results.map((one) => ({
+    ...one,
+    oldestTrialAt: '2026-01-01T00:00:00Z',
+  }));
+  const stateOf = (all: typeof evidence) => judgeChecklist(checklist, all).points.at(-1)?.state;
+  expect([stateOf(evidence), stateOf({ ...evidence, results })]).toEqual([
+    'answered',
+    'unanswered',
+  ]);
+});
+
+test('a failed undo ends the collection, even behind the exit code of a violation', () => {
+  const clean = saved([{ pause: violated }]);
+  const broken = evidenceOf({
+    results: clean.results.map((one) => ({ ...one, cleanup: 'failed' })),
+  });
+  expect(leftFault(1, saved([]), broken)).toBe(true);
+  expect(leftFault(1, saved([]), clean)).toBe(false);
+  expect(leftFault(1, broken, broken)).toBe(false);
+});
+
+test.each<[string, Run[], string]>([
+  ['both passed', [explored, sampled], 'answered'],
+  ['only the lab failed', [{ pause: {}, 'lose-primary': violated }, sampled], 'failed'],
+  ['only the cluster failed', [{ 'lose-primary': { ...sample, ...violated } }, explored], 'failed'],
+  [
+    'the cluster failed with other code',
+    [{ 'lose-primary': { ...sample, ...violated, ...changed } }, explored],
+    'answered',
+  ],
+  ['only the cluster had a failover', [{ pause: {} }, sampled], 'unanswered'],
+])('weighs the lab and the cluster if %s', (_name, runs, state) => {
+  expect(judgeChecklist(checklist, saved(runs)).points.at(-1)?.state).toBe(state);
+});
+
+test('after a violation, the passes of earlier code are not asked for again', () => {
+  const earlier = { 'lose-primary': changed, partition: { ...sample, ...changed } };
+  const stopped = { pause: { ...violated, isPartial: true }, 'lose-primary': { isPartial: true } };
+  const { points, tested } = judgeChecklist(checklist, saved([earlier, stopped]));
+  expect(points.at(-1)?.sources.filter(({ state }) => state === 'stale')).toEqual([]);
+  expect(tested).toMatchObject([{ faults: ['pause'] }]);
+});
