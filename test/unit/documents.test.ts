@@ -34,7 +34,7 @@ const blocks = pages.flatMap(({ name, text }) =>
 );
 
 test('every code block uses a tested language, and commands appear only in shell blocks', () => {
-  const read = ['console', 'sh', 'yaml', 'json', 'text'];
+  const read = ['console', 'sh', 'yaml', 'json', 'text', 'ts'];
   expect(blocks.filter(({ language }) => !read.includes(language))).toEqual([]);
   const hidden = blocks.filter(
     ({ language, lines }) =>
@@ -122,8 +122,8 @@ describe('links', () => {
     const files = [...filesBelow('src', /\.ts$/)].filter(([, text]) => bare.test(text));
     expect(files.map(([name]) => name.replace(/.*src\//, '')).sort()).toEqual([
       'app-test/explain/fixes.ts',
-      'audit/common.ts',
-      'reports/app/sarif.ts',
+      'app-test/reports/sarif.ts',
+      'locks/audit/common.ts',
     ]);
   });
 
@@ -190,15 +190,21 @@ describe('inline commands', () => {
   });
 });
 
-test('every path in CONTRIBUTING.md exists', () => {
-  const paths = read('CONTRIBUTING.md').match(/\b(?:src|test|docs)\/[\w./-]*[\w/]/g) ?? [];
+test('every path in the pages for contributors exists', () => {
+  const paths = pages
+    .filter(({ name }) => name.startsWith('docs/contributing/'))
+    .map(({ text }) => text)
+    .concat(read('CONTRIBUTING.md'))
+    .flatMap(
+      (text) => text.match(/(?<![\w/-])(?:src|test|docs)\/[\w./-]*[\w/](?![\w/.-]*\*)/g) ?? [],
+    );
   expect(paths).toContain('src/systems/registry.ts');
   expect(paths.filter((path) => !existsSync(new URL(path, root)))).toEqual([]);
 });
 
-test('the strategy in CONTRIBUTING.md is the one whose types are checked', () => {
+test('the strategy in the recipes is the one whose types are checked', () => {
   const words = (code: string) => code.replace(/'[./\w-]*\//g, "'").match(/[^\s,]+/g);
-  const [, shown = ''] = /```ts\n(.*?)```/s.exec(read('CONTRIBUTING.md')) ?? [];
+  const [, shown = ''] = /```ts\n(.*?)```/s.exec(textOf('docs/contributing/recipes.md')) ?? [];
   expect(words(shown)).toEqual(words(read('test/programs/example-strategy/slow-reply.ts')));
 });
 

@@ -1,4 +1,4 @@
-/** Collects the facts of a test from its parts. `domain/result` judges them. */
+/** Collects the facts of a test from its parts. `chaos/result` judges them. */
 import { actionText } from '../file/actions.ts';
 import type { AppProblem, AppReport } from '../../chaos/model/app-report.ts';
 import { invariantVerdicts } from '../../chaos/model/app-verdicts.ts';

@@ -1,4 +1,4 @@
-/** How `fencepost test` selects and varies its faults. `domain/faults` declares them. */
+/** How `fencepost test` selects and varies its faults. `chaos/fault-table` declares them. */
 import { appFaultNames, isCustomFault, testTraitsOf } from '../fault-table/table.ts';
 import type { CustomFault } from '../fault-table/server-command.ts';
 

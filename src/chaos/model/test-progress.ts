@@ -1,4 +1,4 @@
-/** What a test was asked to run, and how far it got. `domain/result` judges its trials against this. */
+/** What a test was asked to run, and how far it got. `chaos/result` judges its trials against this. */
 import type { AppFaultName } from './app-faults.ts';
 import type { OperationPair } from './operation-pairs.ts';
 

@@ -1,4 +1,4 @@
-/** Combines the facts in the shards of `test`. `domain/result` judges them as it does a whole test. */
+/** Combines the facts in the shards of `test`. `chaos/result` judges them as it does a whole test. */
 import { gapFields, gapsIn, gapsOfKind } from '../model/test-gaps.ts';
 import { mergedPairs } from '../model/operation-pairs.ts';
 import { exitCodes } from '../../base/domain/errors.ts';

@@ -17,7 +17,7 @@ import {
   markerContent,
   ownerOfHelper,
   recognize,
-  type Recognized,
+  type RecognizedKey,
   type RedisConventions,
 } from '../conventions/recognize.ts';
 import { Recent } from './scan/recent.ts';
@@ -26,7 +26,7 @@ import { toSnapshot, type SnapshotContext } from './snapshot.ts';
 /** A token that lasts longer is more likely a session. */
 const maxTrustedTtlMs = 3_600_000;
 
-const plainGuess: Recognized = { ...surely(plainRedis), confidence: 'low' };
+const plainGuess: RecognizedKey = { ...surely(plainRedis), confidence: 'low' };
 
 export class Chooser {
   readonly #context: SnapshotContext;
@@ -106,7 +106,7 @@ export class Chooser {
     return this.#wanted({ record, recognized: surely(convention), otherwise }) ?? otherwise();
   }
 
-  #asRecognized(record: RedisRecord, recognized: Recognized | undefined): Candidate | undefined {
+  #asRecognized(record: RedisRecord, recognized: RecognizedKey | undefined): Candidate | undefined {
     if (this.#isLock(record, recognized)) return this.#wanted({ record, recognized });
     const isClaimed = recognized !== undefined;
     if (this.#query.all) return this.#wanted({ record, recognized, maybeData: isClaimed });
@@ -127,7 +127,7 @@ export class Chooser {
   /** A marker with an idle time is always collected, because this read may have reset that time. */
   #addMarker(
     record: RedisRecord,
-    recognized: Recognized | undefined,
+    recognized: RecognizedKey | undefined,
     isSought: boolean | undefined,
   ): void {
     const idleMs = minIdleMs(record);
@@ -177,6 +177,6 @@ function processOf({ key, value }: RedisRecord): Text | undefined {
   return process === undefined || namesData(key) ? undefined : process;
 }
 
-function surely(convention: RedisConvention): Recognized {
+function surely(convention: RedisConvention): RecognizedKey {
   return { convention, confidence: 'high', candidates: [], forced: false };
 }

@@ -6,13 +6,13 @@ import type { RequestOptions, Sender } from '../client/connection.ts';
 import { isPartial } from './large-records.ts';
 import type { RecordReader } from './reader.ts';
 import { countedLocks, isCounterOf } from './counters.ts';
-import type { Recognized, RedisConventions } from '../conventions/recognize.ts';
+import type { RecognizedKey, RedisConventions } from '../conventions/recognize.ts';
 import { withSiblings, type Incomplete } from './siblings.ts';
 import type { RedisRecord } from '../conventions/types.ts';
 
 export interface Candidate {
   readonly record: RedisRecord;
-  readonly recognized: Recognized | undefined;
+  readonly recognized: RecognizedKey | undefined;
   /** Matches a convention, but is listed only because of `all`. */
   readonly maybeData?: boolean;
   /** The record is not a lock, but some of its fields can be. */

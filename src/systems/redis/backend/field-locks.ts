@@ -7,11 +7,11 @@ import { isAclRefusal } from '../client/errors.ts';
 import { asArray, asBuffer, asNumber, asText } from '../client/replies.ts';
 import type { FieldLocks, RedisConvention, RedisRecord } from '../conventions/types.ts';
 import { absentRecord, toRecord } from './page.ts';
-import type { Recognized } from '../conventions/recognize.ts';
+import type { RecognizedKey } from '../conventions/recognize.ts';
 
 export interface FieldLock {
   readonly record: RedisRecord;
-  readonly recognized: Recognized;
+  readonly recognized: RecognizedKey;
 }
 
 const noTime = unknown('the server’s clock was not read');

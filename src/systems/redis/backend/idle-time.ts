@@ -5,7 +5,7 @@ import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import type { RequestOptions, Sender } from '../client/connection.ts';
 import { isRejection, whyUnanswered } from '../client/support.ts';
 import type { RedisRecord } from '../conventions/types.ts';
-import type { Recognized } from '../conventions/recognize.ts';
+import type { RecognizedKey } from '../conventions/recognize.ts';
 
 /** Milliseconds since any client last accessed the key. */
 export type IdleTime = Known<number>;
@@ -67,7 +67,7 @@ const scriptWriters: readonly string[] = [
 /** Redis reuses the objects of script arguments, so a string from a script can begin with an old idle time. */
 export function mayOverstateIdle(
   { idleMs = 0 }: RedisRecord,
-  { convention, candidates }: Recognized,
+  { convention, candidates }: RecognizedKey,
   uptimeMs = Infinity,
 ): boolean {
   if (idleMs > Math.min(dayMs, uptimeMs + 2 * resolutionMs)) return true;

@@ -14,7 +14,7 @@ import type { RecordReader, PartialPage } from './reader.ts';
 import {
   ownerOfHelper,
   recognize,
-  type Recognized,
+  type RecognizedKey,
   type RedisConventions,
 } from '../conventions/recognize.ts';
 import { withSiblings, type Incomplete } from './siblings.ts';
@@ -46,7 +46,7 @@ export interface InspectContext {
 /** A record and its convention. `recognized` is undefined if no convention matches. */
 export interface Found {
   readonly record: RedisRecord;
-  readonly recognized: Recognized | undefined;
+  readonly recognized: RecognizedKey | undefined;
   readonly idle: IdleTime;
   readonly notes: readonly LockNote[];
 }
@@ -217,7 +217,7 @@ function recognizedAs(
   { conventions, listing }: InspectContext,
   record: RedisRecord,
   forced: RedisConvention | undefined,
-): Recognized | undefined {
+): RecognizedKey | undefined {
   return forced === undefined
     ? recognize(record, (listing ?? conventions).isLockName, conventions)
     : force(record, forced);
@@ -294,7 +294,7 @@ async function complement(
   return complete ?? record;
 }
 
-function force(record: RedisRecord, convention: RedisConvention): Recognized {
+function force(record: RedisRecord, convention: RedisConvention): RecognizedKey {
   if (!convention.types.includes(record.type)) {
     const wanted = convention.types.filter((type) => type !== 'none').join(' or ');
     throw new UsageError(

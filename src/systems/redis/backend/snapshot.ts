@@ -13,7 +13,7 @@ import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { toRecognition, undecoded } from '../../../locks/conventions/recognition.ts';
 import { hasRunOut } from '../conventions/parts.ts';
 import { toIdentity, type GrantSource } from './release/identity.ts';
-import type { Recognized } from '../conventions/recognize.ts';
+import type { RecognizedKey } from '../conventions/recognize.ts';
 import { decodeRead, unreadHolders } from './unread.ts';
 import type { RedisConvention, RedisRecord } from '../conventions/types.ts';
 import { maskSecrets, withMaskedOwners } from '../../../locks/owner-secrets.ts';
@@ -34,7 +34,7 @@ export interface SnapshotContext extends GrantSource {
 export function toSnapshot(
   context: SnapshotContext,
   record: RedisRecord,
-  recognized: Recognized | undefined,
+  recognized: RecognizedKey | undefined,
   { notes = [], holder: named }: { notes?: readonly LockNote[]; holder?: Text | undefined } = {},
 ): LockSnapshot {
   const read =
@@ -70,7 +70,7 @@ export function toSnapshot(
   };
 }
 
-function mayHaveJob(recognized: Recognized | undefined, { name }: LockRef): true | undefined {
+function mayHaveJob(recognized: RecognizedKey | undefined, { name }: LockRef): true | undefined {
   return recognized?.convention.job?.scopeOf(name) === undefined ? undefined : true;
 }
 
@@ -79,7 +79,7 @@ function idleTimes(
   { uptimeMs }: SnapshotContext,
   record: RedisRecord,
   { state, mode }: Decoded,
-  recognized: Recognized | undefined,
+  recognized: RecognizedKey | undefined,
 ): Pick<LockSnapshot, 'bounds' | 'mayOverstate'> {
   const mayOverstate = recognized && mayOverstateIdle(record, recognized, uptimeMs);
   const hasParts = recognized?.convention.grantOf !== undefined && mode !== 'exclusive';
@@ -116,7 +116,7 @@ function splitNotes(
 /** The lock's display name, plus the convention and holder needed to find it again. */
 function refOf(
   { key, field }: RedisRecord,
-  recognized: Recognized | undefined,
+  recognized: RecognizedKey | undefined,
   holder: Text | undefined,
 ): LockRef {
   const name = field ?? recognized?.convention.nameOf?.(key);

@@ -28,7 +28,7 @@ import { expiresAt } from './string-lock.ts';
 
 export type RedisConventions = ConventionSet<RedisConvention>;
 
-export type Recognized = ConventionMatch<RedisConvention>;
+export type RecognizedKey = ConventionMatch<RedisConvention>;
 type RedisClaim = Claim<RedisConvention>;
 
 /**
@@ -39,7 +39,7 @@ export function recognize(
   record: RedisRecord,
   isLockName: LockNameTest,
   conventions: RedisConventions,
-): Recognized | undefined {
+): RecognizedKey | undefined {
   const own = surestClaim(claimsOf(record, isLockName, conventions.custom), isCandidate);
   return own === undefined
     ? surestClaim(claimsOf(record, isLockName, conventions.builtIn), isCandidate)
@@ -184,9 +184,9 @@ export function markerContent({ value, ttlMs }: RedisRecord): Marker['holds'] | 
 /** Whether a listing shows the record without `--all`. */
 export function isLock(
   record: RedisRecord,
-  recognized: Recognized | undefined,
+  recognized: RecognizedKey | undefined,
   isLockName: LockNameTest,
-): recognized is Recognized {
+): recognized is RecognizedKey {
   return (
     recognized !== undefined && (recognized.confidence !== 'low' || isNamedLock(record, isLockName))
   );

@@ -1,4 +1,4 @@
-/** How a convention says where the job that owns a lock is stored. `../../jobs/` does the search. */
+/** How a convention says where the job that owns a lock is stored. `../../backend/jobs/` does the search. */
 import type { Text } from '../../../../base/domain/text.ts';
 
 /** `finished` requires a state that is stored only after the job's work has stopped. */
