@@ -16,8 +16,10 @@ const eventsOf = ({ events }: MeasuredTrial, name: InstanceName, wanted: TrialEv
 const violated = ({ violations }: MeasuredTrial, name: string) =>
   violations.some(({ invariant }) => invariant === name);
 /** A request that ZooKeeper refuses along with the session is `not-delivered`. */
-const isConclusive = ({ outcome, evidence }: MeasuredTrial) =>
-  ['passed', 'violated', 'not-delivered'].includes(outcome) && evidence.every(({ holds }) => holds);
+export const isConclusive = ({ outcome, evidence, problem, harmsOnOneHost }: MeasuredTrial) =>
+  (['passed', 'violated', 'not-delivered'].includes(outcome) ||
+    (problem?.code === 'invariant-unchecked' && harmsOnOneHost.length > 0)) &&
+  evidence.every(({ holds }) => holds);
 
 function ofTrial(role: string, answer: (trial: MeasuredTrial) => string): Answer {
   return (trials) => {
@@ -39,9 +41,11 @@ export const harmsOther =
   (fault: string): Answer =>
   (all) => {
     const trials = all.filter((trial) => trial.fault === fault && trial.pair !== undefined);
-    const harms = Object.entries({ releases: 'no-foreign-release', renews: 'no-foreign-renewal' })
-      .filter(([, invariant]) => trials.some((trial) => violated(trial, invariant)))
-      .map(([verb]) => verb);
+    const harms = Object.entries({ release: 'no-foreign-release', renew: 'no-foreign-renewal' })
+      .filter(([effect, invariant]) =>
+        trials.some((trial) => violated(trial, invariant) || trial.harmsOnOneHost.includes(effect)),
+      )
+      .map(([effect]) => `${effect}s`);
     if (harms.length > 0) return `**${harms.join(' and ')} it**`;
     // B's own release shows that its lock outlasted everything that A did.
     const intact = (trial: MeasuredTrial) =>

@@ -10,6 +10,7 @@ import {
   type TrialSpec,
 } from '../../../src/chaos/model/app-report.ts';
 import { startFencepost } from '../../helpers/fencepost.ts';
+import { readRecords } from '../../helpers/known-verdicts.ts';
 import { appFileOf, type Library } from './libraries.ts';
 
 export interface MeasuredTrial extends TrialReport {
@@ -17,6 +18,8 @@ export interface MeasuredTrial extends TrialReport {
   readonly role: string;
   /** The lines that A printed. */
   readonly output: readonly string[];
+  /** What A did to B's lock because both have one host name. The report leaves that undecided. */
+  readonly harmsOnOneHost: readonly string[];
 }
 
 /** In these trials, B holds the lock while A continues. */
@@ -62,8 +65,12 @@ export async function measure(
   const roles = new Map(planned.map((spec) => [trialId(spec), roleOf(spec)]));
   if (trials.some((trial) => roles.get(trialId({ ...trial, pair: undefined })) !== roleOf(trial)))
     throw new Error(`${library.id}: the baselines differ. Use an idle machine.`);
-  return trials.map((trial) => ({
+  const records = readRecords(join(out, 'latest')).trials;
+  return trials.map((trial, index) => ({
     ...trial,
+    harmsOnOneHost: (records[index]?.lockObservations ?? []).flatMap((one) =>
+      one.kind === 'foreign-write' && one.ownerIsHostName === true ? one.effect : [],
+    ),
     role: roleOf(trial),
     output: readFileSync(join(out, 'latest', trial.instances[0]?.log ?? ''), 'utf8').split('\n'),
   }));

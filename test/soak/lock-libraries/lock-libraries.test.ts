@@ -5,6 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import pLimit from 'p-limit';
 import { expect, it } from 'vitest';
+import { isConclusive } from '../../programs/libraries/answers.ts';
 import { libraries, type Library } from '../../programs/libraries/libraries.ts';
 import { measure } from '../../programs/libraries/measure.ts';
 import { renderPage, tableRows } from '../../programs/libraries/page.ts';
@@ -42,7 +43,9 @@ it('measurements match the lock library comparison page', async () => {
   if (process.env.WRITE_PAGE === '1') writeFileSync(file, page);
   else expect(tableRows(page)).toEqual(tableRows(previous));
   const problems = [...trialsOf].flatMap(([library, trials]) =>
-    trials.flatMap(({ id, problem }) => (problem ? `${library.id} ${id}: ${problem.message}` : [])),
+    trials
+      .filter((trial) => trial.problem !== undefined && !isConclusive(trial))
+      .map(({ id, problem }) => `${library.id} ${id}: ${problem?.message}`),
   );
   expect(problems).toEqual([]);
 }, 3_600_000);
