@@ -1,4 +1,4 @@
-/** The application files, trial IDs and run folders of 0.2.0, 0.3.0, 0.6.0, 0.7.0 and 0.8.0 keep working. */
+/** The application files, trial IDs and run folders of 0.2.0, 0.3.0 and 0.6.0 to 0.9.0 keep working. */
 import { readFileSync, symlinkSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
@@ -34,6 +34,7 @@ test.each([
 test.each([
   ['worker-run-folder', 'runs/worker/run', 0],
   ['confirmed-run-folder', 'runs/confirmed', 0],
+  ['renewal-run-folder', 'runs/renewal', 0],
   ['worker-shards', 'runs/worker-shards', 3],
 ])('%s: report %s keeps its outcome', async (name, folder, code) => {
   const values = /\.(?:outcome|exitCode|code|verdict|faults\[\])$/;
@@ -69,6 +70,13 @@ test('the trial IDs of a saved run are accepted, and give records with the same 
   const { runId, trials } = JSON.parse(result.stdout) as SavedRun;
   const records = trials.map(({ record }) => readJson(`fencepost-runs/${runId}/${record}`));
   expectLines('trial-record', flatten(records, '', /\.(?:schemaVersion|role|type|verdict)$/));
+});
+
+test('renewal-replay: a lease that must be renewed gives the saved violation', async () => {
+  const [finding] = (readJson('runs/renewal/run.json') as SavedRun).findings;
+  const command = finding?.replay.replace(/^fencepost /, '') ?? '';
+  const values = /\.(?:id|outcome|invariant|verdict|fault|cause\.code|lock\.leaseMs)$/;
+  expectJson('renewal-replay', await workspace.run(`${command} -o json`), 1, values);
 });
 
 test('a tolerated violation does not fail the test', async () => {

@@ -1,4 +1,4 @@
-/** Scenarios with the user's statements keep the cells and plans of 0.5.0, and the run folders of 0.8.0. */
+/** Scenarios with the user's statements keep the cells and plans of 0.5.0, and the run folders of 0.8.0 and 0.9.0. */
 import { afterAll, expect, test } from 'vitest';
 import { allValues, expectJson, expectLines } from './baseline.ts';
 import { Workspace } from './workspace.ts';
@@ -29,13 +29,11 @@ test('a saved shard runs again', async () => {
   expectJson('statements-shard', result, 0, /\.(?:planHash|scenario|outcome)$/);
 });
 
-test('a saved violation keeps its fields', async () => {
-  expectJson(
-    'statements-folder',
-    await workspace.run('report runs/violated -o json'),
-    0,
-    allValues,
-  );
+test.each([
+  ['statements-folder', 'runs/violated'],
+  ['statements-events-folder', 'runs/events'],
+])('%s: the saved violation in %s keeps its fields', async (name, folder) => {
+  expectJson(name, await workspace.run(`report ${folder} -o json`), 0, allValues);
 });
 
 test.each(['table', 'md', 'html', 'junit'])('a saved violation is shown as %s', async (format) => {

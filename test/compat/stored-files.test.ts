@@ -21,6 +21,9 @@ test.each([
   ],
   ['capture', 'ls --from capture.jsonl', 0, /^(?!.*\.(?:ageMs|elapsedMs)$)/],
   ['sql-capture', 'ls --from sql-capture.jsonl', 0, /^(?!.*\.(?:ageMs|elapsedMs)$)/],
+  ['job-capture', 'ls --from job-capture.jsonl', 0, /^(?!.*\.(?:ageMs|elapsedMs)$)/],
+  ['job-release-log', 'log --audit-log job-release-log.jsonl', 0, exceptPaths],
+  ['job-release-log-chain', 'log --verify --audit-log job-release-log.jsonl', 0, exceptPaths],
   ['sql-release-log', 'log --audit-log sql-release-log.jsonl', 0, exceptPaths],
   ['recording', 'history job --recording recording.jsonl', 0, allValues],
   ['last-holders', 'history lock:nightly --recording holders.jsonl', 0, allValues],
@@ -54,6 +57,13 @@ test('a checklist is answered by a saved audit, a saved run and signatures', asy
     writers: 'answered',
     alternatives: 'failed',
   });
+});
+
+test('checklist-without-locks: a saved audit still shows that it saw no lock', async () => {
+  const result = await workspace.run(
+    'checklist checklist.yaml --audit audit-without-locks.json -o json',
+  );
+  expectJson('checklist-without-locks', result, 1, /\.(?:id|verdict|isAuditWithoutLocks)$/);
 });
 
 test('an undo journal is healed, and a lab record is listed and stopped', async () => {
