@@ -150,10 +150,9 @@ export function hasTimedOut(trial: TrialExecutor, name: InstanceName, hold: Held
   const { exchange, fromMs, toMs = Infinity, closedMs = 0 } = hold;
   const sent = trial.exchangesOf(name);
   // Another job of a timer takes and releases its own lock meanwhile.
-  const nextLockMs =
-    trial.baseline.profile.cycle?.kind === 'tick'
-      ? trial.tracker.grantsOf(name).find((one) => one.fromMs > fromMs)?.fromMs
-      : undefined;
+  const nextLockMs = trial.completion.traits.hasOtherJobs
+    ? trial.tracker.grantsOf(name).find((one) => one.fromMs > fromMs)?.fromMs
+    : undefined;
   const endsSection = ({ lockEffect, arrivedMs }: Exchange): boolean =>
     lockEffect === 'release' && exchange.occurrence > 0 && arrivedMs < (nextLockMs ?? Infinity);
   const movesMs = sent

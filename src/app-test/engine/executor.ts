@@ -97,10 +97,9 @@ export class Executor {
     this.tracker = new LockTracker(store, scope, live);
     this.completion = new Completion(testbed, this.tracker, this.wakeups, model);
     const readsCatalog = [profile, profile?.b].some((one) => one?.changesSchema);
+    const { hasCaller, hasOpener } = this.completion.traits;
     // A worker that is triggered through a queue could take the task of the other instance.
-    const startsWork = this.completion.traits.hasCaller
-      ? profile?.consumesQueue
-      : readsCatalog && profile?.cycle === undefined;
+    const startsWork = hasCaller ? profile?.consumesQueue : readsCatalog && !hasOpener;
     this.#standbySuspends = startsWork === true ? 'requests' : 'work';
   }
 

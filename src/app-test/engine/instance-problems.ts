@@ -15,13 +15,13 @@ export function crashedAtStart({ name, summary }: Instance): Inconclusive {
 export function timedOut(
   { name, summary, gate }: Instance,
   timeoutMs: number,
-  isJob: boolean,
+  shouldExit: boolean,
 ): Inconclusive {
   const last = gate.trace.exchanges.at(-1)?.request.text;
   const place = last === undefined ? '' : `; last request: ${shortRequest(last)}`;
   return new Inconclusive(
     'timeout',
     `program instance ${name} did not finish within ${formatDuration(timeoutMs)} (${summary}${place})`,
-    `Raise app.timeout, such as "timeout: ${exactDuration(4 * timeoutMs)}"${isJob ? ', or set "mode: service" if the program does not exit' : ''}.`,
+    `Raise app.timeout, such as "timeout: ${exactDuration(4 * timeoutMs)}"${shouldExit ? ', or set "mode: service" if the program does not exit' : ''}.`,
   );
 }

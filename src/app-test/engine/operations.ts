@@ -16,6 +16,7 @@ import { encodeBody } from '../record/rows.ts';
 import { isData, type LockModel } from './lock-model.ts';
 import { promptReplyMs } from '../testbed/timing.ts';
 import { runtimeErrorIn } from '../instance/runtime-errors.ts';
+import { unitTraitsOf } from '../unit/kinds.ts';
 
 /** Call it before the instance is stopped. */
 export function recordOperation(
@@ -27,7 +28,7 @@ export function recordOperation(
   const { program, gate, process } = instance;
   const own = gate.trace.exchanges.filter(({ actor }) => actor === name);
   const steps = workOf(own).flatMap((one) => (isData(one, model) ? one.signature : []));
-  const isJob = process.testbed.file.app.mode === 'job';
+  const { endsWithExit } = unitTraitsOf(process.testbed.file);
   return {
     outcome: outcomeOf(name, instance, encoder),
     after: afterRows(name, instance, encoder),
@@ -35,7 +36,7 @@ export function recordOperation(
     reads: rowDigests(own, (rows) => encoder.digest(rows)),
     refusedLock: wasRefusedLock(own) || wasKeptFromWork(own, model),
     path: encoder.digest(steps.sort().join()),
-    crashed: program.hasCrashed && !(isJob && program.exitCode !== undefined),
+    crashed: program.hasCrashed && !(endsWithExit && program.exitCode !== undefined),
     runtimeError: program.hasCrashed ? runtimeErrorIn(program.output) : undefined,
   };
 }
@@ -45,11 +46,11 @@ function outcomeOf(
   { program, triggers, process }: Instance,
   encoder: CellEncoder,
 ): CallerOutcome {
-  const { mode, trigger } = process.testbed.file.app;
-  if (trigger === undefined) {
+  const { hasCaller, endsWithExit } = unitTraitsOf(process.testbed.file);
+  if (!hasCaller) {
     if (program.ended === undefined) return { kind: 'none' };
     if (program.exitCode === undefined) return { kind: 'broken' };
-    return mode === 'job' || program.exitCode !== 0
+    return endsWithExit || program.exitCode !== 0
       ? { kind: 'exit', code: program.exitCode }
       : { kind: 'none' };
   }

@@ -45,13 +45,13 @@ const described = new WeakMap<Exchange, { inputs: unknown[]; request: RecordedRe
 
 /** What the verdict is based on. Times are from `performance.now()`. */
 export function recordTrial(trial: TrialExecutor): Omit<TrialFacts, 'ending'> {
-  const { cycle } = trial.baseline.profile;
+  const { isQueued, lockIsClaim } = trial.completion.traits;
   const sharesOwner = trial.baseline.profile.ownerIsHostName === true && !canSetHostName();
   return {
     ...(sharesOwner && { sharesOwner }),
     fault: trial.fault,
     oneProcess: trial.sharesProcess,
-    ...(cycle?.kind === 'task' && { isQueued: true, lockIsClaim: cycle.isClaimed }),
+    ...(isQueued && { isQueued, lockIsClaim }),
     baseline: trial.basis.file,
     schedule: trial.schedule,
     requests: recordedRequests(trial),

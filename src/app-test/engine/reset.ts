@@ -5,6 +5,7 @@ import type { Testbed } from '../testbed/testbed.ts';
 import { processServers } from '../instance/process-server.ts';
 import type { RestoreData } from '../../chaos/services/server-data.ts';
 import { withStepsFor } from '../file/enqueue.ts';
+import { unitKindOf } from '../unit/kinds.ts';
 import type { ProgramKnowledge } from '../unit/work-watch.ts';
 import { runSteps } from './setup-steps.ts';
 
@@ -13,8 +14,8 @@ const oneAtATime = pLimit(1);
 
 /** The testbed with the steps that precede a run of this program. A run that delivers tasks enqueues them itself. */
 export function withStepsOf(testbed: Testbed, { profile, enqueueing }: ProgramKnowledge): Testbed {
-  const ofCycle = profile?.cycle?.kind === 'task' ? profile.cycle.enqueueing : undefined;
-  const file = withStepsFor(testbed.file, enqueueing ?? ofCycle);
+  const ofUnit = unitKindOf(testbed.file, profile).enqueueing?.(profile);
+  const file = withStepsFor(testbed.file, enqueueing ?? ofUnit);
   return file === testbed.file ? testbed : { ...testbed, file };
 }
 

@@ -26,11 +26,14 @@ export const taskKind: UnitKind = {
       isUnprompted: true,
       canStandBy: true,
       isQueued: true,
+      lockIsClaim: cycle?.isClaimed === true,
+      hasOpener: true,
       triesAgain: cycle?.isClaimed === true,
       isBounded: cycle?.isClaimed !== true,
       showsEnd: cycle?.blocksWhenDone === true,
     };
   },
+  enqueueing: (profile) => (profile?.cycle?.kind === 'task' ? profile.cycle.enqueueing : undefined),
   open: (watch) => new Task(watch),
 };
 

@@ -17,6 +17,8 @@ export const tickKind: UnitKind = {
     ...noTraits,
     kind: 'tick',
     isUnprompted: true,
+    hasOpener: true,
+    hasOtherJobs: true,
     triesAgain: true,
     isBounded: true,
     isScheduled: profile?.cycle?.kind === 'tick' && profile.cycle.isScheduled,

@@ -1,8 +1,14 @@
 /**
  * A unit of work is what each instance does once in a run: a process, a request, a tick, a task or
- * a term. The engine and the strategies know a program only through this interface.
+ * a term. The engine and the strategies use this interface instead of `app.mode`, `app.trigger` or
+ * the kind of a cycle. They also read what the first runs measured, such as `routine` and
+ * `triggerWaits` of the profile.
+ *
+ * `engine/tick-drain.ts` and `engine/incidental-writes.ts` are exceptions. They apply only to ticks,
+ * and read the `TickCycle` of each instance.
  */
 import type { InstanceName } from '../../chaos/model/app-report.ts';
+import type { Enqueueing } from '../file/enqueue.ts';
 import type { Instance } from '../instance/instance.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 import type { WorkWatch } from './work-watch.ts';
@@ -20,6 +26,12 @@ export interface UnitTraits {
   readonly canStandBy: boolean;
   /** A queue gives an instance its unit. Nobody but that queue repeats a unit that gave up. */
   readonly isQueued: boolean;
+  /** The lock under test is the queue's claim on the unit. */
+  readonly lockIsClaim: boolean;
+  /** The request that begins the unit is known, so the requests of the start-up can be told from it. */
+  readonly hasOpener: boolean;
+  /** Other jobs of the program may take and release their own locks during the unit. */
+  readonly hasOtherJobs: boolean;
   /** An instance that finds the lock busy, or no work, tries again in a later round. */
   readonly triesAgain: boolean;
   /** The lock is acquired and released within the unit, so a trial can follow it from A to B. */
@@ -58,6 +70,8 @@ export interface UnitOfWork {
 export interface UnitKind {
   /** @param profile undefined in the first run */
   traits(profile: TimingProfile | undefined): UnitTraits;
+  /** How a run enqueues the units itself, in place of a step of the application file. */
+  enqueueing?(profile: TimingProfile | undefined): Enqueueing | undefined;
   open(watch: WorkWatch): UnitOfWork;
 }
 
@@ -67,6 +81,9 @@ export const noTraits: Omit<UnitTraits, 'kind'> = {
   isUnprompted: false,
   canStandBy: false,
   isQueued: false,
+  lockIsClaim: false,
+  hasOpener: false,
+  hasOtherJobs: false,
   triesAgain: false,
   isBounded: false,
   showsEnd: false,
