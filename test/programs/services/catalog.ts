@@ -13,6 +13,8 @@ export interface ExpectedResult {
   readonly exitCode: number;
   /** The invariant that the test must report as violated. */
   readonly invariant: string | undefined;
+  /** The code of the cause that it must give for that violation. */
+  readonly cause: string | undefined;
 }
 
 /** The tests and the benchmarks run in the root of the repository. */
@@ -26,13 +28,14 @@ export function expectedResults(): readonly ExpectedResult[] {
     .split('\n')
     .filter((line) => line !== '' && !line.startsWith('#'))
     .map((line) => {
-      const [project = '', file = '', options = '-', exitCode, invariant] = line.split('\t');
+      const [project = '', file = '', options = '-', exitCode, invariant, cause] = line.split('\t');
       return {
         project,
         file,
         options: options === '-' ? [] : options.split(' '),
         exitCode: Number(exitCode),
         invariant: invariant === '-' ? undefined : invariant,
+        cause: cause === '-' ? undefined : cause,
       };
     });
 }

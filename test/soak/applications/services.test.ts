@@ -8,8 +8,9 @@ import { buildService, expectedResults, withSetting } from '../../programs/servi
 vi.stubEnv('FENCEPOST_MAX_RENEWAL_LEASE', undefined);
 
 describe('service', { timeout: 45 * 60_000 }, () => {
-  for (const { project, file, options, exitCode, invariant } of expectedResults()) {
-    const result = invariant === undefined ? `exits ${exitCode}` : `violates ${invariant}`;
+  for (const { project, file, options, exitCode, invariant, cause } of expectedResults()) {
+    const result =
+      invariant === undefined ? `exits ${exitCode}` : `violates ${invariant} by ${cause}`;
 
     it(`${[`${project}/${file}`, ...options].join(' ')} ${result}`, async () => {
       const path = join(await buildService(project), file);
@@ -18,11 +19,10 @@ describe('service', { timeout: 45 * 60_000 }, () => {
         expect(findings).toEqual([]);
       } else {
         const { findings, stdout } = await expectExit(exitCode, path, ...options, '--fail-fast');
-        const explained = findings.filter(({ cause }) => cause?.code !== undefined);
-        expect(
-          explained.map((finding) => finding.invariant),
-          stdout,
-        ).toContain(invariant);
+        const causes = findings
+          .filter((finding) => finding.invariant === invariant)
+          .map((finding) => finding.cause?.code ?? 'no cause');
+        expect([...new Set(causes)], stdout).toEqual([cause]);
       }
     });
   }
