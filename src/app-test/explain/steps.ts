@@ -1,15 +1,11 @@
 /** The schedule of a trial, one step per line, with the requests that do not matter folded. */
 import { amount } from '../../base/domain/amount.ts';
-import {
-  channelText,
-  type LockEffect,
-  type ScheduleStep,
-  type TrialEvent,
-} from '../../chaos/model/app-report.ts';
+import { channelText, type ScheduleStep, type TrialEvent } from '../../chaos/model/app-report.ts';
 import { eventPhrases } from '../../chaos/model/schedule-words.ts';
 import { shortRequest } from '../../chaos/model/short-request.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
+import { eventId } from './timeline.ts';
 
 interface Line extends ScheduleStep {
   readonly atMs: number;
@@ -33,24 +29,35 @@ export function stepsOf(
   const hasConflicts = requests.some(({ atMs }) => conflictsMs.has(atMs));
   const showsWrites = !hasConflicts || requests.filter(isWrite).length <= maxWrites;
   const lines: Line[] = [
-    ...requests.map((request) => requestLine(request, showsWrites)),
+    ...requests.map((request) => ({
+      ...requestLine(request, showsWrites),
+      event: eventId('request', record.requests.indexOf(request)),
+    })),
     ...record.grants
       .toSorted((a, b) => a.fromMs - b.fromMs)
-      .flatMap(({ instance, name, fromMs, toMs = 0, end }, index) => {
-        const lineOf = (effect: LockEffect, atMs: number, text: string): Line => {
+      .flatMap((grant, index) => {
+        const { instance, name, fromMs, toMs = 0, end } = grant;
+        const lineOf = (effect: 'acquire' | 'release', atMs: number, text: string): Line => {
           const isCause = (one: RecordedRequest): boolean =>
             one.instance === instance &&
             one.lockEffect === effect &&
             (one.sentMs ?? Infinity) <= atMs;
           const request = conflictsMs.has(atMs) ? record.requests.findLast(isCause) : undefined;
-          return { instance, atMs, text, point: request?.anyPoint?.id, matters: index < maxGrants };
+          const event = eventId(effect, record.grants.indexOf(grant));
+          const point = request?.anyPoint?.id;
+          return { instance, atMs, text, event, point, matters: index < maxGrants };
         };
         const acquire = lineOf('acquire', fromMs, eventPhrases.acquire(name));
         return end === 'released'
           ? [acquire, lineOf('release', toMs, eventPhrases.release(name))]
           : acquire;
       }),
-    ...record.events.map((event) => ({ ...event, text: phrase(event), matters: true })),
+    ...record.events.map((event, index) => ({
+      ...event,
+      text: phrase(event),
+      event: eventId(event.kind, index),
+      matters: true,
+    })),
   ];
   // An instance that was run again gets one line, because that run did not remove the violation.
   const rerunMs = record.requests.find(({ rerun }) => rerun)?.arrivedMs ?? Infinity;
@@ -112,11 +119,12 @@ function fold(lines: readonly Line[]): readonly ScheduleStep[] {
   }
   return groups.flatMap((group) =>
     [...groupBy(group, ({ instance }) => instance)].map(([instance, own]): ScheduleStep => {
-      const [{ text, conflict, point, isOnServers } = { text: '' }] = own;
+      const [{ text, event, conflict, point, isOnServers } = { text: '' }] = own;
       if (own.length === 1)
         return {
           instance,
           text,
+          event,
           ...(isOnServers && { isOnServers }),
           ...(conflict && { conflict, point }),
         };

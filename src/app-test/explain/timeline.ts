@@ -1,6 +1,6 @@
 /** The bounded list of events that a report keeps of each trial. */
 import { shortRequest } from '../../chaos/model/short-request.ts';
-import type { TrialEvent, TrialReport } from '../../chaos/model/app-report.ts';
+import type { ScheduleStep, TrialEvent, TrialReport } from '../../chaos/model/app-report.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 
 const maxRequestsPerInstance = 100;
@@ -25,38 +25,64 @@ export class TimelineBudget {
   }
 }
 
+/**
+ * Links a step of the schedule to its event.
+ * @param index its place among the requests, the grants or the other events of the record
+ */
+export function eventId(kind: TrialEvent['kind'], index: number): string {
+  return `${kind}-${index}`;
+}
+
+/** @param steps the schedule of the trial. Its requests are kept whatever the limits, and in its order. */
 export function trialTimeline(
   record: TrialRecord,
   originMs: number,
+  steps: readonly ScheduleStep[] = [],
 ): Pick<TrialReport, 'events' | 'omittedRequests'> {
+  const scheduled = new Set(steps.map(({ event }) => event));
+  const idOf = (kind: TrialEvent['kind'], index: number): string | undefined =>
+    scheduled.has(eventId(kind, index)) ? eventId(kind, index) : undefined;
   const sent = record.requests.filter(
     ({ sentMs, lockEffect }) =>
       sentMs !== undefined && lockEffect !== 'acquire' && lockEffect !== 'release',
   );
-  const shown = (['A', 'B'] as const).flatMap((name) =>
-    withoutRepetitions(
-      sent.filter(
-        ({ instance, role }) => instance === name && role !== 'setup' && role !== 'timer',
-      ),
-      record.events.filter(({ instance }) => instance === name),
-    ).slice(0, maxRequestsPerInstance),
-  );
-  const grants = record.grants
-    .slice(0, maxGrants)
-    .flatMap(({ instance, name, fromMs, toMs = 0, end }): readonly TrialEvent[] => {
-      const acquire = { atMs: fromMs, instance, kind: 'acquire', text: name } as const;
-      return end === 'released'
-        ? [acquire, { ...acquire, atMs: toMs, kind: 'release' }]
-        : [acquire];
-    });
-  const events = [...shown.map(requestEvent), ...grants, ...record.events]
+  const shown = new Set(boundedRequests(sent, record.events));
+  const requests = record.requests.flatMap((request, index) => {
+    const id = idOf('request', index);
+    if (id !== undefined) shown.add(request);
+    return shown.has(request) ? { ...requestEvent(request), id } : [];
+  });
+  const grants = record.grants.flatMap(({ instance, name, fromMs, toMs = 0, end }, index) => {
+    const eventOf = (kind: TrialEvent['kind'], atMs: number): TrialEvent => {
+      return { id: idOf(kind, index), atMs, instance, kind, text: name };
+    };
+    const own = [eventOf('acquire', fromMs)];
+    if (end === 'released') own.push(eventOf('release', toMs));
+    return index < maxGrants || own.some(({ id }) => id !== undefined) ? own : [];
+  });
+  const others = record.events.map((event, index) => ({ ...event, id: idOf(event.kind, index) }));
+  const events = [...requests, ...grants, ...others]
     .sort((a, b) => a.atMs - b.atMs)
     .map((event) => ({
       ...event,
       text: event.text.length > maxTextChars ? shortRequest(event.text) : event.text,
       atMs: Math.round(event.atMs - originMs),
     }));
-  return { events, omittedRequests: sent.length - shown.length };
+  return { events, omittedRequests: sent.filter((request) => !shown.has(request)).length };
+}
+
+function boundedRequests(
+  sent: readonly RecordedRequest[],
+  events: readonly TrialEvent[],
+): readonly RecordedRequest[] {
+  return (['A', 'B'] as const).flatMap((name) =>
+    withoutRepetitions(
+      sent.filter(
+        ({ instance, role }) => instance === name && role !== 'setup' && role !== 'timer',
+      ),
+      events.filter(({ instance }) => instance === name),
+    ).slice(0, maxRequestsPerInstance),
+  );
 }
 
 function withoutRepetitions(
@@ -72,9 +98,9 @@ function withoutRepetitions(
 }
 
 function requestEvent(request: RecordedRequest): TrialEvent {
-  const { sentMs = 0, instance, channel, text, reply, lockEffect, anyPoint } = request;
+  const { atMs, instance, channel, text, reply, lockEffect, anyPoint } = request;
   return {
-    atMs: sentMs,
+    atMs,
     instance,
     kind: 'request',
     channel,

@@ -7,7 +7,6 @@ import type {
   TrialEvent,
   TrialReport,
 } from '../../chaos/model/app-report.ts';
-import { shortRequest } from '../../chaos/model/short-request.ts';
 import type { Picture } from '../../base/reports/model.ts';
 import { orderSentence } from '../../chaos/reports/timeline/order.ts';
 import {
@@ -58,10 +57,11 @@ export function trialOrder(trial: TrialReport): string | undefined {
   return orderSentence(shownEvents(trial));
 }
 
-/** Of the requests, only those that the schedule of the trial shows. */
+/** Of the requests, only those that the schedule shows. A report of 0.9.0 or earlier does not say which those are. */
 function shownEvents(trial: TrialReport): readonly PictureEvent[] {
-  const isShown = (event: TrialEvent): boolean =>
-    event.kind !== 'request' || (trial.steps?.some((step) => shows(step, event)) ?? true);
+  const hasIds = trial.events.some(({ id }) => id !== undefined);
+  const isShown = ({ kind, id }: TrialEvent): boolean =>
+    kind !== 'request' || id !== undefined || !hasIds;
   return trial.events.filter(isShown).map((event) => pictureEvent(event, trial));
 }
 
@@ -92,22 +92,21 @@ const eventLooks: Readonly<
 };
 
 function pictureEvent(event: TrialEvent, { steps = [], fault }: TrialReport): PictureEvent {
-  const { kind, instance: actor, text, atMs, channel, reply, rejected } = event;
+  const { id, kind, instance: actor, text, atMs, channel, reply, rejected } = event;
+  const conflict = id !== undefined && steps.some((step) => step.event === id && step.conflict);
   if (event.isOnServers === true)
-    return { ...eventLooks.fault, actor: undefined, label: fault, about: text, atMs };
-  if (kind !== 'request') return { label: text, ...eventLooks[kind], actor, about: text, atMs };
+    return { ...eventLooks.fault, actor: undefined, label: fault, about: text, atMs, conflict };
+  if (kind !== 'request')
+    return { label: text, ...eventLooks[kind], actor, about: text, atMs, conflict };
   const answered = rejected === true ? 'refused' : 'ok';
   return {
-    ...{ kind, actor, channel, atMs },
+    kind,
+    actor,
+    channel,
+    atMs,
     label: requestLabel(text),
     about: `${text} (${reply ?? 'not delivered'})`,
     tone: reply === undefined ? 'unknown' : answered,
-    conflict: steps.some((step) => step.conflict === true && shows(step, event)),
+    conflict,
   };
-}
-
-/** A step begins with its server, and may end in the reply. */
-function shows(step: ScheduleStep, { instance, text: request }: TrialEvent): boolean {
-  const [text, short] = [step.text.slice(step.text.indexOf(': ') + 2), shortRequest(request)];
-  return step.instance === instance && (text === short || text.startsWith(`${short} (`));
 }

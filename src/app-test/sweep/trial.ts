@@ -101,12 +101,12 @@ function execute(
       renewal: outcome.renewal,
       record: runPath(testbed, `${folder}/record.json`),
       evidence: facts.evidence.map(({ source, fact, holds }) => ({ source, fact, holds })),
-      ...trialTimeline(judged.record, originMs),
       instances: await trial.stop(),
       tookMs: Math.round(performance.now() - startedMs),
     } satisfies Partial<TrialReport>;
     const saveReport = ({ record, result }: TrialJudgement): TrialReport => {
-      const whole = { id: trialId(plan), ...plan, ...result, ...observed };
+      const timeline = trialTimeline(record, originMs, result.steps);
+      const whole = { id: trialId(plan), ...plan, ...result, ...observed, ...timeline };
       saveRecord(testbed, whole, record, originMs);
       return withDetails(whole, testbed, trial.exchanges);
     };

@@ -110,7 +110,9 @@ export interface PausePoint {
 }
 
 export interface TrialEvent {
-  /** Since the start of the trial. */
+  /** Set if a step of the trial's schedule shows it. */
+  readonly id?: string | undefined;
+  /** Since the start of the trial. For a request, the time at which it took effect. */
   readonly atMs: number;
   readonly instance: InstanceName;
   readonly kind:
@@ -138,6 +140,8 @@ export interface TrialEvent {
 export interface ScheduleStep extends Pick<TrialEvent, 'instance' | 'text' | 'isOnServers'> {
   /** It is one of the steps that together cause the violation. */
   readonly conflict?: true;
+  /** The `id` of its event. Absent if the line is folded, and in the reports of 0.9.0 and earlier. */
+  readonly event?: string | undefined;
   /** The line stands for this many requests. */
   readonly folded?: number;
   /** For a request that conflicts: its ID as a point of its instance, such as `db:3fa2c1.2`. */

@@ -17,6 +17,8 @@ export interface RunEvent {
   readonly worker?: string | undefined;
   /** A phrase that follows the worker's name, such as `released wallet/1`. */
   readonly text: string;
+  /** What the text is about: the lock of a grant, the operation of another request to the lock, or a request that began. */
+  readonly subject?: string | undefined;
   /** The token of a grant. */
   readonly fence?: string | undefined;
   /** Where a request went. */

@@ -87,6 +87,7 @@ const event = z.object({
   kind: z.enum(runEventKinds),
   worker: z.string().optional(),
   text: z.string(),
+  subject: z.string().optional(),
   fence: z.string().optional(),
   channel: z.enum(['lock', 'resource']).optional(),
   reply: z.string().optional(),

@@ -44,11 +44,8 @@ function draftOf(
   if (step.kind === 'end-fault') return { ...faultEndEvent(step, scenario), evidence: report.note };
   const point = 'park' in step ? step.park.replace('-', ' ') : undefined;
   const state = point === undefined ? 'without waiting for the reply' : `and stopped ${point}`;
-  return {
-    kind: 'note',
-    worker: step.worker,
-    text: `began ${requestText(step, scenario)}, ${state}`,
-  };
+  const subject = `began ${requestText(step, scenario)}`;
+  return { kind: 'note', worker: step.worker, text: `${subject}, ${state}`, subject };
 }
 
 function lockOf(step: Step, { lock }: Scenario): string {
@@ -75,11 +72,13 @@ function operationEvent(
   }
   const lock = lockOf(step, scenario);
   const kind = step.kind === 'release' ? 'release' : 'request';
-  const request = { kind, channel: 'lock', worker, outcome } as const;
+  const request = { kind, channel: 'lock', worker, subject: step.kind, outcome } as const;
   if (outcome !== 'ok') return { ...request, text: `tried to ${step.kind} ${lock}`, reply: note };
   const reply = status === 'done' ? undefined : note;
-  if (step.kind === 'acquire')
-    return { ...request, kind: 'acquire', text: eventPhrases.acquire(lock), fence, reply };
+  if (step.kind === 'acquire') {
+    const text = eventPhrases.acquire(lock);
+    return { ...request, kind: 'acquire', text, subject: lock, fence, reply };
+  }
   if (step.kind === 'release') return { ...request, text: eventPhrases.release(lock), reply };
   return { ...request, text: `${step.kind === 'renew' ? 'renewed' : 'confirmed'} ${lock}`, reply };
 }

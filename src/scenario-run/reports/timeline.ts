@@ -59,7 +59,9 @@ export function orderLine(cell: CellReport | undefined): readonly TonedText[] {
 function pictureEvents(cell: CellReport): readonly PictureEvent[] {
   return stepsOf(cell).map(({ line: { actor, text, conflict }, drawn }) => ({
     ...drawn,
-    ...{ actor, conflict, about: text },
+    actor,
+    conflict,
+    about: text,
   }));
 }
 
@@ -114,7 +116,7 @@ function eventStep(event: RunEvent, cell: TimelineSource): TimelineStep {
     line: { actor: worker, text, conflict, details },
     drawn: {
       kind: kind === 'fault' ? 'note' : kind,
-      label: kind === 'acquire' ? text.replace(/^acquired /, '') : eventLabel(event),
+      label: eventLabel(event, cell),
       channel: laneOf(event),
       tone: toneOf(event),
       atMs,
@@ -122,19 +124,25 @@ function eventStep(event: RunEvent, cell: TimelineSource): TimelineStep {
   };
 }
 
-function eventText(event: RunEvent, { situation, main }: TimelineSource): string {
-  const { worker, text, fence, outcome, channel, reply = '' } = event;
+function tokenText(
+  { worker, fence }: RunEvent,
+  { situation, main }: TimelineSource,
+): string | undefined {
   // The orders of a fault may have run with the equivalent tokens of another fault.
   const bound = situation && main?.statements?.find((one) => one.worker === worker)?.fence;
-  const token = fence && `token ${bound ?? fence}`;
-  const answer = outcome === 'fail' && channel !== undefined ? `refused: ${reply}` : reply;
-  return withReply(text, [token, answer].filter(Boolean).join('; '));
+  return fence && `token ${bound ?? fence}`;
 }
 
-function eventLabel({ kind, text, channel }: RunEvent): string {
-  const [subject = ''] = text.replace(/^tried to /, '').split(', ', 1);
-  const [verb = ''] = subject.split(' ', 1);
-  return eventLabels[kind] ?? (channel === 'lock' ? verb : shortLabel(subject));
+function eventText(event: RunEvent, cell: TimelineSource): string {
+  const { text, outcome, channel, reply = '' } = event;
+  const answer = outcome === 'fail' && channel !== undefined ? `refused: ${reply}` : reply;
+  return withReply(text, [tokenText(event, cell), answer].filter(Boolean).join('; '));
+}
+
+function eventLabel(event: RunEvent, cell: TimelineSource): string {
+  const { kind, text, subject = text } = event;
+  if (kind === 'acquire') return withReply(subject, tokenText(event, cell));
+  return eventLabels[kind] ?? shortLabel(subject);
 }
 
 /** A grant and its release are the ends of a bar in the lane of their worker. */

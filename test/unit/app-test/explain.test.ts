@@ -128,7 +128,9 @@ test.each(['A acquire, A read, B busy', 'A try 1, A read, B try 1'])(
 
 test('the schedule marks the conflict, includes reads before the grant, and folds the rest', () => {
   const steps = `A read, B acquire, B read, B read, B read, B write, B release, A acquire, A write`;
-  expect(explain(recordOf(steps)).steps.map((step) => ({ ...step, point: undefined }))).toEqual([
+  expect(
+    explain(recordOf(steps)).steps.map((step) => ({ ...step, point: undefined, event: undefined })),
+  ).toEqual([
     { instance: 'A', text: 'db: SELECT', conflict: true },
     { instance: 'B', text: 'acquired x' },
     { instance: 'B', text: 'sent 3 other requests', folded: 3 },

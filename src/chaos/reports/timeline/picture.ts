@@ -79,7 +79,8 @@ function drawEvents({ actors, events, leftOut = [] }: PictureContent): RunPictur
   const links: PictureLink[] = [];
   const marks: PictureMark[] = [];
   for (const [index, event] of events.entries()) {
-    const { kind, actor, label: text, about, tone, conflict = false } = event;
+    const { kind, actor, about, tone, conflict = false } = event;
+    const text = captionOf(event);
     const service = serviceOf(event);
     const atMs = index + 1;
     const lane = actors.indexOf(actor ?? '');
@@ -95,20 +96,21 @@ function drawEvents({ actors, events, leftOut = [] }: PictureContent): RunPictur
       bands.push({ ...paused, lane, text: `${text} ${paused.about}`.trim() });
     } else if (actor === undefined) {
       bands.push({ lane: undefined, fromMs: atMs - 0.1, toMs: atMs + 0.1, text: '', about });
-      marks.push({ ...to, tone, text, about });
-    } else if (service !== undefined) {
-      links.push({ from: { lane, atMs }, to, tone });
-      marks.push({
-        ...to,
-        tone,
-        conflict,
-        about,
-        text: `${conflict ? '! ' : ''}${actor}: ${text}`,
-      });
-    } else marks.push({ ...to, tone, text: kind === 'release' ? 'released' : text, about });
+      marks.push({ ...to, tone, conflict, text, about });
+    } else {
+      if (service !== undefined) links.push({ from: { lane, atMs }, to, tone });
+      marks.push({ ...to, tone, conflict, text, about });
+    }
   }
   const durationMs = (events.length + 1) / (1 - lastLabelShare);
   return { ordinal: true, durationMs, lanes, bands, bars, links, marks, arrows: [], leftOut };
+}
+
+/** In the lane of a service, it names the worker too. */
+function captionOf({ kind, actor, channel, label, conflict }: PictureEvent): string {
+  const sign = conflict === true ? '! ' : '';
+  if (actor !== undefined && channel !== undefined) return `${sign}${actor}: ${label}`;
+  return sign + (kind === 'release' ? 'released' : label);
 }
 
 function serviceOf({ actor, channel }: PictureEvent): string | undefined {

@@ -120,3 +120,19 @@ test('a write to the built-in resource is marked if it was accepted after a take
   );
   expect(cellSchedule(cell).lines.flatMap(({ conflict }, at) => (conflict ? at : []))).toEqual([5]);
 });
+
+test('the picture takes its labels from the subjects of events, or else from their text', () => {
+  const refused = { channel: 'lock', worker: 'A', outcome: 'fail', position: 0 } as const;
+  const cell = cellOf(
+    [
+      { kind: 'acquire', worker: 'A', text: 'took k', subject: 'k', fence: '3', position: 0 },
+      { ...refused, kind: 'request', text: 'could not extend k', subject: 'renew' },
+      { ...refused, kind: 'release', text: 'tried to release k' },
+    ],
+    [],
+  );
+  expect(cellPicture(cell)?.draw()).toMatchObject({
+    bars: [{ text: 'k (token 3)' }],
+    marks: [{ text: 'A: renew' }, { text: 'A: tried to release k' }],
+  });
+});
