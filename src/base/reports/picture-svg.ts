@@ -12,7 +12,7 @@ import type {
   RunPicture,
 } from '../domain/run-picture.ts';
 import { escapeXml } from '../platform/terminal/escape.ts';
-import { placeLabels, type LabelSpot } from './place-labels.ts';
+import { placeLabels, type LabelledMark, type LabelSpot } from './place-labels.ts';
 import { axisTicks, positionOf, timeAxis, type TimeAxis } from './time-axis.ts';
 import { formatDuration } from '../domain/duration.ts';
 import { displayWidth } from '../platform/terminal/width.ts';
@@ -22,9 +22,12 @@ const width = 1200;
 const [left, right] = [170, 1190];
 const top = 34;
 const laneHeight = 76;
+/** Rows of labels in a lane without bars. It grows beyond `laneHeight` for more than the fewest. */
+const staircaseRows = { fewest: 4, most: 10 } as const;
 /** Vertical distance between the rows of labels. */
 const rowHeight = 15;
 const charWidth = 6.6;
+const boldCharWidth = 7.2;
 const colours = 6;
 const longestTitle = 22;
 
@@ -33,6 +36,7 @@ interface Place {
   readonly x: (ms: number) => number;
   /** Top of a lane. */
   readonly y: (lane: number) => number;
+  readonly heightOf: (lane: number) => number;
   /** A lane without bars has room for more rows of labels. */
   readonly labelRows: (lane: number) => number;
   readonly height: number;
@@ -52,12 +56,13 @@ export function renderPicture(picture: RunPicture, label: string): string {
   const { length, segments } = place.axis;
   const parts = [
     picture.ordinal === true ? '' : ticks(place),
-    ...picture.lanes.map((lane, at) => laneSvg(lane, place.y(at))),
+    ...picture.lanes.map((lane, at) => laneSvg(lane, place.y(at), place.heightOf(at))),
     '<g clip-path="url(#plot)">',
+    // Lines come first, so that they pass behind every text.
+    ...picture.links.map((link) => linkSvg(link, place)),
     ...picture.bands.map((band) => bandSvg(band, place)),
     ...picture.bars.map((bar) => barSvg(bar, place)),
     ...breaksSvg(place),
-    ...picture.links.map((link) => linkSvg(link, place)),
     // A label extends to the right, and so must be drawn over the lines of later marks.
     ...marksSvg(picture.marks, place).toReversed(),
     ...picture.arrows.map((arrow) => arrowSvg(arrow, place)),
@@ -74,13 +79,35 @@ function placeOf(picture: RunPicture): Place {
     .map(({ kind }, lane) => ({ lane, rank: laneOrder.indexOf(kind) }))
     .sort((a, b) => a.rank - b.rank)
     .map(({ lane }) => lane);
+  const x = (ms: number): number => xOf(positionOf(axis, ms), axis);
+  const rowCounts = lanes.map(({ kind }, lane) => {
+    const marks = picture.marks.filter((mark) => mark.lane === lane);
+    return picture.ordinal === true && kind !== 'worker' ? rowsNeeded(marks, x) : 2;
+  });
+  const labelRows = (lane: number): number => rowCounts[lane] ?? 2;
+  const heightOf = (lane: number): number =>
+    laneHeight + Math.max(0, labelRows(lane) - staircaseRows.fewest) * rowHeight;
+  const below = (above: readonly number[]): number =>
+    above.reduce((y, lane) => y + heightOf(lane), top);
   return {
     axis,
-    x: (ms) => xOf(positionOf(axis, ms), axis),
-    y: (lane) => top + rows.indexOf(lane) * laneHeight,
-    labelRows: (lane) => (picture.ordinal === true && lanes[lane]?.kind !== 'worker' ? 4 : 2),
-    height: top + lanes.length * laneHeight + (axis.segments.length > 1 ? 22 : 8),
+    x,
+    y: (lane) => below(rows.slice(0, rows.indexOf(lane))),
+    heightOf,
+    labelRows,
+    height: below(rows) + (axis.segments.length > 1 ? 22 : 8),
   };
+}
+
+/** Enough for a staircase in which no line crosses a label, up to a limit. */
+function rowsNeeded(marks: readonly PictureMark[], x: Place['x']): number {
+  const { fewest, most } = staircaseRows;
+  const spots = placeLabels(
+    marks.map((mark) => labelledMark(mark, x, most)),
+    left - 6,
+    right + 6,
+  );
+  return Math.max(fewest, ...spots.map((spot) => (spot?.row ?? 0) + 1));
 }
 
 function xOf(position: number, { length }: TimeAxis): number {
@@ -111,9 +138,9 @@ function breaksSvg(place: Place): readonly string[] {
 
 const kindWords = { worker: 'worker', service: 'lock service', resource: 'resource' } as const;
 
-function laneSvg({ kind, title }: PictureLane, y: number): string {
+function laneSvg({ kind, title }: PictureLane, y: number, height: number): string {
   const name = escapeXml(shortened(title));
-  return `<line class="lane" x1="0" y1="${y + laneHeight}" x2="${width}" y2="${y + laneHeight}"/><text class="title" x="10" y="${y + 26}">${name}<title>${escapeXml(title)}</title></text><text class="kind" x="10" y="${y + 42}">${kindWords[kind]}</text>`;
+  return `<line class="lane" x1="0" y1="${y + height}" x2="${width}" y2="${y + height}"/><text class="title" x="10" y="${y + 26}">${name}<title>${escapeXml(title)}</title></text><text class="kind" x="10" y="${y + 42}">${kindWords[kind]}</text>`;
 }
 
 /** Keeps the end, because long names often share a prefix. */
@@ -123,7 +150,9 @@ function shortened(title: string): string {
 
 function bandSvg({ lane, fromMs, toMs, text, about }: PictureBand, place: Place): string {
   const [y, height] =
-    lane === undefined ? [top - 12, place.height - top + 4] : [place.y(lane) + 2, laneHeight - 4];
+    lane === undefined
+      ? [top - 12, place.height - top + 4]
+      : [place.y(lane) + 2, place.heightOf(lane) - 4];
   const [from, to] = [place.x(fromMs), place.x(toMs)];
   const label = fits(text, to - from) ? '' : ' style="display:none"';
   return `<g class="band" ${span(fromMs, toMs, place)}><rect x="${from}" y="${y}" width="${Math.max(to - from, 1)}" height="${height}"/><text x="${from + 4}" y="${y + 12}"${label}>${escapeXml(text)}</text>${tip(about)}</g>`;
@@ -144,8 +173,8 @@ function linkSvg({ from, to, tone }: PictureLink, place: Place): string {
   return `<path class="link ${tone}" ${span(from.atMs, to.atMs, place)} data-c="${y1}" data-d="${y2}" d="M${place.x(from.atMs)} ${y1}L${place.x(to.atMs)} ${y2}"/>`;
 }
 
-function markY(lane: number, { y, labelRows }: Place): number {
-  return y(lane) + laneHeight - 11 - (labelRows(lane) - 1) * rowHeight;
+function markY(lane: number, { y, heightOf, labelRows }: Place): number {
+  return y(lane) + heightOf(lane) - 11 - (labelRows(lane) - 1) * rowHeight;
 }
 
 const shapes: Readonly<Record<PictureMark['tone'], string>> = {
@@ -162,14 +191,20 @@ const rank: Readonly<Record<PictureMark['tone'], number>> = {
   ok: 2,
 };
 
-function marksSvg(marks: readonly PictureMark[], place: Place): readonly string[] {
-  const labelled = marks.map(({ lane, atMs, tone, text, conflict }) => ({
+function labelledMark(mark: PictureMark, x: Place['x'], rows: number): LabelledMark {
+  const { lane, atMs, tone, text, conflict } = mark;
+  const isBold = conflict === true || tone === 'refused';
+  return {
     lane,
-    x: place.x(atMs),
-    width: round(displayWidth(text) * charWidth),
+    x: x(atMs),
+    width: round(displayWidth(text) * (isBold ? boldCharWidth : charWidth)),
     rank: conflict === true ? -1 : rank[tone],
-    rows: place.labelRows(lane),
-  }));
+    rows,
+  };
+}
+
+function marksSvg(marks: readonly PictureMark[], place: Place): readonly string[] {
+  const labelled = marks.map((mark) => labelledMark(mark, place.x, place.labelRows(mark.lane)));
   const spots = placeLabels(labelled, left - 6, right + 6);
   return labelled.map(({ lane, x, width: labelWidth, rank: labelRank, rows }, at) => {
     const { atMs = 0, tone = 'ok', text = '', about = '', conflict } = marks[at] ?? {};

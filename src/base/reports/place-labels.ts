@@ -8,7 +8,7 @@ export interface LabelledMark {
   readonly lane: number;
   readonly x: number;
   readonly width: number;
-  /** Labels of a lower rank are placed first. */
+  /** If not all labels fit, those of a lower rank are placed first. */
   readonly rank: number;
   /** The number of lines that its lane has for labels. */
   readonly rows: number;
@@ -30,38 +30,49 @@ export function placeLabels(
   right: number,
 ): readonly (LabelSpot | undefined)[] {
   const [half, reach, gap] = [2, 7, 4];
-  const taken = new Map<string, [number, number][]>();
-  const at = (lane: number, row: number): [number, number][] => {
-    const key = `${lane} ${row}`;
-    const known = taken.get(key) ?? [];
-    taken.set(key, known);
-    return known;
-  };
-  for (const { lane, x } of marks) at(lane, 0).push([x - half, x + half]);
-  const spots: (LabelSpot | undefined)[] = marks.map(() => undefined);
-  // Many rows are filled from the right, so that the line to a lower label crosses no other label.
-  const turnOf = ({ x, rows }: LabelledMark): number => (rows > 2 ? -x : x);
-  const order = marks
-    .map((mark, index) => ({ mark, index }))
-    .sort((a, b) => a.mark.rank - b.mark.rank || turnOf(a.mark) - turnOf(b.mark));
-  for (const { mark, index } of order) {
-    const { lane, x, width, rows } = mark;
-    if (x < left || x > right) continue;
+  const spots = new Map<LabelledMark, LabelSpot>();
+
+  /** @param isTidy a label stays clear of the lines that lead to the labels of earlier turns */
+  function placeInTurn(turns: readonly LabelledMark[], isTidy: boolean): boolean {
+    const taken = turns.map(({ x }) => ({ row: 0, from: x - half, to: x + half }));
+    const isFree = (row: number, from: number, to: number): boolean =>
+      taken.every((one) => one.row !== row || to + gap < one.from || from - gap > one.to);
+    for (const mark of turns) {
+      const { x, width, rows } = mark;
+      const startOf = ({ anchor }: LabelSpot): number =>
+        anchor === 'start' ? x + reach : x - reach - width;
+      const spot = choicesFor(rows, isTidy).find((one) => {
+        const from = startOf(one);
+        return from >= left && from + width <= right && isFree(one.row, from, from + width);
+      });
+      spots.delete(mark);
+      if (spot === undefined) continue;
+      spots.set(mark, spot);
+      taken.push({ row: spot.row, from: startOf(spot), to: startOf(spot) + width });
+      for (let row = 1; isTidy && row <= spot.row; row += 1) taken.push({ row, from: x, to: x });
+    }
+    return turns.every((mark) => spots.has(mark));
+  }
+
+  function choicesFor(rows: number, isTidy: boolean): readonly LabelSpot[] {
     const choices = Array.from({ length: rows }, (_, row): LabelSpot[] => [
       { anchor: 'start', row },
       { anchor: 'end', row },
     ]).flat();
     // In a staircase of many rows, a label on the left would seem to belong to the previous mark.
-    if (rows > 2) choices.sort((a, b) => Number(a.anchor === 'end') - Number(b.anchor === 'end'));
-    for (const { anchor, row } of choices) {
-      const from = anchor === 'start' ? x + reach : x - reach - width;
-      const to = from + width;
-      const free = at(lane, row).every(([a, b]) => to + gap < a || from - gap > b);
-      if (!free || from < left || to > right) continue;
-      spots[index] = { anchor, row };
-      at(lane, row).push([from, to]);
-      break;
-    }
+    const onRight = choices.filter(({ anchor }) => anchor === 'start');
+    if (isTidy) return onRight;
+    return rows > 2 ? [...onRight, ...choices.filter(({ anchor }) => anchor === 'end')] : choices;
   }
-  return spots;
+
+  for (const lane of new Set(marks.map((mark) => mark.lane))) {
+    const own = marks.filter((mark) => mark.lane === lane && mark.x >= left && mark.x <= right);
+    // Many rows are filled from the right, so that the line to a lower label crosses no other label.
+    const isStaircase = own.some(({ rows }) => rows > 2);
+    own.sort((a, b) => (isStaircase ? b.x - a.x : a.x - b.x));
+    if (isStaircase && placeInTurn(own, true)) continue;
+    own.sort((a, b) => a.rank - b.rank);
+    placeInTurn(own, false);
+  }
+  return marks.map((mark) => spots.get(mark));
 }

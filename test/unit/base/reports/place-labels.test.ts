@@ -21,6 +21,14 @@ describe('placeLabels', () => {
     expect(spots).toEqual([spot('start', 0), spot('start', 0)]);
   });
 
+  test('no line to a label crosses another label, whatever their ranks', () => {
+    const marks = [2, -1, 2, 2, -1, 2].map((rank, at) => ({
+      ...mark(100 + at * 30, rank),
+      rows: 6,
+    }));
+    expect(placeLabels(marks, 0, 600).map((found) => found?.row)).toEqual([5, 4, 3, 2, 1, 0]);
+  });
+
   test('labels never overlap or leave the plot', () => {
     const marks = fc.array(
       fc.record({
