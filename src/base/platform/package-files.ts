@@ -21,6 +21,11 @@ export function withInstalledPages(fix: string): string {
   );
 }
 
+/** For reports that are read on another machine, such as the artifacts of a CI job. */
+export function withPortablePages(text: string): string {
+  return text.replaceAll(packageFile('docs/'), "fencepost's docs/");
+}
+
 /** The path is relative, so it holds in every clone of a project that has fencepost as a dependency. */
 export function packageFileFrom(userFile: string, path: string): string {
   return relative(dirname(resolve(userFile)), packageFile(path));

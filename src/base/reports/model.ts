@@ -3,6 +3,7 @@
  * that text for their format.
  */
 import type { RunPicture } from '../domain/run-picture.ts';
+import { withPortablePages } from '../platform/package-files.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'faint';
 
@@ -144,8 +145,12 @@ export function table<Cell extends TableCell = TableCell>(
   return rows.length === 0 ? undefined : { kind: 'table', heads, rows, style };
 }
 
+/** As a file shows them, which may be read on another machine. */
 export function spansOf(phrase: Phrase): readonly TextSpan[] {
-  return [phrase].flat().map((part) => (typeof part === 'string' ? { text: part } : part));
+  return [phrase]
+    .flat()
+    .map((part) => (typeof part === 'string' ? { text: part } : part))
+    .map((span) => ({ ...span, text: withPortablePages(span.text) }));
 }
 
 export function linesOf(cell: TableCell): readonly Phrase[] {

@@ -1,4 +1,5 @@
 /** Writes test results as JUnit XML. */
+import { withPortablePages } from '../../platform/package-files.ts';
 import { escapeXml } from '../../platform/terminal/escape.ts';
 import type { CaseResult, TestCase, TestResults, TestSuite } from '../model.ts';
 
@@ -36,8 +37,9 @@ function caseXml({ name, className, result }: TestCase, suite: string): string {
 }
 
 function resultXml({ kind, message, details = [] }: CaseResult): string {
-  const head = `<${kind} message="${escapeXml(message)}"`;
-  return kind === 'skipped' ? `${head}/>` : `${head}>${escapeXml(details.join('\n'))}</${kind}>`;
+  const head = `<${kind} message="${escapeXml(withPortablePages(message))}"`;
+  const body = escapeXml(withPortablePages(details.join('\n')));
+  return kind === 'skipped' ? `${head}/>` : `${head}>${body}</${kind}>`;
 }
 
 function counts(cases: readonly TestCase[]): string {

@@ -12,6 +12,8 @@ import {
 } from '../../../../src/base/reports/model.ts';
 import { problemText } from '../../../../src/chaos/reports/problem-text.ts';
 import { writeHtml } from '../../../../src/base/reports/writers/html.ts';
+import { writeJunit } from '../../../../src/base/reports/writers/junit.ts';
+import { packageFile, packageFolder } from '../../../../src/base/platform/package-files.ts';
 import { writeMarkdown } from '../../../../src/base/reports/writers/markdown.ts';
 
 const documentOf = (...content: Content): ReportDocument => ({
@@ -66,4 +68,16 @@ test('a page without timelines or folded sections allows no script', () => {
 
 test('a problem of an older report needs no hint', () => {
   expect(problemText({ code: 'c', message: 'm' })).toBe('Inconclusive (c): m.');
+});
+
+test('a saved report names a page of the manual without the folder of the installation', () => {
+  const text = `See ${packageFile('docs/reference/sql.md')}.`;
+  const document = documentOf(paragraph(text));
+  const result = { kind: 'failure', message: text, details: [text] } as const;
+  const suites = [{ name: 's', cases: [{ name: 'c', result }] }];
+  const files = [writeHtml(document), writeMarkdown(document), writeJunit({ name: 'n', suites })];
+  for (const file of files) {
+    expect(file).toContain(' docs/reference/sql.md');
+    expect(file).not.toContain(`${packageFolder}docs`);
+  }
 });
