@@ -23,7 +23,7 @@ import {
   type TableCell,
 } from '../../base/reports/model.ts';
 import { coreSections } from './core.ts';
-import { recap } from './recap.ts';
+import { nextStep, recap } from './recap.ts';
 import { firstViolation, openingCell, violationCallout } from './first-violation.ts';
 import {
   controlSpan,
@@ -73,6 +73,7 @@ export function runDocument(whole: RunReport, pictureOf: PictureOf): ReportDocum
   const result = resultOfRun(report);
   const finding = report.outcome === 'failed' ? findingSpan(result) : undefined;
   const opening = openingCell(whole);
+  const core = coreSections(whole);
   return {
     title: `${[...names].join(', ')}: ${report.outcome}`,
     verdict: finding ?? summarySpan(report),
@@ -81,11 +82,12 @@ export function runDocument(whole: RunReport, pictureOf: PictureOf): ReportDocum
       paragraph(finding ? undefined : opening && `${cellName(opening, report)}: ${opening.title}`),
       // A report of an earlier version has only the picture of its history.
       opening?.main && (cellPicture(opening) ?? timeline(opening.main, pictureOf)),
-      ...recap(whole, opening, true).map((one) => paragraph(one)),
+      // The table of `core` and its notes say what the recap would.
+      ...core,
+      ...(core.length > 0 ? nextStep(report, opening) : recap(whole, opening, true)).map(paragraph),
       paragraph(finding && summarySpan(report).text),
       paragraph({ text: about, tone: 'faint' }),
       ...warnings(warningLines(report)),
-      ...coreSections(whole),
       ...situationSections(whole, opening),
       ...leading.map((own) => matrixSection(own, report)),
       ...resultOpening(result),

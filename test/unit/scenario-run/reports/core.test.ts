@@ -10,6 +10,7 @@ import type {
 import { plainPaint } from '../../../../src/base/platform/terminal/paint.ts';
 import { rowsOf } from '../../../../src/chaos/reports/recap.ts';
 import { renderCore } from '../../../../src/scenario-run/reports/core-terminal.ts';
+import { runDocument } from '../../../../src/scenario-run/reports/document.ts';
 import { coreResults } from '../../../../src/scenario-run/reports/core.ts';
 import {
   causeLines,
@@ -206,4 +207,10 @@ test('statements that fail without a fault say so first, and always get a next s
   const report = { ...reportOf([broken(undefined), broken('pause')]), notApplicable: [] };
   expect(coreResults(report)[0]?.notes[0]?.[0]?.text).toContain('even without a fault');
   expect(nextStep(report, report.cells[0])[0]?.text).toContain('fixing-violations.md');
+});
+
+test('the page has no sentences about the result before its table', () => {
+  const report = reportOf(coreScenarios.map((name) => cell(name, 'passed')));
+  const [first] = runDocument(report, () => undefined).blocks;
+  expect(first?.kind === 'section' && first.blocks[0]?.kind).toBe('table');
 });
