@@ -33,6 +33,7 @@ import {
   observedLines,
   openRisks,
   nextTitle,
+  pointsText,
   sourceText,
   toneOf,
   untestedLines,
@@ -199,11 +200,26 @@ function answerLines({ sources }: PointResult): readonly string[] {
 
 /** What blocks the point, or else what supports it. */
 function evidenceLines(point: PointResult, report: ChecklistReport): readonly TextSpan[] {
-  const evidence = point.sources.filter(
-    ({ isAnswer, state, absent }) => isAnswer !== true && absent !== true && state !== 'idle',
-  );
-  const lines = point.state === 'answered' ? evidence.map(evidenceText) : briefLines(point, report);
+  const lines =
+    point.state === 'answered' ? supportLines(point, report) : briefLines(point, report);
   return [...lines, ...observedLines(point)].map((text) => ({ text, tone: 'faint' }));
+}
+
+/** Each risk is given only at the first answered point that has it. */
+function supportLines(point: PointResult, { points }: ChecklistReport): readonly string[] {
+  const earlier = points.filter((one) => one.number < point.number && one.state === 'answered');
+  const firstWith = (text: string): number | undefined =>
+    earlier.find((one) => risksOfPoint(one).map(evidenceText).includes(text))?.number;
+  const texts = point.sources
+    .filter(
+      ({ isAnswer, state, absent }) => isAnswer !== true && absent !== true && state !== 'idle',
+    )
+    .map(evidenceText);
+  const numbers = texts.flatMap((text) => firstWith(text) ?? []);
+  return [
+    ...texts.filter((text) => firstWith(text) === undefined),
+    ...(numbers.length === 0 ? [] : [`risk: see ${pointsText(numbers)}`]),
+  ];
 }
 
 /** The top of the page names the servers, and its details name the runs. */

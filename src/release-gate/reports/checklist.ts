@@ -161,7 +161,7 @@ export function briefLines(point: PointResult, { points }: ChecklistReport): rea
   ];
 }
 
-function pointsText(numbers: readonly number[]): string {
+export function pointsText(numbers: readonly number[]): string {
   const sorted = [...new Set(numbers)].sort((a, b) => a - b);
   return `${sorted.length === 1 ? 'point' : 'points'} ${sorted.join(', ')}`;
 }

@@ -238,6 +238,19 @@ describe('a checklist', () => {
     );
   });
 
+  test('gives a risk of several points under the first of them', () => {
+    const sources = [{ source: 'the audit', state: 'risk', text: 'it checked the lab' }] as const;
+    const points = report.points.map((one) => ({ ...one, state: 'answered', sources }) as const);
+    const { blocks } = checklistDocument({ ...report, verdict: 'passed', points });
+    const shown = blocks.filter((one) => one.kind === 'section' && one.style !== 'unprinted');
+    const text = writeMarkdown({ title: '', verdict: '', blocks: shown });
+    expect(text.match(/it checked the lab|see point \d+/g)).toEqual([
+      'it checked the lab',
+      'see point 1',
+      'see point 1',
+    ]);
+  });
+
   test('as JSON has its schema version', () => {
     expect(JSON.parse(checklistJson(report))).toMatchObject({ schemaVersion: 1, ...report });
   });
