@@ -9,9 +9,17 @@ const unbreakable = new RegExp(`(?<=^| )(?:${command.source}|${word.source})`, '
 /** `text` must already be redacted, because a line break would hide a password from the redactor. */
 export function wrapDiagnostic(text: string, columns: number): string {
   if (!text.startsWith('fencepost: ') || !text.endsWith('\n')) return text;
-  const toWords = (line: string): readonly string[] => line.match(unbreakable) ?? [];
   return text
     .split('\n')
-    .flatMap((line) => hang(line, 4, columns, toWords))
+    .flatMap((line) => hangDiagnostic(line, 4, columns))
     .join('\n');
+}
+
+/** `line` must already be redacted. */
+export function hangDiagnostic(
+  line: string,
+  indent: number,
+  columns: number | undefined,
+): readonly string[] {
+  return hang(line, indent, columns, (text) => text.match(unbreakable) ?? []);
 }

@@ -9,6 +9,7 @@ import { padCells } from '../../base/platform/terminal/width.ts';
 import { type ChosenTarget, rulingContext } from '../chosen-targets.ts';
 import { contextsOf, requireCustomCommands } from '../contexts.ts';
 import type { Io } from '../io.ts';
+import { hangDiagnostic } from '../wrap-diagnostic.ts';
 import type { TargetOptions } from '../target-options.ts';
 import { usage } from './lab-options.ts';
 import type { ChaosOptions } from './options.ts';
@@ -82,15 +83,23 @@ export async function requireAnswer(
   }
 }
 
+/** The column in which the text of a finding begins. */
+const textIndent = 31;
+
 export function printFindings(findings: readonly LiveFinding[], io: Io): void {
-  for (const line of findings.flatMap(linesOf)) io.err(`${printable(line)}\n`);
+  const columns = io.errIsTerminal ? io.columns : undefined;
+  const rows = findings
+    .flatMap(linesOf)
+    .map((line) => io.redact?.(printable(line)) ?? printable(line))
+    .flatMap((line) => hangDiagnostic(line, textIndent, columns));
+  for (const row of rows) io.err(`${row}\n`);
 }
 
 function linesOf({ guard, state, text, reason, remedy }: LiveFinding): readonly string[] {
   const word = state === 'refused' || state === 'unknown' ? state.toUpperCase() : state;
   const why = reason === undefined ? '' : ` (${reason})`;
   const line = `  ${padCells(word, 10)}  ${padCells(guard, 15)}  ${text}${why}`;
-  return remedy === undefined ? [line] : [line, `${' '.repeat(31)}${remedy}`];
+  return remedy === undefined ? [line] : [line, `${' '.repeat(textIndent)}${remedy}`];
 }
 
 export function overridesOf(given: readonly string[]): ReadonlyMap<string, string> {
