@@ -2,7 +2,12 @@
 import { accessesIn } from './accesses.ts';
 import type { ScheduleStep } from '../../chaos/model/app-report.ts';
 import type { Violation, CauseCode } from '../../chaos/model/violation.ts';
-import type { RecordedViolation, TrialRecord } from '../record/trial.ts';
+import {
+  isCommittedData,
+  type RecordedRequest,
+  type RecordedViolation,
+  type TrialRecord,
+} from '../record/trial.ts';
 import { keysExpiredIn, keyNames } from '../verdict/expired-keys.ts';
 import { listOf } from '../../base/domain/amount.ts';
 import type { Reference } from '../verdict/reference.ts';
@@ -46,7 +51,22 @@ export function explain(record: TrialRecord, reference?: Reference): Explanation
     for (const atMs of [...(diagnosis?.stepsMs ?? []), ...duplicatesMs]) conflictsMs.add(atMs);
     return withExpiries(reported(one, diagnosis, record), record, reference);
   });
+  for (const { atMs } of duplicateInserts(record, conflictsMs)) conflictsMs.add(atMs);
   return { violations, steps: stepsOf(record, conflictsMs) };
+}
+
+/** If an INSERT conflicts, the same INSERT of the other instance is the other half of the damage. */
+function duplicateInserts(
+  { requests }: TrialRecord,
+  conflictsMs: ReadonlySet<number | undefined>,
+): readonly RecordedRequest[] {
+  const inserts = requests.filter(
+    (one) => isCommittedData(one) && one.sql?.verbs.includes('insert'),
+  );
+  const points = new Set(
+    inserts.flatMap(({ atMs, anyPoint }) => (conflictsMs.has(atMs) ? (anyPoint?.id ?? []) : [])),
+  );
+  return inserts.filter(({ anyPoint, rerun }) => rerun !== true && points.has(anyPoint?.id ?? ''));
 }
 
 /**

@@ -4,6 +4,7 @@ import type { RecordedGrant, RecordedRequest } from '../../../src/app-test/recor
 import { explain } from '../../../src/app-test/explain/explain.ts';
 import { fixes } from '../../../src/app-test/explain/fixes.ts';
 import { leaseViolations } from '../../../src/app-test/verdict/lock-invariants.ts';
+import type { PausePoint } from '../../../src/chaos/model/app-report.ts';
 import { request, trialFacts } from './fake-executor.ts';
 
 const sessionLock = (action: 'try' | 'wait' | 'release') =>
@@ -43,6 +44,13 @@ function recordOf(steps: string, oneProcess = false) {
       snapshot: () => [begun.set(instance, atMs), add('SELECT', { objects: ['settings'] })],
       read: () => add('SELECT'),
       write: () => add('UPDATE'),
+      insert: () =>
+        add('INSERT', {
+          writes: true,
+          committedMs: atMs,
+          sql: { verbs: ['insert'], control: undefined, changesSchema: false },
+          anyPoint: { id: name } as PausePoint,
+        }),
       count: () => add('PUBSUB', { ...withoutData, writes: false, committedMs: undefined }),
       publish: () => add('PUBLISH', { ...withoutData, writes: true, committedMs: atMs }),
       update: () => add('UPDATE', { committedMs: undefined }),
@@ -125,6 +133,14 @@ test.each(['A acquire, A read, B busy', 'A try 1, A read, B try 1'])(
     expect(explain(record).violations[0]?.cause?.code).toBe('shared-owner');
   },
 );
+
+test('the schedule marks both halves of a duplicate INSERT, and no other INSERT', () => {
+  const record = recordOf('A insert x, A insert log, B insert x, B insert log');
+  const violation = { invariant: 'once', kind: 'at-most-once', detail: '' } as const;
+  const { steps } = explain({ ...record, violations: [{ ...violation, requestsMs: [3] }] });
+  const marked = steps.filter(({ conflict }) => conflict);
+  expect(marked.map(({ instance, point }) => `${instance} ${point}`)).toEqual(['A x', 'B x']);
+});
 
 test('the schedule marks the conflict, includes reads before the grant, and folds the rest', () => {
   const steps = `A read, B acquire, B read, B read, B read, B write, B release, A acquire, A write`;
