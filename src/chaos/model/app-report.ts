@@ -13,7 +13,7 @@ import type { ClusterReport, IsolationReport } from './cluster-report.ts';
 import type { Provenance, TestOrigin } from '../../base/domain/provenance.ts';
 import type { FaultNeed } from '../fault-table/traits.ts';
 import type { TestGaps } from './test-gaps.ts';
-import type { TestProgress, TestScope } from './test-progress.ts';
+import type { EquivalentTrials, TestProgress, TestScope } from './test-progress.ts';
 import type { TimeRange } from '../../base/domain/duration.ts';
 
 export type InstanceName = 'A' | 'B';
@@ -279,13 +279,6 @@ export interface Finding
   /** No cause was found, so `fix` is only the usual advice for the fault. */
   readonly isFixGeneral?: boolean | undefined;
   readonly replay: string;
-}
-
-export interface EquivalentTrials {
-  /** Includes pairs. */
-  readonly count: number;
-  /** The IDs of those among `planned`. */
-  readonly points: readonly string[];
 }
 
 /** `shard.planned` holds the IDs of the trials that some shard must run. */

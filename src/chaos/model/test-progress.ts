@@ -44,3 +44,10 @@ export interface TestScope {
   /** The names of the `no-errors` invariants. Absent in older reports. */
   readonly errorInvariants?: readonly string[] | undefined;
 }
+
+export interface EquivalentTrials {
+  /** Includes pairs. */
+  readonly count: number;
+  /** The IDs of those among `planned`. */
+  readonly points: readonly string[];
+}

@@ -11,7 +11,7 @@ function violatedTrials(name: string): readonly TrialReport[] {
   return judgeSaved(saved).flatMap((trial, at) => {
     const record = saved.trials[at];
     if (record === undefined || trial.violations.length === 0) return [];
-    return { ...trial, ...trialTimeline(record, 0, trial.steps) };
+    return { ...trial, ...trialTimeline({ ...record, violations: [] }, 0, trial.steps) };
   });
 }
 
