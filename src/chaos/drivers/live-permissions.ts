@@ -94,7 +94,10 @@ function missingKeys(needs: readonly LiveNeed[], permissions: LivePermissions): 
     ? '`chaos: destructive` (other clients can lose their latest writes)'
     : '`chaos: allowed`';
   const remedies: string[] = [];
-  if (context === undefined) remedies.push(`use a context marked ${level}`);
+  if (context === undefined)
+    remedies.push(
+      `save the target as a context (fencepost context add), mark it ${level}, pass it with --context`,
+    );
   else if (losesWrites && !destructive) remedies.push(`mark context ${context} ${level}`);
   const lacking = needs.filter((need) => need !== 'destructive' && !hasAbility(permissions, need));
   if (lacking.includes('failover')) remedies.push('give the context a `failover` command');

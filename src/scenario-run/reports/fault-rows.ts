@@ -51,11 +51,17 @@ export function orderNotes(cells: readonly CellReport[]): readonly string[] {
       : [],
     pauseMs === 0
       ? []
-      : `Stalls of up to ${formatDuration(pauseMs)} were simulated, in case your data has deadlines.`,
+      : `Pauses of up to ${pauseText(pauseMs)} were simulated, in case your data has deadlines.`,
     orders.some(({ sessionsEnded = 0 }) => sessionsEnded > 0)
       ? 'A worker lost its advisory lock by the end of its session, and stopped at its next statement on that connection.'
       : [],
   ].flat();
+}
+
+const dayMs = 86_400_000;
+
+function pauseText(ms: number): string {
+  return ms % dayMs === 0 ? amount(ms / dayMs, 'day') : formatDuration(ms);
 }
 
 const rejectionWords: Readonly<Record<WorkRejection, string>> = {

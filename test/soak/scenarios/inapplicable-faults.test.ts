@@ -75,7 +75,7 @@ test('an unsupported fault is rejected with a reason before the run', async () =
   expect(ran.code).toBe(2);
   const refused = await run(file, '--target', 'etcd://127.0.0.1:1', '--dry-run');
   expect(refused.stderr).toMatch(
-    /revoke-lease: this fault affects live servers: use a context marked/,
+    /revoke-lease: this fault affects live servers: save the target as a context/,
   );
   expect(refused.code).toBe(2);
 });

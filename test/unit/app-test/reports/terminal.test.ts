@@ -104,6 +104,11 @@ describe('a pass', () => {
     },
   );
 
+  test('counts the trials of all combinations of operations together', () => {
+    const parts = [{ overlap: ['passed', 'passed'] }, { overlap: ['passed'] }] as const;
+    expect(screenOf(reportOf({}, { parts }))).toContain('3 trials across 2 combinations');
+  });
+
   test('says in its last line if the file has no invariant, unless the report is too old to tell', () => {
     const lastLine = (report: AppReport) => screenOf(report).trimEnd().split('\n').at(-1);
     expect(lastLine({ ...pass, verdicts: [] })).toContain('no business invariant');
