@@ -73,7 +73,6 @@ export function runDocument(whole: RunReport, pictureOf: PictureOf): ReportDocum
   const result = resultOfRun(report);
   const finding = report.outcome === 'failed' ? findingSpan(result) : undefined;
   const opening = openingCell(whole);
-  const core = coreSections(whole);
   return {
     title: `${[...names].join(', ')}: ${report.outcome}`,
     verdict: finding ?? summarySpan(report),
@@ -82,9 +81,7 @@ export function runDocument(whole: RunReport, pictureOf: PictureOf): ReportDocum
       paragraph(finding ? undefined : opening && `${cellName(opening, report)}: ${opening.title}`),
       // A report of an earlier version has only the picture of its history.
       opening?.main && (cellPicture(opening) ?? timeline(opening.main, pictureOf)),
-      // The table of `core` and its notes say what the recap would.
-      ...core,
-      ...(core.length > 0 ? nextStep(report, opening) : recap(whole, opening, true)).map(paragraph),
+      ...resultBlocks(whole, opening),
       paragraph(finding && summarySpan(report).text),
       paragraph({ text: about, tone: 'faint' }),
       ...warnings(warningLines(report)),
@@ -100,6 +97,13 @@ export function runDocument(whole: RunReport, pictureOf: PictureOf): ReportDocum
       ...cells.map((cell) => cellSection(cell, report, pictureOf)),
     ]),
   };
+}
+
+/** The table of `core` and its notes say what the recap of another run does. */
+function resultBlocks(whole: RunReport, opening: CellReport | undefined): Content {
+  const core = coreSections(whole);
+  if (core.length === 0) return recap(whole, opening, true).map(paragraph);
+  return [...core, ...nextStep(withoutReplays(whole), opening).map(paragraph)];
 }
 
 function otherProblems(report: RunReport, shown: InvariantReport | undefined): Block | undefined {
