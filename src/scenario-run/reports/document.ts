@@ -23,7 +23,7 @@ import {
   type TableCell,
 } from '../../base/reports/model.ts';
 import { coreSections } from './core.ts';
-import { recap } from './recap.ts';
+import { nextStep, recap } from './recap.ts';
 import { firstViolation, openingCell, violationCallout } from './first-violation.ts';
 import {
   controlSpan,
@@ -81,11 +81,10 @@ export function runDocument(whole: RunReport, pictureOf: PictureOf): ReportDocum
       paragraph(finding ? undefined : opening && `${cellName(opening, report)}: ${opening.title}`),
       // A report of an earlier version has only the picture of its history.
       opening?.main && (cellPicture(opening) ?? timeline(opening.main, pictureOf)),
-      ...recap(whole, opening, true).map((one) => paragraph(one)),
+      ...resultBlocks(whole, opening),
       paragraph(finding && summarySpan(report).text),
       paragraph({ text: about, tone: 'faint' }),
       ...warnings(warningLines(report)),
-      ...coreSections(whole),
       ...situationSections(whole, opening),
       ...leading.map((own) => matrixSection(own, report)),
       ...resultOpening(result),
@@ -98,6 +97,13 @@ export function runDocument(whole: RunReport, pictureOf: PictureOf): ReportDocum
       ...cells.map((cell) => cellSection(cell, report, pictureOf)),
     ]),
   };
+}
+
+/** The table of `core` and its notes say what the recap of another run does. */
+function resultBlocks(whole: RunReport, opening: CellReport | undefined): Content {
+  const core = coreSections(whole);
+  if (core.length === 0) return recap(whole, opening, true).map(paragraph);
+  return [...core, ...nextStep(withoutReplays(whole), opening).map(paragraph)];
 }
 
 function otherProblems(report: RunReport, shown: InvariantReport | undefined): Block | undefined {
