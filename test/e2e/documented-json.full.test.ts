@@ -86,7 +86,7 @@ const fields = (...names: readonly string[]): readonly string[] =>
 const except = (all: readonly string[], ...omitted: readonly string[]): readonly string[] =>
   all.filter((name) => !omitted.includes(name));
 
-const lockFields = (): readonly string[] => fieldsOf(declarationOf('lockJson', 'reports/'));
+const lockFields = (): readonly string[] => fieldsOf(declarationOf('lockJson', 'on-call/reports/'));
 
 /** The declared fields of the objects that have optional ones. */
 const declared: Readonly<Record<string, () => readonly string[]>> = {
@@ -111,7 +111,7 @@ const declared: Readonly<Record<string, () => readonly string[]>> = {
   'test .trials[]': () => fields('TrialReport', 'TrialSpec'),
   'test .findings[]': () =>
     ['Finding', 'Violation']
-      .flatMap((name) => fieldsOf(declarationOf(name, 'domain/run/')))
+      .flatMap((name) => fieldsOf(declarationOf(name, 'chaos/model/')))
       .concat('operations', 'heldMs', 'actualFault'),
   'run .': () => fields('RunReport', 'Sharded'),
   'run .cells[]': () => fields('CellReport'),

@@ -28,15 +28,7 @@ it.each([
 
 it('repeats no task that its worker has dropped', async () => {
   const spec = ownQueue('list deposit drop', '${task}', 20);
-  const { findings } = await expectExit(
-    1,
-    spec,
-    '--fault',
-    'overlap',
-    '--max-points',
-    '2',
-    ...singles,
-  );
+  const { findings } = await expectExit(1, spec, '--fault', 'overlap', ...singles);
   expect(findings.find(({ invariant }) => invariant === 'balance')?.cause?.code).toBe(
     'task-dropped',
   );
