@@ -100,9 +100,9 @@ export function choiceListValue(
   };
 }
 
-const maxJobs = 32;
+const maxParallelism = 32;
 
-export function jobsValue(text: string): number {
-  if (/^[1-9]\d?$/.test(text) && Number(text) <= maxJobs) return Number(text);
-  throw new InvalidArgumentError(`write a whole number from 1 to ${maxJobs}`);
+export function parallelismValue(text: string): number {
+  if (/^[1-9]\d?$/.test(text) && Number(text) <= maxParallelism) return Number(text);
+  throw new InvalidArgumentError(`write a whole number from 1 to ${maxParallelism}`);
 }

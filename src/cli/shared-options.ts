@@ -50,7 +50,7 @@ export function addGuardedActOptions(command: Command): Command {
  * @param parts what a shard is made of
  * @param selector the option that selects parts in another way
  */
-export function addJobOptions(command: Command, parts: string, selector: string): Command {
+export function addCiOptions(command: Command, parts: string, selector: string): Command {
   const aboutShard = `split the ${parts} into N parts and run part I; \`report\` merges the results`;
   return command
     .addOption(

@@ -16,7 +16,6 @@ import {
   confirmTimers,
 } from './idle-run.ts';
 import { recordOperation } from '../engine/operations.ts';
-import { workOf } from '../traffic/transactions.ts';
 import type { UsualBehavior } from '../engine/trial-executor.ts';
 import { idempotencyKeyOf } from '../engine/data-state.ts';
 import { SerialRuns } from '../engine/serial-runs.ts';
@@ -26,12 +25,10 @@ import type { AppProblem, InstanceName } from '../../chaos/model/app-report.ts';
 import { requireDetectable, type UsualRequests } from '../engine/at-most-once.ts';
 import { missingWork, requireRepeatable } from './checks.ts';
 import { requireNoneInSequence } from './serial-violation.ts';
-import { failoverFacts } from './failover-facts.ts';
 import { limitsOf, missingTask } from './limits.ts';
 import {
   backgroundSignatures,
   pointsOf,
-  replyPoints,
   startupSignatures,
   warmPoints,
   type Points,
@@ -52,13 +49,13 @@ import {
   missingLock,
   type RunnableFaults,
 } from './survey-checks.ts';
-import { waiterFacts } from './waiter-facts.ts';
 import { testTraitsOf } from '../../chaos/fault-table/table.ts';
 import { withLeftLock } from './left-lock.ts';
 import { CycleRefuted, requireCycle, sameCycles } from './cycle-check.ts';
 import { firstRunOf, withoutCycle } from './find-cycle.ts';
 import { withoutRepeats } from './find-rounds.ts';
 import { unitTraitsOf } from '../unit/kinds.ts';
+import { factsOfRun } from './run-facts.ts';
 
 export interface Baseline
   extends UsualBehavior, ColdBehavior, Points, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
@@ -162,20 +159,19 @@ export class BaselineRuns {
     const needsLock = faults.some((fault) => testTraitsOf(fault).needsLock);
     const noWork = missingWork(file, faultFree, instance, model, needsLock);
     return {
-      ...{ faults, skippedFaults, faultFree, periodic, background, timers },
+      faults,
+      skippedFaults,
+      faultFree,
+      periodic,
+      background,
+      timers,
       ...model,
       ...points,
-      ...replyPoints(first, instance),
       ...this.#facts(),
-      unit: unitTraitsOf(file, model.profile),
+      ...factsOfRun(this.#testbed, model, sequence),
       lacksWork: missingTask(this.#testbed, model, sequence, refuted),
-      ...failoverFacts(this.#testbed, first),
-      ...waiterFacts(this.#testbed, model, faultFree),
       namedFaults: selection.namedFaults,
       leaderWork: settings.leaderWork,
-      recoveryMs: file.app.takeover ?? file.app.timeout,
-      takeoverMs: file.app.takeover,
-      work: workOf(first),
       furtherRuns: this.#runs.further,
       ...this.#runs.cold,
       channels: await readChannelFacts(this.#testbed, model.profile),
@@ -264,7 +260,7 @@ export class BaselineRuns {
     if (result === undefined) return;
     const operation = recordOperation(instance.name, instance, model, model.serialRuns.encoder);
     this.#runs.cold.coldRuns[name].push({
-      exchanges: instance.gate.trace.exchanges,
+      exchanges: instance.valve.trace.exchanges,
       result: { ...result, order: name, operations: { [name]: operation } },
     });
   }

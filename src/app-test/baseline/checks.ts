@@ -35,9 +35,9 @@ export function crashed({ name, summary, program }: Instance): Inconclusive {
 export function lockNotTaken(instance: Instance, otherNames: readonly string[]): Inconclusive {
   const { file, lock: lockService, store } = instance.process.testbed;
   const { lock, app } = file;
-  const { program, gate } = instance;
+  const { program, valve } = instance;
   // Such a run says nothing about the lock.
-  if (program.couldNotRun || (program.hasCrashed && gate.trace.exchanges.length === 0))
+  if (program.couldNotRun || (program.hasCrashed && valve.trace.exchanges.length === 0))
     return crashed(instance);
   if (lockService === undefined) return didNothing(instance);
   const message = `the program never took ${lock.name === undefined ? 'a lock' : `the lock ${lock.name}`}`;
@@ -50,7 +50,7 @@ export function lockNotTaken(instance: Instance, otherNames: readonly string[]):
     return lock.name
       ? problem(message, `It took ${names}. Correct lock.name, or remove it.`)
       : problem(doubt, remedy);
-  const reason = store.tables?.whyNoLock(gate.trace.exchanges.map(({ request }) => request));
+  const reason = store.tables?.whyNoLock(valve.trace.exchanges.map(({ request }) => request));
   if (reason === undefined && program.hasCrashedByItself) return crashed(instance);
   return problem(`${message} (${instance.summary})`, reason ?? hintForNoLock(instance, app));
 }
@@ -84,11 +84,11 @@ function hintForTrigger({ readiness, triggered }: Instance): string | undefined 
     : undefined;
 }
 
-function hintForIdle({ gate, process }: Instance): string {
+function hintForIdle({ valve, process }: Instance): string {
   const untriggered = isLooping(process.testbed.file)
     ? 'If the service acts on request, set app.trigger, such as "trigger: POST /path". '
     : '';
-  return gate.trace.exchanges.some(({ channel }) => channel === lockChannel)
+  return valve.trace.exchanges.some(({ channel }) => channel === lockChannel)
     ? `${untriggered}Check that "setup" gives the program work to do, and set lock.name.`
     : `${untriggered}The lock proxy received no request, so the program may bypass it. Pass \${lock.url} or \${lock.hosts} in app.env. With several servers, as in a failover test, both list comma-separated addresses.`;
 }
@@ -115,12 +115,12 @@ export function requireRepeatable(
 /** Trials of a program that always fails would test only its error path. @param instance it ran first, alone */
 export function failsAlone(instance: Instance): AppProblem | undefined {
   const { invariants, dependencies } = instance.process.testbed.file;
-  const { triggered, name, gate } = instance;
+  const { triggered, name, valve } = instance;
   const isServerError = (triggered?.response?.status ?? 0) >= 500;
   // Other invariants say for themselves what the program must have done.
   const exitsBadly = Boolean(instance.program.exitCode) && invariants.some(({ serial }) => serial);
   if (!isServerError && !exitsBadly) return undefined;
-  const stub = gate.trace.exchanges.findLast(
+  const stub = valve.trace.exchanges.findLast(
     ({ channel, request }) =>
       request.http &&
       dependencies[channel]?.type !== 'smtp' &&

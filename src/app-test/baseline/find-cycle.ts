@@ -58,7 +58,7 @@ function mayBeWorker(first: WarmUp): boolean {
   const mayBeJobRow =
     acquire?.tableUse !== undefined && lockNames.some((name) => maskName(name) !== name);
   return (
-    findTick(first) === undefined || mayBeJobRow || instance.gate.trace.exchanges.some(mayTake)
+    findTick(first) === undefined || mayBeJobRow || instance.valve.trace.exchanges.some(mayTake)
   );
 }
 
@@ -92,7 +92,7 @@ function asTermOf(term: WarmUp, { profile }: WarmUp): WarmUp {
 function bounded(
   first: WarmUp,
   { cycle, instance, grants, startup }: Found,
-  exchanges: readonly Exchange[] = instance.gate.trace.exchanges,
+  exchanges: readonly Exchange[] = instance.valve.trace.exchanges,
 ): WarmUp {
   const isWork = (one: Exchange): boolean => !startup.includes(one);
   const work = exchanges.filter((one) => one.ordinal > 0 && isWork(one));
@@ -102,10 +102,15 @@ function bounded(
   const isLeftOut = (one: Exchange): boolean =>
     one.request.sql === undefined && writtenNames(one).every((name) => leftOut.includes(name));
   return {
-    ...{ ...first, instance, grants, startup },
+    ...first,
+    instance,
+    grants,
+    startup,
     section: work.filter((one) => isLocked(one, grants)),
     profile: {
-      ...{ ...profile, cycle, leftOut },
+      ...profile,
+      cycle,
+      leftOut,
       writesAtStartup: writes.length > 0,
       startupLeavesData: !writes.every(isLeftOut),
     },

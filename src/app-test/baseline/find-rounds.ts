@@ -64,7 +64,7 @@ export async function withRounds(
     ...cycleOf(found, plan, lone, lockRows),
     ...scheduleOf(found.cycle, plan, isScheduled),
   };
-  const work = instance.gate.trace.exchanges.filter(({ arrivedMs }) => arrivedMs < ticks.nextMs);
+  const work = instance.valve.trace.exchanges.filter(({ arrivedMs }) => arrivedMs < ticks.nextMs);
   const whole = describe(run, { ...run, ...found, cycle, grants: ticks.worked }, work);
   const writes = cycle.startsIdle === true && { writesAtStartup: false, startupLeavesData: false };
   const profile = { ...whole.profile, acquires: acquiresOf(lone), ...timesOf(ticks), ...writes };
@@ -87,7 +87,9 @@ function cycleOf(
   // With its row in place, an INSERT that does not acquire the lock changes nothing.
   const uses = startup.filter(({ tableUse }) => !(lockRows && tableUse?.writesLease));
   return {
-    ...{ ...cycle, plan, lockRows },
+    ...cycle,
+    plan,
+    lockRows,
     aliases:
       lockRows && update && plan.records.length === 1 ? new Map([[update, insert]]) : undefined,
     startsIdle: uses.every(isTransactionControl),
@@ -96,7 +98,7 @@ function cycleOf(
 }
 
 function ticksOf({ instance, grants, otherGrants, workedMs }: LoneRun): Ticks {
-  const steps = instance.gate.trace.exchanges.filter(
+  const steps = instance.valve.trace.exchanges.filter(
     (one) => one.ordinal > 0 && !isTransactionControl(one),
   );
   const recurring = [...groupBy(grants, ({ record }) => record)].filter(([, all]) =>
@@ -143,7 +145,7 @@ function firstTickOf({ instance, grants }: LoneRun, { series, polls }: Ticks): F
   return {
     next,
     grants: grants.filter(({ toMs = Infinity }) => toMs < untilMs),
-    exchanges: instance.gate.trace.exchanges.filter(
+    exchanges: instance.valve.trace.exchanges.filter(
       (one) => one.arrivedMs <= untilMs && one !== next,
     ),
   };
@@ -196,7 +198,7 @@ function needsRounds(
 ): boolean {
   if (sharesChannel && (periodMs ?? Infinity) < 2 * drainMs) return false;
   if (worked.length > 1) return true;
-  const reads = instance.gate.trace.exchanges.flatMap(({ request }) =>
+  const reads = instance.valve.trace.exchanges.flatMap(({ request }) =>
     request.effect === 'read' ? (request.access?.reads ?? []) : [],
   );
   const isCounted = (table: string): boolean => counters.some((one) => one.table === table);

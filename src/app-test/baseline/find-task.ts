@@ -155,7 +155,7 @@ function cycleOf(
   const { instance, take, openedMs, holdsEnqueue } = study;
   const polls = new Set(signaturesOf(take.polls, () => true));
   const signatures = new Set(signaturesOf(work, () => true));
-  const later = instance.gate.trace.exchanges.slice(take.idle.length);
+  const later = instance.valve.trace.exchanges.slice(take.idle.length);
   const sent = later.filter((one) => polls.has(one.signature) || work.includes(one));
   const gapsMs = sent.map(({ signature, arrivedMs }, at) =>
     polls.has(signature) ? 0 : arrivedMs - (sent[at - 1]?.repliedMs ?? arrivedMs),
@@ -197,7 +197,7 @@ function backlogOf({ instance, take, taken, done }: QueueStudy): Backlog {
     taken,
     done,
   ].map((state) => [...marksOf(state, layout)]);
-  const used = instance.gate.trace.exchanges.flatMap(({ request }) => namesOf(request));
+  const used = instance.valve.trace.exchanges.flatMap(({ request }) => namesOf(request));
   return {
     ...layout,
     usualKeys: new Set([...used, ...done.collections.map(({ name }) => maskName(name))]),

@@ -34,11 +34,11 @@ export interface FirstTick {
 /** @returns undefined if the lock may be a queue's claim on a job */
 export function findTick(first: WarmUp, tick?: FirstTick): FoundTick | undefined {
   const {
-    instance: { gate },
+    instance: { valve },
     grants,
     sleptMs,
   } = first;
-  const phases = phasesOf(tick ?? { exchanges: gate.trace.exchanges, grants, next: gate.parked });
+  const phases = phasesOf(tick ?? { exchanges: valve.trace.exchanges, grants, next: valve.parked });
   if (phases === undefined || mayClaimJob(first, phases)) return undefined;
   const { before, acquire, release, after, next } = phases;
   const hasSlept = sleptMs >= idleMs;
@@ -62,7 +62,7 @@ export function findTick(first: WarmUp, tick?: FirstTick): FoundTick | undefined
       startupCounts: countsOf(before.filter(({ arrivedMs }) => arrivedMs < opener.arrivedMs)),
       isScheduled: following === undefined && hasSlept,
       replies: { acquire: acquire.reply?.text, release: release.reply?.text },
-      written: writtenBy(gate.trace.exchanges),
+      written: writtenBy(valve.trace.exchanges),
       incidental: new Map(),
       ...restOf(phases, { head, tail }, following),
     },
@@ -115,7 +115,9 @@ function phasesOf({ exchanges, grants, next }: FirstTick): Phases | undefined {
   const work = exchanges.filter(({ ordinal }) => ordinal > 0);
   const releasedMs = grants.at(-1)?.toMs ?? 0;
   return {
-    ...{ acquire, release, next },
+    acquire,
+    release,
+    next,
     before: work.filter(({ arrivedMs }) => arrivedMs < acquire.arrivedMs),
     after: work.filter((one) => one.arrivedMs > releasedMs && one.lockEffect === undefined),
   };

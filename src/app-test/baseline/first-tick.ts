@@ -20,7 +20,7 @@ interface SleepWatch {
 }
 
 export function watchSleep({ completion }: Executor, instance: Instance): SleepWatch {
-  const { name, program, gate } = instance;
+  const { name, program, valve } = instance;
   let [polledMs, busyMs, busyPolls, longestMs] = [0, performance.now(), 0, 0];
   return {
     poll() {
@@ -29,7 +29,7 @@ export function watchSleep({ completion }: Executor, instance: Instance): SleepW
       polledMs = nowMs;
       busyPolls = processTable().isRunnable(program.family()) === true ? busyPolls + 1 : 0;
       if (busyPolls > maxBusyPolls) busyMs = nowMs;
-      const sinceMs = Math.max(busyMs, gate.trace.exchanges.at(-1)?.arrivedMs ?? 0);
+      const sinceMs = Math.max(busyMs, valve.trace.exchanges.at(-1)?.arrivedMs ?? 0);
       longestMs = Math.max(longestMs, nowMs - sinceMs);
     },
     get longestMs() {
@@ -41,12 +41,12 @@ export function watchSleep({ completion }: Executor, instance: Instance): SleepW
 /** Gives a service that has been silent for most of `app.timeout` the time for a cron schedule. */
 export async function awaitSchedule(
   executor: Executor,
-  { name, gate, program }: Instance,
+  { name, valve, program }: Instance,
   isFinished: () => Promise<boolean>,
 ): Promise<boolean> {
   const { file, onProgress } = executor.testbed;
   const { timeout } = file.app;
-  const lastMs = gate.trace.exchanges.findLast(({ ordinal }) => ordinal > 0)?.arrivedMs ?? 0;
+  const lastMs = valve.trace.exchanges.findLast(({ ordinal }) => ordinal > 0)?.arrivedMs ?? 0;
   const hasLocked = executor.completion.watch.grantsOf(name).length > 0;
   const isSilent = !hasLocked && performance.now() - lastMs > timeout / 2;
   if (!isSilent || program.closed || timeout < minTimeoutMs || timeout > cronPeriodMs) return false;
@@ -57,13 +57,13 @@ export async function awaitSchedule(
 /** Watches for a second tick, for as long as a kept process could wait for one. */
 export async function awaitNextTick(
   executor: Executor,
-  { name, gate, program, startedMs }: Instance,
+  { name, valve, program, startedMs }: Instance,
   { longestMs }: SleepWatch,
 ): Promise<void> {
   const [grant] = executor.completion.watch.released(name);
   if (grant === undefined) return;
   const startMs = grant.fromMs - startedMs - longestMs;
   const untilMs = (grant.toMs ?? 0) + Math.min(maxRestMs, idleMs + startMs);
-  const hasTicked = (): boolean => gate.parked !== undefined || program.closed;
+  const hasTicked = (): boolean => valve.parked !== undefined || program.closed;
   await executor.waitFor(hasTicked, untilMs - performance.now());
 }

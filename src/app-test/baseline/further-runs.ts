@@ -211,7 +211,7 @@ export async function chooseSecondStart(
   const channels = await readChannels(testbed);
   const startup = warmUps.flatMap((one) => one.startup);
   const work = warmUps.flatMap(({ instance }) => {
-    const { exchanges } = instance.gate.trace;
+    const { exchanges } = instance.valve.trace;
     const isBackground = backgroundMatcher(exchanges, profile.background);
     return workOf(exchanges).filter((one) => !isBackground(one));
   });

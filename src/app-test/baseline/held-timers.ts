@@ -34,7 +34,7 @@ export async function runWithHeldTimers(
 ): Promise<readonly string[]> {
   const instance = await executor.start(name, { untriggered: true });
   await executor.untilReady(instance);
-  const periodMs = longestPeriodMs(timers, [usual.gate.trace.exchanges, untriggered]);
+  const periodMs = longestPeriodMs(timers, [usual.valve.trace.exchanges, untriggered]);
   const run = { executor, instance, patienceMs: Math.max(firstIdleMs, periodMs + idleMs) };
   const hold = await holdDuringTrigger(run, timers, usual);
   const followers = hold && (await followersOf(run, hold));
@@ -69,16 +69,16 @@ async function holdDuringTrigger(
   timers: readonly string[],
   usual: Instance,
 ): Promise<Hold | undefined> {
-  const { gate } = instance;
+  const { valve } = instance;
   const exchanges: Exchange[] = [];
   const released = deferred<undefined>();
   const hold = (exchange: Exchange): void => {
-    if (!gate.trace.startingUp || !timers.includes(exchange.signature)) return;
+    if (!valve.trace.startingUp || !timers.includes(exchange.signature)) return;
     exchanges.push(exchange);
-    gate.delay(exchange, released.promise);
+    valve.delay(exchange, released.promise);
   };
   const isHeld = (signature: string): boolean => among(exchanges, signature).length > 0;
-  gate.on('arrived', hold);
+  valve.on('arrived', hold);
   try {
     await executor.waitFor(() => timers.every(isHeld), patienceMs);
     instance.allowTrigger();
@@ -87,14 +87,14 @@ async function holdDuringTrigger(
     if (maskedAnswer(instance.triggered) !== maskedAnswer(usual.triggered)) return undefined;
     return { exchanges, releasedMs: performance.now() };
   } finally {
-    gate.off('arrived', hold);
+    valve.off('arrived', hold);
     released.resolve(undefined);
   }
 }
 
 /** Whether the request arrived after the trigger while the timer was held, or waited in the proxy behind it. */
-function wasSentDuring({ releasedMs }: Hold, signature: string, { gate }: Instance): boolean {
-  return among(gate.trace.exchanges, signature).some(
+function wasSentDuring({ releasedMs }: Hold, signature: string, { valve }: Instance): boolean {
+  return among(valve.trace.exchanges, signature).some(
     ({ ordinal, arrivedMs, pipelined }) =>
       ordinal > 0 && (arrivedMs <= releasedMs || pipelined === true),
   );
@@ -112,7 +112,7 @@ async function followersOf(
     Math.max(...exchanges.map((one) => one.repliedMs ?? Infinity)) + drainMs;
   const hasDrained = (): boolean => performance.now() > endMs() && instance.program.isAsleep();
   if (!(await executor.waitFor(hasDrained, idleMs))) return undefined;
-  return instance.gate.trace.exchanges.filter(({ arrivedMs }) => arrivedMs > releasedMs);
+  return instance.valve.trace.exchanges.filter(({ arrivedMs }) => arrivedMs > releasedMs);
 }
 
 /** Repeats the hold without a trigger. @returns how many requests the timer then sends at once */
@@ -123,14 +123,14 @@ async function countCatchingUp(run: TimerRun, signature: string, heldMs: number)
   const hold = (exchange: Exchange): void => {
     if (exchange.signature !== signature || exchanges.length > 0) return;
     exchanges.push(exchange);
-    instance.gate.delay(exchange, released.promise);
+    instance.valve.delay(exchange, released.promise);
   };
-  instance.gate.on('arrived', hold);
+  instance.valve.on('arrived', hold);
   try {
     if (!(await executor.waitFor(() => exchanges.length > 0, patienceMs))) return 0;
     await executor.waitFor(() => false, heldMs);
   } finally {
-    instance.gate.off('arrived', hold);
+    instance.valve.off('arrived', hold);
     released.resolve(undefined);
   }
   const followers = await followersOf(run, { exchanges, releasedMs: performance.now() });

@@ -42,9 +42,9 @@ export interface SurveyRun extends WarmUp {
 
 type UntriggeredRun = Pick<IdleRun, 'untriggered' | 'watchedMs'>;
 
-export function triggeredRun({ gate, triggered, hasNoAddress }: Instance): TriggeredRun {
+export function triggeredRun({ valve, triggered, hasNoAddress }: Instance): TriggeredRun {
   const answeredMs = triggered?.atMs ?? Infinity;
-  return { exchanges: [...gate.trace.exchanges], answeredMs, hasNoAddress };
+  return { exchanges: [...valve.trace.exchanges], answeredMs, hasNoAddress };
 }
 
 /**
@@ -87,16 +87,16 @@ export async function findIdleRun(
     );
   };
   const watch = async (executor: Executor): Promise<UntriggeredRun> => {
-    const { gate, startedMs } = await executor.start('A', { untriggered: true });
+    const { valve, startedMs } = await executor.start('A', { untriggered: true });
     await executor.waitFor(() => {
-      const fromMs = Math.max(gate.trace.progressMs, startedMs + profile.startupMs);
+      const fromMs = Math.max(valve.trace.progressMs, startedMs + profile.startupMs);
       const endMs = Math.max(fromMs + idleMs, startedMs + lastMs + drainMs);
-      return explains(gate.trace.exchanges) || performance.now() > endMs;
+      return explains(valve.trace.exchanges) || performance.now() > endMs;
     });
-    const isComplete = !explains(gate.trace.exchanges);
+    const isComplete = !explains(valve.trace.exchanges);
     const watchedMs = isComplete ? performance.now() - startedMs : undefined;
     // A request that arrives while the service is being stopped gets no reply.
-    return { untriggered: [...gate.trace.exchanges], watchedMs };
+    return { untriggered: [...valve.trace.exchanges], watchedMs };
   };
   const known: UntriggeredRun | undefined =
     unexplained.size === 0

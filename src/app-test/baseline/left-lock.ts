@@ -23,11 +23,11 @@ export async function withLeftLock(testbed: Testbed, first: WarmUp): Promise<War
 async function secondOutwaits(executor: Executor): Promise<boolean> {
   await executor.start('A');
   await executor.finish();
-  const { program, gate } = await executor.start('B');
+  const { program, valve } = await executor.start('B');
   return (
     (await executor.waitFor(() => program.closed)) &&
     executor.tracker.grantsOf('B').length > 0 &&
-    gate.trace.exchanges.some(({ busyRecord, queued }) => busyRecord !== undefined || queued)
+    valve.trace.exchanges.some(({ busyRecord, queued }) => busyRecord !== undefined || queued)
   );
 }
 

@@ -24,7 +24,7 @@ export function lockRowsOf({ services, temporary }: Testbed, run: WarmUp): strin
 
 /** Its second tick began with another statement than the first, without asking the server. */
 function remembersRow({ instance, grants: [grant, next] }: WarmUp): boolean {
-  const [first, ...later] = instance.gate.trace.exchanges.filter(
+  const [first, ...later] = instance.valve.trace.exchanges.filter(
     ({ tableUse, ordinal }) => tableUse?.namesLease === true && ordinal > 0,
   );
   if (first === undefined || first !== grant?.acquiredBy) return false;

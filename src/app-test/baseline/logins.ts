@@ -124,7 +124,7 @@ async function performAll(
   executor: Executor,
   host: Instance,
 ): Promise<readonly Aside[]> {
-  const own = signaturesOf(host.gate.trace.exchanges, ({ repetition }) => repetition > 1);
+  const own = signaturesOf(host.valve.trace.exchanges, ({ repetition }) => repetition > 1);
   const asides: Aside[] = [];
   const quietMs = testbed.file.app.companions ? firstDrainMs : drainMs;
   for (const [[key], steps] of actionLists(testbed.file.app)) {

@@ -63,7 +63,11 @@ export async function runAlone(
     const lock = identify();
     const end = workEndOf(lock.grants, changes, performance.now());
     return {
-      ...{ ...lock, ...end, instance, changes, lockNames: discovery.namesOf(lock.grants) },
+      ...lock,
+      ...end,
+      instance,
+      changes,
+      lockNames: discovery.namesOf(lock.grants),
       otherGrants: executor.tracker.grants.filter(({ record }) =>
         lock.otherNames.includes(store.nameOf(record)),
       ),
@@ -77,7 +81,7 @@ export async function runAlone(
 /** Reads the data whenever the instance has written and is between two critical sections. */
 async function watchChanges(
   executor: Executor,
-  { gate: { trace }, program }: Instance,
+  { valve: { trace }, program }: Instance,
   initial: DataState | undefined,
   grantsSoFar: () => readonly InstanceGrant[],
 ): Promise<readonly TimedChange[]> {

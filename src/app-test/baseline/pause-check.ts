@@ -16,9 +16,9 @@ export async function requireEffectivePause(
   { sectionMs }: TimingProfile,
 ): Promise<void> {
   const instance = await executor.start('A', { breakpoint: { point, at: 'request' } });
-  const { gate, program } = instance;
-  await executor.waitFor(() => gate.isHolding || executor.completion.isFinished(instance));
-  if (!gate.isHolding) throw notProven(`the program did not send ${point.request}`);
+  const { valve, program } = instance;
+  await executor.waitFor(() => valve.isHolding || executor.completion.isFinished(instance));
+  if (!valve.isHolding) throw notProven(`the program did not send ${point.request}`);
   const readEvidence = await program.pause();
   const activity = (): unknown[] => [
     program.container?.bytesSent,
@@ -27,7 +27,7 @@ export async function requireEffectivePause(
   ];
   const before = activity();
   const hasReacted = (): boolean => activity().some((value, index) => value !== before[index]);
-  gate.proceed();
+  valve.proceed();
   const keptRunning = await executor.waitFor(hasReacted, reactionMs + 2 * sectionMs);
   const missing = (await readEvidence()).find(({ holds }) => !holds);
   if (missing !== undefined) throw notProven(missing.fact);

@@ -75,7 +75,7 @@ export class PlainRuns {
       throw new Inconclusive(failure.code, failure.message, failure.hint);
     if (instance.isReused) return;
     for (const name of this.#alike(instance.name))
-      this.cold.coldRuns[name].push({ exchanges: [...instance.gate.trace.exchanges], result });
+      this.cold.coldRuns[name].push({ exchanges: [...instance.valve.trace.exchanges], result });
   }
 
   /** A trial runs two instances, so the invariants must hold when two run without a fault. */
@@ -88,7 +88,7 @@ export class PlainRuns {
       const initial = this.#pool.hasStarted ? [] : [await recordRun(executor, model, '')];
       if (this.further.secondStart === 'at-once') await executor.launchAll([name, other]);
       const [instance, alone] = await this.#runAlone(executor, model, name);
-      const first = [...instance.gate.trace.exchanges];
+      const first = [...instance.valve.trace.exchanges];
       model.serialRuns.leaveOut(findTokens(workOf(first), alone.state), 'tokens');
       if (admitsSecond(executor, model.profile, name)) {
         const second = await startWatched(executor, other);
@@ -96,7 +96,7 @@ export class PlainRuns {
 
         // A job may exit with an error because it found no work.
         const looked =
-          executor.completion.traits.endsWithExit && second.gate.trace.exchanges.length > 0;
+          executor.completion.traits.endsWithExit && second.valve.trace.exchanges.length > 0;
         if (second.program.hasCrashed && !looked && executor.tracker.grantsOf(other).length === 0)
           throw crashed(second);
       }
@@ -137,11 +137,11 @@ export class PlainRuns {
     const name = this.#testbed.file.app.b === undefined ? 'B' : 'A';
     if (this.#testbed.file.app.replicas === 1) await this.#pool.clear();
     return baselineRun(this.#testbed, model, 'slow').run([name], async (executor) => {
-      const [{ gate }, run] = await this.#runAlone(executor, model, name, delayOf);
+      const [{ valve }, run] = await this.#runAlone(executor, model, name, delayOf);
       // The delay may let a timer race with the handler. Such a run is no serial run.
       const usual = this.#testbed.file.app.trigger && this.cold.coldRuns.A[0]?.result;
       if (!usual || !repeatsWork(run, usual)) model.serialRuns.add(run);
-      return [...gate.trace.exchanges];
+      return [...valve.trace.exchanges];
     });
   }
 

@@ -1,7 +1,8 @@
 /** Derives the points of a test from its runs without a fault. */
 import { amount } from '../../base/domain/amount.ts';
 import { shortRequest } from '../../chaos/model/short-request.ts';
-import { channelText, type PausePoint } from '../../chaos/model/app-report.ts';
+import type { PausePoint } from '../../chaos/model/app-report.ts';
+import { channelText } from '../../chaos/model/trial-names.ts';
 import { reachedLockServer } from '../lock/grant.ts';
 import type { Instance } from '../instance/instance.ts';
 import { anyPointOf, pointOf, signatureOf, type Exchange, signaturesOf } from '../traffic/trace.ts';
@@ -135,7 +136,7 @@ export function warmPoints(
 
 export function replyPoints(
   exchanges: readonly Exchange[],
-  { gate: { keepalive } }: Instance,
+  { valve: { keepalive } }: Instance,
 ): Pick<ProgramFacts, 'acquirePoints' | 'keepalivePoints'> {
   const acquire = exchanges.find(({ lockEffect }) => lockEffect === 'acquire');
   return {

@@ -25,7 +25,7 @@ export function queueDataOf(study: QueueStudy, grants: readonly InstanceGrant[])
   const polls = signaturesOf(take.polls, () => true);
   const isUnderLock = (one: Exchange): boolean =>
     isLocked(one, grants) || grants.some(({ acquiredBy }) => acquiredBy === one);
-  const candidates = instance.gate.trace.exchanges
+  const candidates = instance.valve.trace.exchanges
     .slice(take.idle.length)
     .filter((one) => !take.requests.includes(one) && one.request.setup !== true)
     .filter(

@@ -39,7 +39,7 @@ export async function studyQueue(
   executor.completion.watch.needsMoreRounds = () => true;
   const prepared = await readQueueState(testbed);
   const instance = await startWatched(executor, name, { untriggered: true });
-  const { gate } = instance;
+  const { valve } = instance;
   const polls = new Polls(testbed);
   let isClosed = false;
   polls.control(
@@ -50,7 +50,7 @@ export async function studyQueue(
   await untilIdle(executor, instance, plan);
   isClosed = true;
   await polls.recall([instance]);
-  const idle = [...gate.trace.exchanges];
+  const idle = [...valve.trace.exchanges];
   const atIdle = await readQueueState(testbed);
   const enqueuer = new Enqueuer(testbed, plan.enqueueing, name);
   await enqueuer.startEarly();
@@ -59,7 +59,7 @@ export async function studyQueue(
   const openedMs = performance.now();
   const begun = untilWork(executor, instance, take, plan);
   isClosed = false;
-  gate.deferrals.review();
+  valve.deferrals.review();
   const taken = await begun;
   const done = await untilDrained(executor, instance, take, taken);
   return { instance, take, taken, done, openedMs, holdsEnqueue: enqueuer.wasHeld };
@@ -68,7 +68,7 @@ export async function studyQueue(
 /** Waits until the worker has begun to poll, and sends nothing new. @throws {NotIdle} */
 async function untilIdle(
   executor: Executor,
-  { gate: { trace }, program }: Instance,
+  { valve: { trace }, program }: Instance,
   { acquires, pollsWithinMs }: StudyPlan,
 ): Promise<void> {
   const hasWorked = (): boolean =>
@@ -94,12 +94,12 @@ async function untilWork(
   take: Take,
   { pollsWithinMs }: StudyPlan,
 ): Promise<QueueState> {
-  const { gate, program } = instance;
+  const { valve, program } = instance;
   let taken: Promise<QueueState> | undefined;
-  gate.on('admitted', (exchange) => {
+  valve.on('admitted', (exchange) => {
     if (taken === undefined && !take.add(exchange)) taken = readQueueState(executor.testbed);
     // Another thread of the task must not change the data during that read.
-    if (taken !== undefined) gate.delay(exchange, Promise.allSettled([taken]));
+    if (taken !== undefined) valve.delay(exchange, Promise.allSettled([taken]));
   });
   await executor.waitFor(() => taken !== undefined || program.closed, pollsWithinMs);
   if (taken !== undefined) return taken;
@@ -113,7 +113,7 @@ async function untilWork(
 /** What a silent worker leaves in the queue for long is part of its state at rest. @throws {Inconclusive} */
 async function untilDrained(
   executor: Executor,
-  { name, gate: { trace }, program }: Instance,
+  { name, valve: { trace }, program }: Instance,
   take: Take,
   taken: QueueState,
 ): Promise<QueueState> {

@@ -95,7 +95,7 @@ function refusal({ name, steps, run }: SurveyedOperation, answer: string): AppPr
 
 /** A dependency that receives no request is probably reached without its proxy. @throws {Inconclusive} */
 export function requireDependenciesUsed({ dependencies }: AppFile, runs: readonly WarmUp[]): void {
-  const exchanges = runs.flatMap(({ instance }) => instance.gate.trace.exchanges);
+  const exchanges = runs.flatMap(({ instance }) => instance.valve.trace.exchanges);
   for (const [name, { optional, type }] of Object.entries(dependencies)) {
     if (optional === true || type === 'process') continue;
     const sent = exchanges.filter(({ channel }) => channel === name);
@@ -119,9 +119,9 @@ export function requireDependenciesUsed({ dependencies }: AppFile, runs: readonl
 /** One operation, performed alone by the first caller and by the second. */
 type CallerRuns = readonly [first: Instance, second: Instance];
 
-function writesOf({ triggered, gate }: Instance): readonly string[] {
+function writesOf({ triggered, valve }: Instance): readonly string[] {
   if (triggered?.ok !== true) return [];
-  return [...durableWrites(workOf(gate.trace.exchanges)).keys()].map(({ signature }) => signature);
+  return [...durableWrites(workOf(valve.trace.exchanges)).keys()].map(({ signature }) => signature);
 }
 
 /** A refusal may write a session, but it has another answer, and leaves out writes. */
@@ -176,7 +176,7 @@ export function missingLock(
   const failure = noLock ?? differentLocks(a, b);
   if (impossible.length === faults.length) throw failure;
   const isUsed = [a, b].some((one) =>
-    one.instance.gate.trace.exchanges.some(({ channel }) => channel === lockChannel),
+    one.instance.valve.trace.exchanges.some(({ channel }) => channel === lockChannel),
   );
   const preventsPass =
     noLock === undefined

@@ -32,7 +32,9 @@ export interface SurveyedOperation extends CalledOperation {
 export function calledOperations({ app }: AppFile): readonly CalledOperation[] {
   return (app.b?.vars === undefined ? [false] : [false, true]).flatMap((isSecondCaller) =>
     Object.entries(app.operations ?? {}).map(([name, steps]) => ({
-      ...{ name, steps, isSecondCaller },
+      name,
+      steps,
+      isSecondCaller,
       label: operationLabel(name, isSecondCaller),
       vars: varsOf(app, isSecondCaller ? 'B' : 'A'),
     })),
@@ -79,8 +81,8 @@ export class Survey {
     const testbed = { ...this.testbed, file };
     const patienceMs = this.#isPassive ? firstDrainMs : firstIdleMs;
     const run = await warmUp(testbed, name, { label: operation.label, patienceMs });
-    const { gate, triggered } = run.instance;
-    const { exchanges } = gate.trace;
+    const { valve, triggered } = run.instance;
+    const { exchanges } = valve.trace;
     const isUnprompted = ({ arrivedMs, request }: Exchange): boolean =>
       arrivedMs > (triggered?.atMs ?? 0) || request.blocking === true;
     this.#isPassive =

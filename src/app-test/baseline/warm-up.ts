@@ -98,7 +98,7 @@ export async function warmUp(
       watch,
     );
     await requireProxies(testbed, [...testbed.direct, ...directConnections(instance)]);
-    const work = instance.gate.trace.exchanges.filter(({ ordinal }) => ordinal > 0);
+    const work = instance.valve.trace.exchanges.filter(({ ordinal }) => ordinal > 0);
     const lockAmong: WarmUp['lockAmong'] = (isCandidate) => {
       const candidates = executor.tracker.grants.filter(isCandidate);
       const { scope, grants, otherNames } = discovery.identify(candidates);
@@ -115,7 +115,12 @@ export async function warmUp(
     if (!isInTime) throw service.explain(executor.timeoutOf(instance));
     return {
       profile: { ...profileOf(instance, lock.grants), startupLeavesData },
-      ...{ ...lock, lockAmong, noLock, instance, startup, sleptMs },
+      ...lock,
+      lockAmong,
+      noLock,
+      instance,
+      startup,
+      sleptMs,
       result: wantsReuse(file) ? await executor.readResult(false) : undefined,
     };
   } finally {
@@ -142,7 +147,7 @@ async function runOnce(
 /** The first run is the slowest. If that cost the program its lease, a second one shows its usual requests. @throws {Inconclusive} */
 export async function warmUpWithinLease(testbed: Testbed, name: InstanceName): Promise<WarmUp> {
   const first = await warmUp(testbed, name);
-  const { exchanges } = first.instance.gate.trace;
+  const { exchanges } = first.instance.valve.trace;
   const hasLapsed = ({ record, releasedBy, acquiredBy, toMs = Infinity }: InstanceGrant): boolean =>
     releasedBy === undefined &&
     exchanges.some(
@@ -183,7 +188,7 @@ async function untilFinished(
     await poll();
     return (
       executor.completion.isFinished(instance) ||
-      (loops && instance.gate.trace.exchanges.length > maxRequests)
+      (loops && instance.valve.trace.exchanges.length > maxRequests)
     );
   };
   const finished = await executor
@@ -221,7 +226,7 @@ async function begin(
     (await executor.readData(false));
   const instance = await startWatched(executor, name, { untriggered: true });
   if (!hasCaller) return { instance, startup: [], startupLeavesData: true };
-  const { trace } = instance.gate;
+  const { trace } = instance.valve;
   await untilSettled(executor, instance);
   const after = before && (await executor.readData(false));
   const startup = [...trace.exchanges];
@@ -249,12 +254,12 @@ export async function untilSettled(
   instance: Instance,
   expected?: readonly string[],
 ): Promise<void> {
-  const { gate, program } = instance;
+  const { valve, program } = instance;
   await executor.waitFor(() => instance.isReady || program.closed);
   const readyMs = performance.now();
   const hasSettled = (): boolean =>
-    expected?.every((signature) => gate.trace.repetitions([signature]) > 0) ??
-    performance.now() - Math.max(readyMs, gate.activeMs) > drainMs;
+    expected?.every((signature) => valve.trace.repetitions([signature]) > 0) ??
+    performance.now() - Math.max(readyMs, valve.activeMs) > drainMs;
   // A busy machine delays the loops as it has delayed the start.
   await executor.waitFor(
     hasSettled,

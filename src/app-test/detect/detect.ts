@@ -172,7 +172,11 @@ function finalDraft(draft: AppFileDraft, seen: ProbeResult): AppFileDraft {
   // Two instances start at once, perhaps on a busy machine.
   const timeoutS = Math.ceil((5 * seen.startMs + 2 * (seen.periodMs ?? 0)) / 30_000) * 30;
   return {
-    ...{ ...draft, servers, idle, final: true, lockName: seen.lockName },
+    ...draft,
+    servers,
+    idle,
+    final: true,
+    lockName: seen.lockName,
     mode: seen.isJob ? 'job' : 'service',
     ownPorts: draft.ownPorts.filter((name) => seen.listens || name !== 'PORT' || !seen.isJob),
     lockSystem: hasLock ? lockSystem : undefined,

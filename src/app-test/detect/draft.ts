@@ -217,7 +217,8 @@ function isOneLine(name: string, map: YAMLMap): boolean {
 
 export function draftText(draft: AppFileDraft): string {
   const texts: Readonly<Record<string, string | undefined>> = {
-    ...{ ...comments, ...secondCallerComment(draft) },
+    ...comments,
+    ...secondCallerComment(draft),
     invariants: comments['invariants']?.replace('on: db', `on: ${databaseChannel(draft) ?? 'db'}`),
   };
   const document = new Document(contentOf(draft), { compat: 'yaml-1.1' });

@@ -75,8 +75,12 @@ export async function probe(testbed: Testbed, schedule: ScheduleHints): Promise<
     ...new Set(all.flatMap((one) => one[key])),
   ];
   return {
-    ...{ ...first, operations, work: all.flatMap(({ work }) => work) },
-    ...{ used: union('used'), connected: union('connected'), lockNames: union('lockNames') },
+    ...first,
+    operations,
+    work: all.flatMap(({ work }) => work),
+    used: union('used'),
+    connected: union('connected'),
+    lockNames: union('lockNames'),
     lockName: all.find(({ lockName }) => lockName !== undefined)?.lockName,
     setupMs: Math.max(...all.map(({ setupMs }) => setupMs)),
     startMs: Math.max(...all.map(({ startMs }) => startMs)),
@@ -106,7 +110,12 @@ async function probeOnce(testbed: Testbed, { usesScheduler }: ScheduleHints): Pr
     const periodMs = run.periodMs(grants);
     const firstMs = Math.max(workMs, instance.triggered?.atMs ?? 0) - instance.startedMs;
     return {
-      ...{ work, lockNames, filled, periodMs, ...run.facts, failure: run.failure() },
+      work,
+      lockNames,
+      filled,
+      periodMs,
+      ...run.facts,
+      failure: run.failure(),
       lockName: name && maskName(name),
       setupMs: instance.startedMs - beganMs,
       startMs: Math.max(0, firstMs - (periodMs ?? 0)),
@@ -142,7 +151,7 @@ class Run {
   }
 
   get work(): readonly Exchange[] {
-    const { exchanges } = this.instance.gate.trace;
+    const { exchanges } = this.instance.valve.trace;
     return exchanges.filter(
       ({ ordinal, arrivedMs }) => ordinal > 0 && arrivedMs > this.#workFromMs,
     );
@@ -152,7 +161,7 @@ class Run {
     ProbeResult,
     'filled' | 'work' | 'lockNames' | 'lockName' | 'setupMs' | 'startMs' | 'periodMs' | 'failure'
   > {
-    const { gate, process, program, triggered, summary } = this.instance;
+    const { valve, process, program, triggered, summary } = this.instance;
     // The lock service can have several proxies. Each dependency has one.
     const dependencies = [...process.testbed.services.keys()].filter((one) => one !== lockChannel);
     const others = process.proxies.filter((proxy) => !process.lockProxies.includes(proxy));
@@ -162,7 +171,7 @@ class Run {
         : [others[dependencies.indexOf(channel)]]
       ).some((proxy) => this.#remotePorts.has(proxy?.endpoint.port ?? 0));
     return {
-      used: [...new Set(gate.trace.exchanges.map(({ channel }) => channel))],
+      used: [...new Set(valve.trace.exchanges.map(({ channel }) => channel))],
       connected: [...process.testbed.services.keys()].filter(hasConnected),
       isJob: program.closed && !this.#hasTrigger,
       listens: this.#listenedMs !== undefined,
@@ -182,11 +191,11 @@ class Run {
   }
 
   isDone(grants: readonly InstanceGrant[]): boolean {
-    const { program, gate } = this.instance;
+    const { program, valve } = this.instance;
     if (program.closed) return true;
     this.#readSockets(program.pids());
     const lastMs = Math.max(
-      gate.trace.exchanges.findLast(isNovel)?.arrivedMs ?? 0,
+      valve.trace.exchanges.findLast(isNovel)?.arrivedMs ?? 0,
       this.#listenedMs ?? 0,
       this.instance.triggered?.atMs ?? 0,
     );

@@ -17,12 +17,12 @@ const handlers: { readonly [Type in ActionType]: Handler<Type> } = {
   start,
   wait: (trial, action) => (action.until === 'takeover' ? awaitTakeover : settle)(trial, action),
   suspend: (trial, { instance, what }) => {
-    if (!trial.sharesProcess) trial.instance(instance).gate.suspend(what);
+    if (!trial.sharesProcess) trial.instance(instance).valve.suspend(what);
   },
   deliver,
   fail,
   'lose-reply': loseReply,
-  'end-delay': (trial, { instance }) => trial.instance(instance).gate.trap?.release(),
+  'end-delay': (trial, { instance }) => trial.instance(instance).valve.trap?.release(),
   pause,
   resume: ({ undo }) => undo.pause?.(),
   crash,

@@ -44,10 +44,10 @@ export class Completion {
   }
 
   isFinished(instance: Instance): boolean {
-    const { program, gate } = instance;
+    const { program, valve } = instance;
     if (pendingWrites(instance).length > 0) return false;
     if (!program.closed) return this.unit.hasEnded(instance);
-    return gate.trace.inFlight.size === 0 || this.watch.isQuiet(instance, drainMs);
+    return valve.trace.inFlight.size === 0 || this.watch.isQuiet(instance, drainMs);
   }
 
   /** Whether a run is over, once its instances seem to have finished. A service may yet send more. */
@@ -81,9 +81,9 @@ export class Completion {
 
   /** Whether a second trigger to a process has been handled, while the first is held. */
   isSecondFinished(instance: Instance): boolean {
-    const { triggers, gate } = instance;
+    const { triggers, valve } = instance;
     const answeredMs = triggers.get('B')?.atMs;
-    if (answeredMs === undefined || gate.trace.inFlight.size > 0) return false;
+    if (answeredMs === undefined || valve.trace.inFlight.size > 0) return false;
     return hasFallenSilent(this.watch, instance, drainMs, 'B');
   }
 
@@ -102,8 +102,8 @@ export class Completion {
   }
 }
 
-function pendingWrites({ gate }: Instance): readonly Exchange[] {
-  return [...gate.trace.inFlight].filter(
+function pendingWrites({ valve }: Instance): readonly Exchange[] {
+  return [...valve.trace.inFlight].filter(
     ({ request }) => request.effect === 'write' && request.blocking !== true,
   );
 }

@@ -18,7 +18,7 @@ export function disturbanceOf(trial: TrialExecutor): Disturbance | undefined {
 
 function disturbanceAt(trial: TrialExecutor, name: InstanceName): Disturbance | undefined {
   const instance = trial.instance(name);
-  const hold = instance.name === name ? instance.gate.hold : undefined;
+  const hold = instance.name === name ? instance.valve.hold : undefined;
   if (hasLapsed(trial, name)) {
     const note = `the lease of ${name} expired while it was working`;
     return { fault: 'pause', isObserved: true, note };
@@ -146,7 +146,7 @@ function abandonedAcquire(trial: TrialExecutor, name: InstanceName): boolean {
 }
 
 export function hasTimedOut(trial: TrialExecutor, name: InstanceName, hold: HeldMessage): boolean {
-  const { triggers, program, gate } = trial.instance(name);
+  const { triggers, program, valve } = trial.instance(name);
   const { exchange, fromMs, toMs = Infinity, closedMs = 0 } = hold;
   const sent = trial.exchangesOf(name);
   // Another job of a timer takes and releases its own lock meanwhile.
@@ -163,7 +163,7 @@ export function hasTimedOut(trial: TrialExecutor, name: InstanceName, hold: Held
   const isInTask =
     !profileFor(trial.baseline.profile, name).triggerWaits &&
     sent.some(
-      (one) => takesTask(one, gate.trace.background) && (one.repliedMs ?? Infinity) < fromMs,
+      (one) => takesTask(one, valve.trace.background) && (one.repliedMs ?? Infinity) < fromMs,
     );
   const { ok, atMs: answeredMs } = triggers.get(name) ?? { ok: false, atMs: 0 };
   const endsMs = [...movesMs, closedMs, isInTask && ok ? 0 : answeredMs, program.endedMs ?? 0];

@@ -20,14 +20,14 @@ import { drainTicks } from './tick-drain.ts';
 import { awaitLeaseEnd } from './lease-end.ts';
 import type { ProgramKnowledge } from '../unit/work-watch.ts';
 import type { Breakpoint, Suspension, Trap } from '../record/action.ts';
-import { InstanceGate } from '../instance/gate.ts';
+import { InstanceValve } from '../instance/valve.ts';
 import { startProcess, type AppProcess } from '../instance/app-process.ts';
 import { Instance, type RequestObserver } from '../instance/instance.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import type { LockScope } from '../lock/grant.ts';
 import { LockTracker } from '../lock/tracker.ts';
-import { tickMs } from '../testbed/timing.ts';
+import { pollStepMs } from '../testbed/timing.ts';
 import type { RunData } from './serial-runs.ts';
 import type { SideOf } from '../../chaos/server-faults/fault.ts';
 import { RequestTrap } from '../instance/request-trap.ts';
@@ -104,7 +104,7 @@ export class Executor {
   }
 
   get exchanges(): readonly Exchange[] {
-    return this.instances.flatMap(({ gate }) => gate.trace.exchanges);
+    return this.instances.flatMap(({ valve }) => valve.trace.exchanges);
   }
 
   get leftOut(): readonly string[] {
@@ -137,7 +137,7 @@ export class Executor {
     await first.companions.start();
     if (other !== undefined && this.callers.areLocal) await this.#launchEarly(other);
     await this.callers.logIn((one) => this.#waiting.get(one) ?? first);
-    for (const { gate } of this.#waiting.values()) gate.suspend(this.#standbySuspends);
+    for (const { valve } of this.#waiting.values()) valve.suspend(this.#standbySuspends);
   }
 
   /** A timer does not wait for its turn, so the tick of a running or scheduled process is held from the beginning. */
@@ -147,8 +147,8 @@ export class Executor {
       if (!isScheduled && this.#pool?.has(name) !== true) continue;
       const [earlier] = this.#waiting.values();
       if (earlier && this.#profile?.writesAtStartup === true) await this.untilReady(earlier);
-      const arm = (gate: InstanceGate): void => {
-        gate.suspend(this.#standbySuspends);
+      const arm = (valve: InstanceValve): void => {
+        valve.suspend(this.#standbySuspends);
       };
       this.#waiting.set(name, await this.#launch(name, arm));
     }
@@ -195,19 +195,19 @@ export class Executor {
     const isFirst = this.instances.length === this.#stopped.length;
     if (this.testbed.file.app.replicas === 1 && !isFirst) return this.triggerAgain(name);
     await this.#logInForRerun(name);
-    const arm = (gate: InstanceGate): void => {
-      gate.breakpoint = breakpoint;
-      gate.trap = options.trap && new RequestTrap(options.trap);
-      gate.suspend(standby ? this.#standbySuspends : undefined);
+    const arm = (valve: InstanceValve): void => {
+      valve.breakpoint = breakpoint;
+      valve.trap = options.trap && new RequestTrap(options.trap);
+      valve.suspend(standby ? this.#standbySuspends : undefined);
     };
     const waiting = this.#waiting.get(name);
-    if (waiting?.gate.hasSuspendedRequests === true)
-      waiting.gate.activeMs = waiting.gate.trace.progressMs = performance.now();
-    if (waiting !== undefined) arm(waiting.gate);
+    if (waiting?.valve.hasSuspendedRequests === true)
+      waiting.valve.activeMs = waiting.valve.trace.progressMs = performance.now();
+    if (waiting !== undefined) arm(waiting.valve);
     const instance = waiting ?? (await this.#launch(name, arm));
-    instance.gate.on('admitted', (exchange) => {
+    instance.valve.on('admitted', (exchange) => {
       const ms = delayMs?.(exchange, instance) ?? 0;
-      if (ms > 0) instance.gate.delay(exchange, sleep(ms));
+      if (ms > 0) instance.valve.delay(exchange, sleep(ms));
     });
     this.#waiting.delete(name);
     if (!standby && !untriggered) instance.allowTrigger();
@@ -251,35 +251,35 @@ export class Executor {
     return instance;
   }
 
-  async #launch(name: InstanceName, arm?: (gate: InstanceGate) => void): Promise<Instance> {
-    const gate = this.#openGate(name);
-    arm?.(gate);
+  async #launch(name: InstanceName, arm?: (valve: InstanceValve) => void): Promise<Instance> {
+    const valve = this.#openValve(name);
+    arm?.(valve);
     const kept = this.#pool?.take(name);
-    const process = kept ?? (await startProcess(this.testbed, name, gate, this.#profile));
+    const process = kept ?? (await startProcess(this.testbed, name, valve, this.#profile));
     process.divide(this.#sideOf);
-    const instance = new Instance(name, gate, { process, isReused: kept !== undefined }, (actor) =>
+    const instance = new Instance(name, valve, { process, isReused: kept !== undefined }, (actor) =>
       this.callers.of(actor),
     );
     this.tracker.sessions.push(...process.sessions);
     this.completion.unit.attach?.(instance);
-    gate.on('admitted', (exchange) => {
+    valve.on('admitted', (exchange) => {
       this.#observe(exchange, instance);
     });
-    process.gates.attach(gate);
+    process.valves.attach(valve);
     return instance;
   }
 
-  #openGate(name: InstanceName): InstanceGate {
+  #openValve(name: InstanceName): InstanceValve {
     const { store, leaseChannel: channel = lockChannel } = this.testbed;
     const usual = this.#profile && profileFor(this.#profile, name);
-    const gate = new InstanceGate(name, this.tracker, { channel, tables: store.tables, usual });
-    if (usual?.background !== undefined) gate.trace.background = usual.background;
+    const valve = new InstanceValve(name, this.tracker, { channel, tables: store.tables, usual });
+    if (usual?.background !== undefined) valve.trace.background = usual.background;
     const { traces } = this.completion.watch;
-    traces.push(gate.trace);
+    traces.push(valve.trace);
     // The first run is not judged.
     if (this.#profile !== undefined && this.testbed.file.invariants.length > 0)
-      watchWrites(gate, this.testbed.services, this.#profile, traces);
-    return gate
+      watchWrites(valve, this.testbed.services, this.#profile, traces);
+    return valve
       .on('changed', () => {
         this.wakeups.up();
       })
@@ -299,15 +299,15 @@ export class Executor {
       })
       .finally(() => {
         // The wait was not silence of the program.
-        for (const { gate } of this.instances)
-          gate.activeMs = gate.trace.progressMs = gate.trace.writeMs = performance.now();
+        for (const { valve } of this.instances)
+          valve.activeMs = valve.trace.progressMs = valve.trace.writeMs = performance.now();
         this.#observed -= 1;
         this.wakeups.up();
       });
-    instance.gate.delay(exchange, observed);
+    instance.valve.delay(exchange, observed);
   }
 
-  /** Waits as `Wakeups.until` does. @returns whether it became true in time @throws what a gate reported */
+  /** Waits as `Wakeups.until` does. @returns whether it became true in time @throws what a valve reported */
   until(
     condition: () => boolean | Promise<boolean>,
     timeoutMs = this.completion.timeoutMs,
@@ -319,7 +319,7 @@ export class Executor {
   waitFor(
     condition: () => boolean | Promise<boolean>,
     timeoutMs = this.completion.timeoutMs,
-    everyMs = tickMs,
+    everyMs = pollStepMs,
   ): Promise<boolean> {
     return untilTrue(this.#unlessFailed(condition), timeoutMs, this.testbed.signal, everyMs);
   }

@@ -55,10 +55,10 @@ export function leaveOutIncidental(
   { profile, scope, serialRuns }: LockModel & { readonly serialRuns: SerialRuns },
 ): boolean {
   const written = tickCyclesOf(profile).flatMap((cycle) => cycle.written);
-  for (const { name, gate } of instances) {
+  for (const { name, valve } of instances) {
     const { cycle, acquires } = profileFor(profile, name);
     if (cycle?.kind !== 'tick') continue;
-    const { exchanges } = gate.trace;
+    const { exchanges } = valve.trace;
     const note = (reason: string, sent: readonly Exchange[]): void => {
       const names = getOrInsert(cycle.incidental, reason, () => new Set<string>());
       for (const field of fieldsOutside(writtenBy(sent), written)) names.add(field);

@@ -13,11 +13,11 @@ export function crashedAtStart({ name, summary }: Instance): Inconclusive {
 }
 
 export function timedOut(
-  { name, summary, gate }: Instance,
+  { name, summary, valve }: Instance,
   timeoutMs: number,
   shouldExit: boolean,
 ): Inconclusive {
-  const last = gate.trace.exchanges.at(-1)?.request.text;
+  const last = valve.trace.exchanges.at(-1)?.request.text;
   const place = last === undefined ? '' : `; last request: ${shortRequest(last)}`;
   return new Inconclusive(
     'timeout',

@@ -11,7 +11,7 @@ export function interleavingOf(
   trial: TrialExecutor,
   channels: ChannelFacts,
 ): Interleaving | undefined {
-  const [hold, holdOfB] = (['A', 'B'] as const).map((name) => trial.instance(name).gate.hold);
+  const [hold, holdOfB] = (['A', 'B'] as const).map((name) => trial.instance(name).valve.hold);
   const resumedMs = hold?.toMs;
   if (hold === undefined || resumedMs === undefined) return undefined;
   const [a, b] = [sentBy(trial, 'A'), sentBy(trial, 'B')];

@@ -25,8 +25,8 @@ export function recordOperation(
   model: LockModel,
   encoder: CellEncoder,
 ): OperationRecord {
-  const { program, gate, process } = instance;
-  const own = gate.trace.exchanges.filter(({ actor }) => actor === name);
+  const { program, valve, process } = instance;
+  const own = valve.trace.exchanges.filter(({ actor }) => actor === name);
   const steps = workOf(own).flatMap((one) => (isData(one, model) ? one.signature : []));
   const { endsWithExit } = unitTraitsOf(process.testbed.file);
   return {
@@ -102,10 +102,10 @@ function responseOutcome(
 
 function writesOf(
   name: InstanceName,
-  { gate, triggers }: Instance,
+  { valve, triggers }: Instance,
   model: LockModel,
 ): readonly RecordedWrite[] {
-  const { exchanges } = gate.trace;
+  const { exchanges } = valve.trace;
   const answeredMs = triggers.get(name)?.atMs ?? Infinity;
   const askedMs =
     exchanges.find((one) => one.actor === name && asksForLock(one, model))?.arrivedMs ?? 0;
@@ -119,7 +119,9 @@ function writesOf(
   for (const [exchange, durable] of own) {
     const { actor, actorUncertain = false, channel, signature, arrivedMs } = exchange;
     const write = {
-      ...{ channel, signature, effect: actorUncertain ? 'unknown' : durable.effect },
+      channel,
+      signature,
+      effect: actorUncertain ? 'unknown' : durable.effect,
       objects: objectsOf(exchange),
       role: roleOf(exchange, model, arrivedMs < askedMs),
       afterAnswer: arrivedMs > answeredMs,

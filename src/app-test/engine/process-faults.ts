@@ -7,22 +7,22 @@ import type { TrialExecutor } from './trial-executor.ts';
 import { disconnectMs, lateRequestMs, promptReplyMs, reactionMs } from '../testbed/timing.ts';
 import { checkBeforeResume } from './trial-result.ts';
 import { deferred } from '../../base/domain/deferred.ts';
-import type { InstanceGate } from '../instance/gate.ts';
+import type { InstanceValve } from '../instance/valve.ts';
 import type { Exchange } from '../traffic/trace.ts';
 
 export async function pause(
   trial: TrialExecutor,
   { instance: name, timersFirst }: Action<'pause'>,
 ): Promise<void> {
-  const { program, gate } = trial.instance(name);
-  const beforeRequest = gate.isHolding && gate.hold?.at === 'request';
-  trial.addFault(name, 'pause', beforeRequest ? heldPlace(gate) : 'its next step');
-  if (timersFirst === true) gate.partition.delayIncoming([lockChannel]);
-  const renewal = beforeRequest ? heldRenewal(trial, gate) : undefined;
+  const { program, valve } = trial.instance(name);
+  const beforeRequest = valve.isHolding && valve.hold?.at === 'request';
+  trial.addFault(name, 'pause', beforeRequest ? heldPlace(valve) : 'its next step');
+  if (timersFirst === true) valve.partition.delayIncoming([lockChannel]);
+  const renewal = beforeRequest ? heldRenewal(trial, valve) : undefined;
   const readEvidence = await program.pause();
   const stoppedMs = performance.now();
   trial.undo.pause = async () => {
-    const { hold, trace } = gate;
+    const { hold, trace } = valve;
     const late = trace.exchanges.filter(({ arrivedMs }) => arrivedMs > stoppedMs + lateRequestMs);
     trial.evidence.push(...(await readEvidence()));
     // Silence proves nothing, because most pauses are too short. A request shows an escaped process.
@@ -34,9 +34,9 @@ export async function pause(
       );
     trial.addEvent(name, 'resume', '');
     const withheld = deferred<undefined>();
-    if (renewal !== undefined) gate.withheld = withheld.promise;
-    if (beforeRequest || !gate.isHolding) gate.proceed();
-    else gate.suspend(undefined);
+    if (renewal !== undefined) valve.withheld = withheld.promise;
+    if (beforeRequest || !valve.isHolding) valve.proceed();
+    else valve.suspend(undefined);
     // It stays stopped until the reply, so that it cannot cancel the request.
     await trial.waitForEvent(
       () => hold?.exchange.sentMs !== undefined && !trace.inFlight.has(hold.exchange),
@@ -47,15 +47,15 @@ export async function pause(
     if (renewal !== undefined) renewal.overtaken = await worksWithoutReply(trial, name, renewal);
     withheld.resolve(undefined);
     if (timersFirst === true) {
-      await trial.waitForEvent(() => !gate.partition.delaysIncoming, reactionMs);
-      gate.partition.heal();
+      await trial.waitForEvent(() => !valve.partition.delaysIncoming, reactionMs);
+      valve.partition.heal();
     }
     // The time that a container takes to resume is not idle time.
     trace.progressMs = performance.now();
   };
 }
 
-function heldRenewal({ baseline }: TrialExecutor, { hold }: InstanceGate): Exchange | undefined {
+function heldRenewal({ baseline }: TrialExecutor, { hold }: InstanceValve): Exchange | undefined {
   const isRenewal = baseline.faultFree.some(
     ({ renewing, signature }) => renewing && signature === hold?.exchange.signature,
   );
@@ -68,11 +68,11 @@ async function worksWithoutReply(
   name: InstanceName,
   renewal: Exchange,
 ): Promise<boolean> {
-  const { program, gate } = trial.instance(name);
+  const { program, valve } = trial.instance(name);
   const resumedMs = performance.now();
   // This includes a request from before the pause, which has waited behind the renewal.
   const hasSent = (): boolean =>
-    gate.trace.exchanges.some(
+    valve.trace.exchanges.some(
       ({ arrivedMs, signature }) => arrivedMs > renewal.arrivedMs && trial.guarded.has(signature),
     );
   // Its next request may follow a part of its usual work.
@@ -87,23 +87,27 @@ export async function crash(
   trial: TrialExecutor,
   { instance: name }: Action<'crash'>,
 ): Promise<void> {
-  const { program, gate, process } = trial.instance(name);
-  const side = gate.hold?.at === 'reply' ? 'after' : 'before';
-  trial.addFault(name, 'fault', `was killed${gate.isHolding ? ` ${side} ${heldPlace(gate)}` : ''}`);
+  const { program, valve, process } = trial.instance(name);
+  const side = valve.hold?.at === 'reply' ? 'after' : 'before';
+  trial.addFault(
+    name,
+    'fault',
+    `was killed${valve.isHolding ? ` ${side} ${heldPlace(valve)}` : ''}`,
+  );
   await program.kill();
-  const isDead = (): boolean => program.closed && process.gates.openConnections === 0;
+  const isDead = (): boolean => program.closed && process.valves.openConnections === 0;
   await trial.waitForEvent(isDead, disconnectMs);
-  const fact = `${amount(process.gates.openConnections, 'connection')} open after the kill (${program.ended ?? 'still running'})`;
+  const fact = `${amount(process.valves.openConnections, 'connection')} open after the kill (${program.ended ?? 'still running'})`;
   trial.addEvidence(`${name} is dead`, isDead(), fact);
-  gate.close();
+  valve.close();
 }
 
 export function stop(trial: TrialExecutor, { instance: name }: Action<'stop'>): void {
-  const { program, gate } = trial.instance(name);
+  const { program, valve } = trial.instance(name);
   const holds = program.terminate();
   trial.instance(name).isStopping = true;
   trial.addFault(name, 'fault', 'received SIGTERM');
-  gate.trace.progressMs = performance.now();
+  valve.trace.progressMs = performance.now();
   const fact = holds ? 'SIGTERM was sent to the running program' : 'the program had already ended';
   trial.evidence.push({ source: 'process', fact, proves: `${name} was asked to stop`, holds });
 }

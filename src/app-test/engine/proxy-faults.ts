@@ -1,19 +1,20 @@
 /** The actions of an instance's proxies, with their evidence. */
 import { setImmediate } from 'node:timers/promises';
 import { amount } from '../../base/domain/amount.ts';
-import { lockChannel, pointText, type InstanceName } from '../../chaos/model/app-report.ts';
+import { lockChannel, type InstanceName } from '../../chaos/model/app-report.ts';
+import { pointText } from '../../chaos/model/trial-names.ts';
 import type { Action, Trap } from '../record/action.ts';
-import type { InstanceGate } from '../instance/gate.ts';
+import type { InstanceValve } from '../instance/valve.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import { proxyActionMs } from '../testbed/timing.ts';
 
-export function heldPlace({ hold }: InstanceGate): string {
+export function heldPlace({ hold }: InstanceValve): string {
   return hold === undefined ? '' : pointText(hold.point);
 }
 
 /** Records that an instance has reached a breakpoint, if it has. */
 export function noteHold(trial: TrialExecutor, name: InstanceName): void {
-  const { hold } = trial.instance(name).gate;
+  const { hold } = trial.instance(name).valve;
   if (hold === undefined || !trial.isHeld(name) || trial.notedHolds.has(hold)) return;
   if (trial.notedHolds.size === 0) {
     // At the reply to a release, the lock is already free.
@@ -45,8 +46,8 @@ const trapTexts: Readonly<Record<Trap['effect'], string>> = {
 
 /** Records that a trap has sprung, if it has. */
 export function noteTrap(trial: TrialExecutor): void {
-  for (const [instance, { gate }] of trial.actors) {
-    const { trap } = gate;
+  for (const [instance, { valve }] of trial.actors) {
+    const { trap } = valve;
     if (trap?.sprungMs === undefined || trial.isTrapped) continue;
     const text = `${trapTexts[trap.plan.effect]} ${pointText(trap.plan.point)}`;
     trial.isTrapped = true;
@@ -60,15 +61,15 @@ export function deliver(
   { instance: name, breakpoint }: Action<'deliver'>,
 ): void {
   const instance = trial.instance(name);
-  const { gate } = instance;
+  const { valve } = instance;
   if (instance.name !== name) return;
   const own = trial.events.filter((event) => event.instance === name).map(({ kind }) => kind);
   if (own.lastIndexOf('hold') > own.lastIndexOf('resume')) trial.addEvent(name, 'resume', '');
   if (own.includes('blocked') && !instance.program.closed)
-    gate.trace.progressMs = performance.now();
-  gate.actor = name;
-  gate.breakpoint = breakpoint;
-  gate.proceed();
+    valve.trace.progressMs = performance.now();
+  valve.actor = name;
+  valve.breakpoint = breakpoint;
+  valve.proceed();
   instance.allowTrigger();
 }
 
@@ -76,11 +77,11 @@ export async function fail(
   trial: TrialExecutor,
   { instance, breakpoint }: Action<'fail'>,
 ): Promise<void> {
-  const { gate } = trial.instance(instance);
-  const { exchange } = gate.hold ?? {};
-  trial.addFault(instance, 'fault', `received an error for ${heldPlace(gate)}`);
-  gate.breakpoint = breakpoint;
-  gate.proceed('fail');
+  const { valve } = trial.instance(instance);
+  const { exchange } = valve.hold ?? {};
+  trial.addFault(instance, 'fault', `received an error for ${heldPlace(valve)}`);
+  valve.breakpoint = breakpoint;
+  valve.proceed('fail');
   await trial.waitForEvent(() => exchange?.repliedMs !== undefined, proxyActionMs);
   const { text = 'no reply', injected = false } = exchange?.reply ?? {};
   const fact = `${exchange?.request.text ?? 'the request'} ${injected ? 'failed' : 'did not fail'} (${text})`;
@@ -91,10 +92,10 @@ export async function loseReply(
   trial: TrialExecutor,
   { instance: name }: Action<'lose-reply'>,
 ): Promise<void> {
-  const { gate } = trial.instance(name);
+  const { valve } = trial.instance(name);
   let closed = false;
-  trial.addFault(name, 'fault', `did not receive the reply to ${heldPlace(gate)}`);
-  gate.proceed({
+  trial.addFault(name, 'fault', `did not receive the reply to ${heldPlace(valve)}`);
+  valve.proceed({
     onClosed() {
       closed = true;
       trial.wakeups.up();
@@ -108,7 +109,7 @@ export async function loseReply(
 }
 
 export function cut(trial: TrialExecutor, { instance: name }: Action<'cut'>): void {
-  const { trace, partition, hold } = trial.instance(name).gate;
+  const { trace, partition, hold } = trial.instance(name).valve;
   const first =
     hold === undefined ? trace.exchanges.length : trace.exchanges.indexOf(hold.exchange);
   partition.begin([lockChannel]);

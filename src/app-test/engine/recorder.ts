@@ -79,13 +79,13 @@ export function instanceEnds({ actors }: TrialExecutor): TrialFacts['instances']
 }
 
 function instanceEnd(instance: Instance, name: InstanceName): InstanceEnd {
-  const { triggers, program, gate } = instance;
+  const { triggers, program, valve } = instance;
   const failed = instance.hasFailed(name);
   return {
     failed,
     endedMs: triggers.get(name)?.atMs ?? program.endedMs,
-    hasSubscribed: gate.controls.exchanges.some(({ request }) => request.opens === 'subscription'),
-    unsubscribedMs: gate.subscriptions.endedMs,
+    hasSubscribed: valve.controls.exchanges.some(({ request }) => request.opens === 'subscription'),
+    unsubscribedMs: valve.subscriptions.endedMs,
     failure: failed ? instance.summary : undefined,
   };
 }
@@ -104,7 +104,7 @@ export function recordedRequests(trial: TrialExecutor): readonly RecordedRequest
   const firstRuns = new Set(trial.actors.values());
   return trial.instances
     .flatMap((instance) => {
-      const exchanges = instance.gate.trace.exchanges.filter(
+      const exchanges = instance.valve.trace.exchanges.filter(
         ({ original, reply }) => original === undefined && reply?.status !== 'resend',
       );
       const visibility = visibilityOf(exchanges);

@@ -17,12 +17,12 @@ export function separateActors(trial: TrialExecutor): void {
 
 /** If B was still waiting when A resumed, its requests begin with the next acquire or A's answer. */
 function separateTriggers(trial: TrialExecutor): void {
-  const { gate, triggers } = trial.instance('A');
-  const resumedMs = gate.hold?.toMs ?? Infinity;
+  const { valve, triggers } = trial.instance('A');
+  const resumedMs = valve.hold?.toMs ?? Infinity;
   const answeredMs = (name: InstanceName): number => triggers.get(name)?.atMs ?? Infinity;
   if (answeredMs('B') < resumedMs) return;
   const { acquires } = profileFor(trial.baseline.profile, 'B');
-  const later = gate.trace.exchanges.filter(({ arrivedMs }) => arrivedMs > resumedMs);
+  const later = valve.trace.exchanges.filter(({ arrivedMs }) => arrivedMs > resumedMs);
   const fromMs = Math.min(
     answeredMs('A'),
     later.find(({ lockEffect }) => lockEffect === 'acquire')?.arrivedMs ?? Infinity,
@@ -33,7 +33,7 @@ function separateTriggers(trial: TrialExecutor): void {
     exchange.actor = arrivedMs >= fromMs || acquires.includes(signature) ? 'B' : 'A';
     exchange.actorUncertain = arrivedMs < firstAnswerMs;
   }
-  followTransactions(gate.trace.exchanges, resumedMs);
+  followTransactions(valve.trace.exchanges, resumedMs);
 }
 
 /** Nothing marks the end of a task. The first task is taken to be ahead, and to send only its usual requests. */
@@ -64,7 +64,7 @@ function followTransactions(exchanges: readonly Exchange[], fromMs: number): voi
  */
 export function secondTriggerReleases(trial: TrialExecutor): readonly LockObservation[] {
   if (!trial.sharesProcess) return [];
-  const resumedMs = trial.instance('A').gate.hold?.toMs ?? Infinity;
+  const resumedMs = trial.instance('A').valve.hold?.toMs ?? Infinity;
   const { triggerWaits } = trial.baseline.profile;
   return trial.tracker.grantsToActor('A').flatMap(({ releasedBy: request, record }) => {
     if (request?.actor !== 'B' || request.arrivedMs > resumedMs) return [];
@@ -89,7 +89,7 @@ function releasesInVain(trial: TrialExecutor, first: Exchange, record: string): 
     );
   return trial
     .instance('A')
-    .gate.trace.exchanges.filter((one) => one.ordinal > 0 && releases.includes(one.signature))
+    .valve.trace.exchanges.filter((one) => one.ordinal > 0 && releases.includes(one.signature))
     .filter((one) => !grants.some(({ releasedBy }) => releasedBy === one))
     .some(({ sentMs = 0 }) => sentMs > (first.sentMs ?? 0) && !isHeldAt(sentMs));
 }

@@ -33,12 +33,12 @@ const checks: Readonly<Record<Condition, Check>> = {
   },
   'stops-waiting': hasStoppedWaiting,
   quiet: (trial, name, quietMs) => {
-    const { program, gate } = trial.instance(name);
-    return program.closed || trial.wakeups.hasPassed(gate.trace.progressMs, quietMs);
+    const { program, valve } = trial.instance(name);
+    return program.closed || trial.wakeups.hasPassed(valve.trace.progressMs, quietMs);
   },
   idle: (trial, name, quietMs) => {
-    const { program, gate } = trial.instance(name);
-    return program.closed || trial.wakeups.hasPassed(gate.activeMs, quietMs);
+    const { program, valve } = trial.instance(name);
+    return program.closed || trial.wakeups.hasPassed(valve.activeMs, quietMs);
   },
   takeover: hasTakenOver,
   works: async (trial, name) => (await isUnlocked(trial, name)) || works(trial, name),
@@ -49,13 +49,13 @@ const checks: Readonly<Record<Condition, Check>> = {
     return hasExited || isLedAgain(events, trial.exchanges, baseline.leaderWork);
   },
   trapped: (trial, name) => {
-    const { gate, program } = trial.instance(name);
+    const { valve, program } = trial.instance(name);
     trial.wakeups.poll();
-    return gate.trap?.sprungMs !== undefined || program.closed;
+    return valve.trap?.sprungMs !== undefined || program.closed;
   },
   'trap-answered': (trial, name) => {
     trial.wakeups.poll();
-    return trial.instance(name).gate.trap?.isAnswered === true;
+    return trial.instance(name).valve.trap?.isAnswered === true;
   },
   finished: async (trial, name) => {
     await refresh(trial);
@@ -126,15 +126,15 @@ async function hasStoppedWaiting(trial: TrialExecutor, name: InstanceName): Prom
 }
 
 function hasStopped(trial: TrialExecutor, name: InstanceName): boolean {
-  const isDelayed = trial.actors.get(name)?.gate.trap?.isDelaying === true;
+  const isDelayed = trial.actors.get(name)?.valve.trap?.isDelaying === true;
   return isDelayed || trial.isHeld(name) || trial.isFinished(name);
 }
 
 /** The blocking read of a held worker would receive the task that is meant for the other. */
 function mayTakeTask(trial: TrialExecutor, name: InstanceName): boolean {
-  const { gate } = trial.instance(name);
+  const { valve } = trial.instance(name);
   const limitMs = Math.min(idleMs, (trial.baseline.profile.leaseMs ?? Infinity) / 3);
-  return gate.awaitsTimeout && !trial.wakeups.hasPassed(gate.hold?.fromMs ?? 0, limitMs);
+  return valve.awaitsTimeout && !trial.wakeups.hasPassed(valve.hold?.fromMs ?? 0, limitMs);
 }
 
 async function blocked(trial: TrialExecutor, name: InstanceName): Promise<BlockedBy | false> {
@@ -142,8 +142,8 @@ async function blocked(trial: TrialExecutor, name: InstanceName): Promise<Blocke
 }
 
 function canBegin(trial: TrialExecutor, name: InstanceName): boolean {
-  const { isReady, gate, program } = trial.instance(name);
-  return isReady || gate.hasSuspendedRequests || program.closed || gate.trap?.isDelaying === true;
+  const { isReady, valve, program } = trial.instance(name);
+  return isReady || valve.hasSuspendedRequests || program.closed || valve.trap?.isDelaying === true;
 }
 
 async function hasGivenUp(trial: TrialExecutor, name: InstanceName): Promise<BlockedBy | false> {
@@ -196,9 +196,9 @@ async function hasEnded(trial: TrialExecutor): Promise<boolean> {
   if (!trial.baseline.profile.keepsLock || trial.expiry !== 'none') return false;
   // The other has finished and keeps the lock, as it does in the baseline.
   if (lockAwaitedBy(trial, last, true) === undefined) return false;
-  const { gate } = trial.instance(last);
-  if (gate.hold !== undefined && gate.trace.inFlight.has(gate.hold.exchange)) return false;
-  gate.suspend('work');
+  const { valve } = trial.instance(last);
+  if (valve.hold !== undefined && valve.trace.inFlight.has(valve.hold.exchange)) return false;
+  valve.suspend('work');
   return true;
 }
 

@@ -47,7 +47,7 @@ export async function drainTicks(executor: Run): Promise<void> {
   for (let round = 0; round < maxRounds; round += 1) {
     const instance = await nextToTick(executor, lastFailed);
     if (instance === undefined) return;
-    const { exchanges } = instance.gate.trace;
+    const { exchanges } = instance.valve.trace;
     const [before, count] = [data, exchanges.length];
     const isComplete = await runRound(executor, instance);
     lastFailed = isComplete ? undefined : instance;
@@ -91,13 +91,13 @@ async function nextToTick(
   if (!(await executor.waitFor(isFree, endsSoon ? lateTimerMs : 0, lockPollMs))) return undefined;
   const candidates = (): readonly Instance[] => {
     const running = instances.filter(
-      ({ program, gate, isStopping }) =>
-        program.ended === undefined && !isStopping && !gate.isHolding && !gate.isSuspending,
+      ({ program, valve, isStopping }) =>
+        program.ended === undefined && !isStopping && !valve.isHolding && !valve.isSuspending,
     );
     return running.length > 1 ? running.filter((one) => one !== lastFailed) : running;
   };
   const waiting = (): Instance | undefined =>
-    candidates().findLast(({ process }) => process.gates.hasWaitingRequests);
+    candidates().findLast(({ process }) => process.valves.hasWaitingRequests);
   if (await executor.waitFor(() => candidates().length === 0 || waiting() !== undefined))
     return waiting();
   throw notDrained('no instance began another tick');

@@ -179,20 +179,20 @@ export class TrialExecutor extends Executor {
 
   isHeld(name: InstanceName): boolean {
     const instance = this.actors.get(name);
-    return instance?.name === name && instance.gate.isHolding;
+    return instance?.name === name && instance.valve.isHolding;
   }
 
   isFinished(name: InstanceName): boolean {
     const instance = this.actors.get(name);
     if (instance === undefined || this.isHeld(name)) return false;
     const { completion } = this;
-    return instance.gate.isHolding && !instance.program.closed
+    return instance.valve.isHolding && !instance.program.closed
       ? completion.isSecondFinished(instance)
       : completion.isFinished(instance);
   }
 
   exchangesOf(name: InstanceName): readonly Exchange[] {
-    return this.actors.get(name)?.gate.trace.exchanges.filter(({ actor }) => actor === name) ?? [];
+    return this.actors.get(name)?.valve.trace.exchanges.filter(({ actor }) => actor === name) ?? [];
   }
 
   heldBy(name: InstanceName): readonly InstanceGrant[] {

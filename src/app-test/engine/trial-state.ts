@@ -50,7 +50,7 @@ function instanceState(
     blockedBy: trial.obstacles.get(name),
     locks: locksOf(trial, name),
     requests: requests.filter((request) => request.instance === name),
-    controls: instance.gate.controls.exchanges.map(controlOf),
+    controls: instance.valve.controls.exchanges.map(controlOf),
     summary: instance.summary,
   };
 }
@@ -95,19 +95,19 @@ function asksForWork(trial: TrialExecutor): boolean {
 
 function lastHeldOf(
   trial: TrialExecutor,
-  { name, gate, program }: Instance,
+  { name, valve, program }: Instance,
 ): InstanceState['lastHeld'] {
-  if (gate.hold === undefined) return undefined;
-  const { exchange, toMs = Infinity, closedMs = Infinity } = gate.hold;
+  if (valve.hold === undefined) return undefined;
+  const { exchange, toMs = Infinity, closedMs = Infinity } = valve.hold;
   return {
     channel: exchange.channel,
     text: exchange.request.text,
-    delivered: gate.delivered,
+    delivered: valve.delivered,
     closed: closedMs < toMs,
-    blocksOthers: gate.isQueuedBehindHold,
-    fromMs: gate.hold.fromMs,
+    blocksOthers: valve.isQueuedBehindHold,
+    fromMs: valve.hold.fromMs,
     abandoned: (program.endedMs ?? Infinity) < toMs,
-    timedOut: hasTimedOut(trial, name, gate.hold),
+    timedOut: hasTimedOut(trial, name, valve.hold),
   };
 }
 

@@ -59,7 +59,7 @@ export function lockAwaitedBy(
   if (last === undefined) return undefined;
   const isSilent = eager && trial.wakeups.hasPassed(last.arrivedMs, lockWaitMs);
   // A subscriber tries once more, in case the lock was released before it had subscribed.
-  const hasSubscribed = trial.instance(name).gate.subscribedMs > (previous?.arrivedMs ?? Infinity);
+  const hasSubscribed = trial.instance(name).valve.subscribedMs > (previous?.arrivedMs ?? Infinity);
   if (attempts.length < attemptsOfWaiter && !isSilent && !hasSubscribed) return undefined;
   return held.find((record) => record === (last.busyRecord ?? record));
 }
@@ -90,7 +90,7 @@ export async function blockedStatement(
   trial: TrialExecutor,
   name: InstanceName,
 ): Promise<Exchange | undefined> {
-  const slow = [...trial.instance(name).gate.trace.inFlight].filter(
+  const slow = [...trial.instance(name).valve.trace.inFlight].filter(
     ({ actor, sentMs = Infinity }) =>
       actor === name && trial.wakeups.hasPassed(sentMs, slowRequestMs),
   );
@@ -130,18 +130,18 @@ function latestAttempts(trial: TrialExecutor, name: InstanceName): readonly Exch
 }
 
 function waitsForConnection(trial: TrialExecutor, name: InstanceName): boolean {
-  const { gate } = trial.instance(name);
-  if (name !== 'B' || !trial.sharesProcess || !gate.isHolding) return false;
+  const { valve } = trial.instance(name);
+  if (name !== 'B' || !trial.sharesProcess || !valve.isHolding) return false;
   // No proxy decodes what arrives behind a held request.
   trial.wakeups.poll();
-  return gate.isQueuedBehindHold && trial.wakeups.hasPassed(gate.activeMs, slowRequestMs);
+  return valve.isQueuedBehindHold && trial.wakeups.hasPassed(valve.activeMs, slowRequestMs);
 }
 
 /** The process sleeps, although the kernel has the second trigger for it. */
 function waitsForProcess(trial: TrialExecutor, name: InstanceName): boolean {
-  const { gate, program } = trial.instance(name);
-  if (name !== 'B' || !trial.sharesProcess || !gate.isHolding) return false;
-  const sinceMs = Math.max(gate.trace.progressMs, unreadCheckedMs.get(trial) ?? 0);
+  const { valve, program } = trial.instance(name);
+  if (name !== 'B' || !trial.sharesProcess || !valve.isHolding) return false;
+  const sinceMs = Math.max(valve.trace.progressMs, unreadCheckedMs.get(trial) ?? 0);
   if (!trial.wakeups.hasPassed(sinceMs, drainMs) || latestWork(trial, name).length > 0)
     return false;
   trial.wakeups.poll();
@@ -154,7 +154,7 @@ function waitsForProcess(trial: TrialExecutor, name: InstanceName): boolean {
 
 /** A server need not report who waits for a session lock. */
 function isAcquiring(trial: TrialExecutor, name: InstanceName): boolean {
-  return [...trial.instance(name).gate.trace.inFlight].some(
+  return [...trial.instance(name).valve.trace.inFlight].some(
     ({ actor, request, sentMs = Infinity }) =>
       actor === name && trial.wakeups.hasPassed(sentMs, lockWaitMs) && isApparentLock(request),
   );

@@ -2,7 +2,7 @@
 import { ignoreExpected } from '../../base/domain/errors.ts';
 import type { Exchange, Trace } from '../traffic/trace.ts';
 import type { Service } from '../../chaos/services/services.ts';
-import type { InstanceGate } from '../instance/gate.ts';
+import type { InstanceValve } from '../instance/valve.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 
 /** A write that overlaps another is among this many latest requests of its instance, or in flight. */
@@ -10,13 +10,13 @@ const maxRecentRequests = 50;
 
 /** @param traces those of all instances */
 export function watchWrites(
-  gate: InstanceGate,
+  valve: InstanceValve,
   services: ReadonlyMap<string, Service>,
   profile: TimingProfile,
   traces: readonly Trace[],
 ): void {
   const watches = new WeakMap<Exchange, ReturnType<typeof watchWrite>>();
-  gate.on('sending', (exchange) => {
+  valve.on('sending', (exchange) => {
     const { channel, request, signature, ordinal, actor } = exchange;
     const service = services.get(channel);
     if (request.unreported !== true || request.blocking === true || ordinal === 0) return;
@@ -25,11 +25,11 @@ export function watchWrites(
     if (!service || [acquires, renewals, releases].some((some) => some.includes(signature))) return;
     const watch = watchWrite(exchange, service, traces);
     watches.set(exchange, watch);
-    gate.delay(exchange, watch);
+    valve.delay(exchange, watch);
   });
-  gate.on('replied', (exchange) => {
+  valve.on('replied', (exchange) => {
     const reading = watches.get(exchange)?.then((readEffect) => readEffect());
-    if (reading !== undefined) gate.delay(exchange, reading);
+    if (reading !== undefined) valve.delay(exchange, reading);
   });
 }
 

@@ -112,7 +112,11 @@ function reported(
 ): Violation {
   const { cause, anomaly, ignore = accepted } = diagnosis ?? {};
   const violation = {
-    ...{ invariant, kind, detail, cause, anomaly },
+    invariant,
+    kind,
+    detail,
+    cause,
+    anomaly,
     ...(rows && { rows }),
     ...(differences && { differences }),
     ...(values && { values: contestedFirst(values, anomaly) }),

@@ -1,6 +1,7 @@
 /** The schedule of a trial, one step per line, with the requests that do not matter folded. */
 import { amount } from '../../base/domain/amount.ts';
-import { channelText, type ScheduleStep, type TrialEvent } from '../../chaos/model/app-report.ts';
+import type { ScheduleStep, TrialEvent } from '../../chaos/model/app-report.ts';
+import { channelText } from '../../chaos/model/trial-names.ts';
 import { eventPhrases } from '../../chaos/model/schedule-words.ts';
 import { shortRequest } from '../../chaos/model/short-request.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';

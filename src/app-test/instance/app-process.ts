@@ -7,12 +7,12 @@ import type { Testbed } from '../testbed/testbed.ts';
 import { addStubClient, type StubClient } from '../testbed/stub-address.ts';
 import { isStub } from '../file/dependencies.ts';
 import type { Inconclusive } from '../../chaos/services/inconclusive.ts';
-import type { InstanceGate } from './gate.ts';
+import type { InstanceValve } from './valve.ts';
 import { addressVariables } from '../file/templates.ts';
 import type { OwnedSession } from '../lock/attribution.ts';
 import { topologyOfConnection } from '../../chaos/services/services.ts';
 import { Container } from './container.ts';
-import { GateSwitch } from './gate-switch.ts';
+import { ValveSwitch } from './valve-switch.ts';
 import { processServers } from './process-server.ts';
 import { hostNameLauncher } from './host-name.ts';
 import { stoppedByUs, Program } from './program.ts';
@@ -25,7 +25,7 @@ export interface AppProcess extends Pick<Workspace, 'testbed' | 'variables'> {
   readonly program: Program;
   readonly proxies: readonly Listener[];
   readonly lockProxies: readonly Listener[];
-  readonly gates: GateSwitch;
+  readonly valves: ValveSwitch;
   /** The sessions and leases that it opened in earlier runs. */
   sessions: readonly OwnedSession[];
   /** Those that have logged in to it without writing to a server, so that a restore leaves them valid. */
@@ -39,17 +39,17 @@ export interface AppProcess extends Pick<Workspace, 'testbed' | 'variables'> {
 export async function startProcess(
   shared: Testbed,
   name: InstanceName,
-  gate: InstanceGate,
+  valve: InstanceValve,
   profile?: { readonly ownerIsHostName?: boolean },
 ): Promise<AppProcess> {
   const own = await instanceTestbed(shared, name);
   const { app } = own.file;
   const container = app.container && new Container(own, app.container);
-  const gates = new GateSwitch(gate);
+  const valves = new ValveSwitch(valve);
   const { proxies, lockProxies, addresses, stubs, divide } = await openProxies(
     own,
     name,
-    gates,
+    valves,
     container,
   );
   const closeProxies = (): Promise<unknown> => Promise.all(proxies.map((proxy) => proxy.close()));
@@ -64,7 +64,7 @@ export async function startProcess(
   const launcher = needsName ? hostNameLauncher(name) : [];
   const program = new Program(testbed, command, variables, container, launcher);
   const onError = (error: Inconclusive): void => {
-    gates.abort(error);
+    valves.abort(error);
   };
   const pids = (): readonly number[] => program.family();
   const watches = [
@@ -74,7 +74,7 @@ export async function startProcess(
   const end = async (): Promise<void> => {
     program.ended ??= stoppedByUs;
     for (const endWatch of watches) endWatch();
-    gates.attach();
+    valves.attach();
     try {
       await program.kill();
     } finally {
@@ -88,7 +88,7 @@ export async function startProcess(
     program,
     proxies,
     lockProxies,
-    gates,
+    valves,
     sessions: [],
     callers: new Map(),
     divide,
@@ -107,7 +107,7 @@ interface ProcessProxies extends Pick<AppProcess, 'proxies' | 'lockProxies' | 'd
 async function openProxies(
   own: Testbed,
   name: InstanceName,
-  gates: GateSwitch,
+  valves: ValveSwitch,
   container: Container | undefined,
 ): Promise<ProcessProxies> {
   const addresses = { ...own.variables, instance: name, container: container?.name };
@@ -118,9 +118,9 @@ async function openProxies(
     const dependency = own.file.dependencies[channel];
     const { seeds, listeners } = await openProxyGroup(
       topologyOfConnection(service),
-      gates.forChannel(channel),
-      async (channelGate, routes) => {
-        const proxy = await service.openProxy(channelGate, routes);
+      valves.forChannel(channel),
+      async (channelValve, routes) => {
+        const proxy = await service.openProxy(channelValve, routes);
         if (channel === lockChannel) lockProxies.set(proxy, routes.server);
         if (dependency !== undefined && isStub(dependency))
           stubs.push({ channel, direct: service.endpoint, proxy: proxy.endpoint });

@@ -2,13 +2,13 @@
 import { formatDuration } from '../../base/domain/duration.ts';
 import { timeoutSignal } from '../../base/domain/waiting.ts';
 import { untilTrue } from '../../base/platform/until-true.ts';
-import { tickMs } from '../testbed/timing.ts';
+import { pollStepMs } from '../testbed/timing.ts';
 import { actionText, type CallerSteps } from '../file/actions.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { Trace, type Exchange } from '../traffic/trace.ts';
 import type { AppProcess } from './app-process.ts';
 import type { Caller, StepsResult } from './caller.ts';
-import type { InstanceGate } from './gate.ts';
+import type { InstanceValve } from './valve.ts';
 
 export interface Aside {
   readonly result: StepsResult;
@@ -21,7 +21,7 @@ export interface Aside {
  * @throws {Inconclusive} the service did not answer
  */
 export async function performAside(
-  { gate, process }: { readonly gate: InstanceGate; readonly process: AppProcess },
+  { valve, process }: { readonly valve: InstanceValve; readonly process: AppProcess },
   caller: Caller,
   steps: CallerSteps,
   quietMs: number,
@@ -29,15 +29,15 @@ export async function performAside(
   const { testbed, variables, program } = process;
   const { timeout } = testbed.file.app;
   const signal = AbortSignal.any([testbed.signal, timeoutSignal(timeout * steps.length)]);
-  const trace = Object.assign(new Trace(), { background: gate.trace.background });
-  gate.aside = trace;
+  const trace = Object.assign(new Trace(), { background: valve.trace.background });
+  valve.aside = trace;
   try {
     const result = await caller.perform({ ...testbed, signal }, steps, variables);
     signal.throwIfAborted();
     trace.progressMs = performance.now();
     const isQuiet = (): boolean =>
       trace.inFlight.size === 0 && performance.now() - trace.progressMs >= quietMs;
-    await untilTrue(isQuiet, timeout, testbed.signal, tickMs);
+    await untilTrue(isQuiet, timeout, testbed.signal, pollStepMs);
     return { result, exchanges: trace.exchanges };
   } catch (error) {
     if (testbed.signal.aborted || !signal.aborted) throw error;
@@ -47,6 +47,6 @@ export async function performAside(
       'Raise app.timeout.',
     );
   } finally {
-    gate.aside = undefined;
+    valve.aside = undefined;
   }
 }

@@ -5,7 +5,7 @@ import { effectOf } from '../traffic/transactions.ts';
 import type { LockStore } from '../../chaos/services/services.ts';
 import type { LockTracker } from '../lock/tracker.ts';
 
-/** The data that a gate uses to recognize a request that may renew a lease. */
+/** The data that a valve uses to recognize a request that may renew a lease. */
 export interface LeaseRules {
   /** The channel of the server that stores the leases. */
   readonly channel: string;

@@ -1,4 +1,4 @@
-/** What a gate holds at a breakpoint. */
+/** What a valve holds at a breakpoint. */
 import { lockChannel, type PausePoint } from '../../chaos/model/app-report.ts';
 import type { Breakpoint } from '../record/action.ts';
 import { isAtPoint, type Exchange, type Trace } from '../traffic/trace.ts';

@@ -1,4 +1,4 @@
-/** One instance of the user's program in one run: its process, its gate and its triggers. */
+/** One instance of the user's program in one run: its process, its valve and its triggers. */
 import type { Aside } from './aside.ts';
 import { firstRequest, type CallerSteps } from '../file/actions.ts';
 import type { Exchange } from '../traffic/trace.ts';
@@ -9,7 +9,7 @@ import { untilTrue } from '../../base/platform/until-true.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { deferred } from '../../base/domain/deferred.ts';
-import type { InstanceGate } from './gate.ts';
+import type { InstanceValve } from './valve.ts';
 import { canConnect, runAction, type ActionResult } from './actions.ts';
 import type { AppProcess } from './app-process.ts';
 import type { Program } from './program.ts';
@@ -26,7 +26,7 @@ export type RequestObserver = (
 
 export class Instance {
   readonly name: InstanceName;
-  readonly gate: InstanceGate;
+  readonly valve: InstanceValve;
   readonly process: AppProcess;
   /** Its process was started for an earlier run. */
   readonly isReused: boolean;
@@ -56,22 +56,22 @@ export class Instance {
 
   constructor(
     name: InstanceName,
-    gate: InstanceGate,
+    valve: InstanceValve,
     { process, isReused }: Pick<Instance, 'process' | 'isReused'>,
     callerOf: (actor: InstanceName) => Caller,
   ) {
     const { testbed } = process;
     this.#testbed = { ...testbed, signal: this.#stop.signal };
     this.name = name;
-    this.gate = gate;
+    this.valve = valve;
     this.process = process;
     this.isReused = isReused;
     this.program = process.program;
     this.#callerOf = callerOf;
-    this.companions = new Companions(this.#testbed, process.program, gate.trace, isReused);
-    this.gate.trace.startingUp = testbed.file.app.trigger !== undefined;
+    this.companions = new Companions(this.#testbed, process.program, valve.trace, isReused);
+    this.valve.trace.startingUp = testbed.file.app.trigger !== undefined;
     this.triggers.set(this.name, undefined);
-    this.program.onChange = () => gate.emit('changed');
+    this.program.onChange = () => valve.emit('changed');
     this.#track(this.#runActions());
   }
 
@@ -97,14 +97,14 @@ export class Instance {
   /** Lets a service begin its unit as soon as it is ready. Idempotent. */
   allowTrigger(): void {
     this.mayBegin = true;
-    this.gate.deferrals.review();
+    this.valve.deferrals.review();
     this.#allowed.resolve(undefined);
   }
 
   /** Lets the process work for a second actor, and sends its trigger if it has one. */
   triggerAs(actor: InstanceName, trigger: CallerSteps | undefined): void {
-    this.gate.actAs(actor);
-    this.gate.trace.progressMs = performance.now();
+    this.valve.actAs(actor);
+    this.valve.trace.progressMs = performance.now();
     this.triggers.set(actor, undefined);
     if (trigger !== undefined) this.#track(this.#trigger(actor, trigger));
   }
@@ -131,8 +131,8 @@ export class Instance {
    */
   async stop(folder: string, fileName: string, keep: boolean): Promise<InstanceReport> {
     const { name, program, process } = this;
-    if (keep) process.gates.detach();
-    this.gate.close();
+    if (keep) process.valves.detach();
+    this.valve.close();
     this.#stop.abort();
     this.#allowed.resolve(undefined);
     try {
@@ -166,14 +166,14 @@ export class Instance {
     );
     if (!startsCompanionsLate(this.#testbed.file)) await this.companions.start();
     this.isReady = true;
-    this.gate.emit('changed');
+    this.valve.emit('changed');
     await this.#allowed.promise;
     this.#stop.signal.throwIfAborted();
     this.isStarting = true;
     await this.companions.start().finally(() => (this.isStarting = false));
-    this.gate.trace.startingUp = false;
-    this.gate.trace.progressMs = performance.now();
-    this.gate.emit('changed');
+    this.valve.trace.startingUp = false;
+    this.valve.trace.progressMs = performance.now();
+    this.valve.emit('changed');
     await this.#trigger(this.name, trigger);
   }
 
@@ -186,7 +186,7 @@ export class Instance {
       if (result.text === 'ECONNREFUSED' && result.index === 0) return result;
       this.triggers.set(actor, { ...result, atMs: performance.now() });
       this.onAnswer?.();
-      this.gate.emit('changed');
+      this.valve.emit('changed');
       return { ...result, ok: true };
     });
   }

@@ -11,8 +11,8 @@ export class OpenSubscriptions {
     return this.#connections.size > 0 ? undefined : this.#endedMs;
   }
 
-  /** @param gateClosed the connection of a reused process outlives its gate */
-  add(connection: Socket, gateClosed: Promise<unknown>): void {
+  /** @param valveClosed the connection of a reused process outlives its valve */
+  add(connection: Socket, valveClosed: Promise<unknown>): void {
     this.#connections.add(connection);
     if (this.#watched.has(connection)) return;
     this.#watched.add(connection);
@@ -20,7 +20,7 @@ export class OpenSubscriptions {
       this.remove(connection);
     };
     connection.once('end', onClosed).once('close', onClosed);
-    void gateClosed.then(() => connection.off('end', onClosed).off('close', onClosed));
+    void valveClosed.then(() => connection.off('end', onClosed).off('close', onClosed));
   }
 
   remove(connection: Socket): void {

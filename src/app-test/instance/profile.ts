@@ -89,7 +89,7 @@ export function profileOf(
   instance: Instance,
   grants: readonly InstanceGrant[],
   background?: BackgroundTraffic,
-  all: readonly Exchange[] = instance.gate.trace.exchanges,
+  all: readonly Exchange[] = instance.valve.trace.exchanges,
 ): TimingProfile {
   const isBackground = backgroundMatcher(all, background);
   const exchanges = all.filter((one) => one.lockEffect !== undefined || !isBackground(one));

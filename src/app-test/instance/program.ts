@@ -1,7 +1,7 @@
 /** One of the user's commands and all its descendants: output, pause and cleanup. */
 import { causeLine, hasShellError } from './failure-output.ts';
 import { processTable } from '../../base/platform/processes/system-table.ts';
-import { tickMs } from '../testbed/timing.ts';
+import { pollStepMs } from '../testbed/timing.ts';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { systemReason } from '../../base/domain/errors.ts';
@@ -185,7 +185,7 @@ export class Program {
     if (processTable().isRunnable([...groups, ...(this.container?.pids ?? [])]) !== false)
       this.#asleepMs = undefined;
     else this.#asleepMs ??= nowMs;
-    const isProven = nowMs - (this.#asleepMs ?? nowMs) >= tickMs;
+    const isProven = nowMs - (this.#asleepMs ?? nowMs) >= pollStepMs;
     if (isProven) this.#asleepMs = undefined;
     return isProven;
   }

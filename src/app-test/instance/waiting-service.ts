@@ -19,7 +19,7 @@ interface ServiceWatch {
 
 export function watchForService(
   { file: { app }, onProgress }: Testbed,
-  { program, gate: { trace }, startedMs }: Instance,
+  { program, valve: { trace }, startedMs }: Instance,
 ): ServiceWatch {
   let last = { atMs: startedMs, cpuMs: 0 };
   let port: number | undefined;

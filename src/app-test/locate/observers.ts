@@ -77,7 +77,7 @@ export class StackCollector {
         this.results.set(key, typeof thread === 'string' ? thread : this.#framesOf(thread));
       });
     // The thread of a held request stays in the driver while its process serves a second trigger.
-    return instance.gate.willHold(exchange) ? this.#threadOf(exchange, instance) : undefined;
+    return instance.valve.willHold(exchange) ? this.#threadOf(exchange, instance) : undefined;
   };
 
   #framesOf(thread: ThreadStack): readonly CodeFrame[] | string {
@@ -85,10 +85,10 @@ export class StackCollector {
     return frames.length > 0 ? frames : 'the stack had only the code of libraries';
   }
 
-  async #threadOf(exchange: Exchange, { program, gate }: Instance): Promise<ThreadStack | string> {
+  async #threadOf(exchange: Exchange, { program, valve }: Instance): Promise<ThreadStack | string> {
     const kind = kindOf(exchange.request);
-    const held = gate.isHolding ? (gate.hold?.exchange ?? []) : [];
-    const others = [held, ...gate.trace.inFlight]
+    const held = valve.isHolding ? (valve.hold?.exchange ?? []) : [];
+    const others = [held, ...valve.trace.inFlight]
       .flat()
       .filter((one) => one.original === undefined && kindOf(one.request) === kind)
       // A pool opens its connections in threads of its own, and a driver may pipeline a BEGIN.

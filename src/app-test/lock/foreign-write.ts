@@ -23,7 +23,11 @@ export function foreignWrite(write: ForeignWrite): LockObservation<'foreign-writ
   const { actor, request, repliedMs } = write.request;
   return {
     kind: 'foreign-write',
-    ...{ actor, owner, lock, effect, hasEntry },
+    actor,
+    owner,
+    lock,
+    effect,
+    hasEntry,
     request: request.text,
     atMs: repliedMs,
     onlyReplaces: request.onlyReplaces === true,

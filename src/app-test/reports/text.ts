@@ -2,16 +2,14 @@
 import { operationsSummary } from './operations.ts';
 import { pairName, type OperationPair } from '../../chaos/model/operation-pairs.ts';
 import { amount } from '../../base/domain/amount.ts';
+import type { AppReport, TrialReport, TrialSpec } from '../../chaos/model/app-report.ts';
 import {
   channelText,
   placeText,
   plannedId,
   pointText,
   trialId,
-  type AppReport,
-  type TrialReport,
-  type TrialSpec,
-} from '../../chaos/model/app-report.ts';
+} from '../../chaos/model/trial-names.ts';
 import type { Violation } from '../../chaos/model/violation.ts';
 import { type AppFaultName, variantTexts } from '../../chaos/model/app-faults.ts';
 import { declaredInvariants, isFailure, warningsOf } from '../../chaos/model/app-verdicts.ts';

@@ -178,7 +178,7 @@ export class KeptProcesses implements ProcessPool {
   }
 
   async offer(instance: Instance, executor: Executor): Promise<boolean> {
-    const { name, gate, triggered } = instance;
+    const { name, valve, triggered } = instance;
     const cold = this.#cold;
     const isPending = executor.completion.traits.hasCaller && triggered === undefined;
     if (cold === undefined || isPending || !isIntact(instance, executor)) return false;
@@ -187,7 +187,7 @@ export class KeptProcesses implements ProcessPool {
     const path = [
       this.testbed.file.app.b && name,
       maskedAnswer(triggered),
-      codePathOf(gate.trace.exchanges, cold),
+      codePathOf(valve.trace.exchanges, cold),
     ].join();
     const reason = this.evidence.differences.get(path) ?? (await bringToRest(instance, executor));
     if (reason !== undefined) this.evidence.noteRestart(reason);

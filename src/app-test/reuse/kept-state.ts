@@ -279,12 +279,12 @@ export function hasKeptState({ instances, events }: TrialExecutor, cold: ColdBeh
     reply?.status === 'accepted' &&
     writes.has(signature) &&
     !cold.background.has(signature);
-  if (reused.some(({ gate }) => gate.trace.exchanges.some(isLate))) return true;
+  if (reused.some(({ valve }) => valve.trace.exchanges.some(isLate))) return true;
   const [a] = instances;
   if (a?.isReused !== true) return false;
-  const faultsMs = [a.gate.hold?.fromMs, a.gate.trap?.sprungMs, events[0]?.atMs];
+  const faultsMs = [a.valve.hold?.fromMs, a.valve.trap?.sprungMs, events[0]?.atMs];
   const untilMs = Math.min(...faultsMs.filter((atMs) => atMs !== undefined));
-  const before = a.gate.trace.exchanges.filter(({ arrivedMs }) => arrivedMs <= untilMs);
+  const before = a.valve.trace.exchanges.filter(({ arrivedMs }) => arrivedMs <= untilMs);
   return requestDifference('A', before, cold, true) !== undefined;
 }
 

@@ -2,7 +2,7 @@
 import { untilTrue } from '../../base/platform/until-true.ts';
 import type { AppProcess } from '../instance/app-process.ts';
 import type { TimingProfile } from '../instance/profile.ts';
-import { drainMs, probeMarginMs, tickMs } from '../testbed/timing.ts';
+import { drainMs, probeMarginMs, pollStepMs } from '../testbed/timing.ts';
 import { Trace } from '../traffic/trace.ts';
 import { unfinishedRequests } from './rest.ts';
 
@@ -11,10 +11,10 @@ import { unfinishedRequests } from './rest.ts';
  * @returns whether the process is at rest
  */
 export async function finishTicks(
-  { gates, testbed }: AppProcess,
+  { valves, testbed }: AppProcess,
   profile: TimingProfile | undefined,
 ): Promise<boolean> {
-  if (profile?.cycle?.kind !== 'tick' || !gates.hasWaitingRequests) return true;
+  if (profile?.cycle?.kind !== 'tick' || !valves.hasWaitingRequests) return true;
   const { cycle, acquires, releases, requests, workMs } = profile;
   const trace = new Trace();
   const startedMs = performance.now();
@@ -30,10 +30,10 @@ export async function finishTicks(
       successes(acquires, cycle.replies.acquire) <= successes(releases, cycle.replies.release)
     );
   };
-  gates.bypass(trace);
+  valves.bypass(trace);
   try {
-    return await untilTrue(isAtRest, 2 * workMs + probeMarginMs, testbed.signal, tickMs);
+    return await untilTrue(isAtRest, 2 * workMs + probeMarginMs, testbed.signal, pollStepMs);
   } finally {
-    gates.detach();
+    valves.detach();
   }
 }

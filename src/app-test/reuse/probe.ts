@@ -97,7 +97,7 @@ async function compare(
   // The reset may have ended it.
   if (instance?.isReused !== true) return cannotGoOn;
   const { name } = instance;
-  const exchanges = [...instance.gate.trace.exchanges];
+  const exchanges = [...instance.valve.trace.exchanges];
   const operations = Object.fromEntries(
     executor.instances.map((one) => [
       one.name,

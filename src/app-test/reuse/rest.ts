@@ -8,15 +8,15 @@ import type { RestoreData } from '../../chaos/services/server-data.ts';
 
 /** Whether it is running, and no fault has left it in the middle of something. */
 export function isIntact(
-  { name, program, gate, isStopping }: Instance,
+  { name, program, valve, isStopping }: Instance,
   { tracker }: Executor,
 ): boolean {
   return (
     program.ended === undefined &&
     !isStopping &&
-    !gate.isHolding &&
-    gate.parked === undefined &&
-    !gate.hasSuspendedRequests &&
+    !valve.isHolding &&
+    valve.parked === undefined &&
+    !valve.hasSuspendedRequests &&
     tracker.heldBy(name).length === 0
   );
 }
@@ -34,11 +34,11 @@ export function onlyBlocks(instance: Instance): boolean {
 }
 
 /** The BEGIN of a tick or a poll whose first statement waits for the next run belongs to that run. */
-function openRequests({ gate, process }: Instance): readonly Exchange[] {
+function openRequests({ valve, process }: Instance): readonly Exchange[] {
   const isOfNextRun = ({ request, reply }: Exchange): boolean =>
-    request.sql?.control === 'begin' && reply !== undefined && process.gates.hasWaitingRequests;
-  return unfinishedRequests(gate.trace).filter(
-    (one) => !isOfNextRun(one) && gate.trap?.hasClosed(one.request) !== true,
+    request.sql?.control === 'begin' && reply !== undefined && process.valves.hasWaitingRequests;
+  return unfinishedRequests(valve.trace).filter(
+    (one) => !isOfNextRun(one) && valve.trap?.hasClosed(one.request) !== true,
   );
 }
 
@@ -50,12 +50,12 @@ export async function bringToRest(
   instance: Instance,
   executor: Executor,
 ): Promise<string | undefined> {
-  const { gate, process } = instance;
+  const { valve, process } = instance;
   await executor.completion.unit.rest?.(instance);
-  if (gate.trace.background.size > 0 || executor.completion.traits.isUnprompted)
+  if (valve.trace.background.size > 0 || executor.completion.traits.isUnprompted)
     await executor.waitFor(() => onlyBlocks(instance), reactionMs);
-  process.gates.detach();
-  await executor.waitFor(() => !gate.awaitsTimeout, idleMs);
+  process.valves.detach();
+  await executor.waitFor(() => !valve.awaitsTimeout, idleMs);
   const [open] = openRequests(instance);
   if (open === undefined) return undefined;
   const state = open.reply === undefined ? 'still waited for' : 'kept a transaction open after';
@@ -72,6 +72,6 @@ export async function rewind(
     restore !== undefined &&
     (await bringToRest(instance, executor)) === undefined &&
     (await restore());
-  instance.process.gates.attach();
+  instance.process.valves.attach();
   return isRestored;
 }

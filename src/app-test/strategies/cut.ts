@@ -2,7 +2,8 @@
  * `cut`: A loses the lock service at a request and keeps running. The reply to that request is
  * delayed, so that A is still in its critical section when its lease ends and B takes over.
  */
-import { lockChannel, pointText, type TrialSpec } from '../../chaos/model/app-report.ts';
+import { lockChannel, type TrialSpec } from '../../chaos/model/app-report.ts';
+import { pointText } from '../../chaos/model/trial-names.ts';
 import { neverExpires, noTakeover, pointNotReached, afterTakeover } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { expireBeforeB, finish, runTo, takeOver } from './steps.ts';

@@ -1,5 +1,6 @@
 /** `error`: one request of A fails without effect. B runs afterwards, or between A's later writes. */
-import { pointText, type TrialSpec } from '../../chaos/model/app-report.ts';
+import type { TrialSpec } from '../../chaos/model/app-report.ts';
+import { pointText } from '../../chaos/model/trial-names.ts';
 import { isCommittedData, type RecordedRequest } from '../record/trial.ts';
 import type { HeldLock, InstanceState, TrialState } from './state.ts';
 import { neverExpires, notReached, passed, pointNotReached } from './outcomes.ts';

@@ -1,10 +1,6 @@
 /** The outcomes of a trial in which the planned schedule did not take place. */
-import {
-  lockChannel,
-  pointText,
-  type InstanceName,
-  type TrialSpec,
-} from '../../chaos/model/app-report.ts';
+import { lockChannel, type InstanceName, type TrialSpec } from '../../chaos/model/app-report.ts';
+import { pointText } from '../../chaos/model/trial-names.ts';
 import type { TrialState } from './state.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { isSamePoint } from './points.ts';

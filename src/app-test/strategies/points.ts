@@ -1,6 +1,7 @@
 /** Chooses the points of trials from the requests of fault-free runs. */
 import { shortRequest } from '../../chaos/model/short-request.ts';
-import { channelText, type PausePoint } from '../../chaos/model/app-report.ts';
+import type { PausePoint } from '../../chaos/model/app-report.ts';
+import { channelText } from '../../chaos/model/trial-names.ts';
 import { signatureOf } from '../traffic/trace.ts';
 
 export interface PointSelection {

@@ -1,13 +1,8 @@
 /** What a test did not cover. */
 import { shortRequest } from '../../chaos/model/short-request.ts';
 import { amount } from '../../base/domain/amount.ts';
-import {
-  channelText,
-  placeText,
-  plannedId,
-  trialId,
-  type TrialReport,
-} from '../../chaos/model/app-report.ts';
+import type { TrialReport } from '../../chaos/model/app-report.ts';
+import { channelText, placeText, plannedId, trialId } from '../../chaos/model/trial-names.ts';
 import { gapsOfKind, type TestGap } from '../../chaos/model/test-gaps.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { maxSimilarNotes } from '../baseline/points.ts';

@@ -1,5 +1,5 @@
 /** Decides whether a test is long enough to gain from further sets of servers. */
-import { idleJobs } from '../../base/platform/processes/idle-cores.ts';
+import { idleParallelism } from '../../base/platform/processes/idle-cores.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { planTrials } from '../strategies/registry.ts';
 import type { Testbed } from '../testbed/testbed.ts';
@@ -13,7 +13,7 @@ const maxStartMs = 5000;
 /** The reset and the checks of a trial. */
 const trialOverheadMs = 500;
 
-export async function defaultJobs(
+export async function defaultParallelism(
   { prepared, logins }: Testbed,
   baseline: Baseline,
   limits: TrialLimits,
@@ -30,5 +30,5 @@ export async function defaultJobs(
   const startMs = unit.isScheduled ? cronPeriodMs : 2 * profile.startupMs;
   const trialMs = trialOverheadMs + 2 * profile.workMs + (keepsProcesses ? 0 : startMs);
   const totalMs = trials.reduce((sum, count) => sum + count * trialMs, 0);
-  return totalMs > minLongTestMs + 2 * startMs ? idleJobs() : 1;
+  return totalMs > minLongTestMs + 2 * startMs ? idleParallelism() : 1;
 }

@@ -4,7 +4,8 @@ import { TrialForecast } from './trial-forecast.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import type { Interleaving } from '../traffic/interleaving.ts';
 import { signatureOf } from '../traffic/trace.ts';
-import { type TrialSpec, trialId } from '../../chaos/model/app-report.ts';
+import type { TrialSpec } from '../../chaos/model/app-report.ts';
+import { trialId } from '../../chaos/model/trial-names.ts';
 
 /**
  * After these, pairs run in the order of their points. A witness can move a read only into a

@@ -1,11 +1,7 @@
 /** Finds the trial that an ID in `--only` stands for. */
 import type { AppFaultName } from '../../chaos/model/app-faults.ts';
-import {
-  plannedId,
-  trialId,
-  type PausePoint,
-  type TrialSpec,
-} from '../../chaos/model/app-report.ts';
+import type { PausePoint, TrialSpec } from '../../chaos/model/app-report.ts';
+import { plannedId, trialId } from '../../chaos/model/trial-names.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { planTrials, strategyOf } from '../strategies/registry.ts';

@@ -9,7 +9,7 @@ import { KeptProcesses } from '../reuse/kept-processes.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { maskedWorkProblem } from '../verdict/masked-work.ts';
 import { serialProblem } from '../verdict/serial-coverage.ts';
-import { defaultJobs } from './default-jobs.ts';
+import { defaultParallelism } from './default-jobs.ts';
 import { lateRequestHints, sharingOf } from './speed-hints.ts';
 import { Scheduler, type SchedulerOptions } from './scheduler.ts';
 import type { RenewalWait } from './renewal-wait.ts';
@@ -21,9 +21,9 @@ export interface PartOptions extends SchedulerOptions {
   /** Find the points and run no trial. */
   readonly listOnly: boolean;
   /** How many trials may run side by side. By default, a long test uses the idle cores. */
-  readonly jobs?: number | undefined;
-  /** The user did not ask for `jobs`, so no hint names that option. */
-  readonly areJobsOptional?: boolean;
+  readonly parallelism?: number | undefined;
+  /** The user did not ask for `parallelism`, so no hint names that option. */
+  readonly isParallelismOptional?: boolean;
 }
 
 /** What the parts of a test share. */
@@ -109,17 +109,22 @@ async function runOnce(
     if (!options.listOnly) {
       const { testbed } = pool;
       const wanted =
-        options.jobs === undefined
-          ? { jobs: await defaultJobs(testbed, baseline, options), areJobsOptional: true }
+        options.parallelism === undefined
+          ? {
+              parallelism: await defaultParallelism(testbed, baseline, options),
+              isParallelismOptional: true,
+            }
           : options;
-      const { jobs, hasSpare, hints } = sharingOf(testbed, baseline, wanted);
+      const { parallelism, hasSpare, hints } = sharingOf(testbed, baseline, wanted);
       const only = options.only && idsOf(options.only, part.file.pair).join();
       result.speedHints.unshift(...hints);
       const facts = servers.renewalWait.offerTo(baseline);
       result.scheduler = new Scheduler(testbed, facts, { ...options, ...servers, only });
       await result.scheduler.run(
-        Array.from({ length: jobs }, async (_, index) => (index === 0 ? pool : openPool(index))),
-        hasSpare ? () => openPool(jobs) : undefined,
+        Array.from({ length: parallelism }, async (_, index) =>
+          index === 0 ? pool : openPool(index),
+        ),
+        hasSpare ? () => openPool(parallelism) : undefined,
       );
     }
     await keepForNextPart(carryOver, part, pool);

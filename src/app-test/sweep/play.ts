@@ -71,8 +71,8 @@ function interferenceIn(
   const steps = faultFree.filter(
     (one) => one.ordinal > 0 && !one.lockEffect && !background.has(one.signature),
   );
-  const stopped = instances.find(({ gate }) =>
-    gate.parkedRequests.holdsUp(steps, [...background, ...profile.acquires]),
+  const stopped = instances.find(({ valve }) =>
+    valve.parkedRequests.holdsUp(steps, [...background, ...profile.acquires]),
   );
   if (stopped !== undefined) {
     const note = `fencepost stopped the loop of ${stopped.name} on a connection that its other work was using`;

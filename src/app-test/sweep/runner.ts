@@ -99,8 +99,8 @@ function mayTuneJvm({ only, listOnly }: TestRequest, { live }: Testbed): boolean
 }
 
 /** Other servers would have other sessions than the serial runs had. */
-function loginObstacle({ jobs = 1, faults }: TestRequest): string | undefined {
-  if (jobs > 1) return '--jobs runs them on several sets of servers.';
+function loginObstacle({ parallelism = 1, faults }: TestRequest): string | undefined {
+  if (parallelism > 1) return '--jobs runs them on several sets of servers.';
   const fault = faults.find(replacesPrimary);
   return fault && `${fault} replaces the lock servers.`;
 }

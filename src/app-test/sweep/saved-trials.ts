@@ -2,7 +2,8 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { posix, relative } from 'node:path';
 import { addToTrialLog, type TrialLog } from '../../chaos/store/trial-log.ts';
-import { trialId, type TrialReport, type TrialSpec } from '../../chaos/model/app-report.ts';
+import type { TrialReport, TrialSpec } from '../../chaos/model/app-report.ts';
+import { trialId } from '../../chaos/model/trial-names.ts';
 import { isUntested } from '../../chaos/result/trial.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';

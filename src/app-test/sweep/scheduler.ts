@@ -5,7 +5,8 @@ import pLimit from 'p-limit';
 import { isInShard } from '../../chaos/shards/share.ts';
 import { amount } from '../../base/domain/amount.ts';
 import type { AppFaultName } from '../../chaos/model/app-faults.ts';
-import { trialId, type TrialReport, type TrialSpec } from '../../chaos/model/app-report.ts';
+import type { TrialReport, TrialSpec } from '../../chaos/model/app-report.ts';
+import { trialId } from '../../chaos/model/trial-names.ts';
 import type { Shard } from '../../chaos/model/shard.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { isExplainedFailure } from './confirmations.ts';
@@ -69,7 +70,7 @@ export class Scheduler {
   readonly #saved: PartTrials;
   /** The single trials of `overlap`. They show whether the program waits for its lock. */
   #overlaps: Trials = Promise.resolve([]);
-  #jobs = 1;
+  #parallelism = 1;
 
   constructor(testbed: Testbed, baseline: Baseline, options: SchedulerOptions & SharedState) {
     this.#testbed = testbed;
@@ -131,7 +132,7 @@ export class Scheduler {
   ): Promise<void> {
     const { faults } = this.#baseline;
     this.#queue.openSpare = openSpare;
-    this.#jobs = pools.length;
+    this.#parallelism = pools.length;
     this.#notes.add('no work', this.#baseline.lacksWork);
     const ticker = setInterval(() => {
       this.#show();
@@ -272,7 +273,7 @@ export class Scheduler {
       }
     };
     try {
-      await this.#settle(Array.from({ length: this.#jobs }, work));
+      await this.#settle(Array.from({ length: this.#parallelism }, work));
       return batch.finished;
     } finally {
       const { pending, skipped } = batch;

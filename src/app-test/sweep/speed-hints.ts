@@ -10,7 +10,7 @@ const [minRestarts, maxRestartHints] = [2, 3];
 
 interface TrialSharing {
   /** How many trials can run side by side. */
-  readonly jobs: number;
+  readonly parallelism: number;
   /** A trial that mostly waits can run beside them, on further servers. */
   readonly hasSpare: boolean;
   /** Why the trials share less than they could. */
@@ -20,18 +20,21 @@ interface TrialSharing {
 export function sharingOf(
   { file, live, direct, prepared }: Testbed,
   { profile }: Baseline,
-  { jobs = 1, areJobsOptional = false }: { jobs?: number | undefined; areJobsOptional?: boolean },
+  {
+    parallelism = 1,
+    isParallelismOptional = false,
+  }: { parallelism?: number | undefined; isParallelismOptional?: boolean },
 ): TrialSharing {
   const restarts = wantsReuse(file) ? reuseObstacle(file, profile) : undefined;
   const obstacle = parallelObstacle(file, { live, hasDirectConnections: direct.length > 0 });
-  const waits = jobs > 1 ? obstacle : undefined;
+  const waits = parallelism > 1 ? obstacle : undefined;
   const hints = [
     restarts && `The service was started for every trial, because ${restarts}`,
     waits &&
-      `${areJobsOptional ? '' : '--jobs had no effect. '}The trials ran one at a time, because ${waits}`,
+      `${isParallelismOptional ? '' : '--jobs had no effect. '}The trials ran one at a time, because ${waits}`,
   ];
   return {
-    jobs: waits === undefined ? jobs : 1,
+    parallelism: waits === undefined ? parallelism : 1,
     // Other servers would lack the sessions that the serial runs had.
     hasSpare: obstacle === undefined && prepared.callers === undefined,
     hints: hints.filter((hint) => hint !== undefined),

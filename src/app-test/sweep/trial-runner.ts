@@ -2,7 +2,8 @@
 import { formatDuration } from '../../base/domain/duration.ts';
 import { failsOnBreach } from '../../chaos/result/trial.ts';
 import type { AppFaultName } from '../../chaos/model/app-faults.ts';
-import { placeText, type TrialReport, type TrialSpec } from '../../chaos/model/app-report.ts';
+import type { TrialReport, TrialSpec } from '../../chaos/model/app-report.ts';
+import { placeText } from '../../chaos/model/trial-names.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { TakeoverTimes } from '../engine/takeover.ts';
 import type { TimelineBudget } from '../explain/timeline.ts';

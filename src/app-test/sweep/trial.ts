@@ -5,12 +5,8 @@ import { interleavingOf } from '../engine/interleaving-of.ts';
 import { judgeAgainst, type TrialJudgement } from './judged-trial.ts';
 import type { Basis } from '../engine/serial-runs.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
-import {
-  trialId,
-  type AppProblem,
-  type TrialReport,
-  type TrialSpec,
-} from '../../chaos/model/app-report.ts';
+import type { AppProblem, TrialReport, TrialSpec } from '../../chaos/model/app-report.ts';
+import { trialId } from '../../chaos/model/trial-names.ts';
 import { toJsonText } from '../../base/platform/terminal/json.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { runPath, type Testbed } from '../testbed/testbed.ts';
@@ -186,13 +182,13 @@ function faultEffects(
   trial: TrialExecutor,
   { variant, delayMs }: TrialSpec,
 ): Pick<TrialReport, 'expiry' | 'takeover' | 'delivered' | 'blocked' | 'isolation' | 'heldMs'> {
-  const { fromMs = 0, toMs = performance.now() } = trial.actors.get('A')?.gate.hold ?? { toMs: 0 };
+  const { fromMs = 0, toMs = performance.now() } = trial.actors.get('A')?.valve.hold ?? { toMs: 0 };
   const isLong = delayMs !== undefined || variant === 'gives-up' || variant === 'long-wait';
   return {
     heldMs: isLong ? Math.round(toMs - fromMs) : undefined,
     expiry: trial.expiry,
     takeover: trial.takeoverMs !== undefined,
-    delivered: trial.actors.get('A')?.gate.delivered === true,
+    delivered: trial.actors.get('A')?.valve.delivered === true,
     blocked: trial.blocked,
     isolation: trial.serverFault?.isolation?.(),
   };

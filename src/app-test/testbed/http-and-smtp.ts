@@ -2,7 +2,7 @@
 import { displayEndpoint, type Endpoint } from '../../base/domain/target.ts';
 import { startHttpProxy } from '../../chaos/proxy/http-proxy.ts';
 import type { Listener } from '../../chaos/proxy/listen.ts';
-import type { RequestGate } from '../../chaos/proxy/wire.ts';
+import type { RequestValve } from '../../chaos/proxy/wire.ts';
 import type { Dependency } from '../file/dependencies.ts';
 import { endpointOf, type Service } from '../../chaos/services/services.ts';
 import { openStubAddress } from './stub-address.ts';
@@ -16,7 +16,7 @@ export async function openStub(
   dependency: Dependency,
   runId: string,
 ): Promise<Service> {
-  const openProxy = (gate: RequestGate): Promise<Listener> => startStub(dependency, gate);
+  const openProxy = (valve: RequestValve): Promise<Listener> => startStub(dependency, valve);
   const unrecorded = await openProxy({
     admit: () => Promise.resolve(nothing),
     undecodable: () => undefined,
@@ -35,11 +35,11 @@ export async function openStub(
   };
 }
 
-async function startStub({ type, respond }: Dependency, gate: RequestGate): Promise<Listener> {
-  if (type === 'smtp') return (await import('../../chaos/proxy/smtp-stub.ts')).startSmtpStub(gate);
+async function startStub({ type, respond }: Dependency, valve: RequestValve): Promise<Listener> {
+  if (type === 'smtp') return (await import('../../chaos/proxy/smtp-stub.ts')).startSmtpStub(valve);
   const headers = { 'content-type': 'application/json', ...respond?.headers };
   const upstream = { status: respond?.status ?? 200, headers, body: respond?.body ?? '{}' };
-  return startHttpProxy({ upstream, gate });
+  return startHttpProxy({ upstream, valve });
 }
 
 /** An HTTP dependency that is the user's own server. */
@@ -52,7 +52,7 @@ export function httpServer(url: string): Service {
       proxy === undefined
         ? url
         : url.replace(/^https?:\/\/([^/?#]*@)?[^/?#]*/i, `http://$1${displayEndpoint(proxy)}`),
-    openProxy: (gate) => startHttpProxy({ upstream, gate }),
+    openProxy: (valve) => startHttpProxy({ upstream, valve }),
     erase: nothing,
     readContents: noContents,
     close: nothing,

@@ -21,8 +21,8 @@ export interface SavedDataOptions {
   readonly env: Environment;
   /** The application file and the run folder. They may be in the project, but are not part of it. */
   readonly ownPaths: readonly string[];
-  /** `jobs`: a test with `--jobs`. Any other test may choose further servers later. */
-  readonly use: 'detection' | 'test' | 'jobs';
+  /** `parallel`: a test with `--jobs`. Any other test may choose further servers later. */
+  readonly use: 'detection' | 'test' | 'parallel';
   readonly refresh?: boolean | undefined;
   /** Faster steps are not worth a hint, or a restart of the servers of a detection. */
   readonly minStepsMs?: number;

@@ -307,6 +307,6 @@ async function openService<T extends DirectConnection>(
     throw new InternalError('the file names an unsupported system', { code: 'bug' });
   return {
     ...server,
-    openProxy: (gate, routes) => openProxy({ ...server, endpoint: routes.server }, gate, routes),
+    openProxy: (valve, routes) => openProxy({ ...server, endpoint: routes.server }, valve, routes),
   };
 }

@@ -50,7 +50,7 @@ export const mutualWaitMs = 500;
 // Polling, for what a server or a process does not announce.
 
 /** The least time between two checks of a condition. A process counts as asleep if two checks in a row find it so. */
-export const tickMs = 5;
+export const pollStepMs = 5;
 /** Between two reads of the lock during a wait that depends on it. */
 export const lockPollMs = 40;
 /** Between two attempts to reach a service that is starting. */

@@ -30,7 +30,7 @@ export class QueueDrain {
    * @throws {Inconclusive} a task has been pending for `app.timeout`
    */
   isOver(workers: readonly Instance[], hasLostWorker: boolean): boolean {
-    const activeMs = Math.max(...workers.map(({ gate }) => gate.trace.progressMs));
+    const activeMs = Math.max(...workers.map(({ valve }) => valve.trace.progressMs));
     const { startedMs, pending } = this.#reading;
     const isCurrent = startedMs > activeMs;
     if (isCurrent && pending.length === 0) {
@@ -66,9 +66,9 @@ export class QueueDrain {
       (pending) => {
         this.#reading = { startedMs, pending };
         this.#isReading = false;
-        worker?.gate.emit('changed');
+        worker?.valve.emit('changed');
       },
-      (error: unknown) => worker?.gate.emit('failed', error),
+      (error: unknown) => worker?.valve.emit('failed', error),
     );
   }
 }

@@ -8,7 +8,7 @@ import type { InstanceName } from '../../chaos/model/app-report.ts';
 import { expectedError } from '../../base/domain/errors.ts';
 import type { Listener } from '../../chaos/proxy/listen.ts';
 import { openProxyGroup } from '../../chaos/proxy/proxy-group.ts';
-import type { RequestGate } from '../../chaos/proxy/wire.ts';
+import type { RequestValve } from '../../chaos/proxy/wire.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { topologyOfConnection } from '../../chaos/services/services.ts';
 import { taskNumbers, type Enqueueing } from '../file/enqueue.ts';
@@ -85,8 +85,8 @@ export class Enqueuer {
         if (service.data === undefined) continue;
         const { seeds, listeners } = await openProxyGroup(
           topologyOfConnection(service),
-          this.#gate(),
-          (gate, routes) => service.openProxy(gate, routes),
+          this.#valve(),
+          (valve, routes) => service.openProxy(valve, routes),
         );
         proxies.push(...listeners);
         Object.assign(addresses, addressVariables(channel, service, seeds));
@@ -101,7 +101,7 @@ export class Enqueuer {
     }
   }
 
-  #gate(): RequestGate {
+  #valve(): RequestValve {
     return {
       admit: async (request, connection) => {
         if (request.effect !== 'control') {

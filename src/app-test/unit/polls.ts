@@ -2,7 +2,7 @@
 import { untilTrue } from '../../base/platform/until-true.ts';
 import type { Instance } from '../instance/instance.ts';
 import type { Testbed } from '../testbed/testbed.ts';
-import { reactionMs, tickMs } from '../testbed/timing.ts';
+import { reactionMs, pollStepMs } from '../testbed/timing.ts';
 import { connectionOf, signatureFor, type Exchange, type SentRequest } from '../traffic/trace.ts';
 
 export type IsPoll = (sent: SentRequest) => boolean;
@@ -20,21 +20,21 @@ export class Polls {
 
   /** @param mustWait is asked for each poll, unless that would hold up an open transaction */
   control(instance: Instance, isPoll: IsPoll, mustWait: (poll: SentRequest) => boolean): void {
-    const { gate } = instance;
+    const { valve } = instance;
     const inTransaction = new Set<string>();
     this.#isPollOf.set(instance, isPoll);
-    gate.deferrals.rule = (channel, request) => {
+    valve.deferrals.rule = (channel, request) => {
       const sent = { channel, request, signature: signatureFor(channel, request) };
       return isPoll(sent) && !inTransaction.has(connectionOf(sent)) && mustWait(sent);
     };
-    gate.on('replied', (exchange) => {
+    valve.on('replied', (exchange) => {
       const { request, reply, sentMs = 0 } = exchange;
       if (reply?.uncommitted !== true) inTransaction.delete(connectionOf(exchange));
       else if (request.sql?.control === undefined && request.setup !== true)
         inTransaction.add(connectionOf(exchange));
       const mayBeUnblocked = this.#unblocking > 0 || sentMs < this.#unblockedMs;
       if (request.blocking === true && reply?.isEmpty === true && mayBeUnblocked)
-        gate.deferrals.recalled.add(request);
+        valve.deferrals.recalled.add(request);
     });
   }
 
@@ -50,12 +50,12 @@ export class Polls {
         await this.#unblock(channel);
       return sent.length === 0;
     };
-    await untilTrue(isOver, reactionMs, this.#testbed.signal, tickMs);
+    await untilTrue(isOver, reactionMs, this.#testbed.signal, pollStepMs);
   }
 
   #sentBy(instance: Instance): readonly Exchange[] {
     const isPoll = this.#isPollOf.get(instance);
-    return [...instance.gate.trace.inFlight].filter((one) => isPoll?.(one));
+    return [...instance.valve.trace.inFlight].filter((one) => isPoll?.(one));
   }
 
   async #unblock(channel: string): Promise<void> {

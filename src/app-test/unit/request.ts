@@ -40,13 +40,13 @@ function hasEnded(watch: WorkWatch, instance: Instance): boolean {
 }
 
 function hasEndedWork(watch: WorkWatch, instance: Instance): boolean {
-  const { name, gate, triggered, triggers } = instance;
+  const { name, valve, triggered, triggers } = instance;
   const profile = watch.profileOf(name);
   if (profile === undefined) return watch.hasSentReleases(instance) || triggered?.ok === false;
   if (profile.triggerWaits) return false;
   return (
     watch.hasSentReleases(instance) ||
-    (profile.blocksWhenIdle === true && awaitsNextTask(gate.trace, triggers.size))
+    (profile.blocksWhenIdle === true && awaitsNextTask(valve.trace, triggers.size))
   );
 }
 
@@ -71,7 +71,7 @@ export function hasFallenSilent(
 }
 
 function idleMsOf(watch: WorkWatch, instance: Instance): number {
-  const { name, gate, triggered } = instance;
+  const { name, valve, triggered } = instance;
   const { profile, patienceMs } = watch.known;
   const usualMs = watch.idleMs(instance);
   if (profile !== undefined || triggered === undefined) return usualMs;
@@ -79,7 +79,7 @@ function idleMsOf(watch: WorkWatch, instance: Instance): number {
   const { file, lock } = watch.testbed;
   if (usualMs < Infinity || (name === 'A' && lock !== undefined)) return usualMs;
   if (
-    gate.trace.exchanges.some(({ ordinal, request }) => ordinal > 0 && request.effect === 'write')
+    valve.trace.exchanges.some(({ ordinal, request }) => ordinal > 0 && request.effect === 'write')
   )
     return firstIdleMs;
   // An operation may only read, if the other one writes.
@@ -91,10 +91,10 @@ function idleMsOf(watch: WorkWatch, instance: Instance): number {
 }
 
 /** The requests of the work, and the answers to its triggers if it has any. */
-export function answeredWork({ gate, triggers }: Instance, actor?: InstanceName): AnsweredWork {
+export function answeredWork({ valve, triggers }: Instance, actor?: InstanceName): AnsweredWork {
   const isSelected = (name: InstanceName): boolean => name === (actor ?? name);
   return {
-    steps: gate.trace.exchanges.filter(
+    steps: valve.trace.exchanges.filter(
       (one) =>
         isSelected(one.actor) && one.ordinal > 0 && !one.isBackground && one.lockEffect !== 'renew',
     ),

@@ -7,7 +7,7 @@ import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { untilTrue } from '../../base/platform/until-true.ts';
 import type { TaskCycle } from '../instance/cycle.ts';
 import type { Instance } from '../instance/instance.ts';
-import { drainMs, idleMs, tickMs } from '../testbed/timing.ts';
+import { drainMs, idleMs, pollStepMs } from '../testbed/timing.ts';
 import type { SentRequest } from '../traffic/trace.ts';
 import { QueueDrain } from './drain.ts';
 import { Enqueuer } from './enqueuer.ts';
@@ -74,29 +74,29 @@ class Task implements UnitOfWork {
   }
 
   attach(instance: Instance): void {
-    const { gate, name } = instance;
+    const { valve, name } = instance;
     const cycle = this.#cycleOf(name);
     if (cycle === undefined) return;
     const worker: Worker = { cycle, stage: 'closed', isWaiting: false };
     this.#workers.set(instance, worker);
     this.#drain ??= new QueueDrain(this.#watch, cycle.backlog);
-    gate.trace.bound(taskBounds(cycle, () => this.#watch.hasLeftSection(instance)));
+    valve.trace.bound(taskBounds(cycle, () => this.#watch.hasLeftSection(instance)));
     this.#polls.control(
       instance,
       (sent) => asksForTask(cycle, sent),
       (poll) => this.#mustWait(instance, worker, poll),
     );
-    gate.on('arrived', ({ signature, ordinal }) => {
+    valve.on('arrived', ({ signature, ordinal }) => {
       // Whatever a worker sends before it has asked for a task is its own, also if no earlier run has shown it.
-      if (gate.trace.startingUp && !cycle.work.has(signature)) cycle.background.add(signature);
+      if (valve.trace.startingUp && !cycle.work.has(signature)) cycle.background.add(signature);
       if (ordinal > 0) worker.isWaiting = false;
     });
-    gate.on('replied', (exchange) => {
+    valve.on('replied', (exchange) => {
       const { request, reply } = exchange;
       if (request.blocking !== true || reply?.isEmpty === true || !asksForTask(cycle, exchange))
         return;
       worker.isWaiting = false;
-      gate.trace.progressMs = performance.now();
+      valve.trace.progressMs = performance.now();
     });
     if (instance.isReused) void this.#awaitPoll(instance);
     void instance.allowed.then(() => instance.mayBegin && this.deliverTo(instance, name));
@@ -106,7 +106,9 @@ class Task implements UnitOfWork {
   deliverTo(instance: Instance, actor: InstanceName): Promise<unknown> {
     return (this.#deliveries = this.#deliveries
       .then(() => this.#deliver(instance, actor))
-      .catch((error: unknown) => this.#closed.signal.aborted || instance.gate.emit('failed', error))
+      .catch(
+        (error: unknown) => this.#closed.signal.aborted || instance.valve.emit('failed', error),
+      )
       .finally(() => {
         this.#receiver = undefined;
         this.#review();
@@ -157,54 +159,54 @@ class Task implements UnitOfWork {
   }
 
   async #deliver(instance: Instance, actor: InstanceName): Promise<void> {
-    const { gate, program } = instance;
+    const { valve, program } = instance;
     const worker = this.#workers.get(instance);
     await this.#until(() => instance.isReady || program.closed, Infinity);
     if (worker === undefined || program.closed) return;
     this.#receiver = instance;
     await this.#polls.recall([...this.#workers.keys()].filter((one) => one !== instance));
     worker.stage = 'enqueueing';
-    gate.trace.progressMs = performance.now();
+    valve.trace.progressMs = performance.now();
     await this.#enqueuer(actor)?.run();
     this.#enqueuers.delete(actor);
-    const [sentBefore, wasQueued] = [gate.trace.exchanges.length, gate.isQueuedBehindHold];
+    const [sentBefore, wasQueued] = [valve.trace.exchanges.length, valve.isQueuedBehindHold];
     worker.stage = 'taking';
     worker.isWaiting = false;
     this.#review();
     const hasBegun = (): boolean =>
-      gate.isQueuedBehindHold !== wasQueued ||
-      gate.trace.exchanges.slice(sentBefore).some(({ ordinal }) => ordinal > 0);
+      valve.isQueuedBehindHold !== wasQueued ||
+      valve.trace.exchanges.slice(sentBefore).some(({ ordinal }) => ordinal > 0);
     const patienceMs = (actor === instance.name ? idleMs : 3 * drainMs) + 2 * worker.cycle.takeMs;
     await this.#until(() => hasBegun() || program.closed, patienceMs);
     worker.stage = 'open';
-    gate.trace.progressMs = performance.now();
+    valve.trace.progressMs = performance.now();
   }
 
   #mustWait(instance: Instance, worker: Worker, { request }: SentRequest): boolean {
-    const { gate } = instance;
+    const { valve } = instance;
     const waitsAgain = request.blocking === true && !worker.isWaiting;
     const isNews = waitsAgain || !instance.isReady;
     worker.isWaiting ||= waitsAgain;
     instance.isReady = true;
-    if (isNews) gate.emit('changed');
+    if (isNews) valve.emit('changed');
     if (worker.stage === 'closed' || worker.stage === 'enqueueing') return true;
     // A paused worker would take the task that the queue gives to the other one.
-    return (this.#receiver ?? instance) !== instance || (gate.isHolding && gate.isSuspending);
+    return (this.#receiver ?? instance) !== instance || (valve.isHolding && valve.isSuspending);
   }
 
   /** A kept process that polls rarely relies on a notification. */
   async #awaitPoll(instance: Instance): Promise<void> {
     await untilTrue(() => instance.isReady || this.#closed.signal.aborted, idleMs);
     instance.isReady = true;
-    instance.gate.emit('changed');
+    instance.valve.emit('changed');
   }
 
   #until(condition: () => boolean, withinMs: number): Promise<boolean> {
-    return untilTrue(condition, withinMs, this.#closed.signal, tickMs);
+    return untilTrue(condition, withinMs, this.#closed.signal, pollStepMs);
   }
 
   #review(): void {
-    for (const { gate } of this.#workers.keys()) gate.emit('changed');
+    for (const { valve } of this.#workers.keys()) valve.emit('changed');
   }
 
   #cycleOf(name: InstanceName): TaskCycle | undefined {

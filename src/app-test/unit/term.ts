@@ -28,16 +28,16 @@ class Term implements UnitOfWork {
     this.delayMs = routine === undefined ? 0 : routineWaitMs(routine);
   }
 
-  attach({ gate }: Instance): void {
-    gate.on('arrived', (exchange) => {
-      if (this.#exceedsBound(exchange, gate.trace)) gate.park(exchange);
+  attach({ valve }: Instance): void {
+    valve.on('arrived', (exchange) => {
+      if (this.#exceedsBound(exchange, valve.trace)) valve.park(exchange);
     });
   }
 
   hasEnded(instance: Instance): boolean {
     const watch = this.#watch;
     const tailMs = watch.tailMs(instance);
-    if (instance.gate.parked && !watch.didNoWork(instance)) return watch.isQuiet(instance, tailMs);
+    if (instance.valve.parked && !watch.didNoWork(instance)) return watch.isQuiet(instance, tailMs);
     if (this.#awaitsRoutine(instance) || watch.isInSection(instance.name)) return false;
     const isDone = watch.hasSentReleases(instance) || watch.foundNoWork(instance);
     return watch.isQuiet(instance, isDone ? tailMs : watch.idleMs(instance));
@@ -61,9 +61,9 @@ class Term implements UnitOfWork {
 
   /** A leader may be silent until its next renewal. One that has been deposed never sends it. */
   #awaitsRoutine(instance: Instance): boolean {
-    const { name, gate } = instance;
+    const { name, valve } = instance;
     const { routine, takesLock } = this.#watch.profileOf(name) ?? {};
-    if (routine === undefined || this.#hasCovered(name, gate.trace)) return false;
+    if (routine === undefined || this.#hasCovered(name, valve.trace)) return false;
     if (takesLock === true && this.#watch.tracker.grantsOf(name).length === 0) return false;
     return !this.#watch.isQuiet(instance, routineWaitMs(routine));
   }

@@ -28,8 +28,8 @@ export class Rounds {
     this.isOver = false;
     this.#count += 1;
     this.#fromMs = performance.now();
-    this.#instance.gate.trace.progressMs = this.#fromMs;
-    this.#instance.gate.deferrals.review();
+    this.#instance.valve.trace.progressMs = this.#fromMs;
+    this.#instance.valve.deferrals.review();
   }
 
   /** Whether it has taken a lock, and has yet to send the release. It may have lost that lock. */
@@ -54,16 +54,16 @@ export class Rounds {
   /** Whether a request belongs to the next round. @param sharesChannel other requests could wait behind it */
   defers({ channel, signature, request }: SentRequest, sharesChannel: boolean): boolean {
     const { records, polls, locksItems } = this.#plan;
-    const { gate } = this.#instance;
+    const { valve } = this.#instance;
     if (!this.#isStep(signature)) return false;
     const isOfJob = !locksItems || records.some((record) => request.records?.includes(record));
     const beginsTick = polls.includes(signature) || isOfJob;
-    const hasRested = performance.now() - gate.trace.progressMs > drainMs;
+    const hasRested = performance.now() - valve.trace.progressMs > drainMs;
     if (
       !this.isOver &&
       beginsTick &&
       (hasRested || !sharesChannel) &&
-      !gate.isHolding &&
+      !valve.isHolding &&
       this.isComplete
     )
       this.#end();
@@ -78,7 +78,7 @@ export class Rounds {
     const restsFor = (forMs: number): boolean => watch.isQuiet(instance, forMs, last?.arrivedMs);
     if (this.isOver) return restsFor(watch.tailMs(instance));
     if (last === undefined || watch.holds(instance.name)) return false;
-    if (instance.gate.hasSuspendedRequests) return false;
+    if (instance.valve.hasSuspendedRequests) return false;
     // After a refusal, it may be waiting to try again.
     const isDone = this.isComplete && last.busyRecord === undefined;
     if (isDone ? restsFor(watch.tailMs(instance)) : watch.isQuiet(instance, idleMs)) this.#end();
@@ -87,14 +87,14 @@ export class Rounds {
 
   /** The point of a trial may be in a later tick. */
   #end(): void {
-    const awaitsPoint = this.#instance.gate.breakpoint !== undefined;
+    const awaitsPoint = this.#instance.valve.breakpoint !== undefined;
     if (awaitsPoint && this.#count < this.#plan.workRounds) this.begin();
     else this.isOver = true;
   }
 
   /** The BEGIN of the next tick has already passed. It is no point of this one. */
   #dropBegin(channel: string): void {
-    const last = this.#instance.gate.trace.exchanges.findLast((one) => one.channel === channel);
+    const last = this.#instance.valve.trace.exchanges.findLast((one) => one.channel === channel);
     if (last?.request.sql?.control === 'begin') last.ordinal = 0;
   }
 
@@ -104,7 +104,7 @@ export class Rounds {
 
   /** The polls and the acquires of this round. */
   get #steps(): readonly Exchange[] {
-    return this.#instance.gate.trace.exchanges.filter(
+    return this.#instance.valve.trace.exchanges.filter(
       ({ signature, arrivedMs, isBackground }) =>
         arrivedMs >= this.#fromMs && isBackground !== true && this.#isStep(signature),
     );
@@ -136,6 +136,6 @@ export class Rounds {
       !acquires.includes(signature) &&
       (request.sql !== undefined || request.records?.includes(record) !== false) &&
       (toMs !== undefined || reply === undefined || reply.injected === true);
-    return releasedBy !== undefined || this.#instance.gate.trace.exchanges.some(isLastAttempt);
+    return releasedBy !== undefined || this.#instance.valve.trace.exchanges.some(isLastAttempt);
   }
 }

@@ -42,38 +42,38 @@ class Tick implements UnitOfWork {
   }
 
   attach(instance: Instance): void {
-    const { gate, name, isReused } = instance;
+    const { valve, name, isReused } = instance;
     const profile = this.#watch.profileOf(name);
     if (profile?.cycle?.kind !== 'tick') return;
     const { cycle, acquires } = profile;
     const bounds = this.#boundsOf(instance, profile, cycle);
     const rounds = cycle.plan && new Rounds(this.#watch, instance, profile, cycle.plan);
     if (rounds !== undefined) this.#rounds.set(instance, rounds);
-    gate.trace.bound(bounds);
+    valve.trace.bound(bounds);
     const noteReadiness = (): void => {
-      instance.isReady ||= isReused || !gate.trace.startingUp || hasStartedUp(instance, cycle);
+      instance.isReady ||= isReused || !valve.trace.startingUp || hasStartedUp(instance, cycle);
     };
     noteReadiness();
-    gate.on('changed', noteReadiness);
-    gate.deferrals.rule = (channel, request) => {
+    valve.on('changed', noteReadiness);
+    valve.deferrals.rule = (channel, request) => {
       const signature = signatureFor(channel, request);
-      if (!gate.trace.startingUp) {
+      if (!valve.trace.startingUp) {
         if (rounds?.defers({ channel, request, signature }, cycle.sharesChannel)) return true;
         return !cycle.sharesChannel && acquires.includes(signature) && this.#hasHadTick(instance);
       }
       // On standby, the suspension holds the request, so that the record shows the delay.
-      if (instance.mayBegin || gate.isSuspending || !bounds.opens({ channel, request, signature }))
+      if (instance.mayBegin || valve.isSuspending || !bounds.opens({ channel, request, signature }))
         return false;
       if (!instance.isReady) {
         instance.isReady = true;
-        gate.emit('changed');
+        valve.emit('changed');
       }
       return true;
     };
     // A parked request shows what is stuck behind it, but its process cannot be kept.
-    gate.on('arrived', (exchange) => {
+    valve.on('arrived', (exchange) => {
       const isAcquire = !rounds && cycle.sharesChannel && acquires.includes(exchange.signature);
-      if (isAcquire && this.#watch.hasLeftSection(instance)) gate.park(exchange);
+      if (isAcquire && this.#watch.hasLeftSection(instance)) valve.park(exchange);
     });
   }
 
@@ -88,7 +88,9 @@ class Tick implements UnitOfWork {
   }
 
   awaitsNext(instance: Instance): boolean {
-    return this.#rounds.get(instance)?.isOver === true && instance.process.gates.hasWaitingRequests;
+    return (
+      this.#rounds.get(instance)?.isOver === true && instance.process.valves.hasWaitingRequests
+    );
   }
 
   repeat(instance: Instance): () => boolean {
@@ -97,15 +99,15 @@ class Tick implements UnitOfWork {
     return () => rounds?.isComplete === true;
   }
 
-  idleMs({ name, gate }: Instance): number {
+  idleMs({ name, valve }: Instance): number {
     const workMs = this.#watch.profileOf(name)?.workMs ?? 0;
-    return gate.trace.startingUp ? Infinity : idleMs + 2 * workMs;
+    return valve.trace.startingUp ? Infinity : idleMs + 2 * workMs;
   }
 
   /** While its tick is held after the end of its lease, an acquire can only come from the next tick. */
   #hasHadTick(instance: Instance): boolean {
     const watch = this.#watch;
-    const { name, gate } = instance;
+    const { name, valve } = instance;
     const rounds = this.#rounds.get(instance);
     // A lease may end between its last read and the acquire.
     const keepsLease = watch.tracker
@@ -113,9 +115,9 @@ class Tick implements UnitOfWork {
       .some(({ record }) =>
         watch.tracker.entriesOf(name, record).some(({ ttlMs = Infinity }) => ttlMs > drainMs),
       );
-    if (rounds !== undefined) return gate.isHolding && rounds.isInSection && !keepsLease;
+    if (rounds !== undefined) return valve.isHolding && rounds.isInSection && !keepsLease;
     const hasLostLock = watch.grantsOf(name).length > 0 && !watch.holds(name);
-    return watch.hasLeftSection(instance) || (hasLostLock && gate.isHolding);
+    return watch.hasLeftSection(instance) || (hasLostLock && valve.isHolding);
   }
 
   /** A timer may fire again while its last tick holds the lock. Such a tick has an owner token of its own. */
@@ -149,7 +151,7 @@ class Tick implements UnitOfWork {
 }
 
 /** Before a distant tick, only the requests of the start-up show that it is over. */
-function hasStartedUp({ gate: { trace } }: Instance, cycle: TickCycle): boolean {
+function hasStartedUp({ valve: { trace } }: Instance, cycle: TickCycle): boolean {
   return (
     cycle.isScheduled &&
     trace.inFlight.size === 0 &&

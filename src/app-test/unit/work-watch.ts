@@ -76,21 +76,21 @@ export class WorkWatch {
 
   /** Whether the instance has sent as many releases as its units need. */
   hasSentReleases(instance: Instance): boolean {
-    const { name, gate, triggers } = instance;
+    const { name, valve, triggers } = instance;
     const { rounds } = this.testbed.file.app;
     const profile = this.profileOf(name);
     return profile === undefined
       ? this.released(name).length >= rounds && !this.didNoWork(instance)
-      : gate.trace.repetitions(profile.releases) >= rounds * triggers.size;
+      : valve.trace.repetitions(profile.releases) >= rounds * triggers.size;
   }
 
   /** Whether the instance has released its lock, or has tried to after a fault. */
-  hasLeftSection({ name, gate }: Instance): boolean {
+  hasLeftSection({ name, valve }: Instance): boolean {
     const { rounds } = this.testbed.file.app;
     const { acquires = [], releases = [] } = this.profileOf(name) ?? {};
     if (this.released(name).length >= rounds) return !this.holds(name);
     const grant = this.grantsOf(name)[rounds - 1];
-    const release = gate.trace.exchanges.findLast(
+    const release = valve.trace.exchanges.findLast(
       ({ signature, ordinal }) =>
         ordinal > 0 && releases.includes(signature) && !acquires.includes(signature),
     );
@@ -100,24 +100,26 @@ export class WorkWatch {
   }
 
   /** In the first run: the invariants imply work, and none has been seen. */
-  didNoWork({ name, gate, triggered }: Instance): boolean {
+  didNoWork({ name, valve, triggered }: Instance): boolean {
     const { invariants, app } = this.testbed.file;
     if (this.known.profile !== undefined || invariants.length === 0) return false;
     const wasAwaited = ({ toMs = Infinity }: InstanceGrant): boolean =>
       app.trigger?.at(-1)?.http !== undefined && toMs < (triggered?.atMs ?? 0);
     return (
       !this.released(name).some((grant) => grant.guardsWork || wasAwaited(grant)) &&
-      gate.trace.exchanges.every(({ channel, ordinal }) => channel === lockChannel || ordinal === 0)
+      valve.trace.exchanges.every(
+        ({ channel, ordinal }) => channel === lockChannel || ordinal === 0,
+      )
     );
   }
 
   /** Since anything last happened, the server has refused its polls, although no lock is held. */
-  foundNoWork({ name, gate }: Instance): boolean {
+  foundNoWork({ name, valve }: Instance): boolean {
     const { acquires = [], routine } = this.profileOf(name) ?? {};
     if (!this.isFaultFree || routine !== undefined || this.holds('A') || this.holds('B'))
       return false;
     const sinceMs = Math.max(...this.traces.map(({ progressMs }) => progressMs));
-    const refused = gate.trace.exchanges
+    const refused = valve.trace.exchanges
       .slice(-maxPollRequests)
       .filter(
         ({ signature, arrivedMs, reply }) =>
@@ -133,8 +135,8 @@ export class WorkWatch {
   }
 
   /** The silence that no step of the usual work explains. In the first run, only a release bounds it. */
-  idleMs({ name, gate, triggered, isReused }: Instance): number {
-    const { trace } = gate;
+  idleMs({ name, valve, triggered, isReused }: Instance): number {
+    const { trace } = valve;
     const profile = this.profileOf(name);
     if (trace.exchanges.length === 0 && triggered === undefined) return Infinity;
     if (profile === undefined)
@@ -152,7 +154,7 @@ export class WorkWatch {
 
   /** Repeated writes and a busy process extend the wait, but only up to a limit: they may never end. */
   isQuiet(instance: Instance, forMs: number, sinceMs = instance.triggered?.atMs ?? 0): boolean {
-    const { trace } = instance.gate;
+    const { trace } = instance.valve;
     const fromMs = Math.max(trace.progressMs, sinceMs);
     if (this.clock.hasPassed(fromMs, forMs + idleMs)) return true;
     if (!this.clock.hasPassed(Math.max(fromMs, trace.writeMs), forMs)) return false;
@@ -171,10 +173,10 @@ export class WorkWatch {
   }
 }
 
-function awaitsReply({ program, gate }: Instance): boolean {
+function awaitsReply({ program, valve }: Instance): boolean {
   return (
     !program.closed &&
-    [...gate.trace.inFlight].some(
+    [...valve.trace.inFlight].some(
       ({ request, isBackground }) => request.blocking !== true && !isBackground,
     )
   );

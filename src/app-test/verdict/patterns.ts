@@ -6,14 +6,14 @@ import { idOf, type RunTables } from './tables.ts';
 import { isSameTime, slotOf, tokensIn, type Variation } from './variation.ts';
 
 /** A token of a cell that has a generated value. */
-export interface Term {
+export interface Constraint {
   readonly column: string;
   readonly word: number;
   /** The index of the token within its word. Undefined for the whole word. */
   readonly part: number | undefined;
   readonly slot: string;
   /**
-   * Terms with the same variable must have equal values. Within one slot, different variables must have
+   * Constraints with the same variable must have equal values. Within one slot, different variables must have
    * different values.
    */
   readonly variable?: string | undefined;
@@ -24,10 +24,10 @@ export interface RowPattern {
   readonly row: EncodedRow;
   /** The columns with generated values. The other cells must be equal. */
   readonly open: ReadonlySet<string>;
-  readonly terms: readonly Term[];
+  readonly constraints: readonly Constraint[];
 }
 
-type Place = Pick<Term, 'column' | 'word' | 'part' | 'slot'>;
+type Place = Pick<Constraint, 'column' | 'word' | 'part' | 'slot'>;
 
 export function tokenAt(row: EncodedRow, { column, word, part }: Place): string {
   const tokens = wordsOf(row[column])[word] ?? [];
@@ -35,13 +35,13 @@ export function tokenAt(row: EncodedRow, { column, word, part }: Place): string 
 }
 
 /** Whether a row has the constants and times of a pattern. */
-export function fits({ row: expected, open, terms }: RowPattern, row: EncodedRow): boolean {
+export function fits({ row: expected, open, constraints }: RowPattern, row: EncodedRow): boolean {
   return (
     Object.entries(expected).every(([column, cell]) =>
       open.has(column)
         ? wordsOf(cell).length === wordsOf(row[column]).length
         : cell === row[column],
-    ) && terms.every((term) => term.accepts(tokenAt(row, term)))
+    ) && constraints.every((constraint) => constraint.accepts(tokenAt(row, constraint)))
   );
 }
 
@@ -70,34 +70,35 @@ export class TablePatterns {
   }
 
   of(row: EncodedRow): RowPattern {
-    const cells = Object.entries(row).map(([column, cell]) => this.#cellTerms(column, cell));
-    const terms = cells.flat();
-    return { row, open: new Set(terms.map(({ column }) => column)), terms };
+    const cells = Object.entries(row).map(([column, cell]) => this.#cellConstraints(column, cell));
+    const constraints = cells.flat();
+    return { row, open: new Set(constraints.map(({ column }) => column)), constraints };
   }
 
-  /** @returns no terms if the cell is constant */
-  #cellTerms(column: string, cell: EncodedCell): readonly Term[] {
-    const terms = wordsOf(cell).flatMap((tokens, word) => {
+  /** @returns no constraints if the cell is constant */
+  #cellConstraints(column: string, cell: EncodedCell): readonly Constraint[] {
+    const constraints = wordsOf(cell).flatMap((tokens, word) => {
       const parts = tokens.map((token, part) => {
         const place = { column, word, part, slot: slotOf(this.#id, column, word, part) };
-        return { place, token, term: this.#term(place, token) };
+        return { place, token, constraint: this.#constraint(place, token) };
       });
       const [text] = parts;
-      if (text?.term === undefined) return parts;
+      if (text?.constraint === undefined) return parts;
       // If the text around the numbers varies, they are parts of one random word.
-      const variable = text.term.variable && tokens.join(':');
+      const variable = text.constraint.variable && tokens.join(':');
       const accepts = (word: string): boolean =>
-        text.term?.accepts(word.replace(/:.*/, '')) === true;
-      return [{ ...text, term: { ...text.term, part: undefined, variable, accepts } }];
+        text.constraint?.accepts(word.replace(/:.*/, '')) === true;
+      return [{ ...text, constraint: { ...text.constraint, part: undefined, variable, accepts } }];
     });
-    if (terms.every(({ term }) => term === undefined)) return [];
-    return terms.map(
-      ({ place, token, term }) => term ?? { ...place, accepts: (other) => other === token },
+    if (constraints.every(({ constraint }) => constraint === undefined)) return [];
+    return constraints.map(
+      ({ place, token, constraint }) =>
+        constraint ?? { ...place, accepts: (other) => other === token },
     );
   }
 
   /** @returns undefined if the token is constant */
-  #term(place: Place, token: string): Term | undefined {
+  #constraint(place: Place, token: string): Constraint | undefined {
     const initial = this.#initial.get(place.slot);
     const role = this.#variation.roleOf(place.slot, token, this.#serial);
     if (role === 'time') {
@@ -110,15 +111,16 @@ export class TablePatterns {
       return { ...place, variable: token, accepts: (other) => other !== '' && isNew(other) };
     }
     return (
-      this.#keyTerm(place, token) ?? (role === 'any' ? { ...place, accepts: Boolean } : undefined)
+      this.#keyConstraint(place, token) ??
+      (role === 'any' ? { ...place, accepts: Boolean } : undefined)
     );
   }
 
   /**
-   * The term for a new value in a key column. A key that the program chose may only be swapped with another new
+   * The constraint for a new value in a key column. A key that the program chose may only be swapped with another new
    * key.
    */
-  #keyTerm(place: Place, token: string): Term | undefined {
+  #keyConstraint(place: Place, token: string): Constraint | undefined {
     const origin = this.#table.keys?.[place.column];
     if (origin === undefined || place.part !== 1) return undefined;
     const id = tableId(this.#table.channel, origin.table);

@@ -2,7 +2,7 @@
 import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
 import type { EncodedRow } from '../record/result.ts';
-import { fits, type RowPattern, type Term, tokenAt } from './patterns.ts';
+import { fits, type RowPattern, type Constraint, tokenAt } from './patterns.ts';
 
 export interface Goal extends RowPattern {
   /** The rows that the goal can match. Goals that compete for the same rows share this array. */
@@ -12,7 +12,7 @@ export interface Goal extends RowPattern {
 /** `undecided`: the search was too long. Otherwise, the goals that cannot be met together. */
 export type Unmet = readonly Goal[] | 'undecided';
 
-type Links = ReadonlyMap<Goal, readonly Term[]>;
+type Links = ReadonlyMap<Goal, readonly Constraint[]>;
 
 /** How many choices a search may take back before it gives up. */
 const maxRetreats = 20_000;
@@ -32,10 +32,10 @@ export function unmetGoals(goals: readonly Goal[]): Unmet {
   return linked.length > 0 ? linked : goals;
 }
 
-/** The terms that constrain the renaming. A value that is only repeated in one slot may be a thread's ID. */
+/** The constraints that constrain the renaming. A value that is only repeated in one slot may be a thread's ID. */
 function linksOf(goals: readonly Goal[]): Links {
   const uses = groupBy(
-    goals.flatMap(({ terms }) => terms),
+    goals.flatMap(({ constraints }) => constraints),
     ({ variable }) => variable,
   );
   const linking = new Set(
@@ -44,7 +44,10 @@ function linksOf(goals: readonly Goal[]): Links {
     ),
   );
   return new Map(
-    goals.map((goal) => [goal, goal.terms.filter(({ variable = '' }) => linking.has(variable))]),
+    goals.map((goal) => [
+      goal,
+      goal.constraints.filter(({ variable = '' }) => linking.has(variable)),
+    ]),
   );
 }
 
@@ -74,10 +77,16 @@ function componentsOf(goals: readonly Goal[], links: Links): readonly (readonly 
 class CandidateIndex {
   readonly #groups = new Map<readonly EncodedRow[], Map<string, Map<string, EncodedRow[]>>>();
 
-  withToken(candidates: readonly EncodedRow[], term: Term, token: string): readonly EncodedRow[] {
+  withToken(
+    candidates: readonly EncodedRow[],
+    constraint: Constraint,
+    token: string,
+  ): readonly EncodedRow[] {
     const places = getOrInsert(this.#groups, candidates, () => new Map());
-    const place = `${term.slot} ${term.part ?? ''}`;
-    const rows = getOrInsert(places, place, () => groupBy(candidates, (row) => tokenAt(row, term)));
+    const place = `${constraint.slot} ${constraint.part ?? ''}`;
+    const rows = getOrInsert(places, place, () =>
+      groupBy(candidates, (row) => tokenAt(row, constraint)),
+    );
     return rows.get(token) ?? [];
   }
 }
@@ -122,10 +131,11 @@ class Search {
     for (const row of rows) {
       if (this.#used.has(row) || !fits(goal, row)) continue;
       const added: string[] = [];
-      const isConsistent = links.every((term) => {
-        const [variable, token] = [term.variable ?? '', tokenAt(row, term)];
+      const isConsistent = links.every((constraint) => {
+        const [variable, token] = [constraint.variable ?? '', tokenAt(row, constraint)];
         return (
-          this.#bind(variable, token, added) && this.#bind(`${term.slot}=${token}`, variable, added)
+          this.#bind(variable, token, added) &&
+          this.#bind(`${constraint.slot}=${token}`, variable, added)
         );
       });
       this.#used.add(row);

@@ -8,33 +8,33 @@ export interface Span {
   readonly addMs: number;
 }
 
-const leaseTerm = /^(?:(\d+(?:\.\d+)?)\s*x\s+)?(?:lease|ttl)$/;
+const leaseSummand = /^(?:(\d+(?:\.\d+)?)\s*x\s+)?(?:lease|ttl)$/;
 
 /**
  * Parses a sum of durations and multiples of the lease.
- * @throws {UsageError} `bad-duration` when a unit is missing or a term is neither
+ * @throws {UsageError} `bad-duration` when a unit is missing or a summand is neither
  */
 export function parseSpan(text: string): Span {
   let leaseFactor = 0;
   let addMs = 0;
-  for (const term of text.split('+').map((part) => part.trim())) {
-    const match = leaseTerm.exec(term);
+  for (const summand of text.split('+').map((part) => part.trim())) {
+    const match = leaseSummand.exec(summand);
     if (match !== null) leaseFactor += Number(match[1] ?? 1);
-    else addMs += parseTerm(term, text);
+    else addMs += parseSummand(summand, text);
   }
   return { leaseFactor, addMs };
 }
 
-function parseTerm(term: string, whole: string): number {
+function parseSummand(summand: string, whole: string): number {
   try {
-    return parseWait(term);
+    return parseWait(summand);
   } catch (cause) {
     if (!(cause instanceof UsageError) || cause.code === 'wait-too-long') throw cause;
-    const bare = /^\d+(\.\d+)?$/.test(term);
+    const bare = /^\d+(\.\d+)?$/.test(summand);
     throw new UsageError(bare ? `"${whole}" has no unit` : `"${whole}" is not a time span`, {
       code: 'bad-duration',
       hint: bare
-        ? `write ${term}s, ${term}ms or ${term}x lease`
+        ? `write ${summand}s, ${summand}ms or ${summand}x lease`
         : 'write 500ms, 2s, 2x lease or lease + 2s',
       cause,
     });
@@ -49,9 +49,9 @@ export function spanMs(span: Span, leaseMs: number): number {
 /** Formats a span in scenario syntax. */
 export function formatSpan(span: Span): string {
   const lease = span.leaseFactor === 1 ? 'lease' : `${span.leaseFactor}x lease`;
-  const terms = [
+  const summands = [
     ...(span.leaseFactor === 0 ? [] : [lease]),
     ...(span.addMs === 0 && span.leaseFactor !== 0 ? [] : [formatDuration(span.addMs)]),
   ];
-  return terms.join(' + ');
+  return summands.join(' + ');
 }

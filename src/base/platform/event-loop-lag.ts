@@ -9,17 +9,17 @@ const resolutionMs = 10;
 
 export class EventLoopLag {
   readonly #timer = setInterval(() => {
-    this.#tick();
+    this.#sample();
   }, resolutionMs).unref();
   readonly #startedMs = performance.now();
-  #lastTickMs = this.#startedMs;
+  #lastSampleMs = this.#startedMs;
   #maxMs = 0;
   readonly #stalls: Stall[] = [];
 
   /** @returns the longest delay in ms */
   stop(): number {
     clearInterval(this.#timer);
-    this.#tick();
+    this.#sample();
     return Math.round(this.#maxMs);
   }
 
@@ -39,13 +39,13 @@ export class EventLoopLag {
 
   /** The share of its time, from 0 to 1, that those delays have taken. */
   get stalledShare(): number {
-    return this.totalWithin(Infinity) / Math.max(1, this.#lastTickMs - this.#startedMs);
+    return this.totalWithin(Infinity) / Math.max(1, this.#lastSampleMs - this.#startedMs);
   }
 
-  #tick(): void {
+  #sample(): void {
     const nowMs = performance.now();
-    const lateMs = nowMs - this.#lastTickMs - resolutionMs;
-    this.#lastTickMs = nowMs;
+    const lateMs = nowMs - this.#lastSampleMs - resolutionMs;
+    this.#lastSampleMs = nowMs;
     this.#maxMs = Math.max(this.#maxMs, lateMs);
     if (lateMs > resolutionMs) this.#stalls.push({ atMs: nowMs, lateMs });
   }

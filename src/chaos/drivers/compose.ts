@@ -102,7 +102,11 @@ export async function composeServers(
     newDriver: () =>
       access &&
       new ServerDriver({
-        ...{ target: { ...target, natMap }, access, members, recoveryMs, protectsData: false },
+        target: { ...target, natMap },
+        access,
+        members,
+        recoveryMs,
+        protectsData: false,
         can: (ability) => ability !== 'failover' && (ability !== 'promote' || moving !== undefined),
         act: (action, member) => act(action, member).then(() => undefined, errorMessage),
       }),
@@ -122,7 +126,10 @@ export function composeDriver(
 ): DeploymentDriver {
   let isUsedUp = false;
   const shared: Deployment = {
-    ...{ target: servers.target, throwaway: true, logs: deployment.logs, adopt },
+    target: servers.target,
+    throwaway: true,
+    logs: deployment.logs,
+    adopt,
     close: () => Promise.resolve(),
     async lend(changesServers, execute) {
       if (isUsedUp) await servers.renew();

@@ -1,13 +1,7 @@
 /** The result of `fencepost test`, as stored in `run.json`. It holds no request values. */
-import { pairName, type OperationPair, type PairReport } from './operation-pairs.ts';
-import {
-  type AppFaultName,
-  type SkippedFault,
-  variantTexts,
-  type TrialVariant,
-} from './app-faults.ts';
+import type { OperationPair, PairReport } from './operation-pairs.ts';
+import type { AppFaultName, SkippedFault, TrialVariant } from './app-faults.ts';
 import type { Sharded, ShardProblem } from './shard.ts';
-import { shortRequest } from './short-request.ts';
 import type { CodeFrame, Violation, ViolationCause, LockAnswers, Renewal } from './violation.ts';
 import type { ClusterReport, IsolationReport } from './cluster-report.ts';
 import type { Provenance, TestOrigin } from '../../base/domain/provenance.ts';
@@ -350,47 +344,4 @@ export interface AppReport extends Sharded<string>, TestGaps {
   readonly speedHints?: readonly string[] | undefined;
   /** Why a finding has no `frames`, and how to get them. */
   readonly locationHint?: string | undefined;
-}
-
-export function trialId({
-  fault,
-  point,
-  timing,
-  variant,
-  target,
-  pair = target,
-  operations,
-  delayMs,
-}: TrialSpec): string {
-  const delay = delayMs === undefined ? [] : `${delayMs}ms`;
-  const place = [fault, point.id, timing === 'after' ? timing : [], variant ?? [], delay]
-    .flat()
-    .join(':');
-  const id = pair === undefined ? place : `${place}+${pair.id}`;
-  return operations === undefined ? id : `${id}@${pairName(operations)}`;
-}
-
-/** The ID of the planned trial whose result led to this one, or else its own. */
-export function plannedId(id: string): string {
-  return id.replace(/:gives-up(?=@|$)|(?::(?:holder|waiter)-[\w-]+)?\+[^@]*/, '');
-}
-
-/** Describes where a fault is injected. */
-export function placeText({ fault, point, timing, variant }: TrialSpec): string {
-  const side = fault === 'pause' ? timing && `(idle) ${timing}` : timing;
-  return [variant && `(${variantTexts[variant]})`, side, pointText(point)]
-    .filter(Boolean)
-    .join(' ');
-}
-
-/** Names the server of a request for a reader. */
-export function channelText({ channel, label }: Pick<PausePoint, 'channel' | 'label'>): string {
-  return label ?? (channel === lockChannel ? 'lock server' : channel);
-}
-
-/** Describes the request of a point. */
-export function pointText({ request, occurrence, lockEffect }: PausePoint): string {
-  const short = shortRequest(request);
-  const text = lockEffect === undefined ? short : `${lockEffect} (${short})`;
-  return occurrence > 1 ? `#${occurrence} ${text}` : text;
 }

@@ -1,4 +1,4 @@
-/** An HTTP/1.1 proxy that passes each request through a gate, to a server or to a stub. */
+/** An HTTP/1.1 proxy that passes each request through a valve, to a server or to a stub. */
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { isIP, type Socket } from 'node:net';
@@ -22,7 +22,7 @@ import { listenOnLoopback, type Listener } from './listen.ts';
 import { maskName } from './mask.ts';
 import { ignoreErrors } from './relay.ts';
 import { relayWebSocket } from './websocket.ts';
-import type { CompleteRequest, ReplyLoss, RequestGate, WireReply, WireRequest } from './wire.ts';
+import type { CompleteRequest, ReplyLoss, RequestValve, WireReply, WireRequest } from './wire.ts';
 
 export interface StubResponse {
   readonly status: number;
@@ -45,7 +45,7 @@ export interface DecodedReply {
 export interface HttpProxyOptions {
   readonly upstream: URL | StubResponse;
   readonly tls?: ConnectionOptions | undefined;
-  readonly gate: RequestGate;
+  readonly valve: RequestValve;
   /** For an API that is carried over HTTP. By default, the method and path describe a request. */
   readonly decode?: (path: string, body: Buffer) => ApiCall;
 }
@@ -85,7 +85,7 @@ export async function startHttpProxy(options: HttpProxyOptions): Promise<Listene
   });
   server.on('clientError', (error, socket) => {
     if (/^HPE_(?:INVALID_METHOD|PAUSED_H2)/.test(systemCode(error, ''))) {
-      options.gate.undecodable('it is not plain HTTP/1.1');
+      options.valve.undecodable('it is not plain HTTP/1.1');
     }
     socket.destroy();
   });
@@ -134,22 +134,22 @@ interface Call {
 
 async function relay(call: Call, options: HttpProxyOptions): Promise<void> {
   const { request, response } = call;
-  const { upstream, gate, decode, tls } = options;
-  gate.connected?.(request.socket);
+  const { upstream, valve, decode, tls } = options;
+  valve.connected?.(request.socket);
   const body = await readBody(request, upstream instanceof URL);
   if (body === undefined) {
-    gate.oversized?.('request');
+    valve.oversized?.('request');
     response.destroy();
     return;
   }
   const api = decode?.(request.url ?? '/', Buffer.concat(body.chunks));
   const decoded = api?.request ?? describeHttpRequest(request, body);
-  const complete = await gate.admit(decoded);
+  const complete = await valve.admit(decoded);
   if (complete === undefined) response.destroy();
-  else if (gate.fails?.(decoded) === true)
+  else if (valve.fails?.(decoded) === true)
     answer(response, injectedResponse, await complete(injectedReply));
   else if (upstream instanceof URL)
-    await forward(call, body, { ...api, upstream, tls, gate }, complete);
+    await forward(call, body, { ...api, upstream, tls, valve }, complete);
   else answer(response, upstream, await complete(httpReply(upstream.status)));
 }
 
@@ -164,7 +164,7 @@ function answer(
   response.end(body);
 }
 
-interface Route extends Pick<HttpProxyOptions, 'tls' | 'gate'>, Pick<ApiCall, 'decodeReply'> {
+interface Route extends Pick<HttpProxyOptions, 'tls' | 'valve'>, Pick<ApiCall, 'decodeReply'> {
   readonly upstream: URL;
 }
 
@@ -186,7 +186,7 @@ async function forward(
       : locationFor(headers.location, request, route.upstream);
   const escapes = location?.leavesProxy === true && redirectsWrite(request, status);
   if (escapes)
-    route.gate.undecodable(
+    route.valve.undecodable(
       `a write was redirected to ${location.url.origin}, which is not the "url" of the dependency`,
     );
   const loss = await complete(decoded.reply ?? httpReply(status, location?.url));
@@ -195,10 +195,10 @@ async function forward(
     response.destroy();
   } else if (status === 101) {
     response.writeHead(status, headers).flushHeaders();
-    await relayWebSocket(request.socket, reply.socket, maskName(pathOf(request)), route.gate);
+    await relayWebSocket(request.socket, reply.socket, maskName(pathOf(request)), route.valve);
   } else {
     if (location !== undefined) headers.location = location.header;
-    await deliver(reply, decoded.body, response, route.gate);
+    await deliver(reply, decoded.body, response, route.valve);
   }
 }
 
@@ -207,20 +207,20 @@ function deliver(
   reply: http.IncomingMessage,
   body: Buffer | undefined,
   response: http.ServerResponse,
-  gate: RequestGate,
+  valve: RequestValve,
 ): Promise<void> {
   response.writeHead(reply.statusCode ?? 502, {
     ...endToEnd(reply.headers),
     ...(body && { 'content-length': body.length }),
   });
-  return pipeline(body ? Readable.from([body]) : reply, whileReachable(gate), response);
+  return pipeline(body ? Readable.from([body]) : reply, whileReachable(valve), response);
 }
 
 /** A partition also holds the events of a stream that was opened before it. */
-function whileReachable(gate: RequestGate): Transform {
+function whileReachable(valve: RequestValve): Transform {
   return new Transform({
     transform(chunk: Buffer, _encoding, done) {
-      void Promise.resolve(gate.untilReachable?.()).then(() => {
+      void Promise.resolve(valve.untilReachable?.()).then(() => {
         done(null, chunk);
       });
     },
@@ -270,7 +270,7 @@ function send(
   });
 }
 
-/** Closes the connection if the gate requires the reply to be lost. @returns whether it did */
+/** Closes the connection if the valve requires the reply to be lost. @returns whether it did */
 function dropReply(loss: ReplyLoss | undefined, response: http.ServerResponse): boolean {
   if (loss === undefined) return false;
   response.destroy();

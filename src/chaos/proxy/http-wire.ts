@@ -1,4 +1,4 @@
-/** Describes HTTP requests and replies for a gate. */
+/** Describes HTTP requests and replies for a valve. */
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { maskName } from './mask.ts';

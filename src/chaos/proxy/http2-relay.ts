@@ -34,7 +34,7 @@ export interface Http2RelayOptions extends Pick<
 > {
   /** Classifies a request. Returns undefined for handshakes, watches and reads. */
   readonly requestAction: (request: RequestFrame) => RequestAction | undefined;
-  /** Decodes and gates the messages of a call that no fault dropped. */
+  /** Decodes and valves the messages of a call that no fault dropped. */
   readonly tap?: (output: TapOutput, path: string) => Tap;
 }
 

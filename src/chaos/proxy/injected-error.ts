@@ -1,4 +1,4 @@
-/** What every protocol reports when a gate fails a request. */
+/** What every protocol reports when a valve fails a request. */
 import type { WireReply } from './wire.ts';
 
 export const injectedMessage = 'fencepost injected this error';

@@ -1,7 +1,7 @@
 /** The proxies of one client to a service: one for each server. */
 import { displayEndpoint, type Endpoint, type NatEntry } from '../../base/domain/target.ts';
 import type { Listener } from './listen.ts';
-import type { ProxyRoutes, RequestGate, WireRequest } from './wire.ts';
+import type { ProxyRoutes, RequestValve, WireRequest } from './wire.ts';
 
 export type Endpoints = readonly [Endpoint, ...Endpoint[]];
 
@@ -27,8 +27,8 @@ export function serversOf({ seeds, discovered = [] }: Topology): readonly Endpoi
 
 export async function openProxyGroup(
   topology: Topology,
-  gate: RequestGate,
-  open: (gate: RequestGate, routes: ProxyRoutes) => Promise<Listener>,
+  valve: RequestValve,
+  open: (valve: RequestValve, routes: ProxyRoutes) => Promise<Listener>,
 ): Promise<ProxyGroup> {
   const listeners = new Map<string, Listener>();
   const announced = new Map(
@@ -38,9 +38,10 @@ export async function openProxyGroup(
     listeners.get(displayEndpoint(server))?.endpoint;
   const proxyOf = (address: Endpoint): Endpoint | undefined =>
     proxyAt(announced.get(displayEndpoint(address)) ?? address);
-  const newGate = topology.independent === true ? broadcastGates(gate) : (): RequestGate => gate;
+  const newValve =
+    topology.independent === true ? broadcastValves(valve) : (): RequestValve => valve;
   for (const server of serversOf(topology)) {
-    listeners.set(displayEndpoint(server), await open(newGate(), { server, proxyOf }));
+    listeners.set(displayEndpoint(server), await open(newValve(), { server, proxyOf }));
   }
   const [first, ...rest] = topology.seeds;
   const through = (seed: Endpoint): Endpoint => proxyAt(seed) ?? seed;
@@ -57,20 +58,20 @@ export function memberProxy({ server, proxyOf }: ProxyRoutes, address: string): 
 }
 
 /**
- * Returns a factory for the gates of independent servers. The same request to several servers is one
+ * Returns a factory for the valves of independent servers. The same request to several servers is one
  * operation: the first to arrive represents it, and its copies wait for as long as it is held.
  */
-function broadcastGates(gate: RequestGate): () => RequestGate {
+function broadcastValves(valve: RequestValve): () => RequestValve {
   const originals = new Map<string, { request: WireRequest; admitted: Promise<unknown> }>();
   return () => {
     const counts = new Map<string, number>();
     const copies = new WeakMap<WireRequest, WireRequest>();
     return {
-      ...gate,
-      fails: (request) => gate.fails?.(copies.get(request) ?? request) === true,
-      queueBehind: (request) => gate.queueBehind?.(copies.get(request) ?? request),
+      ...valve,
+      fails: (request) => valve.fails?.(copies.get(request) ?? request) === true,
+      queueBehind: (request) => valve.queueBehind?.(copies.get(request) ?? request),
       async admit(request, ...rest) {
-        if (request.effect === 'control') return gate.admit(request, ...rest);
+        if (request.effect === 'control') return valve.admit(request, ...rest);
         const content = JSON.stringify([request.text, request.records, request.tokens]);
         const count = (counts.get(content) ?? 0) + 1;
         counts.set(content, count);
@@ -79,9 +80,9 @@ function broadcastGates(gate: RequestGate): () => RequestGate {
           await original.admitted;
           const copy = { ...request, copyOf: original.request };
           copies.set(request, copy);
-          return gate.admit(copy, ...rest);
+          return valve.admit(copy, ...rest);
         }
-        const admitted = gate.admit(request, ...rest);
+        const admitted = valve.admit(request, ...rest);
         originals.set(`${count}${content}`, { request, admitted });
         return admitted;
       },

@@ -103,7 +103,7 @@ export interface TcpProxyOptions {
   readonly acceptClient?: ((client: Socket) => Promise<Socket>) | undefined;
   readonly framing: Framing;
   readonly newRewriter?: (() => ReplyRewriter) | undefined;
-  /** Decodes and gates the frames of a connection that no fault dropped. */
+  /** Decodes and valves the frames of a connection that no fault dropped. */
   readonly tap?: (output: TapOutput) => Tap;
   /** Classifies a request. Returns undefined for handshakes, pings and reads. */
   readonly requestAction: (frame: Uint8Array) => RequestAction | undefined;

@@ -1,4 +1,4 @@
-/** An SMTP server that passes each message through a gate, and delivers none. Import it lazily. */
+/** An SMTP server that passes each message through a valve, and delivers none. Import it lazily. */
 import type { Socket } from 'node:net';
 import PostalMime from 'postal-mime';
 import { SMTPServer, type SMTPServerSession } from 'smtp-server';
@@ -6,7 +6,7 @@ import { injectedMessage, injectedReply } from './injected-error.ts';
 import { listenOnLoopback, type Listener } from './listen.ts';
 import { describeMail } from './mail-facts.ts';
 import { maxMessageBytes } from './size-limits.ts';
-import type { RequestGate, WireReply, WireRequest } from './wire.ts';
+import type { RequestValve, WireReply, WireRequest } from './wire.ts';
 
 const acceptedReply: WireReply = { text: 'status 250', status: 'accepted' };
 /** A paused client can be silent for a whole lease, and the library has no value for "never". */
@@ -26,7 +26,7 @@ class PromptServer extends SMTPServer {
   }
 }
 
-export function startSmtpStub(gate: RequestGate): Promise<Listener> {
+export function startSmtpStub(valve: RequestValve): Promise<Listener> {
   const smtp: PromptServer = new PromptServer({
     name: 'localhost',
     logger: false,
@@ -43,33 +43,33 @@ export function startSmtpStub(gate: RequestGate): Promise<Listener> {
     onData(stream, session, reply) {
       const socket = smtp.sockets.get(session);
       // A message that was cut off has no effect.
-      readMail(stream, session, gate)
-        .then((request) => (request ? answer(request, gate, socket, reply) : socket?.destroy()))
+      readMail(stream, session, valve)
+        .then((request) => (request ? answer(request, valve, socket, reply) : socket?.destroy()))
         .catch(() => socket?.destroy());
     },
   });
   // The error of a connection also closes it.
   smtp.on('error', () => undefined);
   smtp.server.on('connection', (socket) => {
-    gate.connected?.(socket.setNoDelay());
-    reportTls(socket, gate);
+    valve.connected?.(socket.setNoDelay());
+    reportTls(socket, valve);
   });
   return listenOnLoopback(smtp.server);
 }
 
 /** A client that expects TLS begins with a handshake record. */
-function reportTls(socket: Socket, gate: RequestGate): void {
+function reportTls(socket: Socket, valve: RequestValve): void {
   // Unlike `once`, this does not start the flow before the library reads the socket.
   socket.prependOnceListener('data', ([first]: Buffer) => {
-    if (first === 0x16) gate.undecodable('it is not SMTP without TLS');
+    if (first === 0x16) valve.undecodable('it is not SMTP without TLS');
   });
 }
 
-/** @returns undefined after it has reported a problem to the gate */
+/** @returns undefined after it has reported a problem to the valve */
 async function readMail(
   stream: AsyncIterable<Buffer>,
   { envelope: { mailFrom, rcptTo } }: SMTPServerSession,
-  gate: RequestGate,
+  valve: RequestValve,
 ): Promise<WireRequest | undefined> {
   const chunks: Buffer[] = [];
   let sizeBytes = 0;
@@ -77,7 +77,7 @@ async function readMail(
     chunks.push(chunk);
     sizeBytes += chunk.length;
     if (sizeBytes <= maxMessageBytes) continue;
-    gate.oversized?.('request');
+    valve.oversized?.('request');
     return undefined;
   }
   const envelope = {
@@ -85,19 +85,19 @@ async function readMail(
     recipients: rcptTo.map(({ address }) => address),
   };
   const mail = await PostalMime.parse(Buffer.concat(chunks)).catch(() => {
-    gate.undecodable('a message is not valid MIME');
+    valve.undecodable('a message is not valid MIME');
   });
   return mail === undefined ? undefined : describeMail(envelope, mail);
 }
 
 async function answer(
   request: WireRequest,
-  gate: RequestGate,
+  valve: RequestValve,
   socket: Socket | undefined,
   reply: (error?: Error) => void,
 ): Promise<undefined> {
-  const complete = await gate.admit(request);
-  const fails = complete !== undefined && gate.fails?.(request) === true;
+  const complete = await valve.admit(request);
+  const fails = complete !== undefined && valve.fails?.(request) === true;
   const loss = await complete?.(fails ? injectedReply : acceptedReply);
   if (complete === undefined || loss !== undefined) {
     socket?.destroy();

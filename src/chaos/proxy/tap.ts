@@ -1,4 +1,4 @@
-/** Passes the traffic of one proxied connection through a codec and a gate. */
+/** Passes the traffic of one proxied connection through a codec and a valve. */
 import type { Socket } from 'node:net';
 import { errorMessage } from '../../base/domain/errors.ts';
 import { injectedReply } from './injected-error.ts';
@@ -6,7 +6,7 @@ import { maxMessageBytes } from './size-limits.ts';
 import type {
   ClientFrame,
   CompleteRequest,
-  RequestGate,
+  RequestValve,
   ServerFrame,
   WireCodec,
   WireReply,
@@ -27,7 +27,7 @@ export interface TapOutput {
 /** The proxy calls each direction in order, and waits for a call before it makes the next. */
 export class Tap {
   readonly #codec: WireCodec;
-  readonly #gate: RequestGate;
+  readonly #valve: RequestValve;
   readonly #output: TapOutput;
   readonly #inFlight = new Map<WireRequest, CompleteRequest>();
   readonly #failed = new WeakSet<WireRequest>();
@@ -43,11 +43,11 @@ export class Tap {
   /** Once it is set, it takes the requests in place of the server. */
   #queue: ((request: WireRequest) => void) | undefined;
 
-  constructor(codec: WireCodec, gate: RequestGate, output: TapOutput) {
+  constructor(codec: WireCodec, valve: RequestValve, output: TapOutput) {
     this.#codec = codec;
-    this.#gate = gate;
+    this.#valve = valve;
     this.#output = output;
-    gate.connected?.(output.client);
+    valve.connected?.(output.client);
   }
 
   async fromClient(chunk: Buffer): Promise<void> {
@@ -71,7 +71,7 @@ export class Tap {
     for (const { bytes, completed } of frames) {
       for (const [request, reply] of completed) await this.#complete(request, reply);
       if (completed.some(([request]) => this.#repeat(request))) continue;
-      await this.#gate.untilReachable?.();
+      await this.#valve.untilReachable?.();
       this.#output.toClient(bytes);
     }
   }
@@ -79,7 +79,7 @@ export class Tap {
   /** A request with another one behind it is not repeated, because that would change their order. */
   #repeat(request: WireRequest): boolean {
     const frame = this.#blocking;
-    if (frame?.request !== request || this.#gate.repeats?.(request) !== true) return false;
+    if (frame?.request !== request || this.#valve.repeats?.(request) !== true) return false;
     this.#repeating = this.#forward(frame.bytes);
     return true;
   }
@@ -88,7 +88,7 @@ export class Tap {
   async serverClosed(reply?: WireReply): Promise<void> {
     this.#serverClosed = true;
     for (const request of [...this.#inFlight.keys()]) await this.#complete(request, reply);
-    await this.#gate.untilReachable?.();
+    await this.#valve.untilReachable?.();
   }
 
   /** @returns the bytes to forward */
@@ -97,7 +97,7 @@ export class Tap {
     if (request === undefined) return bytes;
     const isPipelined = this.#codec.serial && this.#inFlight.size > 0;
     if (isPipelined) await new Promise<void>((resolve) => (this.#onIdle = resolve));
-    const complete = await this.#gate.admit(
+    const complete = await this.#valve.admit(
       request,
       this.#codec.serial ? this.#output.client : undefined,
       isPipelined,
@@ -107,7 +107,7 @@ export class Tap {
       return undefined;
     }
     this.#inFlight.set(request, complete);
-    const fails = this.#gate.fails?.(request) === true;
+    const fails = this.#valve.fails?.(request) === true;
     if (this.#serverClosed) await this.#complete(request, undefined);
     else if (fails) return (await this.#fail(request, fail)) ?? bytes;
     return bytes;
@@ -115,12 +115,12 @@ export class Tap {
 
   async #noteSubscription(subscribes: boolean): Promise<void> {
     const { client } = this.#output;
-    if (subscribes) this.#lose(await this.#gate.subscribing?.(client));
-    else this.#gate.unsubscribing?.(client);
+    if (subscribes) this.#lose(await this.#valve.subscribing?.(client));
+    else this.#valve.unsubscribing?.(client);
   }
 
   #drop(request: WireRequest): void {
-    this.#queue = this.#gate.queueBehind?.(request);
+    this.#queue = this.#valve.queueBehind?.(request);
     this.#dropping ||= this.#queue === undefined;
   }
 
@@ -129,7 +129,7 @@ export class Tap {
     if (this.#output.failCall !== undefined) {
       this.#dropping = true;
       await this.#complete(request, injectedReply);
-      await this.#gate.untilReachable?.();
+      await this.#valve.untilReachable?.();
       this.#output.failCall();
     } else if (fail !== undefined && request.effect !== 'control') {
       this.#failed.add(request);
@@ -163,7 +163,7 @@ export class Tap {
     this.#heldBytes[what] += chunk.length;
     if (this.#heldBytes[what] > maxMessageBytes) {
       this.#dropping = true;
-      this.#gate.oversized?.(what);
+      this.#valve.oversized?.(what);
       return;
     }
     try {
@@ -173,7 +173,7 @@ export class Tap {
       }
     } catch (error) {
       this.#dropping = true;
-      this.#gate.undecodable(errorMessage(error));
+      this.#valve.undecodable(errorMessage(error));
     }
   }
 }

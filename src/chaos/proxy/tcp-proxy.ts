@@ -42,7 +42,7 @@ export function tcpWireProxy(
   newCodec: (routes?: ProxyRoutes) => WireCodec,
   acceptClient?: TcpProxyOptions['acceptClient'],
 ): OpenWireProxy {
-  return ({ endpoint, tls }, gate, routes) =>
+  return ({ endpoint, tls }, valve, routes) =>
     startTcpProxy({
       name: 'application',
       upstream: endpoint,
@@ -50,6 +50,6 @@ export function tcpWireProxy(
       acceptClient,
       framing: rawFraming,
       requestAction: () => undefined,
-      tap: (output) => new Tap(newCodec(routes), gate, output),
+      tap: (output) => new Tap(newCodec(routes), valve, output),
     });
 }

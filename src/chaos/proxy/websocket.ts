@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import { splitterBy } from './framing.ts';
 import { injectedMessage, injectedReply } from './injected-error.ts';
 import { maxMessageBytes } from './size-limits.ts';
-import type { RequestGate, WireRequest } from './wire.ts';
+import type { RequestValve, WireRequest } from './wire.ts';
 
 /** Opcodes of the first frame of a text or binary message. */
 const messageOpcodes = [1, 2];
@@ -51,18 +51,18 @@ export async function relayWebSocket(
   client: Socket,
   server: Socket,
   path: string,
-  gate: RequestGate,
+  valve: RequestValve,
 ): Promise<void> {
   async function* toServer(source: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
-    for await (const frame of framesOf(source, () => gate.oversized?.('request'))) {
+    for await (const frame of framesOf(source, () => valve.oversized?.('request'))) {
       const isMessage = messageOpcodes.includes(frame.readUInt8(0) & 0x0f);
       const request: WireRequest = {
         text: `WebSocket message ${path}`,
         effect: isMessage ? 'write' : 'control',
       };
-      const complete = await gate.admit(request);
+      const complete = await valve.admit(request);
       if (complete === undefined) return;
-      if (gate.fails?.(request) === true && isMessage) {
+      if (valve.fails?.(request) === true && isMessage) {
         await complete(injectedReply);
         await new Promise<void>((resolve) => client.end(injectedClose, resolve));
         return;
@@ -75,8 +75,8 @@ export async function relayWebSocket(
     }
   }
   async function* toClient(source: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
-    for await (const frame of framesOf(source, () => gate.oversized?.('reply'))) {
-      await gate.untilReachable?.();
+    for await (const frame of framesOf(source, () => valve.oversized?.('reply'))) {
+      await valve.untilReachable?.();
       yield frame;
     }
   }

@@ -118,7 +118,7 @@ export interface WireReply {
   readonly failsToSerialize?: boolean;
   /** Database: the connection is still in a transaction. */
   readonly uncommitted?: boolean;
-  /** It is the error that the gate asked for with `fails`. The request was not executed. */
+  /** It is the error that the valve asked for with `fails`. The request was not executed. */
   readonly injected?: boolean;
   /** HTTP: the path at which the client must repeat the request. Never stored. */
   readonly movedTo?: string;
@@ -184,7 +184,7 @@ export interface ReplyLoss {
 export type CompleteRequest = (reply: WireReply | undefined) => Promise<ReplyLoss | undefined>;
 
 /** Decides when the requests of one proxy are forwarded. No method rejects. */
-export interface RequestGate {
+export interface RequestValve {
   /**
    * Resolves when the request may be forwarded, or with `undefined` if it must be dropped.
    * @param connection set if the client's later requests on it must wait for this one
@@ -231,9 +231,9 @@ export interface ProxyRoutes {
   readonly proxyOf: (announced: Endpoint) => Endpoint | undefined;
 }
 
-/** Starts a proxy that decodes every request to `server` and passes it to `gate`. */
+/** Starts a proxy that decodes every request to `server` and passes it to `valve`. */
 export type OpenWireProxy = (
   server: { readonly endpoint: Endpoint; readonly tls?: ConnectionOptions | undefined },
-  gate: RequestGate,
+  valve: RequestValve,
   routes?: ProxyRoutes,
 ) => Promise<Listener>;

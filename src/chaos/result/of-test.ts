@@ -2,12 +2,12 @@
 import { exitCodes } from '../../base/domain/errors.ts';
 import {
   builtInInvariants,
-  trialId,
   type AppReport,
   type Finding,
   type TrialReport,
   type AppProblem,
 } from '../model/app-report.ts';
+import { trialId } from '../model/trial-names.ts';
 import { isLeftBroken } from '../model/cluster-report.ts';
 import { judgeResult } from './outcome.ts';
 import {

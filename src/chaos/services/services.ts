@@ -10,7 +10,7 @@ import type { Endpoints, Topology } from '../proxy/proxy-group.ts';
 import type {
   LockSession,
   ProxyRoutes,
-  RequestGate,
+  RequestValve,
   WireRequest,
   OpenWireProxy,
 } from '../proxy/wire.ts';
@@ -23,7 +23,7 @@ export const serviceTimeoutMs = 10_000;
 
 /** One or more servers, each of which the program reaches through a proxy. */
 export interface Service extends DirectConnection {
-  openProxy(gate: RequestGate, routes: ProxyRoutes): Promise<Listener>;
+  openProxy(valve: RequestValve, routes: ProxyRoutes): Promise<Listener>;
 }
 
 /** The direct connection that fencepost uses to prepare and inspect a server. */

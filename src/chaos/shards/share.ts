@@ -1,5 +1,6 @@
 /** Assigns the trials of a test to shards. */
-import { trialId, type TrialSpec } from '../model/app-report.ts';
+import type { TrialSpec } from '../model/app-report.ts';
+import { trialId } from '../model/trial-names.ts';
 import type { Shard } from '../model/shard.ts';
 import { sha256 } from '../store/run-seal.ts';
 

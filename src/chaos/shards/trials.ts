@@ -2,7 +2,8 @@
 import { gapFields, gapsIn, gapsOfKind } from '../model/test-gaps.ts';
 import { mergedPairs } from '../model/operation-pairs.ts';
 import { exitCodes } from '../../base/domain/errors.ts';
-import { trialId, type AppProblem, type AppReport, type TrialSpec } from '../model/app-report.ts';
+import type { AppProblem, AppReport, TrialSpec } from '../model/app-report.ts';
+import { trialId } from '../model/trial-names.ts';
 import { shardName, type ShardRecord, type Merge } from '../model/shard.ts';
 import { isInShard } from './share.ts';
 import { bestFindings, invariantVerdicts } from '../model/app-verdicts.ts';

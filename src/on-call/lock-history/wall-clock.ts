@@ -60,8 +60,13 @@ export function addResourceRows(
   for (const { atMs, worker, ...row } of rows) {
     table.add({
       ...row,
-      ...{ kind: 'observation', fact: 'effect-row', source: 'resource', witness: 'the resource' },
-      ...{ seq, lock, process: worker ?? 'resource' },
+      kind: 'observation',
+      fact: 'effect-row',
+      source: 'resource',
+      witness: 'the resource',
+      seq,
+      lock,
+      process: worker ?? 'resource',
       atNs: BigInt(Math.round((atMs - (zeroMs ?? 0)) * 1000)) * 1000n,
       ...(zeroMs === undefined ? { clock: resourceClock } : {}),
     });

@@ -169,7 +169,8 @@ export class WatchMetrics {
   #describeHottest(target: string, tracks: readonly Track[]): void {
     const hot = tracks
       .map(({ snapshot, handOvers }) => ({
-        ...{ lock: snapshot.ref.name, handOvers },
+        lock: snapshot.ref.name,
+        handOvers,
         waiting: waiterCount(snapshot.waiters),
       }))
       .filter(({ waiting = 0, handOvers }) => waiting > 0 || handOvers > 0)

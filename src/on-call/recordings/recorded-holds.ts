@@ -106,7 +106,12 @@ class Holds {
   begin(line: RecordedLockLine, owner: Text, fence: FencingToken | undefined): void {
     const { target, lock, convention, at } = line;
     const hold: OpenHold = {
-      ...{ target, lock, convention, owner, fence, seenAt: at },
+      target,
+      lock,
+      convention,
+      owner,
+      fence,
+      seenAt: at,
       sawGrant: line.kind !== 'seen' && !line.afterGap,
       ...(this.#missed.delete(target) && { afterMissed: true }),
       end: undefined,

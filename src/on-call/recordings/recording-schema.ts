@@ -74,7 +74,12 @@ const lockChanges = [
   z.object({
     ...lock,
     kind: z.literal('handed-over'),
-    ...{ oldOwner: text, oldFence: token, owner: text, fence: token, ended, expired },
+    oldOwner: text,
+    oldFence: token,
+    owner: text,
+    fence: token,
+    ended,
+    expired,
   }),
   z.object({ ...lock, kind: z.literal('freed'), oldOwner: text, oldFence: token, ended, expired }),
   z.object({ ...lock, kind: z.literal('rewritten'), owner: text, writes: z.int() }),
@@ -84,22 +89,30 @@ const lockChanges = [
   z.object({
     ...lock,
     kind: z.literal('renewed'),
-    ...{ ttlMs: milliseconds, lowestTtlMs: milliseconds, everyMs: maybe(milliseconds) },
+    ttlMs: milliseconds,
+    lowestTtlMs: milliseconds,
+    everyMs: maybe(milliseconds),
   }),
   z.object({
     ...lock,
     kind: z.literal('renewal-missed'),
-    ...{ ttlMs: milliseconds, sinceMs: milliseconds, everyMs: milliseconds },
+    ttlMs: milliseconds,
+    sinceMs: milliseconds,
+    everyMs: milliseconds,
   }),
   z.object({
     ...lock,
     kind: z.literal('ttl-near-end'),
-    ...{ ttlMs: milliseconds, fullMs: milliseconds },
+    ttlMs: milliseconds,
+    fullMs: milliseconds,
   }),
   z.object({
     ...lock,
     kind: z.enum(['fence-fell', 'fence-repeated', 'fence-jumped']),
-    ...{ fence: decimal, owner: maybe(text), oldFence: decimal, oldOwner: maybe(text) },
+    fence: decimal,
+    owner: maybe(text),
+    oldFence: decimal,
+    oldOwner: maybe(text),
   }),
 ] as const;
 

@@ -3,14 +3,11 @@ import { countOf } from '../../locks/model/counter.ts';
 import { amount } from '../../base/domain/amount.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
 import type { FenceRecord } from '../../locks/model/fence.ts';
-import { hasLapsed } from '../../locks/model/lock-now.ts';
-import type { Holder } from '../../locks/model/holder.ts';
 import { valueOf, type Known } from '../../base/domain/known.ts';
 import type { Lease, RenewalSample } from '../../locks/model/lease.ts';
 import type { LockJob } from '../../locks/model/job.ts';
 import type { LockDetail, ServerCopy } from '../../locks/model/lock.ts';
 import type { FilledLink } from '../../locks/model/owner-link.ts';
-import { stringToText } from '../../base/domain/text.ts';
 import { chainLines } from './chain.ts';
 import { historyColumns } from './history.ts';
 import { serverWarnings } from './list.ts';
@@ -35,9 +32,9 @@ import { foldedTable } from './fitted-table.ts';
 import { introduced, nextLines, type NextSteps } from './show-next.ts';
 import { contentLines, firstLines, rowLines } from './show-record.ts';
 import type { LikelyClient } from '../../locks/model/likely-client.ts';
-import { shownHold } from '../../locks/model/times.ts';
 import { heldSentence, renewedSentence, waitSentence } from './times.ts';
 import { expectValue } from '../../locks/model/grant-marks.ts';
+import { linkLine, holderLines, heldLine, fenceLine } from './show-holder.ts';
 
 export interface ShownHistory {
   /** The newest few, oldest first. */
@@ -282,53 +279,6 @@ function copyLease(lease: Lease): string {
   return lease.kind === 'ttl' ? `${formatDuration(lease.ttlMs)} left` : leaseCell(lease);
 }
 
-/** Link templates come from a user file, so they are escaped like server data. */
-function linkLine(link: FilledLink): string {
-  const name = stringToText(link.name);
-  return 'url' in link
-    ? `${name}   ${stringToText(link.url)}`
-    : `${name}   no link: the ${link.missing} of this holder is unknown`;
-}
-
-function holderLines(lock: LockDetail, verbose: boolean): readonly string[] {
-  if (lock.holders.kind === 'unknown') return [unknownSentence(lock.holders)];
-  const isSelected = ({ owner }: Holder): number => Number(owner === lock.ref.holder);
-  const lines = lock.holders.value
-    .toSorted((a, b) => isSelected(b) - isSelected(a))
-    .map((holder) => holderLine(holder, lock, verbose));
-  if (lock.holders.kind === 'partial')
-    lines.push(`there may be more holders: ${lock.holders.reason}`);
-  return lines.length === 0 ? ['none'] : lines;
-}
-
-function holderLine(holder: Holder, lock: LockDetail, verbose: boolean): string {
-  const parts: string[] = [holder.owner === '' ? '(empty value)' : holder.owner];
-  if (verbose || holder.place.kind !== 'unknown') parts.push(placeWords(holder));
-  if (holder.holds > 1) parts.push(`${holder.holds} holds`);
-  if (holder.mode !== undefined) parts.push(`mode ${holder.mode}`);
-  if (hasLapsed(holder.lease, lock)) parts.push("holder's lease: expired");
-  else if (holder.lease !== undefined && (verbose || !isOnlyLease(holder.lease, lock)))
-    parts.push(`holder's lease: ${leaseSentence(holder.lease)}`);
-  if (![undefined, holder.owner].includes(holder.record)) parts.push(`record ${holder.record}`);
-  return parts.join('   ');
-}
-
-/** Whether the line of the lock's lease says the same. */
-function isOnlyLease(own: Lease, { holders, lease }: LockDetail): boolean {
-  return valueOf(holders)?.length === 1 && leaseSentence(own) === leaseSentence(lease);
-}
-
-function placeWords({ place }: Holder): string {
-  if (place.kind === 'unknown') return `host unknown: ${place.reason}`;
-  const { host, pid, thread, source } = place.value;
-  const words = [
-    ...(host === undefined ? [] : [`host ${host}`]),
-    ...(pid === undefined ? [] : [`pid ${pid}`]),
-    ...(thread === undefined ? [] : [`thread ${thread}`]),
-  ];
-  return words.length === 0 ? `host unknown (${source})` : `${words.join(' ')} (${source})`;
-}
-
 function leaseLine(lock: LockDetail, verbose: boolean): string {
   const { lease } = lock;
   if (lock.state === 'free') return 'none: the lock is not held';
@@ -343,28 +293,12 @@ function leaseLine(lock: LockDetail, verbose: boolean): string {
   return `${leaseSentence(lease)}; ${others}`;
 }
 
-function heldLine(lock: LockDetail): string {
-  const { heldForMs, holders } = lock;
-  if (valueOf(holders)?.length === 0) return 'not held';
-  if (heldForMs.kind === 'unknown') return heldSentence(lock) ?? unknownSentence(heldForMs);
-  const isExplained = heldForMs.kind === 'partial' && shownHold(lock)?.isWait !== true;
-  const reason = isExplained ? ` (${heldForMs.reason})` : '';
-  return `${heldSentence(lock) ?? ''}${reason}`;
-}
-
 function addressLines({ likelyClient }: ShownLock): readonly string[] {
   if (likelyClient === undefined) return [];
   const { address, name, others } = likelyClient;
   const which =
     others === 0 ? 'the only connection that was' : `one of ${others + 1} connections that were`;
   return [`likely ${address}${name === '' ? '' : ` (${name})`}: ${which} active at the renewal`];
-}
-
-function fenceLine({ fence }: LockDetail): string {
-  if (fence.kind === 'unknown') return unknownSentence(fence);
-  if (fence.kind === 'none' && fence.whileFree === true) return 'none while the lock is free';
-  if (fence.kind === 'none') return 'none: without a fencing token, a stale holder can still write';
-  return `${fence.token.toString()} (${fence.source})`;
 }
 
 const grantColumns = historyColumns.filter(({ title }) =>

@@ -1,6 +1,6 @@
 /** Notices that this process was not running, as after SIGSTOP or while its machine was suspended. */
 
-const tickMs = 1000;
+const sampleMs = 1000;
 const minPauseMs = 4000;
 
 export class PauseDetector {
@@ -8,12 +8,12 @@ export class PauseDetector {
   #tickedMs = Date.now();
   #pausedSinceMs: number | undefined;
   readonly #timer = setInterval(() => {
-    this.#tick();
-  }, tickMs).unref();
+    this.#sample();
+  }, sampleMs).unref();
 
   /** Returns the monotonic start of the first pause since the previous call. */
   take(): number | undefined {
-    this.#tick();
+    this.#sample();
     const sinceMs = this.#pausedSinceMs;
     this.#pausedSinceMs = undefined;
     return sinceMs;
@@ -23,7 +23,7 @@ export class PauseDetector {
     clearInterval(this.#timer);
   }
 
-  #tick(): void {
+  #sample(): void {
     const elapsedMs = Date.now() - this.#tickedMs;
     if (elapsedMs > minPauseMs) this.#pausedSinceMs ??= performance.now() - elapsedMs;
     this.#tickedMs += elapsedMs;

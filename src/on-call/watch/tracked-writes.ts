@@ -24,7 +24,7 @@ type FinishRead = (
 const maxDelayMs = 2000;
 /** After a slower read, the holder may be gone before another one. */
 const maxRetriedReadMs = 20;
-const tickMs = 25;
+const sampleMs = 25;
 const behind = 'watch fell behind: it was paused, or locks changed faster than it could read them';
 
 export class TrackedWrites {
@@ -35,8 +35,8 @@ export class TrackedWrites {
   /** The end of the last poll with tracking. */
   #polledMs: number | undefined;
   #timer: NodeJS.Timeout | undefined;
-  /** Sockets are read between two ticks, so a report has arrived after the earlier one. */
-  #ticks = { earlierMs: 0, lastMs: 0 };
+  /** Sockets are read between two samples, so a report has arrived after the earlier one. */
+  #samples = { earlierMs: 0, lastMs: 0 };
 
   get isActive(): boolean {
     return this.#status !== undefined && this.#status.prefixes.length > 0;
@@ -54,10 +54,10 @@ export class TrackedWrites {
       return;
     }
     if (this.#timer !== undefined) return;
-    this.#ticks = { earlierMs: performance.now(), lastMs: performance.now() };
+    this.#samples = { earlierMs: performance.now(), lastMs: performance.now() };
     this.#timer = setInterval(() => {
-      this.#ticks = { earlierMs: this.#ticks.lastMs, lastMs: performance.now() };
-    }, tickMs).unref();
+      this.#samples = { earlierMs: this.#samples.lastMs, lastMs: performance.now() };
+    }, sampleMs).unref();
   }
 
   stop(): void {
@@ -71,7 +71,7 @@ export class TrackedWrites {
     const pending = this.#pending.get(name);
     if (pending !== undefined) pending.count += 1;
     else {
-      const earliestMs = this.#ticks.earlierMs;
+      const earliestMs = this.#samples.earlierMs;
       this.#pending.set(name, { count: 1, earliestMs, latestMs: performance.now() });
     }
   }

@@ -8,7 +8,7 @@ import {
 } from '../../chaos/fault-table/table.ts';
 import { judgeResult } from '../../chaos/result/outcome.ts';
 import { allFaults } from '../../chaos/model/app-faults.ts';
-import { plannedId } from '../../chaos/model/app-report.ts';
+import { plannedId } from '../../chaos/model/trial-names.ts';
 import { standings, type Standing } from './evidence.ts';
 import { faultsToShow, ruleOf } from './rules.ts';
 import { hasDoubtfulViolation, type CaseTrack } from './tracks.ts';

@@ -34,7 +34,7 @@ import {
   sharesUserState,
   takesTurns,
 } from './scheduling.ts';
-import { SetUpGate } from './set-up-gate.ts';
+import { SetUpQueue } from './set-up-queue.ts';
 import type { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
 import { cellReasons, judgeCell, judgeControl } from './verdicts.ts';
 import { isRunDatabase } from '../../chaos/services/resource/run-database.ts';
@@ -74,7 +74,7 @@ export class CellRunner {
   readonly #batchExecutions = pLimit(executionsAtOnce);
   readonly #userState = pLimit(1);
   #restUntilMs = 0;
-  readonly #gate = new SetUpGate();
+  readonly #setUps = new SetUpQueue();
   readonly #end: EarlyEnd;
   readonly #servers: ServerDriver | undefined;
   #failed = false;
@@ -300,7 +300,7 @@ export class CellRunner {
     prepareExecutionFolder(request.folder);
     let isSettingUp = true;
     const attempt = (): Promise<ExecutionResult> =>
-      this.#gate.run((onReady) =>
+      this.#setUps.run((onReady) =>
         runExecution(request, {
           journal: this.#journal,
           signal: this.#end.signal,

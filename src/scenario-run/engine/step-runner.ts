@@ -3,10 +3,9 @@
  * step cannot be performed, the remaining steps are reported as not reached.
  */
 import { FencepostError } from '../../base/domain/errors.ts';
-import type { FaultReport, StepReport } from '../../chaos/model/run-report.ts';
+import type { StepReport } from '../../chaos/model/run-report.ts';
 import type { Scenario, Step, StepExpectation } from '../../chaos/model/scenario.ts';
 import { formatSpan, spanMs } from '../../base/domain/span.ts';
-import { stringToText } from '../../base/domain/text.ts';
 import type { ObservedState } from '../../chaos/protocol/protocol.ts';
 import { untilAborted } from '../../base/domain/waiting.ts';
 import type { Actor, Order, Sent } from '../workers/actor.ts';
@@ -24,7 +23,14 @@ import {
   type ResultMessage,
 } from '../workers/worker-protocol.ts';
 import { countWithCommits, type StatementReport } from '../../chaos/model/sql-work.ts';
-import { workCodes } from '../work/work-resource.ts';
+import {
+  type Outcome,
+  type WorkerStep,
+  faultOutcome,
+  isExpected,
+  expectationText,
+  resultText,
+} from './step-outcome.ts';
 
 export interface StepsContext {
   readonly scenario: Scenario;
@@ -72,12 +78,6 @@ export interface PerformedSteps {
   readonly leaseMs: number;
 }
 
-interface Outcome {
-  readonly status: 'done' | 'mismatch' | 'failed';
-  readonly note: string;
-}
-
-type WorkerStep = Exclude<Step, { kind: 'wait' | 'fault' | 'end-fault' | 'go' }>;
 interface Parked {
   readonly sent: Sent;
   readonly step: WorkerStep;
@@ -346,51 +346,4 @@ class StepRunner {
     if (actor !== undefined) return actor;
     throw new FencepostError(`there is no worker "${id}"`, { code: 'unknown-worker' });
   }
-}
-
-function faultOutcome(report: FaultReport, note: string): Outcome {
-  const wrong = report.evidence.find(({ holds }) => !holds);
-  if (wrong === undefined) return { status: 'done', note };
-  return {
-    status: 'failed',
-    note: `fault ${report.fault} is not proven to have taken effect; this check failed: ${wrong.fact}`,
-  };
-}
-
-function isExpected(
-  step: WorkerStep,
-  result: ResultMessage,
-  expect: StepExpectation | undefined,
-): boolean {
-  if (expect !== undefined) return meets(result, expect);
-  if ('optional' in step && result.code === 'busy') return true;
-  // The invariants judge the user's statements, so these may be rejected, or wait.
-  const harmless: readonly unknown[] = [workCodes.rejected, workCodes.blocked, 'no-grant'];
-  return result.outcome === 'ok' || ('isWork' in step && harmless.includes(result.code));
-}
-
-function meets(result: ResultMessage, expect: StepExpectation): boolean {
-  return (
-    (expect.outcome === undefined || result.outcome === expect.outcome) &&
-    (expect.code === undefined || result.code === expect.code) &&
-    (expect.accepted === undefined || (result.accepted ?? false) === expect.accepted)
-  );
-}
-
-function expectationText(expect: StepExpectation | undefined): string {
-  const parts = Object.entries(expect ?? { outcome: 'ok' });
-  return parts.map(([key, value]) => `${key} ${String(value)}`).join(', ');
-}
-
-function resultText(step: WorkerStep, result: ResultMessage): string {
-  if (result.outcome === 'ok') return okText(step, result);
-  const { outcome, code = '', fence, detail = '' } = result;
-  const token = fence === undefined || step.kind !== 'business' ? '' : `, token ${fence}`;
-  const word = outcome === 'unknown' ? `outcome unknown, ${code}` : code;
-  return word + token + (detail === '' ? '' : ` (${stringToText(detail)})`);
-}
-
-function okText(step: WorkerStep, { fence, accepted, code }: ResultMessage): string {
-  if (step.kind === 'acquire') return fence === undefined ? 'granted' : `fence ${fence}`;
-  return accepted === true ? (code ?? 'accepted') : 'ok';
 }

@@ -8,9 +8,9 @@ import { within } from '../../base/domain/deferred.ts';
 import { allWork, type StatementReport, type Takeover } from '../../chaos/model/sql-work.ts';
 import { type CompiledWork, operationOf } from './compile.ts';
 import type { WorkDatabase } from '../../chaos/services/work-database.ts';
-import { Job } from './job.ts';
+import { Attempt } from './attempt.ts';
 import type { WorkHolder } from './values.ts';
-import { afterPrelude, runPrelude } from './prelude-job.ts';
+import { afterPrelude, runPrelude } from './prelude-attempt.ts';
 
 export interface WorkResult {
   /** `ran`: the holder has reached the stop without committing a write. */
@@ -21,7 +21,7 @@ export interface WorkResult {
 type HolderState = 'ready' | 'blocked' | 'over';
 
 interface Request {
-  readonly job: Job;
+  readonly attempt: Attempt;
   readonly stop: string;
   readonly onDone: (result: WorkResult) => void;
   commitsBefore?: number;
@@ -42,14 +42,14 @@ export class Interleaver {
   readonly #work: CompiledWork;
   readonly #database: WorkDatabase;
   readonly #log: StatementReport[] = [];
-  readonly #jobs = new Map<string, Job>();
+  readonly #attempts = new Map<string, Attempt>();
   readonly #requests = new Set<Request>();
   readonly #inFlight = new Map<
-    Job,
+    Attempt,
     { readonly sessionId: number; readonly answered: Promise<true> }
   >();
   /** Those that the database has shown to wait. */
-  readonly #blocked = new Set<Job>();
+  readonly #blocked = new Set<Attempt>();
   readonly #serial = pLimit(1);
   readonly #takeover: Takeover;
   #answers = 0;
@@ -64,8 +64,8 @@ export class Interleaver {
 
   get clockAheadMs(): number {
     const { elapsedMs, earlyShare = 1 } = this.#takeover;
-    if (this.#jobs.size < 2) return 0;
-    return this.#jobs.size === 2 ? elapsedMs * earlyShare : elapsedMs;
+    if (this.#attempts.size < 2) return 0;
+    return this.#attempts.size === 2 ? elapsedMs * earlyShare : elapsedMs;
   }
 
   get statements(): readonly StatementReport[] {
@@ -73,19 +73,22 @@ export class Interleaver {
   }
 
   locksTable(): Promise<boolean> {
-    const sessionIds = [...this.#jobs.values()].flatMap((job) => job.sessionIds);
+    const sessionIds = [...this.#attempts.values()].flatMap((attempt) => attempt.sessionIds);
     return this.#database.locksTable(sessionIds, this.hasOpenTransaction);
   }
 
   get hasOpenTransaction(): boolean {
-    return this.#inFlight.size > 0 || [...this.#jobs.values()].some((job) => job.inTransaction);
+    return (
+      this.#inFlight.size > 0 ||
+      [...this.#attempts.values()].some((attempt) => attempt.inTransaction)
+    );
   }
 
   stateOf(owner: string): HolderState {
-    const job = this.#jobs.get(owner);
-    if (job === undefined) return 'ready';
-    if (this.#inFlight.has(job)) return 'blocked';
-    return job.ended !== undefined || job.hasReached(allWork) ? 'over' : 'ready';
+    const attempt = this.#attempts.get(owner);
+    if (attempt === undefined) return 'ready';
+    if (this.#inFlight.has(attempt)) return 'blocked';
+    return attempt.ended !== undefined || attempt.hasReached(allWork) ? 'over' : 'ready';
   }
 
   /**
@@ -98,18 +101,18 @@ export class Interleaver {
     onDone: Request['onDone'] = () => undefined,
   ): Promise<void> {
     return this.#serial(async () => {
-      const job =
-        this.#jobs.get(holder.owner) ??
-        new Job(
+      const attempt =
+        this.#attempts.get(holder.owner) ??
+        new Attempt(
           this.#takeover.prelude === undefined ? holder : afterPrelude(holder, this.#work),
           holder.operation ?? operationOf(this.#work, stop),
           this.#database,
           this.#log,
         );
-      if (!job.hasStop(stop))
+      if (!attempt.hasStop(stop))
         throw new Error(`${stop} belongs to another operation, which needs a grant of its own`);
-      if (!this.#jobs.has(holder.owner)) await this.#admit(holder.owner, job);
-      this.#requests.add({ job, stop, onDone });
+      if (!this.#attempts.has(holder.owner)) await this.#admit(holder.owner, attempt);
+      this.#requests.add({ attempt, stop, onDone });
       await this.#advance();
     });
   }
@@ -117,9 +120,11 @@ export class Interleaver {
   /** Ends the session, and any open transaction, of a holder that has disconnected. */
   disconnect(owner: string): Promise<void> {
     return this.#serial(async () => {
-      const job = this.#jobs.get(owner);
-      if (job === undefined) return;
-      await (job.inTransaction || this.#inFlight.has(job) ? job.abandon() : job.disconnect());
+      const attempt = this.#attempts.get(owner);
+      if (attempt === undefined) return;
+      await (attempt.inTransaction || this.#inFlight.has(attempt)
+        ? attempt.abandon()
+        : attempt.disconnect());
       this.#blocked.clear();
       await this.#advance();
     });
@@ -128,49 +133,53 @@ export class Interleaver {
   /** Rolls back every open transaction. */
   async close(): Promise<void> {
     const abandonAll = (): Promise<unknown> =>
-      Promise.all([...this.#jobs.values()].map((job) => job.abandon()));
+      Promise.all([...this.#attempts.values()].map((attempt) => attempt.abandon()));
     await abandonAll();
     // A queued request may still open a session.
     await this.#serial(abandonAll);
   }
 
-  async #admit(owner: string, job: Job): Promise<void> {
-    const [first, second] = this.#jobs.values();
+  async #admit(owner: string, attempt: Attempt): Promise<void> {
+    const [first, second] = this.#attempts.values();
     const { prelude } = this.#takeover;
     if (first === undefined && prelude !== undefined)
       this.#log.push(...(await runPrelude(operationOf(this.#work, prelude), this.#database)));
     if (this.#takeover.endsSession === true && second === undefined)
       await first?.loseAdvisoryLock();
-    this.#jobs.set(owner, job);
+    this.#attempts.set(owner, attempt);
     this.#database.setClockAhead?.(this.clockAheadMs);
   }
 
   async #advance(): Promise<void> {
     for (;;) {
       await this.#settle();
-      const request = [...this.#requests].find(({ job }) => !this.#inFlight.has(job));
+      const request = [...this.#requests].find(({ attempt }) => !this.#inFlight.has(attempt));
       if (request === undefined) return;
-      const { job, stop, onDone } = request;
-      request.commitsBefore ??= job.commits;
-      if (job.ended === undefined && !job.hasReached(stop)) await this.#send(job);
+      const { attempt, stop, onDone } = request;
+      request.commitsBefore ??= attempt.commits;
+      if (attempt.ended === undefined && !attempt.hasReached(stop)) await this.#send(attempt);
       else {
         this.#requests.delete(request);
-        onDone(job.ended ?? { outcome: job.commits > request.commitsBefore ? 'committed' : 'ran' });
+        onDone(
+          attempt.ended ?? {
+            outcome: attempt.commits > request.commitsBefore ? 'committed' : 'ran',
+          },
+        );
       }
     }
   }
 
-  async #send(job: Job): Promise<void> {
-    const session = await job.connect();
-    if (job.ended !== undefined) return;
-    const answered = job.step(session, this.clockAheadMs, this.#work.retries).then(() => {
+  async #send(attempt: Attempt): Promise<void> {
+    const session = await attempt.connect();
+    if (attempt.ended !== undefined) return;
+    const answered = attempt.step(session, this.clockAheadMs, this.#work.retries).then(() => {
       this.#answers += 1;
-      this.#inFlight.delete(job);
+      this.#inFlight.delete(attempt);
       // Any statement can free a lock.
       this.#blocked.clear();
       return true as const;
     });
-    this.#inFlight.set(job, { sessionId: session.id, answered });
+    this.#inFlight.set(attempt, { sessionId: session.id, answered });
   }
 
   /** Waits until each statement has ended, or is blocked by a holder that can go on. */
@@ -182,14 +191,14 @@ export class Interleaver {
       pollMs = Math.min(2 * pollMs, lastPollMs)
     ) {
       const waitedMs = performance.now() - startedMs;
-      const canGoOn = [...this.#jobs.values()].some(
-        (job) => !this.#inFlight.has(job) && job.sessionIds.length > 0,
+      const canGoOn = [...this.#attempts.values()].some(
+        (attempt) => !this.#inFlight.has(attempt) && attempt.sessionIds.length > 0,
       );
       const answers = [...this.#inFlight.values()].map(({ answered }) => answered);
       if (this.#blocked.size === this.#inFlight.size) {
         if (canGoOn) return;
         await this.#breakDeadlock();
-        if (waitedMs > stuckMs) await failJobs([...this.#blocked], ownLockWait);
+        if (waitedMs > stuckMs) await failAttempts([...this.#blocked], ownLockWait);
       }
       if ((await within(Promise.race(answers), pollMs)) === undefined)
         await this.#findBlocked(canGoOn && waitedMs > hiddenWaitMs);
@@ -197,17 +206,17 @@ export class Interleaver {
   }
 
   async #findBlocked(isOverdue: boolean): Promise<void> {
-    const holderIds = [...this.#jobs.values()].flatMap(({ sessionIds }) => sessionIds);
+    const holderIds = [...this.#attempts.values()].flatMap(({ sessionIds }) => sessionIds);
     const answers = this.#answers;
-    for (const [job, { sessionId }] of this.#inFlight) {
-      if (this.#blocked.has(job) || holderIds.length < 2) continue;
+    for (const [attempt, { sessionId }] of this.#inFlight) {
+      if (this.#blocked.has(attempt) || holderIds.length < 2) continue;
       const isWaiting = await this.#database.isWaiting(sessionId, holderIds);
       // The lock may have been freed since.
       if (answers !== this.#answers) return;
       if (isWaiting === true) {
-        job.noteWait();
-        this.#blocked.add(job);
-      } else if (isWaiting === undefined && isOverdue) await failJobs([job], hiddenWait);
+        attempt.noteWait();
+        this.#blocked.add(attempt);
+      } else if (isWaiting === undefined && isOverdue) await failAttempts([attempt], hiddenWait);
     }
   }
 
@@ -219,7 +228,7 @@ export class Interleaver {
   }
 }
 
-async function failJobs(jobs: readonly Job[], reason: string): Promise<void> {
-  for (const job of jobs) job.end('failed', reason);
-  await Promise.all(jobs.map((job) => job.disconnect()));
+async function failAttempts(attempts: readonly Attempt[], reason: string): Promise<void> {
+  for (const attempt of attempts) attempt.end('failed', reason);
+  await Promise.all(attempts.map((attempt) => attempt.disconnect()));
 }

@@ -20,14 +20,17 @@ import type {
   InitMessage,
   OpMessage,
   ParkPoint,
-  ResultMessage,
   WorkerMessage,
 } from './worker-protocol.ts';
-
-type Body = Omit<
-  ResultMessage,
-  'type' | 'id' | 'action' | 'automatic' | 'invokedAtNs' | 'completedAtNs'
->;
+import {
+  type Body,
+  isNotOwner,
+  nowNs,
+  tokens,
+  answerOf,
+  taken,
+  failure,
+} from './worker-answers.ts';
 
 export class WorkerSession {
   readonly #init: InitMessage;
@@ -356,42 +359,4 @@ export class WorkerSession {
     const body = { outcome: 'fail', code, detail } as const;
     this.#result(op.id, op.action, false, String(atNs), body, atNs);
   }
-}
-
-function isNotOwner(reply: Reply<object>): boolean {
-  return reply.outcome === 'fail' && reply.code === 'not-owner';
-}
-
-function nowNs(): bigint {
-  return process.hrtime.bigint();
-}
-
-function tokens(grant: Pick<Grant, 'owner' | 'fence'>): { owner: string; fence?: string } {
-  const { owner, fence } = grant;
-  return { owner, ...(fence === undefined ? {} : { fence: String(fence) }) };
-}
-
-function answerOf(reply: Reply<object>): 'granted' | 'busy' | 'other' {
-  if (reply.outcome === 'ok') return 'granted';
-  return reply.code === 'busy' ? 'busy' : 'other';
-}
-
-/** Converts an acquire or confirm reply to a result. */
-function taken(reply: Reply<{ grant: Grant }>, owner: string): Body {
-  if (reply.outcome !== 'ok') return { ...failure(reply), owner };
-  const { grant } = reply;
-  return {
-    outcome: reply.outcome,
-    ...tokens(grant),
-    grantedTtlMs: Math.round(grant.grantedTtlMs),
-    validUntilNs: String(grant.validUntilNs),
-    record: grant.record,
-  };
-}
-
-/** Outcome, code and detail of a reply, in protocol order. */
-function failure(reply: Reply<object>): Pick<Body, 'outcome' | 'code' | 'detail'> {
-  if (reply.outcome === 'ok') return { outcome: 'ok' };
-  const { outcome, code, detail } = reply;
-  return { outcome, code, ...(detail === undefined ? {} : { detail }) };
 }

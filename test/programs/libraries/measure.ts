@@ -3,12 +3,8 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stringify } from 'yaml';
-import {
-  trialId,
-  type AppReport,
-  type TrialReport,
-  type TrialSpec,
-} from '../../../src/chaos/model/app-report.ts';
+import type { AppReport, TrialReport, TrialSpec } from '../../../src/chaos/model/app-report.ts';
+import { trialId } from '../../../src/chaos/model/trial-names.ts';
 import { startFencepost } from '../../helpers/fencepost.ts';
 import { readRecords } from '../../helpers/known-verdicts.ts';
 import { appFileOf, type Library } from './libraries.ts';

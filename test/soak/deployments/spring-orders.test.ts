@@ -1,7 +1,7 @@
 /** The results that the README of the Spring Boot example shows. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { trialId } from '../../../src/chaos/model/app-report.ts';
+import { trialId } from '../../../src/chaos/model/trial-names.ts';
 import { expectExit } from '../../helpers/app-harness.ts';
 import { useSpringOrders } from '../../e2e/app/spring-orders.ts';
 

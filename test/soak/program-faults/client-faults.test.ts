@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { trialId } from '../../../src/chaos/model/app-report.ts';
+import { trialId } from '../../../src/chaos/model/trial-names.ts';
 import { expectExit, fixture, mailer } from '../../helpers/app-harness.ts';
 
 it('finds the commands that a client repeats after a lost reply', async () => {

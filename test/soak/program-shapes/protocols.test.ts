@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { listenOnLoopback } from '../../../src/chaos/proxy/listen.ts';
 import { openProxy } from '../../../src/systems/sql/postgres/app/proxy.ts';
 import { pythonWith } from '../../contract/locks/real-clients/python.ts';
-import { proxyTo } from '../../contract/chaos/proxy/fake-gate.ts';
+import { proxyTo } from '../../contract/chaos/proxy/fake-valve.ts';
 import { expectExit, fixture } from '../../helpers/app-harness.ts';
 import { useLab } from '../../helpers/servers.ts';
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { channelText } from '../../../src/chaos/model/app-report.ts';
+import { channelText } from '../../../src/chaos/model/trial-names.ts';
 import { expectExit, fixture, pointId } from '../../helpers/app-harness.ts';
 
 const schema = `CREATE TABLE t (id serial, name text, at timestamp);

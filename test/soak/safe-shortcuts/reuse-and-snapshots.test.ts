@@ -2,7 +2,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { trialId, type AppReport } from '../../../src/chaos/model/app-report.ts';
+import type { AppReport } from '../../../src/chaos/model/app-report.ts';
+import { trialId } from '../../../src/chaos/model/trial-names.ts';
 import {
   expectExit,
   fixture,

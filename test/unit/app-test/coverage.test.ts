@@ -5,7 +5,8 @@ import { planTrials } from '../../../src/app-test/strategies/registry.ts';
 import { coverageGaps } from '../../../src/app-test/sweep/coverage.ts';
 import type { SchedulerOptions } from '../../../src/app-test/sweep/scheduler.ts';
 import { pointOf, Trace } from '../../../src/app-test/traffic/trace.ts';
-import { trialId, type TrialReport } from '../../../src/chaos/model/app-report.ts';
+import type { TrialReport } from '../../../src/chaos/model/app-report.ts';
+import { trialId } from '../../../src/chaos/model/trial-names.ts';
 import { parseStatements } from '../../../src/systems/sql/postgres/app/parse.ts';
 import { describeStatements } from '../../../src/systems/sql/statements/request.ts';
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { causeLine } from '../../../src/app-test/instance/failure-output.ts';
 import { TrialQueue } from '../../../src/app-test/sweep/trial-queue.ts';
-import { plannedId, trialId } from '../../../src/chaos/model/app-report.ts';
+import { plannedId, trialId } from '../../../src/chaos/model/trial-names.ts';
 import { point } from './fake-executor.ts';
 import { tester, type Program } from './serial-tester.ts';
 

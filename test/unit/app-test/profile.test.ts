@@ -12,7 +12,7 @@ it('does not take a script that the server had not cached for a write at start-u
   };
   send('resend');
   send('accepted');
-  const instance = { gate: { trace }, program: { ended: 'exit 0' }, startedMs: 0 };
+  const instance = { valve: { trace }, program: { ended: 'exit 0' }, startedMs: 0 };
   expect(profileOf(instance as unknown as Instance, []).writesAtStartup).toBe(false);
 });
 
@@ -24,6 +24,6 @@ it.each([
   const exchange = trace.add('A', 'db', { text: 'DELETE FROM session', effect: 'write' }, false);
   exchange.sentMs = exchange.arrivedMs;
   const triggered = { atMs: exchange.arrivedMs - afterMs };
-  const instance = { gate: { trace }, program: {}, startedMs: 0, triggered };
+  const instance = { valve: { trace }, program: {}, startedMs: 0, triggered };
   expect(profileOf(instance as unknown as Instance, []).lateRequest?.text).toBe(text);
 });

@@ -1,8 +1,13 @@
 /** `fencepost test`: options and wiring. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
-import { addJobOptions, addComposeOptions } from '../../../cli/shared-options.ts';
+import { addCiOptions, addComposeOptions } from '../../../cli/shared-options.ts';
 import { trialVariants, allFaults } from '../../../chaos/model/app-faults.ts';
-import { countValue, jobsValue, wordsValue, durationValue } from '../../../cli/option-values.ts';
+import {
+  countValue,
+  parallelismValue,
+  wordsValue,
+  durationValue,
+} from '../../../cli/option-values.ts';
 import { addOutputOption, runFormats } from '../../../cli/output.ts';
 import { addTargetOptions } from '../../../cli/target-options.ts';
 import type { RegisterCommand } from '../../../cli/command.ts';
@@ -79,7 +84,7 @@ export const registerTest: RegisterCommand = (program, io, setExit) => {
   addTestOptions(command);
   addComposeOptions(command, ['lab']);
   addRunOptions(command);
-  addJobOptions(command, 'trials', 'only');
+  addCiOptions(command, 'trials', 'only');
   addTargetOptions(addOutputOption(command, runFormats))
     .addHelpText('after', details)
     .action(async (file: string, options: TestOptions) => {
@@ -185,7 +190,7 @@ function addRunOptions(command: Command): void {
     .option(
       '--jobs <n>',
       'run this many trials side by side, each with its own temporary servers (default: for a long test, one for each idle core, up to 4)',
-      jobsValue,
+      parallelismValue,
     )
     .option('--refresh-data', 'run the "prepare" steps even if their data was saved')
     .option('--verbose', 'also show every point, invariant and schedule')

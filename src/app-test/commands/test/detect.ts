@@ -299,8 +299,18 @@ async function requester(
     );
     return {
       copied: copy && new Map(copied),
-      ...{ file, lockSystem, systems, chaos, parseTarget, labRecipe, env, folder },
-      ...{ ...shared, target: undefined, permissions: undefined, runId: newRunId(new Date()) },
+      file,
+      lockSystem,
+      systems,
+      chaos,
+      parseTarget,
+      labRecipe,
+      env,
+      folder,
+      ...shared,
+      target: undefined,
+      permissions: undefined,
+      runId: newRunId(new Date()),
     };
   };
 }

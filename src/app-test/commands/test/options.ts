@@ -21,7 +21,7 @@ export interface TestOptions extends ChaosOptions {
   /** Set by `checklist --collect`. A selected fault that does not apply is then skipped. */
   readonly collecting?: Pick<
     TestRequest,
-    'maxAttempts' | 'laterTrials' | 'likeliestFirst' | 'areJobsOptional'
+    'maxAttempts' | 'laterTrials' | 'likeliestFirst' | 'isParallelismOptional'
   > & {
     /** Whether the trials of an earlier run are recent enough, and tested the present code. */
     readonly isCurrent: (earlier: TrialLogHeader) => boolean;

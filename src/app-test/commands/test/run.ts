@@ -90,7 +90,7 @@ async function runRequest(
   const savedData = new SavedData({
     env: io.env,
     ownPaths: [path, folder],
-    use: (options.jobs ?? 1) > 1 ? 'jobs' : 'test',
+    use: (options.jobs ?? 1) > 1 ? 'parallel' : 'test',
     refresh: options.refreshData,
   });
   const deployment = provenanceOf(request.target && displayTarget(request.target), io.env, compose);
@@ -113,7 +113,7 @@ async function runRequest(
       failFast: options.failFast === true,
       maxPoints: options.maxPoints,
       maxPairs: options.maxPairs,
-      jobs: compose === undefined ? options.jobs : 1,
+      parallelism: compose === undefined ? options.jobs : 1,
       targetPath: options.primaryName,
       ...options.collecting,
       deadlineMs: options.deadline,

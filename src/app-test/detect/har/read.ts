@@ -216,7 +216,10 @@ function requestIn({ request, response, _resourceType }: HarEntry, place: string
   const url = new URL(request.url.replace(/;jsessionid=[^?#/]*/i, ''));
   const sentBytes = Number(headerIn({ headers }, 'content-length') ?? bodySize);
   return {
-    ...{ place, headers, url, method: request.method.toUpperCase() },
+    place,
+    headers,
+    url,
+    method: request.method.toUpperCase(),
     type: headerIn({ headers }, 'content-type') ?? postData?.mimeType ?? '',
     body: textIn(postData)?.slice(0, maxRequestChars + 1) ?? (sentBytes > 0 ? undefined : ''),
     params: postData?.params ?? [],
@@ -231,7 +234,8 @@ function responseIn(response: NonNullable<HarEntry['response']>): HarResponse {
   if (redirectURL && headerIn({ headers }, 'location') === undefined)
     headers.push(['location', redirectURL]);
   return {
-    ...{ headers, status: Math.max(0, status) },
+    headers,
+    status: Math.max(0, status),
     type: (headerIn({ headers }, 'content-type') ?? saved?.mimeType ?? '').toLowerCase(),
     // Firefox gives a redirect the body of the page to which it leads.
     body: redirectURL && status >= 300 ? '' : textIn(saved)?.slice(0, maxBodyChars),

@@ -85,10 +85,12 @@ function sender(testbed: Testbed, instance: Instance): SendStep {
     const known = cookieNames();
     state = caller.state;
     const { status = 0, headers = {}, body = '' } = result.response ?? {};
-    const own = signaturesOf(instance.gate.trace.exchanges, ({ repetition }) => repetition > 1);
+    const own = signaturesOf(instance.valve.trace.exchanges, ({ repetition }) => repetition > 1);
     return {
       response: {
-        ...{ status, body, type: headers['content-type'] ?? '' },
+        status,
+        body,
+        type: headers['content-type'] ?? '',
         headers: Object.entries(headers).flatMap(([name, value = []]) =>
           [value].flat().map((one): NamedValue => [name, one]),
         ),

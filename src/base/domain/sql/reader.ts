@@ -238,8 +238,8 @@ export function assignmentsIn(list: SqlTokens = []): ReadonlyMap<string, SqlToke
   );
 }
 
-/** The terms of a condition that must all hold. */
-export function requiredTerms(condition: SqlTokens): readonly SqlTokens[] {
+/** The predicates of a condition that must all hold. */
+export function requiredPredicates(condition: SqlTokens): readonly SqlTokens[] {
   if (condition.some(({ word }) => /^(?:or|xor|\|\||:=|case|select)$/.test(word))) return [];
   let openRanges = 0;
   const separates = (word: string): boolean => {
@@ -248,7 +248,9 @@ export function requiredTerms(condition: SqlTokens): readonly SqlTokens[] {
     openRanges -= 1;
     return false;
   };
-  return splitBy(condition, separates).flatMap(([, term]) =>
-    term.length === 1 && term[0]?.items ? requiredTerms(term[0].items) : [term],
+  return splitBy(condition, separates).flatMap(([, predicate]) =>
+    predicate.length === 1 && predicate[0]?.items
+      ? requiredPredicates(predicate[0].items)
+      : [predicate],
   );
 }

@@ -3,12 +3,12 @@ import { availableParallelism, cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const sampleMs = 200;
-/** Each job of a test has its own servers, and two instances of the program. */
-const maxJobs = 4;
+/** Each trial that runs beside another has its own servers, and two instances of the program. */
+const maxParallelism = 4;
 
 /** How many trials to run side by side, unless the user says. */
-export async function idleJobs(): Promise<number> {
-  return Math.min(maxJobs, await idleCores());
+export async function idleParallelism(): Promise<number> {
+  return Math.min(maxParallelism, await idleCores());
 }
 
 function idleMs(): number {

@@ -42,7 +42,10 @@ export class CopiedDeployment implements ServerGroup<CopiedServer> {
     const [{ target } = entry] = writable;
     const scheme = entry.support.schemes.find((one) => one.kind === kind) ?? target.scheme;
     this.target = {
-      ...{ ...target, scheme, kind, path: entry.path ?? target.path },
+      ...target,
+      scheme,
+      kind,
+      path: entry.path ?? target.path,
       endpoints: [entry.target.endpoints[0], ...others.map((one) => one.target.endpoints[0])],
       natMap: scheme.options.includes('nat') ? this.natMap : [],
       options: { ...target.options, ...this.#sentinelAccount(entry, target) },

@@ -152,7 +152,10 @@ function definitionOf(
     .flatMap((one) => Object.entries(one.variables));
   return {
     ...without(original, droppedKeys),
-    ...{ image, build, container_name: own.container, stop_signal: 'SIGKILL' },
+    image,
+    build,
+    container_name: own.container,
+    stop_signal: 'SIGKILL',
     deploy: original.deploy && without(original.deploy, ['replicas']),
     environment: { ...original.environment, ...Object.fromEntries(variables) },
     // `Containers` checks the other conditions.

@@ -91,12 +91,10 @@ function openContainers(
     .filter(Boolean)
     .sort((a, b) => b.length - a.length);
   return new Containers(services, {
-    ...{
-      ...options,
-      project,
-      file,
-      env: { ...plan.project.variables, ...options.env, ...project.engine },
-    },
+    ...options,
+    project,
+    file,
+    env: { ...plan.project.variables, ...options.env, ...project.engine },
     redact: (text) => secrets.reduce((rest, secret) => rest.replaceAll(secret, blot), text),
     // If this process is killed, `docker compose up` must not go on creating containers.
     onSpawn: (pid) =>

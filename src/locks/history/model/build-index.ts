@@ -72,18 +72,15 @@ function faultsOf(table: EventTable): readonly FaultRow[] {
     .filter((event) => event.kind === 'fault');
 }
 
-function lockOf(
-  facts: HistoryFacts,
-  name: string,
-  { rows, completions }: { readonly rows: Int32Array; readonly completions: Int32Array },
-  options: IndexOptions,
-): IndexedLock {
-  const { header, table } = facts;
-  const operations: OperationRow[] = [];
-  const observations: ObservationRow[] = [];
-  const notices: NoticeRow[] = [];
-  const timeline: (OperationRow | NoticeRow | ObservationRow)[] = [];
-  const clocks = new Set<string>();
+interface ActionLists extends Record<
+  'acquires' | 'renewals' | 'releases' | 'business',
+  OperationRow[]
+> {
+  /** The list to which the operations of each action belong. */
+  readonly byAction: ReadonlyMap<number, OperationRow[]>;
+}
+
+function actionLists(): ActionLists {
   const acquires: OperationRow[] = [];
   const renewals: OperationRow[] = [];
   const releases: OperationRow[] = [];
@@ -96,6 +93,22 @@ function lockOf(
     [wordIds.effect, business],
     [wordIds.checkpoint, business],
   ]);
+  return { acquires, renewals, releases, business, byAction };
+}
+
+function lockOf(
+  facts: HistoryFacts,
+  name: string,
+  { rows, completions }: { readonly rows: Int32Array; readonly completions: Int32Array },
+  options: IndexOptions,
+): IndexedLock {
+  const { header, table } = facts;
+  const operations: OperationRow[] = [];
+  const observations: ObservationRow[] = [];
+  const notices: NoticeRow[] = [];
+  const timeline: (OperationRow | NoticeRow | ObservationRow)[] = [];
+  const clocks = new Set<string>();
+  const { acquires, renewals, releases, business, byAction } = actionLists();
   let lastClock = -1;
   let shared = false;
   for (const row of rows) {
@@ -122,8 +135,17 @@ function lockOf(
   const attempts = attemptsOf(business, observations);
   let holds: IntervalList<HistoryGrant> | undefined;
   return {
-    ...{ name, operations, acquires, renewals, releases, grants, shared, attempts },
-    ...{ observations, notices, clocks },
+    name,
+    operations,
+    acquires,
+    renewals,
+    releases,
+    grants,
+    shared,
+    attempts,
+    observations,
+    notices,
+    clocks,
     exclusiveHolds: () => (holds ??= exclusiveHolds(grants)),
   };
 }

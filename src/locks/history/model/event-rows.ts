@@ -346,7 +346,10 @@ function keptRow(table: EventTable, row: number, event: KeptEvent): FaultRow | N
   return event.kind === 'fault'
     ? { ...event, ...place, source: event.source ?? 'driver' }
     : {
-        ...{ ...event, ...place, source: event.source ?? 'worker' },
-        ...{ workerId: table.id(worker, row), ownerId: table.id(owner, row) },
+        ...event,
+        ...place,
+        source: event.source ?? 'worker',
+        workerId: table.id(worker, row),
+        ownerId: table.id(owner, row),
       };
 }

@@ -74,7 +74,9 @@ async function addAttempts(
   const attempts = await readAttemptLog(options.resource, options.names, how);
   const rows = attempts.map(({ action, operationId, code, ...attempt }) => ({
     ...attempt,
-    ...{ business: action, effectId: operationId, cause: code },
+    business: action,
+    effectId: operationId,
+    cause: code,
   }));
   addResourceRows(history, lock, rows);
   io.err(
@@ -111,7 +113,8 @@ function seenBy(
   };
   return recordedStory(recorded.lock, recorded.coverage, nameOf).map(({ at, what, flag }) => ({
     atNs: (Date.parse(at) - wallMs) * 1e6,
-    ...{ what, flag },
+    what,
+    flag,
   }));
 }
 

@@ -31,7 +31,7 @@ import { scenarioArgument } from './next-steps.ts';
 import type { ChecklistOptions } from './options.ts';
 import { exitCodes, type ExitCode } from '../../../base/domain/errors.ts';
 
-export interface CollectJob extends Pick<
+export interface CollectSubject extends Pick<
   SubjectFile,
   'name' | 'file' | 'isApplication' | 'faults'
 > {
@@ -58,7 +58,11 @@ export interface Collection {
   evidence: ServiceEvidence;
 }
 
-export function jobsOf({ checklist, servers, evidence }: Collection): readonly CollectJob[] {
+export function subjectsOf({
+  checklist,
+  servers,
+  evidence,
+}: Collection): readonly CollectSubject[] {
   const { identify, files } = evidence;
   const fits = (kind: string): boolean =>
     [undefined, identify(servers.kind ?? '')?.system].includes(identify(kind)?.system);
@@ -77,19 +81,19 @@ export function jobsOf({ checklist, servers, evidence }: Collection): readonly C
 }
 
 /** Each step is planned from the results of those before it. */
-export function stepsOf(job: CollectJob, collection: Collection): Iterable<CollectStep> {
-  const steps = job.isApplication ? testSteps : scenarioSteps;
-  return steps(job, collection, exploresInLab(collection.options));
+export function stepsOf(subject: CollectSubject, collection: Collection): Iterable<CollectStep> {
+  const steps = subject.isApplication ? testSteps : scenarioSteps;
+  return steps(subject, collection, exploresInLab(collection.options));
 }
 
 /** After a step without a verdict: whether this code has never started in the lab, and other servers were chosen. */
 export function isUnfitForLab(
-  job: CollectJob,
+  subject: CollectSubject,
   { isInLab }: CollectStep,
   collection: Collection,
 ): boolean {
   if (!isInLab || collection.servers.place !== 'live') return false;
-  return !tracksOf(job, collection).some(
+  return !tracksOf(subject, collection).some(
     (track) => track.servers.place === 'lab' && track.outdated === undefined && hasRun(track),
   );
 }
@@ -100,7 +104,7 @@ function exploresInLab({ compose, allowWrites = [] }: ChecklistOptions): boolean
 }
 
 function* testSteps(
-  job: CollectJob,
+  subject: CollectSubject,
   collection: Collection,
   isInLab: boolean,
 ): Iterable<CollectStep> {
@@ -109,12 +113,12 @@ function* testSteps(
   const allowed = (options.allow ?? []).filter(
     (fault) => isServerFault(fault) && traitsOf(fault).test !== undefined,
   );
-  const blocking = tracksOf(job, collection, decidingTracks).flatMap(
+  const blocking = tracksOf(subject, collection, decidingTracks).flatMap(
     ({ outcome, outdated, fault = '' }) =>
       outcome === 'passed' && outdated === undefined ? [] : fault,
   );
   const explored = faultsToExplore(
-    job.faults,
+    subject.faults,
     checklist,
     servers.target === undefined ? undefined : allowed,
   );
@@ -123,35 +127,36 @@ function* testSteps(
   const wanted = [...new Set([...explored, ...blocking])].filter((fault) =>
     isInLab ? runsInLab(fault) : !(isLimited && isServerFault(fault)),
   );
-  const faults = faultsToTest(wanted, tracksOf(job, collection), isInLab ? 'lab' : standing);
+  const faults = faultsToTest(wanted, tracksOf(subject, collection), isInLab ? 'lab' : standing);
   if (faults.length > 0) yield { isInLab, faults, laterTrials: isLimited ? allowed.length : 0 };
-  const trials = isLimited ? sampleTrials(allowed, tracksOf(job, collection), standing) : [];
+  const trials = isLimited ? sampleTrials(allowed, tracksOf(subject, collection), standing) : [];
   if (trials.length > 0) yield { isInLab: false, trials };
 }
 
 /** A scenario injects each fault once, so it can run on the team's servers as a whole. */
 function* scenarioSteps(
-  job: CollectJob,
+  subject: CollectSubject,
   collection: Collection,
   hasLab: boolean,
 ): Iterable<CollectStep> {
   const { servers, options, evidence } = collection;
   const { allow = [], lab = false } = options;
-  const mayUseLab = job.isListed !== true && hasLab;
+  const mayUseLab = subject.isListed !== true && hasLab;
   const usesChosen = !mayUseLab || allow.length > 0;
   if (
     usesChosen &&
-    !isScenarioCollected(tracksOf(job, collection), standingOf(servers, evidence), allow)
+    !isScenarioCollected(tracksOf(subject, collection), standingOf(servers, evidence), allow)
   )
     yield { isInLab: lab };
   const failovers = faultsToShow(['failover']).filter(runsInLab);
   if (!mayUseLab || failovers.some((fault) => allow.includes(fault))) return;
-  if (!isScenarioCollected(tracksOf(job, collection), 'lab', failovers)) yield { isInLab: true };
+  if (!isScenarioCollected(tracksOf(subject, collection), 'lab', failovers))
+    yield { isInLab: true };
 }
 
-/** The results of the job's file and column, without those of some third cluster. */
+/** The results of the subject's file and column, without those of some third cluster. */
 function tracksOf(
-  job: CollectJob,
+  subject: CollectSubject,
   { checklist, servers, evidence }: Collection,
   select = allTracks,
 ): readonly CaseTrack[] {
@@ -162,11 +167,11 @@ function tracksOf(
       !isSameService(target, servers.target ?? ''));
   return select(evidence, shortestMaxAgeMs(checklist)).filter(
     (track) =>
-      track.subject === job.name &&
-      (track.code === 'program') === job.isApplication &&
+      track.subject === subject.name &&
+      (track.code === 'program') === subject.isApplication &&
       !isElsewhere(track) &&
-      evidence.files.every((file) => file.file !== job.file || isResultOf(file, track)) &&
-      track.cases.some(({ column }) => column === (job.column ?? column)),
+      evidence.files.every((file) => file.file !== subject.file || isResultOf(file, track)) &&
+      track.cases.some(({ column }) => column === (subject.column ?? column)),
   );
 }
 

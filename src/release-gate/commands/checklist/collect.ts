@@ -7,7 +7,7 @@ import {
 import type { Checklist } from '../../model/checklist.ts';
 import { exitCodes, TargetError, type ExitCode } from '../../../base/domain/errors.ts';
 import { traitsOf } from '../../../chaos/fault-table/table.ts';
-import { idleJobs } from '../../../base/platform/processes/idle-cores.ts';
+import { idleParallelism } from '../../../base/platform/processes/idle-cores.ts';
 import { printable } from '../../../base/platform/terminal/escape.ts';
 import { reportError } from '../../../cli/exit.ts';
 import type { Io } from '../../../cli/io.ts';
@@ -20,11 +20,11 @@ import { auditChosenServers, leaseSeenIn, withFilesBeside } from './collect-audi
 import {
   hasCurrentTrials,
   isUnfitForLab,
-  jobsOf,
+  subjectsOf,
   leftFault,
   stepsOf,
   type Collection,
-  type CollectJob,
+  type CollectSubject,
   type CollectStep,
 } from './collect-plan.ts';
 import type { ChecklistOptions } from './options.ts';
@@ -32,7 +32,7 @@ import { unfitForLabText } from './remedy.ts';
 
 interface RunningCollection extends Collection {
   /** How many trials may run side by side in the lab. */
-  readonly labJobs: number;
+  readonly labParallelism: number;
 }
 
 /** The checklist itself reports these. */
@@ -49,26 +49,26 @@ export async function collect(
 ): Promise<ExitCode | undefined> {
   const endsAtMs = performance.now() + (options.deadline ?? Infinity);
   // It is read before the audit and the tests add to the load.
-  const labJobs = options.jobs ?? (await idleJobs());
+  const labParallelism = options.jobs ?? (await idleParallelism());
   const auditOptions = withFilesBeside(checklist.file, options, io);
   const servers = await auditChosenServers(auditOptions, withServices(checklist, await read()), io);
   const collection = {
     checklist,
     servers,
     options,
-    labJobs,
+    labParallelism,
     evidence: withServices(checklist, await read()),
   };
   const codes: ExitCode[] = [];
-  for (const [job, step] of allSteps(collection, io)) {
+  for (const [subject, step] of allSteps(collection, io)) {
     const leftMs = Math.floor(endsAtMs - performance.now());
     if (leftMs <= 0) {
       io.err('fencepost: --deadline was reached; run the same command to continue\n');
       return exitCodes.inconclusive;
     }
-    io.err(`fencepost: ${printable(`${job.file}: ${stepText(step)}`)}\n`);
+    io.err(`fencepost: ${printable(`${subject.file}: ${stepText(step)}`)}\n`);
     const { code, mayNeedOwnServers } = await endOf(
-      runStep(job, { ...step, leftMs }, collection, io),
+      runStep(subject, { ...step, leftMs }, collection, io),
       io,
     );
     const before = collection.evidence;
@@ -79,8 +79,8 @@ export async function collect(
     if (hasNewLease(before, collection))
       await auditChosenServers(auditOptions, collection.evidence, io);
     const hasTimeLeft = performance.now() < endsAtMs;
-    const isUnfit = mayNeedOwnServers && hasTimeLeft && isUnfitForLab(job, step, collection);
-    if (isUnfit) io.err(unfitForLabText(job, step, options));
+    const isUnfit = mayNeedOwnServers && hasTimeLeft && isUnfitForLab(subject, step, collection);
+    if (isUnfit) io.err(unfitForLabText(subject, step, options));
     codes.push(isUnfit ? exitCodes.inconclusive : code);
   }
   return codes.find((code) => !verdictCodes.includes(code));
@@ -104,14 +104,17 @@ async function endOf(
   }
 }
 
-function* allSteps(collection: Collection, io: Io): Iterable<readonly [CollectJob, CollectStep]> {
-  for (const job of jobsOf(collection)) {
+function* allSteps(
+  collection: Collection,
+  io: Io,
+): Iterable<readonly [CollectSubject, CollectStep]> {
+  for (const subject of subjectsOf(collection)) {
     let isCurrent = true;
-    for (const step of stepsOf(job, collection)) {
+    for (const step of stepsOf(subject, collection)) {
       isCurrent = false;
-      yield [job, step];
+      yield [subject, step];
     }
-    if (isCurrent) io.err(`fencepost: ${printable(job.file)}: its saved result is current\n`);
+    if (isCurrent) io.err(`fencepost: ${printable(subject.file)}: its saved result is current\n`);
   }
 }
 
@@ -143,7 +146,7 @@ function inLab({
 
 /** Its report goes to standard error, because the output is the checklist. */
 function runStep(
-  { file, column, isApplication }: CollectJob,
+  { file, column, isApplication }: CollectSubject,
   step: CollectStep & { readonly leftMs: number },
   collection: RunningCollection,
   io: Io,
@@ -185,12 +188,12 @@ function testSettings(
   return {
     lockSystem: kind,
     primaryName,
-    jobs: isInLab ? collection.labJobs : 1,
+    jobs: isInLab ? collection.labParallelism : 1,
     collecting: {
       laterTrials,
       maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'],
       likeliestFirst: true,
-      areJobsOptional: collection.options.jobs === undefined,
+      isParallelismOptional: collection.options.jobs === undefined,
       isCurrent: (earlier) => hasCurrentTrials(earlier, collection),
     },
   };

@@ -1,6 +1,11 @@
 /** `fencepost checklist`: options and wiring. */
 import { Option, type Command } from 'commander';
-import { durationValue, jobsValue, listValue, wordsValue } from '../../../cli/option-values.ts';
+import {
+  durationValue,
+  parallelismValue,
+  listValue,
+  wordsValue,
+} from '../../../cli/option-values.ts';
 import { addOutputOption } from '../../../cli/output.ts';
 import { addConventionsOption, addTargetOptions } from '../../../cli/target-options.ts';
 import type { ChecklistInitOptions } from './init.ts';
@@ -118,7 +123,7 @@ function addCollectOptions(command: Command): readonly Option[] {
     .option(
       '--jobs <n>',
       'run this many trials side by side in the lab (default: the idle cores, at most 4)',
-      jobsValue,
+      parallelismValue,
     )
     .option('--allow <fault>', 'allow this fault on the servers of --context', wordsValue)
     .option('--allow-writes <name>', 'allow tests to write to this server of yours', wordsValue)

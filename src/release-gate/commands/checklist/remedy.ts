@@ -11,7 +11,7 @@ import type { Io } from '../../../cli/io.ts';
 import { temporaryFlags } from '../../../cli/shared-options.ts';
 import { targetFlag } from '../../../cli/target-options.ts';
 import { namesServers } from '../../../cli/runs/lab-options.ts';
-import type { CollectJob, CollectStep } from './collect-plan.ts';
+import type { CollectSubject, CollectStep } from './collect-plan.ts';
 import { defaultChecklistFile, type ChecklistOptions } from './options.ts';
 
 /** Undefined if nothing is missing, or if it would need servers that are not known. */
@@ -37,7 +37,7 @@ export async function remedyFor(
 
 /** Only the user may decide to run every trial on the team's servers. */
 export function unfitForLabText(
-  { file, isApplication }: CollectJob,
+  { file, isApplication }: CollectSubject,
   { faults = [] }: CollectStep,
   options: ChecklistOptions,
 ): string {

@@ -1,6 +1,6 @@
 /** `fencepost run`: options and wiring of chaos scenarios. */
 import { Option, type Command } from 'commander';
-import { addJobOptions, addComposeOptions } from '../../../cli/shared-options.ts';
+import { addCiOptions, addComposeOptions } from '../../../cli/shared-options.ts';
 import { countValue, wordsValue } from '../../../cli/option-values.ts';
 import { addOutputOption, runFormats } from '../../../cli/output.ts';
 import { addTargetOptions } from '../../../cli/target-options.ts';
@@ -46,7 +46,7 @@ export const registerRun: RegisterCommand = (program, io, setExit) => {
     .argument('[scenario...]', 'scenario files (YAML), folders, names from --list, or core');
   addRunOptions(command);
   addComposeOptions(command, ['lab']);
-  addJobOptions(command, 'scenarios', 'plan');
+  addCiOptions(command, 'scenarios', 'plan');
   addOutputOption(command, runFormats);
   addTargetOptions(command)
     .addHelpText('after', examples)

@@ -99,12 +99,12 @@ class EtcdLockStore implements LockStore {
 
   kindOf(record: string, { id, value = '', sessionId = 0n }: LockEntry): RecordKind {
     const key: EtcdKey = {
-      ...{
-        key: parseText(id.slice(id.indexOf(':') + 1)),
-        value: parseText(value),
-        lease: sessionId,
-      },
-      ...{ createRevision: 1n, modRevision: 1n, version: 1n },
+      key: parseText(id.slice(id.indexOf(':') + 1)),
+      value: parseText(value),
+      lease: sessionId,
+      createRevision: 1n,
+      modRevision: 1n,
+      version: 1n,
     };
     const read: EtcdRecord = { system: 'etcd', name: parseText(this.nameOf(record)), keys: [key] };
     // Any key that ends in its own lease looks like a queue, and a registration can be one.

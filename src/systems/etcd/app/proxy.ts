@@ -8,19 +8,19 @@ import { EtcdCodec } from './wire.ts';
 import { decodeGatewayCall } from './gateway.ts';
 import type { OpenWireProxy } from '../../../chaos/proxy/wire.ts';
 
-export const openProxy: OpenWireProxy = async ({ endpoint, tls }, gate, routes) =>
+export const openProxy: OpenWireProxy = async ({ endpoint, tls }, valve, routes) =>
   startHttpVersionSwitch(
     await startHttp2Relay({
       name: 'application',
       upstream: endpoint,
       tls,
       requestAction: () => undefined,
-      tap: (output, path) => new Tap(new EtcdCodec(path, routes), gate, output),
+      tap: (output, path) => new Tap(new EtcdCodec(path, routes), valve, output),
     }),
     await startHttpProxy({
       upstream: new URL(`${tls === undefined ? 'http' : 'https'}://${displayEndpoint(endpoint)}`),
       tls,
-      gate,
+      valve,
       decode: (path, body) => decodeGatewayCall(path, body, routes),
     }),
   );

@@ -72,8 +72,13 @@ export class RedisLockStore implements LockStore {
       return 'auxiliary';
     if (value === undefined) return undefined;
     const read: RedisRecord = {
-      ...{ system: 'redis', key, type: 'string', ttlMs, value: parseText(value) },
-      ...{ siblings: new Map(), serverTimeMs: unknown('it was not read') },
+      system: 'redis',
+      key,
+      type: 'string',
+      ttlMs,
+      value: parseText(value),
+      siblings: new Map(),
+      serverTimeMs: unknown('it was not read'),
     };
     const isLock = redisConventions.some((convention) => {
       const confidence = convention.types.includes('string') && convention.matches(read);

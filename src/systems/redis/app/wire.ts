@@ -312,9 +312,9 @@ function wasSet(options: readonly string[], isNil: boolean): boolean {
 
 export const openProxy: OpenWireProxy = async (
   server: Parameters<OpenWireProxy>[0] & AnyLogin,
-  gate,
+  valve,
   routes,
 ) => {
   const accounts = await server.readAccounts?.();
-  return tcpWireProxy(() => new RedisCodec(routes, accounts))(server, gate, routes);
+  return tcpWireProxy(() => new RedisCodec(routes, accounts))(server, valve, routes);
 };

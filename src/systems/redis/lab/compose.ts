@@ -183,7 +183,9 @@ async function askSentinel(connection: ServerConnection): Promise<Facts> {
     (one) => /down|disconnected/.test(one.get('flags') ?? '') || one.get('runid') === '',
   );
   return {
-    ...{ role: 'sentinel', path, knowsAll: true },
+    role: 'sentinel',
+    path,
+    knowsAll: true,
     peers: known.map((one) => ({ host: one.get('ip') ?? '', port: Number(one.get('port')) })),
     problem: down && `cannot reach ${down.get('ip') ?? ''}:${down.get('port') ?? ''}`,
     note: (await resolvesNames(connection)) || isIP(host) === 0 ? nameNote : undefined,

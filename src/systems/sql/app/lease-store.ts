@@ -100,9 +100,16 @@ export class LeaseStore implements LockStore, LeaseTables {
     const [dialect, connection] = [this.#dialect, this.#connection];
     const database = await dialect.describe(connection, signal);
     const shapes = await readShapes({
-      ...{ dialect, connection, database, signal, catalogue: this.#catalogue },
-      ...{ clusterId: database.clusterId, server: serverView(connection, database) },
-      ...{ readsClaims: true, readsSessions: false, readsBlockers: false },
+      dialect,
+      connection,
+      database,
+      signal,
+      catalogue: this.#catalogue,
+      clusterId: database.clusterId,
+      server: serverView(connection, database),
+      readsClaims: true,
+      readsSessions: false,
+      readsBlockers: false,
     });
     const conventions = shapes
       .flatMap((shape) => describeJobTable(shape) ?? [])

@@ -29,7 +29,7 @@ interface ProxyStages {
 }
 
 export function databaseProxy(stages: ProxyStages): OpenWireProxy {
-  return async (upstream: Parameters<OpenWireProxy>[0] & FunctionCatalog, gate) => {
+  return async (upstream: Parameters<OpenWireProxy>[0] & FunctionCatalog, valve) => {
     const { endpoint, tls } = upstream;
     await upstream.prepareProxy?.();
     const back =
@@ -40,7 +40,7 @@ export function databaseProxy(stages: ProxyStages): OpenWireProxy {
       ]));
     const decoder = await stages.openDecoder(upstream)(
       { endpoint: back?.endpoint ?? endpoint },
-      gate,
+      valve,
     );
     return {
       ...decoder,

@@ -4,7 +4,7 @@ import type { LockRef } from '../../../locks/model/lock.ts';
 import { stringToText, type Text } from '../../../base/domain/text.ts';
 import { withWitness } from '../../../locks/conventions/witness.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
-import { namesAt, withGate } from './gate.ts';
+import { namesAt, withTurnstile } from './turnstile.ts';
 import {
   forced,
   isNoLayout,
@@ -54,7 +54,7 @@ export function witnessed(
 }
 
 async function complete({ session }: FindContext, found: Found): Promise<Found> {
-  const record = await withGate(session, found.read.record, found.recognized.convention);
+  const record = await withTurnstile(session, found.read.record, found.recognized.convention);
   return { ...found, read: { ...found.read, record } };
 }
 

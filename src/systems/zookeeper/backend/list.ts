@@ -18,7 +18,7 @@ import { stringToText, type Text } from '../../../base/domain/text.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { isRefused, ifReadable } from '../client/errors.ts';
 import { witnessed } from './find.ts';
-import { isGate, withGate, withGateNames } from './gate.ts';
+import { isTurnstile, withTurnstile, withTurnstileNames } from './turnstile.ts';
 import { recognize, unclaimed, type ZooKeeperConventions } from './recognize.ts';
 import {
   bareRecord,
@@ -187,7 +187,7 @@ export async function snapshotOf(
     countOther(tally, seen.record.path, otherSigns(context, node, seen.record, query));
     return query.all ? plainNode(context, seen.record) : undefined;
   }
-  if (await isGate(session, seen.record.path, conventions)) return undefined;
+  if (await isTurnstile(session, seen.record.path, conventions)) return undefined;
   const { record, hidden } = await readContenders(
     session,
     seen,
@@ -232,8 +232,8 @@ async function readContenders(
 ): Promise<ReadRecord> {
   const read = withWaiterSessions && seen.record.children.length > 1 ? readQueue : readHolders;
   const { record, hidden } = seen.complete ? seen : await read(session, seen.record, recognized);
-  const addGate = withWaiterSessions ? withGate : withGateNames;
-  return { record: await addGate(session, record, recognized.convention), hidden };
+  const addTurnstile = withWaiterSessions ? withTurnstile : withTurnstileNames;
+  return { record: await addTurnstile(session, record, recognized.convention), hidden };
 }
 
 async function readQueue(session: ZooKeeperSession, bare: ZooKeeperRecord): Promise<ReadRecord> {

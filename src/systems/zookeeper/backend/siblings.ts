@@ -34,7 +34,7 @@ export function siblingsOf(
   { children }: ZooKeeperRecord,
   convention: ZooKeeperConvention,
 ): readonly ZooKeeperChild[] {
-  if (convention.gate !== undefined) return [];
+  if (convention.turnstile !== undefined) return [];
   return children.filter(
     ({ name }) => convention.contender(name) === undefined && convention.helper?.(name) !== true,
   );

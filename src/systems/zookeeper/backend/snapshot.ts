@@ -196,7 +196,7 @@ export function nodeOf(
   if (name === undefined) return undefined;
   return (
     childNamed(record.children, name) ??
-    childNamed(record.gate?.children ?? [], name) ??
+    childNamed(record.turnstile?.children ?? [], name) ??
     (record.node.name === name ? record.node : undefined)
   );
 }

@@ -29,7 +29,7 @@ export function withWatches(snapshot: LockSnapshot, queue: WatchedQueue): LockSn
   const list = snapshot.waiters.list.map((waiter): Waiter => {
     const before = predecessors.get(waiter.record);
     const seen = watchOf(childNamed(children, waiter.record)?.ephemeralOwner, before);
-    const forAnyPermit = before === undefined || queue.record.gate === undefined;
+    const forAnyPermit = before === undefined || queue.record.turnstile === undefined;
     if (seen === 'nothing' && snapshot.mode === 'semaphore' && forAnyPermit) {
       return { watches: childrenWatched, ...waiter };
     }
@@ -54,7 +54,7 @@ function waitingHolderNotes(
   [first, ...behind]: readonly Contender[],
   watchOf: WatchFinder,
 ): readonly LockNote[] {
-  if (first === undefined || record.gate !== undefined) return [];
+  if (first === undefined || record.turnstile !== undefined) return [];
   const { ephemeralOwner: session, name } = first.node;
   // The watch may be that of another thread, or of a cache that watches every node.
   if (behind.some(({ node }) => node.ephemeralOwner === session)) return [];
@@ -76,23 +76,23 @@ type WatchFinder = (
   preferred: Text | undefined,
 ) => Text | 'nothing' | undefined;
 
-/** If the lock has a gate, its waiters watch each other there. */
+/** If the lock has a turnstile, its waiters watch each other there. */
 function contendersOf({ record, convention }: WatchedQueue): {
   readonly parent: Text;
   readonly children: ZooKeeperRecord['children'];
   readonly read: ZooKeeperConvention['contender'];
 } {
-  const { gate } = convention;
-  return record.gate === undefined || gate === undefined
+  const { turnstile } = convention;
+  return record.turnstile === undefined || turnstile === undefined
     ? { parent: record.path, children: record.children, read: (name) => convention.contender(name) }
     : {
-        parent: record.gate.path,
-        children: record.gate.children,
-        read: (name) => gate.contender(name),
+        parent: record.turnstile.path,
+        children: record.turnstile.children,
+        read: (name) => turnstile.contender(name),
       };
 }
 
-/** A semaphore waiter that is first at the gate, or has no gate, watches all permits. */
+/** A semaphore waiter that is first at the turnstile, or has no turnstile, watches all permits. */
 const childrenWatched = unknown(
   "cannot check this waiter's watch, because ZooKeeper does not list child watches",
 );

@@ -66,7 +66,9 @@ export function openZooKeeperBackend(
     follow: (query) =>
       followLocks(
         {
-          ...{ target, conventions, requestTimeoutMs: options.requestTimeoutMs },
+          target,
+          conventions,
+          requestTimeoutMs: options.requestTimeoutMs,
           context: async (signal) => {
             const { session, server } = await context(signal);
             return { session, server, conventions, admit: () => Promise.resolve() };

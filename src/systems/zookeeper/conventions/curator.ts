@@ -104,10 +104,10 @@ export const curatorSemaphore: ZooKeeperConvention = {
   ...lease,
   nameOf: (path) => before(path, leases),
   pathOf: (name) => parseText(`${name === '/' ? '' : name}${leases}`),
-  gate: {
+  turnstile: {
     pathFor: (path) => parseText(`${before(path, leases) ?? path}${locks}`),
-    semaphoreAt: (gate) => {
-      const name = before(gate, locks);
+    semaphoreAt: (turnstile) => {
+      const name = before(turnstile, locks);
       return name === undefined ? undefined : parseText(`${name}${leases}`);
     },
     contender: (child) => mutex.contender(child),
@@ -115,7 +115,7 @@ export const curatorSemaphore: ZooKeeperConvention = {
   decode: (record) =>
     decodePermits(record, {
       contender: (child) => lease.contender(child),
-      gateContender: (child) => mutex.contender(child),
+      turnstileContender: (child) => mutex.contender(child),
       capacity:
         'the total number of permits is not stored on the server, so all clients must use the same limit',
       waitsWithNode: true,

@@ -33,7 +33,7 @@ export const kazooLock: ZooKeeperConvention = {
 };
 
 const permitName = /^[0-9a-f]{32}$/;
-const gateSuffix = '-__lock__';
+const turnstileSuffix = '-__lock__';
 
 export const kazooSemaphore: ZooKeeperConvention = {
   id: 'kazoo-semaphore',
@@ -44,10 +44,12 @@ export const kazooSemaphore: ZooKeeperConvention = {
   uniqueNames: true,
   contender: permit,
   needsData: ({ children }) => children.some(({ name }) => permitName.test(name)),
-  gate: {
-    pathFor: (path) => parseText(path + gateSuffix),
-    semaphoreAt: (gate) =>
-      gate.endsWith(gateSuffix) ? parseText(gate.slice(0, -gateSuffix.length)) : undefined,
+  turnstile: {
+    pathFor: (path) => parseText(path + turnstileSuffix),
+    semaphoreAt: (turnstile) =>
+      turnstile.endsWith(turnstileSuffix)
+        ? parseText(turnstile.slice(0, -turnstileSuffix.length))
+        : undefined,
     contender: (child) => queue.contender(child),
   },
   matches: (record) =>
@@ -57,7 +59,7 @@ export const kazooSemaphore: ZooKeeperConvention = {
   decode: (record) =>
     decodePermits(record, {
       contender: permit,
-      gateContender: (child) => queue.contender(child),
+      turnstileContender: (child) => queue.contender(child),
       capacity: /^\d+$/.test(record.node.data)
         ? `the semaphore has ${record.node.data} permits in total`
         : 'the znode does not store the total number of permits',

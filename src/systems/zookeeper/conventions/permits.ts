@@ -1,5 +1,5 @@
 /**
- * Semaphores with one node per permit. Clients queue at a gate lock first, so the gate determines
+ * Semaphores with one node per permit. Clients queue at a turnstile lock first, so the turnstile determines
  * the order of waiters. The order of permits is irrelevant.
  */
 import { known, unknown } from '../../../base/domain/known.ts';
@@ -21,10 +21,10 @@ import type { ContenderName, ZooKeeperRecord } from './types.ts';
 
 export interface PermitsLayout {
   contender(child: Text): ContenderName | undefined;
-  gateContender(child: Text): ContenderName | undefined;
+  turnstileContender(child: Text): ContenderName | undefined;
   /** A description of the total number of permits. */
   readonly capacity: string;
-  /** The gate's holder creates its permit node before a permit is available. */
+  /** The turnstile's holder creates its permit node before a permit is available. */
   readonly waitsWithNode?: true;
 }
 
@@ -42,23 +42,23 @@ export function decodePermits(record: ZooKeeperRecord, layout: PermitsLayout): D
     waiters,
     fence: fenceOf(permits),
     heldForMs: unknown('ZooKeeper does not record when a permit was taken'),
-    helpers: record.gate === undefined ? [] : [record.gate.path],
+    helpers: record.turnstile === undefined ? [] : [record.turnstile.path],
     notes: [...notesOf(permits, waiting, layout.capacity), ...queueNotes(permits)],
     weakOwner: permits.some(({ node }) => isWeakOwner(node)),
   };
 }
 
 /**
- * Finds the gate holder's pending permit: the newest permit node, if that session created it after
- * its gate node. A sole permit node is never pending.
+ * Finds the turnstile holder's pending permit: the newest permit node, if that session created it after
+ * its turnstile node. A sole permit node is never pending.
  */
 function earlyNode(
   nodes: readonly Contender[],
-  { gate }: ZooKeeperRecord,
+  { turnstile }: ZooKeeperRecord,
   layout: PermitsLayout,
 ): Contender | undefined {
-  if (gate === undefined || nodes.length < 2) return undefined;
-  const first = orderContenders(gate, (name) => layout.gateContender(name))[0]?.node;
+  if (turnstile === undefined || nodes.length < 2) return undefined;
+  const first = orderContenders(turnstile, (name) => layout.turnstileContender(name))[0]?.node;
   const latest = nodes.reduce((a, b) => (a.node.czxid > b.node.czxid ? a : b));
   return first?.ephemeralOwner === latest.node.ephemeralOwner && first.czxid < latest.node.czxid
     ? latest
@@ -70,14 +70,14 @@ function waitersAt(
   layout: PermitsLayout,
   early: Contender | undefined,
 ): Waiters {
-  if (record.gate === undefined) {
+  if (record.turnstile === undefined) {
     return {
       kind: 'unknown',
       reason:
         "the semaphore's queue znode was skipped or is unreadable; run `fencepost show` with an account that can read it",
     };
   }
-  const queue = orderContenders(record.gate, (name) => layout.gateContender(name));
+  const queue = orderContenders(record.turnstile, (name) => layout.turnstileContender(name));
   const list = queue.map((one, index) => toWaiter(one, index + 1));
   const [head, ...rest] = list;
   return early === undefined || head === undefined

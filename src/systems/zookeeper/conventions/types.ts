@@ -13,8 +13,8 @@ export interface ZooKeeperRecord extends Witnessed {
   readonly node: ZooKeeperChild;
   readonly cversion: number;
   readonly children: readonly ZooKeeperChild[];
-  /** The lock at which waiters queue, where the convention has a gate and it was read. */
-  readonly gate?: { readonly path: Text; readonly children: readonly ZooKeeperChild[] };
+  /** The lock at which waiters queue, where the convention has a turnstile and it was read. */
+  readonly turnstile?: { readonly path: Text; readonly children: readonly ZooKeeperChild[] };
   /** The local time of the read in epoch ms, if recorded. ZooKeeper does not report its clock. */
   readonly readAtMs?: number;
 }
@@ -59,19 +59,19 @@ export interface ZooKeeperConvention extends Convention<ZooKeeperRecord> {
   /** The inverse of `nameOf`. */
   pathOf?(name: Text): Text;
   /** Semaphores: another lock is taken first, so its contenders are the waiters of this one. */
-  readonly gate?: ZooKeeperGate;
+  readonly turnstile?: ZooKeeperTurnstile;
   /** Data that frees the lock: written conditionally, as the library does, instead of deleting. */
   readonly freedBy?: Text;
   /** Shown in the release plan. */
   readonly warnings?: readonly string[];
 }
 
-/** A gate is not listed separately while its semaphore exists. */
-export interface ZooKeeperGate {
-  /** Path of the gate of the semaphore at `path`. */
+/** A turnstile is not listed separately while its semaphore exists. */
+export interface ZooKeeperTurnstile {
+  /** Path of the turnstile of the semaphore at `path`. */
   pathFor(path: Text): Text;
-  /** The path of the gate's semaphore, or undefined if `gate` is not a gate path. */
-  semaphoreAt(gate: Text): Text | undefined;
+  /** The path of the turnstile's semaphore, or undefined if `turnstile` is not a turnstile path. */
+  semaphoreAt(turnstile: Text): Text | undefined;
   contender(child: Text): ContenderName | undefined;
 }
 

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { displayEndpoint } from '../../../../src/base/domain/target.ts';
 import { openProxyGroup } from '../../../../src/chaos/proxy/proxy-group.ts';
-import type { RequestGate, WireReply } from '../../../../src/chaos/proxy/wire.ts';
+import type { RequestValve, WireReply } from '../../../../src/chaos/proxy/wire.ts';
 import { openProxy } from '../../../../src/systems/etcd/app/proxy.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
 import { useLab } from '../../../helpers/servers.ts';
@@ -9,9 +9,9 @@ import { useLab } from '../../../helpers/servers.ts';
 const lab = useLab({ system: 'etcd' });
 const key = (name: string) => Buffer.from(name).toString('base64');
 
-async function gateway(overrides: Partial<RequestGate> = {}) {
+async function gateway(overrides: Partial<RequestValve> = {}) {
   const replies: [string, WireReply | undefined][] = [];
-  const gate: RequestGate = {
+  const valve: RequestValve = {
     admit: ({ text }) =>
       Promise.resolve((reply) => {
         replies.push([text, reply]);
@@ -22,7 +22,7 @@ async function gateway(overrides: Partial<RequestGate> = {}) {
   };
   const { seeds, listeners } = await openProxyGroup(
     { seeds: parseTarget(lab.target).endpoints },
-    gate,
+    valve,
     (one, routes) => openProxy({ endpoint: routes.server }, one, routes),
   );
   onTestFinished(async () => {

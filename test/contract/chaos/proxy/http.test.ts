@@ -11,7 +11,7 @@ import { hostFor } from '../../../../src/chaos/proxy/http-addresses.ts';
 import { startHttpProxy } from '../../../../src/chaos/proxy/http-proxy.ts';
 import { listenOnLoopback } from '../../../../src/chaos/proxy/listen.ts';
 import { makeAuthority, makeCertificate } from '../../../helpers/certificates.ts';
-import { gated, injectedError } from './fake-gate.ts';
+import { gated, injectedError } from './fake-valve.ts';
 
 /** `?to=` redirects. Any other request is recorded. A WebSocket at /ws greets, and records its bytes. */
 async function start(secure = false) {
@@ -45,8 +45,8 @@ async function start(secure = false) {
   const listener = await listenOnLoopback(server);
   onTestFinished(() => listener.close());
   const upstream = new URL(`${secure ? 'https' : 'http'}://127.0.0.1:${listener.endpoint.port}`);
-  const { gate, address } = await gated((gate) =>
-    startHttpProxy({ upstream, gate, tls: { ca: authority.cert } }),
+  const { valve, address } = await gated((valve) =>
+    startHttpProxy({ upstream, valve, tls: { ca: authority.cert } }),
   );
   const post = (path: string) =>
     fetch(`http://${address}${path}`, { method: 'POST', body: 'order' });
@@ -54,7 +54,7 @@ async function start(secure = false) {
     http
       .request(`http://${address}${path}`, { method: body === undefined ? 'GET' : 'POST', headers })
       .end(body);
-  return { gate, address, upstream, received, post, send };
+  return { valve, address, upstream, received, post, send };
 }
 
 const responseOf = async (request: http.ClientRequest) =>
@@ -62,30 +62,30 @@ const responseOf = async (request: http.ClientRequest) =>
 const webSocket = { connection: 'Upgrade', upgrade: 'websocket' };
 
 it('fails a request with 503', async () => {
-  const { gate, post, received } = await start();
-  gate.failNext('POST');
+  const { valve, post, received } = await start();
+  valve.failNext('POST');
   const failed = await post('/a');
   expect([failed.status, await failed.text()]).toEqual([503, expect.stringMatching(injectedError)]);
   await post('/b');
-  expect([gate.injected, received]).toEqual([['POST /a'], ['/b order']]);
+  expect([valve.injected, received]).toEqual([['POST /a'], ['/b order']]);
 });
 
 it('marks health checks as setup', async () => {
-  const { gate, post, send } = await start();
+  const { valve, post, send } = await start();
   for (const path of ['/actuator/health', '/readyz', '/orders/7/status'])
     await responseOf(send(path, {}));
   await post('/health');
-  expect(gate.exchanges.map(({ request }) => request.setup)).toEqual([true, true, false, false]);
+  expect(valve.exchanges.map(({ request }) => request.setup)).toEqual([true, true, false, false]);
 });
 
 it.each([false, true])(
   'keeps Host, and keeps a redirected write on the proxy (TLS: %s)',
   async (secure) => {
-    const { gate, address, upstream, post, send } = await start(secure);
+    const { valve, address, upstream, post, send } = await start(secure);
     const { protocol, host, port } = upstream;
     for (const to of [host, `localhost:${port}`, address])
       expect(await (await post(`/charges?to=${protocol}//${to}/v2`)).text()).toBe(address);
-    expect(gate.exchanges.filter(({ request }) => request.text === 'POST /v2')).toHaveLength(3);
+    expect(valve.exchanges.filter(({ request }) => request.text === 'POST /v2')).toHaveLength(3);
     expect(await text(await responseOf(send('/', { host: 'tenant.test' })))).toBe('tenant.test');
   },
 );
@@ -102,18 +102,18 @@ it.each([
 });
 
 it('stops a write that is redirected to another server', async () => {
-  const [{ gate, post }, other] = [await start(), await start()];
+  const [{ valve, post }, other] = [await start(), await start()];
   await expect(post(`/charges?to=${other.upstream.href}`)).rejects.toThrow();
-  expect([gate.problems.length, other.received]).toEqual([1, []]);
+  expect([valve.problems.length, other.received]).toEqual([1, []]);
 });
 
 it.each(['POST /charges', 'POST /v2', 'POST /*'])(
   'counts a redirected %s once',
   async (request) => {
-    const { gate, post } = await start();
+    const { valve, post } = await start();
     const charge = async () => {
       await post('/charges?to=/v2');
-      return gate.exchanges.map((one) => ({
+      return valve.exchanges.map((one) => ({
         ...new Trace().add('A', 'api', one.request, true),
         ...one,
       }));
@@ -133,8 +133,8 @@ it('declines an offer of HTTP/2, and forwards the body', async () => {
   expect(received).toEqual(['/echo a', '/echo b']);
 });
 
-it('relays a WebSocket, and passes its messages through the gate', async () => {
-  const { gate, send, received } = await start();
+it('relays a WebSocket, and passes its messages through the valve', async () => {
+  const { valve, send, received } = await start();
   const refused = await responseOf(send('/other', webSocket));
   expect([refused.statusCode, await text(refused)]).toEqual([403, 'no']);
 
@@ -150,22 +150,22 @@ it('relays a WebSocket, and passes its messages through the gate', async () => {
   for await (const chunk of socket) {
     replies += String(chunk);
     if (!replies.endsWith('ok')) continue;
-    gate.failNext('WebSocket');
+    valve.failNext('WebSocket');
     socket.write(message('second'));
   }
   expect(replies).toMatch(/hi.*ok.*fencepost injected/s);
-  expect([received, gate.injected]).toEqual([['first'], ['WebSocket message /ws']]);
+  expect([received, valve.injected]).toEqual([['first'], ['WebSocket message /ws']]);
 });
 
 it.each(['server', 'stub'])('tells long bodies to a %s apart by their end', async (kind) => {
   const server = await start();
   const stub = { status: 200, headers: {}, body: '' };
-  const { gate, address } =
-    kind === 'server' ? server : await gated((gate) => startHttpProxy({ upstream: stub, gate }));
+  const { valve, address } =
+    kind === 'server' ? server : await gated((valve) => startHttpProxy({ upstream: stub, valve }));
   const long = 'a'.repeat(2 ** 20);
   const bodies = ['short', `${long}1`, `${long}2`, `${long}1`];
   for (const body of bodies) await fetch(`http://${address}/send`, { method: 'POST', body });
-  const facts = gate.exchanges.map(({ request }) => request.http);
+  const facts = valve.exchanges.map(({ request }) => request.http);
   const digests = facts.map((one) => one?.digest);
   expect(digests.map((digest) => digests.indexOf(digest))).toEqual([0, 1, 2, 1]);
   expect(facts.map((one) => one?.body)).toEqual(['short', undefined, undefined, undefined]);
@@ -173,10 +173,10 @@ it.each(['server', 'stub'])('tells long bodies to a %s apart by their end', asyn
 });
 
 it('refuses a body beyond the limit as soon as its length is announced', async () => {
-  const { gate, address, received } = await start();
+  const { valve, address, received } = await start();
   const headers = { 'content-length': 300e6 };
   const request = http.request(`http://${address}/send`, { method: 'POST', headers });
   request.flushHeaders();
   await once(request, 'error');
-  expect([gate.problems, received]).toEqual([['oversized request'], []]);
+  expect([valve.problems, received]).toEqual([['oversized request'], []]);
 });

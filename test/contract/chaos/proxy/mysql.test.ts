@@ -2,53 +2,53 @@ import mysql from 'mysql2/promise';
 import { expect, it, onTestFinished } from 'vitest';
 import { openProxy } from '../../../../src/systems/sql/mysql/app/proxy.ts';
 import { useLab } from '../../../helpers/servers.ts';
-import { injectedError, proxyTo } from './fake-gate.ts';
+import { injectedError, proxyTo } from './fake-valve.ts';
 
 const lab = useLab({ system: 'mysql' });
 
 async function connect() {
-  const { gate, url } = await proxyTo(lab.target, openProxy);
+  const { valve, url } = await proxyTo(lab.target, openProxy);
   const db = await mysql.createConnection({ uri: url, rowsAsArray: true });
   onTestFinished(() => db.end());
   await db.query('CREATE TEMPORARY TABLE t (n int) ENGINE = InnoDB');
-  gate.exchanges.length = 0;
+  valve.exchanges.length = 0;
   const rows = async () => ((await db.query('SELECT n FROM t'))[0] as unknown[][]).flat();
-  return { gate, db, rows };
+  return { valve, db, rows };
 }
 
 it.each(['query', 'execute'] as const)('fails only the statement of a %s', async (method) => {
-  const { gate, db, rows } = await connect();
+  const { valve, db, rows } = await connect();
   const add = (n: number) =>
     method === 'query'
       ? db.query('INSERT INTO t VALUES (?)', [n])
       : db.execute('INSERT INTO t VALUES (?)', [n]);
   await db.query('BEGIN');
   await db.query('REPLACE INTO t VALUES (1)');
-  gate.failNext('INSERT');
+  valve.failNext('INSERT');
   await expect(add(2)).rejects.toMatchObject({
     errno: 1205,
     message: expect.stringMatching(injectedError) as unknown,
   });
-  expect(gate.exchanges.at(-1)?.reply).toMatchObject({ injected: true, uncommitted: true });
+  expect(valve.exchanges.at(-1)?.reply).toMatchObject({ injected: true, uncommitted: true });
   await add(3);
   await db.query('COMMIT');
   expect(await rows()).toEqual([1, 3]);
 });
 
 it('rolls back the transaction of a failed COMMIT', async () => {
-  const { gate, db, rows } = await connect();
+  const { valve, db, rows } = await connect();
   await db.query('BEGIN');
   await db.query('INSERT INTO t VALUES (1)');
-  gate.failNext('COMMIT');
+  valve.failNext('COMMIT');
   await expect(db.commit()).rejects.toMatchObject({ errno: 1213, sqlState: '40001' });
-  expect(gate.exchanges.at(-1)?.reply).not.toHaveProperty('uncommitted');
+  expect(valve.exchanges.at(-1)?.reply).not.toHaveProperty('uncommitted');
   expect(await rows()).toEqual([]);
 });
 
 it('sees a write in an executable comment', async () => {
-  const { gate, db, rows } = await connect();
+  const { valve, db, rows } = await connect();
   await db.query("/*!50000 INSERT INTO t VALUES (length('*/secret')) */");
-  expect(gate.exchanges).toMatchObject([
+  expect(valve.exchanges).toMatchObject([
     {
       request: { text: 'INSERT INTO t VALUES (length(?))', effect: 'write' },
       reply: { text: '1 row' },
@@ -58,8 +58,8 @@ it('sees a write in an executable comment', async () => {
 });
 
 it('takes the rows that a write returns for those that it wrote', async () => {
-  const { gate, db } = await connect();
+  const { valve, db } = await connect();
   await db.query('INSERT INTO t VALUES (1) RETURNING n');
   await db.query('DELETE FROM t WHERE n = 2 RETURNING n');
-  expect(gate.exchanges.map(({ reply }) => reply?.effect)).toEqual(['wrote', 'wrote-nothing']);
+  expect(valve.exchanges.map(({ reply }) => reply?.effect)).toEqual(['wrote', 'wrote-nothing']);
 });

@@ -3,18 +3,18 @@ import { serialize } from 'pg-protocol';
 import { expect, it, onTestFinished } from 'vitest';
 import { openProxy } from '../../../../src/systems/sql/postgres/app/proxy.ts';
 import { useLab } from '../../../helpers/servers.ts';
-import { injectedError, proxyTo } from './fake-gate.ts';
+import { injectedError, proxyTo } from './fake-valve.ts';
 
 const lab = useLab({ system: 'postgres' });
 const failure = { code: '40001', message: expect.stringMatching(injectedError) as unknown };
 
 async function connect() {
-  const { gate, url } = await proxyTo(lab.target, openProxy);
+  const { valve, url } = await proxyTo(lab.target, openProxy);
   const db = new pg.Client(url);
   await db.connect();
   onTestFinished(() => db.end());
   await db.query('CREATE TEMP TABLE t (n int)');
-  gate.exchanges.length = 0;
+  valve.exchanges.length = 0;
   const rows = async () => (await db.query<{ n: number }>('TABLE t')).rows.map(({ n }) => n);
   /** Sends messages that end in a Sync, as a pipelining client does. Resolves with the responses. */
   const pipeline = (...messages: Buffer[]) =>
@@ -36,7 +36,7 @@ async function connect() {
       });
       connection.stream.write(Buffer.concat(messages));
     });
-  return { gate, db, rows, pipeline };
+  return { valve, db, rows, pipeline };
 }
 
 const execute = (text: string) =>
@@ -45,13 +45,13 @@ const insert = (n: number) => execute(`INSERT INTO t VALUES (${n})`);
 const [flush, sync] = [serialize.flush(), serialize.sync()];
 
 it('aborts the transaction of a failed statement', async () => {
-  const { gate, db, rows } = await connect();
+  const { valve, db, rows } = await connect();
   await db.query('BEGIN; INSERT INTO t VALUES (1)');
-  gate.failNext('UPDATE');
+  valve.failNext('UPDATE');
   await expect(db.query('UPDATE t SET n = 2')).rejects.toMatchObject(failure);
   // The driver rejects at ErrorResponse, but the reply ends only with ReadyForQuery.
   await expect
-    .poll(() => gate.exchanges[1]?.reply)
+    .poll(() => valve.exchanges[1]?.reply)
     .toMatchObject({ injected: true, uncommitted: true });
   await expect(rows()).rejects.toMatchObject({ code: '25P02' });
   expect(await db.query('COMMIT')).toMatchObject({ command: 'ROLLBACK' });
@@ -61,12 +61,12 @@ it('aborts the transaction of a failed statement', async () => {
 it.each([{ text: 'COMMIT' }, { text: 'END', name: 'end' }])(
   'ends the transaction of a failed $text',
   async (commit) => {
-    const { gate, db, rows } = await connect();
+    const { valve, db, rows } = await connect();
     await db.query('BEGIN; INSERT INTO t VALUES (1)');
-    gate.failNext(commit.text);
+    valve.failNext(commit.text);
     await expect(db.query(commit)).rejects.toMatchObject(failure);
     expect(await rows()).toEqual([]);
-    expect(gate.exchanges.slice(1).map(({ reply }) => reply)).toEqual([
+    expect(valve.exchanges.slice(1).map(({ reply }) => reply)).toEqual([
       {
         text: 'injected error',
         status: 'rejected',
@@ -80,9 +80,9 @@ it.each([{ text: 'COMMIT' }, { text: 'END', name: 'end' }])(
 );
 
 it('keeps the statement that a failed request prepared', async () => {
-  const { gate, db, rows } = await connect();
+  const { valve, db, rows } = await connect();
   const add = (n: number) => db.query({ name: 'add', text: 'INSERT INTO t VALUES ($1)' }, [n]);
-  gate.failNext('INSERT');
+  valve.failNext('INSERT');
   await expect(add(1)).rejects.toMatchObject(failure);
   await add(2);
   expect(await rows()).toEqual([2]);
@@ -106,11 +106,11 @@ it.each([
     ['BEGIN', 'INSERT 0 1', '40001', 'I'],
   ],
 ])('fails %s in a pipeline', async (text, messages, responses) => {
-  const { gate, db, rows, pipeline } = await connect();
-  gate.failNext(text);
+  const { valve, db, rows, pipeline } = await connect();
+  valve.failNext(text);
   expect(await pipeline(...messages)).toEqual(responses);
-  expect(gate.injected).toHaveLength(1);
-  const done = gate.exchanges.filter(({ reply }) => reply?.status === 'accepted');
+  expect(valve.injected).toHaveLength(1);
+  const done = valve.exchanges.filter(({ reply }) => reply?.status === 'accepted');
   expect(done.filter(({ reply }) => reply?.uncommitted !== true)).toEqual([]);
   await db.query('COMMIT');
   expect(await rows()).toEqual([]);
@@ -120,20 +120,20 @@ it.each([
   ['Sync', [sync]],
   ['SELECT * FROM t WHERE ?', [execute('SELECT * FROM t WHERE false'), sync]],
 ])('reports that a flushed write is committed by %s', async (text, messages) => {
-  const { gate, pipeline } = await connect();
+  const { valve, pipeline } = await connect();
   await pipeline(insert(1), flush, ...messages);
-  expect(gate.exchanges).toMatchObject([
+  expect(valve.exchanges).toMatchObject([
     { reply: { status: 'accepted', uncommitted: true } },
     { request: { text, effect: 'write' }, reply: { status: 'accepted' } },
   ]);
-  expect(gate.exchanges[1]?.reply).not.toHaveProperty('uncommitted');
+  expect(valve.exchanges[1]?.reply).not.toHaveProperty('uncommitted');
 });
 
 it('stays in the transaction after a flushed ROLLBACK TO', async () => {
-  const { gate, pipeline } = await connect();
+  const { valve, pipeline } = await connect();
   const statements = ['BEGIN', 'SAVEPOINT s', 'ROLLBACK TO s', 'ROLLBACK'];
   await pipeline(...statements.flatMap((text) => [execute(text), flush]), sync);
-  expect(gate.exchanges.map(({ reply }) => reply?.uncommitted)).toEqual([
+  expect(valve.exchanges.map(({ reply }) => reply?.uncommitted)).toEqual([
     true,
     true,
     true,
@@ -142,14 +142,17 @@ it('stays in the transaction after a flushed ROLLBACK TO', async () => {
 });
 
 it('decodes and fails a large-object call', async () => {
-  const { gate, db, pipeline } = await connect();
+  const { valve, db, pipeline } = await connect();
   // lo_creat(-1), with a binary argument and result.
   const call = Buffer.from(
     '46' + '00000018' + '000003bd' + '000100010001' + '00000004ffffffff' + '0001',
     'hex',
   );
-  gate.failNext('lo_creat');
+  valve.failNext('lo_creat');
   expect(await pipeline(call)).toEqual(['40001', 'I']);
   expect(await db.query('TABLE pg_largeobject_metadata')).toMatchObject({ rowCount: 0 });
-  expect(gate.exchanges[0]?.request).toMatchObject({ text: 'SELECT lo_creat(?)', effect: 'write' });
+  expect(valve.exchanges[0]?.request).toMatchObject({
+    text: 'SELECT lo_creat(?)',
+    effect: 'write',
+  });
 });

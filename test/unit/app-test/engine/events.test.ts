@@ -51,7 +51,7 @@ it('an error of a proxy ends a wait for an event', async () => {
   await trial.holdA();
   trial.programs.get('A')?.connect();
   void sleep(12).then(() => {
-    trial.executor.instance('A').gate.forChannel('db').undecodable('TLS');
+    trial.executor.instance('A').valve.forChannel('db').undecodable('TLS');
   });
   await expect(trial.apply({ type: 'crash', instance: 'A' })).rejects.toMatchObject({
     problem: { code: 'undecodable-traffic' },
@@ -59,14 +59,14 @@ it('an error of a proxy ends a wait for an event', async () => {
   expect(performance.now()).toBe(17);
 });
 
-it('a gate leaves no listener on a held connection, which may serve further trials', async () => {
+it('a valve leaves no listener on a held connection, which may serve further trials', async () => {
   const trial = new VirtualTrial({ A: () => Promise.resolve() });
   await trial.start('A', before(write));
-  const { gate } = trial.executor.instance('A');
+  const { valve } = trial.executor.instance('A');
   const socket = trial.programs.get('A')?.socket;
-  const admitted = gate.forChannel('db').admit({ text: write, effect: 'write' }, socket);
+  const admitted = valve.forChannel('db').admit({ text: write, effect: 'write' }, socket);
   expect(socket?.listenerCount('close')).toBe(1);
-  gate.close();
+  valve.close();
   await admitted;
   expect([socket?.listenerCount('end'), socket?.listenerCount('close')]).toEqual([0, 0]);
 });

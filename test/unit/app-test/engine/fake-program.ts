@@ -1,7 +1,7 @@
-/** A lock server and a program in memory. The program sends its requests through a real gate. */
+/** A lock server and a program in memory. The program sends its requests through a real valve. */
 import { Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
-import type { GateSwitch } from '../../../../src/app-test/instance/gate-switch.ts';
+import type { ValveSwitch } from '../../../../src/app-test/instance/valve-switch.ts';
 import type { LockEntry, LockStore } from '../../../../src/chaos/services/services.ts';
 import { Trace } from '../../../../src/app-test/traffic/trace.ts';
 import type { WireReply, WireRequest } from '../../../../src/chaos/proxy/wire.ts';
@@ -65,12 +65,12 @@ export class FakeProgram {
   readonly socket = new PassThrough() as unknown as Socket;
   /** The owner token of its locks. */
   readonly #token: string;
-  readonly #gates: GateSwitch;
+  readonly #valves: ValveSwitch;
   readonly #server: FakeLockServer;
 
-  constructor(token: string, gates: GateSwitch, server: FakeLockServer) {
+  constructor(token: string, valves: ValveSwitch, server: FakeLockServer) {
     this.#token = token;
-    this.#gates = gates;
+    this.#valves = valves;
     this.#server = server;
   }
 
@@ -79,22 +79,22 @@ export class FakeProgram {
   }
 
   connect(): void {
-    this.#gates.forChannel('db').connected(this.socket);
+    this.#valves.forChannel('db').connected(this.socket);
   }
 
   subscribe(): void {
-    void this.#gates.forChannel('lock').subscribing(new Socket());
+    void this.#valves.forChannel('lock').subscribing(new Socket());
   }
 
   /** @returns the text of the reply */
   async send(text: string, { execute, ...more }: SendOptions = {}): Promise<string> {
-    const gate = this.#gates.forChannel(channelOf(text));
+    const valve = this.#valves.forChannel(channelOf(text));
     const effect = /^(?:SELECT|LPOP) /.test(text) ? 'read' : 'write';
     const request: WireRequest = { text, effect, ...more };
-    const complete = await gate.admit(request);
+    const complete = await valve.admit(request);
     if (complete === undefined) return new Promise(() => undefined);
     await sleep(latencyMs);
-    const result = gate.fails(request)
+    const result = valve.fails(request)
       ? ({ text: 'error', status: 'rejected', injected: true } as const)
       : await execute?.();
     const reply = { text: 'ok', status: 'accepted', ...result } as const;

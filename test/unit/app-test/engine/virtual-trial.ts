@@ -1,4 +1,4 @@
-/** The real engine, gates and lock tracker on a virtual clock. Only processes and servers are fakes. */
+/** The real engine, valves and lock tracker on a virtual clock. Only processes and servers are fakes. */
 import { Secrets } from '../../../../src/app-test/testbed/secrets.ts';
 import { KnownEnds } from '../../../../src/app-test/testbed/known-ends.ts';
 import { expect, onTestFinished, vi } from 'vitest';
@@ -12,7 +12,7 @@ import type { Testbed } from '../../../../src/app-test/testbed/testbed.ts';
 import type { AppSpec } from '../../../../src/app-test/file/schema.ts';
 import * as actions from '../../../../src/app-test/instance/actions.ts';
 import * as processes from '../../../../src/app-test/instance/app-process.ts';
-import { GateSwitch } from '../../../../src/app-test/instance/gate-switch.ts';
+import { ValveSwitch } from '../../../../src/app-test/instance/valve-switch.ts';
 import type { TimingProfile } from '../../../../src/app-test/instance/profile.ts';
 import type { Action, Breakpoint, Condition } from '../../../../src/app-test/record/action.ts';
 import type { TrialState } from '../../../../src/app-test/strategies/state.ts';
@@ -170,16 +170,16 @@ export class VirtualTrial {
       return program && (this.#setup[name] ?? this.#setup.A)(program);
     };
     const spies = [
-      vi.spyOn(processes, 'startProcess').mockImplementation((testbed, name, gate) => {
-        const gates = new GateSwitch(gate);
-        const program = new FakeProgram(name, gates, this.server);
+      vi.spyOn(processes, 'startProcess').mockImplementation((testbed, name, valve) => {
+        const valves = new ValveSwitch(valve);
+        const program = new FakeProgram(name, valves, this.server);
         this.programs.set(name, program);
         if (testbed.file.app.trigger === undefined) void run(name, name);
         const process = {
           testbed,
           variables: { name },
           program,
-          gates,
+          valves,
           sessions: [],
           divide: vi.fn(),
         };

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { pointText } from '../../../../src/chaos/model/app-report.ts';
+import { pointText } from '../../../../src/chaos/model/trial-names.ts';
 import { shortRequest } from '../../../../src/chaos/model/short-request.ts';
 
 const columns = 'name, priority, data, state, '.repeat(40);

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { openProxyGroup } from '../../../../src/chaos/proxy/proxy-group.ts';
-import type { RequestGate, WireRequest } from '../../../../src/chaos/proxy/wire.ts';
+import type { RequestValve, WireRequest } from '../../../../src/chaos/proxy/wire.ts';
 
 it('asks whether to fail the same copy of a request that it admitted', async () => {
   const admitted = new Set<WireRequest>();
-  const gates: RequestGate[] = [];
+  const valves: RequestValve[] = [];
   await openProxyGroup(
     {
       seeds: [
@@ -21,8 +21,8 @@ it('asks whether to fail the same copy of a request that it admitted', async () 
       fails: (request) => admitted.has(request),
       undecodable: () => undefined,
     },
-    (gate, { server }) => {
-      gates.push(gate);
+    (valve, { server }) => {
+      valves.push(valve);
       return Promise.resolve({
         endpoint: server,
         refuse: () => 0,
@@ -30,9 +30,9 @@ it('asks whether to fail the same copy of a request that it admitted', async () 
       });
     },
   );
-  for (const gate of gates) {
+  for (const valve of valves) {
     const request = { text: 'SET a', effect: 'write' } as const;
-    await gate.admit(request);
-    expect(gate.fails?.(request)).toBe(true);
+    await valve.admit(request);
+    expect(valve.fails?.(request)).toBe(true);
   }
 });

@@ -1,6 +1,6 @@
 import { Socket } from 'node:net';
 import { expect, it, vi } from 'vitest';
-import { InstanceGate } from '../../../../src/app-test/instance/gate.ts';
+import { InstanceValve } from '../../../../src/app-test/instance/valve.ts';
 import { emptyStore } from '../../../../src/app-test/testbed/servers.ts';
 import { joinScopes } from '../../../../src/app-test/lock/grant.ts';
 import { LockTracker } from '../../../../src/app-test/lock/tracker.ts';
@@ -39,13 +39,13 @@ it.each([
   ['fromClient', true, 0],
 ] as const)('200 MiB %s, in many messages: %s, give %i errors', async (side, isSplit, count) => {
   const onError = vi.fn();
-  const gate = new InstanceGate('A', new LockTracker(emptyStore, joinScopes([]), false), {
+  const valve = new InstanceValve('A', new LockTracker(emptyStore, joinScopes([]), false), {
     channel: 'lock',
   }).on('failed', onError);
   const frames = (bytes: Buffer) => (isSplit ? [{ bytes, completed: [] }] : []);
   const codec: WireCodec = { serial: true, fromClient: frames, fromServer: frames };
   const output = { client: new Socket(), toServer: vi.fn(), toClient: vi.fn() };
-  const tap = new Tap(codec, gate.forChannel('db'), output);
+  const tap = new Tap(codec, valve.forChannel('db'), output);
   for (let sent = 0; sent < 200; sent += 1) await tap[side](mib);
   const refusal = { code: 'not-finished', message: expect.stringContaining('128 MiB') as string };
   expect(onError.mock.calls).toMatchObject(Array(count).fill([{ problem: refusal }]));

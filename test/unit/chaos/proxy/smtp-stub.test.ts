@@ -5,8 +5,8 @@ import { expect, it, vi } from 'vitest';
 import { deferred } from '../../../../src/base/domain/deferred.ts';
 import type { Endpoint } from '../../../../src/base/domain/target.ts';
 import { startSmtpStub } from '../../../../src/chaos/proxy/smtp-stub.ts';
-import type { RequestGate } from '../../../../src/chaos/proxy/wire.ts';
-import { gated } from '../../../contract/chaos/proxy/fake-gate.ts';
+import type { RequestValve } from '../../../../src/chaos/proxy/wire.ts';
+import { gated } from '../../../contract/chaos/proxy/fake-valve.ts';
 
 const text = `Grüße! ${'Your receipt is ready. '.repeat(5)}\nhttps://example.com/?token=5f3a9c`;
 const mail = {
@@ -18,14 +18,14 @@ const mail = {
 };
 const send = (endpoint: Endpoint, changes = {}, options = {}) =>
   createTransport({ ...endpoint, name: 'localhost', ...options }).sendMail({ ...mail, ...changes });
-const stubWith = (changes: (gate: RequestGate) => Partial<RequestGate>) =>
-  gated((gate) => startSmtpStub({ ...gate, ...changes(gate) }));
+const stubWith = (changes: (valve: RequestValve) => Partial<RequestValve>) =>
+  gated((valve) => startSmtpStub({ ...valve, ...changes(valve) }));
 
 it('describes a message by its envelope and decoded content alone', async () => {
-  const { gate, endpoint } = await gated(startSmtpStub);
+  const { valve, endpoint } = await gated(startSmtpStub);
   await send(endpoint, { textEncoding: 'quoted-printable' });
   await send(endpoint, { textEncoding: 'base64', date: new Date(0), to: mail.to.toReversed() });
-  const [first, second] = gate.exchanges.map(({ request }) => request);
+  const [first, second] = valve.exchanges.map(({ request }) => request);
   expect(first).toMatchObject({ text: 'SMTP message', effect: 'write' });
   expect(JSON.parse(first?.http?.body ?? '')).toEqual({
     ...mail,
@@ -37,7 +37,7 @@ it('describes a message by its envelope and decoded content alone', async () => 
 });
 
 it('tells different messages apart', async () => {
-  const { gate, endpoint } = await gated(startSmtpStub);
+  const { valve, endpoint } = await gated(startSmtpStub);
   const versions = [
     {},
     { from: 'other@example.com' },
@@ -50,7 +50,7 @@ it('tells different messages apart', async () => {
     ]),
   ];
   await Promise.all(versions.map((changes) => send(endpoint, changes)));
-  const digests = gate.exchanges.map(({ request }) => request.http?.digest);
+  const digests = valve.exchanges.map(({ request }) => request.http?.digest);
   expect(new Set(digests).size).toBe(versions.length);
 });
 
@@ -62,11 +62,11 @@ it.each(['PLAIN', 'LOGIN', 'CRAM-MD5'])('accepts any login with %s', async (auth
 });
 
 it('offers no STARTTLS, and reports a client that begins with TLS', async () => {
-  const { gate, endpoint } = await gated(startSmtpStub);
+  const { valve, endpoint } = await gated(startSmtpStub);
   await expect(send(endpoint, {}, { requireTLS: true })).rejects.toMatchObject({ code: 'ETLS' });
-  expect(gate.problems).toEqual([]);
+  expect(valve.problems).toEqual([]);
   await expect(send(endpoint, {}, { secure: true })).rejects.toMatchObject({ code: 'ESOCKET' });
-  await expect.poll(() => gate.problems).toHaveLength(1);
+  await expect.poll(() => valve.problems).toHaveLength(1);
 });
 
 it('greets once, and without a timer', async () => {
@@ -84,11 +84,11 @@ it('greets once, and without a timer', async () => {
 });
 
 it('fails one message with a temporary error', async () => {
-  const { gate, endpoint } = await gated(startSmtpStub);
-  gate.failNext('SMTP');
+  const { valve, endpoint } = await gated(startSmtpStub);
+  valve.failNext('SMTP');
   await expect(send(endpoint)).rejects.toMatchObject({ responseCode: 451 });
   await send(endpoint);
-  expect(gate.exchanges.map(({ reply }) => reply?.status)).toEqual(['rejected', 'accepted']);
+  expect(valve.exchanges.map(({ reply }) => reply?.status)).toEqual(['rejected', 'accepted']);
 });
 
 it('closes the connection in place of a lost reply', async () => {
@@ -103,7 +103,7 @@ it('closes the connection in place of a lost reply', async () => {
 it('accepts a held message after its client is gone, but none that was cut off', async () => {
   const [arrived, released] = [deferred<undefined>(), deferred<undefined>()];
   const clients: Socket[] = [];
-  const { gate, endpoint } = await stubWith((inner) => ({
+  const { valve, endpoint } = await stubWith((inner) => ({
     connected: (socket) => clients.push(socket),
     async admit(request) {
       arrived.resolve(undefined);
@@ -124,9 +124,9 @@ it('accepts a held message after its client is gone, but none that was cut off',
   (await begin()).end('Subject: whole\r\n\r\nall\r\n.\r\n');
   await arrived.promise;
   await expect.poll(() => clients.map(({ destroyed }) => destroyed)).toEqual([true, true]);
-  expect(gate.exchanges).toEqual([]);
+  expect(valve.exchanges).toEqual([]);
   released.resolve(undefined);
   await expect
-    .poll(() => gate.exchanges.map(({ request }) => request.http?.headers['subject']))
+    .poll(() => valve.exchanges.map(({ request }) => request.http?.headers['subject']))
     .toEqual(['whole']);
 });

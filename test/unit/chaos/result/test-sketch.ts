@@ -4,12 +4,8 @@ import { mergeShards } from '../../../../src/chaos/shards/merge.ts';
 import { resultOfTest, withTestOutcome } from '../../../../src/chaos/result/of-test.ts';
 import { judgeResult } from '../../../../src/chaos/result/outcome.ts';
 import type { TestFacts } from '../../../../src/chaos/result/test-facts.ts';
-import {
-  trialId,
-  type AppProblem,
-  type AppReport,
-  type TrialReport,
-} from '../../../../src/chaos/model/app-report.ts';
+import type { AppProblem, AppReport, TrialReport } from '../../../../src/chaos/model/app-report.ts';
+import { trialId } from '../../../../src/chaos/model/trial-names.ts';
 import { pairName } from '../../../../src/chaos/model/operation-pairs.ts';
 import type { TestProgress } from '../../../../src/chaos/model/test-progress.ts';
 

@@ -109,12 +109,12 @@ async function write(
   const { reply, by } = sent;
   if (!isCommandUnavailable(reply)) return conclude(reply, by);
   const mustWatch = await needsTransaction(context.connection, plan, how, request.signal);
-  const terms = { hold: how.hold, conditions, mustWatch };
+  const rules = { hold: how.hold, conditions, mustWatch };
   return context.connection.withDedicatedSession(
     request.signal,
     async (dedicated) =>
       (await roleProblem(dedicated, plan.stored, request.signal)) ??
-      conclude(await releaseWithoutScript(dedicated, plan, terms, request), dedicated),
+      conclude(await releaseWithoutScript(dedicated, plan, rules, request), dedicated),
   );
 }
 

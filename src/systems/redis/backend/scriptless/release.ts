@@ -14,7 +14,7 @@ import { dryRun } from './availability.ts';
 import { valueOf } from '../../../../base/domain/known.ts';
 import { parseTime } from '../page.ts';
 
-interface ReleaseTerms {
+interface ReleaseRules {
   readonly hold: ReleaseOptions['hold'];
   readonly conditions: MarkConditions;
   /** See `needsTransaction`. */
@@ -38,7 +38,7 @@ export async function needsTransaction(
 export async function releaseWithoutScript(
   sender: Sender,
   plan: RecordRelease,
-  { hold, conditions, mustWatch }: ReleaseTerms,
+  { hold, conditions, mustWatch }: ReleaseRules,
   how: RequestOptions,
 ): Promise<ScriptlessReply> {
   const { grant, release } = plan;

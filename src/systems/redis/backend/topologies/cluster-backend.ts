@@ -9,7 +9,7 @@ import { redisConventions } from '../../conventions/built-in.ts';
 import { groupId } from '../../../../locks/model/cluster-id.ts';
 import { known, unknown, type Known } from '../../../../base/domain/known.ts';
 import type { Cleaning } from '../../../../locks/model/leftovers.ts';
-import type { LockDetail, LockRef, LockSnapshot } from '../../../../locks/model/lock.ts';
+import type { LockRef, LockSnapshot } from '../../../../locks/model/lock.ts';
 import type { ServerInfo } from '../../../../locks/model/server-info.ts';
 import { displayEndpoint, type Target } from '../../../../base/domain/target.ts';
 import type { Text } from '../../../../base/domain/text.ts';
@@ -17,12 +17,11 @@ import { cleanLeftovers } from '../release/clean.ts';
 import { redisColumns } from '../columns.ts';
 import type { Backend, BackendOptions, ListTally, LockQuery } from '../../../../locks/backend.ts';
 import { flatten } from '../../../../locks/streams.ts';
-import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import { differingSlot, type ClusterMap, type ClusterNode } from '../../client/cluster-map.ts';
 import { ClusterSender } from '../../client/cluster-sender.ts';
 import { Cluster } from '../../client/cluster.ts';
-import type { RedisConnection, RequestOptions } from '../../client/connection.ts';
-import { redirection, tolerated } from '../../client/errors.ts';
+import type { RedisConnection } from '../../client/connection.ts';
+import { tolerated } from '../../client/errors.ts';
 import { slotOf } from '../../client/hash-slot.ts';
 import { followLocks } from '../follow.ts';
 import { clusterPrimaries } from '../tracking/primaries.ts';
@@ -35,17 +34,15 @@ import { listLocks, type ListContext } from '../list.ts';
 import { recordRestoration } from '../release/undo.ts';
 import { contextOf } from '../server-view.ts';
 import { mergePages } from './merge-pages.ts';
-import type { Page } from '../page.ts';
 import { previewRelease } from '../release/preview.ts';
 import { probeServer } from '../probe.ts';
-import { RecordReader, type PageRequest } from '../reader.ts';
+import { RecordReader } from '../reader.ts';
 import type { RedisConventions } from '../../conventions/recognize.ts';
 import { releaseLock, type ReleaseContext } from '../release/release.ts';
 import { sampleLease } from '../sample.ts';
 import type { SnapshotContext } from '../snapshot.ts';
 import { preflightClean, preflightRelease } from '../release/preflight.ts';
 import { grantOf } from '../release/grant.ts';
-import type { RedisRecord } from '../../conventions/types.ts';
 import type { RedisBackend } from '../types.ts';
 import { noteOtherDatabases } from '../databases.ts';
 import { findJobs } from '../jobs/find-jobs.ts';
@@ -54,6 +51,7 @@ import { findWaiters } from '../waiters/find-waiters.ts';
 import { waitersLeftAsleep } from '../waiters/left-asleep.ts';
 import { reachable, type WaiterContext } from '../waiters/sleepers.ts';
 import type { Waiters } from '../../../../locks/model/holder.ts';
+import { NodeReader, withMove } from './cluster-node-reader.ts';
 
 /**
  * Connects lazily.
@@ -337,47 +335,6 @@ class ClusterBackend implements Backend {
     const context = await contextOf(shard, signal);
     return { ...context, server: { ...context.server, doubts: this.#cluster.doubts }, slotOf };
   }
-}
-
-/**
- * Reads the pages of one node, which may store keys of slots that it does not serve. A key that has
- * migrated ahead of its slot is listed. A stale copy is skipped.
- */
-class NodeReader extends RecordReader {
-  readonly #cluster: Cluster;
-  readonly #node: ClusterNode;
-
-  constructor(sender: ClusterSender, cluster: Cluster, node: ClusterNode) {
-    super(sender, slotOf);
-    this.#cluster = cluster;
-    this.#node = node;
-  }
-
-  override async page(request: PageRequest, how: RequestOptions): Promise<Page> {
-    const page = await super.page(request, how);
-    const map = await this.#cluster.map(how.signal);
-    const isOwn = ({ key }: RedisRecord): boolean => map.ownerOf(slotOf(key))?.id === this.#node.id;
-    const foreign = page.records.filter((record) => !isOwn(record));
-    if (foreign.length === 0) return page;
-    const ahead: Text[] = [];
-    for (const { key } of foreign) if (await this.#isAhead(key, how)) ahead.push(key);
-    const elsewhere = await this.keys(ahead, how);
-    return { ...page, records: [...page.records.filter(isOwn), ...elsewhere.records] };
-  }
-
-  /** Whether the slot's owner in the map redirects requests for this key. */
-  async #isAhead(key: Text, how: RequestOptions): Promise<boolean> {
-    const owner = await this.#cluster.ownerOf(key, how.signal);
-    const [answer] = await owner.sendAll([['EXISTS', textToBuffer(key)]], how);
-    return redirection(answer) !== undefined;
-  }
-}
-
-/** Adds a note if the lock has already migrated to another node. */
-function withMove(seen: LockDetail, node: string | undefined): LockDetail {
-  if (node === undefined) return seen;
-  const text = `the lock's hash slot is migrating to ${node}, and the lock is already on that node`;
-  return { ...seen, notes: [...seen.notes, { code: 'slot-moving', severity: 'info', text }] };
 }
 
 /** CLUSTER SLOTS omits failed replicas and nodes without slots. */

@@ -2,7 +2,7 @@
 import {
   assignmentsIn,
   readStructure,
-  requiredTerms,
+  requiredPredicates,
   type SqlStructure,
   type TableReference,
 } from '../../../../base/domain/sql/reader.ts';
@@ -182,10 +182,10 @@ function tableFacts(
       equal: inserted(clauses.get('rows'), valueOf),
     };
   const isMain = structure.tables.find((one) => one.clauses === clauses) === table;
-  const equal = requiredTerms(clauses.get('where') ?? []).flatMap((term) => {
-    const qualifier = term[0]?.qualifier;
+  const equal = requiredPredicates(clauses.get('where') ?? []).flatMap((predicate) => {
+    const qualifier = predicate[0]?.qualifier;
     return (qualifier === undefined ? isMain : qualifier === table.alias)
-      ? equalityOf(term, valueOf)
+      ? equalityOf(predicate, valueOf)
       : [];
   });
   if (use === 'delete') return { ...named, equal };

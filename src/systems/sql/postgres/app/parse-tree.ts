@@ -96,11 +96,11 @@ function usagesIn(type: string, node: NodeFields): readonly Source[] {
     ...(relation && target ? [[relation, target] as const] : []),
     ...[...fromClause, ...usingClause].flatMap((item) => sourcesIn(item, 'read')),
   ];
-  const terms = requiredEqualities(whereClause);
+  const predicates = requiredEqualities(whereClause);
   return sources.map(([table, usage], at) => {
     const alias = table.alias?.aliasname ?? table.relname;
-    const own = terms.filter(([owner]) => (owner === undefined ? at === 0 : owner === alias));
-    return [table, { ...usage, equal: [...usage.equal, ...own.map(([, term]) => term)] }];
+    const own = predicates.filter(([owner]) => (owner === undefined ? at === 0 : owner === alias));
+    return [table, { ...usage, equal: [...usage.equal, ...own.map(([, predicate]) => predicate)] }];
   });
 }
 

@@ -56,7 +56,10 @@ async function ask({
   path,
 }: Target): ReturnType<ComposeSupport['ask']> {
   const connection = new PostgresConnection({
-    ...{ ...endpoint, user: username, database: path, ssl: false },
+    ...endpoint,
+    user: username,
+    database: path,
+    ssl: false,
     // Without any, the driver would send PGPASSWORD, which belongs to another server.
     password: password?.reveal() ?? '-',
     connectionTimeoutMillis: requestTimeoutMs,

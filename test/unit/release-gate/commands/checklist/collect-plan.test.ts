@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { withServices } from '../../../../../src/release-gate/checklist/evidence.ts';
 import { judgeChecklist } from '../../../../../src/release-gate/checklist/judge.ts';
 import {
-  jobsOf,
+  subjectsOf,
   leftFault,
   stepsOf,
 } from '../../../../../src/release-gate/commands/checklist/collect-plan.ts';
@@ -108,7 +108,7 @@ function nextStep(runs: readonly Run[], servers = staging, allowWrites: string[]
     options,
     evidence: withServices(checklist, saved(runs)),
   };
-  const [step] = jobsOf(collection).flatMap((job) => [...stepsOf(job, collection)]);
+  const [step] = subjectsOf(collection).flatMap((subject) => [...stepsOf(subject, collection)]);
   return step && `${step.isInLab ? 'lab' : 'cluster'} ${(step.faults ?? step.trials ?? []).join()}`;
 }
 

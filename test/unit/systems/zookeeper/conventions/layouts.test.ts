@@ -52,7 +52,7 @@ const codes = (notes: readonly { readonly code: string }[]): readonly string[] =
   notes.map(({ code }) => code);
 
 describe('Curator', () => {
-  const gate = {
+  const turnstile = {
     path: parseText('/sem/locks'),
     children: [
       child(`${guid('4')}lock-0000000008`, '10.0.0.4', 9n),
@@ -60,28 +60,31 @@ describe('Curator', () => {
     ],
   };
 
-  test("decodes a semaphore's name, permit holders and ordered gate waiters", () => {
+  test("decodes a semaphore's name, permit holders and ordered turnstile waiters", () => {
     const permits = [
       child(`${guid('2')}lease-0000000001`, '10.0.0.2', 5n),
       child(`${guid('1')}lease-0000000000`, '10.0.0.1', 4n),
     ];
-    const decoded = curatorSemaphore.decode({ ...record('/sem/leases', permits), gate });
+    const decoded = curatorSemaphore.decode({ ...record('/sem/leases', permits), turnstile });
     expect(decoded).toMatchObject({ state: 'held', mode: 'semaphore', helpers: ['/sem/locks'] });
     expect(valueOf(decoded.holders)?.map(({ owner }) => owner)).toEqual(['10.0.0.1', '10.0.0.2']);
     expect(decoded.waiters).toMatchObject({ list: [{ owner: '10.0.0.3' }, { owner: '10.0.0.4' }] });
     expect(decoded.weakOwner).toBe(true);
     expect(curatorSemaphore.nameOf?.(parseText('/sem/leases'))).toBe('/sem');
     expect(curatorSemaphore.pathOf?.(parseText('/sem'))).toBe('/sem/leases');
-    expect(curatorSemaphore.gate?.semaphoreAt(gate.path)).toBe('/sem/leases');
-    expect(curatorSemaphore.gate?.semaphoreAt(parseText('/locks'))).toBeUndefined();
+    expect(curatorSemaphore.turnstile?.semaphoreAt(turnstile.path)).toBe('/sem/leases');
+    expect(curatorSemaphore.turnstile?.semaphoreAt(parseText('/locks'))).toBeUndefined();
   });
 
   test("does not count the first waiter's pending permit node as a holder", () => {
     const taken = child(`${guid('1')}lease-0000000000`, '10.0.0.1', 4n, 1n);
-    const at = { ...gate, children: [child(`${guid('2')}lock-0000000001`, '10.0.0.2', 5n, 2n)] };
+    const at = {
+      ...turnstile,
+      children: [child(`${guid('2')}lock-0000000001`, '10.0.0.2', 5n, 2n)],
+    };
     const read = (czxid: bigint, session: bigint) => {
       const early = child(`${guid('2')}lease-0000000001`, '10.0.0.2', czxid, session);
-      return curatorSemaphore.decode({ ...record('/sem/leases', [taken, early]), gate: at });
+      return curatorSemaphore.decode({ ...record('/sem/leases', [taken, early]), turnstile: at });
     };
     const waits = read(6n, 2n);
     expect(valueOf(waits.holders)).toMatchObject([{ owner: '10.0.0.1' }]);
@@ -94,16 +97,16 @@ describe('Curator', () => {
       ],
     });
     expect(waits.notes[0]?.text).toContain('1 permit taken');
-    // The node is a permit if it has another session or predates the gate node.
+    // The node is a permit if it has another session or predates the turnstile node.
     expect(valueOf(read(6n, 3n).holders)).toHaveLength(2);
     expect(valueOf(read(4n, 2n).holders)).toHaveLength(2);
     const alone = child(`${guid('2')}lease-0000000001`, '10.0.0.2', 6n, 2n);
-    const granted = curatorSemaphore.decode({ ...record('/sem/leases', [alone]), gate: at });
+    const granted = curatorSemaphore.decode({ ...record('/sem/leases', [alone]), turnstile: at });
     expect(valueOf(granted.holders)).toHaveLength(1);
   });
 
-  test('waiters at a gate without any permit taken are orphans', () => {
-    const decoded = curatorSemaphore.decode({ ...record('/sem/leases', []), gate });
+  test('waiters at a turnstile without any permit taken are orphans', () => {
+    const decoded = curatorSemaphore.decode({ ...record('/sem/leases', []), turnstile });
     expect(decoded.state).toBe('orphan-waiters');
     expect(codes(decoded.notes)).toContain('nobody-holds');
   });
@@ -133,17 +136,20 @@ describe('Curator', () => {
 });
 
 describe('kazoo', () => {
-  test("decodes a semaphore's permit total and gate waiters", () => {
-    const gate = {
+  test("decodes a semaphore's permit total and turnstile waiters", () => {
+    const turnstile = {
       path: parseText('/k/sem-__lock__'),
       children: [child(`${hex('3')}__lock__0000000004`, 'node-3', 9n)],
     };
     const permits = [child(hex('1'), 'node-1', 4n), child(hex('2'), 'node-2', 5n)];
-    const decoded = kazooSemaphore.decode({ ...record('/k/sem', permits, { data: '2' }), gate });
+    const decoded = kazooSemaphore.decode({
+      ...record('/k/sem', permits, { data: '2' }),
+      turnstile,
+    });
     expect(decoded.mode).toBe('semaphore');
     expect(decoded.waiters).toMatchObject({ list: [{ owner: 'node-3' }] });
     expect(decoded.notes[0]?.text).toBe('2 permits taken; the semaphore has 2 permits in total');
-    expect(kazooSemaphore.gate?.semaphoreAt(gate.path)).toBe('/k/sem');
+    expect(kazooSemaphore.turnstile?.semaphoreAt(turnstile.path)).toBe('/k/sem');
     expect(kazooSemaphore.needsData?.(record('/k/sem', permits))).toBe(true);
     expect(kazooSemaphore.matches(record('/k/sem', permits))).toBeUndefined();
   });
@@ -266,18 +272,21 @@ test('no convention throws on arbitrary paths, names and data', () => {
   const name: fc.Arbitrary<Text> = fc.oneof(text, part.map(parseText));
   const children = fc.array(fc.tuple(name, text, fc.bigInt()), { maxLength: 6 });
   fc.assert(
-    fc.property(part, children, children, text, ([...path], rows, gate, data) => {
+    fc.property(part, children, children, text, ([...path], rows, turnstile, data) => {
       const nodes = rows.map(([one, value, czxid]) => child(one, value, czxid, czxid));
       const sample: ZooKeeperRecord = {
         ...record(`/${path.join('')}`, nodes, { data }),
-        gate: { path: parseText('/g'), children: gate.map(([n, v, z]) => child(n, v, z, z)) },
+        turnstile: {
+          path: parseText('/g'),
+          children: turnstile.map(([n, v, z]) => child(n, v, z, z)),
+        },
       };
       for (const convention of zookeeperConventions) {
         convention.matches(sample);
         convention.decode(sample);
         convention.needsData?.(sample);
         convention.nameOf?.(sample.path);
-        convention.gate?.semaphoreAt(sample.path);
+        convention.turnstile?.semaphoreAt(sample.path);
         for (const { name: one } of nodes) convention.contender(one);
       }
     }),

@@ -1,4 +1,4 @@
-/** A semaphore's gate is a lock acquired before a permit. Its contenders are the waiters. */
+/** A semaphore's turnstile is a lock acquired before a permit. Its contenders are the waiters. */
 import { isRefused, isNoNode } from '../client/errors.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import type { Text } from '../../../base/domain/text.ts';
@@ -6,44 +6,44 @@ import { recognize, type ZooKeeperConventions } from './recognize.ts';
 import { bareRecord, rawPath, readLockRecord } from './records.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 
-/** Adds the gate's contenders to the record, if there is a readable gate. */
-export async function withGate(
+/** Adds the turnstile's contenders to the record, if there is a readable turnstile. */
+export async function withTurnstile(
   session: ZooKeeperSession,
   record: ZooKeeperRecord,
-  { gate }: ZooKeeperConvention,
+  { turnstile }: ZooKeeperConvention,
 ): Promise<ZooKeeperRecord> {
-  if (gate === undefined) return record;
-  const path = gate.pathFor(record.path);
+  if (turnstile === undefined) return record;
+  const path = turnstile.pathFor(record.path);
   try {
     const read = await readLockRecord(session, rawPath(path));
-    return { ...record, gate: { path, children: read?.record.children ?? [] } };
+    return { ...record, turnstile: { path, children: read?.record.children ?? [] } };
   } catch (error) {
     if (isRefused(error)) return record;
     throw error;
   }
 }
 
-/** Like `withGate`, but reads only names, for counting. */
-export async function withGateNames(
+/** Like `withTurnstile`, but reads only names, for counting. */
+export async function withTurnstileNames(
   session: ZooKeeperSession,
   record: ZooKeeperRecord,
-  { gate }: ZooKeeperConvention,
+  { turnstile }: ZooKeeperConvention,
 ): Promise<ZooKeeperRecord> {
-  if (gate === undefined) return record;
-  const path = gate.pathFor(record.path);
+  if (turnstile === undefined) return record;
+  const path = turnstile.pathFor(record.path);
   const names = await namesAt(session, rawPath(path));
   if (names === 'refused') return record;
-  return { ...record, gate: { path, children: names?.children ?? [] } };
+  return { ...record, turnstile: { path, children: names?.children ?? [] } };
 }
 
-/** Whether this lock is an existing semaphore's gate, which is not listed separately. */
-export async function isGate(
+/** Whether this lock is an existing semaphore's turnstile, which is not listed separately. */
+export async function isTurnstile(
   session: ZooKeeperSession,
   path: Text,
   conventions: ZooKeeperConventions,
 ): Promise<boolean> {
-  for (const { id, gate } of conventions.all) {
-    const at = gate?.semaphoreAt(path);
+  for (const { id, turnstile } of conventions.all) {
+    const at = turnstile?.semaphoreAt(path);
     if (at === undefined) continue;
     const names = await namesAt(session, rawPath(at));
     if (names === 'refused' || names === undefined) continue;

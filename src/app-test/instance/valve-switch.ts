@@ -1,38 +1,38 @@
-/** Connects the proxies of a process to the gate of its current run. Between runs, its requests wait. */
+/** Connects the proxies of a process to the valve of its current run. Between runs, its requests wait. */
 import type { Socket } from 'node:net';
-import type { CompleteRequest, RequestGate, WireRequest } from '../../chaos/proxy/wire.ts';
+import type { CompleteRequest, RequestValve, WireRequest } from '../../chaos/proxy/wire.ts';
 import { deferred, type Deferred } from '../../base/domain/deferred.ts';
 import type { Inconclusive } from '../../chaos/services/inconclusive.ts';
-import type { InstanceGate } from './gate.ts';
+import type { InstanceValve } from './valve.ts';
 import type { Trace } from '../traffic/trace.ts';
 
 const ignoreReply: CompleteRequest = () => Promise.resolve(undefined);
 
-export class GateSwitch {
-  #gate: InstanceGate;
+export class ValveSwitch {
+  #valve: InstanceValve;
   #next: Deferred<undefined> | undefined;
-  /** While it is set, it receives the requests, and no gate does. */
+  /** While it is set, it receives the requests, and no valve does. */
   #unobserved: Trace | undefined;
   #waiting = 0;
   readonly #connections = new Set<Socket>();
 
-  constructor(gate: InstanceGate) {
-    this.#gate = gate;
+  constructor(valve: InstanceValve) {
+    this.#valve = valve;
   }
 
-  forChannel(channel: string): Required<RequestGate> {
-    const current = (): RequestGate => this.#gate.forChannel(channel);
+  forChannel(channel: string): Required<RequestValve> {
+    const current = (): RequestValve => this.#valve.forChannel(channel);
     return {
       admit: (request, ...rest) => this.#admit(channel, request, ...rest),
       queueBehind: (request) => current().queueBehind?.(request),
       fails: (request) => current().fails?.(request) === true,
-      repeats: (request) => this.#gate.deferrals.recalled.has(request),
+      repeats: (request) => this.#valve.deferrals.recalled.has(request),
       untilReachable: async () => current().untilReachable?.(),
       connected: (client) => {
         if (!this.#connections.has(client))
           client.once('close', () => {
             this.#connections.delete(client);
-            this.#gate.emit('changed');
+            this.#valve.emit('changed');
           });
         this.#connections.add(client);
       },
@@ -54,9 +54,9 @@ export class GateSwitch {
     if (this.#unobserved) return Promise.resolve(this.#unobserved.record('A', channel, request));
     // A session must not expire between two trials.
     if (this.#next !== undefined && request.keepalive === true) return Promise.resolve(ignoreReply);
-    const wait = this.#next?.promise ?? this.#gate.deferrals.of(channel, request);
+    const wait = this.#next?.promise ?? this.#valve.deferrals.of(channel, request);
     if (wait === undefined)
-      return this.#gate.forChannel(channel).admit(request, connection, isPipelined);
+      return this.#valve.forChannel(channel).admit(request, connection, isPipelined);
     this.#waiting += 1;
     return wait.then(() => {
       this.#waiting -= 1;
@@ -76,7 +76,7 @@ export class GateSwitch {
   }
 
   abort(error: Inconclusive): void {
-    this.#gate.abort(error);
+    this.#valve.abort(error);
   }
 
   /** Holds requests until `attach`. */
@@ -91,9 +91,9 @@ export class GateSwitch {
     this.#unobserved = trace;
   }
 
-  /** Without a new gate, the held requests go to the old one, which is closed and drops them. */
-  attach(gate = this.#gate): void {
-    this.#gate = gate;
+  /** Without a new valve, the held requests go to the old one, which is closed and drops them. */
+  attach(valve = this.#valve): void {
+    this.#valve = valve;
     this.#next?.resolve(undefined);
     this.#next = undefined;
   }

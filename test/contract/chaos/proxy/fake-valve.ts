@@ -1,16 +1,16 @@
-/** A gate that admits everything, records it, and fails the requests that a test selects. */
+/** A valve that admits everything, records it, and fails the requests that a test selects. */
 import { onTestFinished } from 'vitest';
 import type { Endpoint } from '../../../../src/base/domain/target.ts';
 import type { Listener } from '../../../../src/chaos/proxy/listen.ts';
 import type {
   OpenWireProxy,
-  RequestGate,
+  RequestValve,
   WireReply,
   WireRequest,
 } from '../../../../src/chaos/proxy/wire.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
 
-export class FakeGate implements RequestGate {
+export class FakeValve implements RequestValve {
   /** Without control requests. */
   readonly exchanges: { request: WireRequest; reply: WireReply | undefined }[] = [];
   readonly problems: string[] = [];
@@ -49,17 +49,17 @@ export class FakeGate implements RequestGate {
 }
 
 /** Closed after the test. */
-export async function gated(open: (gate: RequestGate) => Promise<Listener>) {
-  const gate = new FakeGate();
-  const proxy = await open(gate);
+export async function gated(open: (valve: RequestValve) => Promise<Listener>) {
+  const valve = new FakeValve();
+  const proxy = await open(valve);
   onTestFinished(() => proxy.close());
-  return { gate, endpoint: proxy.endpoint, address: addressOf(proxy.endpoint) };
+  return { valve, endpoint: proxy.endpoint, address: addressOf(proxy.endpoint) };
 }
 
 /** A proxy to a lab server, and the target URL with the address of the proxy. */
 export async function proxyTo(target: string, openProxy: OpenWireProxy) {
   const [endpoint] = parseTarget(target).endpoints;
-  const proxy = await gated((gate) => openProxy({ endpoint }, gate));
+  const proxy = await gated((valve) => openProxy({ endpoint }, valve));
   return { ...proxy, url: target.replace(addressOf(endpoint), proxy.address) };
 }
 

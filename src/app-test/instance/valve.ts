@@ -12,7 +12,7 @@ import { maxMessageBytes } from '../../chaos/proxy/size-limits.ts';
 import type {
   CompleteRequest,
   ReplyLoss,
-  RequestGate,
+  RequestValve,
   WireReply,
   WireRequest,
 } from '../../chaos/proxy/wire.ts';
@@ -35,7 +35,7 @@ import type { RequestTrap } from './request-trap.ts';
  */
 type Stage = 'arrived' | 'admitted' | 'sending' | 'replied';
 
-interface GateEvents extends Record<Stage, [exchange: Exchange]> {
+interface ValveEvents extends Record<Stage, [exchange: Exchange]> {
   /** Anything about the instance has changed: its requests, connections, triggers or process. */
   changed: [];
   /** The run cannot go on. */
@@ -45,7 +45,7 @@ interface GateEvents extends Record<Stage, [exchange: Exchange]> {
 /** Bounds the memory of a trace. */
 const maxRequests = 20_000;
 
-export class InstanceGate extends EventEmitter<GateEvents> {
+export class InstanceValve extends EventEmitter<ValveEvents> {
   readonly trace = new Trace();
   /** The control requests of the lock client: leases, keepalives and subscriptions. */
   readonly controls = new Trace();
@@ -96,7 +96,7 @@ export class InstanceGate extends EventEmitter<GateEvents> {
     this.on('changed', this.deferrals.review);
   }
 
-  forChannel(channel: string): RequestGate {
+  forChannel(channel: string): RequestValve {
     return {
       admit: (request, connection, isPipelined) => {
         this.#noteActivity();
@@ -330,7 +330,7 @@ export class InstanceGate extends EventEmitter<GateEvents> {
     this.#heldConnection = connection;
     const onClosed = (): unknown => hold && (hold.closedMs ??= performance.now());
     connection?.once('end', onClosed).once('close', onClosed);
-    // The connection of a reused process outlives its gate.
+    // The connection of a reused process outlives its valve.
     void this.#closed.promise.then(() => connection?.off('end', onClosed).off('close', onClosed));
   }
 

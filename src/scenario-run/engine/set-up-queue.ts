@@ -3,7 +3,7 @@
  * dozen processes causes enough load for the leases of running scenarios to expire.
  */
 
-export class SetUpGate {
+export class SetUpQueue {
   #settingUp = 0;
   readonly #waiting: (() => void)[] = [];
 

@@ -1,0 +1,48 @@
+/** The ID of a trial, and the words for its place. */
+import { pairName } from './operation-pairs.ts';
+import { variantTexts } from './app-faults.ts';
+import { shortRequest } from './short-request.ts';
+import { lockChannel, type PausePoint, type TrialSpec } from './app-report.ts';
+
+export function trialId({
+  fault,
+  point,
+  timing,
+  variant,
+  target,
+  pair = target,
+  operations,
+  delayMs,
+}: TrialSpec): string {
+  const delay = delayMs === undefined ? [] : `${delayMs}ms`;
+  const place = [fault, point.id, timing === 'after' ? timing : [], variant ?? [], delay]
+    .flat()
+    .join(':');
+  const id = pair === undefined ? place : `${place}+${pair.id}`;
+  return operations === undefined ? id : `${id}@${pairName(operations)}`;
+}
+
+/** The ID of the planned trial whose result led to this one, or else its own. */
+export function plannedId(id: string): string {
+  return id.replace(/:gives-up(?=@|$)|(?::(?:holder|waiter)-[\w-]+)?\+[^@]*/, '');
+}
+
+/** Describes where a fault is injected. */
+export function placeText({ fault, point, timing, variant }: TrialSpec): string {
+  const side = fault === 'pause' ? timing && `(idle) ${timing}` : timing;
+  return [variant && `(${variantTexts[variant]})`, side, pointText(point)]
+    .filter(Boolean)
+    .join(' ');
+}
+
+/** Names the server of a request for a reader. */
+export function channelText({ channel, label }: Pick<PausePoint, 'channel' | 'label'>): string {
+  return label ?? (channel === lockChannel ? 'lock server' : channel);
+}
+
+/** Describes the request of a point. */
+export function pointText({ request, occurrence, lockEffect }: PausePoint): string {
+  const short = shortRequest(request);
+  const text = lockEffect === undefined ? short : `${lockEffect} (${short})`;
+  return occurrence > 1 ? `#${occurrence} ${text}` : text;
+}
