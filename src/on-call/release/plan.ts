@@ -36,6 +36,7 @@ import {
   type ObservationRequest,
   type OnProgress,
 } from './observation.ts';
+import { withLatestLease } from './latest-lease.ts';
 import { sampleWithWaiters, type ObserveOption } from './waiters.ts';
 import { expectValue } from '../../locks/model/grant-marks.ts';
 
@@ -131,7 +132,10 @@ export async function planRelease(
     lookUpJobs(backend, [grant.read], signal, { onWait: request.onJobWait }),
   ]);
   const reading = { ...grant, job, read: { ...grant.read, waiters } };
-  return remembered(evaluatePlan(backend, reading, sample, memory));
+  const latest = await withLatestLease(backend, grant.read, sample, signal);
+  // The guards must see the renewal, even if the grant has ended since.
+  const judged = latest?.outcome === 'renewed' ? latest : sample;
+  return remembered(evaluatePlan(backend, reading, judged, memory));
 }
 
 /** A script that executes does not read the plan, so it does not wait for clients that poll. */

@@ -6,6 +6,7 @@ import type { RenewalSample } from '../../../locks/model/lease.ts';
 import { sampleBefore } from '../../../locks/model/liveness.ts';
 import type { LockDetail } from '../../../locks/model/lock.ts';
 import { lookUpJobs } from '../../jobs/look-up-jobs.ts';
+import { withLatestLease } from '../../release/latest-lease.ts';
 import { sampleWithWaiters, type ObserveOption } from '../../release/waiters.ts';
 import type { Backend } from '../../../locks/backend.ts';
 import type { Io } from '../../../cli/io.ts';
@@ -42,8 +43,9 @@ export function watchLock(
       sampleWithWaiters(backend, lock, observe, io.signal, watchLease),
       lookUpJobs(backend, [lock], io.signal, observe === 'off' ? { maxWaitMs: 0 } : { onWait }),
     ]);
+    const sample = await withLatestLease(backend, lock, observed.sample, io.signal);
     // The job of a grant that has ended says nothing about the lock.
-    const hasEnded = ['gone', 'changed-hands'].includes(observed.sample?.outcome ?? '');
-    return { ...observed, job: hasEnded ? undefined : job };
+    const hasEnded = ['gone', 'changed-hands'].includes(sample?.outcome ?? '');
+    return { sample, waiters: observed.waiters, job: hasEnded ? undefined : job };
   });
 }
