@@ -6,7 +6,7 @@ import type { LockSnapshot } from './lock.ts';
 export function countOf({ holders, fence, recognition }: LockSnapshot): number | undefined {
   const owner = valueOf(holders)?.[0]?.owner ?? '';
   const isOnlyValue = recognition.convention === 'plain' && fence.kind !== 'token';
-  return isOnlyValue && /^\d{1,9}$/.test(owner) ? Number(owner) : undefined;
+  return isOnlyValue && /^-?\d{1,9}$/.test(owner) ? Number(owner) : undefined;
 }
 
 export interface Rise {

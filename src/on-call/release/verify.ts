@@ -7,6 +7,7 @@ import { seemsDead } from '../../locks/model/liveness.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
 import { expectedError, FencepostError } from '../../base/domain/errors.ts';
+import { countOf } from '../../locks/model/counter.ts';
 import { blockingKeyNote } from '../../locks/model/effect.ts';
 import { compareFences } from '../../locks/model/fence.ts';
 import { valueOf } from '../../base/domain/known.ts';
@@ -228,6 +229,13 @@ function judgeHolders(
     return {
       outcome: 'others-hold',
       note: `the released holder did not come back; ${holder.owner} holds it as before`,
+    };
+  }
+  const count = countOf(now);
+  if (count !== undefined && count <= 0) {
+    return {
+      outcome: 'unknown',
+      note: `the key exists again with the value ${count}, which may be a count and not an owner`,
     };
   }
   const higherFence = compareWithBefore(before, now);

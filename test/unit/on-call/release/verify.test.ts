@@ -53,3 +53,14 @@ test.each([
   const seen = await verifyRelease(backend, detail, undefined, 0, neverAborted());
   expect([seen.outcome, seen.stillBlocked]).toEqual(['taken-over', stillBlocked]);
 });
+
+test.each([
+  ['0', 'unknown'],
+  ['-1', 'unknown'],
+  ['1', 'taken-over'],
+])('a released counter that returns with the value %s is %s', async (value, outcome) => {
+  const now = { ...detail, holders: known([{ owner: stringToText(value), holds: 1 }]) };
+  const backend = { inspect: () => Promise.resolve(now) } as unknown as Backend;
+  const seen = await verifyRelease(backend, detail, undefined, 0, neverAborted());
+  expect(seen.outcome).toBe(outcome);
+});
