@@ -14,6 +14,7 @@ const soundMonitor: Readonly<Record<string, number>> = {
   open_file_descriptor_count: 90,
   max_file_descriptor_count: 4096,
   avg_fsynctime: 2,
+  cnt_fsynctime: 1000,
   synced_followers: 2,
 };
 

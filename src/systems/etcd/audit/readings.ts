@@ -1,6 +1,6 @@
 /** Converts the replies of etcd members to audit readings. */
 import type { EtcdFacts, EtcdMemberFacts, EtcdStatus } from './facts.ts';
-import { unknown } from '../../../base/domain/known.ts';
+import { unknown, type Unknown } from '../../../base/domain/known.ts';
 import { reading, type Description, type Reading } from '../../../locks/audit/readings.ts';
 
 /** One reading per member, from its status. */
@@ -20,14 +20,15 @@ export function metrics(
   describe: (
     metrics: ReadonlyMap<string, number>,
     member: EtcdMemberFacts,
-  ) => Description | undefined,
+  ) => Description | Unknown | undefined,
 ): readonly Reading[] {
   return members.map((member) => {
     const command = `/metrics ${name} of ${member.member}`;
     if (member.metrics.kind === 'unknown') return { command, answer: member.metrics };
-    const description = describe(member.metrics.value, member);
-    return description === undefined
-      ? { command, answer: unknown(`/metrics has no ${name}`) }
+    const description =
+      describe(member.metrics.value, member) ?? unknown(`/metrics has no ${name}`);
+    return typeof description === 'object' && 'reason' in description
+      ? { command, answer: description }
       : reading(command, member.metrics, () => description);
   });
 }

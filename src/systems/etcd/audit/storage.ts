@@ -1,6 +1,6 @@
 /** Checks of conditions that delay or block lock writes: disk latency, quota and alarms. */
 import type { Threshold } from '../../../locks/model/audit/profile.ts';
-import { valueOf } from '../../../base/domain/known.ts';
+import { unknown, valueOf } from '../../../base/domain/known.ts';
 import { limit } from '../../../locks/audit/check.ts';
 import { failIf, judgeReadings, judgeBy, judgeFact } from '../../../locks/audit/readings.ts';
 import { metrics, statuses } from './readings.ts';
@@ -19,6 +19,14 @@ const disks = [
   },
 ] as const satisfies readonly { name: string; words: string; max: Threshold }[];
 
+/** After 300 fast samples, the p99 is below the limit with 95 % confidence. */
+const minSamples: Threshold = {
+  name: 'minSamples',
+  unit: 'count',
+  value: 300,
+  about: 'samples that a p99 requires',
+};
+
 export const diskLatency: EtcdCheck = {
   id: 'E04',
   title: 'disk latency',
@@ -26,31 +34,35 @@ export const diskLatency: EtcdCheck = {
   reads: disks.map(({ name }) => `/metrics ${name}`),
   why: 'grants and elections wait for the disk, and a slow disk delays keepalives',
   fix: 'use a dedicated SSD; measure it with `etcdctl check perf` on an idle cluster only',
-  thresholds: disks.map(({ max }) => max),
+  thresholds: [...disks.map(({ max }) => max), minSamples],
   judge: ({ server }, limits) => {
     const [fsyncMs, commitMs] = disks.map(({ max }) => limit(limits, max));
     const wanted = `p99 of wal fsync at most ${fsyncMs} ms, of backend commit ${commitMs} ms`;
+    const required = limit(limits, minSamples);
     const readings = disks.flatMap(({ name, words, max }) =>
       metrics(server, name, (values) => {
-        const p99Ms = percentile99Ms(values, name);
-        if (p99Ms === undefined) return undefined;
+        const total = values.get(`${name}_count`);
+        if (total === undefined) return undefined;
+        // Missing samples count as fast, so that a young member fails only if its disk is clearly slow.
+        const rank = total - 0.01 * Math.max(total, required);
+        const p99Ms = rank > 0 ? latencyMsAt(rank, values, name) : undefined;
+        const isSlow = p99Ms !== undefined && p99Ms > limit(limits, max);
+        if (p99Ms === undefined || (total < required && !isSlow)) {
+          return unknown(
+            `a member has fewer than ${required} samples of ${words}, too few for a p99`,
+            'repeat the audit after the cluster has served more writes, or pass --allow-unknown E04',
+          );
+        }
         const text = `${words} ${p99Ms} ms`;
-        return failIf(
-          p99Ms > limit(limits, max),
-          text,
-          `p99 of ${text} since the start of the member`,
-        );
+        return failIf(isSlow, text, `p99 of ${text} since the start of the member`);
       }),
     );
     return judgeReadings(readings, wanted);
   },
 };
 
-/** Interpolated within its bucket, as Prometheus does; undefined before the first observation. */
-function percentile99Ms(values: ReadonlyMap<string, number>, name: string): number | undefined {
-  const total = values.get(`${name}_count`) ?? 0;
-  if (total === 0) return undefined;
-  const rank = total * 0.99;
+/** The latency of the sample with this rank, interpolated within its bucket, as Prometheus does. */
+function latencyMsAt(rank: number, values: ReadonlyMap<string, number>, name: string): number {
   let [below, belowCount] = [0, 0];
   for (const [key, count] of values) {
     if (!key.startsWith(`${name}_bucket{le="`)) continue;

@@ -96,6 +96,13 @@ const maxSync: Threshold = {
   about: 'maximum average fsync time if the log and snapshots share a folder',
 };
 
+const minSamples: Threshold = {
+  name: 'minSamples',
+  unit: 'count',
+  value: 30,
+  about: 'syncs that an average requires',
+};
+
 export const synced: ZooKeeperCheck = {
   id: 'Z13',
   title: 'write durability',
@@ -103,11 +110,11 @@ export const synced: ZooKeeperCheck = {
   reads: [
     'AdminServer system_properties forceSync',
     'conf dataDir, dataLogDir',
-    'mntr avg_fsynctime',
+    'mntr avg_fsynctime, cnt_fsynctime',
   ],
   why: 'without forceSync, a power failure loses confirmed grants; a busy disk delays every grant',
   fix: 'remove forceSync from zoo.cfg (the default is yes), and put dataLogDir on a dedicated disk',
-  thresholds: [maxSync],
+  thresholds: [maxSync, minSamples],
   judge: ({ server }, limits) => {
     const forced = properties(server, 'forceSync', 'yes');
     const wanted = 'forceSync yes, and a fast disk for the log';
@@ -118,19 +125,24 @@ export const synced: ZooKeeperCheck = {
     );
     if (lost.state === 'fail') return lost;
     const disks = server.members.map((one) =>
-      diskOf({ ...server, members: [one] }, limit(limits, maxSync)),
+      diskOf({ ...server, members: [one] }, limit(limits, maxSync), limit(limits, minSamples)),
     );
     return judgeReadings([...forced, ...disks], wanted);
   },
 };
 
 /** Reports whether the log and snapshots share a folder, and the average fsync time. */
-function diskOf(server: Parameters<typeof numbers>[0], maxSyncMs: number): Reading {
+function diskOf(
+  server: Parameters<typeof numbers>[0],
+  maxSyncMs: number,
+  required: number,
+): Reading {
   const [dataDir] = settings(server, 'dataDir');
   const [logDir] = settings(server, 'dataLogDir');
   const [sync] = numbers(server, 'avg_fsynctime', (value) => String(Math.round(value)));
+  const [count] = numbers(server, 'cnt_fsynctime', String);
   const command = `conf dataDir, dataLogDir; mntr avg_fsynctime of ${server.members[0]?.member ?? '?'}`;
-  const gap = [dataDir, logDir, sync].flatMap((one) =>
+  const gap = [dataDir, logDir, sync, count].flatMap((one) =>
     one?.answer.kind === 'unknown' ? one.answer : [],
   )[0];
   if (gap !== undefined) return { command, answer: gap };
@@ -139,6 +151,15 @@ function diskOf(server: Parameters<typeof numbers>[0], maxSyncMs: number): Readi
     logDir !== undefined &&
     valueOf(dataDir.answer) === valueOf(logDir.answer);
   const took = sync === undefined ? '?' : valueOf(sync.answer);
+  const syncs = Number(count && valueOf(count.answer));
+  // Missing samples count as instant, so that a young member fails only if its disk is clearly slow.
+  if (same && syncs < required && (Number(took) * syncs) / required <= maxSyncMs) {
+    const answer = unknown(
+      `a member has synced its log fewer than ${required} times, too few for an average`,
+      'repeat the audit after the ensemble has served more writes, or pass --allow-unknown Z13',
+    );
+    return { command, answer };
+  }
   return reading(command, { kind: 'known', value: same }, (shared) =>
     failIf(
       shared && Number(took) > maxSyncMs,

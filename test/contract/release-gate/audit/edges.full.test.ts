@@ -47,13 +47,13 @@ describe('threshold overrides', () => {
     const generous: ThresholdValues = {
       R21: { oldest: versionNumber('5.0') },
       E03: { maxChangesPerHour: 1000 },
-      E04: { maxFsync: 60_000, maxCommit: 60_000 },
+      E04: { maxFsync: 60_000, maxCommit: 60_000, minSamples: 1 },
       E14: { oldest: versionNumber('3.0') },
     };
     const strict: ThresholdValues = {
       R21: { oldest: versionNumber('99.0') },
       E03: { maxChangesPerHour: 0.001 },
-      E04: { maxFsync: 0.001, maxCommit: 0.001 },
+      E04: { maxFsync: 0.001, maxCommit: 0.001, minSamples: 1 },
       // The idle lab has no lag, so only a negative limit fails.
       E13: { maxBehind: -1 },
       E14: { oldest: versionNumber('99.0') },

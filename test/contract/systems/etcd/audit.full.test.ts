@@ -59,8 +59,10 @@ describe('an audit of etcd', () => {
     const found = await judgements(three.target);
     const well = ['E01', 'E02', 'E05', 'E06', 'E07', 'E08', 'E09', 'E10', 'E13', 'E15'];
     expect(statesOf(found, well)).toEqual(all('pass', well));
-    // Disk and election results depend on machine load, so only require that they are known.
-    for (const id of ['E03', 'E04', 'E14']) expect(found.get(id)?.state).not.toBe('unknown');
+    // Elections depend on machine load, so only require that the result is known.
+    for (const id of ['E03', 'E14']) expect(found.get(id)?.state).not.toBe('unknown');
+    // New members have too few samples for a pass.
+    expect(found.get('E04')?.state).not.toBe('pass');
     expect(statesOf(found, ['E11', 'E12', 'X03'])).toEqual({
       E11: 'fail',
       E12: 'not-applicable',

@@ -31,7 +31,10 @@ const silent = useLab({
 });
 
 /** Request latency and fsync time depend on the machine, so tests that expect a pass allow any. */
-const anyLatency: ThresholdValues = { Z06: { maxLatency: 100 }, Z13: { maxSync: 600_000 } };
+const anyLatency: ThresholdValues = {
+  Z06: { maxLatency: 100 },
+  Z13: { maxSync: 600_000, minSamples: 0 },
+};
 
 async function judgements(
   url: string,

@@ -174,6 +174,25 @@ describe('every etcd check', () => {
   });
 });
 
+test.each([
+  [0, 0, 'unknown'],
+  [40, 0, 'unknown'],
+  [40, 2, 'unknown'],
+  [40, 20, 'fail'],
+  [300, 2, 'pass'],
+])('E04 with %i samples, of which %i are slow, is %s', (total, slow, state) => {
+  const young = member(
+    1,
+    {},
+    {
+      'etcd_disk_wal_fsync_duration_seconds_bucket{le="0.008"}': total - slow,
+      'etcd_disk_wal_fsync_duration_seconds_bucket{le="0.016"}': total,
+      etcd_disk_wal_fsync_duration_seconds_count: total,
+    },
+  );
+  expect(judge('E04', etcdFacts({ members: [young, member(2), member(3)] })).state).toBe(state);
+});
+
 describe('partial data', () => {
   test('on members makes cluster-wide checks unknown', () => {
     for (const id of ['E02', 'E10', 'E14']) {

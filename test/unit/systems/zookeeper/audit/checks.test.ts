@@ -239,3 +239,12 @@ describe('non-applicable checks', () => {
     expect(judge('Z02', zooKeeperFacts({ voters: known([]) })).state).toBe('not-applicable');
   });
 });
+
+test.each([
+  [0, 0, 'unknown'],
+  [2, 35, 'unknown'],
+  [20, 35, 'fail'],
+])('Z13 after %i syncs of %i ms in a shared folder is %s', (syncs, tookMs, state) => {
+  const numbers = { cnt_fsynctime: syncs, avg_fsynctime: tookMs };
+  expect(judge('Z13', withMember({ conf: { dataLogDir: '/data' }, numbers })).state).toBe(state);
+});
