@@ -169,7 +169,10 @@ describe('bad input', () => {
 
   test('a missing file, no file and an unknown invariant are usage errors', async () => {
     const missing = await fencepost(['check', join(folder, 'nowhere.jsonl')]);
-    expect(missing).toMatchObject({ code: 2, stderr: expect.stringContaining('ENOENT') as string });
+    expect(missing).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('no such file') as string,
+    });
     expect((await fencepost(['check'])).code).toBe(2);
     const unknown = await fencepost(['check', sound, '--invariant', 'no-foriegn-release']);
     expect(unknown.code).toBe(2);

@@ -94,11 +94,7 @@ describe('usage errors', () => {
       /one target/,
     ],
     ['a bad URL', ['ls', '--target', 'http://x'], /"http:\/\/x" is not a target URL/],
-    [
-      'an unreadable password file',
-      passwordFile('/nowhere/pw'),
-      /"\/nowhere\/pw": ENOENT, no such file/,
-    ],
+    ['an unreadable password file', passwordFile('/nowhere/pw'), /"\/nowhere\/pw": no such file/],
     [
       'a question without a terminal',
       ['ls', '--target', 'redis://x', '--ask-password'],

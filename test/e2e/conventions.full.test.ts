@@ -84,7 +84,7 @@ describe('a file that cannot be used', () => {
       await fencepost(['conventions'], { FENCEPOST_CONVENTIONS: missing }),
     ]) {
       expect(ran.code).toBe(2);
-      expect(ran.stderr).toContain(`cannot read the conventions file "${missing}": ENOENT`);
+      expect(ran.stderr).toContain(`cannot read the conventions file "${missing}": no such file`);
     }
   });
 });

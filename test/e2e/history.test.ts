@@ -143,7 +143,7 @@ describe('a recording', () => {
   test('is a usage error if the file is missing', async () => {
     const { stderr, code } = await fencepost(['history', 'a', '--recording', join(folder, 'no')]);
     expect(code).toBe(2);
-    expect(stderr).toMatch(/cannot read the recording ".*no": ENOENT/);
+    expect(stderr).toMatch(/cannot read the recording ".*no": no such file/);
   });
 });
 

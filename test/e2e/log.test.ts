@@ -71,7 +71,7 @@ describe('fencepost log', () => {
   test('a missing --audit-log file is an input error', async () => {
     const { stdout, stderr, code } = await log('--audit-log', join(state, 'none'));
     expect({ stdout, code }).toEqual({ stdout: '', code: 2 });
-    expect(stderr).toContain('cannot be read: ENOENT');
+    expect(stderr).toContain('cannot be read: no such file');
   });
 });
 

@@ -236,7 +236,7 @@ describe('fencepost run with invalid input', () => {
       what: 'a missing file',
       args: ['/nowhere.yaml', '--lab'],
       code: 2,
-      says: 'cannot read the scenario "/nowhere.yaml": ENOENT',
+      says: 'cannot read the scenario "/nowhere.yaml": no such file',
     },
     {
       what: 'a name that is nearly one',

@@ -161,12 +161,10 @@ export function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Returns text like `ENOSPC, no space left on device`, or the message for other codes. */
+/** Returns text like `no space left on device`, or the message for other codes. */
 export function systemReason(error: unknown): string {
   const code = systemCode(error, '');
-  const words = systemWords.get(code) ?? givenWords.get(code);
-  if (words !== undefined) return `${code}, ${words}`;
-  return errorMessage(error);
+  return systemWords.get(code) ?? givenWords.get(code) ?? errorMessage(error);
 }
 
 /** Returns the path of a file system error, or undefined for any other error. */

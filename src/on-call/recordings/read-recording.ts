@@ -68,7 +68,7 @@ export async function readRecording(
   const excerpt = await openFile(excerptFile(file));
   try {
     if (newer === undefined && older === undefined)
-      throw unreadable(file, 'ENOENT, no such file or folder', undefined);
+      throw unreadable(file, 'no such file or folder', undefined);
     for (const handle of [excerpt, older, newer])
       if (handle !== undefined) await reader.read(handle);
   } catch (cause) {

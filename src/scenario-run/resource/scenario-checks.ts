@@ -7,6 +7,7 @@ import type {
   CustomCheck,
   CustomCheckTime,
 } from '../../locks/model/invariant-spec.ts';
+import { systemReason } from '../../base/domain/errors.ts';
 import { stringToText } from '../../base/domain/text.ts';
 import type { CheckResult } from '../../chaos/model/verdict.ts';
 import { rowText } from '../../chaos/model/row-text.ts';
@@ -156,16 +157,17 @@ function runCommand(
       const code = error === null ? 0 : error.code;
       if (typeof code === 'number')
         resolve({ exitCode: code, summary: `exit ${code}, not ${exit}${lastLine(stderr)}` });
-      else resolve({ exitCode: undefined, summary: `${file} ended ${whyEnded(error)}` });
+      else resolve({ exitCode: undefined, summary: whyEnded(file, error) });
     });
   });
 }
 
-function whyEnded(error: Error | null): string {
+function whyEnded(file: string, error: Error | null): string {
+  if (error !== null && 'syscall' in error) return `cannot start "${file}": ${systemReason(error)}`;
   const ended = error !== null && 'killed' in error && error.killed === true;
   return ended
-    ? `after ${checkTimeoutMs} ms, killed`
-    : stringToText(error?.message ?? 'without a code');
+    ? `${file} ended after ${checkTimeoutMs} ms, killed`
+    : `${file} ended ${stringToText(error?.message ?? 'without a code')}`;
 }
 
 function lastLine(stderr: string): string {

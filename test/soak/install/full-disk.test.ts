@@ -23,7 +23,7 @@ function withoutRoom(text: string): Promise<Ran> {
   return line(`trap '' XFSZ; ulimit -f 0; ${text}`);
 }
 
-const lost = 'fencepost: standard output could not be written: ENOSPC';
+const lost = 'fencepost: standard output could not be written: no space left';
 
 test.each([
   '--help',
@@ -102,7 +102,7 @@ test('a release log on a full disk refuses the release and leaves no lock file',
   const { stdout, code } = await withoutRoom(
     `fencepost ${args.map(shellQuote).join(' ')} | cat; exit \${PIPESTATUS[0]}`,
   );
-  expect(stdout).toMatch(/release log cannot be written: .*EFBIG/);
+  expect(stdout).toMatch(/release log cannot be written: .*file size limit/);
   expect(code).toBe(5);
   expect(await stage.raw.get('lock:a')).toBe(token);
   expect(readdirSync(join(folder, 'no-room'))).toEqual(['log.jsonl']);
@@ -117,7 +117,7 @@ test.each([
   [`checklist init --service orders ${folder}/list.yaml`],
 ])('`fencepost %s` reports a full disk without an internal error', async (words) => {
   const { stderr, code } = await withoutRoom(`fencepost ${words} | cat; exit \${PIPESTATUS[0]}`);
-  expect(stderr).toMatch(/^fencepost: .*EFBIG/m);
+  expect(stderr).toMatch(/^fencepost: .*file size limit/m);
   expect(stderr).not.toMatch(/internal error|bug/);
   expect([2, 3, 7]).toContain(code);
 });

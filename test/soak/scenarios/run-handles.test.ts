@@ -63,9 +63,9 @@ describe('fencepost run in a CI job', () => {
     const full = ['--junit', '/dev/full', '--summary', '/dev/full'];
     const ran = await run(scenarios, ...full);
     expect(ran.stdout).toContain('PASSED');
-    expect(ran.stderr.match(/^fencepost: \/dev\/full could not be written: ENOSPC/gm)).toHaveLength(
-      2,
-    );
+    expect(
+      ran.stderr.match(/^fencepost: \/dev\/full could not be written: no space left/gm),
+    ).toHaveLength(2);
     expect(ran.code).toBe(3);
   });
 

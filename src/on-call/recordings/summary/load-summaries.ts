@@ -1,6 +1,6 @@
 /** Finds the summaries of one cluster in a recording. Every problem is only a warning. */
 import { stat } from 'node:fs/promises';
-import { FencepostError, systemReason } from '../../../base/domain/errors.ts';
+import { FencepostError, systemCode, systemReason } from '../../../base/domain/errors.ts';
 import { parseJson } from '../../../base/domain/json.ts';
 import type { Text } from '../../../base/domain/text.ts';
 import { isSameLineage, type ClusterIdentity } from '../../../locks/lineage.ts';
@@ -41,7 +41,7 @@ export async function loadSummaries(
     return [summary];
   } catch (error) {
     const reason = error instanceof FencepostError ? error.message : systemReason(error);
-    source.warn(`cannot be read: ${reason}`, reason.startsWith('ENOENT'));
+    source.warn(`cannot be read: ${reason}`, systemCode(error, '') === 'ENOENT');
     return [];
   }
 }

@@ -45,7 +45,7 @@ test('reads valid files', () => {
 
 test.each([
   [{ caFile: missing }, `cannot use ca="${missing}": there is no such file`],
-  [{ caFile: folder }, `cannot use ca="${folder}": EISDIR, it is a folder`],
+  [{ caFile: folder }, `cannot use ca="${folder}": it is a folder`],
   [{ caFile: '/dev/zero' }, 'cannot use ca="/dev/zero": it is a device'],
   [{ caFile: garbage }, `cannot use ca="${garbage}": it contains no PEM certificate`],
   [{ caFile: keyFile }, `cannot use ca="${keyFile}": it contains no PEM certificate`],

@@ -152,7 +152,7 @@ describe('one recorder', () => {
     await expect.poll(() => problems.length, { timeout: 5000 }).toBe(1);
     await mkdir(folder);
     await recorder.close();
-    expect(problems).toEqual([expect.stringMatching(/ENOENT/), undefined]);
+    expect(problems).toEqual([expect.stringMatching(/no such file/), undefined]);
     expect(recordedLock(await read()).holds).toHaveLength(1);
   });
 });
