@@ -67,8 +67,8 @@ describe('psycopg', () => {
   it.each(['INSERT', 'COMMIT'])(
     'repeats a pipeline after an injected error in %s',
     async (text) => {
-      const { gate, url } = await proxyTo(lab.target, openProxy);
-      gate.failNext(text);
+      const { valve, url } = await proxyTo(lab.target, openProxy);
+      valve.failNext(text);
       const { stdout } = await promisify(execFile)(python(), [fixture('pg-retry.py'), url]);
       expect(stdout).toBe('40001\n[(2,)]\n');
     },

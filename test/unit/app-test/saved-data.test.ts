@@ -84,9 +84,9 @@ function shop(text = withInputs) {
     await saved.prepare(preparation as unknown as Preparation);
     expect(fs.readFileSync(rows, 'utf8')).toBe(state.rows);
   };
-  /** One command. Only a plain test has one set of servers. With `jobs`, it chooses a second one later. */
+  /** One command. Only a plain test has one set of servers. With `parallel`, it chooses a second one later. */
   const command = async (kind: SavedDataOptions['use'] = 'test', options = {}) => {
-    const use = kind === 'jobs' ? 'test' : kind;
+    const use = kind === 'parallel' ? 'test' : kind;
     const saved = new SavedData({ env, ownPaths, use, minStepsMs: 0, ...options });
     const before = state.runs;
     await prepare(saved);
@@ -135,14 +135,14 @@ it.each<[string, Change]>([
 
 it('other changes keep the data, and the report names its inputs and the flag', async () => {
   const { command, write, edit, state } = shop();
-  expect(await command('jobs')).toEqual({ runs: 1, said: '' });
+  expect(await command('parallel')).toEqual({ runs: 1, said: '' });
   write('views.py');
   write('cart/migrations/1.py', '# $SEED');
   write('cart/migrations/__pycache__/1.pyc');
   edit('name: shop', 'name: other');
   state.env['WINDOWID'] = '7';
   expect((await command()).said).toMatch(/saved at 20.*: \*\/migrations\. .*--refresh-data/);
-  expect(await command('jobs', { refresh: true })).toEqual({ runs: 1, said: '' });
+  expect(await command('parallel', { refresh: true })).toEqual({ runs: 1, said: '' });
 });
 
 it('only the owner can read the copy, which has no variable', async () => {
@@ -158,8 +158,8 @@ it('without inputs, only one test gets the data of a detection, and nothing rema
   const { command, write, savedPaths } = shop(withoutInputs);
   expect((await command('detection')).runs).toBe(1);
   write('app.yaml');
-  expect((await command('jobs')).said).toContain('by the detection');
-  for (const use of ['jobs', 'test', 'test'] as const)
+  expect((await command('parallel')).said).toContain('by the detection');
+  for (const use of ['parallel', 'test', 'test'] as const)
     expect(await command(use)).toEqual({ runs: 1, said: '' });
   expect(savedPaths()).toEqual([]);
 });
@@ -192,7 +192,7 @@ it.each<[string, Change]>([
 ])('nothing is saved, and the report says: %s', async (reason, change) => {
   const project = shop();
   change(project);
-  const { runs, said } = await project.command('jobs');
+  const { runs, said } = await project.command('parallel');
   expect(said).toContain(reason);
   expect(runs).toBe(2);
 });
@@ -200,7 +200,10 @@ it.each<[string, Change]>([
 it.each([withInputs, withoutInputs])(
   'the second servers of a test get the data of the first, however fast the steps are',
   async (text) => {
-    expect(await shop(text).command('jobs', { minStepsMs: hourMs })).toEqual({ runs: 1, said: '' });
+    expect(await shop(text).command('parallel', { minStepsMs: hourMs })).toEqual({
+      runs: 1,
+      said: '',
+    });
   },
 );
 
@@ -208,7 +211,7 @@ it('fast steps that cannot be saved get a hint only if they run twice', async ()
   const { command, state } = shop();
   state.rows = 'http://localhost:4567/hook';
   expect(await command('test', { minStepsMs: hourMs })).toEqual({ runs: 1, said: '' });
-  expect((await command('jobs', { minStepsMs: hourMs })).said).toContain('was not saved');
+  expect((await command('parallel', { minStepsMs: hourMs })).said).toContain('was not saved');
 });
 
 it('a detection does not save fast steps', async () => {

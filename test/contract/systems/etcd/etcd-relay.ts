@@ -2,7 +2,7 @@
 import { startHttp2Relay } from '../../../../src/chaos/proxy/http2-relay.ts';
 import type { WorkerProxy } from '../../../../src/chaos/proxy/proxy.ts';
 import { Tap } from '../../../../src/chaos/proxy/tap.ts';
-import type { RequestGate, WireCodec } from '../../../../src/chaos/proxy/wire.ts';
+import type { RequestValve, WireCodec } from '../../../../src/chaos/proxy/wire.ts';
 import { etcdWire } from '../../../../src/systems/etcd/client/lock-calls.ts';
 import { parseTarget } from '../../../../src/systems/registry.ts';
 
@@ -40,7 +40,7 @@ export async function countingRelay(url: string): Promise<CountingRelay> {
   const waiting: { readonly method: string; readonly act: () => Promise<unknown> }[] = [];
   const standing: typeof waiting = [];
   const failures: unknown[] = [];
-  const gate: RequestGate = {
+  const valve: RequestValve = {
     async admit({ text: method }) {
       const at = waiting.findIndex((one) => one.method === method);
       const once = at === -1 ? [] : waiting.splice(at, 1);
@@ -55,7 +55,7 @@ export async function countingRelay(url: string): Promise<CountingRelay> {
     name: 'test to etcd',
     upstream: target.endpoints[0],
     tls: undefined,
-    tap: (output, path) => new Tap(methodCodec(path), gate, output),
+    tap: (output, path) => new Tap(methodCodec(path), valve, output),
     requestAction(request) {
       const method = methodOf(request.path);
       counts.set(method, (counts.get(method) ?? 0) + 1);
