@@ -5,13 +5,13 @@ import { stringToText } from '../../base/domain/text.ts';
 import type { ResultMessage } from '../workers/worker-protocol.ts';
 import { workCodes } from '../work/work-resource.ts';
 
-export interface Outcome {
+export interface JudgedStep {
   readonly status: 'done' | 'mismatch' | 'failed';
   readonly note: string;
 }
 
 export type WorkerStep = Exclude<Step, { kind: 'wait' | 'fault' | 'end-fault' | 'go' }>;
-export function faultOutcome(report: FaultReport, note: string): Outcome {
+export function faultOutcome(report: FaultReport, note: string): JudgedStep {
   const wrong = report.evidence.find(({ holds }) => !holds);
   if (wrong === undefined) return { status: 'done', note };
   return {

@@ -24,7 +24,7 @@ import {
 } from '../workers/worker-protocol.ts';
 import { countWithCommits, type StatementReport } from '../../chaos/model/sql-work.ts';
 import {
-  type Outcome,
+  type JudgedStep,
   type WorkerStep,
   faultOutcome,
   isExpected,
@@ -144,7 +144,7 @@ class StepRunner {
 
   async run(step: Step): Promise<StepReport> {
     const { recorder, signal } = this.#context;
-    let outcome: Outcome;
+    let outcome: JudgedStep;
     try {
       signal.throwIfAborted();
       outcome = await this.#settleAndPerform(step);
@@ -168,7 +168,7 @@ class StepRunner {
   }
 
   /** The worker of a partition goes on at once. Every other step waits for the election. */
-  async #settleAndPerform(step: Step): Promise<Outcome> {
+  async #settleAndPerform(step: Step): Promise<JudgedStep> {
     const evidence = await this.#context.faults.settle(
       step.kind === 'wait' ? undefined : step.worker,
     );
@@ -178,7 +178,7 @@ class StepRunner {
     return { status, note: [note, ...evidence.map(({ fact }) => fact)].filter(Boolean).join('; ') };
   }
 
-  #perform(step: Step): Promise<Outcome> {
+  #perform(step: Step): Promise<JudgedStep> {
     switch (step.kind) {
       case 'wait':
         return this.#wait(step);
@@ -197,7 +197,7 @@ class StepRunner {
     }
   }
 
-  async #operate(step: WorkerStep): Promise<Outcome> {
+  async #operate(step: WorkerStep): Promise<JudgedStep> {
     const actor = this.#actor(step.worker);
     const park = parkPoints.find((point) => point === step.park);
     await this.#pollLocks(step);
@@ -236,7 +236,7 @@ class StepRunner {
     };
   }
 
-  async #go(step: Step & { kind: 'go' }): Promise<Outcome> {
+  async #go(step: Step & { kind: 'go' }): Promise<JudgedStep> {
     const parked = this.#parked.get(step.worker);
     if (parked === undefined)
       return { status: 'failed', note: `worker ${step.worker} is not waiting at a \`park\` point` };
@@ -252,7 +252,7 @@ class StepRunner {
     expect: StepExpectation | undefined,
     actor: Actor,
     sent: Sent,
-  ): Promise<Outcome> {
+  ): Promise<JudgedStep> {
     const result = await untilAborted(sent.result, this.#context.signal);
     this.performed.push({ step, op: sent.op, result });
     if (step.kind === 'acquire' && result.outcome === 'ok') {
@@ -275,7 +275,7 @@ class StepRunner {
     expect: StepExpectation | undefined,
     result: ResultMessage,
     note: string,
-  ): Outcome {
+  ): JudgedStep {
     // The later steps are meaningless without the lock.
     const status = step.kind === 'acquire' && expect === undefined ? 'failed' : 'mismatch';
     if (status === 'failed')
@@ -284,7 +284,7 @@ class StepRunner {
     return { status, note: `${note}; expected ${expectationText(expect)}` };
   }
 
-  async #wait(step: Step & { kind: 'wait' }): Promise<Outcome> {
+  async #wait(step: Step & { kind: 'wait' }): Promise<JudgedStep> {
     const { watch, signal, faults, recorder } = this.#context;
     const holder = this.#holder(step);
     const withinMs = spanMs(step.within, this.leaseMs);
@@ -315,7 +315,7 @@ class StepRunner {
     return step.until === 'held-by' ? held : !held;
   }
 
-  async #beginFault(step: Step & { kind: 'fault' }): Promise<Outcome> {
+  async #beginFault(step: Step & { kind: 'fault' }): Promise<JudgedStep> {
     const { faults, scenario, routes } = this.#context;
     await routes.beforeFault();
     const lifetimeMs = Math.min(spanMs(step.lifetime, this.leaseMs), scenario.limits.faultMs);
@@ -325,7 +325,7 @@ class StepRunner {
     return { status: 'done', note: report.evidence.map(({ fact }) => fact).join(', ') };
   }
 
-  async #endFault(step: Step & { kind: 'end-fault' }): Promise<Outcome> {
+  async #endFault(step: Step & { kind: 'end-fault' }): Promise<JudgedStep> {
     const { faults } = this.#context;
     const begun = findBegun(faults.active, step);
     if (begun === undefined) return { status: 'failed', note: `${step.fault} is not active` };

@@ -24,7 +24,7 @@ import { BoundValues, valueText, type WorkHolder } from './values.ts';
 /** The end of its transaction changes the outcome. */
 type LogEntry = { -readonly [Key in keyof StatementReport]: StatementReport[Key] };
 
-export class Attempt {
+export class HolderAttempt {
   /** Why the work ended early. */
   ended: { readonly outcome: 'rejected' | 'failed'; readonly detail: string } | undefined;
   /** The number of committed transactions that wrote. */

@@ -8,7 +8,7 @@ import { within } from '../../base/domain/deferred.ts';
 import { allWork, type StatementReport, type Takeover } from '../../chaos/model/sql-work.ts';
 import { type CompiledWork, operationOf } from './compile.ts';
 import type { WorkDatabase } from '../../chaos/services/work-database.ts';
-import { Attempt } from './attempt.ts';
+import { HolderAttempt } from './attempt.ts';
 import type { WorkHolder } from './values.ts';
 import { afterPrelude, runPrelude } from './prelude-attempt.ts';
 
@@ -21,7 +21,7 @@ export interface WorkResult {
 type HolderState = 'ready' | 'blocked' | 'over';
 
 interface Request {
-  readonly attempt: Attempt;
+  readonly attempt: HolderAttempt;
   readonly stop: string;
   readonly onDone: (result: WorkResult) => void;
   commitsBefore?: number;
@@ -42,14 +42,14 @@ export class Interleaver {
   readonly #work: CompiledWork;
   readonly #database: WorkDatabase;
   readonly #log: StatementReport[] = [];
-  readonly #attempts = new Map<string, Attempt>();
+  readonly #attempts = new Map<string, HolderAttempt>();
   readonly #requests = new Set<Request>();
   readonly #inFlight = new Map<
-    Attempt,
+    HolderAttempt,
     { readonly sessionId: number; readonly answered: Promise<true> }
   >();
   /** Those that the database has shown to wait. */
-  readonly #blocked = new Set<Attempt>();
+  readonly #blocked = new Set<HolderAttempt>();
   readonly #serial = pLimit(1);
   readonly #takeover: Takeover;
   #answers = 0;
@@ -103,7 +103,7 @@ export class Interleaver {
     return this.#serial(async () => {
       const attempt =
         this.#attempts.get(holder.owner) ??
-        new Attempt(
+        new HolderAttempt(
           this.#takeover.prelude === undefined ? holder : afterPrelude(holder, this.#work),
           holder.operation ?? operationOf(this.#work, stop),
           this.#database,
@@ -139,7 +139,7 @@ export class Interleaver {
     await this.#serial(abandonAll);
   }
 
-  async #admit(owner: string, attempt: Attempt): Promise<void> {
+  async #admit(owner: string, attempt: HolderAttempt): Promise<void> {
     const [first, second] = this.#attempts.values();
     const { prelude } = this.#takeover;
     if (first === undefined && prelude !== undefined)
@@ -169,7 +169,7 @@ export class Interleaver {
     }
   }
 
-  async #send(attempt: Attempt): Promise<void> {
+  async #send(attempt: HolderAttempt): Promise<void> {
     const session = await attempt.connect();
     if (attempt.ended !== undefined) return;
     const answered = attempt.step(session, this.clockAheadMs, this.#work.retries).then(() => {
@@ -228,7 +228,7 @@ export class Interleaver {
   }
 }
 
-async function failAttempts(attempts: readonly Attempt[], reason: string): Promise<void> {
+async function failAttempts(attempts: readonly HolderAttempt[], reason: string): Promise<void> {
   for (const attempt of attempts) attempt.end('failed', reason);
   await Promise.all(attempts.map((attempt) => attempt.disconnect()));
 }

@@ -2,7 +2,7 @@
 import { allWork, type StatementReport } from '../../chaos/model/sql-work.ts';
 import type { WorkDatabase } from '../../chaos/services/work-database.ts';
 import { usesValue, type CompiledOperation, type CompiledWork } from './compile.ts';
-import { Attempt } from './attempt.ts';
+import { HolderAttempt } from './attempt.ts';
 import type { WorkHolder } from './values.ts';
 
 /** A stored token begins at 0, so 1 is the lowest that a guarded write accepts. */
@@ -14,7 +14,7 @@ export async function runPrelude(
   database: WorkDatabase,
 ): Promise<readonly StatementReport[]> {
   const log: StatementReport[] = [];
-  const attempt = new Attempt(preludeHolder, operation, database, log);
+  const attempt = new HolderAttempt(preludeHolder, operation, database, log);
   while (attempt.ended === undefined && !attempt.hasReached(allWork))
     await attempt.step(await attempt.connect(), 0, 0);
   return log

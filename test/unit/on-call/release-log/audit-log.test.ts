@@ -103,7 +103,7 @@ describe('the release log', () => {
   test('reports an unwritable path on open and throws on append', async () => {
     await writeFile(join(folder, 'file'), '');
     const log = await AuditLog.open(join(folder, 'file', 'log'));
-    expect(log.problem).toMatch(/file.*log: E/);
+    expect(log.problem).toMatch(/file.*log: .*not a folder/);
     await expect(log.append(outcome('a'))).rejects.toThrow();
   });
 
