@@ -32,7 +32,7 @@ export async function prepareLogins(
   const { file, store } = testbed;
   if (file.app.before === undefined) return {};
   const reason = obstacle ?? snapshotObstacle(testbed);
-  const scope = await new LockDiscovery(store, file.lock.name).initialScope();
+  const scope = await new LockDiscovery(store, file.lock.name).initialScope(testbed.live);
   // A service without a trigger would count as a worker.
   const app = { ...file.app, trigger: file.app.before };
   const served = { ...testbed, file: { ...file, app } };

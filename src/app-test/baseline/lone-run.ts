@@ -46,7 +46,7 @@ export async function runAlone(
 ): Promise<LoneRun> {
   const { store, file, services } = testbed;
   const discovery = new LockDiscovery(store, file.lock.name);
-  const scope = await discovery.initialScope();
+  const scope = await discovery.initialScope(testbed.live);
   const executor = baselineRun(
     testbed,
     { scope, profile: undefined },

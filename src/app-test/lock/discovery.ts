@@ -50,8 +50,12 @@ export class LockDiscovery {
       pattern === undefined || ['', '/'].some((end) => glob(parseText(store.nameOf(record) + end)));
   }
 
-  /** The scope of the first run. @throws {GuardRefused} another client holds the lock */
-  async initialScope(): Promise<LockScope> {
+  /**
+   * The scope of a first run.
+   * @param live false for a temporary server. A lock there is left from an earlier run, and is erased before this one.
+   * @throws {GuardRefused} another client holds the lock
+   */
+  async initialScope(live: boolean): Promise<LockScope> {
     const pattern = this.#pattern;
     const exact = pattern !== undefined && isWholeName(pattern);
     // A queue's parent node has the lock's name, but is no lock.
@@ -61,7 +65,7 @@ export class LockDiscovery {
     const found =
       pattern === undefined ? [] : (await this.#store.find(pattern)).filter(this.#matches);
     if (exact) this.#records = found;
-    for (const record of found) {
+    for (const record of live ? found : []) {
       const entries = await this.#store.read(record);
       if (entries.some(({ expiry }) => isLock(record, expiry !== 'never')))
         throw lockInUse(this.#store.nameOf(record));

@@ -97,8 +97,11 @@ it.each([
       read: () => Promise.resolve([{ id: 'theirs', waiting: false, expiry }]),
     };
     const result = await new LockDiscovery(store, pattern)
-      .initialScope()
+      .initialScope(true)
       .catch((error: unknown) => error);
     expect(result).toMatchObject(isUsed ? { code: 'lock-in-use' } : { provisional: true });
+    // A temporary server has only what an earlier run has left.
+    const inLab = await new LockDiscovery(store, pattern).initialScope(false);
+    expect(inLab).toMatchObject({ provisional: true });
   },
 );

@@ -46,7 +46,9 @@ export function describeAccounts(kind: StagingKind, options: StagingOptions = {}
       const profile = join(staging.folder, 'profile.yaml');
       const { fenceSource } = setup;
       const group = { names: ['*'], purpose: 'correctness', fenceSource, checkedBy: 'job.fence' };
-      writeFileSync(profile, JSON.stringify({ version: 1, locks: [group] }));
+      // New members have too few samples of their disks for the default.
+      const thresholds = { E04: { minSamples: 1 }, Z13: { minSamples: 1 } };
+      writeFileSync(profile, JSON.stringify({ version: 1, thresholds, locks: [group] }));
       const ran = await runAs(user, 'audit', '--profile', profile, ...args);
       expect(ran.stdout, ran.stderr).not.toBe('');
       return { ...ran, checks: (JSON.parse(ran.stdout) as { checks: Checked[] }).checks };
