@@ -8,7 +8,10 @@ import { readerOf, withoutServers, type Reader } from '../helpers/reader-shell.t
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-const forOwnServers = pages.flatMap((page) => {
+/** The commands for contributors run in a clone, and start their own servers. */
+const forUsers = pages.filter(({ name }) => !name.startsWith('docs/contributing/'));
+
+const forOwnServers = forUsers.flatMap((page) => {
   const commands = shellCommands(page).filter((line) => !/^(?:npm|alias) /.test(line));
   return commands.length === 0 ? [] : [{ ...page, page, commands }];
 });
@@ -39,9 +42,8 @@ describe('the first commands of the README', () => {
   test('match the commands that CI runs', async () => {
     const ci = (await readFile(join(root, '.ci/run'), 'utf8')).split('\n');
     const npm = commands.filter((line) => line.startsWith('npm '));
-    expect(npm).toHaveLength(2);
-    const parts = npm.flatMap((line) => line.split(' && '));
-    expect(parts.filter((part) => !ci.includes(part))).toEqual([]);
+    expect(npm).toEqual(['npm ci', 'npm run demo', 'npm test']);
+    expect(npm.filter((part) => !ci.includes(part))).toEqual([]);
   });
 
   test('define a working `fencepost` alias', async () => {
