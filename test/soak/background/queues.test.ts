@@ -1,10 +1,11 @@
-/** `test` gives the known verdict and cause for workers of BullMQ, Dramatiq, pg-boss and a Redis list. */
+/** `test` gives the known verdict and cause for workers of BullMQ, Dramatiq, Huey, pg-boss and a Redis list. */
 import { describe, expect, it } from 'vitest';
 import { run } from './run.ts';
 
 describe('a worker', { timeout: 30 * 60_000 }, () => {
   it.each([
     ['ack-with-credit/faulty', [], 'same-as-serial', 'write-after-lease'],
+    ['bonus/faulty', [], 'granted-once', 'read-before-acquire'],
     ['busy-account/faulty', [], 'both-booked', 'task-dropped'],
     ['busy-account/faulty', ['--fault', 'overlap'], 'both-booked', 'task-dropped'],
     ['concurrency/faulty', [], 'credited-once', 'shared-owner'],
@@ -22,6 +23,7 @@ describe('a worker', { timeout: 30 * 60_000 }, () => {
   });
 
   it.each([
+    'bonus/fixed',
     'busy-account/fixed',
     'concurrency/fixed',
     'follow-up/fixed',

@@ -6,6 +6,10 @@ import { openRedisArena, plainLayout } from '../../contract/on-call/release/aren
 import { client, open, release, token } from '../../contract/on-call/release/outcomes/operator.ts';
 import { shortRace } from '../../contract/on-call/release/race-rounds.ts';
 import { describeReleaseRace } from '../../contract/on-call/release/race.contract.ts';
+import {
+  testFieldTtls,
+  testLocksInFields,
+} from '../../contract/systems/redis/app/lock-store.contract.ts';
 import { describeJobLookup } from '../../contract/systems/redis/backend/jobs/job-lookup.contract.ts';
 import { describeRedisBackend } from '../../contract/systems/redis/redis-backend.contract.ts';
 import { rawRedis } from '../../contract/systems/redis/redis-seeder.ts';
@@ -27,6 +31,8 @@ describe.each([
   if (heading === 'Accounts') describeJobLookup(product, useLab({ system: 'redis' }));
   const server = useRedis();
   testTransactionsMatchScripts(server);
+  testLocksInFields(server);
+  if (heading === 'Accounts') testFieldTtls(server);
 
   test('reports its version and can be audited', async () => {
     const probe = await (await open(server.lab.target)).probe(forever);

@@ -1,12 +1,15 @@
-/** Reads any Redis key as a lock: a string has one entry, and a collection has one per member. */
+/**
+ * Reads any Redis key as a lock: a string has one entry, and a collection has one per member.
+ * If a convention keeps its locks in a hash with other data, only its own fields count.
+ */
 import type { LockEntry, LockStore, RecordKind } from '../../../chaos/services/services.ts';
 import { displayTarget, type Target } from '../../../base/domain/target.ts';
 import { isWholeName } from '../../../base/domain/glob.ts';
 import { unknown } from '../../../base/domain/known.ts';
-import { parseText, textToBytes } from '../../../base/domain/text.ts';
+import { parseText, textToBytes, type Text } from '../../../base/domain/text.ts';
 import { TargetError } from '../../../base/domain/errors.ts';
 import { redisConventions } from '../conventions/built-in.ts';
-import type { RedisRecord } from '../conventions/types.ts';
+import type { FieldLocks, RedisRecord } from '../conventions/types.ts';
 import { isMaintenanceLock } from './housekeeping.ts';
 import { maxTokenBytes } from './wire.ts';
 import { items, type RedisValue } from '../client/replies.ts';
@@ -27,22 +30,38 @@ elseif kind == 'set' and redis.call('SCARD', key) <= 64 then members = redis.cal
 elseif kind == 'hash' and redis.call('HLEN', key) <= 64 then members = redis.call('HKEYS', key)
 elseif kind ~= 'none' then members = { kind } end`;
 
+/** Runs a command on fields of a hash that has no TTL itself. A field can have a TTL since Redis 7.4. */
+const onFields = `
+local function onFields(fields, ...)
+  if kind ~= 'hash' or redis.call('PTTL', key) >= 0 then return {} end
+  local command = { ... }
+  for _, word in ipairs({ 'FIELDS', #fields, unpack(fields) }) do command[#command + 1] = word end
+  local reply = redis.pcall(unpack(command))
+  return reply.err and {} or reply
+end`;
+
 /** PEXPIRETIME requires Redis 7. */
-const readScript = `${readMembers}
+const readScript = `${readMembers}${onFields}
 local deadline = redis.pcall('PEXPIRETIME', key)
 local scored = kind == 'zset' and redis.call('ZRANGE', key, 0, 63, 'WITHSCORES') or {}
-return { kind, redis.call('PTTL', key), type(deadline) == 'number' and deadline or -1, members, scored }`;
+return { kind, redis.call('PTTL', key), type(deadline) == 'number' and deadline or -1, members, scored,
+  onFields(members, 'HPTTL', key), onFields(members, 'HPEXPIRETIME', key) }`;
 
 /** Sets the score of member ARGV[3] to ARGV[2], if it is still there. */
 const rescoreScript = `${readMembers}
 return kind == 'zset' and redis.call('ZADD', key, 'XX', ARGV[2], ARGV[3]) or 0`;
 
-/** Sets the TTL of the key to ARGV[2] if it has no members other than ARGV[3..]. */
-const expireScript = `${readMembers}
+/** Sets the TTL of the members ARGV[3..] to ARGV[2]: their own, or that of a key with no other members. */
+const expireScript = `${readMembers}${onFields}
+if onFields({ unpack(ARGV, 3) }, 'HPEXPIRE', key, ARGV[2], 'XX')[1] == 1 then return 1 end
 local expected = {}
 for index = 3, #ARGV do expected[ARGV[index]] = true end
 for _, member in ipairs(members) do if not expected[member] then return 0 end end
 return redis.call('PEXPIRE', key, ARGV[2])`;
+
+/** Deletes the fields ARGV[2..]. */
+const deleteFieldsScript = `${readMembers}
+return kind == 'hash' and redis.call('HDEL', key, unpack(ARGV, 2)) or 0`;
 
 const maxScanPages = 200;
 const dayMs = 86_400_000;
@@ -109,11 +128,17 @@ export class RedisLockStore implements LockStore {
   }
 
   async read(record: string): Promise<readonly LockEntry[]> {
-    const [kind, ttl, deadline, members, scored] = items(await this.#run(readScript, record, []));
-    const ttlMs = Number(ttl);
-    const expiresAtMs = Number(deadline) > 0 ? Number(deadline) : undefined;
+    const reply = await this.#run(readScript, record, []);
+    const [kind, keyTtl, keyDeadline, members, scored, fieldTtls, fieldDeadlines] = items(reply);
+    const key = parseText(this.nameOf(record));
+    const locks = fieldLocksOf(key);
     return items(members).flatMap((member, index): readonly LockEntry[] => {
       const id = String(member);
+      // A hash that is too large to read has its type as its only member.
+      if (id !== kind && locks?.hashesOf(parseText(id)).includes(key) === false) return [];
+      const ttlMs = Number(items(fieldTtls)[index] ?? keyTtl);
+      const deadline = Number(items(fieldDeadlines)[index] ?? keyDeadline);
+      const expiresAtMs = deadline > 0 ? deadline : undefined;
       const entry = {
         id,
         waiting: kind === 'list' && index > 0,
@@ -132,8 +157,11 @@ export class RedisLockStore implements LockStore {
     });
   }
 
-  end(record: string, entries: readonly LockEntry[]): Promise<void> {
-    return this.#setTtl(record, entries, 1);
+  async end(record: string, entries: readonly LockEntry[]): Promise<void> {
+    if (fieldLocksOf(parseText(this.nameOf(record))) === undefined)
+      return this.#setTtl(record, entries, 1);
+    const fields = entries.map(({ id }) => textToBytes(id));
+    if (fields.length > 0) await this.#run(deleteFieldsScript, record, fields);
   }
 
   async prolong(record: string, entries: readonly LockEntry[], leaseMs: number): Promise<void> {
@@ -183,4 +211,8 @@ export class RedisLockStore implements LockStore {
       this.#clientDeadlinesMs.set(value, (Number(digits) + 1) * unitMs);
     return this.#clientDeadlinesMs.get(value);
   }
+}
+
+function fieldLocksOf(key: Text): FieldLocks | undefined {
+  return redisConventions.find(({ fieldLocks }) => fieldLocks?.isHash(key))?.fieldLocks;
 }
