@@ -132,10 +132,12 @@ export class RedisLockStore implements LockStore {
     const [kind, keyTtl, keyDeadline, members, scored, fieldTtls, fieldDeadlines] = items(reply);
     const key = parseText(this.nameOf(record));
     const locks = fieldLocksOf(key);
+    // A hash that is too large to read has its type as its only member.
+    const isOtherData = (id: string): boolean =>
+      id !== kind && locks?.hashesOf(parseText(id)).includes(key) === false;
     return items(members).flatMap((member, index): readonly LockEntry[] => {
       const id = String(member);
-      // A hash that is too large to read has its type as its only member.
-      if (id !== kind && locks?.hashesOf(parseText(id)).includes(key) === false) return [];
+      if (isOtherData(id)) return [];
       const ttlMs = Number(items(fieldTtls)[index] ?? keyTtl);
       const deadline = Number(items(fieldDeadlines)[index] ?? keyDeadline);
       const expiresAtMs = deadline > 0 ? deadline : undefined;
@@ -150,11 +152,16 @@ export class RedisLockStore implements LockStore {
       if (ownMs < 0) return [];
       if (ownMs < ttlMs) return [{ ...entry, expiry: 'server', ttlMs: ownMs, expiresAtMs: endMs }];
       if (ttlMs >= 0) return [{ ...entry, expiry: 'server', ttlMs, expiresAtMs }];
-      const deadlineMs = this.#clientDeadlineMs(entry.id);
-      if (deadlineMs === undefined) return [{ ...entry, expiry: 'never' }];
-      const leftMs = deadlineMs - Date.now();
-      return leftMs < 0 ? [] : [{ ...entry, expiry: 'client', ttlMs: leftMs }];
+      return this.#withoutTtl(entry);
     });
+  }
+
+  /** An entry without a TTL ends at the deadline in its value, or never. */
+  #withoutTtl(entry: Omit<LockEntry, 'expiry'>): readonly LockEntry[] {
+    const deadlineMs = this.#clientDeadlineMs(entry.id);
+    if (deadlineMs === undefined) return [{ ...entry, expiry: 'never' }];
+    const leftMs = deadlineMs - Date.now();
+    return leftMs < 0 ? [] : [{ ...entry, expiry: 'client', ttlMs: leftMs }];
   }
 
   async end(record: string, entries: readonly LockEntry[]): Promise<void> {
