@@ -195,11 +195,14 @@ export class HolderAttempt {
 
   async #commit(session: WorkSession): Promise<void> {
     const open = this.#open;
+    // A statement that waited for this commit can get its reply before the commit does.
+    const sentPosition = countWithCommits(this.#log);
     if (open.length > 0) await session.commit();
     if (open.some(({ writes }) => writes)) this.commits += 1;
     for (const { entry } of open) entry.outcome = 'committed';
     const last = open.at(-1)?.entry;
-    if (last !== undefined) last.commitPosition = countWithCommits(this.#log);
+    if (last !== undefined)
+      last.commitPosition = this.#hasWaited ? countWithCommits(this.#log) : sentPosition;
     this.#open = [];
     this.#transaction = { start: this.#next + 1, retries: 0 };
   }

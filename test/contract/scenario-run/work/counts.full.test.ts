@@ -1,7 +1,9 @@
 /** How many orders long work needs, and how many round trips and retained statements they cost. */
 import { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { neverAborted } from '../../../../src/base/domain/waiting.ts';
+import { withCommits } from '../../../../src/chaos/model/sql-work.ts';
 import { growingTokens } from '../../../../src/scenario-run/work/orders.ts';
 import { playAll } from '../../../../src/scenario-run/work/replayer.ts';
 import { runSetup } from '../../../../src/scenario-run/work/reset.ts';
@@ -35,7 +37,30 @@ test('long work that reads no clock runs each order once, and keeps each stateme
   const contents = statements.map((one) => JSON.stringify({ ...one, commitPosition: undefined }));
   expect(new Set(contents).size).toBe(22);
   // A statement is also kept for each position of its commit.
-  expect(new Set(statements).size).toBe(113);
+  expect(new Set(statements).size).toBe(112);
+});
+
+test('a commit with a late reply stands before the statement that waited for it', async () => {
+  const prepared = await prepare(update);
+  const openSession = prepared.database.openSession.bind(prepared.database);
+  const spy = vi.spyOn(prepared.database, 'openSession').mockImplementation(async () => {
+    const session = await openSession();
+    const commit = session.commit.bind(session);
+    return Object.assign(session, { commit: () => commit().then(() => sleep(5)) });
+  });
+  onTestFinished(() => {
+    spy.mockRestore();
+  });
+  const orders = ordersOf(prepared, growingTokens, 'overlap');
+  const results = await prepared.replayer.series(signal, (play) => playAll(play, orders));
+  const beforeWaits = results.flatMap(({ statements }) =>
+    withCommits(statements).filter((_, at, all) => {
+      const next = all[at + 1];
+      return next?.isCommit === false && next.statement.waited === true;
+    }),
+  );
+  expect(new Set(beforeWaits.map(({ isCommit }) => isCommit))).toEqual(new Set([true]));
+  expect(new Set(results.flatMap(({ statements }) => statements)).size).toBe(112);
 });
 
 test('long work that reads a clock also runs with a pause', async () => {
