@@ -19,6 +19,7 @@ const hasBrowser = ['chromium', 'chromium-browser', 'google-chrome'].some(hasCom
 
 /** Debian package, purpose, and whether it is present. */
 const requirements = [
+  ['redis-tools', 'steps that run redis-cli, and the libraries of Redis', hasCommand('redis-cli')],
   ['python3-redis', 'redis-py locks', hasPythonModule('redis')],
   ['python3-kazoo', 'Kazoo locks', hasPythonModule('kazoo')],
   ['python3-etcd3', 'python-etcd3 locks', hasPythonModule('etcd3')],
