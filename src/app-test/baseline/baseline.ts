@@ -114,8 +114,7 @@ export class BaselineRuns {
   async run(selection: FaultSelection, surveyed?: SurveyedPair): Promise<Baseline> {
     if (surveyed) return this.#study(selection, { ...surveyed, ...selection }, true);
     const baseline = await this.#findAndStudy(selection);
-    if (selection.includesStartup !== true && baseline.problems.length === 0)
-      requireUnit(this.#testbed.file, baseline.profile);
+    if (baseline.problems.length === 0) requireUnit(this.#testbed.file, baseline.profile);
     return baseline;
   }
 
@@ -127,8 +126,7 @@ export class BaselineRuns {
       a: await withoutCycle(this.#testbed, first.a),
       b: first.b && (await withoutCycle(this.#testbed, first.b)),
     });
-    if (selection.includesStartup === true || !sameCycles(first.a, first.b))
-      return this.#study(selection, await asTerms(), false);
+    if (!sameCycles(first.a, first.b)) return this.#study(selection, await asTerms(), false);
     return this.#study(selection, first, false).catch(async (error: unknown) => {
       if (!(error instanceof CycleRefuted)) throw error;
       await this.#pool.clear();
@@ -181,6 +179,7 @@ export class BaselineRuns {
       failsInSequence: inSequence !== undefined,
       leaderWork: settings.leaderWork,
       furtherRuns: this.#runs.further,
+      lastingCauses: new Set(),
       ...this.#runs.cold,
       channels: await readChannelFacts(this.#testbed, model.profile),
       restartsService: this.#restartsService(warm),

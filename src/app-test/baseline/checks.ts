@@ -1,4 +1,5 @@
 /** Evidence that fault-free runs must provide before a trial can mean anything. */
+import { listeningPorts } from '../../base/platform/processes/connections.ts';
 import { actionText } from '../file/actions.ts';
 import { resultText } from '../instance/actions.ts';
 import { isBusinessRequest, type LockModel } from '../engine/lock-model.ts';
@@ -42,7 +43,7 @@ export function lockNotTaken(instance: Instance, otherNames: readonly string[]):
   if (program.couldNotRun || (program.hasCrashed && valve.trace.exchanges.length === 0))
     return crashed(instance);
   if (lockService === undefined) return didNothing(instance);
-  const message = `the program never took ${lock.name === undefined ? 'a lock' : `the lock ${[lock.name].flat().join(' or ')}`}`;
+  const message = `the program never took ${lock.name === undefined ? 'a lock' : `the lock ${lock.name.join(' or ')}`}`;
   const problem = (text: string, hint: string): Inconclusive =>
     new Inconclusive('lock-not-taken', text, hint);
   const names = otherNames.join(', ');
@@ -60,7 +61,7 @@ export function lockNotTaken(instance: Instance, otherNames: readonly string[]):
 function hintForNoLock(instance: Instance, app: AppFile['app']): string {
   const mayBeStarting = instance.program.ended === undefined && instance.triggered === undefined;
   const hints = [
-    hintForTrigger(instance) ?? hintForIdle(instance),
+    hintForService(instance) ?? hintForTrigger(instance) ?? hintForIdle(instance),
     mayBeStarting && 'If the program starts slowly, raise app.timeout, such as "timeout: 2m".',
     app.container && 'Run the container in the foreground, and check app.container.proxyAddress.',
   ];
@@ -73,9 +74,17 @@ function didNothing(instance: Instance): Inconclusive {
   return new Inconclusive(
     'no-work',
     `the program sent no request to its dependencies (${instance.summary})`,
-    hintForTrigger(instance) ??
+    hintForService(instance) ??
+      hintForTrigger(instance) ??
       `${untriggered ? noTickHint : ''}Pass the address of each dependency in app.env${untriggered ? ', and set app.trigger if the service acts on request' : ''}.`,
   );
+}
+
+function hintForService({ program, process }: Instance): string | undefined {
+  const isJob = process.testbed.file.app.mode === 'job';
+  return isJob && listeningPorts(program.pids())?.[0] !== undefined
+    ? 'The job listens on a port. If it is a service, add "mode: service" and "trigger: POST /path" under "app", and "PORT: ${port}" under app.env.'
+    : undefined;
 }
 
 function hintForTrigger({ readiness, triggered }: Instance): string | undefined {

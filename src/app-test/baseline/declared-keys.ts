@@ -12,9 +12,9 @@ import type { WarmUp } from './warm-up.ts';
 /** One of several locks could otherwise pass without a trial. @throws {Inconclusive} */
 export function requireNamedLocks({ file, store }: Testbed, runs: readonly WarmUp[]): void {
   const grants = runs.flatMap((one) => one.grants);
-  const untested = [file.lock.name ?? []]
-    .flat()
-    .find((name) => new LockDiscovery(store, name).choose(grants).grants.length === 0);
+  const untested = file.lock.name?.find(
+    (name) => new LockDiscovery(store, [name]).choose(grants).grants.length === 0,
+  );
   if (untested === undefined || grants.length === 0) return;
   throw new Inconclusive(
     'lock-not-taken',

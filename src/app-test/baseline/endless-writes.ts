@@ -4,7 +4,7 @@ import { fieldsOutside, writtenBy } from '../engine/incidental-writes.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { effectOf } from '../traffic/transactions.ts';
-import { objectOf } from './queue-changes.ts';
+import { objectOf } from '../verdict/tables.ts';
 
 const changesByAmount = /^[HZ]?(?:INCR|DECR)|\b(\w+)\W{0,2}=\W{0,2}(?:\w+\W{1,3})?\1\W{0,2}[+-]/i;
 

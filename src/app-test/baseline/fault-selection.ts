@@ -22,8 +22,6 @@ export interface FaultSelection {
   readonly skippedFaults: readonly SkippedFault[];
   /** The user selected no faults. */
   readonly isDefault?: boolean;
-  /** The points include the start-up and the queue's requests, because `--only` names one of them. */
-  readonly includesStartup?: boolean;
   /** The number of lock servers that the faults require. */
   readonly minServers: number;
 }

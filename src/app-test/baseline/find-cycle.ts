@@ -5,8 +5,8 @@ import type { TickCycle } from '../instance/cycle.ts';
 import { profileOf } from '../instance/profile.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { lateTimerMs } from '../testbed/timing.ts';
-import { namesWrittenBy, namesOf, type Exchange } from '../traffic/trace.ts';
-import { isDataWrite, isTransactionControl } from '../traffic/transactions.ts';
+import { isDataWrite, namesWrittenBy, namesOf, type Exchange } from '../traffic/trace.ts';
+import { isTransactionControl } from '../traffic/transactions.ts';
 import { unitTraitsOf } from '../unit/kinds.ts';
 import { ignoreMatcher } from '../verdict/tables.ts';
 import { findTask } from './find-task.ts';
@@ -99,10 +99,11 @@ export async function withoutCycle(testbed: Testbed, run: WarmUp): Promise<WarmU
   return asTermOf(run.asTerm ?? (await warmUpWithinLease(testbed, run.instance.name)), run);
 }
 
-/** The queue and the start-up of a term are no data either. */
+/** A term has the same queue and start-up. */
 function asTermOf(term: WarmUp, { profile }: WarmUp): WarmUp {
-  const { leftOut, queueColumns, enqueueing, backlog } = profile;
-  return { ...term, profile: { ...term.profile, leftOut, queueColumns, enqueueing, backlog } };
+  const { leftOut, queueColumns, enqueueing, backlog, startupData } = profile;
+  const known = { leftOut, queueColumns, enqueueing, backlog, startupData };
+  return { ...term, profile: { ...term.profile, ...known } };
 }
 
 /** Describes the run again, without the requests that belong to no unit. */
@@ -115,9 +116,10 @@ function bounded(
   const work = exchanges.filter((one) => one.ordinal > 0 && isWork(one));
   const profile = profileOf(instance, grants, undefined, exchanges.filter(isWork));
   const writes = startup.filter((one) => isDataWrite(one) && one.request.setup !== true);
-  const leftOut = unusedNames(writes.flatMap(namesWrittenBy), work);
-  const isLeftOut = (one: Exchange): boolean =>
-    one.request.sql === undefined && namesWrittenBy(one).every((name) => leftOut.includes(name));
+  const startupData = unusedNames(writes.flatMap(namesWrittenBy), work);
+  const isUnused = (one: Exchange): boolean =>
+    one.request.sql === undefined &&
+    namesWrittenBy(one).every((name) => startupData.includes(name));
   return {
     ...first,
     instance,
@@ -127,9 +129,9 @@ function bounded(
     profile: {
       ...profile,
       cycle,
-      leftOut,
+      startupData,
       writesAtStartup: writes.length > 0,
-      startupLeavesData: !writes.every(isLeftOut),
+      startupLeavesData: !writes.every(isUnused),
     },
   };
 }

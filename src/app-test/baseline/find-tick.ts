@@ -3,8 +3,14 @@ import type { TickCycle } from '../instance/cycle.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 import { writtenBy } from '../engine/incidental-writes.ts';
 import { drainMs, idleMs } from '../testbed/timing.ts';
-import { countsOf, longestGapMs, signaturesOf, type Exchange } from '../traffic/trace.ts';
-import { isDataWrite, isTransactionControl } from '../traffic/transactions.ts';
+import {
+  isDataWrite,
+  countsOf,
+  longestGapMs,
+  signaturesOf,
+  type Exchange,
+} from '../traffic/trace.ts';
+import { isTransactionControl } from '../traffic/transactions.ts';
 import type { WarmUp } from './warm-up.ts';
 
 /** The requests of a first run, split at its first critical section. */

@@ -1,8 +1,7 @@
 /** Finds the fencing tokens in the data by how the work uses them. Their values depend on the number of grants. */
 import type { DataState, StateTable } from '../engine/data-state.ts';
-import { namesOf, type Exchange } from '../traffic/trace.ts';
-import { isDataWrite } from '../traffic/transactions.ts';
-import { objectOf } from './queue-changes.ts';
+import { isDataWrite, namesOf, type Exchange } from '../traffic/trace.ts';
+import { objectOf } from '../verdict/tables.ts';
 
 interface Statement {
   readonly table: string;

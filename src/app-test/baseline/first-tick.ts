@@ -15,7 +15,7 @@ export const maxRestMs = 5000;
 /** With a shorter `app.timeout`, the user expects no cron schedule. */
 const minTimeoutMs = 30_000;
 
-interface SleepWatch {
+export interface SleepWatch {
   poll(): void;
   /** The longest time without a request in which the process slept, before its first grant. */
   readonly longestMs: number;
@@ -50,7 +50,7 @@ export function watchSleep({ completion, testbed }: Executor, instance: Instance
 export async function awaitSchedule(
   executor: Executor,
   { name, valve, program }: Instance,
-  isFinished: () => Promise<boolean>,
+  isFinished: () => boolean,
 ): Promise<boolean> {
   const { file, onProgress } = executor.testbed;
   const { timeout } = file.app;

@@ -88,7 +88,7 @@ function* jobLimits({
 
 function* lockLimits(a: WarmUp, both: readonly WarmUp[]): Iterable<string> {
   const tested = both.flatMap(({ lockNames }) => lockNames);
-  const isLeftOut = ignoreMatcher(a.profile.leftOut ?? []);
+  const isLeftOut = ignoreMatcher(a.profile.leftOut ?? a.profile.startupData ?? []);
   const others = a.otherLockNames.filter((name) => !tested.includes(name) && !isLeftOut('', name));
   if (tested.length === 0)
     yield 'No lock was recognized, so leases and the ownership of locks were not checked.';

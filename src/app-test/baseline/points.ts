@@ -14,11 +14,6 @@ import type { ProgramFacts } from '../strategies/strategy.ts';
 export const maxSimilarNotes = 3;
 
 export interface Points extends Pick<ProgramFacts, 'points' | 'anyPoints' | 'stable'> {
-  /**
-   * Session setup, background traffic, and reads that only a new process sends. They are tested only if
-   * `--only` names them.
-   */
-  readonly otherPoints: readonly PausePoint[];
   /** Reads that follow a timer: their descriptions, by signature. */
   readonly backgroundReads: ReadonlyMap<string, string>;
 }
@@ -81,10 +76,6 @@ export function pointsOf(
   );
   return {
     points: underLock.points.filter(isWork),
-    otherPoints: [
-      ...underLock.points.filter((point) => !isWork(point)),
-      ...anywhere.points.filter((point) => !isTested(point)),
-    ],
     anyPoints: anywhere.points.filter((point) => workIds.has(point.id) && isTested(point)),
     stable: [...underLock.stable, ...anywhere.stable].filter(
       (point) => point.occurrence <= 2 || !recurring.includes(signatureOf(point)),
@@ -127,7 +118,6 @@ export function warmPoints(
     ...cold,
     points: merge('points'),
     anyPoints: merge('anyPoints'),
-    otherPoints: [...cold.otherPoints, ...saved],
     notCovered: saved.length === 0 ? cold.notCovered : [...cold.notCovered, note],
   };
 }

@@ -4,6 +4,7 @@ import { maskName } from '../../chaos/proxy/mask.ts';
 import type { DataRow } from '../../chaos/services/server-data.ts';
 import { identityColumns } from '../record/result.ts';
 import type { QueueState, ServerTable } from '../testbed/backlog.ts';
+import { objectOf } from '../verdict/tables.ts';
 
 /** A table, or the keys with one masked name, that differs between two states. */
 export interface QueueChange {
@@ -76,9 +77,4 @@ export function rowIn(
 
 export function differingColumns(row: DataRow, later: DataRow = row): readonly string[] {
   return Object.keys(row).filter((column) => row[column] !== later[column]);
-}
-
-/** A statement names a table without its schema. */
-export function objectOf(table: string): string {
-  return table.replace(/^.*\./, '').toLowerCase();
 }

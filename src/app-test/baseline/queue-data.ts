@@ -3,9 +3,9 @@ import { maskName } from '../../chaos/proxy/mask.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 import { namesOf, signaturesOf, type Exchange } from '../traffic/trace.ts';
 import type { QueueState } from '../testbed/backlog.ts';
-import { ignoreMatcher } from '../verdict/tables.ts';
+import { objectOf, ignoreMatcher } from '../verdict/tables.ts';
 import { queueMatcher } from '../unit/task-roles.ts';
-import { changesBetween, objectOf, type QueueChange } from './queue-changes.ts';
+import { changesBetween, type QueueChange } from './queue-changes.ts';
 import type { QueueStudy } from './queue-take.ts';
 import { isLocked } from './warm-up.ts';
 

@@ -1,8 +1,8 @@
 /** Finds the requests with which a worker takes a task, and where the task waits, by what they change. */
 import { maskName } from '../../chaos/proxy/mask.ts';
 import type { Instance } from '../instance/instance.ts';
-import { namesOf, signaturesOf, type Exchange } from '../traffic/trace.ts';
-import { effectOf, isDataWrite, isTransactionControl } from '../traffic/transactions.ts';
+import { isDataWrite, namesOf, signaturesOf, type Exchange } from '../traffic/trace.ts';
+import { effectOf, isTransactionControl } from '../traffic/transactions.ts';
 import { isLater, rowMark, type BacklogLayout, type QueueState } from '../testbed/backlog.ts';
 import { lateTimerMs } from '../testbed/timing.ts';
 import { changesBetween, differingColumns, rowIn, type QueueChange } from './queue-changes.ts';

@@ -18,15 +18,11 @@ export function scheduleAdvice(periodMs: number): string {
 
 export const noTickHint = `If the service works on a schedule, no tick came in time. ${scheduleAdvice(3_600_000)} `;
 
-const advised = new WeakSet<object>();
-
 /** Gives the advice once for each command, if the period is long. */
 export function noteSchedule(
   { onNote }: Pick<ServersRequest, 'onNote'>,
   periodMs = 0,
   finding = 'the schedule is slow',
 ): void {
-  if (onNote === undefined || periodMs <= slowPeriodMs || advised.has(onNote)) return;
-  advised.add(onNote);
-  onNote(`${finding}. ${scheduleAdvice(periodMs)}`);
+  if (periodMs > slowPeriodMs) onNote?.(`${finding}. ${scheduleAdvice(periodMs)}`, 'schedule');
 }

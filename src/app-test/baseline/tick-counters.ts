@@ -5,7 +5,7 @@ import { writtenBy } from '../engine/incidental-writes.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
-import { objectOf } from './queue-changes.ts';
+import { objectOf } from '../verdict/tables.ts';
 
 export interface DataReading {
   readonly atMs: number;

@@ -15,13 +15,12 @@ import { directConnections, watchDirectConnections, requireProxies } from '../in
 import type { Instance } from '../instance/instance.ts';
 import { profileOf, type TimingProfile } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
-import { watchForService } from '../instance/waiting-service.ts';
 import { checkInvariants } from '../engine/invariants.ts';
 import { LockDiscovery } from '../lock/discovery.ts';
 import type { InstanceGrant, LockScope } from '../lock/grant.ts';
 import { baselineRun } from './serial-sequences.ts';
 import type { Enqueueing } from '../file/enqueue.ts';
-import { awaitNextTick, awaitSchedule, watchSleep } from './first-tick.ts';
+import { awaitNextTick, awaitSchedule, watchSleep, type SleepWatch } from './first-tick.ts';
 
 export interface WarmUp {
   readonly instance: Instance;
@@ -95,8 +94,12 @@ export async function warmUp(
   try {
     await executor.setUp([name]);
     requireNone(await checkInvariants(testbed, 'before'), 'before the program started');
-    const watched = await runOnce(executor, name, watch);
-    const { instance, startup, startupLeavesData, service, isInTime, sleptMs } = watched;
+    const { instance, startup, startupLeavesData } = watch
+      ? { instance: await watch(executor), startup: [], startupLeavesData: true }
+      : await begin(executor, name);
+    const { isInTime, sleptMs } = watch
+      ? { isInTime: true, sleptMs: 0 }
+      : await watchRun(executor, instance);
     await requireProxies(testbed, [...testbed.direct, ...directConnections(instance)]);
     const work = instance.valve.trace.exchanges.filter(({ ordinal }) => ordinal > 0);
     const lockAmong: WarmUp['lockAmong'] = (isCandidate) => {
@@ -110,9 +113,8 @@ export async function warmUp(
     const noLock = lock.grants.length > 0 ? undefined : lockNotTaken(instance, lock.otherLockNames);
     const mayBeIdle = operation !== undefined && instance.triggered !== undefined;
     if (!mayBeIdle) requireCaptures(instance, testbed);
-    if (noLock && ((work.length === 0 && !mayBeIdle) || instance.program.hasCrashed))
-      throw service.explain(noLock);
-    if (!isInTime) throw service.explain(executor.timeoutOf(instance));
+    if (noLock && ((work.length === 0 && !mayBeIdle) || instance.program.hasCrashed)) throw noLock;
+    if (!isInTime) throw executor.timeoutOf(instance);
     return {
       profile: { ...profileOf(instance, lock.grants), startupLeavesData },
       ...lock,
@@ -126,22 +128,6 @@ export async function warmUp(
   } finally {
     await executor.close(discovery.identify(executor.tracker.grants, ofEveryJob).scope);
   }
-}
-
-type WatchedRun = Awaited<ReturnType<typeof begin>> &
-  Awaited<ReturnType<typeof watchRun>> & { readonly service: ReturnType<typeof watchForService> };
-
-async function runOnce(
-  executor: Executor,
-  name: InstanceName,
-  watch: TaskRun['watch'] | undefined,
-): Promise<WatchedRun> {
-  const begun = watch
-    ? { instance: await watch(executor), startup: [], startupLeavesData: true }
-    : await begin(executor, name);
-  const service = watchForService(executor.testbed, begun.instance);
-  if (watch) return { ...begun, service, isInTime: true, sleptMs: 0 };
-  return { ...begun, service, ...(await watchRun(executor, begun.instance, service.poll)) };
 }
 
 /** The first run is the slowest. If that cost the program its lease, a second one shows its usual requests. @throws {Inconclusive} */
@@ -164,15 +150,11 @@ export async function warmUpWithinLease(testbed: Testbed, name: InstanceName): P
 async function watchRun(
   executor: Executor,
   instance: Instance,
-  poll: () => Promise<void>,
 ): Promise<Pick<WarmUp, 'sleptMs'> & { readonly isInTime: boolean }> {
   if (!executor.completion.traits.isUnprompted)
-    return { isInTime: await untilFinished(executor, instance, poll), sleptMs: 0 };
+    return { isInTime: await untilFinished(executor, instance), sleptMs: 0 };
   const sleep = watchSleep(executor, instance);
-  const isInTime = await untilFinished(executor, instance, () => {
-    sleep.poll();
-    return poll();
-  });
+  const isInTime = await untilFinished(executor, instance, sleep);
   await awaitNextTick(executor, instance, sleep);
   return { isInTime, sleptMs: sleep.longestMs };
 }
@@ -181,11 +163,11 @@ async function watchRun(
 async function untilFinished(
   executor: Executor,
   instance: Instance,
-  poll: () => Promise<void>,
+  sleep?: SleepWatch,
 ): Promise<boolean> {
   const loops = executor.completion.traits.isUnprompted;
-  const isFinished = async (): Promise<boolean> => {
-    await poll();
+  const isFinished = (): boolean => {
+    sleep?.poll();
     return (
       executor.completion.isFinished(instance) ||
       (loops && instance.valve.trace.exchanges.length > maxRequests)

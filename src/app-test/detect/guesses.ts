@@ -13,6 +13,7 @@ import type { ProbeResult } from './probe.ts';
 import { roundedPeriodMs } from './timer.ts';
 
 const tokenReason = 'Probably a fencing token, whose value depends on how often the lock was taken';
+const startupReason = 'Only the start-up uses it';
 const comments = new Map<IncidentalReason, string>([
   ['every-tick', 'Every tick changes it in the same way, also when no work is left'],
   ['refused-tick', 'Only a tick that finds the lock busy writes it'],
@@ -43,6 +44,7 @@ export function withStudiedKeys(
       [...(cycle.incidental.get(reason) ?? [])].map((name) => [name, comment] as const),
     ),
   );
+  const ofStartup = (profile.startupData ?? []).map((name) => [name, startupReason] as const);
   const [rule] = serialRuns?.basis.reference.baseline.serial ?? [];
   const found = rule === undefined ? seen.tokens : (rule.tokens ?? []);
   const tokens = lockNames.length === 0 ? [] : found.map((name) => [name, tokenReason] as const);
@@ -51,7 +53,7 @@ export function withStudiedKeys(
     lockNames: scope.guessed === true ? [] : lockGlobs(lockNames),
     unit: isUnprompted ? (profile.cycle?.kind ?? 'term') : undefined,
     periodMs: periodOf(profile, seen),
-    ignore: new Map([...tokens, ...incidental]),
+    ignore: new Map([...tokens, ...incidental, ...ofStartup]),
   };
 }
 

@@ -4,8 +4,7 @@ import { maskName } from '../../chaos/proxy/mask.ts';
 import { isLocked } from '../baseline/warm-up.ts';
 import type { LockDiscovery } from '../lock/discovery.ts';
 import { isWorkUnder, reachedLockServer, type InstanceGrant } from '../lock/grant.ts';
-import type { Exchange } from '../traffic/trace.ts';
-import { isDataWrite } from '../traffic/transactions.ts';
+import { isDataWrite, type Exchange } from '../traffic/trace.ts';
 
 interface Ranking {
   /** The grants among which the lock is to be found. */

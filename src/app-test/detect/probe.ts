@@ -104,7 +104,7 @@ export async function probe(testbed: Testbed, schedule: ScheduleHints): Promise<
 }
 
 async function probeOnce(testbed: Testbed, { usesScheduler }: ScheduleHints): Promise<ProbeResult> {
-  const discovery = new LockDiscovery(testbed.store, undefined);
+  const discovery = new LockDiscovery(testbed.store);
   const scope = await discovery.initialScope(testbed.live);
   const executor = new Executor(testbed, { scope, profile: undefined }, 'detect');
   const beganMs = performance.now();

@@ -7,9 +7,6 @@ import { mutualWaitMs } from '../testbed/timing.ts';
 import { queueText } from './waiter-faults.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 
-/** The programs whose mutual wait has lasted in an earlier trial. */
-const deadlocking = new WeakSet<TrialExecutor['baseline']>();
-
 /**
  * Call it repeatedly while both instances run. A client may give up and begin again, so a mutual
  * wait is watched until it costs a lease, or half of `app.timeout`.
@@ -22,11 +19,11 @@ export async function isDeadlocked(trial: TrialExecutor): Promise<boolean> {
     trial.endedMutualWait = { kind: 'mutual-wait', awaited: wait.awaited, hasLasted: false };
   const hasLasted =
     wait !== undefined &&
-    (deadlocking.has(baseline) ||
+    (baseline.lastingCauses.has('mutual-wait') ||
       wakeups.hasPassed(wait.sinceMs, testbed.file.app.timeout / 2) ||
       (await isInDatabase(trial)));
   if (trial.endedMutualWait === undefined || !(hasLasted || hasLostLease(trial))) return false;
-  deadlocking.add(baseline);
+  baseline.lastingCauses.add('mutual-wait');
   trial.deadlock = { ...trial.endedMutualWait, hasLasted: true };
   trial.endedMutualWait = undefined;
   return true;

@@ -5,8 +5,8 @@ import { profileFor } from '../instance/profile.ts';
 import type { InstanceGrant } from '../lock/grant.ts';
 import type { Disturbance } from '../record/trial.ts';
 import { longDelayMs, minClientTimeoutMs } from '../testbed/timing.ts';
-import { signatureOf, takesTask, type Exchange } from '../traffic/trace.ts';
-import { durableWrites, isDataWrite, isTransactionControl } from '../traffic/transactions.ts';
+import { isDataWrite, signatureOf, takesTask, type Exchange } from '../traffic/trace.ts';
+import { durableWrites, isTransactionControl } from '../traffic/transactions.ts';
 import { isData } from './lock-model.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 

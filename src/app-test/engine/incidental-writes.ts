@@ -30,9 +30,10 @@ export function tickCyclesOf(profile: TimingProfile | undefined): readonly TickC
 }
 
 export function incidentalNames(profile: TimingProfile | undefined): readonly string[] {
-  return tickCyclesOf(profile).flatMap(({ incidental }) =>
+  const ofTicks = tickCyclesOf(profile).flatMap(({ incidental }) =>
     [...incidental.values()].flatMap((names) => [...names]),
   );
+  return [...ofTicks, ...[profile, profile?.b].flatMap((one) => one?.startupData ?? [])];
 }
 
 /** The lines for "Not covered". */

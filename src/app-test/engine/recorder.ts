@@ -2,13 +2,12 @@
 import type { RowScope } from '../../chaos/proxy/facts.ts';
 import { keyColumn } from '../record/rows.ts';
 import { maskName } from '../../chaos/proxy/mask.ts';
-import { anyPointOf, pointOf, type Exchange } from '../traffic/trace.ts';
+import { isDataWrite, anyPointOf, pointOf, type Exchange } from '../traffic/trace.ts';
 import {
   durableWrites,
   effectOf,
   emptyTransactions,
   isTransactionControl,
-  isDataWrite,
   transactionsOf,
 } from '../traffic/transactions.ts';
 import { isApparentLock, isApparentRelease } from '../traffic/apparent-locks.ts';

@@ -33,6 +33,8 @@ export interface UsualBehavior extends ProgramFacts, UsualRequests {
   /** Reads that follow a timer: their descriptions, by signature. */
   readonly backgroundReads: ReadonlyMap<string, string>;
   readonly serialRuns: SerialRuns;
+  /** The causes of damage, and a mutual wait, that have lasted in a trial. No later trial waits for them to end. */
+  readonly lastingCauses: Set<string>;
 }
 
 export interface Vacancy {

@@ -4,10 +4,9 @@ import type { Instance } from '../instance/instance.ts';
 import { reachedLockServer } from '../lock/grant.ts';
 import type { RecordedRequest } from '../record/trial.ts';
 import type { BlockedBy, InstanceState, TrialState, LockRequest } from '../strategies/state.ts';
-import { type Exchange, anyPointOf } from '../traffic/trace.ts';
+import { isDataWrite, type Exchange, anyPointOf } from '../traffic/trace.ts';
 import { recordedRequests } from './recorder.ts';
 import type { TrialExecutor } from './trial-executor.ts';
-import { isDataWrite } from '../traffic/transactions.ts';
 import { hasTimedOut } from './disturbance.ts';
 
 export function stateOf(trial: TrialExecutor): TrialState {

@@ -2,8 +2,8 @@
 import { ignoreExpected } from '../../base/domain/errors.ts';
 import { namesInSql } from '../../base/domain/sql/tokens.ts';
 import type { SchemaLinks } from '../../chaos/services/schema-links.ts';
-import { namesWrittenBy, type Exchange } from '../traffic/trace.ts';
-import { effectOf, isDataWrite } from '../traffic/transactions.ts';
+import { isDataWrite, namesWrittenBy, type Exchange } from '../traffic/trace.ts';
+import { effectOf } from '../traffic/transactions.ts';
 import type { Executor } from './executor.ts';
 
 /** A write counts even if it changed no row. */

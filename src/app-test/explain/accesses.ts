@@ -6,6 +6,7 @@ import type { RowScope } from '../../chaos/proxy/facts.ts';
 import { digestOf } from '../record/cells.ts';
 import { identityColumns, type EncodedRow, type TableChange } from '../record/result.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
+import { objectOf } from '../verdict/tables.ts';
 
 /** One use of a table or key by a request. An empty `object` stands for any table or key of its server. */
 export interface Access extends RowScope {
@@ -58,7 +59,7 @@ export function accessesIn(request: RecordedRequest): readonly Access[] {
 
 /** The name of a table, in the form of `Access.object`. */
 export function objectName({ name, keys }: Pick<TableChange, 'name' | 'keys'>): string {
-  return keys === undefined ? name : name.toLowerCase().replace(/.*\./, '');
+  return keys === undefined ? name : objectOf(name);
 }
 
 /** The digests that each column of a changed row had before and after the trial. */

@@ -3,6 +3,7 @@ import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 import { accessesIn, objectName, Overlaps, type Access } from './accesses.ts';
 import { anomalyOf, nameOf, type Diagnosis } from './diagnosis.ts';
+import { objectOf } from '../verdict/tables.ts';
 
 interface Waiter {
   /** The statement that waits. */
@@ -111,9 +112,7 @@ function sharedLockOf(
     (result?.changes ?? []).some(
       (table) =>
         objectName(table) === object &&
-        Object.values(table.keys ?? {}).some(
-          (origin) => objectName({ name: origin.table, keys: {} }) === wanted.object,
-        ),
+        Object.values(table.keys ?? {}).some((origin) => objectOf(origin.table) === wanted.object),
     );
   const inserts = earlier.filter(({ use, object }) => use === 'insert' && object !== wanted.object);
   return (

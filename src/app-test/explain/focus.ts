@@ -1,7 +1,7 @@
 /** What the violations of a trial are about: the data that differs, or that an invariant reads. */
 import type { ValueDifference } from '../../chaos/model/violation.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
-import { afterName, tasksSuffix } from '../verdict/tables.ts';
+import { objectOf, afterName, tasksSuffix } from '../verdict/tables.ts';
 import type { Access } from './accesses.ts';
 
 /** How far an access is from the damage. Lower is closer. */
@@ -61,7 +61,5 @@ export class Focus {
 
 export function isValueOf({ on, table }: ValueDifference, object: string, isTable = true): boolean {
   const [name = ''] = table.split(tasksSuffix);
-  return (
-    on !== '' && (name === object || (isTable && name.toLowerCase().replace(/.*\./, '') === object))
-  );
+  return on !== '' && (name === object || (isTable && objectOf(name) === object));
 }

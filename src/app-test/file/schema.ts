@@ -260,7 +260,10 @@ const baseShape = z.strictObject({
         ),
       members: z.int().min(1).optional().describe('The number of servers that --lab starts.'),
       name: z
-        .union([text, z.array(text).min(1)], 'write a name, a glob, or a list of them')
+        .union(
+          [text.transform((one) => [one]), z.array(text).min(1)],
+          'write a name, a glob, or a list of them',
+        )
         .optional()
         .describe('The names or globs of the locks under test. By default, the test finds them.'),
       maxLease: durationShape.optional().describe('A longer lease violates lock-expires.'),

@@ -30,8 +30,6 @@ export interface TimingProfile {
   readonly workMs: number;
   /** From the first release, or the later answer to the trigger, to the last request that may have an effect. */
   readonly tailMs: number;
-  /** The last request of the work, if it came long after the answer to the trigger. */
-  readonly lateRequest?: { readonly text: string; readonly afterMs: number } | undefined;
   readonly leaseMs: number | undefined;
   readonly ends?: AppReport['lock']['ends'];
   /** Request signatures. */
@@ -71,7 +69,9 @@ export interface TimingProfile {
   readonly cycle?: TickCycle | TaskCycle | undefined;
   /** Set for a worker, also if it is tested as a term. */
   readonly enqueueing?: Enqueueing | undefined;
-  /** Globs for the tables and keys of its queue and its start-up. They are not compared. */
+  /** The tables and keys that only the start-up of a timer uses. A difference in them alone is inconclusive. */
+  readonly startupData?: readonly string[] | undefined;
+  /** Globs for the tables and keys of its queue. They are not compared. */
   readonly leftOut?: readonly string[] | undefined;
   /** The same for the columns, as `TABLE.COLUMN`, of a table that also has business data. */
   readonly queueColumns?: readonly string[] | undefined;
@@ -120,7 +120,6 @@ export function profileOf(
     sectionMs: endMs - acquiredMs,
     workMs: endMs - firstMs,
     tailMs: Math.max(0, Math.max(...effectsMs, ...releasesMs) - doneMs),
-    lateRequest: lateRequestIn(novel, instance),
     takesLock: grants.length > 0,
     ownerIsHostName: grants.some(isOwnedByHost) && isLooping(instance.process.testbed.file),
     ...lockUse(grants, effectsMs),
@@ -153,15 +152,6 @@ function claimsBeforeLock(work: readonly Exchange[], [grant]: readonly InstanceG
     ({ request, reply, repliedMs = Infinity }) =>
       request.blocking === true && reply?.effect === 'wrote' && repliedMs < acquireMs,
   );
-}
-
-function lateRequestIn(
-  work: readonly Exchange[],
-  { triggered }: Instance,
-): TimingProfile['lateRequest'] {
-  const last = work.at(-1);
-  const afterMs = (last?.arrivedMs ?? 0) - (triggered?.atMs ?? Infinity);
-  return last && afterMs > idleMs ? { text: last.request.text, afterMs } : undefined;
 }
 
 function blocksWhenIdle(exchanges: readonly Exchange[], background?: BackgroundTraffic): boolean {

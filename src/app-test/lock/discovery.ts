@@ -41,13 +41,13 @@ export class LockDiscovery {
   readonly #labels = new WeakMap<InstanceGrant, Label>();
   #records: readonly string[] = [];
 
-  /** @param name `lock.name` */
-  constructor(store: LockStore, name: string | readonly string[] | undefined) {
+  /** @param patterns `lock.name` */
+  constructor(store: LockStore, patterns: readonly string[] = []) {
     this.#store = store;
-    this.#patterns = [name ?? []].flat();
+    this.#patterns = patterns;
     const glob = globMatcher(this.#patterns, 'exact');
     this.#matches = (record) =>
-      name === undefined || ['', '/'].some((end) => glob(parseText(store.nameOf(record) + end)));
+      patterns.length === 0 || ['', '/'].some((end) => glob(parseText(store.nameOf(record) + end)));
   }
 
   /**

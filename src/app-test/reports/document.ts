@@ -22,7 +22,6 @@ import {
   type TonedText,
 } from '../../base/reports/model.ts';
 import { problemText } from '../../chaos/reports/problem-text.ts';
-import { coveredLines } from './covered.ts';
 import {
   conflictLegend,
   diagnosisLines,
@@ -105,7 +104,6 @@ export function appDocument(report: AppReport): ReportDocument {
       ]),
       section('Faults', [list(faultsLegend(leading))], 'appendix'),
       section('Built-in checks of the lock', invariantTable(builtIn), 'appendix'),
-      section('Covered', [list(coveredLines(report))], 'appendix'),
       section('Also not covered', notes(gapDetails(report)), 'appendix'),
       section('Results by request', faultTables(report).map(faultSection), 'appendix'),
       section(

@@ -1,11 +1,10 @@
 /** An application report for a terminal. */
-import { coveredLines } from './covered.ts';
 import { exhibitLines, briefExhibitLines, type TerminalLayout } from './terminal-exhibit.ts';
 import { matrixLegend, operationMatrices, pairSentence } from './operations.ts';
 import { warningsOf } from '../../chaos/model/app-verdicts.ts';
 import type { AppReport } from '../../chaos/model/app-report.ts';
 import { printable } from '../../base/platform/terminal/escape.ts';
-import { plainPaint, type Paint } from '../../base/platform/terminal/paint.ts';
+import type { Paint } from '../../base/platform/terminal/paint.ts';
 import {
   displayWidth,
   fitCells,
@@ -13,19 +12,13 @@ import {
   hangCommand,
   padCells,
 } from '../../base/platform/terminal/width.ts';
-import type { TonedText } from '../../base/reports/model.ts';
 import { problemText } from '../../chaos/reports/problem-text.ts';
-import { rowsOf, screen, scrolls } from '../../chaos/reports/recap.ts';
+import { scrolls } from '../../chaos/reports/recap.ts';
 import { tableLines } from '../../base/reports/writers/terminal.ts';
-import {
-  faultsLegend,
-  invariantLines,
-  invariantSentences,
-} from '../../chaos/reports/invariant-table.ts';
+import { faultsLegend, invariantLines } from '../../chaos/reports/invariant-table.ts';
 import { needGroups } from './findings.ts';
 import { gapDetails, gapLines } from './gaps.ts';
 import { recapLines } from './recap.ts';
-import { fittingParts, omissionLines, type ScreenPart } from './screen.ts';
 import { coreLines } from './script.ts';
 import { testInvariants } from './results.ts';
 import {
@@ -43,11 +36,9 @@ import { type Exhibit, isAccepted } from './exhibits.ts';
 /** The width of the table when the output is not a terminal. */
 const defaultColumns = 100;
 const minRequestCells = 36;
-/** The table of a pass leaves the other rows to its warnings and gaps. */
-const maxTableRows = 14;
 const maxLockNames = 3;
-/** So many gaps of a failure are shown even if the screen is full. */
-const minShownGaps = 3;
+/** Further gaps, and further warnings of a pass, are left to `--verbose`. */
+const maxNotes = 4;
 /** A shorter test needs no advice on its speed. */
 const slowTestMs = 120_000;
 
@@ -60,19 +51,16 @@ export function renderAppTerminal(
   columns: number | undefined,
   verbose = false,
 ): string {
-  if (verbose || report.outcome === 'listed')
-    return joined(detailedBlocks(report, layoutOf(paint, columns, true), verbose));
-  const narrow = briefParts(report, layoutOf(plainPaint, screen.columns, false));
-  const shown = fittingParts(narrow, (some) => {
-    const text = briefText(narrow, some, layoutOf(plainPaint, screen.columns, false));
-    return rowsOf([text.trimEnd()]) <= screen.rows;
-  });
-  const layout = layoutOf(paint, columns, false);
-  const parts = briefParts(report, layout);
-  const text = briefText(parts, shown, layout);
-  return scrolls([text.trimEnd()], columns)
-    ? briefText(parts, shown, layout, recapLines(report, layout))
-    : text;
+  const isDetailed = verbose || report.outcome === 'listed';
+  const layout = layoutOf(paint, columns, isDetailed);
+  const blocks = (isDetailed ? detailedBlocks : briefBlocks)(report, layout);
+  const closing = closingLines(report, layout, isDetailed);
+  const last = paint[tones[report.outcome]](layout.wrap(summary(report, isDetailed)));
+  const textWith = (recap: Lines): string => joined([...blocks, [...closing, ...recap, last]]);
+  const text = textWith([]);
+  return !isDetailed && scrolls([text], columns)
+    ? `${textWith(recapLines(report, layout))}\n`
+    : `${text}\n`;
 }
 
 function layoutOf(paint: Paint, columns: number | undefined, hasHashes: boolean): TerminalLayout {
@@ -85,95 +73,32 @@ function layoutOf(paint: Paint, columns: number | undefined, hasHashes: boolean)
 
 function joined(blocks: readonly Lines[]): string {
   const texts = blocks.filter((lines) => lines.length > 0).map((lines) => lines.join('\n'));
-  return `${texts.join('\n\n')}\n`;
+  return texts.join('\n\n');
 }
 
-const briefBlocks = [
-  'headline',
-  'invariants',
-  'findings',
-  'warnings',
-  'matrices',
-  'gaps',
-  'hints',
-  'closing',
-] as const;
-type BriefPart = ScreenPart<(typeof briefBlocks)[number]>;
-
-function briefText(
-  parts: readonly BriefPart[],
-  shown: ReadonlySet<number>,
-  { wrap }: TerminalLayout,
-  recap: Lines = [],
-): string {
-  const omissions = omissionLines(parts.filter((_, at) => !shown.has(at))).map((one) => wrap(one));
-  return joined(
-    briefBlocks.map((block) => {
-      const lines = parts.flatMap((one, at) =>
-        one.block === block && shown.has(at) ? one.lines : [],
-      );
-      if (block === 'closing') return lines.toSpliced(-1, 0, ...omissions, ...recap);
-      return block === 'gaps' && lines.length > 0 ? ['Not covered:', ...lines] : lines;
-    }),
-  );
-}
-
-/** The most important first. Their number does not depend on the layout. */
-function briefParts(report: AppReport, layout: TerminalLayout): readonly BriefPart[] {
-  const { paint, wrap } = layout;
+function briefBlocks(report: AppReport, layout: TerminalLayout): readonly Lines[] {
+  const { paint, wrap, columns } = layout;
   const { outcome, locationHint = [], speedHints = [], tookMs } = report;
-  const isPass = outcome === 'passed';
-  const partsOf = (block: BriefPart['block'], texts: Lines, noun?: string): readonly BriefPart[] =>
-    texts.map((text) => ({ block, lines: [text], countsAs: isPass ? noun : undefined }));
-  const spaced = (blocks: readonly Lines[]): Lines =>
-    blocks.map((lines, at) => (at === 0 ? lines : ['', ...lines]).join('\n'));
-  const answers = answerLines(report);
-  const cautions = answers.filter(({ tone }) => tone === 'warn');
-  const assurances = isPass ? answers.filter(({ tone }) => tone !== 'warn') : [];
-  const hints = [locationHint, tookMs > slowTestMs ? speedHints : []].flat();
+  const warnings = warningLines(report, layout);
   return [
-    ...partsOf('headline', [paint.heading(wrap(headline(report, maxLockNames)))]),
-    ...invariantParts(report, layout),
-    ...partsOf('findings', spaced(groupBlocks(report, layout, false)), 'accepted risk'),
-    ...partsOf('warnings', warningLines(report, layout), 'warning'),
-    ...partsOf('matrices', isPass ? [] : spaced(matrixBlocks(report, paint, wrap))),
-    ...partsOf('closing', tonedLines(cautions, layout), 'note'),
-    ...gapLines(report).map((line, at): BriefPart => {
-      const countsAs = isPass || at >= minShownGaps ? 'gap' : undefined;
-      return { block: 'gaps', lines: [wrap(`  - ${line}`, 4)], countsAs };
-    }),
-    ...partsOf('closing', closingLines(report, assurances, layout), 'note'),
-    ...partsOf('closing', finalLines(report, layout)),
-    ...partsOf(
-      'hints',
-      hints.map((hint) => wrap(hint)),
-      'hint',
-    ),
-    ...partsOf('closing', [lastLine(report, layout, false)]),
+    [paint.heading(wrap(headline(report, maxLockNames)))],
+    invariantLines(testInvariants(report).leading, paint, columns),
+    ...groupBlocks(report, layout, false),
+    outcome === 'passed' ? firstNotes(warnings, 'warning') : warnings,
+    ...(outcome === 'passed' ? [] : matrixBlocks(report, paint, wrap)),
+    listed('Not covered:', firstNotes(gapLines(report), 'gap'), layout),
+    [locationHint, tookMs > slowTestMs ? speedHints : []].flat().map((hint) => wrap(hint)),
   ];
 }
 
-/** A table that would fill the screen of a pass becomes one sentence for each invariant. */
-function invariantParts(
-  report: AppReport,
-  { paint, wrap, columns }: TerminalLayout,
-): readonly BriefPart[] {
-  const { leading } = testInvariants(report);
-  const tableRows = rowsOf(invariantLines(leading, plainPaint, screen.columns));
-  if (report.outcome !== 'passed' || report.origin?.isCore === true || tableRows <= maxTableRows)
-    return [{ block: 'invariants', lines: invariantLines(leading, paint, columns) }];
-  return invariantSentences(leading).map(({ text, tone }) => ({
-    block: 'invariants',
-    lines: [paint[tone](wrap(`  ${text}`, 4))],
-    countsAs: 'invariant',
-  }));
+function firstNotes(notes: Lines, noun: string): Lines {
+  const rest = notes.length - maxNotes;
+  return rest > 1
+    ? [...notes.slice(0, maxNotes), `Not shown: ${rest} ${noun}s. See --verbose.`]
+    : notes;
 }
 
-function detailedBlocks(
-  report: AppReport,
-  layout: TerminalLayout,
-  verbose: boolean,
-): readonly Lines[] {
+function detailedBlocks(report: AppReport, layout: TerminalLayout): readonly Lines[] {
   const { paint, wrap, columns } = layout;
   const { leading, builtIn } = testInvariants(report);
   const checks = invariantLines(builtIn, paint, columns);
@@ -181,20 +106,14 @@ function detailedBlocks(
     [paint.heading(wrap(headline(report)))],
     invariantLines(leading, paint, columns),
     listed('Faults:', faultsLegend(leading), layout),
-    ...groupBlocks(report, layout, verbose),
+    ...groupBlocks(report, layout, true),
     warningLines(report, layout),
     checks.length === 0 ? [] : ['Built-in checks of the lock:', ...checks],
     ...matrixBlocks(report, paint, wrap),
     ...faultTables(report).map((table) => pointTable(table, report, paint, columns)),
-    listed('Covered:', coveredLines(report), layout),
     listed('Not covered:', gapLines(report), layout),
     listed('Also not covered:', gapDetails(report), layout),
     [report.locationHint ?? [], report.speedHints ?? []].flat().map((hint) => wrap(hint)),
-    [
-      ...closingLines(report, answerLines(report), layout),
-      ...finalLines(report, layout),
-      lastLine(report, layout, true),
-    ],
   ];
 }
 
@@ -205,30 +124,20 @@ function warningLines({ problems, trials }: AppReport, { paint, wrap }: Terminal
   ].map((text) => paint.warn(wrap(text)));
 }
 
-function tonedLines(texts: readonly TonedText[], { paint, wrap }: TerminalLayout): Lines {
-  return texts.map(({ text, tone }) => paint[tone](wrap(text)));
-}
-
 function closingLines(
   report: AppReport,
-  answers: readonly TonedText[],
-  layout: TerminalLayout,
+  { paint, wrap }: TerminalLayout,
+  isDetailed: boolean,
 ): Lines {
-  const { wrap } = layout;
+  const answers = answerLines(report).filter(
+    ({ tone }) => isDetailed || report.outcome === 'passed' || tone === 'warn',
+  );
   const servers = serversText(report);
   return [
-    ...tonedLines(answers, layout),
+    ...answers.map(({ text, tone }) => paint[tone](wrap(text))),
     ...(servers === undefined ? [] : [wrap(`Servers: ${servers}`)]),
+    ...[...clusterLines(report), ...coreLines(report)].map((line) => wrap(line)),
   ];
-}
-
-/** They are shown even if the screen is full. */
-function finalLines(report: AppReport, { wrap }: TerminalLayout): Lines {
-  return [...clusterLines(report), ...coreLines(report)].map((line) => wrap(line));
-}
-
-function lastLine(report: AppReport, { paint, wrap }: TerminalLayout, isDetailed: boolean): string {
-  return paint[tones[report.outcome]](wrap(summary(report, isDetailed)));
 }
 
 function listed(title: string, lines: Lines, { wrap }: TerminalLayout): Lines {

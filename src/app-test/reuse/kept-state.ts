@@ -6,8 +6,14 @@ import type { LockModel } from '../engine/lock-model.ts';
 import type { TrialExecutor, UsualBehavior } from '../engine/trial-executor.ts';
 import type { ObservedRun } from '../engine/serial-runs.ts';
 import type { SerialRun } from '../record/result.ts';
-import { namesWrittenBy, anyPointOf, type Exchange, signaturesOf } from '../traffic/trace.ts';
-import { workOf, effectOf, isDataWrite } from '../traffic/transactions.ts';
+import {
+  isDataWrite,
+  namesWrittenBy,
+  anyPointOf,
+  type Exchange,
+  signaturesOf,
+} from '../traffic/trace.ts';
+import { workOf, effectOf } from '../traffic/transactions.ts';
 import { codeText } from '../verdict/outcomes.ts';
 import {
   afterName,

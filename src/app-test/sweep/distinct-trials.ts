@@ -1,6 +1,5 @@
 /** Hands out the trials of one batch, most promising first, without those that equal a trial which ran. */
 import { limitByRank, priority } from '../strategies/points.ts';
-import { TrialForecast } from './trial-forecast.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import type { Interleaving } from '../traffic/interleaving.ts';
 import { signatureOf } from '../traffic/trace.ts';
@@ -12,6 +11,11 @@ import { trialId } from '../../chaos/model/trial-names.ts';
  * prefix, so the earliest of several equivalent pairs stands for the most.
  */
 const rankedPairs = 10;
+
+/** A rough count: most distinct schedules are a choice of two distinct points. */
+export function distinctPairs(points: number): number {
+  return (points * (points - 1)) / 2;
+}
 
 export class DistinctTrials {
   /** Those that are equivalent to one that ran. */
@@ -27,7 +31,6 @@ export class DistinctTrials {
   /** Each plan that waits for the result of another, and that other plan. */
   readonly #standIns = new Map<TrialSpec, TrialSpec>();
   #maxPlans = Infinity;
-  readonly #forecast = new TrialForecast();
   /** The single trials, by their point. */
   readonly #witnesses = new Map<string, Interleaving>();
 
@@ -50,14 +53,11 @@ export class DistinctTrials {
     return this.#plans.length - this.#results.size - this.skipped.length;
   }
 
-  /** How many of the pending trials will run. */
+  /** About how many of the pending trials will run. */
   get estimate(): number {
-    return this.#forecast.count(this.pending);
-  }
-
-  /** How many pairs its single trials will lead to. Undefined unless equivalent ones are skipped. */
-  get pairEstimate(): number | undefined {
-    return this.#forecast.countPairs(this.#plans);
+    const points = this.#witnesses.size;
+    const left = Math.max(distinctPairs(points) - this.#results.size, points);
+    return points === 0 ? this.pending.length : Math.min(this.pending.length, left);
   }
 
   /** Sets aside each plan whose stand-in is pending. It runs only if the stand-in yields no verdict. */
@@ -139,7 +139,6 @@ export class DistinctTrials {
   #skipEquivalents(trial: FinishedTrial): void {
     const { report, outcome, interleaving } = trial;
     if (interleaving === undefined || !this.#skips) return;
-    this.#forecast.add(trial);
     // A single trial also stands for the pairs and the follow-ups of those that it replaces.
     const replacesSingles =
       !report.pair && report.point.begins !== true && outcome.busy !== 'waited';

@@ -14,22 +14,16 @@ export async function findPlan(
   id: string,
   runSingle: (plan: TrialSpec) => Promise<FinishedTrial>,
 ): Promise<TrialSpec> {
-  const { points, otherPoints } = baseline;
   const unknown = new Inconclusive(
     'unknown-trial',
     `no trial of this program has the ID ${id}`,
     `A trial ID changes when the program's request changes. To test a fix, use --fault ${fault} instead. --list prints the current IDs.`,
   );
-  const others = otherPoints.filter(({ anywhere }) => anywhere);
-  const underLock = [...otherPoints.filter(({ anywhere }) => !anywhere), ...points];
-  const anyPoints = [...baseline.anyPoints, ...others];
-  const plan = [baseline, { ...baseline, points: underLock, anyPoints }]
-    .flatMap((program) => planTrials([fault], program))
+  const plan = planTrials([fault], baseline)
     .map((one) => ({ ...one, delayMs: delayIn(id) }))
     .find((one) => trialId(one) === plannedId(id));
   if (plan === undefined) throw unknown;
-  const found =
-    trialId(plan) === id ? plan : await followUpOf(plan, id, runSingle, { anyPoints, underLock });
+  const found = trialId(plan) === id ? plan : await followUpOf(plan, id, runSingle, baseline);
   if (found === undefined) throw unknown;
   return found;
 }
@@ -38,7 +32,7 @@ async function followUpOf(
   plan: TrialSpec,
   id: string,
   runSingle: (plan: TrialSpec) => Promise<FinishedTrial>,
-  { anyPoints, underLock }: Readonly<Record<'anyPoints' | 'underLock', readonly PausePoint[]>>,
+  { anyPoints, points }: Baseline,
 ): Promise<TrialSpec | undefined> {
   const { fault } = plan;
   if (fault === 'overlap' && !id.includes('+') && plan.variant === undefined)
@@ -46,7 +40,7 @@ async function followUpOf(
   if (strategyOf(fault).followUps === undefined || plan.variant !== undefined) return undefined;
   const isPair = (pair: PausePoint): boolean => trialId({ ...plan, pair }) === id;
   // The instance that runs second may send requests that no baseline sends.
-  const known = (plan.point.anywhere === true ? anyPoints : underLock).find(isPair);
+  const known = (plan.point.anywhere === true ? anyPoints : points).find(isPair);
   if (known !== undefined) return { ...plan, pair: known };
   const { pairs = [], targets = [] } = (await runSingle(plan)).outcome;
   return [...pairs.map((pair) => ({ pair })), ...targets]

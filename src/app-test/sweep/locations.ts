@@ -1,11 +1,10 @@
 /** Replays the trial of each cause once, to read the stacks of its marked steps. A replay decides nothing. */
 import { amount } from '../../base/domain/amount.ts';
-import {
-  lockChannel,
-  type AppReport,
-  type Finding,
-  type ScheduleStep,
-  type TrialReport,
+import type {
+  AppReport,
+  Finding,
+  ScheduleStep,
+  TrialReport,
 } from '../../chaos/model/app-report.ts';
 import { failedExhibits } from '../reports/findings.ts';
 import { StackCollector, stepKey, type RuntimeSurvey } from '../locate/observers.ts';
@@ -33,11 +32,9 @@ const lacksLine = (step: ScheduleStep): boolean =>
   step.point !== undefined && step.frames?.[0]?.line === undefined;
 
 /** Whether the step is a marked request to an SQL server. Its point begins with the name of that server. */
-function isMarkedSql({ point = '' }: ScheduleStep, { part }: PartResult): boolean {
-  const { lock, dependencies } = part.file;
+function isMarkedSql({ point = '' }: ScheduleStep, { pool }: PartResult): boolean {
   const [server = ''] = point.split(':');
-  const type = server === lockChannel ? lock.system : dependencies[server]?.type;
-  return type === 'postgres' || type === 'mysql';
+  return pool?.testbed.services.get(server)?.sql !== undefined;
 }
 
 /** @param endsAtMs the deadline, from `performance.now()` */

@@ -10,9 +10,6 @@ import {
 import { codeText, isError } from '../verdict/outcomes.ts';
 import type { PartResult } from './part.ts';
 import { type TestRequest, type TestState, runOf } from './test-state.ts';
-import type { PlannedPair } from './test-plan.ts';
-
-const minIncidentalPairs = 4;
 
 /** Each distinct item once. One that only some of several pairs have is preceded by their names. */
 export function acrossPairs<T>(
@@ -111,18 +108,4 @@ function hasWorked(operation: string, { part: { file }, baseline }: PartResult):
           (writes.length > 0 || !alone.includes(codeText(outcome))),
       );
   });
-}
-
-/** A table such as that of the tokens, which every request updates, makes all operations conflict. */
-export function commonTableHints(pairs: readonly PlannedPair[]): readonly string[] {
-  const tested = pairs.filter(({ part }) => part !== undefined);
-  const common = (tested[0]?.conflicts ?? []).filter((name) =>
-    tested.every(({ conflicts }) => conflicts.includes(name)),
-  );
-  const others = tested.filter(({ conflicts }) => conflicts.length > common.length).length;
-  const count = tested.length - others;
-  if (common.length === 0 || others === 0 || count < minIncidentalPairs) return [];
-  return [
-    `${count} of ${tested.length} combinations conflict only in ${listOf(common)}. If every request just records its use there, switch that off for the test.`,
-  ];
 }

@@ -10,7 +10,7 @@ import { ignoreInconclusive, Inconclusive } from '../../chaos/services/inconclus
 import { maskedWorkProblem } from '../verdict/masked-work.ts';
 import { serialProblem } from '../verdict/serial-coverage.ts';
 import { defaultParallelism } from './default-jobs.ts';
-import { lateRequestHints, sharingOf } from './speed-hints.ts';
+import { sharingOf } from './speed-hints.ts';
 import { Scheduler, type SchedulerOptions } from './scheduler.ts';
 import { endOutage } from './server-trials.ts';
 import type { RenewalWait } from './renewal-wait.ts';
@@ -73,22 +73,6 @@ export async function runPart(
   label: string,
 ): Promise<void> {
   const { part } = result;
-  await runOnce(result, part, options, servers, label);
-  if (result.failure?.code !== 'unknown-trial' || result.baseline?.profile.cycle === undefined)
-    return;
-  // The ID may name a request of the start-up or of the queue, for which no trial is planned.
-  Object.assign(result, { failure: undefined, pool: undefined, isFinished: false });
-  const selection = { ...part.selection, includesStartup: true };
-  await runOnce(result, { ...part, selection }, options, servers, label);
-}
-
-async function runOnce(
-  result: PartResult,
-  part: TestPart,
-  options: PartOptions,
-  servers: TestServers,
-  label: string,
-): Promise<void> {
   const { carryOver } = servers;
   const pools: KeptProcesses[] = [];
   const openPool = async (index: number): Promise<KeptProcesses> => {
@@ -108,7 +92,6 @@ async function runOnce(
   try {
     const { baseline, pool } = await baselineAfter(carryOver, part, () => openPool(0));
     Object.assign(result, { baseline, pool });
-    result.speedHints.push(...lateRequestHints(baseline));
     if (!options.listOnly) {
       const { testbed } = pool;
       const wanted =
@@ -120,7 +103,7 @@ async function runOnce(
           : options;
       const { parallelism, hasSpare, hints } = sharingOf(testbed, baseline, wanted);
       const only = options.only && idsOf(options.only, part.file.pair).join();
-      result.speedHints.unshift(...hints);
+      result.speedHints.push(...hints);
       const facts = servers.renewalWait.offerTo(baseline);
       result.scheduler = new Scheduler(testbed, facts, { ...options, ...servers, only });
       await result.scheduler.run(

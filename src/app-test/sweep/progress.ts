@@ -6,6 +6,7 @@ import type { FinishedTrial } from '../strategies/strategy.ts';
 import type { TrialReport } from '../../chaos/model/app-report.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { failures } from '../../chaos/result/trial.ts';
+import { distinctPairs } from './distinct-trials.ts';
 
 interface FaultCounts {
   /** The trials that are known so far. */
@@ -13,8 +14,6 @@ interface FaultCounts {
   done: number;
   /** The pairs that the finished trials call for. Undefined once they are part of `planned`. */
   pairs: number | undefined;
-  /** An estimate of all its distinct pairs. */
-  allPairs?: number | undefined;
   readonly maxPairs: number;
 }
 
@@ -64,24 +63,20 @@ export class TrialProgress {
 
   /** @param expectsPairs the results of these trials may call for pairs */
   plan(fault: AppFaultName, trials: number, expectsPairs: boolean): void {
-    const { done = 0, pairs: known = 0, allPairs } = this.#counts.get(fault) ?? {};
+    const { done = 0, pairs: known = 0 } = this.#counts.get(fault) ?? {};
     const maxPairs = this.#maxPairsOf(fault);
     const pairs = expectsPairs && maxPairs > 0 ? known : undefined;
-    this.#counts.set(fault, { planned: done + trials, done, pairs, allPairs, maxPairs });
+    this.#counts.set(fault, { planned: done + trials, done, pairs, maxPairs });
   }
 
-  /**
-   * @param left the trials of its batch that are still expected to run
-   * @param pairs those that the whole batch is expected to call for, if equivalent ones are skipped
-   */
-  finish({ report, outcome }: FinishedTrial, nowMs: number, left: number, pairs?: number): void {
+  /** @param left the trials of its batch that are still expected to run */
+  finish({ report, outcome }: FinishedTrial, nowMs: number, left: number): void {
     if (report.savedBy === undefined) this.#addTime(report.fault, nowMs);
     else this.#savedCount += 1;
     const counts = this.#counts.get(report.fault);
     if (counts === undefined) return;
     counts.done += 1;
     counts.planned = counts.done + left;
-    counts.allPairs = pairs ?? counts.allPairs;
     if (counts.pairs !== undefined && report.variant === undefined)
       counts.pairs += outcome.pairs?.length ?? 0;
     for (const { invariant, tolerated } of report.violations)
@@ -96,7 +91,9 @@ export class TrialProgress {
       trialMs: this.#trialMsOf(fault),
     }));
     const total = left.reduce((sum, { trials }) => sum + trials, done);
-    const isExact = counts.every(({ pairs, allPairs }) => (pairs ?? allPairs) === undefined);
+    const isExact = counts.every(
+      ({ pairs, maxPairs }) => pairs === undefined && maxPairs < Infinity,
+    );
     const leftMs = left.reduce((sum, one) => sum + one.trials * one.trialMs, this.#costs.laterMs);
     const timed = done - this.#savedCount;
     const parts = [
@@ -131,30 +128,27 @@ export class TrialProgress {
     return sumOf('ms') / Math.max(1, sumOf('trials')) + this.#costs.outageMs(fault);
   }
 
-  #expectedPairs(
-    fault: AppFaultName,
-    { planned, done, pairs, allPairs, maxPairs }: FaultCounts,
-  ): number {
+  #expectedPairs(fault: AppFaultName, { planned, done, pairs, maxPairs }: FaultCounts): number {
     if (pairs === undefined) return 0;
     if (done === 0 && this.#costs.hasAllPairs(fault)) return Math.min(maxPairs, planned ** 2);
-    return Math.min(maxPairs, allPairs ?? Math.round((planned * pairs) / Math.max(1, done)));
+    // Only distinct schedules run without a limit. 
+    const limit = maxPairs === Infinity ? distinctPairs(planned) : maxPairs;
+    return Math.min(limit, Math.round((planned * pairs) / Math.max(1, done)));
   }
 }
 
-/** Prints each note once. */
+/** Prints notes without the secrets that they may quote. */
 export class LiveNotes {
   readonly #testbed: Testbed;
-  readonly #topics = new Set<string>();
 
   constructor(testbed: Testbed) {
     this.#testbed = testbed;
   }
 
   add(topic: string, text: string | undefined): void {
-    if (text === undefined || this.#topics.has(topic)) return;
-    this.#topics.add(topic);
+    if (text === undefined) return;
     const { onNote, secrets, redact } = this.#testbed;
-    onNote?.(redact(secrets.hideInNames(text)));
+    onNote?.(redact(secrets.hideInNames(text)), topic);
   }
 
   addFindings(trial: TrialReport): void {

@@ -300,8 +300,7 @@ export class Scheduler {
         if (depth === 'script') this.#scripted.set(trialId(plan), result);
         this.#causes.note(result.report);
         this.#notes.addFindings(result.report);
-        const pairs = noun === 'point' ? batch.pairEstimate : undefined;
-        this.#progress.finish(result, performance.now(), batch.estimate, pairs);
+        this.#progress.finish(result, performance.now(), batch.estimate);
         if (this.#options.failFast) await this.#confirming(() => this.#confirmer.confirm(fault));
       }
     };

@@ -3,8 +3,6 @@ import type { Baseline } from '../baseline/baseline.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { ReuseEvidence } from '../reuse/kept-processes.ts';
 import { parallelObstacle, reuseObstacle, wantsReuse } from '../instance/sharing.ts';
-import { formatDuration } from '../../base/domain/duration.ts';
-import { shortRequest } from '../../chaos/model/short-request.ts';
 
 const [minRestarts, maxRestartHints] = [2, 3];
 
@@ -60,12 +58,4 @@ export function restartHints(evidence: ReuseEvidence): readonly string[] {
   return frequentRestarts(evidence)
     .slice(0, maxRestartHints)
     .map(([reason, count]) => `The service was restarted ${count} times, ${restartCause(reason)}`);
-}
-
-export function lateRequestHints({ profile }: Baseline): readonly string[] {
-  const { text, afterMs } = profile.lateRequest ?? profile.b?.lateRequest ?? {};
-  if (text === undefined || afterMs === undefined) return [];
-  return [
-    `Every run waited, because the first one sent ${shortRequest(text)} ${formatDuration(afterMs)} after its answer. If a timer sends that, switch the timer off for the test.`,
-  ];
 }

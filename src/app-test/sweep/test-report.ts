@@ -9,7 +9,6 @@ import { invariantsOf, serialRules, hasOnlySerial } from '../file/schema.ts';
 import { plannedTrials } from './selection.ts';
 import {
   acrossPairs,
-  commonTableHints,
   pairReports,
   problemsOfOperations,
   problemsOfPart,
@@ -70,7 +69,6 @@ export function reportOf(
     notChecked: blindSpots.length === 0 ? undefined : blindSpots,
     speedHints: [
       ...state.speedHints,
-      ...commonTableHints(state.plan?.pairs ?? []),
       ...acrossPairs(state, speedHintsOf, String).map(([text]) => text),
       ...(request.savedData?.speedHints ?? []),
     ],

@@ -58,8 +58,8 @@ export interface ServersRequest extends LabsRequest {
   readonly chaos: ChaosSystems;
   readonly systems: AppSystems;
   readonly parseTarget: (url: string) => Target;
-  /** Prints a line that stays on the screen. */
-  readonly onNote?: ((text: string) => void) | undefined;
+  /** Prints a line that stays on the screen, once for each topic. */
+  readonly onNote?: ((text: string, topic?: string) => void) | undefined;
   readonly savedData?: DataKeeper | undefined;
   /** The file is a draft, which the user cannot edit. */
   readonly isDetection?: boolean;

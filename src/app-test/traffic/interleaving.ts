@@ -104,31 +104,6 @@ export class Interleaving {
     };
   }
 
-  /**
-   * Names the schedules that hold A at one point, as if they sent the requests of this one. The first
-   * request of A that is overtaken, and the last of B that overtakes, determine all the others.
-   * @param countsReads otherwise, every plain read is assumed to have a witness
-   */
-  classesAt(pointOfA: string, countsReads: boolean): (pointOfB?: string) => string | undefined {
-    const { a, b } = this.#steps;
-    const [sentByA] = this.#cuts.a.get(pointOfA) ?? [];
-    if (sentByA === undefined) return () => undefined;
-    const counts = (step?: Step): boolean => countsReads || step?.result === undefined;
-    const firstOf = (rivals: readonly number[]): number | undefined =>
-      rivals.find((at) => at >= sentByA && counts(a[at]));
-    const firsts = new Map([...new Set(this.#rivals)].map((one) => [one, firstOf(one)]));
-    let [first, name] = [Infinity, 'serial'];
-    const names = [name];
-    for (const [at, rivals] of this.#rivals.entries()) {
-      const rival = counts(b[at]) ? firsts.get(rivals) : undefined;
-      first = Math.min(first, rival ?? first);
-      if (rival !== undefined) name = [a[first]?.id, b[at]?.id].join();
-      names.push(name);
-    }
-    return (pointOfB) =>
-      names[pointOfB === undefined ? this.#switches.b : (this.#cuts.b.get(pointOfB)?.[0] ?? -1)];
-  }
-
   /** The lengths of the prefix of B that give an equivalent schedule after this prefix of A. */
   #rangeOfB(sentByA: number, witness: Interleaving | undefined): Range {
     const own = this.#switches;

@@ -106,6 +106,11 @@ export function namesWrittenBy({ request }: Exchange): readonly string[] {
   return request.access?.writes.map(({ name }) => name) ?? [];
 }
 
+/** Unlike a COMMIT or a locking read, it may change data itself. */
+export function isDataWrite({ request }: Exchange): boolean {
+  return request.effect === 'write' && request.transactional !== true;
+}
+
 export function isNovel({ repetition }: Exchange): boolean {
   return repetition <= novelRepetitions;
 }
@@ -134,7 +139,6 @@ export function labelOf({ channel, tableUse, lockEffect }: Exchange): string {
 function numberedPoint(exchange: Exchange, occurrence: number): PausePoint {
   const { channel, request, signature, lockEffect } = exchange;
   const label = labelOf(exchange);
-  const isWrite = request.effect === 'write' && request.transactional !== true;
   const id = occurrence === 1 ? signature : `${signature}.${occurrence}`;
   return {
     id,
@@ -143,7 +147,9 @@ function numberedPoint(exchange: Exchange, occurrence: number): PausePoint {
     request: request.text,
     occurrence,
     writes: request.effect === 'write',
-    ...(request.sql?.control === undefined && { dataUse: isWrite ? 'write' : 'read' }),
+    ...(request.sql?.control === undefined && {
+      dataUse: isDataWrite(exchange) ? 'write' : 'read',
+    }),
     lockEffect,
     ...(request.sql?.control === 'begin' && { begins: true }),
   };

@@ -7,11 +7,6 @@ export function isTransactionControl({ request }: Exchange): boolean {
   return request.sql?.control !== undefined;
 }
 
-/** Unlike a COMMIT or a locking read, it may change data itself. */
-export function isDataWrite({ request }: Exchange): boolean {
-  return request.effect === 'write' && request.transactional !== true;
-}
-
 /** A request outside a transaction is one of its own. */
 export function transactionsOf(exchanges: readonly Exchange[]): readonly (readonly Exchange[])[] {
   const all: Exchange[][] = [];

@@ -36,6 +36,11 @@ export function idOf({ channel, name }: TableName): string {
   return tableId(channel, name);
 }
 
+/** A statement names a table without its schema. */
+export function objectOf(table: string): string {
+  return table.replace(/^.*\./, '').toLowerCase();
+}
+
 export function isResponse({ channel }: TableName): boolean {
   return channel === '';
 }

@@ -12,7 +12,7 @@ import type {
 } from '../record/result.ts';
 import { keyColumn } from '../record/rows.ts';
 import type { Reference } from './reference.ts';
-import { columnsOf, idOf, type Covers, type TableName } from './tables.ts';
+import { objectOf, columnsOf, idOf, type Covers, type TableName } from './tables.ts';
 import { slotOf } from './variation.ts';
 
 /**
@@ -24,7 +24,7 @@ export type WriteKind = 'nothing' | 'stamp' | 'work';
 type Target = Pick<RecordedWrite, 'channel'> & WrittenObject;
 
 function isTarget(target: Target, { channel, name }: TableName, column?: string): boolean {
-  const isNamed = name === target.name || name.toLowerCase().replace(/.*\./, '') === target.name;
+  const isNamed = name === target.name || objectOf(name) === target.name;
   const isColumn = (one: string): boolean =>
     `${column ?? one}.`.toLowerCase().startsWith(`${one}.`);
   return channel === target.channel && isNamed && (target.columns?.some(isColumn) ?? true);

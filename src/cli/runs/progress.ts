@@ -9,8 +9,15 @@ const lineEveryMs = 5000;
 const maxCells = 160;
 
 /** A note stays, whereas the progress line is overwritten. */
-export function notePrinter(progress: ProgressLine, io: Io): (text: string) => void {
-  return (text) => {
+/** Of the notes on one topic, it prints only the first. */
+export function notePrinter(
+  progress: ProgressLine,
+  io: Io,
+): (text: string, topic?: string) => void {
+  const topics = new Set<string>();
+  return (text, topic = text) => {
+    if (topics.has(topic)) return;
+    topics.add(topic);
     progress.clear();
     io.err(`fencepost: ${printable(text)}\n`);
   };

@@ -32,6 +32,12 @@ it.each([
   expect(keptTrials(report).length).toBeGreaterThan(report.trials.length / 2);
 });
 
+it('prints the ignore line for what only the start-up of a timer writes', async () => {
+  const spec = { ...bonus('tick fixed'), invariants: [] };
+  const { problems } = await expectExit(3, spec, '--fault', 'overlap', ...singles);
+  expect(problems.map(({ hint }) => hint).join()).toMatch(/ignore: \[\W?replicas/);
+});
+
 it('watches a timer only once if the file has its period', async () => {
   const spec = bonus('tick');
   const timer = { ...spec, app: { ...spec.app, unit: 'tick', period: '1s', timeout: '5s' } };

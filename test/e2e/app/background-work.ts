@@ -17,7 +17,12 @@ export function bonus(variants: string, tasks = 0, program = 'background-job.js'
     dependencies: { db: { type: 'redis' } },
     prepare: Array.from({ length: tasks }, () => ({ command: [...command, 'add'] })),
     invariants: [
-      { serial: { name: 'same-as-serial', under: ['all'] } },
+      {
+        serial: {
+          name: 'same-as-serial',
+          ignore: variants.startsWith('tick fixed') ? ['replicas'] : [],
+        },
+      },
       {
         command: {
           name: 'granted-once',

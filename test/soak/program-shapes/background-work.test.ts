@@ -1,7 +1,7 @@
 /** Ticks and tasks: other queues, every default fault, caches, and a schedule with a long period. */
 import { describe, expect, it } from 'vitest';
 import { bonus, causesOf, keptTrials } from '../../e2e/app/background-work.ts';
-import { expectExit, pointId } from '../../helpers/app-harness.ts';
+import { expectExit } from '../../helpers/app-harness.ts';
 
 const singles = ['--max-pairs', '0', '--jobs', '1'];
 const findsFirst = ['--fault', 'pause', '--fail-fast'];
@@ -65,14 +65,6 @@ describe.each([
     const report = await expectExit(1, spec, '--fault', 'overlap', ...singles);
     const violated = report.trials.filter(({ outcome }) => outcome === 'violated');
     expect(violated.map(({ point }) => point.request)).toEqual(['SET runs']);
-  });
-
-  it('still runs a trial at its start-up with --only', async () => {
-    const id = `overlap:${pointId('SADD replicas', 'db')}`;
-    const spec = bonus(`${kind} fixed`, 2 * tasks);
-    const invariants = spec.invariants.slice(1);
-    const report = await expectExit(0, { ...spec, invariants }, '--only', id);
-    expect(report.trials).toMatchObject([{ id, outcome: 'passed' }]);
   });
 });
 

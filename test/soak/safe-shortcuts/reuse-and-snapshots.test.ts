@@ -142,8 +142,8 @@ it('runs or covers every point of "racy sweeps", and shows the write', async () 
   expect(covered).toEqual(expect.arrayContaining(planned.map(trialId)));
 });
 
-it('runs a skipped trial, and one that only a new process reaches, with --only', async () => {
-  const ids = ['SELECT * FROM site', 'SELECT * FROM banner', 'SELECT * FROM footer'].map(
+it('runs a skipped trial with --only', async () => {
+  const ids = ['SELECT * FROM banner', 'SELECT * FROM footer'].map(
     (text) => `overlap:${pointId(text, 'db')}`,
   );
   const { trials } = await expectExit(0, slots('caches').spec, '--only', ids.join());

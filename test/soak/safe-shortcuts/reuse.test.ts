@@ -43,7 +43,6 @@ it('tests only the distinct schedules of the work, in processes with caches and 
   expect(equivalent?.points).toHaveLength(2);
   expect(stdout).not.toContain('not run');
   expect(scope).toMatchObject({ callers: 'one', ignored: [] });
-  expect(stdout).toMatch(/^Covered:$/m);
   expect(notCovered).toContainEqual(expect.stringContaining('SELECT * FROM site'));
   expect(starts()).toBeLessThanOrEqual(5);
 });

@@ -26,7 +26,11 @@ function identify(grants: Record<string, string>, pattern?: string) {
   const store = { ...emptyStore, kindOf: (record: string) => kinds[record] };
   const all = Object.entries(grants).map(([record, use]) => grant(record, use));
   const [result, reversed] = [all, all.toReversed()].map((order) => {
-    const { grants: chosen, scope, otherNames } = new LockDiscovery(store, pattern).identify(order);
+    const {
+      grants: chosen,
+      scope,
+      otherNames,
+    } = new LockDiscovery(store, pattern ? [pattern] : []).identify(order);
     const names = chosen.map(({ record }) => record).sort();
     return {
       names,
@@ -96,12 +100,12 @@ it.each([
       find: () => Promise.resolve(['job:42']),
       read: () => Promise.resolve([{ id: 'theirs', waiting: false, expiry }]),
     };
-    const result = await new LockDiscovery(store, pattern)
+    const result = await new LockDiscovery(store, pattern ? [pattern] : [])
       .initialScope(true)
       .catch((error: unknown) => error);
     expect(result).toMatchObject(isUsed ? { code: 'lock-in-use' } : { provisional: true });
     // A temporary server has only what an earlier run has left.
-    const inLab = await new LockDiscovery(store, pattern).initialScope(false);
+    const inLab = await new LockDiscovery(store, pattern ? [pattern] : []).initialScope(false);
     expect(inLab).toMatchObject({ provisional: true });
   },
 );

@@ -40,7 +40,7 @@ it.each([
     'election-lock',
   ],
 ])('chooses %s', (_, grants, best, chosen) => {
-  const discovery = new LockDiscovery(emptyStore, undefined);
+  const discovery = new LockDiscovery(emptyStore);
   const { eligible, candidates } = rankRecords(discovery, grants, work);
   expect(candidates).toEqual([...best, 'election-lock']);
   expect(discovery.namesOf(discovery.identify(eligible).grants)).toEqual([chosen]);

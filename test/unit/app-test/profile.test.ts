@@ -15,15 +15,3 @@ it('does not take a script that the server had not cached for a write at start-u
   const instance = { valve: { trace }, program: { ended: 'exit 0' }, startedMs: 0 };
   expect(profileOf(instance as unknown as Instance, []).writesAtStartup).toBe(false);
 });
-
-it.each([
-  [9000, 'DELETE FROM session'],
-  [100, undefined],
-])('notes a request %i ms after the answer as %s', (afterMs, text) => {
-  const trace = new Trace();
-  const exchange = trace.add('A', 'db', { text: 'DELETE FROM session', effect: 'write' }, false);
-  exchange.sentMs = exchange.arrivedMs;
-  const triggered = { atMs: exchange.arrivedMs - afterMs };
-  const instance = { valve: { trace }, program: {}, startedMs: 0, triggered };
-  expect(profileOf(instance as unknown as Instance, []).lateRequest?.text).toBe(text);
-});

@@ -1,6 +1,8 @@
 /** What detection concludes about a service that works on a timer. */
 import { expect, it } from 'vitest';
 import type { Project } from '../../../src/app-test/detect/project.ts';
+import { notePrinter } from '../../../src/cli/runs/progress.ts';
+import type { Io } from '../../../src/cli/io.ts';
 import { noteSchedule } from '../../../src/app-test/baseline/schedule-advice.ts';
 import { periodOf, scheduleHints, timerText } from '../../../src/app-test/detect/timer.ts';
 
@@ -29,7 +31,8 @@ it('names the period, its cost, and the variable that may shorten it', () => {
 
 it('estimates a slow schedule once, and a fast one never', () => {
   const notes: string[] = [];
-  const command = { onNote: (text: string) => void notes.push(text) };
+  const io = { err: (text: string) => void notes.push(text) } as Io;
+  const command = { onNote: notePrinter({ show: () => undefined, clear: () => undefined }, io) };
   for (const periodMs of [undefined, 9000, 3_600_000, 60_000]) noteSchedule(command, periodMs);
   expect(notes).toEqual([expect.stringMatching(/period of 1h.*20h.*4d4h.*run the job once/)]);
 });

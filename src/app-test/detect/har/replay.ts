@@ -45,7 +45,7 @@ export async function withReplay<T>(
   testbed: Testbed,
   work: (send: SendStep, instance: Instance, again: ReplaySteps) => Promise<T>,
 ): Promise<T> {
-  const scope = await new LockDiscovery(testbed.store, undefined).initialScope(testbed.live);
+  const scope = await new LockDiscovery(testbed.store).initialScope(testbed.live);
   const executor = new Executor(testbed, { scope, profile: undefined }, 'replay');
   return executor.run(['A'], async () => {
     const instance = await executor.start('A', { untriggered: true });

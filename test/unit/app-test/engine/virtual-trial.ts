@@ -91,6 +91,7 @@ export class VirtualTrial {
       },
       ...{ background: new Set(), backgroundReads: new Map(), faultFree: [] },
       serialRuns: { basis: { file: '' }, newEncoder: () => undefined },
+      lastingCauses: new Set(),
       ...setup.baseline,
     } as unknown as UsualBehavior;
     const { naturalExpiry = false } = setup;

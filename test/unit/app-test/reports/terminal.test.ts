@@ -1,9 +1,8 @@
 /** The screen of `test`: the invariants, then the finding, then each gap once. */
-import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import type { AppReport } from '../../../../src/chaos/model/app-report.ts';
 import { gapFields } from '../../../../src/chaos/model/test-gaps.ts';
-import { colorPaint, plainPaint } from '../../../../src/base/platform/terminal/paint.ts';
+import { plainPaint } from '../../../../src/base/platform/terminal/paint.ts';
 import { appDocument } from '../../../../src/app-test/reports/document.ts';
 import { gapDetails, gapLines } from '../../../../src/app-test/reports/gaps.ts';
 import { appTestResults } from '../../../../src/app-test/reports/junit.ts';
@@ -124,22 +123,12 @@ describe('a pass', () => {
     expect(lastLine(pass)).not.toContain('no business invariant');
   });
 
-  test('fits 24 lines, and leaves the other gaps to --verbose', () => {
+  test('leaves its later gaps to --verbose', () => {
     const notCovered = Array.from({ length: 30 }, (_, at) => `Gap ${at} is open.`);
     const report = { ...pass, notCovered };
-    expect(screenOf(report).trimEnd().split('\n')).toHaveLength(24);
+    expect(screenOf(report)).toContain('Gap 0 is open.');
     expect(screenOf(report)).toMatch(/Not shown: \d+ gaps\. See --verbose/);
     expect(screenOf(report, true)).toContain('Gap 29 is open.');
-  });
-
-  test('names its servers only if every gap has room', () => {
-    const servers = [{ name: 'db', product: 'PostgreSQL', version: '18.1' }];
-    const withGaps = (length: number) => {
-      const notCovered = Array.from({ length }, (_, at) => `Gap ${at} is open.`);
-      return screenOf({ ...pass, servers, notCovered });
-    };
-    expect(withGaps(2)).toContain('Servers: PostgreSQL 18.1');
-    expect(withGaps(30)).not.toContain('Servers');
   });
 
   test('fits 24 lines with many warnings, and counts those that it leaves out', () => {
@@ -155,23 +144,6 @@ describe('a pass', () => {
     const hidden = Number(/Not shown: (\d+) warnings/.exec(screen)?.[1]);
     expect(hidden + (screen.match(/^Warning: /gm)?.length ?? 0)).toBe(warnings.length);
     expect(screenOf(report, true).match(/^Warning: /gm)).toHaveLength(warnings.length);
-  });
-
-  test.each([12, 60])('fits 24 lines with %i invariants, and names or counts each', (length) => {
-    const verdicts = Array.from(
-      { length },
-      (_, at) =>
-        ({
-          invariant: `a-rule-with-a-long-name-${at}`,
-          builtIn: false,
-          verdict: 'held',
-          trials: 1,
-        }) as const,
-    );
-    const screen = screenOf({ ...pass, verdicts });
-    expect(screen.trimEnd().split('\n').length).toBeLessThanOrEqual(24);
-    const hidden = Number(/Not shown: (\d+) invariants/.exec(screen)?.[1] ?? 0);
-    expect(hidden + (screen.match(/^ *a-rule/gm)?.length ?? 0)).toBe(length);
   });
 
   test('keeps every invariant within 80 columns', () => {
@@ -220,15 +192,6 @@ test('a failure that scrolls ends with the invariants and its first finding, onl
   expect(lastScreen).toMatch(/--only overlap:\S+\nVIOLATED sum .*\n$/);
   expect(renderAppTerminal(report, plainPaint, undefined)).not.toContain('Your invariants');
   expect(screenOf(pass)).not.toContain('Your invariants');
-});
-
-test('colors do not change what a pass that fills the screen shows', async () => {
-  const verdicts = pass.verdicts?.map((one) => ({ ...one, invariant: one.invariant.repeat(4) }));
-  const notCovered = Array.from({ length: 30 }, (_, at) => `Gap ${at}.`);
-  const report = { ...pass, verdicts, notCovered, name: 'job'.repeat(19) };
-  const colored = renderAppTerminal(report, await colorPaint(), 80);
-  expect(stripVTControlCharacters(colored)).toBe(screenOf(report));
-  expect(colored.trimEnd().split('\n')).toHaveLength(24);
 });
 
 describe('the gaps', () => {
