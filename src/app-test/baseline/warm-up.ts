@@ -94,12 +94,8 @@ export async function warmUp(
   try {
     await executor.setUp([name]);
     requireNone(await checkInvariants(testbed, 'before'), 'before the program started');
-    const { instance, startup, startupLeavesData } = watch
-      ? { instance: await watch(executor), startup: [], startupLeavesData: true }
-      : await begin(executor, name);
-    const { isInTime, sleptMs } = watch
-      ? { isInTime: true, sleptMs: 0 }
-      : await watchRun(executor, instance);
+    const watched = await runOnce(executor, name, watch);
+    const { instance, startup, startupLeavesData, isInTime, sleptMs } = watched;
     await requireProxies(testbed, [...testbed.direct, ...directConnections(instance)]);
     const work = instance.valve.trace.exchanges.filter(({ ordinal }) => ordinal > 0);
     const lockAmong: WarmUp['lockAmong'] = (isCandidate) => {
@@ -128,6 +124,21 @@ export async function warmUp(
   } finally {
     await executor.close(discovery.identify(executor.tracker.grants, ofEveryJob).scope);
   }
+}
+
+type WatchedRun = Awaited<ReturnType<typeof begin>> & Awaited<ReturnType<typeof watchRun>>;
+
+async function runOnce(
+  executor: Executor,
+  name: InstanceName,
+  watch: TaskRun['watch'] | undefined,
+): Promise<WatchedRun> {
+  if (watch) {
+    const instance = await watch(executor);
+    return { instance, startup: [], startupLeavesData: true, isInTime: true, sleptMs: 0 };
+  }
+  const begun = await begin(executor, name);
+  return { ...begun, ...(await watchRun(executor, begun.instance)) };
 }
 
 /** The first run is the slowest. If that cost the program its lease, a second one shows its usual requests. @throws {Inconclusive} */

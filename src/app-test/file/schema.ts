@@ -1,7 +1,7 @@
 /** The shape of an application file. Its descriptions become the JSON Schema for editors. */
 import { action, actions, callerKeys, vars } from './actions.ts';
 import { dependency, dependencyTypes } from './dependencies.ts';
-import { command, identifier, name, oneOf, scalar, status, text } from './shapes.ts';
+import { command, identifier, name, oneOf, oneOrMore, scalar, status, text } from './shapes.ts';
 import type { SerialRule } from '../record/result.ts';
 import { isIP } from 'node:net';
 import { z } from 'zod';
@@ -259,11 +259,7 @@ const baseShape = z.strictObject({
           'redis, redis-sentinel, redis-cluster, redlock, etcd, zookeeper, postgres or mysql.',
         ),
       members: z.int().min(1).optional().describe('The number of servers that --lab starts.'),
-      name: z
-        .union(
-          [text.transform((one) => [one]), z.array(text).min(1)],
-          'write a name, a glob, or a list of them',
-        )
+      name: oneOrMore(text, 'write a name, a glob, or a list of them')
         .optional()
         .describe('The names or globs of the locks under test. By default, the test finds them.'),
       maxLease: durationShape.optional().describe('A longer lease violates lock-expires.'),
@@ -287,11 +283,7 @@ const baseShape = z.strictObject({
         .describe('Your own lease table, as an entry of a conventions file.'),
     })
     .default({}),
-  faults: z
-    .union(
-      [z.array(faultChoice).min(1), faultChoice.transform((one) => [one])],
-      `write a list of: ${[...appFaultNames, allFaults].join(', ')}`,
-    )
+  faults: oneOrMore(faultChoice, `write a list of: ${[...appFaultNames, allFaults].join(', ')}`)
     .optional()
     .describe(
       `The faults to inject, or "all". Default: ${defaultAppFaults.join(', ')}. --fault overrides it.`,

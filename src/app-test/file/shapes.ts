@@ -31,6 +31,11 @@ export const command = z
   .describe('A program and its arguments, or one line for /bin/sh.');
 export type CommandLine = z.infer<typeof command>;
 
+/** A list, for which a single item may stand. */
+export function oneOrMore(item: z.ZodString, error: string): z.ZodType<string[]> {
+  return z.union([z.array(item).min(1), item.transform((one) => [one])], error);
+}
+
 /** A map in which exactly one of `keys` is set. */
 export function oneOf<Shape extends z.ZodObject>(shape: Shape, ...keys: readonly string[]): Shape {
   return shape.refine((value) => keys.filter((key) => value[key] !== undefined).length === 1, {

@@ -131,7 +131,7 @@ export class TrialProgress {
   #expectedPairs(fault: AppFaultName, { planned, done, pairs, maxPairs }: FaultCounts): number {
     if (pairs === undefined) return 0;
     if (done === 0 && this.#costs.hasAllPairs(fault)) return Math.min(maxPairs, planned ** 2);
-    // Only distinct schedules run without a limit. 
+    // Only distinct schedules run without a limit.
     const limit = maxPairs === Infinity ? distinctPairs(planned) : maxPairs;
     return Math.min(limit, Math.round((planned * pairs) / Math.max(1, done)));
   }

@@ -100,12 +100,12 @@ it.each([
       find: () => Promise.resolve(['job:42']),
       read: () => Promise.resolve([{ id: 'theirs', waiting: false, expiry }]),
     };
-    const result = await new LockDiscovery(store, pattern ? [pattern] : [])
+    const result = await new LockDiscovery(store, [pattern])
       .initialScope(true)
       .catch((error: unknown) => error);
     expect(result).toMatchObject(isUsed ? { code: 'lock-in-use' } : { provisional: true });
     // A temporary server has only what an earlier run has left.
-    const inLab = await new LockDiscovery(store, pattern ? [pattern] : []).initialScope(false);
+    const inLab = await new LockDiscovery(store, [pattern]).initialScope(false);
     expect(inLab).toMatchObject({ provisional: true });
   },
 );
