@@ -102,6 +102,14 @@ export function payoutJob(
   return appFile(folder, { ...example, lock: {}, app: { command, env }, setup, ...more });
 }
 
+/** The same job as a worker, whose queue is a list on the lock's servers. */
+export function payoutWorker(staging: Pick<Staging, 'folder'>, version: 'faulty' | 'fixed') {
+  const program = [process.execPath, pathOf('test/programs/apps/payout.js'), version];
+  const env = { LOCK_URL: '${lock.url}', LOCK_HOSTS: '${lock.hosts}', DATABASE_URL: '${db.url}' };
+  const work = { command: [...program, 'worker'], enqueue: [...program, 'add'] };
+  return payoutJob(staging, version, { app: { ...work, mode: 'service', unit: 'task', env } });
+}
+
 export function appFile(folder: string, spec: object) {
   const file = join(folder, 'app.yaml');
   writeFileSync(file, stringify(spec));

@@ -31,8 +31,8 @@ export function requireUnit({ app }: AppFile, { cycle }: TimingProfile): void {
   if (app.unit === 'task') {
     throw new Inconclusive(
       'unit-differs',
-      'the file has "unit: task", but the service took no task from a queue on a temporary server',
-      `A queue on a live server is not watched. Move it to a temporary server under "dependencies", or run the task once from a script. If the service is no worker, ${removal}`,
+      'the file has "unit: task", but the service took no task from a queue in Redis or in a temporary database',
+      `Check app.enqueue. For any other queue, run the task once from a script. If the service is no worker, ${removal}`,
     );
   }
   throw new Inconclusive(

@@ -20,7 +20,7 @@ import { isLocked, warmUp, type WarmUp } from './warm-up.ts';
 
 /**
  * @param first its run after all the steps of a file without `app.enqueue`
- * @returns undefined if the service is no worker, or its queue is on no temporary server
+ * @returns undefined if the service is no worker, or its queue is neither in Redis nor on a temporary server
  * @throws {Inconclusive} only with `app.enqueue`
  */
 export async function findTask(
@@ -29,7 +29,9 @@ export async function findTask(
   first?: WarmUp,
 ): Promise<WarmUp | undefined> {
   const { file, signal } = testbed;
-  if (testbed.temporary.every(({ data }) => data?.read === undefined)) return undefined;
+  const isShared = [...testbed.services.values()].some(({ sharedQueue }) => sharedQueue);
+  if (!isShared && testbed.temporary.every(({ data }) => data?.read === undefined))
+    return undefined;
   const acquires = first?.profile.acquires ?? [];
   const pollsWithinMs = Math.min(
     file.app.timeout,

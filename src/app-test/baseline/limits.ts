@@ -58,7 +58,9 @@ export function missingTask(
   if (!isWorker || second.some(({ lockEffect }) => lockEffect === 'acquire')) return undefined;
   const wait = formatDuration(file.app.takeover ?? defaultTakeoverMs);
   const remedy =
-    file.app.enqueue === undefined ? 'set app.enqueue' : 'move it to a temporary server';
+    file.app.enqueue === undefined
+      ? 'set app.enqueue'
+      : 'move it to Redis, or to a temporary database';
   return `B has no task of its own${reason === undefined ? '' : `, because ${reason}`}. After a fault, it waits up to ${wait} (app.takeover) for the queue to deliver the task of A again. If the queue does not do that, ${remedy}.`;
 }
 

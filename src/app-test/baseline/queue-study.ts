@@ -1,10 +1,17 @@
 /** An experiment that shows the queue of a worker: it runs without a task, then gets one, and finishes it. */
+import { formatDuration } from '../../base/domain/duration.ts';
 import type { InstanceName } from '../../chaos/model/app-report.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Executor } from '../engine/executor.ts';
 import type { Enqueueing } from '../file/enqueue.ts';
 import type { Instance } from '../instance/instance.ts';
-import { firstDrainMs, firstWorklessMs, idleMs, lockPollMs } from '../testbed/timing.ts';
+import {
+  firstDrainMs,
+  firstWorklessMs,
+  idleMs,
+  lateTimerMs,
+  lockPollMs,
+} from '../testbed/timing.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { marksOf, readQueueState, type QueueState } from '../testbed/backlog.ts';
 import { notDrained } from '../unit/drain.ts';
@@ -49,7 +56,7 @@ export async function studyQueue(
   );
   await untilIdle(executor, instance, plan);
   isClosed = true;
-  await polls.recall([instance]);
+  if (!(await polls.recall([instance])) && testbed.live) throw endlessPoll();
   const idle = [...valve.trace.exchanges];
   const atIdle = await readQueueState(testbed);
   const enqueuer = new Enqueuer(testbed, plan.enqueueing, name);
@@ -63,6 +70,14 @@ export async function studyQueue(
   const taken = await begun;
   const done = await untilDrained(executor, instance, take, taken);
   return { instance, take, taken, done, openedMs, holdsEnqueue: enqueuer.wasHeld };
+}
+
+function endlessPoll(): Inconclusive {
+  return new Inconclusive(
+    'no-work',
+    `a blocking read of the worker did not end within ${formatDuration(lateTimerMs)}, so it cannot be kept from taking a task`,
+    'Give that read a timeout of a few seconds. Or let the account of the context run CLIENT LIST and CLIENT UNBLOCK, with no NAT before the server.',
+  );
 }
 
 /** Waits until the worker has begun to poll, and sends nothing new. @throws {NotIdle} */

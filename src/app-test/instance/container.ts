@@ -83,6 +83,7 @@ export class Container {
       },
     );
     return {
+      ...proxy,
       ...relay,
       endpoint: { host: proxyHost, port: relay.endpoint.port },
       async close() {

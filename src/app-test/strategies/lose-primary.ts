@@ -72,9 +72,24 @@ export function* runUnreplicated(
     yield wait('A', 'ready');
   }
   requireProof(yield { type: 'server', instance: 'A', fault }, plan);
-  const breakpoint = { point: plan.point, at: 'request', suspends: 'requests' } as const;
+  const earlier = fault === 'hold-replication' ? replyBefore(plan.point, program) : undefined;
+  const at = earlier === undefined ? 'request' : 'reply';
+  const breakpoint = { point: earlier ?? plan.point, at, suspends: 'requests' } as const;
   yield { type: standby ? 'deliver' : 'start', instance: 'A', breakpoint };
   return yield wait('A', 'point');
+}
+
+/**
+ * A write that waits on a connection to the primary is lost with it, and does no damage. So A waits for the reply
+ * before such a write instead, and can then send the write to the new primary.
+ */
+function replyBefore(point: PausePoint, program: ProgramFacts): PausePoint | undefined {
+  const { acquirePoints, points, stable, replicaWaits = [] } = program;
+  const isDataWrite = point.dataUse === 'write' && point.lockEffect === undefined;
+  if (point.channel !== lockChannel || !isDataWrite || replicaWaits.length > 0) return undefined;
+  const at = points.findIndex(({ id }) => id === point.id);
+  if (at === 0) return acquirePoints[0];
+  return stable.find(({ id }) => id === points[at - 1]?.id);
 }
 
 /** The outcome if A did not get that far. @throws {Inconclusive} */

@@ -3,13 +3,19 @@
  * `jobs:delayed`, or the state of a row, such as `jobs (status = retry)`.
  */
 import { maskName } from '../../chaos/proxy/mask.ts';
-import type { KeyCollection, DataRow, DataTable } from '../../chaos/services/server-data.ts';
+import type {
+  KeyCollection,
+  DataRow,
+  DataTable,
+  QueueRecords,
+} from '../../chaos/services/server-data.ts';
+import type { Service } from '../../chaos/services/services.ts';
 import { readServer } from './read-server.ts';
 import type { Testbed } from './testbed.ts';
 
 export type ServerTable = DataTable & { readonly channel: string };
 
-/** What the temporary servers hold at one time. */
+/** What the servers hold at one time. Of the user's own, it has only the records that the program has named. */
 export interface QueueState {
   readonly epochMs: number;
   readonly tables: readonly ServerTable[];
@@ -64,21 +70,41 @@ const maxRetryDelayMs = 86_400_000;
 /** A number beyond this time is taken for an ID or an amount. */
 const maxDelayMs = 366 * maxRetryDelayMs;
 
-/** @param isRead selects the tables and keys whose rows are needed */
+/** @param layout limits the read to the places that may hold tasks */
 export async function readQueueState(
   testbed: Testbed,
-  isRead: (name: string) => boolean = () => true,
+  layout?: BacklogLayout,
 ): Promise<QueueState> {
   const tables: ServerTable[] = [];
   const collections: QueueState['collections'][number][] = [];
   for (const [channel, service] of testbed.services) {
-    if (!testbed.temporary.includes(service)) continue;
-    const read = await readServer(testbed, service.data, (name) => !isRead(name));
+    const read = await (testbed.temporary.includes(service)
+      ? readTemporary(testbed, service, layout)
+      : readShared(testbed.namedRecords.on(channel), service, layout));
     tables.push(...read.tables.map((table) => ({ ...table, channel })));
-    for (const one of (await service.data?.collections?.()) ?? [])
-      collections.push({ ...one, channel });
+    collections.push(...read.collections.map((one) => ({ ...one, channel })));
   }
   return { tables, collections, epochMs: Date.now() };
+}
+
+async function readTemporary(
+  testbed: Testbed,
+  { data }: Service,
+  layout: BacklogLayout | undefined,
+): Promise<QueueRecords> {
+  const { tables } = await readServer(testbed, data, (name) => layout?.tables.has(name) === false);
+  return { tables, collections: (await data?.collections?.()) ?? [] };
+}
+
+async function readShared(
+  records: readonly string[],
+  { sharedQueue, store }: Service,
+  layout: BacklogLayout | undefined,
+): Promise<QueueRecords> {
+  const isRead = (name: string): boolean =>
+    layout === undefined || isPolled(name, layout) || isUnusual(name, layout);
+  const read = await sharedQueue?.read(records.filter((one) => isRead(store?.nameOf(one) ?? one)));
+  return read ?? { tables: [], collections: [] };
 }
 
 export function marksOf(state: QueueState, layout: BacklogLayout): ReadonlyMap<string, Tasks> {
@@ -125,15 +151,20 @@ export async function readMarks(
   testbed: Testbed,
   backlog: Backlog,
 ): Promise<ReadonlyMap<string, Tasks>> {
-  return marksOf(await readQueueState(testbed, (name) => backlog.tables.has(name)), backlog);
+  return marksOf(await readQueueState(testbed, backlog), backlog);
 }
 
 function mayHoldTasks({ name, score = 0 }: KeyCollection, layout: BacklogLayout): boolean {
-  const { polledKeys, keyEndings, usualKeys } = layout;
-  const masked = maskName(name);
-  if (polledKeys.has(masked) || keyEndings.some((ending) => name.endsWith(ending))) return true;
   const isDue = (atMs: number): boolean => atMs > Date.now() && atMs < Date.now() + maxRetryDelayMs;
-  return usualKeys?.has(masked) === false && [score, score * 1000].some(isDue);
+  return isPolled(name, layout) || (isUnusual(name, layout) && [score, score * 1000].some(isDue));
+}
+
+function isPolled(key: string, { polledKeys, keyEndings }: BacklogLayout): boolean {
+  return polledKeys.has(maskName(key)) || keyEndings.some((ending) => key.endsWith(ending));
+}
+
+function isUnusual(key: string, { usualKeys }: BacklogLayout): boolean {
+  return usualKeys?.has(maskName(key)) === false;
 }
 
 /** Times, IDs and counts of attempts differ between runs. Only a zero says something about the state. */

@@ -8,6 +8,7 @@ import { signalTagged } from '../../base/platform/processes/tagged-processes.ts'
 import type { CommandLine } from '../file/shapes.ts';
 import type { AddressGuard } from './address-guard.ts';
 import { KnownEnds } from './known-ends.ts';
+import { NamedRecords } from './named-records.ts';
 import { addFileSecrets, Secrets } from './secrets.ts';
 import { openServers, type Servers, type TestbedRequest } from './servers.ts';
 import type { Endpoint } from '../../base/domain/target.ts';
@@ -39,6 +40,7 @@ export interface Testbed extends Servers, Omit<TestbedRequest, 'servers'> {
   /** `redact` removes them too. */
   readonly secrets: Secrets;
   readonly knownEnds: KnownEnds;
+  readonly namedRecords: NamedRecords;
   readonly addresses: AddressGuard;
   /** The connections that have bypassed the proxies in a baseline. */
   readonly direct: Endpoint[];
@@ -67,6 +69,7 @@ export async function openTestbed(
       ...shared,
       ...servers,
       direct: [],
+      namedRecords: new NamedRecords(),
       redact: (text) => redactor.text(text),
       openAnother: open,
     };

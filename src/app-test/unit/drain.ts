@@ -25,6 +25,26 @@ export class QueueDrain {
     this.#backlog = backlog;
   }
 
+  /** The user's servers are not erased, and a task of an earlier run would change this one. @throws {Inconclusive} */
+  async requireEmpty(): Promise<void> {
+    const { testbed } = this.#watch;
+    const { atRest, counted } = this.#backlog;
+    const shared = [...testbed.services].flatMap(([name, one]) => (one.sharedQueue ? name : []));
+    if (shared.length === 0) return;
+    const left = [...(await readMarks(testbed, this.#backlog))]
+      .filter(
+        ([mark, { channel }]) =>
+          shared.includes(channel) && (!atRest.has(mark) || counted.has(mark)),
+      )
+      .map(([, { place }]) => testbed.redact(place));
+    if (left.length === 0) return;
+    throw new Inconclusive(
+      'not-drained',
+      `the queue still has tasks of an earlier run or of another client, in ${listOf([...new Set(left)])}`,
+      'Give the test a queue of its own, and add a step to "setup" that empties it.',
+    );
+  }
+
   /**
    * Call it while the workers are silent. Silence alone shows nothing, because a retry may be waiting.
    * @param hasLostWorker the task of a worker that has died may take an hour to return

@@ -85,7 +85,7 @@ export class Enqueuer {
         if (service.data === undefined) continue;
         const { seeds, listeners } = await openProxyGroup(
           topologyOfConnection(service),
-          this.#valve(),
+          this.#valve(channel),
           (valve, routes) => service.openProxy(valve, routes),
         );
         proxies.push(...listeners);
@@ -101,7 +101,7 @@ export class Enqueuer {
     }
   }
 
-  #valve(): RequestValve {
+  #valve(channel: string): RequestValve {
     return {
       admit: async (request, connection) => {
         if (request.effect !== 'control') {
@@ -109,6 +109,7 @@ export class Enqueuer {
           if (connection !== undefined) this.#heldConnections.push(connection);
           this.#waiting.resolve(undefined);
           if (!(await this.#turn.promise)) return undefined;
+          this.#testbed.namedRecords.add(channel, request);
         }
         return () => Promise.resolve(undefined);
       },

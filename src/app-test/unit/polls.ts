@@ -2,7 +2,7 @@
 import { untilTrue } from '../../base/platform/until-true.ts';
 import type { Instance } from '../instance/instance.ts';
 import type { Testbed } from '../testbed/testbed.ts';
-import { reactionMs, pollStepMs } from '../testbed/timing.ts';
+import { lateTimerMs, lockPollMs, reactionMs, pollStepMs } from '../testbed/timing.ts';
 import { connectionOf, signatureFor, type Exchange, type SentRequest } from '../traffic/trace.ts';
 
 export type IsPoll = (sent: SentRequest) => boolean;
@@ -28,7 +28,8 @@ export class Polls {
       return isPoll(sent) && !inTransaction.has(connectionOf(sent)) && mustWait(sent);
     };
     valve.on('replied', (exchange) => {
-      const { request, reply, sentMs = 0 } = exchange;
+      const { channel, request, reply, sentMs = 0 } = exchange;
+      this.#testbed.namedRecords.add(channel, request);
       if (reply?.uncommitted !== true) inTransaction.delete(connectionOf(exchange));
       else if (request.sql?.control === undefined && request.setup !== true)
         inTransaction.add(connectionOf(exchange));
@@ -40,17 +41,23 @@ export class Polls {
 
   /**
    * Waits until the servers have no poll of these instances, whose further polls must already wait.
-   * A blocking read returns to its proxy, so its worker notices nothing.
+   * A blocking read returns to its proxy, so its worker notices nothing. On the user's server, it may have to time out.
+   * @returns false if a poll remains
    */
-  async recall(instances: readonly Instance[]): Promise<void> {
+  recall(instances: readonly Instance[]): Promise<boolean> {
+    const { services, signal } = this.#testbed;
+    const sentNow = (): readonly Exchange[] => instances.flatMap((one) => this.#sentBy(one));
     const isOver = async (): Promise<boolean> => {
-      const sent = instances.flatMap((one) => this.#sentBy(one));
+      const sent = sentNow();
       const blocked = sent.filter(({ request }) => request.blocking === true);
       for (const channel of new Set(blocked.map((one) => one.channel)))
-        await this.#unblock(channel);
+        await this.#unblock(channel, instances);
       return sent.length === 0;
     };
-    await untilTrue(isOver, reactionMs, this.#testbed.signal, pollStepMs);
+    const isShared = sentNow().some(({ channel }) => services.get(channel)?.sharedQueue);
+    return isShared
+      ? untilTrue(isOver, lateTimerMs, signal, lockPollMs)
+      : untilTrue(isOver, reactionMs, signal, pollStepMs);
   }
 
   #sentBy(instance: Instance): readonly Exchange[] {
@@ -58,12 +65,17 @@ export class Polls {
     return [...instance.valve.trace.inFlight].filter((one) => isPoll?.(one));
   }
 
-  async #unblock(channel: string): Promise<void> {
+  async #unblock(channel: string, instances: readonly Instance[]): Promise<void> {
     const { services, temporary } = this.#testbed;
-    const service = temporary.find((one) => one === services.get(channel));
+    const service = services.get(channel);
+    const proxies = instances.flatMap(({ process }) => process.proxies);
     this.#unblocking += 1;
     try {
-      await service?.data?.unblock?.();
+      if (service !== undefined && temporary.includes(service)) await service.data?.unblock?.();
+      else
+        await service?.sharedQueue?.unblock(
+          proxies.flatMap((one) => one.upstreamAddresses?.() ?? []),
+        );
     } finally {
       this.#unblockedMs = performance.now();
       this.#unblocking -= 1;

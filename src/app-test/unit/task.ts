@@ -57,6 +57,8 @@ class Task implements UnitOfWork {
   readonly #enqueuers = new Map<InstanceName, Enqueuer | undefined>();
   readonly #closed = new AbortController();
   #drain: QueueDrain | undefined;
+  /** The check before the first delivery. */
+  #emptyQueue: Promise<void> | undefined;
   /** The one worker that may poll during a delivery. */
   #receiver: Instance | undefined;
   /** Resolves when the deliveries so far have ended. */
@@ -164,6 +166,7 @@ class Task implements UnitOfWork {
     const worker = this.#workers.get(instance);
     await this.#until(() => instance.isReady || program.closed, Infinity);
     if (worker === undefined || program.closed) return;
+    await (this.#emptyQueue ??= this.#drain?.requireEmpty());
     this.#receiver = instance;
     await this.#polls.recall([...this.#workers.keys()].filter((one) => one !== instance));
     worker.stage = 'enqueueing';

@@ -8,6 +8,8 @@ export interface Listener {
   readonly endpoint: Endpoint;
   /** While it refuses, it closes every connection, also those that are open. @returns how many were open */
   refuse(isRefusing: boolean): number;
+  /** Of a proxy: the addresses under which the server lists its connections, unless there is NAT between them. */
+  upstreamAddresses?(): readonly string[];
   /** Closes the port and every connection. */
   close(): Promise<void>;
 }

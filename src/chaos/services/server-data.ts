@@ -1,4 +1,4 @@
-/** Whole-server access to the data of a temporary server. Never used on the user's own. */
+/** Access to the data of a server. `ServerData` reads all of it, so it is never used on the user's own. */
 import type { KeyOrigin } from '../../base/domain/sql/columns.ts';
 
 export type DataRow = Readonly<Record<string, string | null>>;
@@ -77,6 +77,19 @@ export interface ServerData {
   readonly uncompared?: ReadonlySet<string>;
   /** Costs only as much as the program has written. It returns undefined before the first snapshot. */
   readonly changes?: ReadData<DataChanges | undefined>;
+}
+
+/** What a test of a worker may do with a queue on the user's server, which other clients share. */
+export interface SharedQueue {
+  /** Reads the size and the first entries of each record that exists. */
+  read(records: readonly string[]): Promise<QueueRecords>;
+  /** Ends the blocking reads of the clients at these addresses, if the account may. */
+  unblock(clientAddresses: readonly string[]): Promise<void>;
+}
+
+export interface QueueRecords {
+  readonly tables: readonly DataTable[];
+  readonly collections: readonly KeyCollection[];
 }
 
 /** The data of a server that keeps track of its snapshots. */

@@ -15,7 +15,7 @@ import type {
   OpenWireProxy,
 } from '../proxy/wire.ts';
 import type { ReadContents } from './server-contents.ts';
-import type { ServerData } from './server-data.ts';
+import type { ServerData, SharedQueue } from './server-data.ts';
 import type { ServerFault } from '../server-faults/fault.ts';
 
 /** The timeout of fencepost's own requests to a service. */
@@ -41,6 +41,8 @@ export interface DirectConnection {
   readonly readContents: ReadContents;
   /** Absent for an HTTP or SMTP dependency. */
   readonly data?: ServerData;
+  /** Present on the user's server, if it can hold the queue of a worker. */
+  readonly sharedQueue?: SharedQueue | undefined;
   /** Absent if its records cannot be read as leases. */
   readonly store?: LockStore;
   /** Asks the server. Absent for an HTTP or SMTP dependency. */

@@ -6,9 +6,14 @@ import { backgroundSources, buildService } from '../../programs/services/catalog
 
 const systemPath = process.env['PATH'] ?? '';
 
-export async function run(exitCode: number, program: string, ...options: string[]) {
+/** Also puts the programs of the project on the PATH. */
+export async function fileOf(program: string) {
   const [project = '', file = ''] = program.split('/');
   const folder = await buildService(project, backgroundSources);
   vi.stubEnv('PATH', [join(folder, '.venv/bin'), systemPath].join(delimiter));
-  return expectExit(exitCode, join(folder, `${file}.yaml`), ...options);
+  return join(folder, `${file}.yaml`);
+}
+
+export async function run(exitCode: number, program: string, ...options: string[]) {
+  return expectExit(exitCode, await fileOf(program), ...options);
 }

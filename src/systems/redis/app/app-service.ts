@@ -21,11 +21,20 @@ import { redisContents } from './contents.ts';
 import { RedisExpiryLog } from './expiry-log.ts';
 import { RedisLockStore } from './lock-store.ts';
 import { majorityStore } from './majority-store.ts';
+import { sharedQueueOf } from './queues.ts';
 import { redisData, redisWatch } from './server-data.ts';
 
 type Servers = Pick<
   LockConnection,
-  'topology' | 'store' | 'erase' | 'data' | 'readContents' | 'describe' | 'watchWrites' | 'close'
+  | 'topology'
+  | 'store'
+  | 'erase'
+  | 'data'
+  | 'sharedQueue'
+  | 'readContents'
+  | 'describe'
+  | 'watchWrites'
+  | 'close'
 >;
 
 export async function openRedis(
@@ -36,7 +45,7 @@ export async function openRedis(
   const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
   const servers = await (target.kind === 'redlock'
     ? openIndependent(options)
-    : openRouted(options));
+    : openRouted(options, origin));
   return {
     ...servers,
     ...(origin === 'temporary' && (await acceptAnyLogin(options, servers))),
@@ -106,7 +115,7 @@ function clientUrl(target: Target, scheme: string, endpoints: readonly Endpoint[
   ].join('');
 }
 
-async function openRouted(options: ClientOptions): Promise<Servers> {
+async function openRouted(options: ClientOptions, origin: ServerOrigin): Promise<Servers> {
   const { target } = options;
   const connection = await connectToTarget({ ...options, followsFailover: true });
   const store = new RedisLockStore(connection, target);
@@ -121,6 +130,7 @@ async function openRouted(options: ClientOptions): Promise<Servers> {
       return store.erase();
     },
     data,
+    sharedQueue: origin === 'user' ? sharedQueueOf(connection) : undefined,
     readContents: () => redisContents(target, [connection]),
     describe: async () => describeServer((await connection.primaries())[0] ?? connection),
     watchWrites: redisWatch([connection]),

@@ -119,7 +119,7 @@ export async function send(
   const reply = await server.send(...command);
   if (reply.outcome === 'ok') return reply.value;
   throw new TargetError(
-    `cannot copy the keys of the temporary Redis server: ${reply.detail ?? reply.code}`,
+    `cannot read or copy the keys of the Redis server: ${reply.detail ?? reply.code}`,
     {
       code: 'observation-failed',
       hint: 'repeat the test; if it fails again, give the program less data',
@@ -127,7 +127,7 @@ export async function send(
   );
 }
 
-export function rowsOf([, , , kind, members]: KeyValue): readonly DataRow[] {
+export function rowsOf(kind: string, members: readonly RedisValue[]): readonly DataRow[] {
   if (kind === 'hash') return [hashRow(members)];
   if (kind === 'stream') return members.map((entry) => hashRow(items(items(entry)[1])));
   if (kind === 'zset') return pairsOf(members).map(([value, score]) => ({ value, score }));

@@ -38,7 +38,8 @@ export class SavedKeys {
     slab.write(json, offset + headerBytes);
     this.#lastAddresses[bucket] = this.#slabs.length * slabBytes + offset;
     this.#usedBytes += headerBytes + lengthBytes;
-    this.rowCount += rowsOf(key).length;
+    const [, , , kind, members] = key;
+    this.rowCount += rowsOf(kind, members).length;
   }
 
   /** @returns the key of that name in each database, in the order in which they were added */

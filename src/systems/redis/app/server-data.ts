@@ -54,7 +54,7 @@ export function redisData(
     },
     collections: async () => (await Promise.all((await primaries()).map(readCollections))).flat(),
     async unblock() {
-      await Promise.all((await primaries()).map(unblockReads));
+      await Promise.all((await primaries()).map((one) => unblockReads(one)));
     },
     async changes(_maxRows, isIgnored) {
       if (servers === undefined) return undefined;
@@ -80,8 +80,13 @@ function uncomparedParts([, , ttlMs, kind]: KeyValue): readonly string[] {
 }
 
 function tableOf(key: KeyValue): DataTable & { readonly record: string } {
-  const [name, database, ttlMs] = key;
-  return { name, record: `${database}:${name}`, rows: rowsOf(key), persists: ttlMs === 0 };
+  const [name, database, ttlMs, kind, members] = key;
+  return {
+    name,
+    record: `${database}:${name}`,
+    rows: rowsOf(kind, members),
+    persists: ttlMs === 0,
+  };
 }
 
 function tablesOf({ name, before, now }: KeyChange): readonly DataTable[] {
