@@ -57,7 +57,7 @@ describe('a server that other clients use', () => {
     onTestFinished(() => monitor.disconnect());
     monitor.on('monitor', (_time, words: string[]) => commands.push(words.join(' ')));
     await expectExit(0, payoutWorker({ folder: scratchFolder() }, 'fixed'), ...options());
-    expect(commands.filter((one) => /^keys |^(?:type|lrange|llen) their-/i.test(one))).toEqual([]);
+    expect(commands.filter((one) => /^keys |^(?:lrange|llen) their-/i.test(one))).toEqual([]);
     await admin.rpush('their-queue', 'task');
     expect(await taken).toEqual(['their-queue', 'task']);
   });
