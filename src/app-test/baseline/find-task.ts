@@ -9,7 +9,7 @@ import type { InstanceGrant } from '../lock/grant.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { drainMs, lateTimerMs } from '../testbed/timing.ts';
 import { isDataWrite, countsOf, namesOf, signaturesOf, type Exchange } from '../traffic/trace.ts';
-import { isLater, marksOf, type Backlog, type Tasks } from '../testbed/backlog.ts';
+import { canReadQueue, isLater, marksOf, type Backlog, type Tasks } from '../testbed/backlog.ts';
 import { ignoreMatcher } from '../verdict/tables.ts';
 import { lockNotTaken } from './checks.ts';
 import { queueDataOf, type QueueData } from './queue-data.ts';
@@ -29,9 +29,7 @@ export async function findTask(
   first?: WarmUp,
 ): Promise<WarmUp | undefined> {
   const { file, signal } = testbed;
-  const isShared = [...testbed.services.values()].some(({ sharedQueue }) => sharedQueue);
-  if (!isShared && testbed.temporary.every(({ data }) => data?.read === undefined))
-    return undefined;
+  if (!canReadQueue(testbed)) return undefined;
   const acquires = first?.profile.acquires ?? [];
   const pollsWithinMs = Math.min(
     file.app.timeout,

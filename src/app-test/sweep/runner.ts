@@ -66,6 +66,8 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
     const jvm = mayTuneJvm(request, first) ? JvmTuning.open(first, undoing) : undefined;
     const servers = { testbedAt, undoing, endsAtMs, carryOver, jvm, renewalWait, ...shared };
     await runParts(request, servers, state, addresses);
+    // The restart of a lost replica, which follows the last trial, runs to its end after Ctrl-C.
+    request.signal.throwIfAborted();
     await carryOver.pool?.clear();
     state.serverNotes = await describeServers(first.services, state.serverNotes);
     // A replay would inject one more fault into the team's servers.

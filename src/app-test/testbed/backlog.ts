@@ -70,6 +70,11 @@ const maxRetryDelayMs = 86_400_000;
 /** A number beyond this time is taken for an ID or an amount. */
 const maxDelayMs = 366 * maxRetryDelayMs;
 
+export function canReadQueue({ services, temporary }: Testbed): boolean {
+  const isShared = [...services.values()].some(({ sharedQueue }) => sharedQueue !== undefined);
+  return isShared || temporary.some(({ data }) => data?.read !== undefined);
+}
+
 /** @param layout limits the read to the places that may hold tasks */
 export async function readQueueState(
   testbed: Testbed,

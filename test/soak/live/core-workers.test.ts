@@ -44,7 +44,9 @@ describe('a server that other clients use', () => {
 
   function connect() {
     const client = new Redis(server.target);
-    onTestFinished(() => client.disconnect());
+    onTestFinished(() => {
+      client.disconnect();
+    });
     return client;
   }
 
@@ -54,7 +56,9 @@ describe('a server that other clients use', () => {
     const taken = other.blpop('their-queue', 0);
     const commands: string[] = [];
     const monitor = await admin.monitor();
-    onTestFinished(() => monitor.disconnect());
+    onTestFinished(() => {
+      monitor.disconnect();
+    });
     monitor.on('monitor', (_time, words: string[]) => commands.push(words.join(' ')));
     await expectExit(0, payoutWorker({ folder: scratchFolder() }, 'fixed'), ...options());
     expect(commands.filter((one) => /^keys |^(?:lrange|llen) their-/i.test(one))).toEqual([]);
