@@ -51,6 +51,8 @@ export interface LockQuery {
   readonly withWaiterSessions?: boolean;
   /** Check whether the holders are connected, if one query answers that for all of them. */
   readonly withDeadHolders?: boolean;
+  /** Also list the folders with a lock name whose contenders have all left. */
+  readonly withEmptyFolders?: boolean;
   /** Collect `ListTally.markers`. */
   readonly withMarkers?: boolean;
   /** For a search without a pattern: the names of the markers, claims and possible locks to report. */

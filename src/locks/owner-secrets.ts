@@ -17,15 +17,26 @@ const secrets = [
   String.raw`(^|[^\w-])eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*`,
 ].map((source) => new RegExp(source, 'gi'));
 
+/** A longer value is a document. Only its start is shown, and the rest is masked. */
+const maxOwnerChars = 20_000;
+const shownChars = 200;
+
 /** Each mask ends in a digest of the whole value, so that different owners stay different. */
 export function maskSecrets<Value extends string>(value: Value): Value {
+  if (value.length > maxOwnerChars) {
+    // A slice would keep the whole value in memory.
+    const start = Buffer.from(maskSecrets(value.slice(0, maxOwnerChars)).slice(0, shownChars));
+    return `${start.toString()}… (${value.length} characters) ${maskFor(value)}` as Value;
+  }
   // Most values are plain tokens.
   if (!/[ "'@]|=[^=]|eyJ/.test(value)) return value;
   const replace = (match: string, before: string): string =>
-    isMasked(match)
-      ? match
-      : before + blot + createHash('sha256').update(value).digest('hex').slice(0, 6);
+    isMasked(match) ? match : before + maskFor(value);
   return secrets.reduce<string>((text, secret) => text.replace(secret, replace), value) as Value;
+}
+
+function maskFor(value: string): string {
+  return blot + createHash('sha256').update(value).digest('hex').slice(0, 6);
 }
 
 export function isMasked(value: string): boolean {

@@ -1,10 +1,12 @@
 /** Records that a word or a table selects on ZooKeeper, etcd and the databases. */
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createConnection, createServer, type AddressInfo, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
+import type { LockSnapshot } from '../../src/locks/model/lock.ts';
 import { useDatabase } from '../contract/systems/sql/database.ts';
 import { RawZooKeeper } from '../contract/systems/zookeeper/zookeeper-seeder.ts';
 import { fencepost, type Ran } from '../helpers/fencepost.ts';
@@ -71,6 +73,39 @@ test('a word ranks ephemeral nodes, the disconnected one first, and calls none s
   expect(stdout).not.toContain('STUCK');
   expect(stderr).toContain('3 possible locks');
   expect((await run(target, 'ls', '--stuck', 'is_active', '-o', 'name')).stdout).toBe('');
+});
+
+test('a persistent node that names a process is a lock, and an empty folder is none', async () => {
+  const raw = await RawZooKeeper.open(zookeeper.target);
+  onTestFinished(() => raw.close());
+  await raw.makePath('/jobs/mail/leader/latch');
+  await raw.remove(await raw.create('/jobs/mail/leader/latch/n', '', 'ephemeral'));
+  const nodes = { running: '10.0.0.7@-@4711', instance: '10.0.0.7@-@4711', turn: 'blue' };
+  for (const [name, data] of Object.entries(nodes))
+    await raw.create(`/jobs/mail/${name}`, data, 'persistent');
+  const ls = (...args: string[]): Promise<Ran> => run(zookeeper.target, 'ls', ...args);
+  expect((await ls('/jobs/*', '-o', 'name')).stdout).toBe('/jobs/mail/running\n');
+  expect((await ls('*/turn', '--pattern', '*/turn', '-o', 'name')).stdout).toBe(
+    '/jobs/mail/turn\n',
+  );
+  expect((await ls('TURN')).stderr).toContain('  /jobs/mail/turn');
+});
+
+test('show reads the sessions of only the first waiters of a long queue', async () => {
+  const raw = await RawZooKeeper.open(zookeeper.target);
+  onTestFinished(() => raw.close());
+  await raw.makePath('/queues/long');
+  const enter = (): Promise<string> =>
+    raw.create(`/queues/long/_c_${randomUUID()}-lock-`, 'web-1', 'ephemeral-sequential');
+  const [holder] = await Promise.all(Array.from({ length: 250 }, enter));
+  const shown = await run(zookeeper.target, 'show', '/queues/long', '--observe=off', '-o', 'json');
+  const { holders, waiters } = JSON.parse(shown.stdout) as LockSnapshot;
+  expect(holders).toMatchObject({ value: [{ record: holder?.split('/').at(-1) }] });
+  const leases = waiters.kind === 'exact' ? waiters.list.map(({ lease }) => lease?.kind) : [];
+  expect(leases).toEqual([
+    ...Array<string>(200).fill('session'),
+    ...Array<string>(49).fill('unknown'),
+  ]);
 });
 
 test('a word ranks a leased etcd key that has no lock name', async () => {

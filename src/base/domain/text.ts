@@ -107,6 +107,12 @@ export function parseText(typed: string): Text {
   return bytesToText(textToBytes(typed));
 }
 
+/** Replaces the end of a very long text with its length. */
+export function shortened(text: string, maxChars: number): string {
+  if (text.length <= maxChars) return text;
+  return `${text.slice(0, maxChars)}… (${text.length} characters)`;
+}
+
 /** Text from a string that a client library already decoded as UTF-8. */
 export function stringToText(decoded: string): Text {
   return (harmless.test(decoded) ? decoded : escapeString(decoded)) as Text;

@@ -2,6 +2,7 @@
 import { amount } from '../../base/domain/amount.ts';
 import type { Judgement } from '../model/audit/audit-report.ts';
 import type { Known } from '../../base/domain/known.ts';
+import { shortened } from '../../base/domain/text.ts';
 import type { LockSnapshot } from '../model/lock.ts';
 import type { LockSample } from './check.ts';
 import { judgeBy, notApplicable, reading } from './readings.ts';
@@ -66,7 +67,7 @@ export function judgeLocks(
   const { locks, complete } = sample.value;
   const bad = locks.flatMap((lock) => {
     const text = fault(lock);
-    return text === undefined ? [] : [`${lock.ref.name} (${text})`];
+    return text === undefined ? [] : [`${shortened(lock.ref.name, 200)} (${text})`];
   });
   const [first] = bad;
   if (first !== undefined) {

@@ -56,6 +56,8 @@ const causes: readonly StuckCause[] = [
     advice: 'If no migration is running, release the lock.',
   },
   { code: 'job-ended', action: 'release', advice: 'Release the lock, or no such job can run.' },
+  { code: 'no-permits', action: 'show', advice: 'If no holder is running, return the permit.' },
+  { code: 'id-taken', action: 'show', advice: 'To enqueue that ID again, remove the old job.' },
   { code: 'no-ttl', action: 'release', advice: checkHolder },
   {
     code: 'lease-overdue',

@@ -32,6 +32,14 @@ export interface Holder {
   readonly application?: Text | undefined;
 }
 
+/** The session of a waiter takes a request. Deadlocks form at the front, so the rest are only named. */
+export const maxDetailedWaiters = 200;
+
+export const unreadWaiter = {
+  kind: 'unknown',
+  reason: `sessions are read for at most the first ${maxDetailedWaiters} waiters`,
+} as const;
+
 export interface Waiter {
   /** 1 is next. */
   readonly position: number;

@@ -71,6 +71,8 @@ export interface LockNote {
   readonly code: string;
   readonly severity: 'info' | 'warn';
   readonly text: string;
+  /** What fixes a record that has no grant to release, in the library's own terms. */
+  readonly repair?: { readonly how: string; readonly command: string };
 }
 
 /** Marks a record that only `--all` lists: a low-confidence match without a lock name. */
@@ -112,6 +114,8 @@ export interface Marker {
   readonly ttlMs?: number | undefined;
   /** The host and the process ID in its value. */
   readonly process?: Text | undefined;
+  /** How it blocks work, if its library is known. */
+  readonly note?: LockNote | undefined;
 }
 
 /** The server that replied. Shown with every result. */

@@ -2,6 +2,7 @@
  * Matches a resource's ledger to the operations. The ledger resolves lost replies and shows
  * attempts that no caller recorded.
  */
+import { groupBy } from '../../base/domain/group-by.ts';
 import { fields } from '../../locks/history/model/event-fields.ts';
 import type { ObservationRow } from '../../locks/history/model/event-rows.ts';
 import type { ExactNumber } from '../../locks/history/model/event-table.ts';
@@ -81,16 +82,19 @@ class OpenAttempts {
   }
 }
 
-/** The grant that a row was written under, by its token or its owner. */
-export function grantOfRow(
-  { fence, owner }: ObservationRow,
-  lock: IndexedLock,
-): HistoryGrant | undefined {
-  return lock.grants.find((grant) =>
-    fence === undefined || grant.fence === undefined
-      ? owner !== undefined && grant.owner === owner
-      : grant.fence === fence && isSame(grant.owner, owner),
-  );
+/** Finds the grant that a row was written under, by its token or else by its owner. */
+export function grantFinder({
+  grants,
+}: IndexedLock): (row: ObservationRow) => HistoryGrant | undefined {
+  const byFence = groupBy(grants, ({ fence }) => fence);
+  const byOwner = groupBy(grants, ({ owner }) => owner);
+  const unfenced = groupBy(grants, ({ fence, owner }) => (fence === undefined ? owner : undefined));
+  return ({ fence, owner }) => {
+    const sameToken = fence === undefined ? undefined : byFence.get(fence);
+    const owners = fence === undefined ? byOwner : unfenced;
+    const sameOwner = owner === undefined ? undefined : owners.get(owner);
+    return sameToken?.find((grant) => isSame(grant.owner, owner)) ?? sameOwner?.[0];
+  };
 }
 
 /** Returns an attempt's outcome from its reply, or else from the ledger. */

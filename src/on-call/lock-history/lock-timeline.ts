@@ -2,16 +2,18 @@
  * Builds a lock's timeline from client events: grants, renewals, the end of each hold, accepted and
  * refused work, and intervals of concurrent work.
  */
+import { groupBy } from '../../base/domain/group-by.ts';
 import { isBusiness } from '../../locks/history/model/attempts.ts';
 import type { ObservationRow } from '../../locks/history/model/event-rows.ts';
 import type {
+  Attempt,
   HistoryGrant,
   HistoryFacts,
   IndexedLock,
   Operation,
 } from '../../locks/history/model/history.ts';
 import { grantName } from '../../locks/history/model/witness.ts';
-import { fateIn, grantOfRow, readLedger, type Ledger } from './ledger.ts';
+import { fateIn, grantFinder, readLedger, type Ledger } from './ledger.ts';
 
 export interface LockTimelineEntry {
   /** Nanoseconds since the first event. Undefined if the entry is on a different clock. */
@@ -39,7 +41,7 @@ export interface LockTimeline {
 }
 
 /** More overlaps than this add nothing to an incident report. */
-const maxOverlaps = 1000;
+export const maxOverlaps = 1000;
 
 /**
  * Builds the lock's timeline. Open-ended holds end at the last event.
@@ -53,11 +55,8 @@ export function tellLock(
   const ledger = readLedger(lock);
   const timeOf = (row: ObservationRow): number | undefined =>
     row.clock === undefined ? facts.timeOf(row) : undefined;
-  const alone = ledger.alone.map((row) => ({
-    row,
-    atNs: timeOf(row),
-    grant: grantOfRow(row, lock),
-  }));
+  const grantOf = grantFinder(lock);
+  const alone = ledger.alone.map((row) => ({ row, atNs: timeOf(row), grant: grantOf(row) }));
   const overlaps = overlapsOf(lock, { endNs: facts.endNs, ledger, alone });
   const entries = [
     ...seen,
@@ -155,8 +154,8 @@ function stepWords(
 
 interface Work {
   readonly grant: HistoryGrant;
-  readonly fromNs: number;
-  readonly toNs: number;
+  readonly attempts: readonly Attempt[];
+  readonly alone: readonly LoneRow[];
 }
 
 interface WorkFacts {
@@ -166,38 +165,40 @@ interface WorkFacts {
 }
 
 /**
- * Returns the period in which a holder worked. It ends at the release or loss notification, or else
- * at the holder's deadline, because the holder may have died. Evidence of later work extends it.
+ * A holder works until its release or loss notification, or else until its deadline, because it may
+ * have died. Evidence of later work extends that.
  */
-function workOf(grant: HistoryGrant, lock: IndexedLock, { endNs, alone }: WorkFacts): Work {
+function endOfWork({ grant, attempts, alone }: Work, endNs: number): number {
   const stoppedNs = Math.min(grant.release?.startNs ?? Infinity, grant.lossNs);
   const believed = stoppedNs === Infinity ? grant.validUntilNs : stoppedNs;
   const signs = [
-    ...lock.attempts
-      .filter(({ operation }) => operation.grant === grant)
-      .map(({ operation: { startNs, replyNs } }) => (replyNs === Infinity ? startNs : replyNs)),
-    ...alone.flatMap((one) => (one.grant === grant && one.atNs !== undefined ? [one.atNs] : [])),
+    ...attempts.map(({ operation: one }) => (one.replyNs === Infinity ? one.startNs : one.replyNs)),
+    ...alone.map(({ atNs = 0 }) => atNs),
   ];
   const lastSign = signs.reduce((last, sign) => Math.max(last, sign), 0);
-  const toNs = Math.max(believed === Infinity ? endNs : believed, lastSign);
-  return { grant, fromNs: grant.grantedNs, toNs };
+  return Math.max(believed === Infinity ? endNs : believed, lastSign);
 }
 
 function overlapsOf(lock: IndexedLock, facts: WorkFacts): readonly WorkOverlap[] {
+  const attempts = groupBy(lock.attempts, ({ operation }) => operation.grant);
+  const alone = groupBy(facts.alone, ({ grant }) => grant);
   const work = lock.grants
     .filter(({ sharing }) => sharing === undefined)
-    .map((grant) => workOf(grant, lock, facts))
-    .sort((a, b) => a.fromNs - b.fromNs);
+    .map((grant) => ({ grant, attempts: attempts.get(grant) ?? [], alone: alone.get(grant) ?? [] }))
+    .sort((a, b) => a.grant.grantedNs - b.grant.grantedNs);
   const overlaps: WorkOverlap[] = [];
   for (const [at, first] of work.entries()) {
-    for (const second of work.slice(at + 1)) {
-      if (second.fromNs >= first.toNs || overlaps.length >= maxOverlaps) break;
-      const toNs = Math.min(first.toNs, second.toNs);
-      const fates = fatesWithin(first.grant, { fromNs: second.fromNs, toNs }, lock, facts);
+    const firstEndNs = endOfWork(first, facts.endNs);
+    for (let next = at + 1; overlaps.length < maxOverlaps; next += 1) {
+      const second = work[next];
+      if (second === undefined || second.grant.grantedNs >= firstEndNs) break;
+      const fromNs = second.grant.grantedNs;
+      const toNs = Math.min(firstEndNs, endOfWork(second, facts.endNs));
+      const fates = fatesWithin(first, fromNs, toNs, facts.ledger);
       overlaps.push({
         first: grantName(first.grant),
         second: grantName(second.grant),
-        fromNs: second.fromNs,
+        fromNs,
         toNs,
         counted: fates.filter((fate) => fate === 'counted').length,
         refused: fates.filter((fate) => fate === 'refused').length,
@@ -207,20 +208,14 @@ function overlapsOf(lock: IndexedLock, facts: WorkFacts): readonly WorkOverlap[]
   return overlaps;
 }
 
-/** Returns the outcomes of the work done under a grant in the interval. */
-function fatesWithin(
-  grant: HistoryGrant,
-  { fromNs, toNs }: Pick<Work, 'fromNs' | 'toNs'>,
-  lock: IndexedLock,
-  { ledger, alone }: WorkFacts,
-): readonly string[] {
+/** Returns the outcomes of the work done in the interval. */
+function fatesWithin(work: Work, fromNs: number, toNs: number, ledger: Ledger): readonly string[] {
   return [
-    ...lock.attempts
-      .filter(({ operation: one }) => one.grant === grant)
+    ...work.attempts
       .filter(({ operation: { startNs, replyNs } }) => startNs <= toNs && replyNs > fromNs)
       .map((attempt) => fateIn(ledger, attempt)),
-    ...alone
-      .filter((one) => one.grant === grant && (one.atNs ?? -1) >= fromNs && (one.atNs ?? 0) <= toNs)
+    ...work.alone
+      .filter(({ atNs }) => atNs !== undefined && atNs >= fromNs && atNs <= toNs)
       .map(({ row }) => (row.accepted === false ? 'refused' : 'counted')),
   ];
 }

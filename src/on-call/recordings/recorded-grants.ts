@@ -1,5 +1,6 @@
 /** Merges recorded grants with the grant history on the server. */
 import { formatDuration } from '../../base/domain/duration.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
 import type { FenceRecord, SeenGrant } from '../../locks/model/fence.ts';
 import { known, unknown, valueOf } from '../../base/domain/known.ts';
 import { changeSentence } from '../watch/change-words.ts';
@@ -15,23 +16,37 @@ export function withRecorded(
   server: readonly FenceRecord[],
   { holds, anomalies }: RecordedLock,
 ): readonly FenceRecord[] {
-  const records = [...server];
-  const forgotten: RecordedHold[] = [];
+  const places = server.map((record) => ({ record }));
+  const byToken = groupBy(places, ({ record: { fence } }) =>
+    fence.kind === 'token' ? fence.token : undefined,
+  );
+  const current = places.filter(({ record }) => record.ended.how === 'holding');
+  const byOwner = groupBy(current, ({ record }) => valueOf(record.owner));
+  const anomaliesOf = groupBy(anomalies, ({ fence }) => fence);
+  const forgotten: FenceRecord[] = [];
   // Newest first: if an owner received the same token twice, the server knows the later grant.
-  for (const hold of [...holds].reverse()) {
-    const at = records.findLastIndex(
-      (record) => record.seen === undefined && isGrant(record, hold),
+  for (const hold of holds.toReversed()) {
+    const token = hold.fence ?? -1n;
+    const found = [...(byToken.get(token) ?? []), ...(byOwner.get(hold.owner) ?? [])].findLast(
+      ({ record }) => record.seen === undefined && isGrant(record, hold),
     );
-    const found = records[at];
-    if (found === undefined) forgotten.push(hold);
-    else records[at] = completed(found, hold, flagsOf(hold, anomalies));
+    const flags = flagsOf(hold, anomaliesOf.get(token) ?? []);
+    if (found === undefined) forgotten.push(recordOf(hold, flags));
+    else found.record = completed(found.record, hold, flags);
   }
-  for (const hold of forgotten.reverse()) {
-    // A server forgets its oldest grants or all of them, so its undated records are taken as later.
-    const place = records.findLastIndex((record) => isEarlier(record, hold)) + 1;
-    records.splice(place, 0, recordOf(hold, flagsOf(hold, anomalies)));
+  const records = places.map(({ record }) => record);
+  return inTimeOrder(records, forgotten);
+}
+
+/** A server forgets its oldest grants or all of them, so its undated records are taken as later. */
+function inTimeOrder(server: FenceRecord[], newestFirst: readonly FenceRecord[]): FenceRecord[] {
+  const merged: FenceRecord[] = [];
+  for (const record of newestFirst) {
+    const place = server.findLastIndex((one) => startMs(one) <= startMs(record)) + 1;
+    for (const later of server.splice(place).reverse()) merged.push(later);
+    merged.push(record);
   }
-  return records;
+  return server.concat(merged.reverse());
 }
 
 /** Formats `3s of 30s before a renewal at …`, with a note if the renewal was late. */
@@ -42,7 +57,7 @@ export function lowestSentence({ ttlMs, fullMs, at, late }: LowestTtl): string {
 
 function flagsOf(hold: RecordedHold, anomalies: readonly RecordedAnomaly[]): readonly string[] {
   const fences = anomalies
-    .filter(({ fence, owner }) => fence === hold.fence && (owner ?? hold.owner) === hold.owner)
+    .filter(({ owner }) => (owner ?? hold.owner) === hold.owner)
     .map((one) => changeSentence({ ...one, atMs: 0 }));
   const late = hold.lowest?.late === true ? [`renewed late: ${lowestSentence(hold.lowest)}`] : [];
   const missed = hold.afterMissed === true ? ['a holder before this one may have been missed'] : [];
@@ -60,10 +75,9 @@ function isGrant(record: FenceRecord, hold: RecordedHold): boolean {
   return record.fence.token === hold.fence && (mayDiffer || (owner ?? hold.owner) === hold.owner);
 }
 
-function isEarlier(record: FenceRecord, hold: RecordedHold): boolean {
-  // Prefer the recorder's clock, which also timed the hold.
-  const at = record.seen?.at ?? valueOf(record.grantedAt);
-  return at !== undefined && Date.parse(at) <= Date.parse(hold.seenAt);
+/** Prefers the recorder's clock, which also timed the holds. NaN if the time is unknown. */
+function startMs({ seen, grantedAt }: FenceRecord): number {
+  return Date.parse(seen?.at ?? valueOf(grantedAt) ?? '');
 }
 
 function completed(record: FenceRecord, hold: RecordedHold, flags: readonly string[]): FenceRecord {

@@ -7,6 +7,7 @@ import type { LockNote, LockSnapshot, ServerView } from '../../locks/model/lock.
 import { tablesOf, type ClaimSearch } from '../../locks/model/row.ts';
 import { fitName } from './fit-name.ts';
 import { fitOwner, ownerCell, ownerWord } from './owners.ts';
+import { otherRecordLines, type OtherRecords } from './other-records.ts';
 import { claimLines } from './claims.ts';
 import {
   fenceWord,
@@ -191,6 +192,7 @@ export interface ListSummary {
   readonly search?: { readonly word: Text; readonly found: number } | undefined;
   /** If an exact name matched nothing, the `fencepost ls` arguments for a substring search. */
   readonly wider?: string | undefined;
+  readonly otherRecords?: OtherRecords | undefined;
   /** Whether `--all` was given. */
   readonly all: boolean;
   /** Only with `--stuck`. */
@@ -217,7 +219,7 @@ export function summaryLines(summary: ListSummary): readonly string[] {
   const lines = [
     ...searchWords(summary),
     ...stuckHint(summary),
-    ...perhapsWords(summary),
+    ...(summary.otherRecords === undefined ? perhapsWords(summary) : []),
     ...widerWords(summary),
     ...claimLines(summary.claims, summary.targetFlags),
     ...(summary.hints ?? []),
@@ -241,16 +243,18 @@ export function searchWords({ below, search }: ListSummary): readonly string[] {
 
 /** Precedes the ranking of all locks, so that its first row is not taken for a match. */
 export function fruitlessSearchLines(summary: ListSummary): readonly string[] {
-  const { search, perhaps, stuck } = summary;
+  const { search, stuck } = summary;
   const locks = stuck?.checked === 0 ? 'no lock' : 'no lock that stayed held';
   return [
     `${locks} has the word "${search?.word ?? ''}"; ranking all locks instead`,
-    ...(perhaps.count > 0 ? widerWords(summary) : []),
+    ...(summary.otherRecords?.count === 0 ? [] : widerWords(summary)),
   ];
 }
 
-export function widerWords({ wider, search }: ListSummary): readonly string[] {
+export function widerWords(summary: ListSummary): readonly string[] {
+  const { wider, search, otherRecords, targetFlags = [] } = summary;
   if (wider === undefined) return [];
+  if (otherRecords !== undefined) return otherRecordLines(otherRecords, wider, targetFlags);
   const what = search === undefined ? 'for names that contain this text' : 'the other records too';
   return [`to search ${what}, run:`, `  fencepost ls ${wider}`];
 }

@@ -50,6 +50,9 @@ export function nextLines(shown: NextSteps, columns: number | undefined): readon
   const where = lock.server.replicaOf;
   if (where !== undefined && lock.state !== 'free')
     return [`Next: release the lock on the primary, ${where.primary}`];
+  const { repair } = lock.notes.find((note) => note.repair !== undefined) ?? {};
+  if (repair !== undefined)
+    return [...introduced([`${repair.how}:`], columns), `  ${repair.command}`];
   if (releaseCommand === undefined) {
     evidence.push(...whyNoRelease(lock, refusal));
     const next =

@@ -85,7 +85,7 @@ export function markerSubject(
       heldForMs: gap,
       bounds: { held: atLeast(marker.idleMs) },
       helpers: [],
-      notes: [warning(ttlMs === undefined ? 'no-ttl' : 'long-ttl', text)],
+      notes: [marker.note ?? warning(ttlMs === undefined ? 'no-ttl' : 'long-ttl', text)],
       identity: undefined,
       server,
     },

@@ -137,7 +137,7 @@ export async function sampleLocks(
   progress: AuditProgress = {},
   sampleMs = defaultSampleMs,
 ): Promise<Known<LockSample>> {
-  const query = { ...everyLock, readableOnly: true };
+  const query = { ...everyLock, readableOnly: true, withEmptyFolders: true };
   const within = AbortSignal.any([signal, timeoutSignal(Math.ceil(sampleMs))]);
   // Every request in flight listens to this signal.
   setMaxListeners(0, within);

@@ -11,12 +11,7 @@ export function printable(text: string): string {
   });
 }
 
-/** Quotes one argument for a POSIX shell. Words that need no quotes stay as they are. */
-export function shellQuote(argument: string): string {
-  // zsh replaces `=name` with the path of that program.
-  if (/^(?!=)[\w%+,./:=@-]+$/.test(argument)) return argument;
-  return `'${argument.replaceAll("'", "'\\''")}'`;
-}
+export { shellQuote } from '../../domain/shell-quote.ts';
 
 /** Text for XML content and attributes. Characters that XML 1.0 cannot carry become escapes. */
 export function escapeXml(text: string): string {

@@ -2,6 +2,7 @@
  * Renders complete tables with cli-table3, and streams unbounded ones row by row. cli-table3 cannot
  * stream, and takes about 250 µs per row.
  */
+import { shortened } from '../../domain/text.ts';
 import { directionEnd, displayWidth, fitCells, fitMiddle, padCells } from './width.ts';
 
 export interface Column<Row> {
@@ -26,6 +27,9 @@ const gap = '  ';
 /** Maximum column width without truncation. A longer cell misaligns only its own row. */
 const widestPadded = 120;
 
+/** Applies to piped output too. */
+const maxCellChars = 2000;
+
 /** The first page sets the widths. A longer cell on a later page affects only its own row. */
 export class ColumnLayout<Row> {
   #columns: readonly Column<Row>[];
@@ -35,7 +39,10 @@ export class ColumnLayout<Row> {
 
   /** `fitTo` is the terminal width. Undefined disables truncation. */
   constructor(columns: readonly Column<Row>[], firstPage: readonly Row[], fitTo?: number) {
-    this.#columns = columns;
+    this.#columns = columns.map((column) => ({
+      ...column,
+      cell: (row) => shortened(column.cell(row), maxCellChars),
+    }));
     this.#fitTo = fitTo;
     this.#widths = columns.map(({ title }) => displayWidth(title));
     this.#drop(firstPage);

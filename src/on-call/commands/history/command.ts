@@ -5,7 +5,7 @@ import type { RegisterCommand } from '../../../cli/command.ts';
 import { countValue } from '../../../cli/option-values.ts';
 import { addOutputOption } from '../../../cli/output.ts';
 import { addConventionsOption, addTargetOptions } from '../../../cli/target-options.ts';
-import type { HistoryOptions } from './run.ts';
+import type { HistoryOptions } from './options.ts';
 
 const details = `
 Examples:
@@ -50,7 +50,7 @@ export const registerHistory: RegisterCommand = (program, io, setExit) => {
       'include the grants saved in this `watch --record` file (default: that of the context)',
     )
     .option('--audit-log <file>', 'release log file to read')
-    .option('--limit <n>', 'show only the newest n entries', countValue)
+    .option('--limit <n>', 'show only the newest n entries (default for a table: 1000)', countValue)
     .option('--no-headers', 'omit the table header');
   addOutputOption(command, ['table', 'json', 'jsonl', 'html']);
   addConventionsOption(command);

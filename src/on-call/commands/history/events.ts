@@ -4,6 +4,7 @@
  */
 import { buildIndex, type TableHistory } from '../../../locks/history/model/build-index.ts';
 import type { HistoryIndex, IndexedLock } from '../../../locks/history/model/history.ts';
+import { amount, countWord } from '../../../base/domain/amount.ts';
 import { formatDuration } from '../../../base/domain/duration.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../base/domain/errors.ts';
 import { parseText } from '../../../base/domain/text.ts';
@@ -12,6 +13,7 @@ import { recordedStory } from '../../recordings/recorded-story.ts';
 import { printable } from '../../../base/platform/terminal/escape.ts';
 import { schemaVersion, toJsonLine, toJsonText } from '../../../base/platform/terminal/json.ts';
 import {
+  maxOverlaps,
   tellLock,
   type LockTimeline,
   type LockTimelineEntry,
@@ -22,7 +24,7 @@ import { resourceDatabase } from '../../../systems/registry.ts';
 import type { Io } from '../../../cli/io.ts';
 import { namedLock } from '../common/lock-name.ts';
 import { lineWriter, paintFor } from '../../../cli/output.ts';
-import type { HistoryOptions } from './run.ts';
+import { rowLimit, type HistoryOptions } from './options.ts';
 import { missedSentences, recordedFrom, recordedSentences, type Recorded } from './recorded.ts';
 import { writeNotes } from '../common/fitted-output.ts';
 import { hang } from '../../../base/platform/terminal/width.ts';
@@ -55,7 +57,7 @@ export async function tellHistory(
   const wallMs = wallClockOf(history);
   const timeline = tellLock(lock, index, seenBy(recorded, lock, wallMs));
   await write({ name: called, timeline, index, wallMs, recorded }, options, io);
-  writeNotes(statements(lock, timeline, wallMs), io);
+  writeNotes(statements(lock, timeline, wallMs, rowLimit(options)), io);
   writeNotes(
     recorded === undefined ? [] : [...recordedSentences(recorded), ...missedSentences(recorded)],
     io,
@@ -107,10 +109,9 @@ function seenBy(
       },
     );
   }
-  const nameOf = (owner: string, fence: bigint | undefined): string => {
-    const grant = grants.find((one) => one.owner === owner);
-    return `${grant?.worker ?? owner}${fence === undefined ? '' : ` (fence ${fence})`}`;
-  };
+  const workers = new Map(grants.toReversed().map(({ owner, worker }) => [owner, worker]));
+  const nameOf = (owner: string, fence: bigint | undefined): string =>
+    `${workers.get(owner) ?? owner}${fence === undefined ? '' : ` (fence ${fence})`}`;
   return recordedStory(recorded.lock, recorded.coverage, nameOf).map(({ at, what, flag }) => ({
     atNs: (Date.parse(at) - wallMs) * 1e6,
     what,
@@ -126,10 +127,11 @@ interface Reported {
   readonly recorded: Recorded | undefined;
 }
 
-async function write(reported: Reported, { output, limit }: HistoryOptions, io: Io): Promise<void> {
+async function write(reported: Reported, options: HistoryOptions, io: Io): Promise<void> {
+  const { output } = options;
   const { name, timeline, index, wallMs } = reported;
   const { overlaps } = timeline;
-  const entries = limit === undefined ? timeline.entries : timeline.entries.slice(-limit);
+  const entries = timeline.entries.slice(-rowLimit(options));
   const writer = lineWriter(io);
   if (output === 'table') {
     for (const line of await lines({ entries, overlaps }, io)) await writer.line(line);
@@ -167,13 +169,19 @@ function statements(
   { grants }: IndexedLock,
   { entries, overlaps }: LockTimeline,
   wallMs: number | undefined,
+  limit: number,
 ): readonly string[] {
   const count = overlaps.length;
-  const at = count === 1 ? '1 interval' : `${count} intervals`;
+  const at = `${count < maxOverlaps ? '' : 'at least '}${amount(count, 'interval')}`;
   const atOnce = count === 0 ? 'no overlapping work' : `${at} of overlapping work`;
   const timeless = entries.filter(({ atNs }) => atNs === undefined).length;
   return [
-    `${grants.length} grant${grants.length === 1 ? '' : 's'} · ${atOnce}`,
+    `${amount(grants.length, 'grant')} · ${atOnce}`,
+    ...(entries.length > limit
+      ? [
+          `the newest ${countWord(limit)} of ${countWord(entries.length)} entries; --limit N shows more`,
+        ]
+      : []),
     ...(wallMs === undefined ? [] : [`times are seconds since ${new Date(wallMs).toISOString()}`]),
     ...(timeless === 0
       ? []

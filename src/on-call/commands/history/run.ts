@@ -1,8 +1,10 @@
 /** Implements `history`: lists a lock's grants, oldest first, and reports their completeness. */
 import type { LockHistory } from '../../../locks/backend.ts';
+import { amount } from '../../../base/domain/amount.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../base/domain/errors.ts';
 import type { FenceRecord, FencingToken } from '../../../locks/model/fence.ts';
 import type { Known } from '../../../base/domain/known.ts';
+import { maxDetailedWaiters } from '../../../locks/model/holder.ts';
 import type { LockRef } from '../../../locks/model/lock.ts';
 import { parseText } from '../../../base/domain/text.ts';
 import { withRecorded } from '../../recordings/recorded-grants.ts';
@@ -16,7 +18,9 @@ import type { Io } from '../../../cli/io.ts';
 import { namedLock } from '../common/lock-name.ts';
 import { writeFoldedRows, writeNotes } from '../common/fitted-output.ts';
 import { progressOn, readWords, ticking } from '../../../cli/output.ts';
-import { openTarget, type OpenedTarget, type TargetOptions } from '../../../cli/target-options.ts';
+import { openTarget, targetFlag, type OpenedTarget } from '../../../cli/target-options.ts';
+import { aboutLock } from '../common/next-command.ts';
+import { rowLimit, type HistoryOptions } from './options.ts';
 import { loggedReleases, type LoggedReleases } from './releases.ts';
 import {
   missedSentences,
@@ -25,18 +29,7 @@ import {
   recordedSentences,
   type Recorded,
 } from './recorded.ts';
-import { printable } from '../../../base/platform/terminal/escape.ts';
-
-export interface HistoryOptions extends TargetOptions {
-  readonly convention?: string;
-  readonly limit?: number;
-  /** A file of history events to show instead of the server's grants. */
-  readonly events?: string;
-  /** The PostgreSQL URL of the protected resource, whose log is merged with the events. */
-  readonly resource?: string;
-  readonly headers: boolean;
-  readonly output: string;
-}
+import { printable, shellQuote } from '../../../base/platform/terminal/escape.ts';
 
 /**
  * Lists past and current grants. An empty history is not an error. With a recording, the target is
@@ -53,7 +46,7 @@ export async function showHistory(word: string, given: HistoryOptions, io: Io): 
     const shown = await gather(opened, ref, options, io);
     if (options.output === 'html') await writePage(shown, io);
     else await write(shown, options, io);
-    writeNotes(statements(shown), io);
+    writeNotes([...statements(shown), ...recordingAdvice(shown, opened, options)], io);
     return exitCodes.ok;
   } finally {
     await opened?.backend.close();
@@ -80,15 +73,15 @@ async function gather(
   io: Io,
 ): Promise<ShownHistory> {
   const backend = opened?.backend;
-  const limit = Math.min(
-    options.limit ?? Infinity,
-    options.output === 'html' ? maxOnPage : Infinity,
-  );
+  const limit = rowLimit(options);
   const [target, name] = [backend?.display, ref.name];
   const recorded = await readRecorded(opened, ref, options, io);
   const log = await loggedReleases(name, targetsOf(target, recorded), options.auditLog, io);
-  // Other sources are joined with the server's full history. A token is compared with the one before.
-  const kept = recorded === undefined && log.releases.length === 0 ? limit + 1 : Infinity;
+  const kept = {
+    // Other sources are joined with the server's full history. A token is compared with the one before.
+    rows: recorded === undefined && log.releases.length === 0 ? limit + 1 : Infinity,
+    waiters: options.output.startsWith('json') ? Infinity : maxDetailedWaiters,
+  };
   const server =
     backend === undefined ? nothing : await newest(backend.history(ref, io.signal), kept, io);
   const grants = join(server, recorded, log);
@@ -135,9 +128,6 @@ function join(
   });
 }
 
-/** A larger page is slow to zoom. */
-const maxOnPage = 5000;
-
 const nothing: ServerHistory = {
   records: [],
   total: 0,
@@ -165,7 +155,11 @@ interface ServerHistory {
   readonly records: readonly FenceRecord[];
 }
 
-async function newest(history: LockHistory, limit: number, io: Io): Promise<ServerHistory> {
+async function newest(
+  history: LockHistory,
+  kept: Record<'rows' | 'waiters', number>,
+  io: Io,
+): Promise<ServerHistory> {
   const records: FenceRecord[] = [];
   let [total, waiting] = [0, 0];
   await ticking(
@@ -174,9 +168,9 @@ async function newest(history: LockHistory, limit: number, io: Io): Promise<Serv
     async () => {
       for await (const record of history.records) {
         total += 1;
-        if (record.ended.how === 'waiting') waiting += 1;
+        if (record.ended.how === 'waiting' && ++waiting > kept.waiters) continue;
         records.push(record);
-        if (records.length > limit) records.shift();
+        if (records.length > 2 * kept.rows) records.splice(0, kept.rows);
       }
     },
   );
@@ -219,13 +213,11 @@ const maxReleaseNotes = 10;
 
 function statements(shown: ShownHistory): readonly string[] {
   const { complete, counter, total, records, recorded, releases, warnings } = shown;
-  const amount =
-    records.length < total
-      ? `the newest ${records.length} of ${grantWords(shown)}`
-      : grantWords(shown);
+  const part = shown.waiting > 0 ? amount(records.length, 'row') : `the newest ${records.length}`;
+  const count = records.length < total ? `${part} of ${grantWords(shown)}` : grantWords(shown);
   const server = complete === undefined ? '' : ` · ${completeWords(complete, recorded)}`;
   return [
-    amount + server,
+    count + server,
     counter === undefined ? undefined : counterSentence(counter, records),
     ...(recorded === undefined
       ? []
@@ -233,6 +225,21 @@ function statements(shown: ShownHistory): readonly string[] {
     ...releases.slice(-maxReleaseNotes).map(releaseSentence),
     ...warnings,
   ].filter((line) => line !== undefined);
+}
+
+/** Where the server keeps no past, only a recording can answer this question the next time. */
+function recordingAdvice(
+  { name, complete, recorded }: ShownHistory,
+  opened: OpenedTarget | undefined,
+  options: HistoryOptions,
+): readonly string[] {
+  if (recorded !== undefined || complete?.kind !== 'unknown') return [];
+  const file = opened?.context?.recording;
+  const record = ['--record', shellQuote(file ?? 'locks.jsonl')];
+  return [
+    `to record the next holders${file === undefined ? ' for --recording locks.jsonl' : ''}, keep this running:`,
+    `  ${aboutLock('watch', name, [...targetFlag(options), ...record])}`,
+  ];
 }
 
 function grantWords({ name, total, waiting }: ShownHistory): string {

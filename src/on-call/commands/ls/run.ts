@@ -28,6 +28,7 @@ import type { Context } from '../../../cli/config/contexts-schema.ts';
 import type { FailedTarget } from '../../../cli/chosen-targets.ts';
 import { openEach, targetFlag, type OpenedTarget } from '../../../cli/target-options.ts';
 import { belowName, widerSearch, wordSearchFor } from './names.ts';
+import { searchOtherRecords } from '../../triage/other-records.ts';
 import type { WordSearch } from '../../triage/word-search.ts';
 import { openListing, serverWarner, type ListingSink } from './output.ts';
 import type { ListOptions } from './options.ts';
@@ -162,8 +163,7 @@ async function listAll(targets: readonly AnyTarget[], listing: Listing): Promise
       found = await listEach((target, index) => listMatching(target, index, search, around));
       around.totals.searchWord(search.word, found);
     }
-    const wider = found === 0 ? widerSearch(pattern, options, search) : undefined;
-    around.totals.suggest(wider?.concat(targetFlag(options)).join(' '));
+    if (found === 0) await searchWider(targets, around);
     await around.stuck?.print(around);
     if (
       around.stuck?.isFruitless(around.totals.summary()) === true &&
@@ -181,6 +181,17 @@ async function listAll(targets: readonly AnyTarget[], listing: Listing): Promise
   }
   writeNotes(closingNotes(around.totals.summary(), around), io);
   return failed.code;
+}
+
+async function searchWider(targets: readonly AnyTarget[], around: ListContext): Promise<void> {
+  const { pattern, options, search, totals, io } = around;
+  const wider = widerSearch(pattern, options, search)?.concat(targetFlag(options)).join(' ');
+  if (wider === undefined) return;
+  const backends = targets.flatMap((one) => ('failure' in one ? [] : one.backend));
+  totals.suggest(
+    wider,
+    search && (await searchOtherRecords(backends, search.word, options.rate, io.signal)),
+  );
 }
 
 interface Failures {

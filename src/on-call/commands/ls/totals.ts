@@ -34,6 +34,7 @@ export class Totals {
   #missed = 0;
   #below: string | undefined;
   #wider: string | undefined;
+  #otherRecords: ListSummary['otherRecords'];
   #search: ListSummary['search'];
 
   /** @param targets the number of targets queried */
@@ -123,7 +124,8 @@ export class Totals {
   }
 
   /** Suggests `fencepost ls` arguments for a wider search, after a name matched nothing. */
-  suggest(wider: string | undefined): void {
+  suggest(wider: string | undefined, otherRecords?: ListSummary['otherRecords']): void {
+    this.#otherRecords = otherRecords;
     this.#wider = wider;
   }
 
@@ -154,6 +156,7 @@ export class Totals {
       below: this.#below,
       search: this.#search,
       wider: this.#wider,
+      otherRecords: this.#otherRecords,
       all: this.#all,
       ...this.#stuck,
     };

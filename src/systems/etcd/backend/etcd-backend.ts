@@ -57,7 +57,7 @@ export function openEtcdBackend(target: Target, options: BackendOptions): Promis
     inspect: (ref, signal) => inspectLock(context, ref, signal),
     probe: (signal) => probeCluster(connection, signal),
     lineage: async (signal) => [(await readServerView(connection, signal)).clusterId],
-    history: (ref, signal) => lockHistory(context, ref, signal),
+    history: (ref, signal, seen) => lockHistory(context, { ...seen?.ref, ...ref }, signal),
     sample: (seen, forMs, signal, onProgress) =>
       sampleLease(context, seen, { forMs, signal, onProgress }),
     preview: (seen, how) => previewRelease(conventions, seen, how),

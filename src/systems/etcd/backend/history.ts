@@ -21,8 +21,8 @@ import type { EtcdContext } from './context.ts';
 import type { EtcdConvention, EtcdKey } from '../conventions/types.ts';
 import { maskSecrets } from '../../../locks/owner-secrets.ts';
 
-/** The number of holds whose leases are queried together. */
-const batchSize = 64;
+/** Each lease takes a request, and those of older holds have rarely survived. */
+const maxJudgedHolds = 200;
 
 export function lockHistory(context: EtcdContext, ref: LockRef, signal: AbortSignal): LockHistory {
   const reader = new HistoryReader(context, signal);
@@ -103,18 +103,13 @@ class HistoryReader {
 
   async *#judged(replay: Replay): AsyncGenerator<FenceRecord> {
     const { past, holding } = replay.result();
-    for (let at = 0; at < past.length; at += batchSize) {
-      const batch = past.slice(at, at + batchSize);
-      const deleted = batch.filter(({ ended }) => ended.how === 'deleted');
-      const states = await readLeases(
-        this.#connection,
-        deleted.map(({ lease }) => lease),
-        { keys: false, signal: this.#signal },
-      );
-      for (const hold of batch) {
-        yield toRecord(hold, states.get(hold.lease)?.kind === 'living');
-      }
-    }
+    const deleted = past.slice(-maxJudgedHolds).filter(({ ended }) => ended.how === 'deleted');
+    const states = await readLeases(
+      this.#connection,
+      deleted.map(({ lease }) => lease),
+      { keys: false, signal: this.#signal },
+    );
+    for (const hold of past) yield toRecord(hold, states.get(hold.lease)?.kind === 'living');
     if (holding !== undefined) yield { ...toRecord(holding, true), ended: { how: 'holding' } };
   }
 }

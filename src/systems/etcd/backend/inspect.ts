@@ -10,7 +10,7 @@ import { known, unknown } from '../../../base/domain/known.ts';
 import { detachedLease, isOnOwnLease, leaseHex } from '../conventions/queue.ts';
 import { sharedOwnerNote } from '../../../locks/conventions/owner-shape.ts';
 import { findLock, type Found } from './find.ts';
-import { readLeases, type LeaseState } from './leases.ts';
+import { frontOfQueue, readLeases, type LeaseState } from './leases.ts';
 import { readServerView } from './server-view.ts';
 import { holderOf } from './other-keys.ts';
 import { toSnapshot } from './snapshot.ts';
@@ -31,7 +31,7 @@ export async function inspectLock(
   const found = await findLock(context, ref, signal);
   if (found === undefined) return undefined;
   const { record, recognized, notes } = found;
-  const leases = record.keys.map((key) => detachedLease(key) ?? key.lease);
+  const leases = frontOfQueue(record).map((key) => detachedLease(key) ?? key.lease);
   const states = await readLeases(connection, leases, { keys: true, signal });
   const snapshot = toSnapshot(view, record, recognized, states, [...notes, ...ownerNotes(found)]);
   const holder = holderOf(record, recognized);

@@ -2,12 +2,13 @@
 import pLimit from 'p-limit';
 import { FencepostError } from '../../../base/domain/errors.ts';
 import { unknown, known, type Known } from '../../../base/domain/known.ts';
+import { maxDetailedWaiters, unreadWaiter } from '../../../locks/model/holder.ts';
 import type { Lease } from '../../../locks/model/lease.ts';
 import type { Text } from '../../../base/domain/text.ts';
 import { leaseCall } from '../client/reads.ts';
 import type { EtcdConnection } from '../client/connection.ts';
-import { leaseHex } from '../conventions/queue.ts';
-import type { EtcdRecord } from '../conventions/types.ts';
+import { inQueueOrder, leaseHex } from '../conventions/queue.ts';
+import type { EtcdKey, EtcdRecord } from '../conventions/types.ts';
 
 /** The state of a lease, as reported by the leader. */
 export type LeaseState =
@@ -55,6 +56,11 @@ export async function readLease(
     if (how.keys) return readLease(connection, lease, { ...how, keys: false });
     return { kind: 'unknown', reason: 'this account cannot read leases' };
   }
+}
+
+/** The holder and the waiters whose leases are read. */
+export function frontOfQueue({ keys }: EtcdRecord): readonly EtcdKey[] {
+  return inQueueOrder(keys).slice(0, 1 + maxDetailedWaiters);
 }
 
 /** Requests each lease once. */
@@ -133,8 +139,7 @@ export function toLease(
 ): Lease {
   if (lease === 0n) return { kind: 'never' };
   const state = states.get(lease);
-  if (state === undefined)
-    return { kind: 'unknown', reason: '`fencepost ls` did not query this lease' };
+  if (state === undefined) return lock.keys.length > maxDetailedWaiters ? unreadWaiter : notQueried;
   if (state.kind === 'unknown') return state;
   if (state.kind === 'gone') {
     return { kind: 'unknown', reason: `lease ${leaseHex(lease)} ended while the lock was read` };
@@ -149,13 +154,18 @@ export function toLease(
   };
 }
 
+const notQueried: Lease = { kind: 'unknown', reason: '`fencepost ls` did not query this lease' };
+
 const sharingUnknown = unknown(
   'the other keys of this lease were not queried, or are not visible to this account',
 );
 
+const ownKeys = new WeakMap<EtcdRecord, ReadonlySet<Text>>();
+
 function sharedKeys(keys: readonly Text[] | undefined, lock: EtcdRecord): Known<readonly Text[]> {
   if (keys === undefined) return sharingUnknown;
-  const own = new Set(lock.keys.map(({ key }) => key));
+  const own = ownKeys.get(lock) ?? new Set(lock.keys.map(({ key }) => key));
+  ownKeys.set(lock, own);
   return known(keys.filter((key) => !own.has(key)));
 }
 

@@ -13,7 +13,7 @@ import { ahead } from '../../../locks/streams.ts';
 import { witnessOf } from '../../../locks/conventions/witness.ts';
 import { findLock, witnessed, type Found } from './find.ts';
 import { Grouper } from './groups.ts';
-import { LeaseMemory, type LeaseState } from './leases.ts';
+import { frontOfQueue, LeaseMemory, type LeaseState } from './leases.ts';
 import { pacer } from '../../../locks/pacer.ts';
 import {
   prefixRange,
@@ -277,7 +277,7 @@ async function* described(
     const batch = candidates.slice(at, at + batchSize);
     const ids = batch.flatMap(({ record }) =>
       withWaiterSessions
-        ? record.keys.map(({ lease }) => lease)
+        ? frontOfQueue(record).map(({ lease }) => lease)
         : (firstInQueue(record.keys)?.lease ?? []),
     );
     const states = (await leases?.read(ids)) ?? noStates;

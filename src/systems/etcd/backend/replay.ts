@@ -25,6 +25,9 @@ export class Replay {
   readonly #name: Text;
   readonly #layout: EtcdConvention['layout'];
   readonly #keys = new Map<Text, EtcdKey>();
+  /** The contenders in the order of their creation. Those before `#head` are deleted. */
+  #arrivals: EtcdKey[] = [];
+  #head = 0;
   /** The keys under the prefix that are no contenders, oldest first. */
   readonly #otherKeys = new Map<Text, EtcdKey>();
   readonly #past: PastHold[] = [];
@@ -56,6 +59,7 @@ export class Replay {
     const before = this.#holder;
     this.#keys.clear();
     this.#otherKeys.clear();
+    [this.#arrivals, this.#head] = [[], 0];
     for (const key of inQueueOrder(keys)) this.#put(key);
     const now = this.#holderNow();
     if (before !== undefined && (now === undefined || !isSameHold(before, now))) {
@@ -85,12 +89,26 @@ export class Replay {
 
   #put(key: EtcdKey): void {
     const contends = this.#layout === 'key' || queueOf(key) === this.#name;
+    if (contends && !this.#keys.has(key.key)) this.#arrivals.push(key);
     (contends ? this.#keys : this.#otherKeys).set(key.key, key);
+  }
+
+  /** The oldest contenders. One transaction can create several. */
+  #oldest(): readonly EtcdKey[] {
+    const oldest: EtcdKey[] = [];
+    for (let at = this.#head; ; at += 1) {
+      const arrival = this.#arrivals[at];
+      if (arrival === undefined || arrival.createRevision > (oldest[0] ?? arrival).createRevision)
+        return oldest;
+      const key = this.#keys.get(arrival.key);
+      if (key?.createRevision === arrival.createRevision) oldest.push(key);
+      else if (oldest.length === 0) this.#head = at + 1;
+    }
   }
 
   #holderNow(): EtcdKey | undefined {
     const [otherKey] = this.#otherKeys.values();
-    const keys = [...this.#keys.values()];
+    const keys = this.#oldest();
     const record = { system: 'etcd', name: this.#name, keys, otherKey } as const;
     // Without another key, the convention makes no difference.
     return holderOf(record, otherKey && recognize(record, () => false, this.#conventions));

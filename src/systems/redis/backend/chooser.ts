@@ -1,6 +1,7 @@
 /** Decides which records of a page are listed, and counts the others. */
 import type { LockSnapshot } from '../../../locks/model/lock.ts';
-import type { Text } from '../../../base/domain/text.ts';
+import { countWord } from '../../../base/domain/amount.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import type { ListTally, LockQuery } from '../../../locks/backend.ts';
 import { namesData } from '../../../locks/conventions/lock-names.ts';
 import { processInValue } from '../../../locks/conventions/owner-shape.ts';
@@ -20,6 +21,7 @@ import {
   type RecognizedKey,
   type RedisConventions,
 } from '../conventions/recognize.ts';
+import { maxNameChars } from './scripts/read.ts';
 import { Recent } from './scan/recent.ts';
 import { toSnapshot, type SnapshotContext } from './snapshot.ts';
 
@@ -67,12 +69,21 @@ export class Chooser {
     const chosen: Candidate[] = [];
     for (const one of page.records) {
       this.#tally.read += 1;
-      const candidate = this.classify(one);
+      const candidate = one.key.length > maxNameChars ? this.#skip(one) : this.classify(one);
       if (candidate === undefined) continue;
       const shown = candidate.record.type === 'none' ? this.#orphans : this.#locks;
       if (shown.add(lockKey(candidate))) chosen.push(candidate);
     }
     return chosen;
+  }
+
+  #skip({ key }: RedisRecord): undefined {
+    this.#tally.others += 1;
+    const start = parseText(key.slice(0, 60));
+    if (!this.#isLockName(start) || this.#tally.outOfReach !== undefined) return;
+    this.#tally.outOfReach = [
+      `keys with names of over ${countWord(maxNameChars)} characters are not listed, such as ${start}…`,
+    ];
   }
 
   readonly countHidden = (): void => {
@@ -132,14 +143,16 @@ export class Chooser {
   ): void {
     const idleMs = minIdleMs(record);
     const isRanked = this.#query.withMarkers === true && isSought !== false;
-    const holds = isRanked || idleMs !== undefined ? markerContent(record) : undefined;
+    if (!isRanked && idleMs === undefined) return;
+    const note = recognized?.convention.blocksWork?.(record);
+    const holds = note === undefined ? markerContent(record) : 'owner';
     if (holds === undefined) return;
     const { key: name, ttlMs } = record;
     const ofTtl = ttlMs === undefined ? 'markers' : 'expiringMarkers';
     const isNamed = isSought ?? (this.#query.pattern ?? '*') !== '*';
     const asLock = (): LockSnapshot => toSnapshot(this.#context, record, recognized ?? plainGuess);
     (this.#tally[isRanked ? ofTtl : 'unrankedMarkers'] ??= new MarkerFamilies(isNamed)).add(
-      { name, holds, ttlMs, idleMs, process: processOf(record) },
+      { name, holds, ttlMs, idleMs, process: processOf(record), note },
       { asLock, atMs: performance.now() },
     );
   }

@@ -2,6 +2,7 @@
 import { globMatcher } from '../../../base/domain/glob.ts';
 import type { Text } from '../../../base/domain/text.ts';
 import { lockFieldsOf, readField } from './field-locks.ts';
+import { mayHaveFieldTtls } from './field-ttls.ts';
 import type { RequestOptions, Sender } from '../client/connection.ts';
 import { isPartial } from './large-records.ts';
 import type { RecordReader } from './reader.ts';
@@ -48,7 +49,7 @@ export async function completed(
   for (const { record, recognized } of rest) {
     if (recognized === undefined) continue;
     const { convention } = recognized;
-    if (isPartial(record) || convention.siblings(record).length > 0)
+    if (isPartial(record) || mayHaveFieldTtls(record) || convention.siblings(record).length > 0)
       wanted.push({ record, convention });
   }
   if (wanted.length === 0) return rest;

@@ -45,11 +45,12 @@ async function connectionEvidence(
   const clients = await listClients(context.sender, { signal: context.signal });
   if (clients.kind === 'unknown') return { ...base, points: 'none', finding: clients };
   const rows = clients.value;
-  const match = owners.flatMap((owner) => rows.filter((row) => isOwnersClient(row, owner)))[0];
+  const compared = owners.slice(0, maxCompared);
+  const [match] = compared.flatMap((owner) => rows.find((row) => isOwnersClient(row, owner)) ?? []);
   if (match !== undefined) {
     return { ...base, points: 'likely-alive', finding: known(describeClient(match)) };
   }
-  const named = owners.some((owner) => addressIn.test(owner));
+  const named = compared.length === owners.length && owners.some((owner) => addressIn.test(owner));
   return {
     ...base,
     ...renewalSuspects(rows, snapshot),

@@ -5,6 +5,8 @@
 import { fencedEntryTypes, fencedFields, fencedKeys } from '../conventions/fenced-layout.ts';
 import type { FenceRecord } from '../../../locks/model/fence.ts';
 import { known, partial, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
+import { waiterCount } from '../../../locks/model/diagnosis.ts';
+import { maxDetailedWaiters } from '../../../locks/model/holder.ts';
 import { hasLapsed } from '../../../locks/model/lock-now.ts';
 import type { LockRef, LockSnapshot } from '../../../locks/model/lock.ts';
 import { parseText, stringToText, type Text } from '../../../base/domain/text.ts';
@@ -22,21 +24,27 @@ import { maskSecrets } from '../../../locks/owner-secrets.ts';
 const pageLength = 200;
 const streamSource = 'acquire stream';
 
-export function lockHistory(context: () => Promise<InspectContext>, ref: LockRef): LockHistory {
+export function lockHistory(
+  context: () => Promise<InspectContext>,
+  ref: LockRef,
+  seen?: LockSnapshot,
+): LockHistory {
   let complete: Known<string> = unknown('the history was not read completely');
   let counter: bigint | undefined;
   async function* records(): AsyncGenerator<FenceRecord> {
     const open = await context();
-    const found = await findLock(open, ref);
-    const fence = found && toSnapshot(open.context, found.record, found.recognized).fence;
-    if (fence?.kind === 'token' && fence.source === 'counter') counter = fence.token;
-    const fenced = found?.recognized?.convention === fencepostFenced;
-    if (found === undefined || !fenced) {
+    // A long queue is not read twice.
+    const isReused = seen !== undefined && waiterCount(seen) > maxDetailedWaiters;
+    const found = isReused ? undefined : await findLock(open, ref);
+    const lock = isReused
+      ? seen
+      : found && toSnapshot(open.context, found.record, found.recognized);
+    if (lock?.fence.kind === 'token' && lock.fence.source === 'counter') counter = lock.fence.token;
+    if (found?.recognized?.convention !== fencepostFenced) {
       complete = unknown(
         'Redis stores no history for this kind of lock: only the current holder is known',
-        'record changes with `fencepost watch --record FILE`',
       );
-      if (found !== undefined) yield* presentHolders(open, found);
+      if (lock !== undefined) yield* presentHolders(lock, found?.record);
       return;
     }
     const reading = new StreamReading(open, found);
@@ -46,13 +54,12 @@ export function lockHistory(context: () => Promise<InspectContext>, ref: LockRef
   return { records: records(), completeness: () => complete, counter: () => counter };
 }
 
-function* presentHolders(context: InspectContext, found: Found): Generator<FenceRecord> {
-  const snapshot = toSnapshot(context.context, found.record, found.recognized);
+function* presentHolders(snapshot: LockSnapshot, record?: RedisRecord): Generator<FenceRecord> {
   for (const holder of valueOf(snapshot.holders) ?? []) {
     yield {
       fence: snapshot.fence,
       owner: known(holder.owner),
-      grantedAt: grantTime(snapshot, found.record),
+      grantedAt: grantTime(snapshot, record && valueOf(record.serverTimeMs)),
       ended: { how: hasLapsed(holder.lease, snapshot) ? 'expired' : 'holding' },
       source: 'current record',
     };
@@ -60,8 +67,7 @@ function* presentHolders(context: InspectContext, found: Found): Generator<Fence
 }
 
 /** The time that the owner stored in the record, if the convention has one. */
-function grantTime({ heldForMs }: LockSnapshot, { serverTimeMs }: RedisRecord): Known<string> {
-  const nowMs = valueOf(serverTimeMs);
+function grantTime({ heldForMs }: LockSnapshot, nowMs: number | undefined): Known<string> {
   return heldForMs.kind === 'known' && nowMs !== undefined
     ? known(new Date(Math.round(nowMs - heldForMs.value)).toISOString())
     : unknown('the record has no usable acquisition time');

@@ -108,7 +108,7 @@ function redisBackend(
       return view === undefined ? found : { ...found, ...seenBySentinels(found, view) };
     },
     lineage: async (signal) => lineageOf(await readServerFacts(connection, { signal })),
-    history: (ref, signal) => lockHistory(() => backendContext(signal), ref),
+    history: (ref, signal, seen) => lockHistory(() => backendContext(signal), ref, seen),
     sample: (seen, forMs, signal, onProgress) =>
       sampleLease({ connection, reader, conventions }, seen, { forMs, signal, onProgress }),
     findWaiters: (locks, forMs, signal) => findWaiters(waiterContext(signal), locks, forMs),

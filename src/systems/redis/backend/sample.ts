@@ -17,6 +17,7 @@ import type { RedisConnection } from '../client/connection.ts';
 import { unreadable } from '../client/errors.ts';
 import { ttlLease } from '../conventions/parts.ts';
 import { readField } from './field-locks.ts';
+import { mayHaveFieldTtls } from './field-ttls.ts';
 import { hasSameDeadline, type PttlReading } from './key-deadline.ts';
 import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import { grantBytes } from './release/grant.ts';
@@ -166,14 +167,15 @@ async function readWithParts(
   if (field !== undefined) return readField(sender, key, field, { signal });
   const [record] = (await reader.keys([key], { signal })).records;
   if (record === undefined) throw unreadable(key);
-  if (convention.grantOf === undefined && !isPartial(record)) return record;
+  if (convention.grantOf === undefined && !isPartial(record) && !mayHaveFieldTtls(record))
+    return record;
   const [complete] = await withSiblings(sender, reader, [{ record, convention }], { signal });
   return requireGrantRead(complete ?? record, convention);
 }
 
 /** The remaining TTL of the observed holder. Undefined if it has no expiry. */
 function leftFor(record: RedisRecord, { convention, holder }: StoredRecord): number | undefined {
-  if (convention.grantOf === undefined) return record.ttlMs;
+  if (convention.grantOf === undefined && record.ttlMs !== undefined) return record.ttlMs;
   const { holders, lease } = convention.decode(record);
   const ref = { name: record.key, ...(holder === undefined ? {} : { holder }) };
   const watched = watchedLease({ ref, holders, lease: lease ?? ttlLease(record.ttlMs) });

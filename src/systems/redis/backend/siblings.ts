@@ -6,6 +6,7 @@ import type { Command, RequestOptions, Sender } from '../client/connection.ts';
 import { totalSubscribers } from '../client/subscriber-counts.ts';
 import { isRejection, lacksShardedChannels, whyUnanswered } from '../client/support.ts';
 import type { RecordReader } from './reader.ts';
+import { withFieldTtls } from './field-ttls.ts';
 import { isPartial, readInFull } from './large-records.ts';
 import type {
   RedisConvention,
@@ -44,12 +45,12 @@ export async function withSiblings(
   for (const [key, subscribers] of await countSubscribers(sender, channels, how)) {
     found.set(key, toChannel(key, subscribers));
   }
-  const complete = records.map((record, index): RedisRecord => {
+  const complete = (await withFieldTtls(sender, records, how)).map((record, index): RedisRecord => {
     const own = requests[index] ?? [];
     const siblings = new Map(entriesFor(own, found));
     const missing = [...(record.unread ?? []), ...entriesFor(own, unread)];
     return missing.length === 0
-      ? { ...record, siblings }
+      ? { ...record, siblings, hasSiblings: true }
       : { ...record, siblings, unread: new Map(missing) };
   });
   const named = complete.map((record, at) => wanted[at]?.convention.waiterChannels?.(record) ?? []);

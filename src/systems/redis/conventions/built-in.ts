@@ -10,7 +10,8 @@ import { anyMember } from './member.ts';
 import { ownerSet } from './owner-set.ts';
 import { plainRedis } from './plain.ts';
 import { pythonRedisLock } from './python-redis-lock.ts';
-import { tokenList } from './token-list.ts';
+import { takenIds } from './taken-ids.ts';
+import { emptyTokenList, tokenList } from './token-list.ts';
 import { redisTokenLocks } from './token-locks.ts';
 import { redisson } from './redisson.ts';
 import { redissonLatch, redissonSemaphore } from './redisson-counters.ts';
@@ -37,10 +38,12 @@ export const redisConventions: readonly RedisConvention[] = [
   huey,
   bullmq,
   ...redisJobLocks,
+  ...takenIds,
   shedlockRedis,
   distributedLockReadWrite,
   ...redisTokenSets,
   tokenList,
+  emptyTokenList,
   ownerSet,
   anyMember,
   distributedLockMutex,

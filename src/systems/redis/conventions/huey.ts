@@ -1,28 +1,30 @@
 /**
  * Huey's task locks: the field `<app>.lock.<name>` of the hash that also holds all task results.
- * RedisExpireHuey stores the same name as a string under `huey.r.<app>.`. The value is a constant.
- * @see huey 3.5.5 api.py (TaskLock), storage.py
+ * RedisExpireHuey stores the same name as a string under `huey.r.<app>.`. The value is a pickled
+ * constant or, since Huey 3.6, a pickled UUID.
+ * @see huey 3.5.5 and 3.6.1 api.py (TaskLock), storage.py
  */
 import { parseText, type Text } from '../../../base/domain/text.ts';
 import { bareRelease } from './parts.ts';
-import { stringLock } from './string-lock.ts';
+import { stringLock, type StringLayout } from './string-lock.ts';
 import type { RedisConvention, RedisGrant, RedisRecord } from './types.ts';
 
 const hashPrefix = 'huey.results.';
 const infix = '.lock.';
 
-const base = stringLock({
+const layout: StringLayout = {
   id: 'huey',
   title: 'Huey task lock',
   renewal: 'never',
   recognises: 'the field <app>.lock.<name> of the hash huey.results.<app>',
   matches: (_value, key) => (key.startsWith('huey.r.') && key.includes(infix) ? 'high' : undefined),
   fits: () => false,
-  owner: () => undefined,
-  shared: 'is the same for every task',
+  owner: tokenIn,
   // A task that finds the lock taken fails.
   waiters: 'nobody',
-});
+};
+const base = stringLock(layout);
+const withConstant = stringLock({ ...layout, shared: 'is the same for every task' });
 
 export const huey: RedisConvention = {
   ...base,
@@ -34,7 +36,8 @@ export const huey: RedisConvention = {
   keysMatching: (pattern) => (pattern.includes('.') ? [parseText(`${hashPrefix}*`)] : []),
   decode(record) {
     const value = valueOf(record);
-    return base.decode(value === undefined ? record : { ...record, value });
+    if (value === undefined) return base.decode(record);
+    return (tokenIn(value) === undefined ? withConstant : base).decode({ ...record, value });
   },
   grantOf,
   release: () => ({
@@ -42,9 +45,17 @@ export const huey: RedisConvention = {
     warnings: [
       'Huey releases without checking the owner, so a task that is still running deletes the next holder’s lock',
     ],
-    hold: { as: 'nothing', reason: '--hold cannot take over this lock, because it has no owner' },
+    hold: {
+      as: 'nothing',
+      reason: '--hold cannot take over this lock, because Huey’s values are pickled',
+    },
   }),
 };
+
+function tokenIn(value: Text): Text | undefined {
+  const [token] = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/.exec(value) ?? [];
+  return token === undefined ? undefined : parseText(token);
+}
 
 /** The characters that Huey removes from the application's name depend on its version and options. */
 function hashesOf(name: Text): readonly Text[] {

@@ -23,6 +23,8 @@ const queueSetting = stringToText('opts.maxLenEvents');
 
 const deduplication = stringLock({
   ...jobLock,
+  // With the option `extend`, each duplicate resets the TTL.
+  renewal: 'unknown',
   id: 'bullmq-deduplication',
   title: 'BullMQ deduplication key',
   recognises: '<prefix>:<queue>:de:<id> → job id',

@@ -6,6 +6,7 @@ import type { Waiters } from '../../../locks/model/holder.ts';
 import type { Lease } from '../../../locks/model/lease.ts';
 import type { LockNote } from '../../../locks/model/lock.ts';
 import type { Text } from '../../../base/domain/text.ts';
+import type { Decoded } from '../../../locks/conventions/convention.ts';
 import type { RedisRelease } from './types.ts';
 
 /** A release that only removes the grant. A convention adds what its library also does. */
@@ -31,6 +32,27 @@ export function ttlLease(ttlMs: number | undefined): Lease {
 export function hasRunOut(lease: Lease | undefined): boolean {
   return lease?.kind === 'ttl' && lease.ttlMs <= 0;
 }
+
+/** A record that blocks work without a holder. A release does not apply, so its note has a repair. */
+export function withoutHolder(reason: string, note: LockNote): Decoded {
+  const gap = unknown(reason);
+  return {
+    state: 'held',
+    mode: 'exclusive',
+    holders: gap,
+    waiters: gap,
+    fence: { kind: 'none' },
+    heldForMs: gap,
+    helpers: [],
+    notes: [note],
+    weakOwner: false,
+  };
+}
+
+export const noRelease: RedisRelease = {
+  ...bareRelease,
+  hold: { as: 'nothing', reason: '--hold cannot take over a record that has no holder' },
+};
 
 /** The fencing token in a counter or field, if it is a number. */
 export function parseToken(text: string | undefined): FencingToken | undefined {

@@ -8,10 +8,10 @@ import type { LockNote } from '../../../locks/model/lock.ts';
 import { parseText, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { orphansOn, subscribedWaiters, subscribersOf } from './members.ts';
-import { bareRelease, orphanNote } from './parts.ts';
+import { noRelease, orphanNote } from './parts.ts';
 import { prefixed } from './redisson-names.ts';
 import { heldForUnknown, weakNote } from './string-lock.ts';
-import type { RedisConvention, RedisRecord, RedisRelease, RedisSibling } from './types.ts';
+import type { RedisConvention, RedisRecord, RedisSibling } from './types.ts';
 
 const semaphoreChannel = (name: Text): Text => prefixed('redisson_sc', name);
 /** Unlike `prefixed`, always adds braces. */
@@ -146,11 +146,3 @@ function counter(
     helpers: [],
   };
 }
-
-const noRelease: RedisRelease = {
-  ...bareRelease,
-  hold: {
-    as: 'nothing',
-    reason: '--hold cannot take over this lock, because it is a counter with no holder',
-  },
-};

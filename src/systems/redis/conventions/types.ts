@@ -1,7 +1,7 @@
 /** The records and conventions of Redis. */
 import type { Text } from '../../../base/domain/text.ts';
 import type { Known } from '../../../base/domain/known.ts';
-import type { Confidence } from '../../../locks/model/lock.ts';
+import type { Confidence, LockNote } from '../../../locks/model/lock.ts';
 import type { Convention, Decoded } from '../../../locks/conventions/convention.ts';
 import type { Template } from '../../../locks/conventions/custom/template.ts';
 import type { CustomDescription } from '../../../locks/conventions/custom/description.ts';
@@ -12,8 +12,12 @@ export interface RedisRecord extends RedisSibling {
   readonly system: 'redis';
   /** Set if the lock is only this field of the hash. `fields` and `ttlMs` then cover nothing else. */
   readonly field?: Text;
+  /** The key has no TTL, but all its fields have one. `ttlMs` is the longest. */
+  readonly hasFieldTtls?: true;
   /** Records named by `siblings()`, already read; absent keys are missing. */
   readonly siblings: ReadonlyMap<Text, RedisSibling>;
+  /** `siblings` has been read, so a key that it lacks does not exist. */
+  readonly hasSiblings?: true;
   /** Keys of this lock that could not be read, each with the reason. They may exist. */
   readonly unread?: ReadonlyMap<Text, string>;
   /** The server's time at the read, in epoch ms, for conventions that store absolute times. */
@@ -217,6 +221,8 @@ export interface RedisConvention extends Convention<RedisRecord> {
   nameOf?(key: Text): Text | undefined;
   /** Whether the library writes this record beside a lock, so that it is no possible lock itself. */
   isBookkeeping?(record: RedisSibling): boolean;
+  /** For a match that is not listed as a lock: why `ls --stuck` should rank it nevertheless. */
+  blocksWork?(record: RedisSibling): LockNote | undefined;
   /** Whether this record may be a counter that is stored under the name of a lock at `keyOf`. */
   isCounter?(record: RedisSibling): boolean;
   /**

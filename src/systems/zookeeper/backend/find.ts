@@ -6,13 +6,21 @@ import { withWitness } from '../../../locks/conventions/witness.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { namesAt, withTurnstile } from './turnstile.ts';
 import {
+  declaredLock,
   forced,
   isNoLayout,
   recognize,
   unclaimed,
   type ZooKeeperConventions,
 } from './recognize.ts';
-import { nodeName, parentOf, rawPath, readLockRecord, type ReadRecord } from './records.ts';
+import {
+  nodeName,
+  parentOf,
+  rawPath,
+  readLockRecord,
+  withHolders,
+  type ReadRecord,
+} from './records.ts';
 import type { Recognized } from './snapshot.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 
@@ -54,8 +62,9 @@ export function witnessed(
 }
 
 async function complete({ session }: FindContext, found: Found): Promise<Found> {
-  const record = await withTurnstile(session, found.read.record, found.recognized.convention);
-  return { ...found, read: { ...found.read, record } };
+  const { convention } = found.recognized;
+  const { record, hidden } = await withHolders(session, found.read, convention, found.focus);
+  return { ...found, read: { record: await withTurnstile(session, record, convention), hidden } };
 }
 
 function checkedPath(name: Text): string {
@@ -124,9 +133,10 @@ async function asContender(
 
 /** Retries recognition, because a previously unrecognized node may now have contenders. */
 function asLock(context: FindContext, read: ReadRecord, ref: LockRef): Found {
+  const [{ conventions }, { record }] = [context, read];
   const recognized =
-    named(context, ref, read.record) ??
-    recognize(read.record, context.conventions, undefined) ??
-    unclaimed(read.record);
+    named(context, ref, record) ??
+    declaredLock(record, conventions.isLockName, recognize(record, conventions, undefined)) ??
+    unclaimed(record);
   return { read, recognized, focus: undefined };
 }

@@ -19,21 +19,22 @@ import type { ZooKeeperSession } from '../client/session.ts';
 import { isRefused, ifReadable } from '../client/errors.ts';
 import { witnessed } from './find.ts';
 import { isTurnstile, withTurnstile, withTurnstileNames } from './turnstile.ts';
-import { recognize, unclaimed, type ZooKeeperConventions } from './recognize.ts';
+import { declaredLock, recognize, unclaimed, type ZooKeeperConventions } from './recognize.ts';
 import {
   bareRecord,
+  firstChildren,
   nodeName,
   rawPath,
-  readChildren,
   readLockRecord,
   toChild,
-  type ReadChild,
+  withChildren,
+  withHolders,
   type ReadRecord,
 } from './records.ts';
 import { childPath } from '../lock-reader.ts';
 import { toSnapshot, type Recognized } from './snapshot.ts';
 import { walk, walkConcurrency, type WalkedNode } from './tree.ts';
-import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';
+import type { ZooKeeperChild, ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 import { countOther, listsPossible, type OtherSigns } from '../../../locks/tally.ts';
 import { isLockChild, lockChildren } from '../conventions/lock-children.ts';
 import { scopeOf } from './scope.ts';
@@ -230,20 +231,14 @@ async function readContenders(
   recognized: Recognized,
   withWaiterSessions: boolean,
 ): Promise<ReadRecord> {
-  const read = withWaiterSessions && seen.record.children.length > 1 ? readQueue : readHolders;
-  const { record, hidden } = seen.complete ? seen : await read(session, seen.record, recognized);
+  const { convention } = recognized;
+  const readsFront = withWaiterSessions && !seen.complete && seen.record.children.length > 1;
+  const known = seen.complete ? seen : { record: seen.record, hidden: 0 };
+  const front = readsFront ? await withChildren(session, known, firstChildren(seen.record)) : known;
+  const { record, hidden } = await withHolders(session, front, convention);
+  const node = seen.complete ? record.node : await readOwnNode(session, seen.record, convention);
   const addTurnstile = withWaiterSessions ? withTurnstile : withTurnstileNames;
-  return { record: await addTurnstile(session, record, recognized.convention), hidden };
-}
-
-async function readQueue(session: ZooKeeperSession, bare: ZooKeeperRecord): Promise<ReadRecord> {
-  const names = bare.children.map(({ name }) => rawPath(name));
-  const read = await readChildren(session, rawPath(bare.path), names);
-  const present = read.filter((one) => one !== 'gone');
-  return {
-    record: { ...bare, children: present.map(({ child }) => child) },
-    hidden: present.filter(({ hidden }) => hidden).length,
-  };
+  return { record: await addTurnstile(session, { ...record, node }, convention), hidden };
 }
 
 function withWaiterCount(snapshot: LockSnapshot, query: LockQuery): LockSnapshot {
@@ -256,11 +251,11 @@ function withWaiterCount(snapshot: LockSnapshot, query: LockQuery): LockSnapshot
 }
 
 interface Seen extends ReadRecord {
-  /** The data of every child was read. */
+  /** The data of the node and of its first children was read. */
   readonly complete: boolean;
 }
 
-/** Most conventions need only names. Reads all child data if any convention requires it. */
+/** Most conventions need only names. Reads the data if any convention requires it. */
 async function readAsNeeded(
   { session, conventions }: ListContext,
   node: WalkedNode,
@@ -299,8 +294,11 @@ function claim(
   query: LockQuery,
 ): Recognized | undefined {
   // Every claim below rests on the node's structure, which supports an ambiguous name.
-  const named = conventions.lockNames(query.lockPatterns)(record.path, true);
-  const found = recognize(record, conventions, query.conventions);
+  const isLockName = conventions.lockNames(query.lockPatterns);
+  const named = isLockName(record.path, true);
+  const recognized = recognize(record, conventions, query.conventions);
+  const found =
+    query.conventions === undefined ? declaredLock(record, isLockName, recognized) : recognized;
   if (found !== undefined) {
     const isSupported = named && found.convention !== plainPersistent;
     return found.recognition.confidence !== 'low' ||
@@ -309,51 +307,28 @@ function claim(
       ? found
       : undefined;
   }
-  const free = unclaimed(record);
-  const lock = free.recognition.convention !== unrecognized && query.conventions === undefined;
-  return lock && (named || query.all) ? free : undefined;
+  return query.conventions === undefined ? emptyFolder(record, query, named) : undefined;
 }
 
-/** Reads the holders. If they have disappeared since the walk, reads their successors. */
-async function readHolders(
+function emptyFolder(
+  record: ZooKeeperRecord,
+  { all, withEmptyFolders = false }: LockQuery,
+  hasLockName: boolean,
+): Recognized | undefined {
+  const folder = unclaimed(record);
+  const isWanted = all || (hasLockName && withEmptyFolders);
+  return isWanted && folder.recognition.convention !== unrecognized ? folder : undefined;
+}
+
+/** Reads the node's own data, if the node is the holder. */
+async function readOwnNode(
   session: ZooKeeperSession,
   bare: ZooKeeperRecord,
-  { convention }: Recognized,
-): Promise<ReadRecord> {
-  const parent = rawPath(bare.path);
-  const read = new Map<Text, ReadChild | 'gone'>();
-  let record = bare;
-  for (;;) {
-    const holders = valueOf(convention.decode(record).holders) ?? [];
-    const names = holders.flatMap((holder) => holder.record ?? []);
-    if (bare.children.length === 0 && names.includes(bare.node.name)) {
-      return { record: { ...bare, node: await readSelf(session, parent, bare) }, hidden: 0 };
-    }
-    const unread = names.filter((name) => !read.has(name));
-    if (unread.length === 0) {
-      const hidden = [...read.values()].filter((one) => one !== 'gone' && one.hidden).length;
-      return { record, hidden };
-    }
-    const children = await readChildren(session, parent, unread.map(rawPath));
-    for (const [index, name] of unread.entries()) read.set(name, children[index] ?? 'gone');
-    record = { ...bare, children: bare.children.flatMap((child) => fresh(child, read)) };
-  }
-}
-
-function fresh(
-  child: ZooKeeperChild,
-  read: ReadonlyMap<Text, ReadChild | 'gone'>,
-): ZooKeeperChild | [] {
-  const found = read.get(child.name);
-  if (found === undefined) return child;
-  return found === 'gone' ? [] : found.child;
-}
-
-async function readSelf(
-  session: ZooKeeperSession,
-  path: string,
-  bare: ZooKeeperRecord,
+  convention: ZooKeeperConvention,
 ): Promise<ZooKeeperChild> {
+  const holders = bare.children.length === 0 ? valueOf(convention.decode(bare).holders) : [];
+  if (holders?.some(({ record }) => record === bare.node.name) !== true) return bare.node;
+  const path = rawPath(bare.path);
   const node = await ifReadable(session.getData(path));
   // If the node is now missing or unreadable, keep the walk's result.
   return node === undefined ? bare.node : toChild(nodeName(path), node.data, node.stat);

@@ -170,14 +170,16 @@ function warnings(seen: LockSnapshot, grant: NodeIdentity | undefined): readonly
 /** A waiter without a watch stays blocked after the release. */
 function strandedWarnings({ waiters }: LockSnapshot): readonly string[] {
   if (waiters.kind !== 'exact') return [];
-  return waiters.list.flatMap(({ record, watches, position }) => {
-    if (watches === undefined || valueOf(watches) !== 'nothing' || record === undefined) return [];
-    return [
-      position === 1
-        ? `the next waiter, ${record}, has no watch, so it will not be notified that it holds the lock`
-        : `${record} has no watch, so it will not be notified of its turn`,
-    ];
-  });
+  const [first, ...others] = waiters.list.filter(
+    ({ watches }) => watches !== undefined && valueOf(watches) === 'nothing',
+  );
+  if (first === undefined) return [];
+  const more = others.length === 0 ? '' : `; other waiters without a watch: ${others.length}`;
+  return [
+    first.position === 1
+      ? `the next waiter, ${first.record}, has no watch, so it will not be notified that it holds the lock${more}`
+      : `${first.record} has no watch, so it will not be notified of its turn${more}`,
+  ];
 }
 
 function routineWarnings(grant: NodeIdentity): readonly string[] {

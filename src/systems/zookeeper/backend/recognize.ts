@@ -1,5 +1,7 @@
 /** Selects the convention with the highest confidence. Ties become candidates. */
 import type { ConventionSet } from '../../../locks/conventions/convention-set.ts';
+import { hasLockWord, type LockNameTest } from '../../../locks/conventions/lock-names.ts';
+import { mayBeMutex, plainPersistent } from '../conventions/plain-ephemeral.ts';
 import { sequentialNodes } from '../conventions/plain.ts';
 import { unrecognized, type ConventionId } from '../../../locks/model/lock.ts';
 import { forcedMatch, toRecognition, surestClaim } from '../../../locks/conventions/recognition.ts';
@@ -30,6 +32,19 @@ function surest(
   });
   const match = surestClaim(claims, (other, best) => other.confidence === best.confidence);
   return match && { convention: match.convention, recognition: toRecognition(match) };
+}
+
+/** A persistent node with data looks like a setting, unless the user's own pattern names it as a lock. */
+export function declaredLock(
+  record: ZooKeeperRecord,
+  isLockName: LockNameTest,
+  found: Recognized | undefined,
+): Recognized | undefined {
+  const isGuess = (found?.recognition.confidence ?? 'low') === 'low';
+  const isDeclared = isLockName !== hasLockWord && isLockName(record.path);
+  if (!isGuess || !isDeclared || !mayBeMutex(record)) return found;
+  const claim = { convention: plainPersistent, confidence: 'medium', candidates: [] } as const;
+  return { convention: plainPersistent, recognition: toRecognition({ ...claim, forced: false }) };
 }
 
 /** The convention that the caller named. */

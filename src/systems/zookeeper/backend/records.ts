@@ -1,9 +1,12 @@
 /** Reads one parent with its children into the record that conventions decode. */
 import pLimit, { type LimitFunction } from 'p-limit';
+import { valueOf } from '../../../base/domain/known.ts';
+import { maxDetailedWaiters } from '../../../locks/model/holder.ts';
 import { bytesToText, stringToText, textToBytes, type Text } from '../../../base/domain/text.ts';
 import type { ZooKeeperSession } from '../client/session.ts';
 import { isNoNode } from '../client/errors.ts';
-import type { ZooKeeperChild, ZooKeeperRecord } from '../conventions/types.ts';
+import { inSequenceOrder, parseSequence } from '../conventions/sequence.ts';
+import type { ZooKeeperChild, ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 import type { NodeStat } from '../client/node-stat.ts';
 import { childPath, readLockNode } from '../lock-reader.ts';
 
@@ -47,7 +50,7 @@ export interface ReadRecord {
 }
 
 /**
- * Reads the parent and the data of every child, omitting concurrently deleted children.
+ * Reads the parent and its first children, omitting concurrently deleted ones. The others have only names.
  * @returns undefined if the parent does not exist
  * @throws {PermissionError} if listing the children or reading a child's metadata is denied
  */
@@ -58,23 +61,67 @@ export async function readLockRecord(
   try {
     const { children, stat } = await session.getChildren(path);
     const { data } = await session.getData(path);
-    const read = await readChildren(session, path, children);
-    const present = read.filter((one) => one !== 'gone');
-    return {
-      record: {
-        system: 'zookeeper',
-        path: stringToText(path),
-        node: toChild(nodeName(path), data, stat),
-        cversion: stat.cversion,
-        children: present.map(({ child }) => child),
-        readAtMs: Date.now(),
-      },
-      hidden: present.filter(({ hidden }) => hidden).length,
-    };
+    const bare = bareRecord(path, children, { data, stat });
+    const read = await withChildren(session, { record: bare, hidden: 0 }, firstChildren(bare));
+    return { ...read, record: { ...read.record, readAtMs: Date.now() } };
   } catch (error) {
     if (isNoNode(error)) return undefined;
     throw error;
   }
+}
+
+/** The front of the queue, and as many of the children that have no sequence number. */
+export function firstChildren({ children }: ZooKeeperRecord): readonly Text[] {
+  const max = 1 + maxDetailedWaiters;
+  const names = children.map(({ name }) => name);
+  if (names.length <= max) return names;
+  const all = names.map((name) => ({ name, sequence: parseSequence(name.slice(-10)) ?? -1 }));
+  const queue = inSequenceOrder(all.filter(({ sequence }) => sequence >= 0));
+  const others = all.filter(({ sequence }) => sequence < 0);
+  return [...queue.slice(0, max), ...others.slice(0, max)].map(({ name }) => name);
+}
+
+/** Reads the holders and `focus`. If they have disappeared since they were listed, reads their successors. */
+export async function withHolders(
+  session: ZooKeeperSession,
+  first: ReadRecord,
+  convention: ZooKeeperConvention,
+  focus?: Text,
+): Promise<ReadRecord> {
+  for (let read = first; ;) {
+    const { record } = read;
+    const unread = record.children.filter(({ ephemeralOwner }) => ephemeralOwner === unreadSession);
+    if (unread.length === 0) return read;
+    const holders = new Set(valueOf(convention.decode(record).holders)?.map((one) => one.record));
+    // Only its data shows whether such a child is a holder.
+    const needsAll = convention.needsData?.(record) === true;
+    const wanted = unread.filter(({ name }) => needsAll || name === focus || holders.has(name));
+    if (wanted.length === 0) return read;
+    read = await withChildren(
+      session,
+      read,
+      wanted.map(({ name }) => name),
+    );
+    if (read.record.children.length === record.children.length) return read;
+  }
+}
+
+/** Reads these children of a record, and removes those that are gone. */
+export async function withChildren(
+  session: ZooKeeperSession,
+  { record, hidden }: ReadRecord,
+  names: readonly Text[],
+): Promise<ReadRecord> {
+  const read = await readChildren(session, rawPath(record.path), names.map(rawPath));
+  const byName = new Map(names.map((name, at) => [name, read[at]]));
+  const children = record.children.flatMap((child) => {
+    const found = byName.get(child.name);
+    return found === 'gone' ? [] : (found?.child ?? child);
+  });
+  return {
+    record: { ...record, children },
+    hidden: hidden + read.filter((one) => one !== 'gone' && one.hidden).length,
+  };
 }
 
 /** A placeholder session ID for an unread child, which is assumed to be ephemeral. */
@@ -97,7 +144,7 @@ export function bareRecord(
 }
 
 /** `hidden` is set if the child's ACL denies reading its data. */
-export interface ReadChild {
+interface ReadChild {
   readonly child: ZooKeeperChild;
   readonly hidden: boolean;
 }
@@ -109,7 +156,7 @@ const batchSize = 1024;
 const limits = new WeakMap<ZooKeeperSession, LimitFunction>();
 
 /** The results are in the order of `names`. */
-export async function readChildren(
+async function readChildren(
   session: ZooKeeperSession,
   parent: string,
   names: readonly string[],

@@ -3,7 +3,7 @@ import { groupBy } from '../../../base/domain/group-by.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { sharedOwnerNote } from '../../../locks/conventions/owner-shape.ts';
 import type { Fence } from '../../../locks/model/fence.ts';
-import type { Holder, Waiter } from '../../../locks/model/holder.ts';
+import { unreadWaiter, type Holder, type Waiter } from '../../../locks/model/holder.ts';
 import { mapKnown, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
 import type { Lease } from '../../../locks/model/lease.ts';
 import {
@@ -178,6 +178,7 @@ function withWaiterSessions(decoded: Decoded, input: SnapshotInput): LockSnapsho
     list: decoded.waiters.list.map((waiter) => {
       const node = nodeOf(waiter.record, input.record);
       if (node === undefined) return waiter;
+      if (node.ephemeralOwner === unreadSession) return { lease: unreadWaiter, ...waiter };
       const session = sessions.get(node.ephemeralOwner) ?? {
         lease: sessionLease(node, input.connections),
         place: sessionPlace(node, input.connections),

@@ -1,6 +1,6 @@
 /** Matches watches to waiters. A waiter without a watch is stranded. */
 import { orderContenders, predecessorsOf, type Contender } from '../conventions/queue.ts';
-import type { Waiter } from '../../../locks/model/holder.ts';
+import { unreadWaiter, type Waiter } from '../../../locks/model/holder.ts';
 import { known, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
 import type { LockNote, LockSnapshot } from '../../../locks/model/lock.ts';
 import { stringToText, type Text } from '../../../base/domain/text.ts';
@@ -27,6 +27,7 @@ export function withWatches(snapshot: LockSnapshot, queue: WatchedQueue): LockSn
   const watchOf = watchFinder(queue);
   const stranded: LockNote[] = [];
   const list = snapshot.waiters.list.map((waiter): Waiter => {
+    if (waiter.lease === unreadWaiter) return { watches: unreadWaiter, ...waiter };
     const before = predecessors.get(waiter.record);
     const seen = watchOf(childNamed(children, waiter.record)?.ephemeralOwner, before);
     const forAnyPermit = before === undefined || queue.record.turnstile === undefined;

@@ -8,7 +8,7 @@ import {
   namesActivity,
   namesRegistration,
 } from '../../../locks/conventions/lock-names.ts';
-import { looksLikeOwner } from '../../../locks/conventions/owner-shape.ts';
+import { looksLikeOwner, placeInValue } from '../../../locks/conventions/owner-shape.ts';
 import { sessionPings } from '../../../locks/conventions/renewal.ts';
 import { isWeakOwner } from './queue.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from './types.ts';
@@ -56,15 +56,18 @@ export const plainPersistent: ZooKeeperConvention = {
   title: 'one persistent node',
   renewal: 'never',
   isReplaceable: true,
-  recognises: 'one persistent znode with a lock or barrier name, or with only a client address',
+  recognises:
+    'one persistent znode with a lock or barrier name, or that names a process or a client address',
   needsData: (names) =>
     isPersistentLeaf(names) &&
     names.node.dataBytes !== 0 &&
-    (isNamedAsLock(names) || mayHaveAddress(names)),
+    (isNamedAsLock(names) || mayHaveOwner(names)),
   matches(record) {
     if (!isPersistentLeaf(record)) return undefined;
     if (isNamedAsLock(record)) return showsHolder(record) ? 'medium' : 'low';
-    return mayHaveAddress(record) && isIPv4(record.node.data) ? 'low' : undefined;
+    if (!mayHaveOwner(record)) return undefined;
+    if (processAtHost.test(record.node.data)) return 'medium';
+    return isIPv4(record.node.data) ? 'low' : undefined;
   },
 };
 
@@ -73,20 +76,38 @@ function isPersistentLeaf({ node, cversion }: ZooKeeperRecord): boolean {
   return node.ephemeralOwner === 0n && cversion === 0;
 }
 
+/** An empty node that has never had children can be an unused folder. */
+export function mayBeMutex(record: ZooKeeperRecord): boolean {
+  const { dataBytes, name } = record.node;
+  return isPersistentLeaf(record) && (dataBytes !== 0 || namesActivity(name));
+}
+
 function isNamedAsLock({ path, node }: ZooKeeperRecord): boolean {
   return hasLockWord(path) || /barrier/i.test(path) || namesActivity(node.name);
 }
 
-/** Curator writes its client's address into a node that has no data, such as a barrier. */
-function mayHaveAddress({ path, node: { dataBytes = 0, version } }: ZooKeeperRecord): boolean {
-  const fits = dataBytes >= '0.0.0.0'.length && dataBytes <= '255.255.255.255'.length;
-  return fits && version === 0 && !namesRegistration(path) && !/conf|host|addr|ip$/i.test(path);
+/** `4711@web-3` as a JVM names itself, `web-3@4711`, or ElasticJob's `10.0.0.7@-@4711`. */
+const processAtHost = /^(?:\d{1,7}@[\w.-]+|[\w.-]+@(?:-@)?\d{1,7})$/;
+const maxOwnerBytes = 64;
+
+/**
+ * A mutex is written once. Curator writes its client's address into a node that has no data, such as
+ * a barrier. A registration or an assignment names a process too, but blocks nobody.
+ */
+function mayHaveOwner({ path, node: { dataBytes = 0, version } }: ZooKeeperRecord): boolean {
+  const fits = dataBytes >= '0.0.0.0'.length && dataBytes <= maxOwnerBytes && version === 0;
+  return fits && !namesRegistration(path) && !/conf|host|addr|assign|(?:ip|instance)$/i.test(path);
 }
 
 /** An empty node with a lock's name can be an unused parent, but an empty barrier is set. */
 function showsHolder({ path, node: { data, version } }: ZooKeeperRecord): boolean {
-  // Settings are rewritten, and a sequential node belongs to the queue of its parent.
-  if (version > 0 || /\/(?:conf|settings)|\d{10}$|locks$/i.test(path)) return false;
+  // A sequential node belongs to the queue of its parent.
+  if (/\/(?:conf|settings)|\d{10}$|locks$/i.test(path)) return false;
+  const namesProcess =
+    processAtHost.test(data) || (data.startsWith('{') && placeInValue(data).kind === 'known');
+  if (namesProcess) return true;
+  // Settings are rewritten.
+  if (version > 0) return false;
   if (data === '') return /barrier$|barriers\/[^/]+$/i.test(path);
   return isIPv4(data) || /^1\d{9}(?:\d{3})?$/.test(data) || looksLikeOwner(data);
 }

@@ -68,6 +68,7 @@ class RedisIdentity implements LockIdentity {
   readonly #record: RedisRecord;
   readonly #holder: Text | undefined;
   readonly #readAtMs = Date.now();
+  #serialized: IdentityRecord | undefined;
 
   constructor(
     source: GrantSource,
@@ -95,7 +96,7 @@ class RedisIdentity implements LockIdentity {
   get record(): IdentityRecord {
     const { database, runId } = this.#source;
     const siblings = [...this.#record.siblings.values()];
-    return toIdentityRecord({
+    return (this.#serialized ??= toIdentityRecord({
       database,
       runId,
       convention: this.#convention.id,
@@ -104,7 +105,7 @@ class RedisIdentity implements LockIdentity {
       marks: this.marks,
       ...plain(this.#record),
       siblings: siblings.filter((one) => one.subscribers === undefined).map(plain),
-    });
+    }));
   }
 
   /** JSON.stringify would otherwise omit the accessors. */

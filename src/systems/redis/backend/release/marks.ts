@@ -79,7 +79,8 @@ export function markConditions(grant: ReadGrant, isSameLease: boolean): MarkCond
   const { convention, record, holder } = grant;
   const marks = marksOf(grant, Date.now());
   const isWholeKey =
-    record.field === undefined && grantOf(record, convention, holder)?.key === record.key;
+    (record.field ?? record.hasFieldTtls) === undefined &&
+    grantOf(record, convention, holder)?.key === record.key;
   const isKeyLease = marks !== undefined && isWholeKey && hasOneHolder(convention.decode(record));
   const lease = { ttlMs: record.ttlMs ?? -1, atMs: valueOf(record.serverTimeMs) };
   return { counter: marks?.counter, lease: isSameLease && isKeyLease ? lease : undefined };

@@ -57,6 +57,8 @@ export function impossible(
   seen: LockSnapshot,
   how: PreviewOptions,
 ): Obstacle | undefined {
+  const { repair, text = '' } = seen.notes.find((note) => note.repair !== undefined) ?? {};
+  if (repair !== undefined) return { reason: text, remedy: `${repair.how}: ${repair.command}` };
   if (seen.identity === undefined) return nothingToRelease(seen);
   const { role, replicaOf } = seen.server;
   if (role.kind === 'known' && role.value === 'replica') {

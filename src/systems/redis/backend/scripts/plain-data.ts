@@ -6,9 +6,12 @@
  */
 import { activityStems, lockStems } from '../../../../locks/conventions/lock-names.ts';
 import { jobLockStems } from '../../conventions/job-locks.ts';
+import { existsSuffix } from '../../conventions/token-list.ts';
 
 /** The auxiliary keys of built-in conventions contain `lock` or `fence`. */
-const stems = [...lockStems, ...activityStems, ...jobLockStems, 'fence'].map((stem) => `'${stem}'`);
+const stems = [...lockStems, ...activityStems, ...jobLockStems, existsSuffix, 'fence'].map(
+  (stem) => `'${stem.toLowerCase()}'`,
+);
 
 export const definePlainData = (maxBytes: number): string => String.raw`
 local find, byte, lower = string.find, string.byte, string.lower

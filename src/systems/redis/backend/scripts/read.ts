@@ -7,6 +7,9 @@ import { definePlainData } from './plain-data.ts';
 /** Size limits for reading strings, hashes and collection members. */
 export const contentLimits = { stringBytes: 4096, hashFields: 64, hashBytes: 65_536, members: 100 };
 
+/** A key with a longer name is not listed. The scripts return only enough of it to show that. */
+export const maxNameChars = 65_536;
+
 /** Sample of a large hash: this many fields, and the field that marks a read/write lock. */
 export const hashSample = { fields: 16, marker: 'mode' };
 
@@ -73,6 +76,7 @@ local function content(kind, key, members)
   end
   return 0
 end
+local function name(key) return string.sub(key, 1, ${4 * maxNameChars}) end
 local function add(key, members)
   local kind = pcall('TYPE', key)
   if kind.err then
@@ -93,12 +97,13 @@ local function add(key, members)
     if #found > ${contentLimits.stringBytes} then found = call('STRLEN', key)
     elseif struct then
       strings = strings + 1
+      if #key > ${maxNameChars} then key = name(key) end
       heads[strings] = struct.pack('>I4dI4', #key, pttl, #found)
       bodies[strings * 2 - 1], bodies[strings * 2] = key, found
       return
     end
   else found = content(kind, key, members) end
-  out[n + 1], out[n + 2], out[n + 3], out[n + 4] = key, codes[kind] or 7, pttl, found
+  out[n + 1], out[n + 2], out[n + 3], out[n + 4] = name(key), codes[kind] or 7, pttl, found
   n = n + 4
 end
 local time = pcall('TIME')
@@ -169,7 +174,7 @@ repeat
   for _, key in ipairs(keys) do
     noteIdle(key)
     if (idle[key] or 0) > 0 then
-      table.insert(idleTimes, key)
+      table.insert(idleTimes, name(key))
       table.insert(idleTimes, idle[key])
     end
     add(key, false)

@@ -212,8 +212,8 @@ class ClusterBackend implements Backend {
     return again && withMove(again, there.sender.aheadAt(key));
   }
 
-  history(ref: LockRef, signal: AbortSignal): ReturnType<Backend['history']> {
-    return lockHistory(async () => (await this.#reachableContext(ref, signal)).context, ref);
+  history(ref: LockRef, signal: AbortSignal, seen?: LockSnapshot): ReturnType<Backend['history']> {
+    return lockHistory(async () => (await this.#reachableContext(ref, signal)).context, ref, seen);
   }
 
   async sample(...args: Parameters<Backend['sample']>): ReturnType<Backend['sample']> {

@@ -2,6 +2,7 @@
  * Matches the clients in a blocking pop with locks. Redis does not name the list, but it reports the
  * length of the command, which is that of its name, the list and the timeout. Pure.
  */
+import { groupBy } from '../../../../base/domain/group-by.ts';
 import type { ConventionId } from '../../../../locks/model/lock.ts';
 import type { Text } from '../../../../base/domain/text.ts';
 import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
@@ -14,12 +15,14 @@ export interface SignalList {
   readonly guessedAs?: ConventionId | undefined;
   /** A waiter usually blocks for one lease, or without a limit if the lock has none. */
   readonly ttlMs: number | undefined;
+  /** No holder will push to it, so its waiters pile up while those of other lists move on. */
+  readonly isStarved?: boolean;
 }
 
 export interface BlockedClients {
-  readonly clients: ClientRow[];
+  readonly count: number;
   /** Another list fits one of the clients equally well. */
-  isAmbiguous: boolean;
+  readonly isAmbiguous: boolean;
 }
 
 const maxTimeoutDigits = 5;
@@ -33,16 +36,15 @@ export function matchBlocked(
   clients: readonly ClientRow[],
 ): ReadonlyMap<SignalList, BlockedClients> {
   const found = new Map<SignalList, BlockedClients>();
-  const bestByCommand = new Map<string, readonly SignalList[]>();
-  for (const client of clients) {
-    const command = `${client.command} ${client.commandBytes}`;
-    const best = bestByCommand.get(command) ?? bestFits(lists, client);
-    bestByCommand.set(command, best);
+  const alike = groupBy(clients, ({ command, commandBytes }) => `${command} ${commandBytes}`);
+  for (const [client, ...others] of alike.values()) {
+    const best = client === undefined ? [] : bestFits(lists, client);
     for (const list of best) {
-      const blocked = found.get(list) ?? { clients: [], isAmbiguous: false };
-      blocked.clients.push(client);
-      blocked.isAmbiguous ||= best.length > 1;
-      found.set(list, blocked);
+      const { count = 0, isAmbiguous = false } = found.get(list) ?? {};
+      found.set(list, {
+        count: count + 1 + others.length,
+        isAmbiguous: isAmbiguous || best.length > 1,
+      });
     }
   }
   return found;
@@ -55,10 +57,11 @@ function bestFits(lists: readonly SignalList[], client: ClientRow): readonly Sig
 }
 
 /** 0 if the client has no sign of waiting for this list. Workers of job queues block too. */
-function fitOf({ key, guessedAs, ttlMs }: SignalList, client: ClientRow): number {
+function fitOf({ key, guessedAs, ttlMs, isStarved }: SignalList, client: ClientRow): number {
   const digits = client.commandBytes - client.command.length - textToBuffer(key).length;
   if (digits < 1 || digits > maxTimeoutDigits) return 0;
   const hasUsualTimeout = digits === String(Math.ceil((ttlMs ?? 0) / 1000)).length;
+  if (isStarved === true) return 4;
   if (guessedAs === undefined) return hasUsualTimeout ? 3 : 2;
   return hasUsualTimeout && client.command === 'blpop' ? 1 : 0;
 }

@@ -65,10 +65,11 @@ export function channelsByKey(
 ): ReadonlyMap<Text, readonly Text[]> {
   if (channels.length === 0) return new Map();
   const bySubject = groupBy(keys, (key) => subjectOf(wordsOf(key)).join(' '));
+  const names = new Set(keys);
   const keysOf = (name: Text): readonly Text[] | undefined => {
     const words = wordsOf(name);
     const subject = subjectOf(words);
-    if (subject.length === words.length) return keys.includes(name) ? [name] : undefined;
+    if (subject.length === words.length) return names.has(name) ? [name] : undefined;
     // A number alone could be the end of any name.
     return subject
       .map((_, at) => subject.slice(at).join(' '))
@@ -79,7 +80,8 @@ export function channelsByKey(
   const found = new Map<Text, Text[]>();
   for (const channel of new Set(channels)) {
     const owners = keysOf(channel) ?? keysOf(channel.replace(waiterId, '') as Text) ?? [];
-    for (const key of owners) found.set(key, [...(found.get(key) ?? []), channel]);
+    for (const key of owners)
+      if (found.get(key)?.push(channel) === undefined) found.set(key, [channel]);
   }
   return found;
 }

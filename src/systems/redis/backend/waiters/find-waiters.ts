@@ -5,7 +5,7 @@ import { isPolled, type Demand, type Waiters } from '../../../../locks/model/hol
 import { mayHideWaiters } from '../../../../locks/model/demand.ts';
 import { ttlMsOf } from '../../../../locks/model/lock-now.ts';
 import type { LockSnapshot } from '../../../../locks/model/lock.ts';
-import type { Text } from '../../../../base/domain/text.ts';
+import { shortened, type Text } from '../../../../base/domain/text.ts';
 import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import type { Command } from '../../client/connection.ts';
 import { minPeriodMs, watchAccesses, type KeyAccesses } from './accesses.ts';
@@ -74,7 +74,7 @@ function absenceOf({ list, isAnyBlocked, problem }: Sleepers): Waiters | undefin
 }
 
 function subscribedWaiters({ channels, subscribers, uncounted }: Sleepers): Waiters {
-  const source = `subscribers of ${channels.join(', ')}`;
+  const source = `subscribers of ${shortened(channels.join(', '), 300)}`;
   if (uncounted?.kind !== 'unknown') return { kind: 'count', count: subscribers, source };
   return {
     ...uncounted,
@@ -85,10 +85,10 @@ function subscribedWaiters({ channels, subscribers, uncounted }: Sleepers): Wait
 
 function blockedWaiters({ list, blocked }: Sleepers): UncountedWaiters | undefined {
   if (list === undefined || blocked === undefined) return undefined;
-  const { clients, isAmbiguous } = blocked;
+  const { count, isAmbiguous } = blocked;
   const waiters = seen(
-    { seen: 'blocked-clients', count: clients.length, isAmbiguous },
-    `${amount(clients.length, 'client')} may be blocked on ${list.key}, but Redis reports only the length of a list's name`,
+    { seen: 'blocked-clients', count, isAmbiguous },
+    `${amount(count, 'client')} may be blocked on ${list.key}, but Redis reports only the length of a list's name`,
   );
   if (list.guessedAs === undefined) return waiters;
   return { ...waiters, remedy: `a release wakes them only with --convention ${list.guessedAs}` };

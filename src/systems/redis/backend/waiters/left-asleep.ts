@@ -2,6 +2,7 @@
 import { amount } from '../../../../base/domain/amount.ts';
 import { known, valueOf, type Known } from '../../../../base/domain/known.ts';
 import type { LockSnapshot } from '../../../../locks/model/lock.ts';
+import { shortened } from '../../../../base/domain/text.ts';
 import { sleep } from '../../../../base/domain/waiting.ts';
 import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import {
@@ -46,7 +47,7 @@ function sleepersSentence({
   blocked,
 }: Sleepers): string | undefined {
   if (subscribers > 0)
-    return `${uncounted ? 'at least ' : ''}${amount(subscribers, 'client')} still subscribed to ${channels.join(', ')}; ${remedy}`;
+    return `${uncounted ? 'at least ' : ''}${amount(subscribers, 'client')} still subscribed to ${shortened(channels.join(', '), 300)}; ${remedy}`;
   if (list?.guessedAs === undefined || blocked === undefined) return undefined;
-  return `up to ${amount(blocked.clients.length, 'client')} may still be blocked on ${list.key}; ${remedy}`;
+  return `up to ${amount(blocked.count, 'client')} may still be blocked on ${list.key}; ${remedy}`;
 }

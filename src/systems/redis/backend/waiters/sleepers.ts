@@ -119,9 +119,11 @@ function signalListOf(
   { lock, key, convention }: StoredLock,
   conventions: RedisConventions,
 ): SignalList | undefined {
+  if (lock.waiters.kind === 'exact') return undefined;
   const ttlMs = ttlMsOf(lock);
+  const isStarved = lock.notes.some(({ code }) => code === 'no-permits');
   const own = convention.signalListOf?.(key);
-  if (own !== undefined) return { key: own, ttlMs };
+  if (own !== undefined) return { key: own, ttlMs, isStarved };
   if (!convention.types.includes('string')) return undefined;
   for (const other of conventions.all) {
     const list = other.signalListOf?.(key);

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { didYouMean } from '../../../../base/domain/nearest.ts';
 import { parseText, stringToText } from '../../../../base/domain/text.ts';
+import { entriesOf } from '../../../../base/platform/files/shapes.ts';
 import { templateShape, type FileEntry } from '../../../../locks/conventions/custom/entry.ts';
 import type { Template } from '../../../../locks/conventions/custom/template.ts';
 import { builtInJobs, customJobs, ownerPlaceholder } from './custom.ts';
@@ -37,8 +38,6 @@ export const jobShape = z.strictObject({
       states: z.record(z.string(), state),
     })
     .optional(),
-  // Has no effect. Files of earlier versions may have it.
-  'complete-if-exists': templateShape.optional(),
 });
 
 type Job = z.output<typeof jobShape>;
@@ -49,7 +48,9 @@ export function parseJob(
   value: unknown,
 ): JobDeclaration | undefined {
   if (typeof value === 'string') return builtIn(entry, value, lock.key);
-  const job = entry.check(jobShape, value, ['job']);
+  // Files of 0.9.0 can have this key, which had no effect.
+  const keys = entriesOf(value)?.filter(([key]) => key !== 'complete-if-exists');
+  const job = entry.check(jobShape, keys === undefined ? value : Object.fromEntries(keys), ['job']);
   if (job === undefined) return undefined;
   const { queues = [], record, fields = {} } = job;
   checkQueues(entry, job, lock.key);

@@ -41,8 +41,6 @@ test('queues of documents', async () => {
     { state: 'finished' },
     { state: 'unknown', isMissing: true },
   ]);
-  const complete = parse({ ...job, 'complete-if-exists': 'acme:<app>:version' });
-  expect(statesOf(await stage.jobsOf(locks, { conventions: complete }))[3]).toBe('missing');
 });
 
 const endedAt = (): string => new Date(Date.now() - 100).toISOString();
