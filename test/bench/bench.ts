@@ -34,6 +34,10 @@ export interface BenchOptions {
   readonly build: Build;
   /** The build that replaces the peers. */
   readonly against: Build | undefined;
+  /** The factor by which `sizes` differ from the full sizes. */
+  readonly scale: number;
+  /** Selects rows of a benchmark that prints its own table. */
+  readonly rows: RegExp;
   /** Reports progress. */
   readonly tell: (text: string) => void;
 }
@@ -45,6 +49,7 @@ export interface Sample {
   readonly cpuMs?: number | undefined;
   /** Peak resident memory in MiB, if measured. */
   readonly peakMib?: number | undefined;
+  readonly outputBytes?: number | undefined;
   /** Starts of the tested program, if counted. */
   readonly starts?: number | undefined;
   /** Requests to the server, if counted. */
@@ -106,7 +111,7 @@ export interface Bench {
   run(options: BenchOptions): Promise<readonly Row[]>;
 }
 
-type Comparison = Omit<BenchOptions, 'sizes'>;
+type Comparison = Omit<BenchOptions, 'sizes' | 'scale' | 'rows'>;
 
 /**
  * Measures the peer and the subjects alternately, `runs` times. With `against`, the peer of each

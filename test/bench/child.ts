@@ -12,7 +12,7 @@ export interface ProgramRun {
   /** A run that prints fewer lines fails. */
   readonly minLines?: number;
   /** Default: 0. */
-  readonly exitCode?: number;
+  readonly exitCode?: number | readonly number[];
   readonly onStderr?: (text: string) => void;
 }
 
@@ -46,13 +46,15 @@ export async function measure(run: ProgramRun): Promise<Sample> {
     cwd: run.cwd,
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  let lines = 0;
+  let [lines, outputBytes] = [0, 0];
   child.stdout.on('data', (chunk: Buffer) => {
+    outputBytes += chunk.length;
     for (let at = chunk.indexOf(10); at >= 0; at = chunk.indexOf(10, at + 1)) lines += 1;
   });
   let complaint = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
     run.onStderr?.(text);
+    outputBytes += text.length;
     complaint = (complaint + text).slice(-2000);
   });
   let seen: Pick<Sample, 'cpuMs' | 'peakMib'> = {};
@@ -66,12 +68,12 @@ export async function measure(run: ProgramRun): Promise<Sample> {
     clearInterval(timer);
   });
   const ms = performance.now() - startedMs;
-  if (code !== (run.exitCode ?? 0) || lines < (run.minLines ?? 0)) {
+  if (![run.exitCode ?? 0].flat().includes(code ?? -1) || lines < (run.minLines ?? 0)) {
     throw new Error(
       `${run.file} ${run.args.join(' ')} ended with ${String(code)} after ${lines} lines: ${complaint}`,
     );
   }
-  return { ms, ...seen };
+  return { ms, outputBytes, ...seen };
 }
 
 /** Returns the process's resource usage, or undefined if it has exited or /proc is missing. */

@@ -44,6 +44,7 @@ import { partition } from './partition.ts';
 import { leasedQueue, longStatements, ownStatements } from './own-statements.ts';
 import { composeStart } from './compose-start.ts';
 import { appDirectus, appWagtail } from './app-recordings.ts';
+import { incidents } from './incidents.ts';
 import { gate } from './gate.ts';
 import { orderJobFaulty, orderJobFixed, orderJobParts } from './order-job.ts';
 
@@ -64,6 +65,7 @@ const benches: readonly Bench[] = [
   sqlListing,
   sqlBlockers,
   sqlClaims,
+  incidents,
   checkHistories,
   proxies,
   liveFailover,
@@ -115,10 +117,11 @@ const full: Sizes = {
   appWrites: 5000,
 };
 
-const usage = `npm run bench -- [NAME…] [--against COMMIT] [--scale F] [--runs N] [--json FILE]
+const usage = `npm run bench -- [NAME…] [--against COMMIT] [--scale F] [--runs N] [--rows REGEX] [--json FILE]
   --against COMMIT  compare with the build of this commit instead of the peer
   --scale F         fraction of the full sizes, e.g. 0.05 for a quick look (default 1)
   --runs N          how often everything is measured (default 3, or 4 with --against)
+  --rows REGEX      only these rows of incidents, such as 'etcd waiters (ls|show)$'
   --json FILE       also write the figures there
 `;
 
@@ -129,6 +132,7 @@ async function main(): Promise<void> {
       scale: { type: 'string', default: '1' },
       runs: { type: 'string' },
       against: { type: 'string' },
+      rows: { type: 'string', default: '' },
       json: { type: 'string' },
       help: { type: 'boolean', default: false },
     },
@@ -143,13 +147,15 @@ async function main(): Promise<void> {
   const options: BenchOptions = {
     sizes: scaled(full, positive('--scale', values.scale)),
     runs: Math.ceil(positive('--runs', values.runs ?? defaultRuns)),
+    scale: positive('--scale', values.scale),
+    rows: new RegExp(values.rows),
     build: workingTree,
     against: values.against === undefined ? undefined : buildOf(values.against, tell),
     tell,
   };
   const rows: Row[] = [];
   for (const bench of selected) rows.push(...(await bench.run(options)));
-  print(toTable(rows, options.against));
+  if (rows.length > 0) print(toTable(rows, options.against));
   if (values.json !== undefined) writeFileSync(values.json, toJson(rows, options));
 }
 

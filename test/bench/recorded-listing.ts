@@ -62,7 +62,7 @@ export const recordedListing: Bench = {
     }),
 };
 
-async function clusterAt(target: string): Promise<ClusterIdentity> {
+export async function clusterAt(target: string): Promise<ClusterIdentity> {
   const options = { connectTimeoutMs: 5000, requestTimeoutMs: 5000, clientName: 'bench' };
   const backend = await openBackend(parseTarget(target), options);
   return identifyCluster(backend, neverAborted()).finally(() => backend.close());

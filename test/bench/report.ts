@@ -64,7 +64,13 @@ export function toTable(rows: readonly Row[], against: Build | undefined): strin
     columns.map(([heading]) => heading),
     ...rows.map((row) => columns.map(([, cell]) => cell(row))),
   ];
-  const widths = columns.map((_, at) => Math.max(...cells.map((row) => row[at]?.length ?? 0)));
+  return padded(cells);
+}
+
+export function padded(cells: readonly (readonly string[])[]): string {
+  const widths = (cells[0] ?? []).map((_, at) =>
+    Math.max(...cells.map((row) => row[at]?.length ?? 0)),
+  );
   return cells
     .map((row) => row.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join('  '))
     .map((line) => `${line.trimEnd()}\n`)

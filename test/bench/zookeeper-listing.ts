@@ -112,7 +112,7 @@ async function fill(port: number, locks: number): Promise<zooKeeper.Client> {
   return client;
 }
 
-function create(client: zooKeeper.Client, path: string, mode: number): Promise<string> {
+export function create(client: zooKeeper.Client, path: string, mode: number): Promise<string> {
   return new Promise((resolve, reject) => {
     client.create(path, Buffer.from('10.0.0.7'), mode, (error, made) => {
       if (error instanceof Error) reject(error);
