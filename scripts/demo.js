@@ -42,7 +42,7 @@ async function showLocks(target) {
   const onEtcd = (line) => fencepost(line, { target });
   const { locks } = JSON.parse(await outputOf(onEtcd('ls -o json')));
   const release = (name) =>
-    `release ${name} --expect ${locks.find((lock) => lock.name === name).expect} --confirm ${name} --execute`;
+    `release ${name} --expect ${locks.find((lock) => lock.name === name).expectGrant} --confirm ${name} --execute`;
   await show(onEtcd('ls --stuck'));
   await show(onEtcd('history /locks/report'));
   say('payout-1 still renews its lease, so its lock is not released.');

@@ -58,7 +58,7 @@ test('release refuses, detects another owner, and appends to an existing log', a
   const release = 'release lock:stuck --observe 100ms --audit-log release-log.jsonl';
   const plan = await json(release);
   expectJson('release-refused', plan, 5, guardNames);
-  const { expect: token } = JSON.parse(plan.stdout) as { expect: string };
+  const { expectGrant: token } = JSON.parse(plan.stdout) as { expectGrant: string };
   const execute = `${release} --execute --expect ${token} --confirm lock:stuck --reason maintenance --verify 100ms --override no-renewal=owner-was-stopped --override owner-connection=owner-was-stopped`;
   expectJson('release', await json(execute), 0);
   expect(await redis.set('lock:stuck', `${owner}00`, 'PX', 3_000_000, 'NX')).toBe('OK');

@@ -40,7 +40,7 @@ test.each([
   const release = 'release lock:order --observe 100ms';
   const plan = await json(release);
   expectJson(`release-refused-${topology}`, plan, 5, /\.(?:guards\[\]\.name|executed)$/);
-  const { expect: token } = JSON.parse(plan.stdout) as { expect: string };
+  const { expectGrant: token } = JSON.parse(plan.stdout) as { expectGrant: string };
   const execute = `${release} --execute --expect ${token} --confirm lock:order --reason maintenance --verify 100ms --override no-renewal=owner-was-stopped --override owner-connection=owner-was-stopped`;
   expectJson(`release-${topology}`, await json(execute), 0);
 });

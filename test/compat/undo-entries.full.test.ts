@@ -27,7 +27,7 @@ async function expectUndone(subject: Released) {
   const planned = await workspace.run(release);
   expect(planned.code, planned.stderr).toBe(5);
   const plan = JSON.parse(planned.stdout) as {
-    expect: string;
+    expectGrant: string;
     clusterId: { value: string };
   };
   const clusterId = plan.clusterId.value;
@@ -37,7 +37,9 @@ async function expectUndone(subject: Released) {
     workspace.fill(`${fixture}.template`, `${fixture}.jsonl`, { clusterId });
   } else {
     const overrides = '--override no-renewal=checked --override owner-connection=checked';
-    await workspace.run(`${release} ${overrides} --expect ${plan.expect} --verify 0s --execute`);
+    await workspace.run(
+      `${release} ${overrides} --expect ${plan.expectGrant} --verify 0s --execute`,
+    );
     const template = readLog()
       .replaceAll(clusterId, '{{clusterId}}')
       .replace(/"user":".*?","host":".*?"/, '"user":"operator","host":"host.example"');

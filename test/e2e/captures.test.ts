@@ -60,7 +60,7 @@ describe('a capture', () => {
     });
   });
 
-  test('rejects server options with --from and --limit with --save', async () => {
+  test('rejects server options with --from, and a selection with --diff', async () => {
     const rate = await fencepost(['ls', '--from', before, '--rate', '5']);
     expect(rate).toMatchObject({ code: 2, stdout: '' });
     const half = await fencepost(['ls', '--from', before, '--target', redis.target]);
@@ -69,9 +69,9 @@ describe('a capture', () => {
     );
     const part = ['--save', join(folder, 'part.jsonl'), '--limit', '1'];
     const limited = await fencepost(['ls', '--target', redis.target, ...part]);
-    expect(limited.stderr).toContain(
-      '--limit cannot be used with --save: the capture would be incomplete',
-    );
+    expect(limited.stderr).toContain('saved 1 lock ');
+    const diff = await fencepost(['ls', '--target', redis.target, '--diff', part[1] ?? '']);
+    expect(diff.code).toBe(2);
   });
 });
 

@@ -66,7 +66,7 @@ const release = (...args: string[]) => run('release', ...args, ...checked, ...un
 
 async function expectToken(): Promise<string> {
   const { stdout } = await run('show', 'prod/lock:job', '--observe', 'off', '-o', 'json');
-  return /"expect": "(.*)"/.exec(stdout)?.[1] ?? '';
+  return /"expectGrant": "(.*)"/.exec(stdout)?.[1] ?? '';
 }
 
 describe('a context-qualified lock name', () => {

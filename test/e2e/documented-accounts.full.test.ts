@@ -29,7 +29,7 @@ async function refusals(): Promise<readonly string[]> {
 
 /** Extracts the `--expect` token from the output of `show` or a plan. */
 function tokenIn({ stdout }: Ran): string {
-  return /"expect": "([^"]+)"/.exec(stdout)?.[1] ?? '';
+  return /"expect(?:Grant)?": "([^"]+)"/.exec(stdout)?.[1] ?? '';
 }
 
 describe('the accounts of docs/reference/redis.md', () => {

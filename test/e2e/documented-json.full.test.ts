@@ -47,7 +47,7 @@ async function collectFromServer(): Promise<void> {
     collect('context test', 'context test --config lab.yaml'),
   ]);
   const execute = '--execute --verify 100ms --override owner-connection=stopped-it';
-  await on('release', `lock:a --expect ${String(lock['expect'])} --confirm lock:a ${execute}`);
+  await on('release', `lock:a --expect ${String(lock['expectGrant'])} --confirm lock:a ${execute}`);
   await collect('release GONE', `release lock:a --target ${redis.target}`);
   await on('release --from', `b.jsonl --confirm 1 --override format-recognised=a-lock ${execute}`);
   await on('clean', `fair --expect ${String(leftovers['expect'])} --confirm fair --execute`);

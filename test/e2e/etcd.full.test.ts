@@ -135,7 +135,7 @@ describe('release', () => {
 
   async function consent(): Promise<readonly string[]> {
     const { stdout } = await show('-o', 'json');
-    const { expect: token } = z.object({ expect: z.string() }).parse(JSON.parse(stdout));
+    const { expectGrant: token } = z.object({ expectGrant: z.string() }).parse(JSON.parse(stdout));
     return ['--execute', '--expect', token, '--confirm', name, '--verify', '300ms'];
   }
 

@@ -210,7 +210,7 @@ describe('ZooKeeper', () => {
     return client;
   }
 
-  test('ls --stuck finds a disconnected holder without waiters, and its release asks for a reason', async () => {
+  test('ls --stuck finds a disconnected holder without waiters, and its release asks about the holder', async () => {
     const { ls } = await queue('/alone');
     const client = await connected();
     for (const name of await client.children('/alone'))
@@ -220,9 +220,8 @@ describe('ZooKeeper', () => {
       locks: [{ name: '/alone', diagnosis: { cause: 'dead-holder' } }],
       summary: { stuck: { undecided: [{ names: ['/alone-lock'] }] } },
     });
-    expect(
-      await answer(lab.target, '/alone', { 'Reason (': '', "Type the lock's": '/alone' }),
-    ).toBe(0);
+    expect(await answer(lab.target, '/alone', { '[y/N]': '' })).toBe(5);
+    expect(await answer(lab.target, '/alone', agree('/alone'))).toBe(0);
   });
 
   test('persistent locks and barriers are listed, and doubtful nodes are named', async () => {
@@ -282,7 +281,12 @@ describe('ZooKeeper', () => {
     await client.makePath('/own');
     for (const digit of '12')
       await client.create(`/own/${digit.repeat(32)}__lock__`, 'A', 'ephemeral-sequential');
-    expect((await operatorOf(lab.target).ls('/own')).summary.needAttention).toBe(1);
+    const { ls, run } = operatorOf(lab.target);
+    expect((await ls('/own')).summary.needAttention).toBe(1);
+    expect((await ls('--stuck', '/own')).locks).toMatchObject([
+      { diagnosis: { verdict: 'suspect' } },
+    ]);
+    expect((await run('show', '/own', '--observe=off')).stdout).toContain('waiting will not help');
   });
 
   test('a dead successor is not verified, and can be released at once', async () => {

@@ -65,7 +65,7 @@ const overrides = ['no-renewal', 'owner-connection'].map(
 const remaining = (): string[] => readdirSync(folder).sort();
 
 test('ls and show report its locks', () => {
-  const lock = { name: 'order:1', state: 'no-ttl', expect: 'f1.aaa' };
+  const lock = { name: 'order:1', state: 'no-ttl', expectGrant: 'f1.aaa' };
   expect(json(0, 'ls')).toHaveProperty('locks.length', 2);
   expect(json(0, 'ls', 'order:*')).toMatchObject({ locks: [lock] });
   expect(json(0, 'show', 'order:1')).toMatchObject(lock);

@@ -46,17 +46,16 @@ test('a word finds names, owners, job classes and markers, unless a lock has tha
   expect(await names('lock:c')).toEqual(['lock:c']);
 });
 
-test('programs, captures and --max-hold get no matches by word, and a capture can be searched', async () => {
+test('programs and --max-hold get no matches by word, and a capture can be searched', async () => {
   await stage.raw.mset('lock:billing', token, 'lock:mail', token);
   const file = join(dirname(dirname(stage.auditFile)), 'capture.jsonl');
   const exact = [
     ['-o', 'name'],
     ['-o', 'jsonl'],
-    ['--save', file],
     [...stuck, '--max-hold', '1s'],
   ];
   for (const args of exact) expect(await names('billing', ...args)).toEqual([]);
-  await run('ls', '--save', file, '--force');
+  await run('ls', '--save', file);
   expect(await names('billing', '--from', file)).toEqual(['lock:billing']);
 });
 
@@ -71,7 +70,8 @@ test('--stuck ranks all locks if no row has the word, but not for programs', asy
   }
   expect(await names('workerqueue', ...stuck, '-o', 'name')).toEqual([]);
   const file = join(dirname(dirname(stage.auditFile)), 'all.jsonl');
-  await run('ls', '--save', file);
+  expect((await run('ls', 'workerqueue', ...stuck, '--save', file)).stderr).toContain('saved 0');
+  await run('ls', '--save', file, '--force');
   expect(await names('workerqueue', '--stuck', '--from', file)).toEqual(['lock:report']);
 });
 

@@ -28,7 +28,7 @@ function run(target: string, ...args: readonly string[]): Promise<Ran> {
 
 async function releaseRow(name: string, ...flags: readonly string[]): Promise<Ran> {
   const shown = await run(database.url(), 'show', name, '--observe=off', '-o', 'json');
-  const { expect: grant } = JSON.parse(shown.stdout) as { expect: string };
+  const { expectGrant: grant } = JSON.parse(shown.stdout) as { expectGrant: string };
   const consent = ['--execute', '--expect', grant, '--confirm', name, '--reason', 'test'];
   const checks = ['--holder-stopped', 'test', '--verify=1s', '-o', 'json'];
   return run(database.url(), 'release', name, ...consent, ...checks, ...flags);

@@ -82,7 +82,7 @@ test('a password in the name of a lock does not reach the copy of the log', asyn
   const [name, copy] = ['lock:ftp://app:hunter2@files', join(operator.folder, 'copy')];
   await stage.raw.set(name, token);
   await operator.release(
-    { name, expect: await stage.expect(name) },
+    { name, expectGrant: await stage.expect(name) },
     ['owner-connection'],
     '--audit-copy',
     `tee -a ${copy}`,

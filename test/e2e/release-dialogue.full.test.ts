@@ -2,7 +2,13 @@ import { randomUUID } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { until } from '../helpers/until.ts';
-import { answer, areLocks, operatorOf, confirmStopped } from './release-dialogue.ts';
+import {
+  answer,
+  areLocks,
+  operatorOf,
+  confirmStopped,
+  spareLiveHolder,
+} from './release-dialogue.ts';
 import { nextToken, token, useReleaseStage } from './release-stage.ts';
 import { refusingGuards } from '../helpers/refusals.ts';
 
@@ -34,7 +40,7 @@ describe('one lock', () => {
     session.type('w\r');
     await session.shows(' of 4m');
     await stage.raw.expire('lock:job', 900);
-    expect(await session.ended()).toBe(5);
+    expect(await spareLiveHolder(session)).toBe(5);
     expect(await stage.raw.get('lock:job')).toBe(token);
   });
 
@@ -77,19 +83,28 @@ describe('one lock', () => {
     expect((await operator().script('ls')).stderr).toContain('lock:job');
   });
 
-  test('a lock that is being renewed is refused without a prompt', async () => {
+  test('a holder that renews takes one question, and a script its overrides', async () => {
     await stage.raw.set('lock:job', token, 'EX', 600);
     const renewal = setInterval(() => void stage.raw.expire('lock:job', 600), 100);
     onTestFinished(() => {
       clearInterval(renewal);
     });
-    const session = operator().terminal('release', 'lock:job', '--execute');
-    expect(await session.ended()).toBe(5);
-    const overridden = [...session.shown().matchAll(/--override ([\w-]+)=/g)].map(
-      ([, name]) => name,
+    const { terminal, script, log } = operator();
+    const { code, stdout } = await script(
+      'release',
+      'lock:job',
+      ...(await stage.consent('lock:job')),
     );
-    expect(overridden).toEqual(['no-renewal', 'owner-connection']);
-    expect(refusingGuards(session.shown())).toEqual(overridden);
+    expect([code, stdout]).toEqual([5, expect.stringContaining('--override no-renewal=')]);
+    const session = terminal('release', 'lock:job', '--execute', '--verify=0s');
+    await session.shows('Why must it lose the lock?');
+    session.type('it hangs, INC-7\r');
+    await session.shows("Type the lock's name");
+    session.type('lock:job\r');
+    expect([await session.ended(), await stage.raw.exists('lock:job')]).toEqual([0, 0]);
+    expect(session.shown()).not.toMatch(/REFUSED|--override|y\/N/);
+    const reason = 'it hangs, INC-7';
+    expect(await log()).toMatchObject([{ reason, overrides: { 'no-renewal': reason } }]);
   });
 
   test('a renewal during the dialog refuses the release', async () => {
@@ -115,11 +130,7 @@ describe('one lock', () => {
     await script('context', 'add', 'prod', stage.lab.target, '--production');
     const production = terminal(...release);
     expect(await production.ended()).toBe(5);
-    expect(refusingGuards(production.shown())).toEqual([
-      'same-grant',
-      'owner-connection',
-      'reason-given',
-    ]);
+    expect(refusingGuards(production.shown())).toEqual(['same-grant', 'reason-given']);
   });
 });
 
@@ -156,6 +167,48 @@ describe('a capture', () => {
     expect(session.shown()).toContain('Verified after 3s');
     const released = (await log()).filter(({ outcome }) => outcome === 'released');
     expect(released.map(({ lock }) => lock)).toEqual(expect.arrayContaining(names.slice(50)));
+  });
+
+  test('the locks of one worker are saved as listed, and their plan fits a screen', async () => {
+    const own = Array.from({ length: 300 }, (_, at) => [
+      `lock:a:${at}`,
+      `worker-1:${randomUUID()}`,
+    ]);
+    const pipeline = stage.raw.pipeline().set('lock:b', `worker-10:${token}`, 'EX', 86_400);
+    for (const [name = '', owner = ''] of own) pipeline.set(name, owner, 'EX', 86_400);
+    await pipeline.exec();
+    const { script, capture } = operator();
+    const flags = ['--observe=off', '--save', capture, '--force'];
+    expect((await script('ls')).stderr).toContain('300 locks have one owner: add --owner worker-1');
+    for (const selection of [['CK:A'], ['--owner', 'worker-1']]) {
+      const listed = await script('ls', '--stuck', ...selection, ...flags);
+      expect(listed.stdout.match(/^lock:a/gm)).toHaveLength(300);
+      expect(listed.stderr).toContain('saved 300 locks');
+    }
+    expect((await script('ls', '--diff', capture)).code).toBe(2);
+    const release = ['release', '--from', capture, '--observe=50ms', areLocks];
+    expect((await script(...release)).code).toBe(5);
+    const plan = (await script(...release, '--holder-stopped=checked')).stdout.split('\n');
+    expect(plan[1]).toBe('  worker-1: 300 ready');
+    expect(plan.length).toBeLessThan(22);
+    expect(plan.join()).toMatch(/not proven stuck.*may be application data/);
+  });
+
+  test.each([
+    ['y', 0, 0],
+    ['n', 5, 2],
+  ])('a terminal asks whether plain keys with a name are locks: %s', async (reply, code, left) => {
+    await stage.raw.mset('lock:a', '1@worker-6d5f7', 'lock:b', '1@worker-6d5f7');
+    const user = operator();
+    await user.save('--owner', 'worker-6d5f7');
+    const session = user.terminal('release', '--from', user.capture, '--execute', '--verify=0s');
+    await session.shows('not application data? [y/N]');
+    session.type(`${reply}\r`);
+    if (reply === 'y') {
+      await session.shows('has stopped? [y/N]');
+      await answer(session, '2');
+    }
+    expect([await session.ended(), await stage.raw.dbsize()]).toEqual([code, left]);
   });
 
   test('another number than that of the plan releases nothing', async () => {

@@ -49,3 +49,10 @@ export async function answer(session: TerminalSession, confirmation: string): Pr
   await session.shows('Type the ');
   session.type(`${confirmation}\r`);
 }
+
+/** Answers the question about a live holder with Enter, and resolves with the exit code. */
+export async function spareLiveHolder(session: TerminalSession): Promise<unknown> {
+  await session.shows('Why must it lose the lock?');
+  session.type('\r');
+  return session.ended();
+}

@@ -71,7 +71,7 @@ test.each([
   expect(session.shown()).not.toContain('[y/N]');
 });
 
-test('a marker that is renewed is refused for that, without a question', async () => {
+test('a marker that is renewed takes an answer about the record, and one about its holder', async () => {
   let ttlS = 600;
   await stage.raw.set('sync:7', 'worker-3', 'EX', ttlS);
   const renewal = setInterval(() => void stage.raw.expire('sync:7', (ttlS += 60)), 100);
@@ -79,9 +79,9 @@ test('a marker that is renewed is refused for that, without a question', async (
     clearInterval(renewal);
   });
   const session = release('sync:7', '1s');
+  await reply(session, { [lockQuestion]: 'y', 'Why must it lose the lock?': '' });
   expect([await session.ended(), await stage.raw.exists('sync:7')]).toEqual([5, 1]);
-  expect(/REFUSED: .*/.exec(session.shown())?.[0]).toContain('the holder is alive');
-  expect(session.shown()).not.toContain('[y/N]');
+  expect(session.shown()).toContain('CONFIRM: the holder is alive');
 });
 
 test('a script still has to name the convention of a marker', async () => {

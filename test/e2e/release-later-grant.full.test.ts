@@ -28,7 +28,7 @@ function commands(target: string, name: string, ...flags: string[]) {
   return {
     show: async () => {
       const { stdout } = await run('show', name, '--observe=off');
-      return JSON.parse(stdout) as { expect: string; expectGrant: string };
+      return JSON.parse(stdout) as { expectGrant: string };
     },
     release: async (value: string, ...more: string[]) => {
       const consent = ['--expect', value, '--confirm', name, ...unattended, ...more];
@@ -59,7 +59,7 @@ test.each([
   await lockFor(601);
   expect(await release(first.expectGrant)).toMatchObject({ code: 5, refusedBy: ['same-grant'] });
   const second = await show();
-  expect(second.expect).toBe(first.expect);
+  expect(second.expectGrant.split('@')[0]).toBe(first.expectGrant.split('@')[0]);
   expect(await release(second.expectGrant)).toMatchObject({ code: 0, outcome: 'released' });
 });
 

@@ -1,6 +1,6 @@
 /** A release waits for a renewal that is due soon. */
 import { describe, expect, test } from 'vitest';
-import { answer, operatorOf } from './release-dialogue.ts';
+import { answer, operatorOf, spareLiveHolder } from './release-dialogue.ts';
 import { token, useReleaseStage } from './release-stage.ts';
 
 const stage = useReleaseStage();
@@ -13,18 +13,18 @@ describe('a lease of two minutes', () => {
     return session;
   }
 
-  test('is still watched after the last answer, and a renewal then refuses', async () => {
+  test('is still watched after the last answer, and a renewal then asks again', async () => {
     const session = await prompted();
     await answer(session, 'lock:job');
     await session.shows('left of 3');
     await stage.raw.expire('lock:job', 120);
-    expect([await session.ended(), await stage.raw.get('lock:job')]).toEqual([5, token]);
+    expect([await spareLiveHolder(session), await stage.raw.get('lock:job')]).toEqual([5, token]);
   });
 
   test('a renewal ends the question about the holder', async () => {
     const session = await prompted();
     await stage.raw.expire('lock:job', 120);
-    expect([await session.ended(), await stage.raw.get('lock:job')]).toEqual([5, token]);
+    expect([await spareLiveHolder(session), await stage.raw.get('lock:job')]).toEqual([5, token]);
   });
 
   test('is watched for a third of its TTL with --holder-stopped', async () => {

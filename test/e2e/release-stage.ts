@@ -75,7 +75,7 @@ export function useReleaseStage(spec: Partial<LabSpec> = {}): ReleaseStage {
     },
     async expect(name) {
       const { stdout } = await fencepost(['show', name, '--observe', 'off', '-o', 'json'], env());
-      return z.object({ expect: z.string() }).parse(JSON.parse(stdout)).expect;
+      return z.object({ expectGrant: z.string() }).parse(JSON.parse(stdout)).expectGrant;
     },
     release: (...args) => fencepost(['release', ...args], env()),
     releaseOnTerminal: (...args) => onTerminal(['release', ...args], env()),

@@ -31,7 +31,7 @@ describe('a release plan', () => {
     const plan = await stage.release('lock:job', '--expect', expected, ...checked);
     expect(plan.code).toBe(0);
     expect(plan.stdout).toContain('Ready to execute');
-    expect(plan.stdout).toContain(`--expect ${expected}`);
+    expect(plan.stdout).toContain(`--expect ${expected.split('@')[0] ?? ''}`);
     expect(plan.stdout).toContain('--execute --confirm lock:job');
     expect(await stage.raw.get('lock:job')).toBe(token);
   });
@@ -108,7 +108,7 @@ describe('an executed release', () => {
     ]);
     expect(lines[0]).toMatchObject({
       overrides: { 'owner-connection': 'the pod is gone' },
-      expect: consent[2],
+      expect: consent[2]?.split('@')[0],
     });
     expect((await stat(stage.auditFile)).mode & 0o777).toBe(0o600);
     const [first = ''] = (await readFile(stage.auditFile, 'utf8')).split('\n');
@@ -311,7 +311,7 @@ describe('a Redisson lock that two readers share', () => {
     expect(unnamed.stdout).toContain(`choose one: --holder ${first} or ${second}`);
     const named = ['--holder', second, ...unwatched, ...checked];
     const plan = await stage.release('catalog', ...named, '-o', 'json');
-    const grant = /"expect": "([^"]+)"/.exec(plan.stdout)?.[1] ?? '';
+    const grant = /"expectGrant": "([^"]+)"/.exec(plan.stdout)?.[1] ?? '';
     const consent = ['--execute', '--confirm', 'catalog', '--expect', grant];
     const done = await stage.release('catalog', ...named, ...consent, ...briefly);
     expect(done.stdout).toMatch(/^released +catalog +was r2-uuid:9/);

@@ -139,7 +139,7 @@ describe('lock details', () => {
     z.object({
       schemaVersion: z.literal(1),
       name: z.literal('lock:export'),
-      expect: z.string(),
+      expectGrant: z.string(),
       liveness: z.object({ verdict: z.string(), reasons: z.array(z.string()) }),
       sample: z.object({ windowMs: z.number(), outcome: z.string() }),
       evidence: z.array(z.object({ name: z.string() })),

@@ -16,10 +16,13 @@ import { until } from '../helpers/until.ts';
 import { days } from '../contract/systems/sql/claim-schemas.ts';
 import { useDatabase } from '../contract/systems/sql/database.ts';
 
-async function stuck(target: string, ...args: string[]) {
+async function withVerdict(verdict: string, target: string, args: readonly string[]) {
   const { locks } = await operatorOf(target).ls('--stuck', '--observe=100ms', ...args);
-  return locks.filter(({ diagnosis }) => diagnosis?.verdict === 'stuck').map(({ name }) => name);
+  return locks.filter(({ diagnosis }) => diagnosis?.verdict === verdict).map(({ name }) => name);
 }
+
+const stuck = (target: string, ...args: string[]) => withVerdict('stuck', target, args);
+const suspect = (target: string, ...args: string[]) => withVerdict('suspect', target, args);
 
 /** Of two permanent records, a client keeps taking one again. */
 async function expectRetakenSpared(target: string, write: (name: string) => Promise<unknown>) {
@@ -197,7 +200,7 @@ describe('Redis', () => {
       const selection = ['--convention', 'member', '--holder', holder, '--observe=100ms'];
       const detail = await operator.run('show', key, ...selection, '-o', 'json');
       const plan = await operator.run('release', key, ...selection);
-      const lock = { name: key, expect: /r1\.\w+/.exec(detail.stdout)?.[0] ?? '' };
+      const lock = { name: key, expectGrant: /r1\.\w+/.exec(detail.stdout)?.[0] ?? '' };
       const guards = ['owner-distinct', 'owner-connection', 'not-again'];
       outputs.push(detail, plan, await operator.release(lock, guards, ...selection, '-o', 'json'));
     }
@@ -226,7 +229,7 @@ describe('etcd', () => {
     await raw.delete().prefix('/switch/');
   });
 
-  test('a holder that detached its key is stuck once the lease in its name has ended', async () => {
+  test('a holder that detached its key is suspect once the lease in its name has ended', async () => {
     const raw = open();
     for (const name of ['/dead/core/lock', '/healthy/core/lock'].map(parseText)) {
       const { key, lease } = await enter(raw, name, '', 600);
@@ -234,7 +237,7 @@ describe('etcd', () => {
       await enter(raw, name, '', 600);
       if (name.startsWith('/dead')) await raw.leaseClient.leaseRevoke({ ID: lease });
     }
-    expect(await stuck(lab.target)).toEqual(['/dead/core/lock']);
+    expect(await suspect(lab.target)).toEqual(['/dead/core/lock']);
     const { stdout } = await operatorOf(lab.target).run('show', '/dead/core/lock');
     expect(stdout.match(/never renewed/g)).toHaveLength(1);
   });
@@ -309,7 +312,7 @@ describe.each(['postgres', 'mysql'] as const)('%s', (system) => {
     await database.query(`
       CREATE TABLE cron_schedule (id serial PRIMARY KEY, job_code varchar(20), status varchar(9), executed_at timestamp NULL, finished_at timestamp NULL);
       INSERT INTO cron_schedule (job_code, status, executed_at, finished_at) VALUES ${rows.join()}`);
-    expect(await stuck(database.url(), '--table=cron_schedule')).toEqual(['cron_schedule:1']);
+    expect(await suspect(database.url(), '--table=cron_schedule')).toEqual(['cron_schedule:1']);
   });
 
   test.each([
@@ -333,7 +336,7 @@ describe.each(['postgres', 'mysql'] as const)('%s', (system) => {
     await database.query(`
       CREATE TABLE queue_jobs (id int PRIMARY KEY, status varchar(20), started_at timestamp NULL, heartbeat timestamp NULL);
       INSERT INTO queue_jobs VALUES (1, 'running', ${ago(7)}, ${ago(7)}), (2, 'running', ${ago(9)}, ${ago(7)}), (3, 'running', ${ago(90)}, ${ago(90)})`);
-    expect(await stuck(database.url(), '--table=queue_jobs')).toEqual([
+    expect(await suspect(database.url(), '--table=queue_jobs')).toEqual([
       'queue_jobs:2',
       'queue_jobs:3',
     ]);

@@ -25,7 +25,7 @@ async function release(
   const common = ['--observe=off', '-o', 'json', ...flags];
   const lock = JSON.parse((await operator.run('show', name, ...common)).stdout) as {
     name: string;
-    expect: string;
+    expectGrant: string;
   };
   const values = edit?.deletes ? ['--delete-row'] : (edit?.set ?? []).map((one) => `--set=${one}`);
   const { undoCommand, preview } = JSON.parse(

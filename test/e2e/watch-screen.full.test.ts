@@ -80,14 +80,11 @@ describe('the live screen', () => {
     // Typed-ahead input must not answer a prompt.
     session.type('rOPS-0\r');
     await session.shows(`release lock:s2:job on ${redis.target}`);
-    await session.shows('Reason for the release');
-    expect(session.shown().indexOf('Release lock:s2:job')).toBeLessThan(
-      session.shown().indexOf('Reason for the release'),
-    );
-    session.type('OPS-1\r');
-    await session.shows('Safety check to override');
-    session.type('owner-distinct=the pod list was checked\r');
     await confirmStopped(session);
+    await session.shows('Continue? [y/N]');
+    session.type('y\r');
+    await session.shows('Reason (');
+    session.type('OPS-1\r');
     await session.shows("Type the lock's name to release it");
     expect(await redisDo(redis, ['EXISTS', 'lock:s2:job'])).toEqual([':1']);
     session.type('lock:s2:job\r');

@@ -132,7 +132,7 @@ test('history joins the recording with the counter and the release log, and draw
     await watch.recorded({ owner: thread(fence) });
   }
   const shown = await fencepost(['show', name, ...target, '--observe', 'off', '-o', 'json']);
-  const grant = (JSON.parse(shown.stdout) as { expect: string }).expect;
+  const grant = (JSON.parse(shown.stdout) as { expectGrant: string }).expectGrant;
   const release = ['release', name, ...target, '--expect', grant, '--execute', '--confirm', name];
   const options = ['--observe=off', '--verify=100ms', '--reason=stuck'];
   const overrides = ['no-renewal', 'owner-connection'].map((guard) => `--override=${guard}=test`);

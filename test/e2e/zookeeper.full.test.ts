@@ -146,7 +146,7 @@ describe('release', () => {
 
   async function consent(): Promise<readonly string[]> {
     const { stdout } = await show('-o', 'json');
-    const { expect: token } = z.object({ expect: z.string() }).parse(JSON.parse(stdout));
+    const { expectGrant: token } = z.object({ expectGrant: z.string() }).parse(JSON.parse(stdout));
     return ['--execute', '--expect', token, '--confirm', name, '--verify', '300ms'];
   }
 
@@ -171,7 +171,7 @@ describe('release', () => {
     await enter(second, 'c', 'lock', 'writer');
     const plan = await run('release', ...args, '-o', 'json');
     expect(plan.stdout).toContain('no waiter acquires the lock next (1 waiting)');
-    const grant = /"expect": "([^"]+)"/.exec(plan.stdout)?.[1] ?? '';
+    const grant = /"expectGrant": "([^"]+)"/.exec(plan.stdout)?.[1] ?? '';
     const done = await run(
       ...['release', ...args, '--execute', '--confirm', args[0] ?? '', '--expect', grant],
       ...['--override', 'single-hold=test', '--verify', '300ms'],

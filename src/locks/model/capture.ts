@@ -47,6 +47,8 @@ export interface CaptureTally {
 
 export interface CaptureEnd {
   readonly locks: number;
+  /** The header's query does not describe these locks, so they cannot be compared with a listing. */
+  readonly isSelection?: boolean;
   readonly tallies: readonly CaptureTally[];
 }
 

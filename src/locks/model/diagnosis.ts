@@ -1,6 +1,7 @@
 /** Decides whether a lock needs attention, why, and how to fix it. Shared by `ls` and `show`. */
 import { formatDuration } from '../../base/domain/duration.ts';
 import { valueOf } from '../../base/domain/known.ts';
+import type { Holder, Waiter } from './holder.ts';
 import { hasJobEnded, type LockJob } from './job.ts';
 import type { Lease, RenewalSample } from './lease.ts';
 import { recordedLapse, renewalIsOverdue, seemsDead } from './liveness.ts';
@@ -130,8 +131,11 @@ export function withNotes<L extends LockSnapshot>(
 export function diagnose<L extends LockSnapshot>(lock: L): L {
   const lease = leaseNote(lock);
   const deadline = deadlineNote(lock);
-  if ((lease ?? deadline ?? lock.recorded) === undefined || isOtherRecord(lock)) return lock;
+  const self = selfWaitNote(lock);
+  if ((lease ?? deadline ?? self ?? lock.recorded) === undefined || isOtherRecord(lock))
+    return lock;
   return withNotes(lock, [
+    self,
     lease,
     deadline,
     holdNote(lock),
@@ -167,8 +171,10 @@ export const queueSymptoms: readonly string[] = ['still-renewed', 'stalled-queue
 export const usualForJobs: readonly string[] = ['no-ttl', 'implausible-ttl'];
 
 /** The note leaves out the job's arguments, because captures store it. */
+export const jobEnded = warning('job-ended', 'its job has finished');
+
 export function withJobNote<L extends LockSnapshot>(lock: L, job: LockJob | undefined): L {
-  return hasJobEnded(job) ? withNotes(lock, [warning('job-ended', 'its job has finished')]) : lock;
+  return hasJobEnded(job) ? withNotes(lock, [jobEnded]) : lock;
 }
 
 const deadHolder = warning('dead-holder', 'the holder has probably stopped');
@@ -235,13 +241,6 @@ export function isOverdue({ notes }: LockSnapshot): boolean {
   return notes.some(({ code }) => code === 'lease-overdue');
 }
 
-/** Whether the lock itself shows that its holder has lost it. A missing or long TTL does not. */
-export function isAbandoned(lock: LockSnapshot): boolean {
-  return (
-    isOverdue(lock) || lock.notes.some(({ code }) => code === 'dead-holder' || code === 'job-ended')
-  );
-}
-
 function minTtlMs(lease: Lease): number {
   if (lease.kind === 'ttl') return lease.ttlMs;
   return lease.kind === 'unknown' ? (lease.minTtlMs ?? 0) : 0;
@@ -261,6 +260,36 @@ function deadlineNote({ waiters, lease: held }: LockSnapshot): LockNote | undefi
     previousMs = lease.ttlMs;
   }
   return undefined;
+}
+
+/** The value of a contender's own record is arbitrary, often a host name, so only its lease counts. */
+export function sessionOf(
+  { record, owner }: Holder | Waiter,
+  lease: Lease | undefined,
+): string | undefined {
+  if (record === undefined) return lease?.kind === 'ttl' && lease.ttlMs <= 0 ? undefined : owner;
+  if (lease?.kind === 'session') return lease.sessionId;
+  return lease?.kind === 'ttl' ? lease.id : undefined;
+}
+
+export function holdingSessions({ holders, lease }: LockSnapshot): ReadonlySet<string> {
+  return new Set(
+    (valueOf(holders) ?? []).flatMap((one) => sessionOf(one, one.lease ?? lease) ?? []),
+  );
+}
+
+/** The waiter may be another thread. A session may also want a second permit, or upgrade an SQL lock. */
+export function selfWaitNote(lock: LockSnapshot): LockNote | undefined {
+  const { waiters, mode } = lock;
+  if (waiters.kind !== 'exact' || waiters.list.length === 0 || mode === 'semaphore')
+    return undefined;
+  const holding = holdingSessions(lock);
+  const own = waiters.list.find(
+    (one) => one.record !== undefined && holding.has(sessionOf(one, one.lease) ?? ''),
+  );
+  return (
+    own && warning('same-session', `the holder's session also waits, as waiter ${own.position}`)
+  );
 }
 
 /** A leader is meant to keep its lock while the other candidates wait. */

@@ -85,7 +85,7 @@ function agesNow(
   sample: RenewalSample | undefined,
   goneMs: number,
   nowMs: number,
-): Pick<LockSnapshot, 'bounds' | 'seenRenewal' | 'recorded'> {
+): Pick<LockSnapshot, 'bounds' | 'seenRenewal' | 'recorded' | 'sameOwnerMs'> {
   const silentMs = sample?.outcome === 'not-renewed' ? Math.min(goneMs, sample.windowMs) : 0;
   const { bounds, recorded } = lock;
   const grant = recorded?.grant;
@@ -96,6 +96,7 @@ function agesNow(
         sinceSeenRenewal(sample, goneMs, nowMs) ??
         longerSilence(bounds?.sinceRenewal, silentMs, goneMs),
     },
+    sameOwnerMs: sameOwnerNow(lock, sample, goneMs),
     seenRenewal: latestRenewal(lock, sample, goneMs, nowMs),
     recorded: grant ? { ...recorded, grant: grantNow(grant, sample, goneMs, silentMs) } : recorded,
   };
@@ -135,9 +136,23 @@ function heldNow(
 ): TimeBounds | undefined {
   const mayBeNew = sample?.lastRenewal !== undefined && serverToken(lock) === undefined;
   if (mayBeNew) return undefined;
-  const isWatched = sample?.outcome === 'not-renewed' && lock.lease.kind === 'ttl';
-  const watchedMs = isWatched ? Math.min(goneMs, sample.windowMs) : 0;
+  const isOneGrant = sample?.outcome === 'not-renewed' || serverToken(lock) !== undefined;
+  const isWatched = sawGrantStay(sample) && lock.lease.kind === 'ttl';
+  const watchedMs = isWatched && isOneGrant ? Math.min(goneMs, sample.windowMs) : 0;
   return later(lock.bounds?.held, goneMs) ?? (watchedMs < 1000 ? undefined : atLeast(watchedMs));
+}
+
+function sawGrantStay(sample: RenewalSample | undefined): sample is RenewalSample {
+  return ['renewed', 'not-renewed', 'not-applicable'].includes(sample?.outcome ?? '');
+}
+
+function sameOwnerNow(
+  { sameOwnerMs, bounds }: LockSnapshot,
+  sample: RenewalSample | undefined,
+  goneMs: number,
+): number | undefined {
+  if (sameOwnerMs === undefined && !sawGrantStay(sample)) return undefined;
+  return Math.round(Math.max(sameOwnerMs ?? 0, bounds?.held?.minMs ?? 0) + goneMs);
 }
 
 function sinceSeenRenewal(

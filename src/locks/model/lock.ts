@@ -179,6 +179,8 @@ export interface LockSnapshot {
   readonly recorded?: LockInRecording | undefined;
   /** What the server's metadata and our own observations show. Read it with `timesOf`. */
   readonly bounds?: Omit<LockTimes, 'longestWait'> | undefined;
+  /** For how long this owner has been seen. It may have acquired the lock again meanwhile. */
+  readonly sameOwnerMs?: number | undefined;
   /** A lower bound of the hold that has no upper one is shown as an estimate. */
   readonly mayOverstate?: boolean | undefined;
   /** Unless it was recorded, the time held is an idle time or the difference between two clocks. */

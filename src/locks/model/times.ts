@@ -65,12 +65,21 @@ export function timesOf(lock: LockSnapshot): LockTimes {
 }
 
 /**
- * The hold that reports show: the greatest proven bound. The lock has been held throughout a wait,
- * though perhaps by several holders in turn, so a verdict about one holder uses `timesOf`.
+ * The hold that reports show: the greatest proven bound, or else the longer time for which its
+ * owner was seen. The lock has been held throughout a wait, though perhaps by several holders in
+ * turn, so a verdict about one holder uses `timesOf`.
  */
-export function shownHold(
-  lock: LockSnapshot,
-): (TimeBounds & { readonly isWait?: true }) | undefined {
+export function shownHold(lock: LockSnapshot): ShownHold | undefined {
+  const proven = provenHold(lock);
+  const { minMs = 0, likelyMs = minMs, maxMs } = proven ?? {};
+  const { sameOwnerMs = 0 } = lock;
+  const isLonger = maxMs === undefined && sameOwnerMs > likelyMs + Math.min(likelyMs, resolutionMs);
+  return isLonger ? { likelyMs: sameOwnerMs } : proven;
+}
+
+type ShownHold = TimeBounds & { readonly isWait?: true };
+
+function provenHold(lock: LockSnapshot): ShownHold | undefined {
   const { held, sinceRenewal } = timesOf(lock);
   const { minMs = 0, likelyMs = minMs, maxMs } = held ?? {};
   if (maxMs !== undefined || lock.state === 'orphan-waiters') return held;

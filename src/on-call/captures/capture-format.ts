@@ -48,6 +48,7 @@ export const lockLineShape = z.object({
 export const endShape: z.ZodType<CaptureEnd> = z.object({
   kind: z.literal('end'),
   locks: count,
+  isSelection: z.boolean().exactOptional(),
   tallies: z.array(
     z.object({
       target: targetIndex,

@@ -2,7 +2,7 @@
  * Writes a capture atomically: a draft in the same directory is synced and then moved into place.
  */
 import { link, open, rename, rm, stat, type FileHandle } from 'node:fs/promises';
-import type { CaptureFacts, CaptureTally } from '../../locks/model/capture.ts';
+import type { CaptureFacts, CaptureEnd } from '../../locks/model/capture.ts';
 import { systemCode, systemReason, UsageError } from '../../base/domain/errors.ts';
 import type { LockSnapshot } from '../../locks/model/lock.ts';
 import { formatLine } from '../../base/platform/jsonl.ts';
@@ -57,8 +57,8 @@ export class CaptureWriter {
    * Moves the draft into place.
    * @throws {UsageError} `capture-exists`, `unwritable-capture`
    */
-  async finish(tallies: readonly CaptureTally[]): Promise<void> {
-    this.#batch += formatLine({ kind: 'end', locks: this.#locks, tallies });
+  async finish(end: Omit<CaptureEnd, 'locks'>): Promise<void> {
+    this.#batch += formatLine({ kind: 'end', locks: this.#locks, ...end });
     await this.#flush();
     await writing(this.#file, () => this.#handle.sync());
     await nameDraft(this.#draft, this.#file, this.#replace);

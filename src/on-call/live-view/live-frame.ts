@@ -3,6 +3,7 @@
  */
 import { amount, countWord } from '../../base/domain/amount.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
 import { printable } from '../../base/platform/terminal/escape.ts';
 import { fenceWord } from '../reports/words.ts';
 import { listColumns, type ListedLock } from '../reports/list.ts';
@@ -90,14 +91,18 @@ function filled(lines: readonly string[], length: number): readonly string[] {
 
 function headLine(input: FrameInput): string {
   const { targets, locks, total, filter, order, from, help } = input;
-  const stuck = locks.filter((lock) => verdictOf(lock).verdict === 'stuck').length;
+  const verdicts = groupBy(locks, (lock) => verdictOf(lock).verdict);
   const count =
     total === undefined
       ? 'loading…'
       : filter === ''
         ? amount(total, 'lock')
         : `${countWord(locks.length)} of ${amount(total, 'lock')} with "${printable(filter)}"`;
-  const attention = stuck === 0 ? '' : `, ${countWord(stuck)} stuck`;
+  const attention = (['stuck', 'suspect'] as const)
+    .map((one) =>
+      verdicts.has(one) ? `, ${countWord(verdicts.get(one)?.length ?? 0)} ${one}` : '',
+    )
+    .join('');
   const to = Math.min(locks.length, from + lockLinesOf(input));
   const hidden = help || (from === 0 && to === locks.length);
   const part = hidden ? '' : `  rows ${from + 1}–${to} of ${countWord(locks.length)}`;

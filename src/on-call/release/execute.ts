@@ -34,7 +34,7 @@ import {
 import type { AuditLog } from '../release-log/audit-log.ts';
 import { leaseMove } from './deadline.ts';
 import { hasMaskedOwner, unplannedEffect } from './effects.ts';
-import { ownerGone, signsOfWork } from './guards/owner.ts';
+import { signsOfWork } from './guards/owner.ts';
 import { JobRecheck } from './job-recheck.ts';
 import { floorNotice, notify, type Notified } from './notify.ts';
 import { changeResult, changeSince } from './expected-grant.ts';
@@ -186,18 +186,9 @@ async function pollAgain(
   return (
     (await lateGrant(plan, now)) ??
     lateRenewal(plan, now, sentAtMs) ??
-    lateEvidence(plan, now, jobChange) ??
+    (jobChange === undefined ? lateActivity(plan, now) : lateRefusal(jobChange)) ??
     lateEffect(backend, plan, signal)
   );
-}
-
-function lateEvidence(
-  plan: ReleasePlan,
-  now: LockDetail,
-  jobChange: string | undefined,
-): ReleaseResult | undefined {
-  if (jobChange !== undefined) return lateRefusal(jobChange);
-  return lateActivity(plan, now) ?? lateDoubt(plan, now);
 }
 
 /** The record is unchanged, but its owner may have written it again. */
@@ -243,17 +234,6 @@ function lateActivity(
     !guards.some((one) => one.name === name && one.state === 'refused');
   const objection = signsOfWork(now).find(({ name }) => isNew(name));
   return objection && lateRefusal(objection.text);
-}
-
-/** Evidence that the holder is gone has spared the operator a question, so it must still be there. */
-function lateDoubt(
-  { request, guards, sample }: ReleasePlan,
-  now: LockDetail,
-): ReleaseResult | undefined {
-  const { name, state, text } = ownerGone({ detail: now, sample });
-  const wasProven = guards.some((one) => one.name === name && one.state === 'ok');
-  const isVouchedFor = request.holderStopped !== undefined || request.overrides.has(name);
-  return wasProven && state !== 'ok' && !isVouchedFor ? lateRefusal(text) : undefined;
 }
 
 /** The time spent on the confirmation extends the observation. */

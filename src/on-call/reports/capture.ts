@@ -39,8 +39,8 @@ export function captureSentence({ takenAt, ageMs, tool, targets, query }: Captur
     ageMs < 0
       ? `${formatDuration(-ageMs)} ahead of this machine's clock`
       : `${formatDuration(ageMs)} ago`;
-  const only = query.pattern === undefined ? '' : `; only names matching ${query.pattern}`;
-  const stuck = query.stuck === true ? '; only locks that needed attention' : '';
+  const only = query.pattern === undefined ? '' : `; only locks matching ${query.pattern}`;
+  const stuck = query.stuck === true ? '; saved with --stuck' : '';
   return `capture of ${named.join(', ')}, taken ${instantWord(takenAt)}, ${age}, by ${tool}${only}${stuck}`;
 }
 

@@ -38,7 +38,7 @@ function lockJson(lock: LockSnapshot, target: string, context?: string, job?: Lo
     helpers: lock.helpers,
     notes: lock.notes,
     holder: lock.ref.holder,
-    expect: lock.identity?.expect,
+    expectGrant: lock.identity && expectValue(lock.identity),
     server: lock.server,
   };
 }
@@ -53,14 +53,7 @@ export function lockLine(
 ): string {
   const fields = lockJson(lock, target, context, job);
   if ((capturedAt ?? diagnosis) === undefined) return JSON.stringify(fields);
-  // The marks of a grant cost too much for every line of a plain listing.
-  const expectGrant = diagnosis && lock.identity && expectValue(lock.identity);
-  return JSON.stringify({
-    ...fields,
-    expectGrant,
-    diagnosis,
-    capturedAt,
-  });
+  return JSON.stringify({ ...fields, diagnosis, capturedAt });
 }
 
 function fenceJson(fence: Fence): object {
@@ -78,6 +71,7 @@ export function summaryJson(summary: ListSummary): object {
     undescribedTables:
       summary.undescribedTables?.length === 0 ? undefined : summary.undescribedTables,
     claims: summary.claims,
+    owners: summary.owners?.length === 0 ? undefined : summary.owners,
     hidden: summary.hidden,
     holes: summary.holes,
     hints: summary.hints?.length === 0 ? undefined : summary.hints,

@@ -5,7 +5,7 @@ import type { LockJob } from '../../locks/model/job.ts';
 import { valueOf } from '../../base/domain/known.ts';
 import type { LockNote, LockSnapshot, ServerView } from '../../locks/model/lock.ts';
 import { tablesOf, type ClaimSearch } from '../../locks/model/row.ts';
-import { fitName } from './fit-name.ts';
+import { distinctNames } from './fit-name.ts';
 import { fitOwner, ownerCell, ownerWord } from './owners.ts';
 import { otherRecordLines, type OtherRecords } from './other-records.ts';
 import { claimLines } from './claims.ts';
@@ -90,7 +90,13 @@ export function listColumns(layout: ListLayout): readonly Column<ListedLock>[] {
   };
   return [
     ...(layout.withTarget === false ? [] : [target]),
-    { title: 'NAME', cell: ({ lock }) => lock.ref.name, shrinkTo, cutRank: 2, cut: fitName },
+    {
+      title: 'NAME',
+      cell: ({ lock }) => lock.ref.name,
+      shrinkTo,
+      cutRank: 2,
+      cutter: distinctNames,
+    },
     {
       title: 'STATE',
       cell: ({ lock }) => stateWord(lock.state),
@@ -193,6 +199,10 @@ export interface ListSummary {
   /** If an exact name matched nothing, the `fencepost ls` arguments for a substring search. */
   readonly wider?: string | undefined;
   readonly otherRecords?: OtherRecords | undefined;
+  /** The owners that have many of the locks, the greatest first. */
+  readonly owners?: readonly { readonly owner: string; readonly locks: number }[];
+  /** The values of `--owner` and `--save`. */
+  readonly selection?: Readonly<Record<'owner' | 'file', string | undefined>>;
   /** Whether `--all` was given. */
   readonly all: boolean;
   /** Only with `--stuck`. */
@@ -220,6 +230,7 @@ export function summaryLines(summary: ListSummary): readonly string[] {
     ...searchWords(summary),
     ...stuckHint(summary),
     ...(summary.otherRecords === undefined ? perhapsWords(summary) : []),
+    ...ownerLines(summary),
     ...widerWords(summary),
     ...claimLines(summary.claims, summary.targetFlags),
     ...(summary.hints ?? []),
@@ -239,6 +250,26 @@ export function searchWords({ below, search }: ListSummary): readonly string[] {
       ? `no lock has "${search.word}" in its name, owner, job, row or application`
       : `searched names, owners, jobs, rows and applications for "${search.word}"`,
   ];
+}
+
+/** The next step towards the release of one worker's locks, or of locks that are all stuck. */
+export function ownerLines({
+  owners = [],
+  selection,
+  locks,
+  stuck,
+}: ListSummary): readonly string[] {
+  const { owner, file } = selection ?? {};
+  if (owner !== undefined && locks === 0)
+    return [`no listed lock has the whole word ${shellQuote(owner)} in its owner`];
+  if (file !== undefined) return [];
+  if (owner !== undefined || (locks > 1 && stuck?.proven === locks))
+    return ['to release these, add --save FILE, then run `fencepost release --from FILE`'];
+  return owners
+    .slice(0, 2)
+    .map(
+      (one) => `${countWord(one.locks)} locks have one owner: add --owner ${shellQuote(one.owner)}`,
+    );
 }
 
 /** Precedes the ranking of all locks, so that its first row is not taken for a match. */
@@ -289,7 +320,7 @@ export function foundWords({
   listsClaims,
 }: ListSummary): string {
   const noun = listsClaims === true ? 'possible claim' : 'lock';
-  if (stuck !== undefined && stuck.checked > 0) return stuckHeadline(locks, stuck, noun);
+  if (stuck !== undefined && stuck.checked > 0) return stuckHeadline(needAttention, stuck, noun);
   if (locks === 0 && holes.length > 0) return 'no locks in the part that could be read';
   if (locks === 0) return stuck?.markers === undefined ? 'no locks found' : 'no locks recognized';
   const verb = needAttention === 1 ? 'needs' : 'need';

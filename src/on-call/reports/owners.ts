@@ -88,3 +88,19 @@ function briefToken({ owner, place }: Holder): string {
   if (/^\d+$/.test(rest)) return `${start}:${rest}`;
   return rest === token ? token : `${rest}…`;
 }
+
+/**
+ * The part of an owner that all locks of one process share. Undefined if the value names nobody.
+ * `--owner` accepts it.
+ */
+export function workerOf({ owner, place }: Holder): string | undefined {
+  const { host, pid } = valueOf(place) ?? {};
+  if (host !== undefined && pid !== undefined) return `${host}:${pid}`;
+  // Redisson's client ID, and a thread.
+  const client = /^([\da-f-]{36}):\d+$/.exec(owner)?.[1];
+  if (client !== undefined) return client;
+  if (owner === '' || constant.test(owner) || time.test(owner)) return undefined;
+  if (owner.startsWith('{')) return host ?? owner;
+  const parts = owner.split(randomPart).map((part) => part.replace(/^[\W_]+|[\W_]+$/g, ''));
+  return parts.find((part) => /[a-z]{2}.*\d/i.test(part)) ?? owner;
+}

@@ -2,14 +2,20 @@
 import { amount, countWord } from '../../base/domain/amount.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
 import { isWanted } from '../../locks/model/demand.ts';
-import { needsAttention } from '../../locks/model/diagnosis.ts';
+import { jobEnded, needsAttention } from '../../locks/model/diagnosis.ts';
 import { mayBeData } from '../../locks/model/lock.ts';
 import type { Column } from '../../base/platform/terminal/table.ts';
 import { displayWidth, fitCells, hang } from '../../base/platform/terminal/width.ts';
 import { claimLines } from './claims.ts';
-import { jobCell } from './job.ts';
+import { jobCell, jobLine } from './job.ts';
 import { shellQuote } from '../../base/platform/terminal/escape.ts';
-import { searchWords, type ListedLock, type ListLayout, type ListSummary } from './list.ts';
+import {
+  ownerLines,
+  searchWords,
+  type ListedLock,
+  type ListLayout,
+  type ListSummary,
+} from './list.ts';
 import {
   briefEvidence,
   evidenceOf,
@@ -18,6 +24,7 @@ import {
   statusWord,
   unobservedLines,
   untimedLines,
+  verdictCounts,
   type DiagnosedLock,
   type ExplainedCounts,
   type LockExplanation,
@@ -25,7 +32,7 @@ import {
 
 const minNameCells = 16;
 const minOwnerCells = 12;
-const minEvidenceCells = 15;
+const minEvidenceCells = 19;
 
 /** @param usual the columns of a plain listing */
 export function rankedColumns(
@@ -39,11 +46,13 @@ export function rankedColumns(
   const whole = (row: ListedLock, form: typeof evidenceOf): string =>
     row.diagnosis === undefined ? '' : form({ ...row, diagnosis: row.diagnosis });
   const painted = (text: string, { diagnosis }: ListedLock): string =>
-    diagnosis?.verdict === 'stuck' ? paint.bad(text) : text;
+    ({ stuck: paint.bad(text), suspect: paint.warn(text), undecided: text })[
+      diagnosis?.verdict ?? 'undecided'
+    ];
   const evidence: Column<ListedLock> = {
     title: 'EVIDENCE',
     cell: (row) =>
-      (row.diagnosis?.verdict === 'stuck' ? 'STUCK: ' : '') +
+      (hasVerdict(row) ? `${statusWord(row)}: ` : '') +
       whole(row, brief ? briefEvidence : evidenceOf),
     shrinkTo: minEvidenceCells,
     paint: painted,
@@ -68,6 +77,10 @@ export function rankedColumns(
     ...kept('TTL').map((column) => ({ ...column, title: 'EXPIRES' })),
     evidence,
   ];
+}
+
+function hasVerdict({ diagnosis }: ListedLock): boolean {
+  return diagnosis !== undefined && diagnosis.verdict !== 'undecided';
 }
 
 function withSimilar(column: Column<ListedLock>): Column<ListedLock> {
@@ -118,6 +131,7 @@ export function linesBelowTable(
   const rest = [
     ...command,
     ...searchWords(summary),
+    ...ownerLines(summary),
     ...foldedLines(summary, table),
     ...otherLocksLines(summary, table),
     totalsLine(summary, table),
@@ -186,19 +200,20 @@ function nextStep(
 ): readonly string[] {
   const [claim] = claims?.possible ?? [];
   if (first === undefined) return claimLines(claims, targetFlags).slice(0, 2);
-  const { lock, diagnosis } = first;
+  const { lock, diagnosis, job } = first;
   const standsOut = needsAttention(lock) || isWanted(lock);
-  const isBetter = claim?.isUndecided === true ? !standsOut : diagnosis?.verdict !== 'stuck';
+  const isBetter = claim?.isUndecided === true ? !standsOut : !hasVerdict(first);
   if (claim !== undefined && isBetter) return claimLines(claims, targetFlags).slice(0, 2);
   if (diagnosis === undefined) return [];
   const { command } = diagnosis;
   return [
-    `First row: ${reasonFor({ lock, diagnosis })}`,
+    `First row: ${reasonFor({ lock, diagnosis, job })}`,
     ...(command === undefined ? [] : [`  ${command}`]),
   ];
 }
 
-function reasonFor({ lock, diagnosis: { evidence, text } }: DiagnosedLock): string {
+function reasonFor({ lock, job, diagnosis: { evidence, text } }: DiagnosedLock): string {
+  if (job !== undefined && evidence === jobEnded.text) return jobLine(job);
   if (evidence !== noEvidence) return evidence;
   const signs = [
     ...(needsAttention(lock) ? [text] : []),
@@ -213,13 +228,13 @@ function reasonFor({ lock, diagnosis: { evidence, text } }: DiagnosedLock): stri
 
 function totalsLine(summary: ListSummary, table: RankedTable): string {
   const { stuck, claims, hidden, listsClaims } = summary;
-  const { checked = 0, confirmed = 0 } = stuck ?? {};
+  const { checked = 0, confirmed = 0, proven = 0 } = stuck ?? {};
   const possible = (claims?.possible ?? []).reduce((sum, { count }) => sum + count, 0);
   const markers = table.markers.ranked + table.markers.similar;
   const parts = [
     amount(checked, listsClaims === true ? 'possible claim' : 'lock'),
     ...(markers > 0 ? [amount(markers, 'possible lock')] : []),
-    confirmed === 0 ? 'none proven stuck' : `${countWord(confirmed)} stuck`,
+    verdictCounts({ confirmed, proven }),
     ...(possible > 0 ? [amount(possible, 'possible claim')] : []),
     ...(hidden > 0 ? [`${amount(hidden, 'record')} not readable`] : []),
   ];

@@ -2,6 +2,7 @@
 import { amount } from '../../base/domain/amount.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
 import { valueOf } from '../../base/domain/known.ts';
+import { selfWaitNote } from '../../locks/model/diagnosis.ts';
 import type { Waiters } from '../../locks/model/holder.ts';
 import { hasJobEnded } from '../../locks/model/job.ts';
 import type { RenewalSample } from '../../locks/model/lease.ts';
@@ -18,8 +19,8 @@ import {
   type ShownGuard,
   type ShownPlan,
 } from './release-plan.ts';
-import { briefVerdict } from './release-verdict.ts';
-import { heldSentence, renewedSentence } from './times.ts';
+import { briefVerdict, isSignOfLife } from './release-verdict.ts';
+import { heldSentence, renewedSentence, waitSentence } from './times.ts';
 import { waitersWord } from './words.ts';
 import type { ChainLink } from '../../locks/model/holder.ts';
 
@@ -71,6 +72,8 @@ function lockFacts({ detail, sample }: BriefPlan): readonly string[] {
     expiryFact(detail) ?? [],
     renewalFact(detail, sample) ?? [],
     waitersFact(detail.waiters),
+    waitSentence(detail) ?? [],
+    selfWaitNote(detail)?.text ?? [],
   ].flat();
 }
 
@@ -107,8 +110,7 @@ function holderFacts({
 }: BriefPlan): readonly string[] {
   if (hasJobEnded(job)) return [];
   if (valueOf(detail.holders)?.length === 0) return [];
-  if (seemsAlive(detail, sample) || refusedBy.some(({ name }) => name === 'owner-connection'))
-    return [];
+  if (seemsAlive(detail, sample) || refusedBy.some(isSignOfLife)) return [];
   const findings = evidenceAfter(detail, sample)
     .filter(({ name, points }) => points !== 'none' || !timeEvidence.includes(name))
     .flatMap(({ finding }) => valueOf(finding) ?? []);

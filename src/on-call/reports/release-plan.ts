@@ -73,7 +73,7 @@ export interface ShownPlan {
   readonly next: string;
 }
 
-export const unverifiedHeading =
+const unverifiedHeading =
   'Cannot be verified for this kind of lock (your confirmation covers this):';
 
 const stateWords = { ok: 'ok', warn: 'warn', refused: 'REFUSED', unknown: 'UNKNOWN' } as const;

@@ -4,7 +4,7 @@ import { hang } from '../../base/platform/terminal/width.ts';
 import { finalRefusals, namesOf, type ShownGuard, type ShownVerdict } from './release-plan.ts';
 
 /** Their warnings are the same for most releases. */
-const routineGuards: readonly string[] = [
+export const routineGuards: readonly string[] = [
   'fence',
   'owner-asked',
   'name-confirmed',
@@ -14,7 +14,7 @@ const routineGuards: readonly string[] = [
 ];
 
 /** Each has a question of its own. */
-const askedGuards: readonly string[] = ['end-session', 'format-recognised'];
+const askedGuards: readonly string[] = ['end-session', 'format-recognised', 'reason-given'];
 
 export function briefVerdict(plan: ShownVerdict, paint: Paint): readonly string[] {
   const final = finalRefusals(plan);

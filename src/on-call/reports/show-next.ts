@@ -1,5 +1,6 @@
 /** The end of `show`: what to do next. */
 import { formatDuration } from '../../base/domain/duration.ts';
+import { selfWaitNote } from '../../locks/model/diagnosis.ts';
 import type { Liveness } from '../../locks/model/liveness.ts';
 import { mayBeData, unrecognized, type LockDetail } from '../../locks/model/lock.ts';
 import { hang } from '../../base/platform/terminal/width.ts';
@@ -106,7 +107,12 @@ function planning(lock: LockDetail, liveness: Liveness | undefined): readonly st
   if (lock.blockedBy !== undefined)
     return ['the holder waits behind another session; preview ending that session (dry run):'];
   if (lock.notes.some(({ code }) => code === 'wait-cycle'))
-    return ['waiting will not help: stop one of the clients, or preview the release (dry run):'];
+    return ['the clients seem to wait for each other: stop one, or preview the release (dry run):'];
+  if (selfWaitNote(lock) !== undefined)
+    return [
+      'the holder waits behind itself: unless that is another thread, waiting will not help',
+      'restart its process, or preview the release (dry run):',
+    ];
   const lives = liveness?.verdict === 'alive' || liveness?.verdict === 'likely-alive';
   // Every string fits the plain convention, so selecting it confirms nothing.
   const isAnyString = lock.recognition.forced && lock.recognition.convention === 'plain';

@@ -16,7 +16,7 @@ function omitted(total: number, maxRows: number, noun: string): readonly string[
 }
 
 export function waiterLines(
-  { waiters }: LockDetail,
+  { waiters, chain = [] }: LockDetail,
   columns: number | undefined,
   verbose: boolean,
 ): readonly string[] {
@@ -27,9 +27,11 @@ export function waiterLines(
     case 'count':
       return [`${waiters.count} (${verbose || waiters.count > 0 ? waiters.source : 'count only'})`];
     case 'exact':
-      if (waiters.list.length === 0) return ['0'];
+      // The chain has the waiters too.
+      if (chain.length > 1 && !verbose) return [countWord(waiters.list.length)];
+      // The count comes first, because a short screen keeps only the first lines.
       return [
-        ...(waiters.list.length > maxRows ? [countWord(waiters.list.length)] : []),
+        countWord(waiters.list.length),
         ...waiterTable(waiters.list.slice(0, maxRows), columns),
         ...omitted(waiters.list.length, maxRows, 'more waiter'),
       ];

@@ -177,20 +177,14 @@ function briefSections(
   room: Room,
 ): readonly ShowSection[] {
   if (lock.content !== undefined) return sections;
-  const { waiters, chain = [] } = lock;
+  const { waiters } = lock;
   const unknowns = [
     ...(heldSentence(lock) === undefined ? ['held'] : []),
     ...(waiters.kind === 'unknown' && (waiters.remedy ?? waiters.demand) === undefined
       ? ['waiters']
       : []),
   ];
-  // The chain has the waiters too.
-  const details = [
-    ...(history.total > 1 ? [] : ['history']),
-    'helpers',
-    'clients',
-    ...(chain.length > 1 ? ['waiters'] : []),
-  ];
+  const details = [...(history.total > 1 ? [] : ['history']), 'helpers', 'clients'];
   const omitted = sections
     .filter(([label, lines]) => lines.length > 0 && [...unknowns, ...details].includes(label))
     .map(([label]) => label);

@@ -13,9 +13,10 @@ import {
 import { standingRenewal, waiterMayRenew } from '../../locks/model/liveness.ts';
 import { chainLines } from './chain.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
-import { needsAttention, usualForJobs } from '../../locks/model/diagnosis.ts';
+import { jobEnded, needsAttention, usualForJobs } from '../../locks/model/diagnosis.ts';
 import { isWanted } from '../../locks/model/demand.ts';
 import { hasJobEnded, type LockJob } from '../../locks/model/job.ts';
+import type { StuckProof } from '../../locks/model/proof.ts';
 import { timesOf } from '../../locks/model/times.ts';
 import { jobJson, jobLine } from './job.ts';
 import { timesJson } from './times.ts';
@@ -51,8 +52,10 @@ export interface StuckSummary {
   readonly checked: number;
   /** 0 if the observation was skipped. */
   readonly observedMs: number;
-  /** How many of the listed locks have the verdict `stuck`. */
-  readonly confirmed?: number;
+  /** How many of the listed locks are stuck or suspect. */
+  readonly confirmed: number;
+  /** How many of those are stuck. */
+  readonly proven: number;
   /** The locks that were not compared with `--max-hold`, because their holds were not measured. */
   readonly untimed?: number;
   /** Rows that have been claimed for unusually long, in tables that were not listed. */
@@ -65,16 +68,18 @@ export interface StuckSummary {
   readonly undecided: readonly Undecided[];
 }
 
-export interface StuckDiagnosis {
+/** A healthy set-up can be `suspect`, but never `stuck`. */
+export type LockVerdict =
+  | { readonly verdict: 'stuck'; readonly evidence: StuckProof }
+  | { readonly verdict: 'suspect' | 'undecided'; readonly evidence: string };
+
+export type StuckDiagnosis = LockVerdict & {
   readonly cause: string;
   readonly text: string;
-  readonly verdict: 'stuck' | 'undecided';
-  /** The reason for the verdict. */
-  readonly evidence: string;
   readonly advice: string;
   /** Undefined for a capture, which does not store how to connect. */
   readonly command: string | undefined;
-}
+};
 
 export interface DiagnosedLock {
   readonly lock: LockSnapshot;
@@ -114,12 +119,8 @@ export function rankedJson(row: DiagnosedLock & { readonly target: string }): Ra
 export const noEvidence = 'nothing shows that the holder has stopped';
 
 /** The symptom, how the hold compares with earlier ones, and what is known about the holder. */
-export function evidenceOf({
-  lock,
-  job,
-  diagnosis: { cause, text, evidence },
-}: DiagnosedLock): string {
-  if (cause === 'job-ended' && job !== undefined && evidence === jobLine(job)) return evidence;
+export function evidenceOf({ lock, job, diagnosis: { text, evidence } }: DiagnosedLock): string {
+  if (job !== undefined && evidence === jobEnded.text) return jobLine(job);
   const unusual = lock.notes.find(({ code }) => code === 'unusual-hold')?.text;
   return [...new Set([needsAttention(lock) ? text : [], unusual ?? [], evidence].flat())].join(
     '; ',
@@ -130,7 +131,7 @@ export function evidenceOf({
 export function briefEvidence(row: DiagnosedLock): string {
   const { lock, job, diagnosis } = row;
   const { cause } = diagnosis;
-  if (diagnosis.verdict === 'stuck') return briefProof(row);
+  if (diagnosis.verdict !== 'undecided') return briefCause(row);
   if (isOtherRecord(lock))
     return cause === 'dead-holder' ? cause : (demandWords(lock) ?? 'may be data');
   const hasSymptom = needsAttention(lock);
@@ -141,7 +142,7 @@ export function briefEvidence(row: DiagnosedLock): string {
   return isClearlyWanted(lock) ? 'wanted, no TTL' : 'never expires';
 }
 
-function briefProof({ lock, job, diagnosis: { cause, evidence } }: DiagnosedLock): string {
+function briefCause({ lock, job, diagnosis: { cause, evidence } }: DiagnosedLock): string {
   if (job !== undefined && hasJobEnded(job)) return briefJob(job);
   return lock.notes.find(({ text }) => text === evidence)?.code ?? cause;
 }
@@ -181,19 +182,21 @@ function demandWords(lock: LockSnapshot): string | undefined {
 export const maxPrintedCures = 10;
 const maxChecked = 3;
 
-export function stuckHeadline(
-  listed: number,
-  { checked, observedMs, undecided, confirmed = listed }: StuckSummary,
-  noun = 'lock',
-): string {
+export function verdictCounts({
+  confirmed,
+  proven,
+}: Pick<StuckSummary, 'confirmed' | 'proven'>): string {
+  const stuck = proven === 0 ? 'none proven stuck' : `${countWord(proven)} stuck`;
+  return confirmed > proven ? `${stuck}, ${countWord(confirmed - proven)} suspect` : stuck;
+}
+
+/** @param withSymptom the listed locks that need attention */
+export function stuckHeadline(withSymptom: number, summary: StuckSummary, noun = 'lock'): string {
+  const { checked, observedMs, undecided, confirmed } = summary;
   const observed = observedMs === 0 ? '' : ` · observed for ${formatDuration(observedMs)}`;
-  const open = undecided.reduce((sum, { count }) => sum + count, listed - confirmed);
-  const total = amount(checked, noun);
-  // An undecided lock may be stuck, so zero would be an all-clear without evidence.
-  if (confirmed === 0 && open > 0)
-    return `${countWord(open)} of ${total} ${open === 1 ? 'is' : 'are'} undecided${observed}`;
-  const more = open === 0 ? '' : `, ${countWord(open)} undecided`;
-  return `${countWord(confirmed)} of ${total} ${confirmed === 1 ? 'is' : 'are'} stuck${more}${observed}`;
+  const open = undecided.reduce((sum, { count }) => sum + count, withSymptom - confirmed);
+  const more = open > 0 ? `, ${countWord(open)} undecided` : '';
+  return `${amount(checked, noun)}, ${verdictCounts(summary)}${more}${observed}`;
 }
 
 /** The table cannot rank these locks well. */
@@ -238,7 +241,7 @@ export function cureLines(locks: readonly DiagnosedLock[]): readonly string[] {
   return [
     ...[...groups].flatMap(([advice, group]) => [
       ...group.flatMap((one) => [
-        `stuck: ${labelOf(one.lock)}: ${evidenceOf(one)}`,
+        `${one.diagnosis.verdict}: ${labelOf(one.lock)}: ${evidenceOf(one)}`,
         ...indentedChain(one.lock),
       ]),
       advice,
@@ -271,7 +274,8 @@ export function statusWord({
   lock,
   diagnosis,
 }: Pick<DiagnosedLock, 'lock'> & { readonly diagnosis?: StuckDiagnosis | undefined }): string {
-  if (diagnosis?.verdict === 'stuck') return 'STUCK';
+  if (diagnosis !== undefined && diagnosis.verdict !== 'undecided')
+    return diagnosis.verdict.toUpperCase();
   if (standingRenewal(lock, undefined) === undefined || waiterMayRenew(lock)) return 'undecided';
   return lock.lease.kind === 'session' ? 'active' : 'renewing';
 }

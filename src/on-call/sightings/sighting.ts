@@ -20,6 +20,8 @@ export interface Sighting {
   readonly deadlineMs?: number | undefined;
   /** The grant is at least this old. */
   readonly heldSinceMs: number;
+  /** The same owner has been seen since this instant. */
+  readonly ownerSinceMs?: number | undefined;
   /** There was no renewal between this instant and `atMs`. */
   readonly silentSinceMs: number;
   readonly renewedAtMs?: number | undefined;
@@ -47,6 +49,7 @@ export function sightingOf(lock: LockSnapshot, atMs: number): Sighting {
     atMs,
     deadlineMs: ttlMs === undefined ? undefined : atMs + ttlMs,
     heldSinceMs: atMs - (held?.minMs ?? 0),
+    ownerSinceMs: atMs - Math.max(lock.sameOwnerMs ?? 0, held?.minMs ?? 0),
     silentSinceMs: atMs - silentMs,
     renewedAtMs: renewal && atMs - renewal.agoMs,
     intervalMs: renewal?.intervalMs,
@@ -108,7 +111,8 @@ export function withSighting<L extends LockSnapshot>(
   nowMs: number,
 ): L {
   const { held, sinceRenewal } = lock.bounds ?? {};
-  const { atMs, heldSinceMs, silentSinceMs } = sighting;
+  const { atMs, heldSinceMs, silentSinceMs, ownerSinceMs = heldSinceMs } = sighting;
+  const isSameOwner = nowMs - atMs <= maxComparedAgeMs && hasRandomOwner(lock);
   // A grant or a renewal just after the previous one would move the deadline too little to be seen.
   const isHeld = atMs - heldSinceMs >= minWindowMs && isSameHold(sighting, lock, nowMs);
   const isSilent = atMs - silentSinceMs >= minWindowMs && isUnmoved(sighting, lock, nowMs);
@@ -120,6 +124,7 @@ export function withSighting<L extends LockSnapshot>(
         ? narrowed(sinceRenewal, atLeast(nowMs - silentSinceMs))
         : sinceRenewal,
     },
+    sameOwnerMs: isSameOwner ? nowMs - ownerSinceMs : undefined,
     seenRenewal: lastRenewal(sighting, lock, nowMs),
   };
 }

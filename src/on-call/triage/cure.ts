@@ -1,6 +1,6 @@
 /** Chooses the command that `ls --stuck` suggests for a lock. */
 import { expectedError } from '../../base/domain/errors.ts';
-import { causeOf, isAbandoned, withNotes, type StuckCause } from '../../locks/model/diagnosis.ts';
+import { causeOf, withNotes, type StuckCause } from '../../locks/model/diagnosis.ts';
 import { mayBeData, type LockRef } from '../../locks/model/lock.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { alternativeWords } from '../release/edit-flags.ts';
@@ -72,19 +72,7 @@ function releaseCure({ lock, sample }: Subject, { release, dataLoss, working }: 
     : { ...show, ...doubt };
 }
 
-/** Without evidence, the next step is to check the holder. A cleanup removes only expired entries. */
+/** Without proof, the next step is to check the holder. A cleanup removes only expired entries. */
 export function withoutRelease(cure: Cure, { lock }: Subject): Cure {
   return cure.action === 'release' ? { action: 'show', ref: lock.ref } : cure;
-}
-
-/** Each lock needs evidence of its own. A cycle needs the release of just one of its locks. */
-export function fitsBulkRelease({ lock, isInCycle }: Subject, cure: Cure | undefined): boolean {
-  return (
-    isAbandoned(lock) &&
-    !mayBeData(lock) &&
-    cure?.action === 'release' &&
-    cure.endSession !== true &&
-    (cure.edit?.set.length ?? 0) === 0 &&
-    isInCycle !== true
-  );
 }

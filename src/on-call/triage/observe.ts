@@ -43,9 +43,11 @@ export interface Subject {
   seemsMoved?: true;
   /** How its count has risen. The holder may or may not be the listed one. */
   rise?: string;
-  /** Its age alone would make it stuck, so it is observed for signs of work. */
+  /** Its age alone would make it suspect, so it is observed for signs of work. */
   readonly isOld?: boolean;
   isInCycle?: boolean;
+  /** A word or `--owner` has selected it, so it is listed even without a symptom. */
+  readonly isSought?: boolean;
   /** Set if the record is not recognized as a lock. It is ranked, but not observed. */
   readonly marker?: MarkerCandidate;
 }

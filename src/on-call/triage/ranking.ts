@@ -1,19 +1,28 @@
 /** The order of the rows of `ls --stuck`. Pure. */
 import type { Subject } from './observe.ts';
-import { peerTtlsOf, suspicionOf, suspicionOfMarkers, tierOf, tierOfMarker } from './suspicion.ts';
+import {
+  hasOwnDemand,
+  peerTtlsOf,
+  suspicionOf,
+  suspicionOfMarkers,
+  tierOf,
+  tierOfMarker,
+} from './suspicion.ts';
 import { verdictOf } from './verdict.ts';
 
 /** Each lock is compared with this many others. */
 const maxPeers = 200;
 
-/** Stuck locks keep their order, and come first. The others follow by tier, and then by suspicion. */
+/** Stuck and then suspect locks come first, in their order. The others follow by tier, and then by suspicion. */
 export function ranked<S extends Subject>(subjects: readonly S[]): readonly S[] {
   const peers = peerTtlsOf(subjects.slice(-maxPeers));
   const markers = suspicionOfMarkers(subjects.filter(({ marker }) => marker !== undefined));
   const placeOf = (subject: Subject): { tier: number; score: number } => {
     if (subject.marker !== undefined)
       return { tier: tierOfMarker(subject), score: markers.get(subject) ?? 0 };
-    if (verdictOf(subject).verdict === 'stuck') return { tier: Number.MAX_VALUE, score: 0 };
+    const { verdict } = verdictOf(subject);
+    if (verdict !== 'undecided')
+      return { tier: Number.MAX_VALUE, score: Number(verdict === 'stuck') };
     // Locks that differ only by the moment of their read keep their order.
     return { tier: tierOf(subject), score: Math.round(20 * suspicionOf(subject, peers)) / 20 };
   };
@@ -21,4 +30,13 @@ export function ranked<S extends Subject>(subjects: readonly S[]): readonly S[] 
     .map((subject) => ({ subject, ...placeOf(subject) }))
     .sort((a, b) => b.tier - a.tier || b.score - a.score)
     .map(({ subject }) => subject);
+}
+
+/** The first locks of a ranking. Below the leading ones, a lock that clients wait for displaces one that nobody wants. */
+export function firstRanked(ranking: readonly Subject[], count: number): readonly Subject[] {
+  const claims = ranking.filter(
+    (one, at) => at < count / 2 || hasOwnDemand(one.lock) || verdictOf(one).verdict !== 'undecided',
+  );
+  const kept = new Set([...new Set([...claims, ...ranking])].slice(0, count));
+  return ranking.filter((one) => kept.has(one));
 }

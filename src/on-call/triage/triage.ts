@@ -51,9 +51,9 @@ export interface TriageOptions {
 
 interface TriageResult {
   readonly subjects: readonly Subject[];
-  /** Further locks with a symptom, too many to observe. */
+  /** Further locks that are sought or have a symptom, too many to observe. */
   readonly unranked: readonly Subject[];
-  readonly summary: StuckSummary;
+  readonly summary: Omit<StuckSummary, 'confirmed' | 'proven'>;
 }
 
 export class Triage {
@@ -91,7 +91,7 @@ export class Triage {
   }
 
   /** @param listed a result of `diagnose` */
-  add(listed: LockSnapshot, target: number): void {
+  add(listed: LockSnapshot, target: number, isSought = false): void {
     if (isOtherRecord(listed)) return;
     // What an earlier command saw can rank a lock, but does not make it stuck.
     const checked = withStoredExcess(listed, this.#maxHoldMs);
@@ -103,6 +103,7 @@ export class Triage {
       target,
       readAtMs: performance.now(),
       isOld: looksOld(lock),
+      isSought,
       undecided: this.#initialDoubt(lock),
     };
     if (needsAttention(lock) || waiterCount(lock) > 0) this.#notable.add(subject);
@@ -116,13 +117,12 @@ export class Triage {
 
   #countUnobserved(subject: Subject): void {
     const { lock, undecided } = subject;
-    if (this.#keepsSymptoms && needsAttention(lock)) {
-      this.#unranked.push(subject);
-      return;
-    }
+    const isKept = this.#keepsSymptoms && (needsAttention(lock) || subject.isSought === true);
+    if (isKept) this.#unranked.push(subject);
+    else countExplained(this.#explained, subject);
+    if (isKept && needsAttention(lock)) return;
     const isObservable = hasObservableLease(lock, this.#observe) || this.#needsTiming(lock);
     this.#count(lock, isObservable ? 'too-many' : undecided);
-    countExplained(this.#explained, subject);
   }
 
   /**

@@ -1,13 +1,14 @@
-/** Decides whether a lock with a symptom is stuck. Most symptoms also fit a healthy holder. Pure. */
+/** Decides whether a lock with a symptom is stuck, suspect or undecided. Pure. */
 import { formatDuration } from '../../base/domain/duration.ts';
 import { blockingKeyNote } from '../../locks/model/effect.ts';
 import { valueOf } from '../../base/domain/known.ts';
 import type { LockSnapshot } from '../../locks/model/lock.ts';
-import { type StuckDiagnosis, noEvidence } from '../reports/stuck.ts';
+import { type StuckDiagnosis, type LockVerdict, noEvidence } from '../reports/stuck.ts';
 import { hasJobEnded, isJobLive } from '../../locks/model/job.ts';
 import { jobLine } from '../reports/job.ts';
 import type { Subject } from './observe.ts';
-import { causeOf, isDisconnected, oldHoldMs } from '../../locks/model/diagnosis.ts';
+import { causeOf, isDisconnected, oldHoldMs, selfWaitNote } from '../../locks/model/diagnosis.ts';
+import { proofOf } from '../../locks/model/proof.ts';
 import { statedAgeMs, storedHoldMs } from './age.ts';
 import {
   hasSignOfLife,
@@ -16,18 +17,15 @@ import {
   type HolderFacts,
 } from '../../locks/model/liveness.ts';
 
-type Verdict = Pick<StuckDiagnosis, 'verdict' | 'evidence'>;
-
 const idleTransactionMs = 10_000;
 /** The holder of a session lock is idle while it works elsewhere. */
 const idleSessionMs = 600_000;
 
-/** These block other clients whatever the holder does. */
+/** These can block other clients although the holder works. */
 const faults: ReadonlySet<string> = new Set([
   'wait-cycle',
   'no-session',
   'holder-blocks',
-  'missing-row',
   'extra-rows',
   'stranded-in-pool',
   'implausible-deadline',
@@ -37,9 +35,8 @@ const faults: ReadonlySet<string> = new Set([
   'count-missing',
   'awaiting-fencing',
   'unreadable-instant',
-  'over-max-hold',
 ]);
-/** These show that the holder has stopped, unless it is seen to work. */
+/** These suggest that the holder has stopped, unless it is seen to work. */
 const lapses: ReadonlySet<string> = new Set([
   'dead-holder',
   'job-ended',
@@ -50,22 +47,26 @@ const lapses: ReadonlySet<string> = new Set([
 /** These only show that the lock would outlast its holder. */
 const unbounded: ReadonlySet<string> = new Set(['no-ttl', 'implausible-ttl', 'migration-lock']);
 
-export function verdictOf(subject: Subject, nowMs = Date.now()): Verdict {
-  const { lock } = subject;
+export function verdictOf(subject: Subject, nowMs = Date.now()): LockVerdict {
+  const { lock, job } = subject;
   if (subject.hasMoved || (subject.seemsMoved && subject.detail === undefined))
     return { verdict: 'undecided', evidence: 'the holder has changed since the listing' };
   if (subject.rise !== undefined) return { verdict: 'undecided', evidence: subject.rise };
   // Such a record may be application data, which blocks nobody.
   if (subject.marker !== undefined)
     return { verdict: 'undecided', evidence: markerEvidence(subject, nowMs) };
-  const fault = warningIn(lock, faults) ?? queueFault(lock);
-  if (fault !== undefined) return { verdict: 'stuck', evidence: fault };
   const work = signOfWork(subject);
-  if (work !== undefined) return { verdict: 'undecided', evidence: work };
-  const evidence = signOfStop(subject);
-  if (evidence !== undefined) return { verdict: 'stuck', evidence };
-  const { job } = subject;
-  return { verdict: 'undecided', evidence: job ? jobLine(job) : estimatedAge(lock, nowMs) };
+  const proof = proofOf(lock, job, work !== undefined);
+  if (proof !== undefined) return { verdict: 'stuck', evidence: proof };
+  const suspicion =
+    warningIn(lock, faults) ??
+    queueFault(lock) ??
+    (work === undefined ? signOfStop(subject) : undefined);
+  if (suspicion !== undefined) return { verdict: 'suspect', evidence: suspicion };
+  return {
+    verdict: 'undecided',
+    evidence: work ?? (job ? jobLine(job) : estimatedAge(lock, nowMs)),
+  };
 }
 
 function markerEvidence(subject: Subject, nowMs: number): string {
@@ -75,8 +76,7 @@ function markerEvidence(subject: Subject, nowMs: number): string {
 }
 
 function signOfStop(subject: Subject): string | undefined {
-  const { lock, job } = subject;
-  if (job !== undefined && hasJobEnded(job)) return jobLine(job);
+  const { lock } = subject;
   return signOfDeath(subject) ?? warningIn(lock, lapses) ?? idleBlocker(lock) ?? oldAge(lock);
 }
 
@@ -103,7 +103,7 @@ function queueFault(lock: LockSnapshot): string | undefined {
   const waitsForIdle =
     /^(?:idle|sleep)/i.test(root?.state ?? '') &&
     (blocked.at(-1)?.waitedMs ?? 0) >= idleTransactionMs;
-  return waitsForIdle ? warningIn(lock, new Set(['holder-blocked'])) : undefined;
+  return waitsForIdle ? warningIn(lock, new Set(['holder-blocked'])) : selfWaitNote(lock)?.text;
 }
 
 function holderFacts({ lock, detail }: Subject): HolderFacts {
@@ -138,7 +138,7 @@ function idleBlocker(lock: LockSnapshot): string | undefined {
   return idleMs >= limitMs ? `no statement for ${formatDuration(idleMs)}` : undefined;
 }
 
-/** Whether the age that the record states would make the lock stuck, if one clock had measured it. */
+/** Whether the age that the record states would make the lock suspect, if one clock had measured it. */
 export function looksOld(lock: LockSnapshot, nowMs = Date.now()): boolean {
   return (
     oldAge(lock) !== undefined || (outlastsHolder(lock) && statedAgeMs(lock, nowMs) >= oldHoldMs)

@@ -1,8 +1,6 @@
 /** Finds wait-for cycles of any length among the locks of one target, in linear time. Pure. */
 import { valueOf } from '../../base/domain/known.ts';
-import { warning } from '../../locks/model/diagnosis.ts';
-import type { Holder, Waiter } from '../../locks/model/holder.ts';
-import type { Lease } from '../../locks/model/lease.ts';
+import { holdingSessions, sessionOf, warning } from '../../locks/model/diagnosis.ts';
 import type { LockNote, LockSnapshot } from '../../locks/model/lock.ts';
 
 /** A lock points to its holders' sessions, and a session to the locks that it waits for. */
@@ -46,22 +44,6 @@ export function findWaitCycles(
     }
   }
   return notes;
-}
-
-/** The value of a contender's own record is arbitrary, often a host name, so only its lease counts. */
-function sessionOf(
-  { record, owner }: Holder | Waiter,
-  lease: Lease | undefined,
-): string | undefined {
-  if (record === undefined) return lease?.kind === 'ttl' && lease.ttlMs <= 0 ? undefined : owner;
-  if (lease?.kind === 'session') return lease.sessionId;
-  return lease?.kind === 'ttl' ? lease.id : undefined;
-}
-
-function holdingSessions({ holders, lease }: LockSnapshot): ReadonlySet<string> {
-  return new Set(
-    (valueOf(holders) ?? []).flatMap((one) => sessionOf(one, one.lease ?? lease) ?? []),
-  );
 }
 
 function buildGraph(locks: readonly LockSnapshot[]): readonly Vertex[] {

@@ -62,7 +62,7 @@ interface Scene {
 }
 
 interface LockJson {
-  readonly expect: string;
+  readonly expectGrant: string;
   readonly times: Readonly<Record<'held' | 'sinceRenewal' | 'longestWait', TimeBounds | null>>;
   readonly heldForMs: { readonly kind: string };
   readonly liveness?: { readonly verdict: string };
@@ -236,7 +236,7 @@ async function checkInspection(one: Case, lock: HeldLock, holder: LoggedClient):
   const counts = unknownCells[lock.mode];
   for (const [cell, value] of Object.entries(isUnknown))
     counts[cell] = (counts[cell] ?? 0) + Number(value);
-  return shown.expect;
+  return shown.expectGrant;
 }
 
 async function checkRelease(one: Case, lock: HeldLock, token: string): Promise<void> {

@@ -111,7 +111,7 @@ for (const { system, members, readOnly } of deployments) {
     test('the releaser releases locks without ACL denials', async () => {
       for (const name of names) {
         const shown = await run('releaser', 'show', name, '--observe', 'off', '-o', 'json');
-        const expected = /"expect": "([^"]+)"/.exec(shown.stdout)?.[1] ?? '';
+        const expected = /"expectGrant": "([^"]+)"/.exec(shown.stdout)?.[1] ?? '';
         const overrides = ['no-renewal', 'owner-connection', 'not-many'].flatMap((guard) => [
           '--override',
           `${guard}=checked by hand`,

@@ -16,6 +16,8 @@ export interface Column<Row> {
   readonly cutRank?: number;
   /** Where or how to truncate. Default: at the end. */
   readonly cut?: 'middle' | ((text: string, cells: number) => string);
+  /** Replaces `cut`, if the result depends on the other cells of the first page. */
+  readonly cutter?: (page: readonly string[], cells: number) => (text: string) => string;
   /** Allows hiding the column if the minimum widths do not fit. The lowest rank goes first. */
   readonly dropRank?: number;
   /** Hidden if no row has a value in it, even if there is room. */
@@ -36,6 +38,7 @@ export class ColumnLayout<Row> {
   #dropped: readonly string[] = [];
   readonly #fitTo: number | undefined;
   #widths: number[];
+  readonly #cuts: readonly ((text: string) => string)[];
 
   /** `fitTo` is the terminal width. Undefined disables truncation. */
   constructor(columns: readonly Column<Row>[], firstPage: readonly Row[], fitTo?: number) {
@@ -47,6 +50,12 @@ export class ColumnLayout<Row> {
     this.#widths = columns.map(({ title }) => displayWidth(title));
     this.#drop(firstPage);
     this.#widenFor(firstPage);
+    this.#cuts = this.#columns.map((column, at) => {
+      if (!this.#mayCut(at)) return (text) => text;
+      const fit = column.cut === 'middle' ? fitMiddle : (column.cut ?? fitCells);
+      const page = firstPage.map((row) => column.cell(row));
+      return column.cutter?.(page, this.#width(at)) ?? ((text) => fit(text, this.#width(at)));
+    });
   }
 
   /** Titles of the hidden columns. */
@@ -74,8 +83,7 @@ export class ColumnLayout<Row> {
       this.#columns.map((column, at) => {
         const width = this.#width(at);
         const text = column.cell(row);
-        const fit = column.cut === 'middle' ? fitMiddle : (column.cut ?? fitCells);
-        const cell = padCells(this.#mayCut(at) ? fit(text, width) : text, width);
+        const cell = padCells(this.#cuts[at]?.(text) ?? text, width);
         const painted = column.paint === undefined ? cell : column.paint(cell, row);
         return this.#fitTo === undefined ? painted : painted + directionEnd(text);
       }),

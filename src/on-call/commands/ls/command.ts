@@ -23,6 +23,7 @@ Examples:
   fencepost ls --target etcd://a,b,c --target zk://a,b,c -o jsonl | jq -r .name
   FENCEPOST_TARGET=redis://redis.example.com fencepost ls -o wide
   fencepost ls --target redis://redis.example.com --save before.jsonl
+  fencepost ls --target redis://redis.example.com --owner worker-7 --save dead.jsonl
   fencepost ls 'orders:*' --from before.jsonl --state no-ttl
   fencepost ls --target redis://redis.example.com --diff before.jsonl
   fencepost ls --target etcd://a,b,c --explain
@@ -50,6 +51,10 @@ export const registerLs: RegisterCommand = (program, io, setExit) => {
         .argParser(choiceListValue(lockStates)),
     )
     .option(
+      '--owner <word>',
+      'list only locks whose owner, host or application has this whole word',
+    )
+    .option(
       '--stuck',
       'rank the locks, the most likely to be stuck first, with evidence and a suggested command',
     )
@@ -71,7 +76,10 @@ export const registerLs: RegisterCommand = (program, io, setExit) => {
     )
     .option('--rate <n>', 'maximum number of records to read per second', countValue)
     .option('--limit <n>', 'stop after this many locks', countValue)
-    .option('--save <file>', 'also save the listing to this capture file, for --from and --diff')
+    .option(
+      '--save <file>',
+      'also save exactly the listed locks, for --from, --diff and `release --from`',
+    )
     .option('--force', 'allow --save to overwrite an existing file')
     .option('--from <file>', 'list the locks in this capture file instead of querying a server')
     .option(

@@ -72,6 +72,7 @@ function refuseUnfit(options: ListOptions): void {
     (options.save !== undefined && '--save') ||
     (options.stuck === true && '--stuck') ||
     (options.state !== undefined && '--state') ||
+    (options.owner !== undefined && '--owner') ||
     (options.limit !== undefined && '--limit') ||
     (options.pattern !== undefined && '--pattern');
   if (flag === false) return;
@@ -83,18 +84,17 @@ function refuseUnfit(options: ListOptions): void {
 
 async function capturedSides(capture: Capture, fits: Filter): Promise<readonly Side[]> {
   const { targets, takenAt, query } = capture.header;
-  if (query.stuck === true || query.table !== undefined) {
-    const flag = query.stuck === true ? '--stuck' : '--table';
-    throw new UsageError(`--diff cannot compare a capture that was saved with ${flag}`, {
-      code: 'unfit-for-diff',
-      hint: `save a capture without ${flag}`,
-    });
-  }
   const sides = targets.map(({ display, clusterId }): Side => {
     return { target: display, atMs: Date.parse(takenAt), locks: [], clusterId, holes: [] };
   });
   for await (const { target, lock } of capture.locks) {
     if (fits(lock)) sides[targets.indexOf(target)]?.locks.push(lock);
+  }
+  if (query.stuck === true || query.table !== undefined || capture.end()?.isSelection === true) {
+    throw new UsageError('--diff cannot compare a capture that has only selected locks', {
+      code: 'unfit-for-diff',
+      hint: 'save a capture without --stuck, --table, --owner, --state, --limit or a word',
+    });
   }
   for (const { target, holes } of capture.end()?.tallies ?? []) sides[target]?.holes.push(...holes);
   return sides;

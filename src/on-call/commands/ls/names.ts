@@ -5,14 +5,14 @@ import { shellQuote } from '../../../base/platform/terminal/escape.ts';
 import type { ListOptions } from './options.ts';
 
 /**
- * Only a table is searched by word: programs may release what they read, and a capture stores its
- * query. `--max-hold` is a statement about the named locks, and could mark others as stuck.
+ * Only a table is searched by word: programs may release what they read.
+ * `--max-hold` is a statement about the named locks, and could mark others as stuck.
  */
 export function wordSearchFor(
   pattern: string | undefined,
-  { output, save, maxHold }: ListOptions,
+  { output, maxHold }: ListOptions,
 ): WordSearch | undefined {
-  const isForPeople = ['table', 'wide'].includes(output) && (save ?? maxHold) === undefined;
+  const isForPeople = ['table', 'wide'].includes(output) && maxHold === undefined;
   return isForPeople && /^[^*?[]+$/.test(pattern ?? '') ? new WordSearch(pattern ?? '') : undefined;
 }
 

@@ -6,6 +6,7 @@ export interface ListOptions extends TargetOptions {
   readonly pattern?: readonly string[];
   readonly convention?: readonly string[];
   readonly state?: readonly string[];
+  readonly owner?: string;
   readonly stuck?: true;
   readonly verbose?: true;
   readonly table?: string;

@@ -36,6 +36,7 @@ import type { SavedListing, SavedQuery } from './save.ts';
 import { Totals } from './totals.ts';
 import { diagnose } from '../../../locks/model/diagnosis.ts';
 import { isOtherRecord } from '../../../locks/model/lock.ts';
+import { ownerTest } from '../../triage/by-owner.ts';
 import type { StuckListing } from './stuck.ts';
 import { writeNotes } from '../common/fitted-output.ts';
 import { Sightings } from '../../sightings/sightings.ts';
@@ -61,6 +62,12 @@ export async function listLocks(
       hint: 'add --save FILE, or remove --force',
     });
   }
+  // An unset variable must not select every lock.
+  if (options.owner?.trim() === '')
+    throw new UsageError('--owner is empty', {
+      code: 'empty-owner',
+      hint: 'copy a word from the column OWNER',
+    });
   requireStuck('observe', options.observe, options);
   requireStuck('max-hold', options.maxHold, options);
   if (options.diff !== undefined) {
@@ -173,6 +180,7 @@ async function listAll(targets: readonly AnyTarget[], listing: Listing): Promise
       await listEach((target, index) => listMatching(target, index, undefined, around));
       await around.stuck?.print(around);
     }
+    listing.save?.end(around.totals.summary());
     await sink.end(around.totals.summary());
   } finally {
     await sink.flush();
@@ -284,7 +292,8 @@ function queryOf(
     all: options.all ?? false,
     conventions: options.convention,
     ratePerSecond: options.rate,
-    withoutLeases: options.output === 'name' && (options.save ?? options.stuck) === undefined,
+    withoutLeases:
+      options.output === 'name' && (options.save ?? options.stuck ?? options.owner) === undefined,
     withWaiterSessions: options.stuck === true,
     withShortQueues: true,
   };
@@ -317,11 +326,10 @@ async function listNamed(
   index: number,
   around: ListContext,
 ): Promise<number> {
-  const { pattern, save, totals, search } = around;
+  const { pattern, totals, search } = around;
   const found = await listMatching(target, index, pattern, around);
   const below = belowName(pattern);
-  // A capture stores only the original query.
-  if (found > 0 || below === undefined || save !== undefined) return found;
+  if (found > 0 || below === undefined) return found;
   // The search for a single word also finds the names below it, which saves a scan.
   if (search !== undefined && !/[/:]/.test(search.word)) return 0;
   const foundBelow = await listMatching(target, index, below, around);
@@ -342,7 +350,7 @@ async function listMatching(
     {
       ...queryOf(pattern, options, context),
       ...claimQuery(backend, options),
-      withMarkers: stuck !== undefined,
+      withMarkers: stuck !== undefined && options.owner === undefined,
       withDeadHolders: stuck !== undefined,
       isSought: search?.isIn,
     },
@@ -351,21 +359,23 @@ async function listMatching(
   const { tally } = listing;
   const locks = search?.filter(listing, backend, sightings.passed, io.signal) ?? listing.locks;
   const warn = serverWarner(io, progress);
+  const hasOwner = ownerTest(options.owner);
   const take = async (): Promise<void> => {
     for await (const listed of locks) {
       const lock = diagnose(listed);
       warn(lock);
       found += 1;
+      if (!hasOwner(lock)) continue;
+      if (!isOtherRecord(lock)) totals.owners.add(lock);
       if (stuck !== undefined) {
-        if (search !== undefined && isOtherRecord(lock)) stuck.addPossible(lock, index);
-        else stuck.add(lock, index);
+        stuck.add(lock, index, search !== undefined);
         continue;
       }
-      if (save !== undefined) await save.lock(lock, index);
       const recalled = sightings.listed(lock);
       if (options.state?.includes(lock.state) === false) continue;
       if (totals.full()) break;
       totals.count(lock);
+      if (save !== undefined) await save.lock(lock, index);
       await sink.lock({ target: backend.display, context: context?.name, lock: recalled });
     }
     if (tally.server !== undefined) warn({ server: tally.server });

@@ -4,16 +4,12 @@ import type { Backend, ListTally, LockQuery } from '../../../locks/backend.ts';
 import { amount } from '../../../base/domain/amount.ts';
 import type { CapturedTarget, CaptureTally } from '../../../locks/model/capture.ts';
 import { CaptureWriter } from '../../captures/write-capture.ts';
-import {
-  exitCodes,
-  FencepostError,
-  UsageError,
-  type ExitCode,
-} from '../../../base/domain/errors.ts';
+import { exitCodes, FencepostError, type ExitCode } from '../../../base/domain/errors.ts';
 import { unknown } from '../../../base/domain/known.ts';
 import type { LockSnapshot } from '../../../locks/model/lock.ts';
 import type { Io } from '../../../cli/io.ts';
 import { version } from '../../../cli/version.ts';
+import type { ListSummary } from '../../reports/list.ts';
 import type { ListOptions } from './options.ts';
 import { missed } from './totals.ts';
 
@@ -30,7 +26,7 @@ export interface SavedFrom {
 /**
  * Runs `list`, then moves the capture to its final name. A listing that is interrupted or fails
  * entirely leaves no file.
- * @throws {UsageError} `partial-capture`, `capture-exists`, `unwritable-capture`
+ * @throws {UsageError} `capture-exists`, `unwritable-capture`
  */
 export async function saving(
   file: string,
@@ -38,7 +34,6 @@ export async function saving(
   list: (save: SavedListing) => Promise<ExitCode>,
 ): Promise<ExitCode> {
   const { options, query, backends, io } = from;
-  checkWhole(options);
   const writer = await CaptureWriter.create(file, options.force ?? false);
   try {
     const { pattern, lockPatterns, all, conventions } = query;
@@ -62,7 +57,9 @@ export async function saving(
       io.err(`nothing was saved to ${file}\n`);
       return code;
     }
-    await writer.finish(save.tallies);
+    const isSelection =
+      save.isSearch || (options.owner ?? options.state ?? options.limit) !== undefined;
+    await writer.finish({ tallies: save.tallies, ...(isSelection && { isSelection }) });
     const lacking =
       code === exitCodes.ok ? '' : ' (incomplete: a target could not be read in full)';
     io.err(`saved ${amount(save.locks, 'lock')} to ${file}${lacking}\n`);
@@ -81,6 +78,8 @@ export class SavedListing {
   /** The file could not be written, so the remaining targets are skipped. */
   failed = false;
   locks = 0;
+  /** The pattern matched no name, so other locks were listed. */
+  isSearch = false;
   #missed = 0;
 
   constructor(writer: CaptureWriter, backends: readonly Backend[]) {
@@ -102,6 +101,10 @@ export class SavedListing {
     this.#tallies.set(target, { target, read, others, hidden, holes: [...holes, ...outOfReach] });
   }
 
+  end({ search, below }: ListSummary): void {
+    this.isSearch = (search ?? below) !== undefined;
+  }
+
   /** Records a target that could not be read in full. */
   miss(target: number): void {
     this.#missed += 1;
@@ -118,16 +121,6 @@ export class SavedListing {
   get tallies(): readonly CaptureTally[] {
     return [...this.#tallies.values()];
   }
-}
-
-/** Rejects filters: locks omitted from a capture would later be reported as gone. */
-function checkWhole({ state, limit }: ListOptions): void {
-  const flag = state === undefined ? (limit === undefined ? undefined : '--limit') : '--state';
-  if (flag === undefined) return;
-  throw new UsageError(`${flag} cannot be used with --save: the capture would be incomplete`, {
-    code: 'partial-capture',
-    hint: `save without ${flag}, then filter the capture: fencepost ls --from FILE ${flag} …`,
-  });
 }
 
 /** A server that cannot be probed is still listed. */

@@ -1,23 +1,11 @@
 /** `ls --stuck`: buffers a listing, then ranks its locks and prints their fixes. */
-import {
-  isAbandoned,
-  isDisconnected,
-  type StuckCause,
-  needsAttention,
-} from '../../../locks/model/diagnosis.ts';
+import { isDisconnected, type StuckCause, needsAttention } from '../../../locks/model/diagnosis.ts';
 import { type LockSnapshot, isOtherRecord, type LockRef } from '../../../locks/model/lock.ts';
 import { editFlags } from '../../release/edit-flags.ts';
-import {
-  cureOf,
-  fitsBulkRelease,
-  withDetail,
-  withoutRelease,
-  type Cure,
-} from '../../triage/cure.ts';
+import { cureOf, withDetail, withoutRelease, type Cure } from '../../triage/cure.ts';
 import type { Backend, ListTally } from '../../../locks/backend.ts';
 import type { Subject } from '../../triage/observe.ts';
 import { Triage } from '../../triage/triage.ts';
-import { shellQuote } from '../../../base/platform/terminal/escape.ts';
 import {
   cureLines,
   maxPrintedCures,
@@ -41,12 +29,12 @@ import { urlsOfEnvironment } from '../../../cli/chosen-targets.ts';
 import { countExplained, explanationOf } from '../../triage/explanation.ts';
 import { diagnosisOf, verdictOf } from '../../triage/verdict.ts';
 import { hasHoldLimit, isTimed } from '../../triage/max-hold.ts';
-import { summaryLines, type ListedLock, type ListSummary } from '../../reports/list.ts';
+import { ownerLines, summaryLines, type ListedLock, type ListSummary } from '../../reports/list.ts';
 import { linesBelowTable, type RankedTable } from '../../reports/ranked-table.ts';
 import { hasJobEnded } from '../../../locks/model/job.ts';
 import { lockNow } from '../../../locks/model/lock-now.ts';
 import { markerRows, markerSubject, possibleSubject } from '../../triage/marker-rows.ts';
-import { ranked } from '../../triage/ranking.ts';
+import { firstRanked, ranked } from '../../triage/ranking.ts';
 import { unknown } from '../../../base/domain/known.ts';
 import { maxSightings, type Sightings } from '../../sightings/sightings.ts';
 
@@ -57,7 +45,7 @@ interface Source {
   readonly context?: Context | undefined;
 }
 
-type Row = ListedLock & DiagnosedLock & { readonly cure: Cure | undefined };
+type Row = ListedLock & DiagnosedLock;
 
 interface Output {
   readonly sink: ListingSink;
@@ -102,15 +90,18 @@ export class StuckListing {
     });
   }
 
-  add(lock: LockSnapshot, target: number): void {
-    this.#triage.add(lock, target);
+  /** @param isFound a search by word has found the lock */
+  add(lock: LockSnapshot, target: number, isFound: boolean): void {
+    const isSought = isFound || this.#options.owner !== undefined;
+    if (isSought && isOtherRecord(lock)) this.#addPossible(lock, target);
+    this.#triage.add(lock, target, isSought);
     const name = `${target} ${lock.ref.name}`;
     if (lock.state !== 'free' && this.#isShared.size < maxRememberedNames)
       this.#isShared.set(name, this.#isShared.has(name));
   }
 
   /** A record that a word has selected. It may be application data, so it is only ranked. */
-  addPossible(lock: LockSnapshot, target: number): void {
+  #addPossible(lock: LockSnapshot, target: number): void {
     if (lock.state === 'free') return;
     if (this.#markers.length < maxKeptRows || isDisconnected(lock))
       this.#markers.push(possibleSubject(lock, target));
@@ -141,34 +132,42 @@ export class StuckListing {
     const ordered = first.concat(unranked.filter(isSelected));
     this.#remember(ordered);
     const listed = await this.#listSymptoms(ordered, output);
-    const stuck = listed.filter(isStuck);
+    const confirmed = listed.filter((one) => verdictOf(one).verdict !== 'undecided');
+    const proven = confirmed.filter((one) => verdictOf(one).verdict === 'stuck').length;
     // A lock that has changed hands is not stuck.
     const held = ordered.filter(({ hasMoved }) => hasMoved !== true);
-    const ranking = await this.#rowsOf(held.slice(0, this.#rowCount(stuck.length)));
-    const rows = this.#shownRows(ranking, totals.summary());
+    const isSavedTable = this.#isTable && save !== undefined;
+    const count = this.#rowCount(confirmed.length, totals);
+    const ranking = await this.#rowsOf(isSavedTable ? listed : firstRanked(held, count));
+    const rows = isSavedTable ? ranking : this.#shownRows(ranking, totals.summary());
     if (this.#isTable) for (const row of rows) await sink.lock(row);
     const explained = { ...summary.explained };
     for (const subject of ordered) countExplained(explained, subject);
     if (rows.length + summary.checked > 0) this.#table = this.#tableOf(rows, explained);
-    const undecided = rows.filter(({ diagnosis }) => diagnosis.verdict !== 'stuck');
+    const undecided = rows.filter(({ diagnosis }) => diagnosis.verdict === 'undecided');
     const lacksVerdicts = save !== undefined || this.#options.output === 'name';
-    const counts = { ...summary, explained, confirmed: stuck.length };
+    const counts = { ...summary, explained, confirmed: confirmed.length, proven };
     totals.setStuck({ ...counts, ranking: ranking.map(rankedJson) }, [
-      ...(this.#isTable && held.length > rows.length
+      ...(this.#isTable && !isSavedTable && held.length > rows.length
         ? [`the table has the ${rows.length} most suspicious locks; --limit N shows more`]
         : []),
-      ...(this.#isBrief ? [] : await this.#cureLines(stuck, listed)),
+      ...(this.#isBrief
+        ? []
+        : cureLines(await this.#rowsOf(confirmed.slice(0, maxPrintedCures + 1)))),
       ...doubtLines(undecided),
       ...this.#maxHoldHint(undecided),
-      ...(lacksVerdicts && listed.length > stuck.length
-        ? ['--save and -o name include undecided locks; check each holder before a release']
+      ...(lacksVerdicts && listed.length > proven
+        ? [
+            '--save and -o name include locks that are not proven stuck; check each holder before a release',
+          ]
         : []),
     ]);
   }
 
-  /** After `print`: whether a search by word has led to neither a row nor a claim. */
+  /** After `print`: whether a search by word has led to neither a row nor a claim. A capture never gets all locks instead. */
   isFruitless({ search, claims }: ListSummary): boolean {
-    return search !== undefined && (this.#table?.rows ?? 0) + (claims?.possible.length ?? 0) === 0;
+    const leads = (this.#table?.rows ?? 0) + (claims?.possible.length ?? 0);
+    return search !== undefined && leads === 0 && this.#options.save === undefined;
   }
 
   /** An empty listing of the same targets. */
@@ -176,9 +175,9 @@ export class StuckListing {
     return new StuckListing(this.#sources, this.#options, this.#io, this.#sightings);
   }
 
-  /** Whoever searches by a word wants to see the lock, even if it is explained. */
+  /** Whoever searches by a word or an owner wants to see the lock, even if it is explained. */
   #shownRows(ranking: readonly Row[], { search }: ListSummary): readonly Row[] {
-    if (!this.#isBrief || search !== undefined) return ranking;
+    if (!this.#isBrief || (search ?? this.#options.owner) !== undefined) return ranking;
     return ranking.filter(({ explanation }) => explanation === undefined);
   }
 
@@ -205,17 +204,6 @@ export class StuckListing {
     };
   }
 
-  async #cureLines(
-    stuck: readonly Subject[],
-    listed: readonly Subject[],
-  ): Promise<readonly string[]> {
-    const lines = cureLines(await this.#rowsOf(stuck.slice(0, maxPrintedCures + 1)));
-    if (listed.length < 2 || !listed.every(({ lock }) => isAbandoned(lock))) return lines;
-    for (const subject of listed)
-      if (!fitsBulkRelease(subject, (await this.#diagnose(subject)).cure)) return lines;
-    return [...lines, ...this.#bulkCure()];
-  }
-
   /** The lines for stderr, after `print`. */
   notes(summary: ListSummary): readonly string[] {
     const { errIsTerminal, columns } = this.#io;
@@ -231,13 +219,13 @@ export class StuckListing {
     return ['table', 'wide'].includes(this.#options.output);
   }
 
-  /** Programs may release what they read, so other formats and captures get only the locks with a symptom. */
+  /** Programs may release what they read, so other formats and captures get only the locks with a symptom, and those that were sought. */
   async #listSymptoms(
     ordered: readonly Subject[],
     { sink, totals, save }: Output,
   ): Promise<readonly Subject[]> {
     const listed: Subject[] = [];
-    for (const subject of ordered.filter(hasSymptom)) {
+    for (const subject of ordered.filter((one) => hasSymptom(one) || one.isSought === true)) {
       if (totals.full()) break;
       listed.push(subject);
       totals.count(subject.lock);
@@ -247,9 +235,10 @@ export class StuckListing {
     return listed;
   }
 
-  #rowCount(stuck: number): number {
-    const maxRows = this.#isBrief ? maxBriefRows : Infinity;
-    return this.#options.limit ?? Math.min(stuck + maxUndecidedRows, maxRows);
+  #rowCount(confirmed: number, totals: Totals): number {
+    const hints = Math.max(ownerLines(totals.summary()).length, Math.sign(confirmed));
+    const maxRows = this.#isBrief ? maxBriefRows - hints : Infinity;
+    return this.#options.limit ?? Math.min(confirmed + maxUndecidedRows, maxRows);
   }
 
   async #rowsOf(subjects: readonly Subject[]): Promise<readonly Row[]> {
@@ -310,7 +299,6 @@ export class StuckListing {
       job: subject.job,
       explanation: explanationOf(subject),
       similar: similar === 0 ? undefined : similar,
-      cure,
     };
   }
 
@@ -365,23 +353,8 @@ export class StuckListing {
     const urls = options.target ?? urlsOfEnvironment(this.#io) ?? [];
     return targetFlag({ ...options, target: urls.slice(index, index + 1) });
   }
-
-  /** Offered only for the complete listing of one target. */
-  #bulkCure(): readonly string[] {
-    const { save, state, limit } = this.#options;
-    if (this.#sources.length > 1 || (state ?? limit) !== undefined) return [];
-    const words = [shellQuote(save ?? 'FILE'), ...this.#targetFlags(0, 'release'), '--execute'];
-    return [
-      `To release all of them${save === undefined ? ', add --save FILE, then run' : ''}:`,
-      `  fencepost release --from ${words.join(' ')}`,
-    ];
-  }
 }
 
 function hasSymptom({ lock, marker }: Subject): boolean {
   return marker === undefined && needsAttention(lock);
-}
-
-function isStuck(subject: Subject): boolean {
-  return verdictOf(subject).verdict === 'stuck';
 }

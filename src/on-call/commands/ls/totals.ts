@@ -7,9 +7,13 @@ import type { UndescribedTable } from '../../../locks/model/undescribed-table.ts
 import type { ListSummary } from '../../reports/list.ts';
 import { needsAttention } from '../../../locks/model/diagnosis.ts';
 import type { StuckSummary } from '../../reports/stuck.ts';
+import { OwnerCounts } from '../../triage/by-owner.ts';
+import type { ListOptions } from './options.ts';
 import { packageFile } from '../../../base/platform/package-files.ts';
 
 export class Totals {
+  readonly owners = new OwnerCounts();
+  readonly #selection: NonNullable<ListSummary['selection']>;
   readonly #startedMs = performance.now();
   readonly #limit: number;
   readonly #all: boolean;
@@ -39,12 +43,13 @@ export class Totals {
 
   /** @param targets the number of targets queried */
   constructor(
-    options: { readonly limit?: number; readonly all?: boolean },
+    options: Pick<ListOptions, 'limit' | 'all' | 'owner' | 'save'>,
     targets = 1,
     targetFlags: readonly string[] = [],
   ) {
     this.#targetFlags = targetFlags;
     this.#targets = targets;
+    this.#selection = { owner: options.owner, file: options.save };
     this.#limit = options.limit ?? Infinity;
     this.#all = options.all ?? false;
   }
@@ -153,6 +158,8 @@ export class Totals {
       elapsedMs: performance.now() - this.#startedMs,
       limited: this.#limited,
       unread: this.#read === 0 && this.#missed === this.#targets,
+      owners: this.owners.many(),
+      selection: this.#selection,
       below: this.#below,
       search: this.#search,
       wider: this.#wider,

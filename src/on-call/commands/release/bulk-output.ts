@@ -2,7 +2,10 @@
 import { amount } from '../../../base/domain/amount.ts';
 import { formatDuration } from '../../../base/domain/duration.ts';
 import { groupBy } from '../../../base/domain/group-by.ts';
-import type { LockJob } from '../../../locks/model/job.ts';
+import { valueOf } from '../../../base/domain/known.ts';
+import { countOf } from '../../../locks/model/counter.ts';
+import { hasJobEnded, type LockJob } from '../../../locks/model/job.ts';
+import { mayBeData, type LockSnapshot } from '../../../locks/model/lock.ts';
 import type { ReleaseOutcome } from '../../../locks/model/release.ts';
 import type { BulkReport } from '../../release/bulk-execute.ts';
 import type { BulkPlan } from '../../release/bulk-plan.ts';
@@ -10,12 +13,14 @@ import type { ReleaseReport } from '../../release/execute.ts';
 import { blocks, type Guard } from '../../release/guard.ts';
 import type { ReleasePlan } from '../../release/plan.ts';
 import { schemaVersion, toJsonText } from '../../../base/platform/terminal/json.ts';
-import { hang } from '../../../base/platform/terminal/width.ts';
+import { fitMiddle, hang } from '../../../base/platform/terminal/width.ts';
 import { jobJson, jobLine } from '../../reports/job.ts';
-import { effectLines, unverifiedHeading, withGuardName } from '../../reports/release-plan.ts';
+import { effectLines, withGuardName } from '../../reports/release-plan.ts';
+import { workerOf } from '../../reports/owners.ts';
+import { routineGuards } from '../../reports/release-verdict.ts';
+import { fitSections, heightOf } from '../../reports/show-fit.ts';
 import { serverWarnings } from '../../reports/list.ts';
 import type { Io } from '../../../cli/io.ts';
-import { paintFor } from '../../../cli/output.ts';
 import { logWords } from './outcome.ts';
 import { releasedOwner, serverWord } from './output.ts';
 
@@ -31,6 +36,11 @@ export interface BulkRow extends Partial<Pick<ReleaseReport, 'verification' | 'l
 interface BulkView extends Pick<ReleasePlan, 'request' | 'probe' | 'display'> {
   readonly verifyMs: number;
   readonly json: boolean;
+  readonly verbose: boolean;
+  /** By name. */
+  readonly captured: ReadonlyMap<string, LockSnapshot>;
+  /** What the saved listing could not read. */
+  readonly holes: readonly string[];
 }
 
 export function bulkRows(
@@ -95,35 +105,98 @@ function explain({ result, verification }: ReleaseReport): string {
   return 'now' in result ? result.now : (verification?.note ?? 'nothing was deleted');
 }
 
+/** With the command and three prompts, the plan fills a screen of 24 lines. */
+const screenLines = 20;
+const maxOwners = 4;
+
 export async function showBulkPlan(plan: BulkPlan, view: BulkView, io: Io): Promise<void> {
   if (view.json) return io.out(bulkJson(plan, view));
-  const paint = await paintFor(io);
   const rows = bulkRows(plan);
-  const unverified = perGuard(
-    plan.ready.flatMap((one) => one.unverified),
-    ({ text }) => text,
+  const width = io.columns ?? 80;
+  const top = [
+    `Plan for ${serverWord(view)}: ${summaryLine(rows, view)}.`,
+    ...ownerLines(rows, view),
+  ];
+  const doubts = doubtLines(plan, view);
+  const bottom = [...undoLines(plan), nextStep(plan, rows.length, view)];
+  const whole = [...top, ...rows.map((row) => rowLine(row, view)), ...doubts, ...bottom];
+  if (view.verbose || heightOf(whole, width - 4) <= screenLines) return io.out(toText(whole, io));
+  const lines = screenLines - 1 - heightOf([...top, ...bottom], width - 4);
+  const sections = doubts.slice(0, lines).map((line) => [line, [line]] as const);
+  const fitted = fitSections(sections, [], { lines, width: width - 4 }).flatMap(([, own]) =>
+    own.map((line, at) => (at === 0 ? line : `    ${line}`)),
   );
-  const remedies = perGuard(
-    plan.refused.flatMap((one) => one.refusedBy),
-    remedyOf,
-  );
-  const warnings = [
-    ...perGuard(plan.ready.flatMap(doubtfulGuards), ({ text }) => text),
-    ...[...groupBy(plan.ready.flatMap(releaseWarnings), (text) => text)].map(
-      ([text, { length }]) => `  ${amount(length, 'lock')}: ${text}`,
+  const more = doubts.length > lines ? `${amount(doubts.length - lines, 'more warning')} and ` : '';
+  return io.out(toText([...top, ...fitted, `--verbose lists ${more}each lock.`, ...bottom], io));
+}
+
+function ownerLines(rows: readonly BulkRow[], view: BulkView): readonly string[] {
+  const ownerOf = ({ lock }: BulkRow): string => {
+    const { holders } = view.captured.get(lock) ?? {};
+    const [holder] = (holders && valueOf(holders)) ?? [];
+    return (holder && workerOf(holder)) ?? '(no owner named)';
+  };
+  const all = [...groupBy(rows, ownerOf)].sort(([, a], [, b]) => b.length - a.length);
+  const named = all.slice(0, all.length > maxOwners ? maxOwners - 1 : maxOwners);
+  const others = all.slice(named.length).flatMap(([, own]) => own);
+  if (others.length > 0) named.push([amount(all.length - named.length, 'other owner'), others]);
+  return named.map(([owner, own]) => `  ${fitMiddle(owner, 48)}: ${summaryLine(own, view)}`);
+}
+
+/** The most serious first. Each is one line, however many locks it applies to. */
+function doubtLines({ ready, refused, skipped }: BulkPlan, view: BulkView): readonly string[] {
+  const unproven = ready.filter(({ reading }) => !hasJobEnded(reading.job));
+  const perGuard = (
+    label: string,
+    guards: readonly Guard[],
+    describe: (guard: Guard) => string,
+  ): string[] =>
+    [...groupBy(guards, ({ name }) => name).values()].map((same) =>
+      counted(label, same.map(describe)),
+    );
+  const perText = (label: string, texts: readonly string[]): string[] =>
+    [...groupBy(texts, (text) => text.replace(/\S*[\d:/]\S*/g, '')).values()].map((same) =>
+      counted(label, same),
+    );
+  // `--convention` settles the guard, but the listing had this doubt.
+  const isDoubted = ({ detail }: ReleasePlan): boolean =>
+    detail.recognition.forced && mayBeData(view.captured.get(detail.ref.name) ?? detail);
+  const isNotable = ({ name }: Guard): boolean => view.verbose || !routineGuards.includes(name);
+  return [
+    ...perGuard(
+      'REFUSED',
+      refused.flatMap((one) => one.refusedBy),
+      refusalWords,
+    ),
+    ...perText(
+      'REFUSED',
+      skipped.filter(({ outcome }) => outcome === 'refused').map(({ reason }) => reason),
+    ),
+    ...perText(
+      'Warning',
+      unproven.map(() => 'not proven stuck, so the holder may still be running'),
+    ),
+    ...perText(
+      'Warning',
+      ready.filter(isDoubted).map(() => 'may be application data'),
+    ),
+    ...perGuard('Warning', ready.flatMap(doubtfulGuards).filter(isNotable), withGuardName),
+    ...perText(
+      'Warning',
+      ready.flatMap((one) => [...effectLines(one.preview.effects), ...releaseWarnings(one)]),
+    ),
+    ...view.holes.map((gap) => `The saved listing was incomplete: ${gap}`),
+    ...perGuard(
+      'Not verified',
+      ready.flatMap((one) => one.unverified),
+      withGuardName,
     ),
   ];
-  const lines = [
-    ...rows.map((row) => (row.outcome === 'refused' ? paint.bad(rowLine(row)) : rowLine(row))),
-    ...section('Warnings:', warnings),
-    ...new Set(plan.ready.flatMap(({ preview }) => effectLines(preview.effects))),
-    ...undoLines(plan),
-    ...section(paint.warn(unverifiedHeading), unverified),
-    ...section(paint.bad('REFUSED locks are skipped:'), remedies),
-    `Plan for ${serverWord(view)}: ${summaryLine(rows)}.`,
-    nextStep(plan, rows.length, view),
-  ];
-  return io.out(toText(lines, io));
+}
+
+function counted(label: string, texts: readonly string[]): string {
+  const example = new Set(texts).size > 1 ? 'for example, ' : '';
+  return `${label}, ${amount(texts.length, 'lock')}: ${example}${texts[0] ?? ''}`;
 }
 
 function undoLines({ ready }: BulkPlan): readonly string[] {
@@ -133,7 +206,7 @@ function undoLines({ ready }: BulkPlan): readonly string[] {
   );
   return [
     reasons.length === 0
-      ? 'To undo a release, pass its ID from `fencepost log` to `fencepost release --undo`.'
+      ? 'To undo one, pass its ID from `fencepost log` to `release --undo`.'
       : `${amount(reasons.length, 'release')} cannot be undone: ${[...new Set(reasons)].join('; ')}.`,
   ];
 }
@@ -164,7 +237,11 @@ export function showBulkOutcome(
       : `Stopped before verification finished: ${report.stoppedBy.message}. Run the same command again to continue.`;
   return io.tell(
     toText(
-      [...notable.map(rowLine), `Result: ${summaryLine(bulkRows(plan, report))}.`, ending],
+      [
+        ...notable.map((row) => rowLine(row, view)),
+        `Result: ${summaryLine(bulkRows(plan, report), view)}.`,
+        ending,
+      ],
       io,
     ),
   );
@@ -191,22 +268,12 @@ function bulkJson(
   return `${toJsonText(document)}\n`;
 }
 
-function remedyOf({ name, level, text, remedy = text, settledBy }: Guard): string {
-  if (settledBy !== undefined) return `${remedy} (--holder-stopped "…" applies to every lock)`;
-  return level === 'soft' ? `${remedy} (--override ${name}="…" applies to every lock)` : remedy;
-}
-
-/** One line for each guard, however many locks it applies to. */
-function perGuard(guards: readonly Guard[], describe: (guard: Guard) => string): readonly string[] {
-  return [...new Set(guards.map(({ name }) => name))].map((name) => {
-    const texts = guards.filter((guard) => guard.name === name).map(describe);
-    const example = new Set(texts).size > 1 ? 'for example, ' : '';
-    return `  Guard ${name}, ${amount(texts.length, 'lock')}: ${example}${texts[0] ?? ''}`;
-  });
-}
-
-function section(heading: string, lines: readonly string[]): readonly string[] {
-  return lines.length === 0 ? [] : [heading, ...lines];
+/** The flag comes first, because a full screen cuts the end. It applies to every lock. */
+function refusalWords(guard: Guard): string {
+  const { name, level, settledBy, remedy } = guard;
+  const flag = settledBy === undefined ? `--override ${name}="…"` : '--holder-stopped "…"';
+  const needs = level === 'soft' && name !== 'format-recognised' ? `requires ${flag}: ` : '';
+  return [needs + withGuardName(guard), remedy ?? []].flat().join('; ');
 }
 
 function countOutcomes(rows: readonly BulkRow[]): Readonly<Record<string, number>> {
@@ -215,14 +282,23 @@ function countOutcomes(rows: readonly BulkRow[]): Readonly<Record<string, number
   return counts;
 }
 
-function summaryLine(rows: readonly BulkRow[]): string {
-  const counts = Object.entries(countOutcomes(rows));
-  return counts.map(([outcome, count]) => `${count} ${outcome}`).join(', ') || 'no locks';
+function summaryLine(rows: readonly BulkRow[], view: BulkView): string {
+  const counts = [...groupBy(rows, (row) => outcomeWord(row, view))];
+  return counts.map(([outcome, { length }]) => `${length} ${outcome}`).join(', ') || 'no locks';
 }
 
-function rowLine({ lock, outcome, reason, job }: BulkRow): string {
+/** Its callers change a count too, so a new value shows no new holder. */
+function outcomeWord({ lock, outcome }: BulkRow, { captured }: BulkView): string {
+  const before = captured.get(lock);
+  return outcome === 'changed-hands' && before && countOf(before) !== undefined
+    ? 'value-changed'
+    : outcome;
+}
+
+function rowLine(row: BulkRow, view: BulkView): string {
+  const { lock, outcome, reason, job } = row;
   const details = job === undefined ? reason : `${jobLine(job)}; ${reason}`;
-  return `${outcome.padEnd(13)}  ${lock}${outcome === 'already-gone' ? '' : `  ${details}`}`;
+  return `${outcomeWord(row, view).padEnd(13)}  ${lock}${outcome === 'already-gone' ? '' : `  ${details}`}`;
 }
 
 function toText(lines: readonly string[], { columns }: Io): string {

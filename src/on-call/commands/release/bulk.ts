@@ -5,7 +5,7 @@ import { locksOfTarget } from '../../captures/locks-of-target.ts';
 import { openCapture } from '../../captures/read-capture.ts';
 import { executeBulkRelease } from '../../release/bulk-execute.ts';
 import { planBulkRelease, type BulkPlan } from '../../release/bulk-plan.ts';
-import { clusterIdOf, type PlanRequest } from '../../release/plan.ts';
+import { clusterIdOf, type PlanRequest, type ReleasePlan } from '../../release/plan.ts';
 import type { Io } from '../../../cli/io.ts';
 import { withProgress } from '../../../cli/output.ts';
 import { askLine } from '../../../cli/prompts.ts';
@@ -15,7 +15,13 @@ import { bulkRows, showBulkOutcome, showBulkPlan, type BulkRow } from './bulk-ou
 import type { ReleaseCommandOptions } from './options.ts';
 import { askMissingReason, withReason } from './reason.ts';
 import { executeOptions, toRequest, underContext } from './request.ts';
-import { holderNotConfirmed, isYes, withHolderStopped } from './questions.ts';
+import {
+  confirmed,
+  holderNotConfirmed,
+  isQuestion,
+  isYes,
+  withHolderStopped,
+} from './questions.ts';
 import { readRecordedHolds } from '../../release/recorded-holds.ts';
 
 /** The target comes from the options. An address in the file is never connected to. */
@@ -53,9 +59,10 @@ export async function runBulkRelease(
       io.err(`fencepost: the capture has several targets; this plan covers only ${display}\n`);
     checkConfirmOption(locks.length, options, io);
     const log = await openAuditLog(options, io);
-    let plan = await withProgress('reading the locks', io, (onProgress) =>
+    const strict = await withProgress('reading the locks', io, (onProgress) =>
       planBulkRelease(locks, { backend, probe, memory: log, signal, requestFor, onProgress }),
     );
+    let plan = withAnswers(strict, askedGuards);
     const how = executeOptions(request, options);
     const view = {
       request,
@@ -63,11 +70,14 @@ export async function runBulkRelease(
       display,
       verifyMs: how.verifyMs,
       json: options.output === 'json',
+      verbose: options.verbose === true,
+      captured: new Map(locks.map((lock) => [lock.ref.name, lock])),
+      holes: capture.end()?.tallies.flatMap(({ holes }) => holes) ?? [],
     };
     const executing = request.execute && plan.ready.length > 0;
     if (!executing || !view.json) await showBulkPlan(plan, view, io);
     if (!executing) return exitCodeOf(bulkRows(plan));
-    if (mustType(request, options, io)) plan = await confirmTyped(plan, io);
+    if (mustType(request, options, io)) plan = await confirmTyped(strict, io);
     const report = await withProgress('releasing', io, (onProgress) =>
       executeBulkRelease(plan.ready, { ...how, backend, log, signal, onProgress }),
     );
@@ -91,11 +101,38 @@ function checkConfirmOption(
     );
 }
 
-async function confirmTyped(plan: BulkPlan, io: Io): Promise<BulkPlan> {
+/** A worker's name, as the value of a plain key, raises these doubts about each of its locks. */
+const askedGuards: readonly string[] = ['owner-distinct', 'format-recognised'];
+
+/** The plan as it is if the operator's answers on a terminal settle these guards. */
+function withAnswers(plan: BulkPlan, names: readonly string[]): BulkPlan {
+  const isSettled = (one: ReleasePlan): boolean =>
+    one.refusedBy.every((guard) => names.includes(guard.name) && isQuestion(guard, one));
+  const settled = plan.refused.filter(isSettled).map((one) => {
+    const answers = one.refusedBy.map(({ name }) => [name, confirmed] as const);
+    const overrides = new Map([...one.request.overrides, ...answers]);
+    return { ...one, request: { ...one.request, overrides }, refusedBy: [] };
+  });
+  return {
+    ...plan,
+    ready: [...plan.ready, ...settled],
+    refused: plan.refused.filter((one) => !isSettled(one)),
+  };
+}
+
+/** Records that the operator does not call locks are skipped. The question about the holders covers their names. */
+async function confirmTyped(strict: BulkPlan, io: Io): Promise<BulkPlan> {
+  const [all, sure] = [withAnswers(strict, askedGuards), withAnswers(strict, ['owner-distinct'])];
+  const doubtful = all.ready.length - sure.ready.length;
+  const aboutData = `Is each doubtful record (${doubtful}) a lock, and not application data? [y/N] `;
+  const plan = doubtful > 0 && isYes(await askLine(aboutData, io)) ? all : sure;
+  if (plan.ready.length === 0) return plan;
   const count = String(plan.ready.length);
-  const undecided = plan.ready.filter(({ unanswered }) => unanswered.length > 0).length;
-  const question = `Have you checked that each holder has stopped (${undecided} undecided)? [y/N] `;
-  if (undecided > 0 && !isYes(await askLine(question, io))) throw holderNotConfirmed();
+  const isAsked =
+    plan.ready.length > strict.ready.length ||
+    plan.ready.some(({ unanswered }) => unanswered.length > 0);
+  const question = 'Have you checked that each holder has stopped? [y/N] ';
+  if (isAsked && !isYes(await askLine(question, io))) throw holderNotConfirmed();
   const reason = await askMissingReason(plan.ready, io);
   const typed = await askLine(`Type the number of locks to release (${count}): `, io);
   if (typed.trim() !== count)

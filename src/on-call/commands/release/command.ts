@@ -23,10 +23,10 @@ Examples:
   fencepost release report:eod --expect r1.5be2c07d@mxk3q1ab.n \\
     --confirm report:eod --holder-stopped "pod batch-7 is gone" --execute
 
-If fencepost cannot tell whether the holder has stopped, you must say so: answer
-y on a terminal, or pass --holder-stopped. The lease is still observed. Evidence
-against the release, such as a renewal, requires --override. Scripts and
-production contexts require --expect. Scripts also require --confirm.
+On a terminal, fencepost asks whether the holder has stopped or, if it is alive,
+why it must lose the lock. A script passes --holder-stopped, or --override for
+evidence such as a renewal. Scripts and production contexts require --expect.
+Scripts also require --confirm.
 
 Exit codes: 0 released, or the plan can be executed; 3 outcome unknown, or the
 old holder came back; 5 refused; 6 the lock changed hands or was already gone.`;
@@ -90,7 +90,7 @@ function addReleaseOptions(command: Command): void {
         'holderStopped',
       ]),
     )
-    .option('--verbose', 'print every warning and step of the plan')
+    .option('--verbose', 'print every warning, step and lock of the plan')
     .option('--expect <token>', 'release only the grant for which `show` printed this token')
     .option(
       '--confirm <name>',

@@ -17,8 +17,4 @@ export interface ReleaseCommandOptions extends ActOptions {
   readonly undo?: string;
   readonly verbose?: true;
   readonly waitExpiry?: true;
-  /** The caller prompts for overrides after a refusal. */
-  readonly asksForOverrides?: true;
-  /** Prompts for a missing reason after the plan is shown. Returns undefined for no reason. */
-  readonly askReason?: () => Promise<string | undefined>;
 }

@@ -15,7 +15,7 @@ import { jobJson } from '../../reports/job.ts';
 import { ownerWord } from '../../reports/owners.ts';
 import { briefPlanLines, type BriefPlan } from '../../reports/release-brief.ts';
 import { planLines, type ShownGuard } from '../../reports/release-plan.ts';
-import { isSignOfLife, lifeGuards } from '../../reports/release-verdict.ts';
+import { isSignOfLife } from '../../reports/release-verdict.ts';
 import type { Io } from '../../../cli/io.ts';
 import {
   aboutLock,
@@ -27,7 +27,7 @@ import {
 import { paintFor, asLines } from '../../../cli/output.ts';
 import type { ActOptions } from '../common/release-consent.ts';
 import type { ReleaseCommandOptions } from './options.ts';
-import { canAsk } from './questions.ts';
+import { canAsk, guardsOfLiveHolder, isQuestion } from './questions.ts';
 import { commandArgument } from '../../../cli/output-redactor.ts';
 import { targetFlag } from '../../../cli/target-options.ts';
 import { timeSentences, timesJson } from '../../reports/times.ts';
@@ -43,13 +43,13 @@ export async function showPlan(
     sample: plan.sample,
     additions: additions(plan),
     job: plan.reading.job,
-    alsoNeeded: alsoNeeded(plan),
+    alsoNeeded: guardsOfLiveHolder(plan).filter((one) => !plan.refusedBy.includes(one)),
     lock: plan.detail.ref.name,
     executing: plan.request.execute,
     server: serverWord(plan, isBrief),
     holders: releasedOwner(plan, isBrief),
     deletes: [...plan.preview.deletes, ...successorRecords(plan)],
-    asks: canAsk(plan, options),
+    asks: canAsk(plan),
     replaces: plan.request.holdMs !== undefined,
     endsSession: plan.preview.endsSession === true,
     evidence: evidenceLine(plan),
@@ -57,7 +57,7 @@ export async function showPlan(
     chain: plan.detail.chain,
     unverified: plan.unverified,
     doubt: doubtLine(plan),
-    needsStatement: plan.unanswered.length > 0,
+    needsStatement: plan.unanswered.length > 0 && !plan.refusedBy.some(isSignOfLife),
     afterwards: plan.preview.afterwards,
     wakes: plan.preview.wakes,
     atomicity: plan.preview.atomicity,
@@ -168,24 +168,6 @@ function withCommand(guard: Guard, plan: ReleasePlan, options: ReleaseCommandOpt
   return { ...guard, remedy: 'to wait for the expiry instead:', command };
 }
 
-/**
- * Both guards see the activity of a running session, but not at every moment. The one that missed
- * it would object to the next command.
- */
-function nextToObject({ detail, guards, refusedBy, request }: ReleasePlan): readonly Guard[] {
-  if (detail.lease.kind !== 'session' || !refusedBy.some(isSignOfLife)) return [];
-  return guards.filter(({ name }) => lifeGuards.includes(name) && !request.overrides.has(name));
-}
-
-/** The guards that do not refuse this plan, but that the command for a working holder must override. */
-function alsoNeeded(plan: ReleasePlan): readonly Guard[] {
-  const { refusedBy, unanswered } = plan;
-  if (!refusedBy.some(isSignOfLife)) return [];
-  return [...new Set([...unanswered, ...nextToObject(plan)])].filter(
-    (one) => !refusedBy.includes(one),
-  );
-}
-
 /** Repeats the given reasons, with a `…` placeholder for each one that a refused plan lacks. */
 export function reasonFlags(
   { request, refusedBy }: Pick<ReleasePlan, 'request' | 'refusedBy'>,
@@ -215,15 +197,13 @@ export function reasonFlags(
 /** Returns the command that executes this plan, bound to its grant. Missing reasons are `…`. */
 function nextCommand(plan: ReleasePlan, options: ReleaseCommandOptions): string {
   const { request, detail } = plan;
-  // The remedy for a doubtful format is to name the convention, so it gets no override.
-  const refusedBy = plan.refusedBy.filter((guard) => guard.name !== 'format-recognised');
-  const named = refusedBy.length < plan.refusedBy.length && {
+  const named = plan.refusedBy.some(({ name }) => name === 'format-recognised') && {
     convention: detail.recognition.convention,
   };
   return releaseCommand(detail, { ...options, ...named }, [
     ...expectFlag(plan.expectValue),
     ...editFlags(nextEdit(plan), (pair, at) => commandArgument(pair, `SET_${at + 1}`)),
-    ...reasonFlags(plan, [...new Set([...refusedBy, ...plan.unanswered, ...nextToObject(plan)])]),
+    ...reasonFlags(canAsk(plan) ? { request, refusedBy: [] } : plan, needingOverride(plan)),
     ...observeFlag(options, plan),
     ...(request.holdMs === undefined ? [] : ['--hold', exactDuration(request.holdMs)]),
     ...((plan.preview.endsSession ?? request.endSession) ? ['--end-session'] : []),
@@ -236,6 +216,18 @@ function nextCommand(plan: ReleasePlan, options: ReleaseCommandOptions): string 
     '--execute',
     ...(request.interactive ? [] : confirmFlag(detail.ref.name)),
   ]);
+}
+
+/** A doubtful format needs its convention instead, and a terminal asks about most guards. */
+function needingOverride(plan: ReleasePlan): readonly Guard[] {
+  const live = guardsOfLiveHolder(plan);
+  const isAsked = (guard: Guard): boolean =>
+    plan.refusedBy.includes(guard)
+      ? isQuestion(guard, plan)
+      : live.length > 0 && plan.request.dialogue === true;
+  return [...new Set([...plan.refusedBy, ...plan.unanswered, ...live])].filter(
+    (guard) => guard.name !== 'format-recognised' && !isAsked(guard),
+  );
 }
 
 /** Instead of an override of `row-state`, the next command has the values that are missing. */
@@ -279,7 +271,6 @@ export function planJson(plan: ReleasePlan): object {
     production: plan.request.production !== undefined,
     server: plan.probe.server,
     clusterId: plan.probe.clusterId,
-    expect: plan.detail.identity?.expect,
     expectGrant: plan.expectValue,
     holder: plan.detail.ref.holder,
     holders: plan.detail.holders,

@@ -4,10 +4,11 @@ import type { Guard } from '../../release/guard.ts';
 import { renewalDueInMs } from '../../release/guards/owner.ts';
 import type { ReleasePlan } from '../../release/plan.ts';
 import { mayNameLock } from '../../release/possible-lock.ts';
+import { isSignOfLife, lifeGuards } from '../../reports/release-verdict.ts';
+import { askReason } from './reason.ts';
 import { writeNotes } from '../common/fitted-output.ts';
 import type { Io } from '../../../cli/io.ts';
 import { askLine } from '../../../cli/prompts.ts';
-import type { ReleaseCommandOptions } from './options.ts';
 import { formatDuration } from '../../../base/domain/duration.ts';
 import { GuardRefused } from '../../../base/domain/errors.ts';
 import { valueOf } from '../../../base/domain/known.ts';
@@ -26,17 +27,75 @@ const decisions: readonly string[] = [
 ];
 
 /** Whether the operator's answers can settle every refusal of the plan. */
-export function canAsk(
-  { request, refusedBy, preview, detail }: ReleasePlan,
-  { asksForOverrides }: ReleaseCommandOptions,
-): boolean {
+export function canAsk(plan: ReleasePlan): boolean {
+  return plan.request.dialogue === true && plan.refusedBy.every((one) => isQuestion(one, plan));
+}
+
+/** Whether `--execute` asks about this guard, so that it needs no override. */
+export function isQuestion(guard: Guard, { request, preview, detail }: ReleasePlan): boolean {
   // A failover has a safe alternative, so it takes an override and not only a keystroke.
-  if (asksForOverrides || preview.effects?.some(({ kind }) => kind === 'failover')) return false;
-  const isQuestion = (guard: Guard): boolean =>
-    decisions.includes(guard.name) ||
+  if (request.dialogue !== true || preview.effects?.some(({ kind }) => kind === 'failover'))
+    return false;
+  return (
+    [...decisions, 'reason-given'].includes(guard.name) ||
+    (isSignOfLife(guard) && guard.level === 'soft') ||
     (guard.state === 'unknown' && guard.name !== 'no-renewal') ||
-    (isFormatDoubt(guard) && mayNameLock(detail.ref.name));
-  return request.dialogue === true && request.execute && refusedBy.every(isQuestion);
+    (isFormatDoubt(guard) && mayNameLock(detail.ref.name))
+  );
+}
+
+/** The guards that an override for a working holder must cover. A session's activity can show in either of two. */
+export function guardsOfLiveHolder({
+  detail,
+  guards,
+  refusedBy,
+  unanswered,
+  request,
+}: ReleasePlan): readonly Guard[] {
+  if (!refusedBy.some(isSignOfLife)) return [];
+  const next = guards.filter(
+    ({ name }) =>
+      detail.lease.kind === 'session' && lifeGuards.includes(name) && !request.overrides.has(name),
+  );
+  return [...new Set([...refusedBy, ...unanswered, ...next])];
+}
+
+/**
+ * The one question about a holder that is alive. Its answer overrides every guard that the plan
+ * has shown, except those about data.
+ * @throws {GuardRefused} without a reason
+ */
+export async function askAboutLiveHolder(plan: ReleasePlan, io: Io): Promise<ReleasePlan> {
+  const { request, preview, expectValue } = plan;
+  const act =
+    preview.endsSession === true ? 'ends its session, but not its process' : 'does not stop it';
+  writeNotes(
+    [
+      `The holder is alive, and a release ${act}. Unless it is wedged, two clients will work at once.`,
+    ],
+    io,
+  );
+  // The evidence has contradicted a statement that the holder has stopped.
+  const given = request.reason === request.holderStopped ? undefined : request.reason;
+  const reason =
+    given ?? (await askReason(io, 'Why must it lose the lock? (logged; Enter cancels): '));
+  if (reason === undefined) throw holderNotConfirmed();
+  const refusedBy = plan.refusedBy.filter(({ name }) => name === 'side-effects');
+  const covered = guardsOfLiveHolder(plan).filter(
+    (one) => one.level === 'soft' && !refusedBy.includes(one),
+  );
+  const answers = {
+    reason,
+    overrides: new Map([
+      ...request.overrides,
+      ...covered.map(({ name }) => [name, reason] as const),
+    ]),
+    holderStopped: undefined,
+    endSession: request.endSession || preview.endsSession === true,
+    // This value allows for the renewals that the plan has shown.
+    expect: expectValue,
+  };
+  return { ...plan, request: { ...request, ...answers }, refusedBy, unanswered: [] };
 }
 
 function isFormatDoubt({ name, level }: Guard): boolean {
@@ -78,7 +137,7 @@ function shownValue({ ref, holders }: LockDetail): string {
 export async function askQuestions(plan: ReleasePlan, io: Io): Promise<ReleasePlan> {
   const overrides = new Map(plan.request.overrides);
   let { endSession } = plan.request;
-  for (const guard of plan.refusedBy) {
+  for (const guard of plan.refusedBy.filter(({ name }) => name !== 'reason-given')) {
     const isSession = guard.name === 'end-session';
     if (!isSession) writeNotes([`${guard.name}: ${guard.remedy ?? guard.text}.`], io);
     const question = isSession ? 'End the session?' : 'Continue?';
@@ -89,7 +148,7 @@ export async function askQuestions(plan: ReleasePlan, io: Io): Promise<ReleasePl
   return { ...plan, request: { ...plan.request, overrides, endSession }, refusedBy: [] };
 }
 
-const confirmed = 'confirmed at the prompt';
+export const confirmed = 'confirmed at the prompt';
 
 export function isYes(answer: string): boolean {
   return /^y(?:es)?$/i.test(answer.trim());

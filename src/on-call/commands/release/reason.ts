@@ -5,18 +5,19 @@ import type { Io } from '../../../cli/io.ts';
 import { askLine } from '../../../cli/prompts.ts';
 import { givenReason } from '../common/release-consent.ts';
 
-/** Unverified guards require a reason. @throws {GuardRefused} `no-reason` */
+/** Unverified guards and production contexts require a reason. @throws {GuardRefused} `no-reason` */
 export async function askMissingReason(
   plans: readonly ReleasePlan[],
   io: Io,
 ): Promise<string | undefined> {
   const missing = plans.some(
-    ({ request, unverified }) => request.reason === undefined && unverified.length > 0,
+    ({ request, unverified }) =>
+      request.reason === undefined && (unverified.length > 0 || request.production !== undefined),
   );
   if (!missing) return undefined;
   const reason = await askReason(io);
   if (reason !== undefined) return reason;
-  throw new GuardRefused('a reason is required, because the holder may still be running', {
+  throw new GuardRefused('a reason is required', {
     code: 'no-reason',
     hint: 'nothing was deleted; enter a ticket, or what you checked',
   });
@@ -35,6 +36,9 @@ export function withReason(plan: ReleasePlan, reason: string | undefined): Relea
   return reason === undefined ? plan : { ...plan, request: { ...plan.request, reason } };
 }
 
-export async function askReason(io: Io): Promise<string | undefined> {
-  return givenReason(await askLine('Reason (recorded in the release log): ', io));
+export async function askReason(
+  io: Io,
+  question = 'Reason (recorded in the release log): ',
+): Promise<string | undefined> {
+  return givenReason(await askLine(question, io));
 }

@@ -29,23 +29,24 @@ export function underContext(
   requested: RequestedRelease,
   { context }: ChosenTarget,
   rules: ContextRules,
-  { confirm, output }: ReleaseCommandOptions,
+  { confirm, output, from }: ReleaseCommandOptions,
 ): PlanRequest {
   // With --confirm or JSON output, the user does not read the plan before the release.
   const planIsRead = requested.interactive && confirm === undefined && output === 'text';
   return {
     ...requested,
     ...rules,
-    dialogue: planIsRead && rules.production === undefined,
+    dialogue: planIsRead && (rules.production === undefined || from === undefined),
     fenceFloor: requested.fenceFloor ?? fenceKeyOf(requested.ref.name, context?.fenceKeys ?? []),
   };
 }
 
 export function executeOptions(
-  { dialogue }: PlanRequest,
+  { dialogue, production }: PlanRequest,
   { timeout, verify }: ReleaseCommandOptions,
 ): ExecuteOptions {
-  const verifyMs = verify ?? (dialogue === true ? dialogueVerifyMs : defaultVerifyMs);
+  const verifyMs =
+    verify ?? (dialogue === true && production === undefined ? dialogueVerifyMs : defaultVerifyMs);
   return { operator: operator(), timeoutMs: timeout, verifyMs, notifyMs };
 }
 

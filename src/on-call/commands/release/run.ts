@@ -14,7 +14,6 @@ import { namedLock } from '../common/lock-name.ts';
 import { withProgress } from '../../../cli/output.ts';
 import {
   contextRules,
-  givenReason,
   mustType,
   openAuditLog,
   refusePattern,
@@ -25,7 +24,14 @@ import { withTarget } from '../../../cli/target-options.ts';
 import type { ReleaseCommandOptions } from './options.ts';
 import { showOutcome } from './outcome.ts';
 import { planJson, showPlan } from './output.ts';
-import { askQuestions, canAsk, askAboutHolder, askWhetherLock } from './questions.ts';
+import { isSignOfLife } from '../../reports/release-verdict.ts';
+import {
+  askQuestions,
+  canAsk,
+  askAboutHolder,
+  askAboutLiveHolder,
+  askWhetherLock,
+} from './questions.ts';
 import { askMissingReason, askOptionalReason, withReason } from './reason.ts';
 import { executeOptions, toRequest, underContext } from './request.ts';
 import { lockNow } from '../../../locks/model/lock-now.ts';
@@ -82,7 +88,7 @@ async function carryOut(
   options: ReleaseCommandOptions,
   io: Io,
 ): Promise<ExitCode> {
-  if (options.execute !== true || (plan.refusedBy.length > 0 && !canAsk(plan, options)))
+  if (options.execute !== true || (plan.refusedBy.length > 0 && !canAsk(plan)))
     return showPlanOnly(plan, options, io);
   if (!mustType(plan.request, options, io)) {
     // No plan is shown here, and no guard can see every risk of ending a session.
@@ -91,13 +97,17 @@ async function carryOut(
     return execute(backend, plan, log, options, io);
   }
   if (options.output !== 'json') await showPlan(plan, options, io);
+  if (plan.refusedBy.some(isSignOfLife)) {
+    const overruled = await askAboutLiveHolder(await askWhetherLock(plan, io), io);
+    return execute(backend, await confirmTyped(overruled, options, io), log, options, io);
+  }
   const answered = await askWhileWatching(backend, plan, log, options, io);
   if ('watchMs' in answered) {
     const next = await watchLonger(backend, plan, answered.watchMs, log, io);
     return next === undefined ? exitCodes.ok : carryOut(backend, next, log, options, io);
   }
   return isRefusedByWatch(answered)
-    ? showPlanOnly(answered, options, io)
+    ? carryOut(backend, answered, log, options, io)
     : execute(backend, answered, log, options, io);
 }
 
@@ -201,7 +211,7 @@ async function showPlanOnly(
 ): Promise<ExitCode> {
   if (options.output === 'json') await io.out(`${toJsonText(planJson(plan))}\n`);
   else await showPlan(plan, options, io);
-  return plan.refusedBy.length > 0 ? exitCodes.refused : exitCodes.ok;
+  return plan.refusedBy.length > 0 && !canAsk(plan) ? exitCodes.refused : exitCodes.ok;
 }
 
 async function execute(
@@ -229,10 +239,7 @@ async function confirmTyped(
   io: Io,
 ): Promise<ReleasePlan> {
   const answered = await askQuestions(plan, io);
-  const reason =
-    givenReason(await options.askReason?.()) ??
-    (await askMissingReason([plan], io)) ??
-    (options.asksForOverrides ? undefined : await askOptionalReason(plan, io));
+  const reason = (await askMissingReason([plan], io)) ?? (await askOptionalReason(plan, io));
   await typeName(
     plan.detail.ref.name,
     { act: 'release', undone: 'nothing was deleted' },

@@ -1,5 +1,5 @@
 /** Shows or releases one lock from the live screen, with the same guards as `release`. */
-import { exitCodes, FencepostError, Interrupted } from '../../../base/domain/errors.ts';
+import { FencepostError, Interrupted } from '../../../base/domain/errors.ts';
 import type { LockSnapshot } from '../../../locks/model/lock.ts';
 import { urlsOfEnvironment } from '../../../cli/chosen-targets.ts';
 import { reportError } from '../../../cli/exit.ts';
@@ -7,7 +7,7 @@ import { terminalSize } from '../../../cli/full-screen.ts';
 import type { Io } from '../../../cli/io.ts';
 import { paintFor } from '../../../cli/output.ts';
 import { clearTerminal, showPages } from '../common/pages.ts';
-import { askKey, askLine } from '../../../cli/prompts.ts';
+import { askKey } from '../../../cli/prompts.ts';
 import { ownerWord } from '../../reports/owners.ts';
 import type { TargetOptions } from '../../../cli/target-options.ts';
 import type { ShowOptions } from '../show/run.ts';
@@ -44,7 +44,7 @@ export async function showOne(lock: LockSnapshot, target: number, place: ViewPla
   });
 }
 
-/** Releases the grant on the screen. Shows the plan, then prompts for a reason and the name. */
+/** Releases the grant on the screen. It asks the same questions as `release`. */
 export async function releaseOne(
   lock: LockSnapshot,
   target: number,
@@ -59,35 +59,8 @@ export async function releaseOne(
     await io.out(
       `${paint.heading(releaseHeading(lock, target, place))}\nTo cancel without deleting anything, press Ctrl-C or Esc.\n\n`,
     );
-    let reason: string | undefined;
-    const askReason = async (): Promise<string | undefined> => {
-      reason = (await askLine('Reason for the release (logged; Enter to skip): ', io)).trim();
-      return reason === '' ? undefined : reason;
-    };
-    const override: string[] = [];
-    for (;;) {
-      const code = await runRelease(
-        lock.ref.name,
-        {
-          ...sameTarget(target, place),
-          ...expect,
-          ...(reason === undefined ? { askReason } : reason === '' ? {} : { reason }),
-          override,
-          execute: true,
-          asksForOverrides: true,
-          observe: 'auto',
-          output: 'text',
-        },
-        io,
-      );
-      if (code !== exitCodes.refused) break;
-      // In production, the refusal may be due only to a missing reason.
-      const explained = reason === undefined && (await askReason()) !== undefined;
-      const question = 'Safety check to override (NAME=REASON; Enter to skip): ';
-      const overruled = (await askLine(question, io)).trim();
-      if (overruled !== '') override.push(overruled);
-      else if (!explained) break;
-    }
+    const options = { ...sameTarget(target, place), ...expect, output: 'text' };
+    await runRelease(lock.ref.name, { ...options, execute: true, observe: 'auto' }, io);
     await askKey(`\n${goesBack}`, io);
   });
 }

@@ -172,7 +172,10 @@ function silenceGuard(detail: LockDetail, sample: RenewalSample): Guard {
   return { ...base, ...undecided, remedy: `${observe}, or ${undecided.remedy}` };
 }
 
-/** Covers all evidence of a live owner other than renewals and its job, which have their own guards. */
+/**
+ * Covers all evidence of a live owner other than renewals and its job, which have their own guards.
+ * Only proof passes it: a holder that has lost its connection may still be working.
+ */
 export function ownerGone({ detail, sample }: Pick<GuardInput, 'detail' | 'sample'>): Guard {
   const base = { name: 'owner-connection', level: 'soft' } as const;
   const relevant = evidenceAfter(detail, sample).filter(
@@ -187,7 +190,7 @@ export function ownerGone({ detail, sample }: Pick<GuardInput, 'detail' | 'sampl
       remedy: 'check the holder’s process: it may be working, or it may be stuck',
     };
   }
-  const dead = relevant.find((item) => item.points === 'dead' || item.points === 'likely-dead');
+  const dead = relevant.find((item) => item.points === 'dead');
   if (dead !== undefined) return { ...base, state: 'ok', text: sentence(dead) };
   const text =
     relevant.map(sentence).join('; ') || 'the server does not report the holder’s connection';

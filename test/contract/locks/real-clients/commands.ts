@@ -93,7 +93,7 @@ export function useCommands(lab: LabHandle): Commands {
     history: (name) => lines('history', name),
     async forceRelease(name, ...flags) {
       const command = ['release', name, '--observe', 'off', ...flags];
-      const { expect: token = '', refusedBy = [] } = await run(...command);
+      const { expectGrant: token = '', refusedBy = [] } = await run(...command);
       const overrides = refusedBy
         .filter((guard) => guard !== 'same-grant')
         .map((guard) => `--override=${guard}=its owner was asked`);

@@ -20,7 +20,7 @@ import { testOptions } from '../../systems/redis/redis-seeder.ts';
 import { parseTarget, openBackend } from '../../../../src/systems/registry.ts';
 
 const planSchema = z.looseObject({
-  expect: z.string(),
+  expectGrant: z.string(),
   refusedBy: z.array(z.string()),
   preview: z.looseObject({
     deletes: z.array(z.looseObject({ record: z.string() })),

@@ -15,7 +15,7 @@ import { shellQuote } from '../../../../src/base/platform/terminal/escape.ts';
 vi.mock('../../../../src/cli/prompts.ts', () => ({
   askLine: (question: string, { env }: Io) => {
     if (/\[y\/n\] $/i.test(question)) return Promise.resolve(env['ANSWER'] ?? 'n');
-    return Promise.resolve(question.startsWith('Reason') ? 'INC-1' : env['CONFIRMATION']);
+    return Promise.resolve(/^(?:Reason|Why)/.test(question) ? 'INC-1' : env['CONFIRMATION']);
   },
 }));
 

@@ -105,7 +105,7 @@ export function describeAccounts(kind: StagingKind, options: StagingOptions = {}
     test('the releaser can release, and the free lock does not fail X01', async () => {
       const release = ['release', setup.lock, '--observe', 'off'];
       const shown = await runAs('inspector', 'show', setup.lock, '--observe', 'off');
-      const grant = /"expect": "([^"]+)"/.exec(shown.stdout)?.[1] ?? '';
+      const grant = /"expectGrant": "([^"]+)"/.exec(shown.stdout)?.[1] ?? '';
       const overrides = ['no-renewal', 'owner-connection'].map(
         (guard) => `--override=${guard}=a test`,
       );

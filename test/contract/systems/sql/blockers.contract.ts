@@ -64,7 +64,7 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
           'it has been idle for long',
           async () => {
             const listing = await operator.ls('--stuck');
-            return listing.locks[0]?.diagnosis?.verdict === 'stuck' && listing;
+            return listing.locks[0]?.diagnosis?.verdict === 'suspect' && listing;
           },
           30_000,
         );
@@ -73,7 +73,7 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
             name: `blocker:${frozen.id}`,
             holders: { value: [{ owner: frozen.id, application: 'node-a' }] },
             waiters: { list: [{ owner: waiter.id, application: 'node-b' }] },
-            diagnosis: { cause: 'blocker', command: containing('--end-session') },
+            diagnosis: { cause: 'blocker', command: `fencepost show blocker:${frozen.id}` },
             chain: [
               { session: frozen.id, depth: 0, application: 'node-a' },
               { session: waiter.id, depth: 1, statement: containing('FROM qrtz_locks') },
@@ -203,7 +203,7 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
           async () => {
             const { locks } = await operator.ls('--stuck', '--observe', 'off', name);
             await fresh();
-            return locks[0]?.diagnosis?.verdict === 'stuck';
+            return locks[0]?.diagnosis?.verdict === 'suspect';
           },
           30_000,
         );

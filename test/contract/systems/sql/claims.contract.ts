@@ -47,7 +47,7 @@ export function describeClaims(server: TestDatabase) {
         expect(stdout, stderr).toContain('"guards"');
         const plan = JSON.parse(stdout) as {
           lock: string;
-          expect: string;
+          expectGrant: string;
           refusedBy: string[];
           preview: ReleasePreview;
         };
@@ -205,7 +205,7 @@ export function describeClaims(server: TestDatabase) {
     );
     const { stdout } = await database.run('show', 'exports:3', ...quick);
     expect(stdout).toContain(`${flags} --holder-stopped`);
-    const lock = { name: 'exports:3', expect: /--expect (\S+)/.exec(stdout)?.[1] ?? '' };
+    const lock = { name: 'exports:3', expectGrant: /--expect (\S+)/.exec(stdout)?.[1] ?? '' };
     expect(
       await database.release(lock, ['owner-connection'], ...quick, ...flags.split(' ')),
     ).toContain('no known mark');

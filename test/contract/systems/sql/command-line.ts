@@ -11,7 +11,7 @@ import { fencepost } from '../../../helpers/fencepost.ts';
 interface Listing {
   readonly locks: readonly {
     readonly name: string;
-    readonly expect: string;
+    readonly expectGrant: string;
     readonly chain?: readonly ChainLink[];
     readonly diagnosis?: StuckDiagnosis;
   }[];
@@ -35,7 +35,7 @@ export function operatorOf(url: string) {
     },
     /** As a script does it: with the listed token, and an override for each of `guards`. */
     async release(lock: Listing['locks'][number] | undefined, guards: string[], ...more: string[]) {
-      const { name = '', expect: token = '' } = lock ?? {};
+      const { name = '', expectGrant: token = '' } = lock ?? {};
       const { code, stdout, stderr } = await run(
         ...['release', name, '--execute', '--expect', token, '--confirm', name, '--verify', '0s'],
         ...guards.flatMap((guard) => ['--override', `${guard}=its process was stopped`]),

@@ -63,7 +63,7 @@ export function testEffects(server: TestDatabase) {
     );
     expect(plan).toMatchObject({ code: 5, stdout: containing('cannot undo') });
     expect(plan.stdout).toMatch(/^ +Effect: .*2 rows of ledger/m);
-    const lock = { name: 'jobs:3', expect: /--expect (s1\S+)/.exec(plan.stdout)?.[1] ?? '' };
+    const lock = { name: 'jobs:3', expectGrant: /--expect (s1\S+)/.exec(plan.stdout)?.[1] ?? '' };
     const released = await operator.release(lock, ['owner-connection', 'side-effects'], ...flags);
     const place = /--undo '(.*?)'/.exec(released)?.[1] ?? '';
     const undo = await operator.run(

@@ -57,7 +57,7 @@ async function endSession(key: string, holderUrl: string, target: string, ...fla
   const operator = operatorOf(target);
   const [lock] = (await operator.ls(key)).locks;
   const ran = await operator.run(
-    ...['release', key, '--end-session', '--execute', '--expect', lock?.expect ?? ''],
+    ...['release', key, '--end-session', '--execute', '--expect', lock?.expectGrant ?? ''],
     ...['--confirm', key, '--holder-stopped', 'checked', '--observe', '100ms', '--verify', '0s'],
     ...['--override', 'session-may-hold-newer-grant=checked', '-o', 'json', ...flags],
   );

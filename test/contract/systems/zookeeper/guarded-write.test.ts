@@ -98,7 +98,7 @@ describe('a parent that gets a new child before every attempt', () => {
   async function execute(...guards: string[]) {
     const state = { XDG_STATE_HOME: lab.lab.folder, FENCEPOST_TARGET: relay.url() };
     const shown = await fencepost(['show', path, '--observe', 'off', '-o', 'json'], state);
-    const token = /"expect": ?"([^"]+)"/.exec(shown.stdout)?.[1] ?? '';
+    const token = /"expectGrant": ?"([^"]+)"/.exec(shown.stdout)?.[1] ?? '';
     const overridden = [
       'owner-connection',
       'no-renewal',

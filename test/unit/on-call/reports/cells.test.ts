@@ -3,7 +3,7 @@ import { known } from '../../../../src/base/domain/known.ts';
 import type { LockSnapshot } from '../../../../src/locks/model/lock.ts';
 import { stringToText } from '../../../../src/base/domain/text.ts';
 import { placeInValue } from '../../../../src/locks/conventions/owner-shape.ts';
-import { fitName } from '../../../../src/on-call/reports/fit-name.ts';
+import { distinctNames, fitName } from '../../../../src/on-call/reports/fit-name.ts';
 import { fitOwner, ownerCell } from '../../../../src/on-call/reports/owners.ts';
 import { lockOf } from '../../../helpers/looks.ts';
 
@@ -49,4 +49,17 @@ test.each([
 ])('the shortened name %s keeps %s', (name, subject) => {
   expect(fitName(name, 24)).toContain(subject);
   expect(fitName(name, 24).length).toBeLessThanOrEqual(24);
+});
+
+test('no two names are shortened alike, on the first page or later', () => {
+  const names = ['checkout', 'checkers', 'search'].flatMap((team) =>
+    ['web', 'api'].map(
+      (app) => `platform/state/v1/team=${team},tier=frontend-and-more,app=${app},region=north-1`,
+    ),
+  );
+  for (const page of [names, names.slice(0, 1)]) {
+    const shown = names.map(distinctNames(page, 20));
+    expect(new Set(shown).size).toBe(names.length);
+    expect(Math.max(...shown.map(({ length }) => length))).toBe(20);
+  }
 });

@@ -215,10 +215,10 @@ test('the summary names hidden records that may be locks', () => {
 
 test('the headline of --stuck counts undecided locks', () => {
   const undecided = [{ code: 'long-lease' as const, reason: '', count: 2, names: [] }];
-  const summary = { checked: 3, observedMs: 0, undecided };
-  expect(stuckHeadline(0, summary)).toBe('2 of 3 locks are undecided');
-  expect(stuckHeadline(1, summary)).toBe('1 of 3 locks is stuck, 2 undecided');
-  expect(stuckHeadline(0, { ...summary, undecided: [] })).toBe('0 of 3 locks are stuck');
+  const summary = { checked: 3, observedMs: 0, undecided, confirmed: 0, proven: 0 };
+  expect(stuckHeadline(0, summary)).toBe('3 locks, none proven stuck, 2 undecided');
+  expect(stuckHeadline(1, { ...summary, confirmed: 1 })).toContain('1 suspect, 2 undecided');
+  expect(stuckHeadline(1, { ...summary, confirmed: 1, proven: 1 })).toContain(' 1 stuck, 2 un');
 });
 
 test.each([

@@ -4,8 +4,9 @@ import { diagnose } from '../../../../src/locks/model/diagnosis.ts';
 import type { LockDetail } from '../../../../src/locks/model/lock.ts';
 import { withStoredExcess } from '../../../../src/on-call/triage/max-hold.ts';
 import type { Subject } from '../../../../src/on-call/triage/observe.ts';
-import { ranked } from '../../../../src/on-call/triage/ranking.ts';
+import { firstRanked, ranked } from '../../../../src/on-call/triage/ranking.ts';
 import { verdictOf } from '../../../../src/on-call/triage/verdict.ts';
+import { parseText } from '../../../../src/base/domain/text.ts';
 import { guardInput, sample } from '../release/guard-input.ts';
 
 function subject(detail: Partial<LockDetail>, seen: Partial<Subject> = {}): Subject {
@@ -58,7 +59,7 @@ test('an age from two clocks ranks a lock, but does not make it stuck', () => {
 });
 
 test.each([
-  [false, 'stuck'],
+  [false, 'suspect'],
   [true, 'undecided'],
 ])('renewals that have ceased, with mayRenewIrregularly %s, are %s', (isIrregular, verdict) => {
   const intervals = { usualMs: 3000, longestMs: 3100 };
@@ -72,4 +73,33 @@ test('a long queue outweighs a renewal that happened to be seen', () => {
   const long = subject({ waiters: queue(7) }, { sample: sample({ outcome: 'renewed' }) });
   const short = subject({ waiters: queue(1), bounds: { sinceRenewal: { minMs: 8000 } } });
   expect(ranked([short, long])[0]).toBe(long);
+});
+
+test('a lock that clients wait for keeps its row, also if it renews', () => {
+  const renewed = subject({ waiters: polled }, { sample: sample({ outcome: 'renewed' }) });
+  const quiet = Array.from({ length: 20 }, () => silent(35_000));
+  expect(firstRanked([...quiet, renewed], 15)).toEqual([...quiet.slice(0, 14), renewed]);
+});
+
+test('a session that waits behind itself stands above a longer queue', () => {
+  const leaseOf = (id: string) => ({ ...ttl(9000), id });
+  const queue = (...ids: string[]) =>
+    subject({
+      lease: leaseOf('a'),
+      holders: known([
+        { owner: parseText('pod'), record: parseText('l/0'), place: unknown(''), holds: 1 },
+      ]),
+      waiters: {
+        kind: 'exact',
+        list: ids.map((id, at) => ({
+          position: at + 1,
+          owner: undefined,
+          record: parseText(`l/${id}`),
+          lease: leaseOf(id),
+        })),
+      },
+    });
+  const [own, long] = [queue('a'), queue('b', 'c', 'd')];
+  expect(ranked([long, own])).toEqual([own, long]);
+  expect([own, long].map((one) => verdictOf(one).verdict)).toEqual(['suspect', 'undecided']);
 });

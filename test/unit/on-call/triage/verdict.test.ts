@@ -15,11 +15,11 @@ function verdict(code: string, more: Partial<LockSnapshot> = {}, seen: Partial<S
 const old = { heldForMs: known(7_200_000) };
 
 test.each(['no-ttl', 'implausible-ttl', 'migration-lock'])(
-  '%s is stuck only if it is old and shows no work',
+  '%s is suspect only if it is old and shows no work',
   (code) => {
     expect(verdict(code)).toBe('undecided');
     expect(verdict(code, { heldForMs: known(60_000) })).toBe('undecided');
-    expect(verdict(code, old)).toBe('stuck');
+    expect(verdict(code, old)).toBe('suspect');
     expect(verdict(code, old, { sample: noSample('renewed', 'renewed once') })).toBe('undecided');
     expect(verdict(code, old, { hasMoved: true })).toBe('undecided');
   },
@@ -42,6 +42,33 @@ test('a transaction may idle for less time than the holder of a session lock', (
       heldForMs: partial(ms, 'idle'),
       recognition: { ...lockOf({}).recognition, convention },
     });
-  expect([idle(200, 'blocker'), idle(20_000, 'blocker')]).toEqual(['undecided', 'stuck']);
-  expect([idle(20_000, 'advisory'), idle(900_000, 'advisory')]).toEqual(['undecided', 'stuck']);
+  expect([idle(200, 'blocker'), idle(20_000, 'blocker')]).toEqual(['undecided', 'suspect']);
+  expect([idle(20_000, 'advisory'), idle(900_000, 'advisory')]).toEqual(['undecided', 'suspect']);
+});
+
+test.each([
+  'wait-cycle',
+  'no-session',
+  'holder-blocks',
+  'extra-rows',
+  'stranded-in-pool',
+  'implausible-deadline',
+  'dead-waiter',
+  'stranded-waiter',
+  'reader-expired',
+  'count-missing',
+  'awaiting-fencing',
+  'unreadable-instant',
+  'dead-holder',
+  'lease-overdue',
+  'failed-migration',
+  'no-owner',
+])('%s has a healthy explanation, so it is only suspect', (code) => {
+  expect(verdict(code, old)).toBe('suspect');
+});
+
+test('a finished job is proof, unless its holder is seen to work', () => {
+  const job = { framework: 'Sidekiq', state: 'finished' } as const;
+  expect(verdict('job-ended', {}, { job })).toBe('stuck');
+  expect(verdict('job-ended', {}, { job, sample: noSample('renewed', '') })).toBe('undecided');
 });
