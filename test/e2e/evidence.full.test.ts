@@ -197,7 +197,7 @@ describe('ZooKeeper', () => {
 
   test('one plan releases the disconnected sessions at the head of the queue', async () => {
     const operator = await queue('/together');
-    await operator.release(await operator.lock(), []);
+    await operator.release(await operator.lock(), ['owner-connection']);
     expect(await operator.lock()).toMatchObject({
       holders: { value: [{ owner: 'C' }] },
       waiters: { count: 1 },
@@ -291,8 +291,15 @@ describe('ZooKeeper', () => {
 
   test('a dead successor is not verified, and can be released at once', async () => {
     const operator = await queue('/apart');
-    const first = await operator.release(await operator.lock(), [], '--holder', 'A');
+    const first = await operator.release(
+      await operator.lock(),
+      ['owner-connection'],
+      '--holder',
+      'A',
+    );
     expect(first).toMatch(/^BLOCKED +held by B/m);
-    expect(await operator.release(await operator.lock(), [])).toMatch(/^verified +held by C/m);
+    expect(await operator.release(await operator.lock(), ['owner-connection'])).toMatch(
+      /^verified +held by C/m,
+    );
   });
 });

@@ -60,7 +60,8 @@ function holderWord(holder: Holder, brief: boolean): string {
 }
 
 /** Omits what the printed token already shows. */
-function placeSuffix({ place }: Holder, token: string): string {
+function placeSuffix({ place, application }: Holder, token: string): string {
+  if (place.kind === 'unknown' && application !== undefined) return ` ${application}`;
   const { host = '', pid = '' } = valueOf(place) ?? {};
   if (token.includes(host) && token.includes(String(pid))) return '';
   if (host === '') return ` pid ${pid}`;

@@ -7,7 +7,7 @@ import { warning } from '../../../locks/model/diagnosis.ts';
 import type { OwnerPlace, Waiters } from '../../../locks/model/holder.ts';
 import { known, unknown, valueOf, type Known } from '../../../base/domain/known.ts';
 import type { Confidence, LockNote } from '../../../locks/model/lock.ts';
-import type { Text } from '../../../base/domain/text.ts';
+import { parseText, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { looksLikeOwner, placeInValue, weakness } from '../../../locks/conventions/owner-shape.ts';
 import { unwrapString } from '../../../locks/conventions/serialized-string.ts';
@@ -23,6 +23,8 @@ export interface StringLayout extends Pick<RedisConvention, Description> {
   readonly fits?: (value: Text) => boolean;
   /** Extracts the owner, or undefined if the value has none. Default: the whole value. */
   owner?(value: Text): Text | undefined;
+  /** The application's metadata follows a token of this length. */
+  readonly tokenLength?: number;
   place?(value: Text): Known<OwnerPlace>;
   /** The grant time in epoch ms by the owner's clock, if the value contains it. */
   grantedAtMs?(value: Text): number | undefined;
@@ -150,6 +152,12 @@ function holdersOf(layout: StringLayout, record: RedisRecord): Decoded['holders'
       `the value is too long to be an owner token${tooBig === undefined ? '' : ` (${tooBig} bytes)`}`,
     );
   }
+  const [token, application] = [
+    value.slice(0, layout.tokenLength),
+    value.slice(layout.tokenLength ?? Infinity),
+  ].map(parseText);
+  if (token && application)
+    return known([{ owner: token, application, place: placeInValue(application), holds: 1 }]);
   const owner = layout.owner === undefined ? value : layout.owner(value);
   if (owner === undefined) return unknown('the value contains no owner token');
   const place = layout.place === undefined ? placeInValue(value) : layout.place(value);

@@ -186,6 +186,7 @@ const bsmRedislock = stringLock({
     // A suffix in the token alphabet may be part of a longer token rather than metadata.
     return value.length === 22 || /[^A-Za-z0-9_.+/=-]/.test(value) ? 'medium' : 'low';
   },
+  tokenLength: 22,
 });
 
 /** `Math.random()` in base 36. Hex is excluded: it is usually a container id. @see @verrou/core 0.5.2 */

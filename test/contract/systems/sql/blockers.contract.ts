@@ -188,7 +188,7 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
       });
 
     if (withCommands)
-      test('for a migration that waits behind an idle transaction, every command offers to end that transaction', async () => {
+      test('for a migration that waits behind an idle transaction, show and release offer to end that transaction', async () => {
         const [root, migration] = [await database.session(), await database.session()];
         const [operator, name] = [
           operatorOf(database.url()),
@@ -215,7 +215,7 @@ export function describeBlockers(server: TestDatabase, withCommands = true) {
         expect(locks).toMatchObject([
           {
             blockedBy: `blocker:${root.id}`,
-            diagnosis: { cause: 'holder-blocked', command: containing(command) },
+            diagnosis: { cause: 'holder-blocked', command: `fencepost show ${name}` },
             notes: [{ code: 'migration-lock', text: containing('Prisma') }, {}],
           },
         ]);

@@ -1,4 +1,5 @@
 /** Outcomes and listings on etcd, including accounts that are limited to a prefix. */
+import { dialoguePlan } from '../dialogue-plan.ts';
 import type { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseText } from '../../../../../src/base/domain/text.ts';
@@ -104,17 +105,17 @@ test('member status is read from a server that requires a token for it', async (
   });
 });
 
-test.each([
-  { waiter: 'stays', outcome: 'taken-over-by' },
-  { waiter: 'leaves', outcome: 'refused' },
-])('evidence of a dead holder is read again: its waiter $waiter', async ({ waiter, outcome }) => {
-  const name = parseText(`/detached/${waiter}`);
+test('the release of a holder whose lease has ended still asks whether it has stopped', async () => {
+  const name = parseText('/detached');
   const holder = await enter(raw, name, token(1), 600);
   await raw.put(holder.key).value(token(1));
   await raw.leaseClient.leaseRevoke({ ID: holder.lease });
   // Only the waiter's key shows that the holder's key is named after a lease.
-  const { key } = await enter(raw, name, token(2), 600);
-  const meanwhile = async () => waiter === 'leaves' && (await raw.delete().key(key));
-  expect(await release(await open(as('root')), name, { meanwhile })).toBe(outcome);
-  expect(await raw.get(holder.key).exists()).toBe(outcome === 'refused');
+  await enter(raw, name, token(2), 600);
+  const backend = await open(as('root'));
+  expect(await dialoguePlan(backend, name, { holderStopped: undefined })).toMatchObject({
+    liveness: { verdict: 'likely-dead' },
+    unanswered: [{ name: 'owner-connection' }],
+  });
+  expect(await release(backend, name, {})).toBe('taken-over-by');
 });
