@@ -33,7 +33,9 @@ test('an empty semaphore gets its waiters, and its repair wakes one', async () =
   await raw.hset('sem:42:GRABBED', 0, Date.now() / 1000);
   await raw.rpush('sem:43:AVAILABLE', 0);
   const waiter = raw.duplicate();
-  onTestFinished(() => waiter.disconnect());
+  onTestFinished(() => {
+    waiter.disconnect();
+  });
   const popped = waiter.blpop('sem:41:AVAILABLE', 0);
   await until('it waits', async () => (await raw.info('clients')).includes('blocked_clients:1'));
   const { stdout } = await run('ls', '--stuck', ...atOnce, '-o', 'jsonl');
@@ -49,6 +51,16 @@ test('an empty semaphore gets its waiters, and its repair wakes one', async () =
   const [command = '', ...words] = (await repairOf('sem:41:EXISTS')).split(' ');
   await raw.call(command, words);
   expect(await popped).toEqual(['sem:41:AVAILABLE', '0']);
+});
+
+test('a Redisson semaphore without permits is ranked while a client waits for it', async () => {
+  await stage.raw.mset('exports', 0, 'visits', 0, 'lock:slots', 0);
+  const waiter = stage.raw.duplicate();
+  onTestFinished(() => {
+    waiter.disconnect();
+  });
+  await waiter.subscribe('redisson_sc:{exports}', 'redisson_sc:{lock:slots}');
+  expect((await rankedNames()).toSorted()).toEqual(['exports', 'lock:slots']);
 });
 
 test('an archived asynq task with a chosen ID is ranked, but is no lock', async () => {

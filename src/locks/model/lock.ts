@@ -89,7 +89,8 @@ export function markMaybeData(lock: LockSnapshot): LockSnapshot {
 const genericConventions = /plain|^claim$/;
 
 /** No library is recognized: only its name or a random value makes the record a lock, and no session ends it. */
-export function mayBeData({ recognition, lease }: LockSnapshot): boolean {
+export function mayBeData({ recognition, lease, notes }: LockSnapshot): boolean {
+  if (notes.some(({ repair }) => repair !== undefined)) return false;
   const { confidence, convention, forced } = recognition;
   const isGuess =
     confidence === 'low' || (confidence === 'medium' && genericConventions.test(convention));

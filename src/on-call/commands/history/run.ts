@@ -13,7 +13,6 @@ import { withReleases } from '../../release-log/forced-releases.ts';
 import { counterSentence, joinedGrants, unexplained } from '../../lock-history/joined-grants.ts';
 import { auditRecordJson } from '../../reports/release-log.ts';
 import { joinedColumns, joinedGrantJson, releaseSentence } from '../../reports/history.ts';
-import { unknownSentence } from '../../reports/words.ts';
 import type { Io } from '../../../cli/io.ts';
 import { namedLock } from '../common/lock-name.ts';
 import { writeFoldedRows, writeNotes } from '../common/fitted-output.ts';
@@ -250,9 +249,8 @@ function grantWords({ name, total, waiting }: ShownHistory): string {
 }
 
 function completeWords(complete: Known<string>, recorded: Recorded | undefined): string {
-  if (complete.kind === 'unknown' && recorded !== undefined)
-    return `outside the recording, completeness unknown: ${complete.reason}`;
-  if (complete.kind === 'unknown') return `completeness ${unknownSentence(complete)}`;
+  const scope = recorded === undefined ? '' : 'outside the recording, ';
+  if (complete.kind === 'unknown') return `${scope}completeness unknown: ${complete.reason}`;
   const gap = complete.kind === 'partial' ? ` (${complete.reason})` : '';
   return `complete ${complete.value}${gap}`;
 }

@@ -43,6 +43,7 @@ export function lockHistory(
     if (found?.recognized?.convention !== fencepostFenced) {
       complete = unknown(
         'Redis stores no history for this kind of lock: only the current holder is known',
+        'record changes with `fencepost watch --record FILE`',
       );
       if (lock !== undefined) yield* presentHolders(lock, found?.record);
       return;

@@ -39,6 +39,7 @@ import type { RedisBackend } from './types.ts';
 import { findJobs } from './jobs/find-jobs.ts';
 import { oneJobServer } from './jobs/servers.ts';
 import { locate } from './locate.ts';
+import { withAwaitedCounters } from './waiters/awaited-counters.ts';
 import { findWaiters } from './waiters/find-waiters.ts';
 import { waitersLeftAsleep } from './waiters/left-asleep.ts';
 import type { WaiterContext } from './waiters/sleepers.ts';
@@ -95,7 +96,12 @@ function redisBackend(
     servers: { connection, ...(sentinels && { sentinels }), encrypted: target.tls !== undefined },
     list(query, signal) {
       const tally = { read: 0, others: 0, hidden: 0, holes: [] };
-      const locks = listLocks(listContext(signal), query, tally, signal);
+      const locks = withAwaitedCounters(
+        listLocks(listContext(signal), query, tally, signal),
+        query,
+        () => Promise.resolve(waiterContext(signal)),
+        async (ref) => inspectLock(await backendContext(signal), ref),
+      );
       return { locks: flatten(withScope(locks, { target, connection }, tally, signal)), tally };
     },
     follow: (query) =>

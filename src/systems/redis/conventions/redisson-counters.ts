@@ -9,11 +9,13 @@ import { parseText, type Text } from '../../../base/domain/text.ts';
 import type { Decoded } from '../../../locks/conventions/convention.ts';
 import { orphansOn, subscribedWaiters, subscribersOf } from './members.ts';
 import { noRelease, orphanNote } from './parts.ts';
-import { prefixed } from './redisson-names.ts';
+import { nameAfterPrefix, prefixed } from './redisson-names.ts';
 import { heldForUnknown, weakNote } from './string-lock.ts';
 import type { RedisConvention, RedisRecord, RedisSibling } from './types.ts';
 
 const semaphoreChannel = (name: Text): Text => prefixed('redisson_sc', name);
+export const semaphoreOfChannel = (channel: Text): Text | undefined =>
+  nameAfterPrefix('redisson_sc', channel);
 /** Unlike `prefixed`, always adds braces. */
 const latchChannel = (name: Text): Text => parseText(`redisson_countdownlatch__channel__{${name}}`);
 

@@ -198,7 +198,7 @@ export class SqlBackend implements Backend {
   history(ref: LockRef, signal: AbortSignal): LockHistory {
     return {
       records: this.#currentGrants(ref, signal),
-      completeness: () => unknown(noHistory.reason),
+      completeness: () => unknown(noHistory.reason, noHistory.remedy),
     };
   }
 

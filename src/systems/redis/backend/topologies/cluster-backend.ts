@@ -49,6 +49,7 @@ import { findJobs } from '../jobs/find-jobs.ts';
 import { clusterJobServers } from '../jobs/servers.ts';
 import { findWaiters } from '../waiters/find-waiters.ts';
 import { waitersLeftAsleep } from '../waiters/left-asleep.ts';
+import { withAwaitedCounters } from '../waiters/awaited-counters.ts';
 import { reachable, type WaiterContext } from '../waiters/sleepers.ts';
 import type { Waiters } from '../../../../locks/model/holder.ts';
 import { NodeReader, withMove } from './cluster-node-reader.ts';
@@ -133,7 +134,13 @@ class ClusterBackend implements Backend {
 
   list(query: LockQuery, signal: AbortSignal): ReturnType<Backend['list']> {
     const tally: ListTally = { read: 0, others: 0, hidden: 0, holes: [] };
-    return { locks: flatten(this.#pages(query, tally, signal)), tally };
+    const pages = withAwaitedCounters(
+      this.#pages(query, tally, signal),
+      query,
+      () => this.#waiterContext(signal),
+      (ref) => this.inspect(ref, signal),
+    );
+    return { locks: flatten(pages), tally };
   }
 
   async *#pages(
