@@ -106,7 +106,7 @@ const etcd: System = {
       locks: (from, to) => each(from, to, (n) => contend(`/locks/job-${n}`)),
       grants: (from, to) => each(from, to, handOver),
     };
-    return { lock, add, close: () => client.close() };
+    return { lock, add, close: client.close.bind(client) };
   },
 };
 
@@ -131,7 +131,7 @@ const zookeeper: System = {
       locks: (from, to) => each(from, to, (n) => take(`/locks/job-${n}`)),
       grants: nothing,
     };
-    return { lock, add, close: () => client.close() };
+    return { lock, add, close: client.close.bind(client) };
   },
 };
 
@@ -196,7 +196,10 @@ const postgres = database(
   async (url) => {
     const client = new pg.Client(url).on('error', () => undefined);
     await client.connect();
-    return { query: async (sql) => (await client.query(sql)).rows, end: () => client.end() };
+    return {
+      query: async (sql) => (await client.query<object>(sql)).rows,
+      end: () => client.end(),
+    };
   },
   {
     lock: '42',
@@ -209,7 +212,7 @@ const mySql = database(
   'mysql',
   async (url) => {
     const client = (await mysql.createConnection(url)).on('error', () => undefined);
-    return { query: async (sql) => (await client.query(sql))[0], end: () => client.destroy() };
+    return { query: async (sql) => (await client.query(sql))[0], end: client.destroy.bind(client) };
   },
   {
     lock: 'orders',

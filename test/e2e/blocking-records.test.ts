@@ -85,8 +85,10 @@ test('the repair of a failed BullMQ job lets its ID be added again', async () =>
   await queue.add('report', {}, { jobId: 'daily' });
   await until('it has failed', async () => (await queue.getFailedCount()) === 1);
   await worker.close();
-  const addAgain = async (): Promise<number> =>
-    (await queue.add('report', {}, { jobId: 'daily' })) && queue.getWaitingCount();
+  const addAgain = async (): Promise<number> => {
+    await queue.add('report', {}, { jobId: 'daily' });
+    return queue.getWaitingCount();
+  };
   expect(await addAgain()).toBe(0);
   expect(await rankedNames()).toEqual(['bull:mail:daily']);
   expect(await repairOf('bull:mail:daily')).toBe('await queue.remove("daily")');

@@ -75,6 +75,12 @@ export interface LockNote {
   readonly repair?: { readonly how: string; readonly command: string };
 }
 
+export function repairNoteOf({
+  notes,
+}: Pick<LockSnapshot, 'notes'>): Required<LockNote> | undefined {
+  return notes.find((note): note is Required<LockNote> => note.repair !== undefined);
+}
+
 /** Marks a record that only `--all` lists: a low-confidence match without a lock name. */
 const maybeDataNote: LockNote = {
   code: 'maybe-data',
@@ -90,7 +96,7 @@ const genericConventions = /plain|^claim$/;
 
 /** No library is recognized: only its name or a random value makes the record a lock, and no session ends it. */
 export function mayBeData({ recognition, lease, notes }: LockSnapshot): boolean {
-  if (notes.some(({ repair }) => repair !== undefined)) return false;
+  if (repairNoteOf({ notes }) !== undefined) return false;
   const { confidence, convention, forced } = recognition;
   const isGuess =
     confidence === 'low' || (confidence === 'medium' && genericConventions.test(convention));

@@ -2,7 +2,7 @@
 import { formatDuration } from '../../base/domain/duration.ts';
 import { selfWaitNote } from '../../locks/model/diagnosis.ts';
 import type { Liveness } from '../../locks/model/liveness.ts';
-import { mayBeData, unrecognized, type LockDetail } from '../../locks/model/lock.ts';
+import { mayBeData, repairNoteOf, unrecognized, type LockDetail } from '../../locks/model/lock.ts';
 import { hang } from '../../base/platform/terminal/width.ts';
 import { isClearlyWanted } from './stuck.ts';
 
@@ -51,7 +51,7 @@ export function nextLines(shown: NextSteps, columns: number | undefined): readon
   const where = lock.server.replicaOf;
   if (where !== undefined && lock.state !== 'free')
     return [`Next: release the lock on the primary, ${where.primary}`];
-  const { repair } = lock.notes.find((note) => note.repair !== undefined) ?? {};
+  const repair = repairNoteOf(lock)?.repair;
   if (repair !== undefined)
     return [...introduced([`${repair.how}:`], columns), `  ${repair.command}`];
   if (releaseCommand === undefined) {

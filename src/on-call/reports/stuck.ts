@@ -133,7 +133,9 @@ export function briefEvidence(row: DiagnosedLock): string {
   const { cause } = diagnosis;
   if (diagnosis.verdict !== 'undecided') return briefCause(row);
   if (isOtherRecord(lock))
-    return cause === 'dead-holder' ? cause : (demandWords(lock) ?? 'may be data');
+    return ['dead-holder', 'id-taken'].includes(cause)
+      ? cause
+      : (demandWords(lock) ?? 'may be data');
   const hasSymptom = needsAttention(lock);
   if (job !== undefined && (!hasSymptom || usualForJobs.includes(cause))) return briefJob(job);
   if (!hasSymptom) return briefObservation(row);

@@ -4,7 +4,7 @@ import { FencepostError } from '../../base/domain/errors.ts';
 import { parseText, type Text } from '../../base/domain/text.ts';
 import { timeoutSignal } from '../../base/domain/waiting.ts';
 import { everyLock, type Backend } from '../../locks/backend.ts';
-import { unrecognized, type LockSnapshot } from '../../locks/model/lock.ts';
+import { repairNoteOf, unrecognized, type LockSnapshot } from '../../locks/model/lock.ts';
 import type { FoundRecord, OtherRecords } from '../reports/other-records.ts';
 
 const maxRecords = 10_000;
@@ -45,7 +45,7 @@ function inAnyCase(word: string): Text {
 /** A value may be a credential, so only the name and the kind of record are kept. */
 function describe({ ref, recognition, notes, state }: LockSnapshot): FoundRecord {
   const isKnown = recognition.convention !== unrecognized && state !== 'free';
-  const blocks = notes.find(({ repair }) => repair !== undefined)?.text;
+  const blocks = repairNoteOf({ notes })?.text;
   return { name: ref.name, blocks, rank: Number(isKnown) + Number(blocks !== undefined) };
 }
 

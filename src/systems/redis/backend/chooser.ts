@@ -1,5 +1,5 @@
 /** Decides which records of a page are listed, and counts the others. */
-import type { LockSnapshot } from '../../../locks/model/lock.ts';
+import type { LockSnapshot, Marker } from '../../../locks/model/lock.ts';
 import { countWord } from '../../../base/domain/amount.ts';
 import { parseText, type Text } from '../../../base/domain/text.ts';
 import type { ListTally, LockQuery } from '../../../locks/backend.ts';
@@ -69,7 +69,11 @@ export class Chooser {
     const chosen: Candidate[] = [];
     for (const one of page.records) {
       this.#tally.read += 1;
-      const candidate = one.key.length > maxNameChars ? this.#skip(one) : this.classify(one);
+      if (one.key.length > maxNameChars) {
+        this.#skip(one);
+        continue;
+      }
+      const candidate = this.classify(one);
       if (candidate === undefined) continue;
       const shown = candidate.record.type === 'none' ? this.#orphans : this.#locks;
       if (shown.add(lockKey(candidate))) chosen.push(candidate);
@@ -77,7 +81,7 @@ export class Chooser {
     return chosen;
   }
 
-  #skip({ key }: RedisRecord): undefined {
+  #skip({ key }: RedisRecord): void {
     this.#tally.others += 1;
     const start = parseText(key.slice(0, 60));
     if (!this.#isLockName(start) || this.#tally.outOfReach !== undefined) return;
@@ -144,15 +148,14 @@ export class Chooser {
     const idleMs = minIdleMs(record);
     const isRanked = this.#query.withMarkers === true && isSought !== false;
     if (!isRanked && idleMs === undefined) return;
-    const note = recognized?.convention.blocksWork?.(record);
-    const holds = note === undefined ? markerContent(record) : 'owner';
-    if (holds === undefined) return;
+    const content = markerOf(record, recognized);
+    if (content === undefined) return;
     const { key: name, ttlMs } = record;
     const ofTtl = ttlMs === undefined ? 'markers' : 'expiringMarkers';
     const isNamed = isSought ?? (this.#query.pattern ?? '*') !== '*';
     const asLock = (): LockSnapshot => toSnapshot(this.#context, record, recognized ?? plainGuess);
     (this.#tally[isRanked ? ofTtl : 'unrankedMarkers'] ??= new MarkerFamilies(isNamed)).add(
-      { name, holds, ttlMs, idleMs, process: processOf(record), note },
+      { name, ...content, ttlMs, idleMs, process: processOf(record) },
       { asLock, atMs: performance.now() },
     );
   }
@@ -183,6 +186,15 @@ export class Chooser {
 function lockKey({ record, recognized }: Candidate): Text {
   const name = recognized?.convention.nameOf?.(record.key);
   return name === undefined ? record.key : (recognized?.convention.keyOf?.(name) ?? record.key);
+}
+
+function markerOf(
+  record: RedisRecord,
+  recognized: RecognizedKey | undefined,
+): Pick<Marker, 'holds' | 'note'> | undefined {
+  const note = recognized?.convention.blocksWork?.(record);
+  const holds = note === undefined ? markerContent(record) : 'owner';
+  return holds && { holds, note };
 }
 
 function processOf({ key, value }: RedisRecord): Text | undefined {

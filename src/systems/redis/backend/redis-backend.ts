@@ -89,6 +89,8 @@ function redisBackend(
   const waiterContext = (signal: AbortSignal): WaiterContext => {
     return { sender: connection, servers: [connection], conventions, signal };
   };
+  const inspect: Backend['inspect'] = async (ref, signal) =>
+    inspectLock(await backendContext(signal), ref);
   return {
     kind: 'redis',
     display: connection.display,
@@ -100,19 +102,15 @@ function redisBackend(
         listLocks(listContext(signal), query, tally, signal),
         query,
         () => Promise.resolve(waiterContext(signal)),
-        async (ref) => inspectLock(await backendContext(signal), ref),
+        (ref) => inspect(ref, signal),
       );
       return { locks: flatten(withScope(locks, { target, connection }, tally, signal)), tally };
     },
     follow: (query) =>
       followLocks(onePrimary(connection, listContext, sentinels), conventions, query),
-    inspect: async (ref, signal) => inspectLock(await backendContext(signal), ref),
+    inspect,
     locate: (name, signal) => locate({ target, connection, options, conventions }, name, signal),
-    async probe(signal) {
-      const found = await probeServer(connection, signal);
-      const view = await sentinels?.view(signal);
-      return view === undefined ? found : { ...found, ...seenBySentinels(found, view) };
-    },
+    probe: (signal) => probe(connection, sentinels, signal),
     lineage: async (signal) => lineageOf(await readServerFacts(connection, { signal })),
     history: (ref, signal, seen) => lockHistory(() => backendContext(signal), ref, seen),
     sample: (seen, forMs, signal, onProgress) =>
@@ -128,6 +126,16 @@ function redisBackend(
       return Promise.resolve();
     },
   };
+}
+
+async function probe(
+  connection: RedisConnection,
+  sentinels: Sentinels | undefined,
+  signal: AbortSignal,
+): Promise<ServerInfo> {
+  const found = await probeServer(connection, signal);
+  const view = await sentinels?.view(signal);
+  return view === undefined ? found : { ...found, ...seenBySentinels(found, view) };
 }
 
 async function readContext(

@@ -1,6 +1,10 @@
 /** Previews a release from the snapshot, without querying the server. */
 import { known, unknown, valueOf, type Known } from '../../../../base/domain/known.ts';
-import type { LockSnapshot } from '../../../../locks/model/lock.ts';
+import {
+  repairNoteOf,
+  type LockIdentity,
+  type LockSnapshot,
+} from '../../../../locks/model/lock.ts';
 import type { Waiter } from '../../../../locks/model/holder.ts';
 import type {
   FloorPreview,
@@ -57,9 +61,20 @@ export function impossible(
   seen: LockSnapshot,
   how: PreviewOptions,
 ): Obstacle | undefined {
-  const { repair, text = '' } = seen.notes.find((note) => note.repair !== undefined) ?? {};
-  if (repair !== undefined) return { reason: text, remedy: `${repair.how}: ${repair.command}` };
-  if (seen.identity === undefined) return nothingToRelease(seen);
+  const note = repairNoteOf(seen);
+  if (note !== undefined)
+    return { reason: note.text, remedy: `${note.repair.how}: ${note.repair.command}` };
+  return seen.identity === undefined
+    ? nothingToRelease(seen)
+    : obstacleToGrant(conventions, seen, seen.identity, how);
+}
+
+function obstacleToGrant(
+  conventions: RedisConventions,
+  seen: LockSnapshot,
+  identity: LockIdentity,
+  how: PreviewOptions,
+): Obstacle | undefined {
   const { role, replicaOf } = seen.server;
   if (role.kind === 'known' && role.value === 'replica') {
     const primary = replicaOf?.primary ?? 'its primary';
@@ -68,7 +83,7 @@ export function impossible(
       remedy: `use the primary: redis://${primary}`,
     };
   }
-  const stored = readIdentity(seen.identity.record, conventions);
+  const stored = readIdentity(identity.record, conventions);
   const plan = planFor(stored, stored.record);
   const { release } = plan;
   if (release.forbidden !== undefined) return { reason: release.forbidden };

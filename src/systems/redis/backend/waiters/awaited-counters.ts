@@ -8,6 +8,8 @@ import { redissonSemaphore, semaphoreOfChannel } from '../../conventions/redisso
 import { activeChannels } from './channels.ts';
 import type { WaiterContext } from './sleepers.ts';
 
+type Inspect = (ref: LockRef) => Promise<LockSnapshot | undefined>;
+
 /** Each takes an inspection. */
 const maxCounters = 20;
 
@@ -16,11 +18,21 @@ export async function* withAwaitedCounters(
   pages: AsyncIterable<readonly LockSnapshot[]>,
   query: LockQuery,
   open: () => Promise<WaiterContext>,
-  inspect: (ref: LockRef) => Promise<LockSnapshot | undefined>,
+  inspect: Inspect,
 ): AsyncGenerator<readonly LockSnapshot[]> {
-  if (query.withMarkers !== true || query.conventions?.includes(redissonSemaphore.id) === false)
-    return yield* pages;
-  const { servers, signal } = await open();
+  const isWanted = query.withMarkers === true && query.conventions === undefined;
+  const counters = isWanted ? await findCounters(await open(), query, inspect) : [];
+  if (counters.length > 0) yield counters;
+  const names = new Set(counters.map(({ ref }) => ref.name));
+  for await (const page of pages)
+    yield names.size === 0 ? page : page.filter(({ ref }) => !names.has(ref.name));
+}
+
+async function findCounters(
+  { servers, signal }: WaiterContext,
+  query: LockQuery,
+  inspect: Inspect,
+): Promise<readonly LockSnapshot[]> {
   const channels = await Promise.all(servers.map((one) => activeChannels(one, { signal })));
   const names = new Set(
     channels
@@ -34,8 +46,5 @@ export async function* withAwaitedCounters(
     if (!(lock instanceof Error) && lock?.recognition.convention === redissonSemaphore.id)
       counters.push(lock);
   }
-  if (counters.length === 0) return yield* pages;
-  yield counters;
-  for await (const page of pages)
-    yield page.filter(({ ref }) => !counters.some((one) => one.ref.name === ref.name));
+  return counters;
 }
