@@ -33,6 +33,7 @@ const faults: ReadonlySet<string> = new Set([
   'stranded-waiter',
   'reader-expired',
   'count-missing',
+  'no-permits',
   'awaiting-fencing',
   'unreadable-instant',
 ]);

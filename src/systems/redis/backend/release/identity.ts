@@ -15,6 +15,7 @@ import { grantBytes } from './grant.ts';
 import type { RedisConventions } from '../../conventions/recognize.ts';
 import type { RedisConvention, RedisRecord, RedisSibling } from '../../conventions/types.ts';
 import type { GrantMarks } from '../../../../locks/model/grant-marks.ts';
+import { maxDetailedWaiters } from '../../../../locks/model/holder.ts';
 import { marksOf } from './marks.ts';
 
 const stored = lazySchema((z) => {
@@ -95,7 +96,11 @@ class RedisIdentity implements LockIdentity {
 
   get record(): IdentityRecord {
     const { database, runId } = this.#source;
-    const siblings = [...this.#record.siblings.values()];
+    // Unless they hold the grant, the members are waiters, which a release reads again.
+    const maxMembers = this.#convention.grantOf === undefined ? maxDetailedWaiters : Infinity;
+    const siblings = [...this.#record.siblings.values()]
+      .filter((one) => one.subscribers === undefined)
+      .map((one) => ({ ...plain(one), members: one.members?.slice(0, maxMembers) }));
     return (this.#serialized ??= toIdentityRecord({
       database,
       runId,
@@ -104,7 +109,7 @@ class RedisIdentity implements LockIdentity {
       field: this.#record.field,
       marks: this.marks,
       ...plain(this.#record),
-      siblings: siblings.filter((one) => one.subscribers === undefined).map(plain),
+      siblings,
     }));
   }
 
