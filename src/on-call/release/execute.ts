@@ -186,7 +186,7 @@ async function pollAgain(
   return (
     (await lateGrant(plan, now)) ??
     lateRenewal(plan, now, sentAtMs) ??
-    (jobChange === undefined ? lateActivity(plan, now) : lateRefusal(jobChange)) ??
+    lateActivity(plan, now, jobChange) ??
     lateEffect(backend, plan, signal)
   );
 }
@@ -228,7 +228,9 @@ function lateRefusal(text: string): ReleaseResult {
 function lateActivity(
   { request, guards }: ReleasePlan,
   now: LockDetail,
+  jobChange: string | undefined,
 ): ReleaseResult | undefined {
+  if (jobChange !== undefined) return lateRefusal(jobChange);
   const isNew = (name: string): boolean =>
     !request.overrides.has(name) &&
     !guards.some((one) => one.name === name && one.state === 'refused');

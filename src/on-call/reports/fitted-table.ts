@@ -35,7 +35,7 @@ export function fitTable<Row>(
   return { layout: new ColumnLayout(shown, rows, width), empty };
 }
 
-/** The header, then the rows. A column that does not fit becomes a labeled line under each row. */
+/** The header, then the rows. A column that does not fit becomes a labeled line under each row, unless it is optional. */
 export function foldedTable<Row>(
   columns: readonly Column<Row>[],
   rows: readonly Row[],
@@ -43,7 +43,9 @@ export function foldedTable<Row>(
 ): readonly string[] {
   if (rows.length === 0) return [];
   const { layout } = fitTable(columns, rows, width);
-  const folded = columns.filter(({ title }) => layout.dropped.includes(title));
+  const folded = columns.filter(
+    ({ title, isOptional }) => isOptional !== true && layout.dropped.includes(title),
+  );
   const details = (row: Row): readonly string[] =>
     folded
       .filter((column) => hasValue(column, row))

@@ -19,8 +19,9 @@ export const historyColumns: readonly Column<FenceRecord>[] = [
     shrinkTo: 20,
     cut: 'middle',
     dropRank: 2,
+    isOptional: true,
   },
-  { title: 'SOURCE', cell: ({ source }) => source, dropRank: 1 },
+  { title: 'SOURCE', cell: ({ source }) => source, dropRank: 1, isOptional: true },
 ];
 
 const heldColumn: Column<JoinedGrant> = { title: 'HELD', cell: heldWord, dropRank: 7 };

@@ -8,6 +8,7 @@ import { tablesOf, type ClaimSearch } from '../../locks/model/row.ts';
 import { distinctNames } from './fit-name.ts';
 import { fitOwner, ownerCell, ownerWord } from './owners.ts';
 import { otherRecordLines, type OtherRecords } from './other-records.ts';
+import { ownerLines, type OwnerSummary } from './owner-hints.ts';
 import { claimLines } from './claims.ts';
 import {
   fenceWord,
@@ -30,7 +31,6 @@ import {
   stuckHeadline,
   type LockExplanation,
   type StuckDiagnosis,
-  type StuckSummary,
   unobservedLines,
   untimedLines,
 } from './stuck.ts';
@@ -168,8 +168,7 @@ function allNotes(notes: readonly LockNote[]): string {
 }
 
 /** The totals of a listing, including the counters of `ListTally`. */
-export interface ListSummary {
-  readonly locks: number;
+export interface ListSummary extends OwnerSummary {
   readonly needAttention: number;
   readonly read: number;
   readonly others: number;
@@ -199,14 +198,8 @@ export interface ListSummary {
   /** If an exact name matched nothing, the `fencepost ls` arguments for a substring search. */
   readonly wider?: string | undefined;
   readonly otherRecords?: OtherRecords | undefined;
-  /** The owners that have many of the locks, the greatest first. */
-  readonly owners?: readonly { readonly owner: string; readonly locks: number }[];
-  /** The values of `--owner` and `--save`. */
-  readonly selection?: Readonly<Record<'owner' | 'file', string | undefined>>;
   /** Whether `--all` was given. */
   readonly all: boolean;
-  /** Only with `--stuck`. */
-  readonly stuck?: StuckSummary;
   readonly cures?: readonly string[];
 }
 
@@ -250,26 +243,6 @@ export function searchWords({ below, search }: ListSummary): readonly string[] {
       ? `no lock has "${search.word}" in its name, owner, job, row or application`
       : `searched names, owners, jobs, rows and applications for "${search.word}"`,
   ];
-}
-
-/** The next step towards the release of one worker's locks, or of locks that are all stuck. */
-export function ownerLines({
-  owners = [],
-  selection,
-  locks,
-  stuck,
-}: ListSummary): readonly string[] {
-  const { owner, file } = selection ?? {};
-  if (owner !== undefined && locks === 0)
-    return [`no listed lock has the whole word ${shellQuote(owner)} in its owner`];
-  if (file !== undefined) return [];
-  if (owner !== undefined || (locks > 1 && stuck?.proven === locks))
-    return ['to release these, add --save FILE, then run `fencepost release --from FILE`'];
-  return owners
-    .slice(0, 2)
-    .map(
-      (one) => `${countWord(one.locks)} locks have one owner: add --owner ${shellQuote(one.owner)}`,
-    );
 }
 
 /** Precedes the ranking of all locks, so that its first row is not taken for a match. */

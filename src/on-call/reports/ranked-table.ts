@@ -9,13 +9,8 @@ import { displayWidth, fitCells, hang } from '../../base/platform/terminal/width
 import { claimLines } from './claims.ts';
 import { jobCell, jobLine } from './job.ts';
 import { shellQuote } from '../../base/platform/terminal/escape.ts';
-import {
-  ownerLines,
-  searchWords,
-  type ListedLock,
-  type ListLayout,
-  type ListSummary,
-} from './list.ts';
+import { ownerLines } from './owner-hints.ts';
+import { searchWords, type ListedLock, type ListLayout, type ListSummary } from './list.ts';
 import {
   briefEvidence,
   evidenceOf,

@@ -102,7 +102,6 @@ function unrecognizedLines(
     : [...introduced([`${advice}, or run:`], columns), `  ${selectCommand}`];
 }
 
-/** If the holder is alive, the lock is not stuck, so advise waiting before a release. */
 function planning(lock: LockDetail, liveness: Liveness | undefined): readonly string[] {
   if (lock.blockedBy !== undefined)
     return ['the holder waits behind another session; preview ending that session (dry run):'];
@@ -113,6 +112,11 @@ function planning(lock: LockDetail, liveness: Liveness | undefined): readonly st
       'the holder waits behind itself: unless that is another thread, waiting will not help',
       'restart its process, or preview the release (dry run):',
     ];
+  return holderAdvice(lock, liveness);
+}
+
+/** If the holder is alive, the lock may not be stuck, so advise waiting before a release. */
+function holderAdvice(lock: LockDetail, liveness: Liveness | undefined): readonly string[] {
   const lives = liveness?.verdict === 'alive' || liveness?.verdict === 'likely-alive';
   // Every string fits the plain convention, so selecting it confirms nothing.
   const isAnyString = lock.recognition.forced && lock.recognition.convention === 'plain';

@@ -18,6 +18,11 @@ export function explanationOf(subject: Subject): LockExplanation | undefined {
   if (symptoms.length > 0 || isWanted(lock)) return undefined;
   if (subject.seemsMoved === true) return 'ended';
   if (hasLiveJob) return 'live-job';
+  return leaseExplanation(subject);
+}
+
+function leaseExplanation(subject: Subject): LockExplanation | undefined {
+  const { lock } = subject;
   // Something hid its waiters, such as the reads of `watch`.
   if (lock.waiters.kind === 'unknown' && lock.waiters.remedy !== undefined) return undefined;
   if (isRenewed(subject)) return 'renewed';

@@ -49,13 +49,17 @@ const lapses: ReadonlySet<string> = new Set([
 const unbounded: ReadonlySet<string> = new Set(['no-ttl', 'implausible-ttl', 'migration-lock']);
 
 export function verdictOf(subject: Subject, nowMs = Date.now()): LockVerdict {
-  const { lock, job } = subject;
   if (subject.hasMoved || (subject.seemsMoved && subject.detail === undefined))
     return { verdict: 'undecided', evidence: 'the holder has changed since the listing' };
   if (subject.rise !== undefined) return { verdict: 'undecided', evidence: subject.rise };
   // Such a record may be application data, which blocks nobody.
   if (subject.marker !== undefined)
     return { verdict: 'undecided', evidence: markerEvidence(subject, nowMs) };
+  return verdictOfHold(subject, nowMs);
+}
+
+function verdictOfHold(subject: Subject, nowMs: number): LockVerdict {
+  const { lock, job } = subject;
   const work = signOfWork(subject);
   const proof = proofOf(lock, job, work !== undefined);
   if (proof !== undefined) return { verdict: 'stuck', evidence: proof };

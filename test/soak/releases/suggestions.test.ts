@@ -7,7 +7,6 @@ import {
   executeSuggestions,
   operatorEnv,
   runLine,
-  suggestedIn,
 } from '../../contract/on-call/release/suggested-commands.ts';
 import {
   readFixtures,

@@ -75,17 +75,8 @@ export const registerLs: RegisterCommand = (program, io, setExit) => {
       ),
     )
     .option('--rate <n>', 'maximum number of records to read per second', countValue)
-    .option('--limit <n>', 'stop after this many locks', countValue)
-    .option(
-      '--save <file>',
-      'also save exactly the listed locks, for --from, --diff and `release --from`',
-    )
-    .option('--force', 'allow --save to overwrite an existing file')
-    .option('--from <file>', 'list the locks in this capture file instead of querying a server')
-    .option(
-      '--diff <file>',
-      'show the changes between this capture file and the target (or --from)',
-    )
+    .option('--limit <n>', 'stop after this many locks', countValue);
+  addCaptureOptions(command)
     .option('--explain', 'describe the table columns instead of listing locks')
     .option('--no-headers', 'omit the table header');
   addOutputOption(command, ['table', 'wide', 'json', 'jsonl', 'name']);
@@ -99,3 +90,17 @@ export const registerLs: RegisterCommand = (program, io, setExit) => {
       setExit(await listLocks(pattern, options, io));
     });
 };
+
+function addCaptureOptions(command: Command): Command {
+  return command
+    .option(
+      '--save <file>',
+      'also save exactly the listed locks, for --from, --diff and `release --from`',
+    )
+    .option('--force', 'allow --save to overwrite an existing file')
+    .option('--from <file>', 'list the locks in this capture file instead of querying a server')
+    .option(
+      '--diff <file>',
+      'show the changes between this capture file and the target (or --from)',
+    );
+}

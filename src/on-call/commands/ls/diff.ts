@@ -68,15 +68,10 @@ export async function diffLocks(
 
 function refuseUnfit(options: ListOptions): void {
   if (options.from !== undefined) refuseLiveOptions(options);
-  const flag =
-    (options.save !== undefined && '--save') ||
-    (options.stuck === true && '--stuck') ||
-    (options.state !== undefined && '--state') ||
-    (options.owner !== undefined && '--owner') ||
-    (options.limit !== undefined && '--limit') ||
-    (options.pattern !== undefined && '--pattern');
-  if (flag === false) return;
-  throw new UsageError(`${flag} cannot be used with --diff`, {
+  const unfit = ['save', 'stuck', 'state', 'owner', 'limit', 'pattern'] as const;
+  const flag = unfit.find((name) => options[name] !== undefined);
+  if (flag === undefined) return;
+  throw new UsageError(`--${flag} cannot be used with --diff`, {
     code: 'unfit-for-diff',
     hint: 'remove one of the two options; to compare fewer locks, use a PATTERN argument or --convention',
   });

@@ -180,7 +180,7 @@ async function listAll(targets: readonly AnyTarget[], listing: Listing): Promise
       await listEach((target, index) => listMatching(target, index, undefined, around));
       await around.stuck?.print(around);
     }
-    listing.save?.end(around.totals.summary());
+    listing.save?.end(around.totals.summary(), options);
     await sink.end(around.totals.summary());
   } finally {
     await sink.flush();

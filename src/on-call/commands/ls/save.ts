@@ -57,9 +57,7 @@ export async function saving(
       io.err(`nothing was saved to ${file}\n`);
       return code;
     }
-    const isSelection =
-      save.isSearch || (options.owner ?? options.state ?? options.limit) !== undefined;
-    await writer.finish({ tallies: save.tallies, ...(isSelection && { isSelection }) });
+    await writer.finish({ tallies: save.tallies, isSelection: save.isSelection });
     const lacking =
       code === exitCodes.ok ? '' : ' (incomplete: a target could not be read in full)';
     io.err(`saved ${amount(save.locks, 'lock')} to ${file}${lacking}\n`);
@@ -78,8 +76,8 @@ export class SavedListing {
   /** The file could not be written, so the remaining targets are skipped. */
   failed = false;
   locks = 0;
-  /** The pattern matched no name, so other locks were listed. */
-  isSearch = false;
+  /** See `CaptureEnd`. */
+  isSelection = false;
   #missed = 0;
 
   constructor(writer: CaptureWriter, backends: readonly Backend[]) {
@@ -101,8 +99,8 @@ export class SavedListing {
     this.#tallies.set(target, { target, read, others, hidden, holes: [...holes, ...outOfReach] });
   }
 
-  end({ search, below }: ListSummary): void {
-    this.isSearch = (search ?? below) !== undefined;
+  end({ search, below }: ListSummary, { owner, state, limit }: ListOptions): void {
+    this.isSelection = (search ?? below ?? owner ?? state ?? limit) !== undefined;
   }
 
   /** Records a target that could not be read in full. */

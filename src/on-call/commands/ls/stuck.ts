@@ -29,7 +29,8 @@ import { urlsOfEnvironment } from '../../../cli/chosen-targets.ts';
 import { countExplained, explanationOf } from '../../triage/explanation.ts';
 import { diagnosisOf, verdictOf } from '../../triage/verdict.ts';
 import { hasHoldLimit, isTimed } from '../../triage/max-hold.ts';
-import { ownerLines, summaryLines, type ListedLock, type ListSummary } from '../../reports/list.ts';
+import { ownerLines } from '../../reports/owner-hints.ts';
+import { summaryLines, type ListedLock, type ListSummary } from '../../reports/list.ts';
 import { linesBelowTable, type RankedTable } from '../../reports/ranked-table.ts';
 import { hasJobEnded } from '../../../locks/model/job.ts';
 import { lockNow } from '../../../locks/model/lock-now.ts';
@@ -136,19 +137,19 @@ export class StuckListing {
     const proven = confirmed.filter((one) => verdictOf(one).verdict === 'stuck').length;
     // A lock that has changed hands is not stuck.
     const held = ordered.filter(({ hasMoved }) => hasMoved !== true);
-    const isSavedTable = this.#isTable && save !== undefined;
-    const count = this.#rowCount(confirmed.length, totals);
-    const ranking = await this.#rowsOf(isSavedTable ? listed : firstRanked(held, count));
-    const rows = isSavedTable ? ranking : this.#shownRows(ranking, totals.summary());
+    const shown = this.#isSavedTable
+      ? listed
+      : firstRanked(held, this.#rowCount(confirmed.length, totals));
+    const ranking = await this.#rowsOf(shown);
+    const rows = this.#shownRows(ranking, totals.summary());
     if (this.#isTable) for (const row of rows) await sink.lock(row);
     const explained = { ...summary.explained };
     for (const subject of ordered) countExplained(explained, subject);
     if (rows.length + summary.checked > 0) this.#table = this.#tableOf(rows, explained);
     const undecided = rows.filter(({ diagnosis }) => diagnosis.verdict === 'undecided');
-    const lacksVerdicts = save !== undefined || this.#options.output === 'name';
     const counts = { ...summary, explained, confirmed: confirmed.length, proven };
     totals.setStuck({ ...counts, ranking: ranking.map(rankedJson) }, [
-      ...(this.#isTable && !isSavedTable && held.length > rows.length
+      ...(this.#isTable && save === undefined && held.length > rows.length
         ? [`the table has the ${rows.length} most suspicious locks; --limit N shows more`]
         : []),
       ...(this.#isBrief
@@ -156,7 +157,7 @@ export class StuckListing {
         : cureLines(await this.#rowsOf(confirmed.slice(0, maxPrintedCures + 1)))),
       ...doubtLines(undecided),
       ...this.#maxHoldHint(undecided),
-      ...(lacksVerdicts && listed.length > proven
+      ...(this.#lacksVerdicts && listed.length > proven
         ? [
             '--save and -o name include locks that are not proven stuck; check each holder before a release',
           ]
@@ -177,7 +178,8 @@ export class StuckListing {
 
   /** Whoever searches by a word or an owner wants to see the lock, even if it is explained. */
   #shownRows(ranking: readonly Row[], { search }: ListSummary): readonly Row[] {
-    if (!this.#isBrief || (search ?? this.#options.owner) !== undefined) return ranking;
+    const { owner, save } = this.#options;
+    if (!this.#isBrief || (search ?? owner ?? save) !== undefined) return ranking;
     return ranking.filter(({ explanation }) => explanation === undefined);
   }
 
@@ -213,6 +215,14 @@ export class StuckListing {
 
   get #isBrief(): boolean {
     return this.#options.output === 'table' && this.#options.verbose !== true;
+  }
+
+  get #isSavedTable(): boolean {
+    return this.#isTable && this.#options.save !== undefined;
+  }
+
+  get #lacksVerdicts(): boolean {
+    return this.#options.save !== undefined || this.#options.output === 'name';
   }
 
   get #isTable(): boolean {

@@ -3,6 +3,7 @@ import { amount } from '../../../base/domain/amount.ts';
 import { formatDuration } from '../../../base/domain/duration.ts';
 import { groupBy } from '../../../base/domain/group-by.ts';
 import { valueOf } from '../../../base/domain/known.ts';
+import type { CaptureEnd } from '../../../locks/model/capture.ts';
 import { countOf } from '../../../locks/model/counter.ts';
 import { hasJobEnded, type LockJob } from '../../../locks/model/job.ts';
 import { mayBeData, type LockSnapshot } from '../../../locks/model/lock.ts';
@@ -39,8 +40,8 @@ interface BulkView extends Pick<ReleasePlan, 'request' | 'probe' | 'display'> {
   readonly verbose: boolean;
   /** By name. */
   readonly captured: ReadonlyMap<string, LockSnapshot>;
-  /** What the saved listing could not read. */
-  readonly holes: readonly string[];
+  /** Says what the saved listing could not read. */
+  readonly end: CaptureEnd | undefined;
 }
 
 export function bulkRows(
@@ -185,7 +186,9 @@ function doubtLines({ ready, refused, skipped }: BulkPlan, view: BulkView): read
       'Warning',
       ready.flatMap((one) => [...effectLines(one.preview.effects), ...releaseWarnings(one)]),
     ),
-    ...view.holes.map((gap) => `The saved listing was incomplete: ${gap}`),
+    ...(view.end?.tallies ?? [])
+      .flatMap(({ holes }) => holes)
+      .map((gap) => `The saved listing was incomplete: ${gap}`),
     ...perGuard(
       'Not verified',
       ready.flatMap((one) => one.unverified),

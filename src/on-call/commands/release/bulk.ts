@@ -72,7 +72,7 @@ export async function runBulkRelease(
       json: options.output === 'json',
       verbose: options.verbose === true,
       captured: new Map(locks.map((lock) => [lock.ref.name, lock])),
-      holes: capture.end()?.tallies.flatMap(({ holes }) => holes) ?? [],
+      end: capture.end(),
     };
     const executing = request.execute && plan.ready.length > 0;
     if (!executing || !view.json) await showBulkPlan(plan, view, io);

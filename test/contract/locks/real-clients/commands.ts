@@ -11,7 +11,7 @@ import { until } from '../../../helpers/until.ts';
 export interface LockJson {
   readonly name: string;
   readonly state: string;
-  readonly expect?: string;
+  readonly expectGrant?: string;
   readonly recognition: { readonly convention: string; readonly candidates: readonly string[] };
   readonly holders: { readonly value?: readonly { readonly owner: string }[] };
   readonly lease: { readonly kind: string };
@@ -25,6 +25,7 @@ interface Result {
   readonly code: number | undefined;
   readonly stderr: string;
   readonly expect?: string;
+  readonly expectGrant?: string;
   readonly refusedBy?: readonly string[];
 }
 

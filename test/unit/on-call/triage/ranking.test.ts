@@ -82,7 +82,7 @@ test('a lock that clients wait for keeps its row, also if it renews', () => {
 });
 
 test('a session that waits behind itself stands above a longer queue', () => {
-  const leaseOf = (id: string) => ({ ...ttl(9000), id });
+  const leaseOf = (id: string) => ({ ...ttl(9000), id: parseText(id) });
   const queue = (...ids: string[]) =>
     subject({
       lease: leaseOf('a'),
