@@ -13,6 +13,8 @@ export interface ProgramRun {
   readonly minLines?: number;
   /** Default: 0. */
   readonly exitCode?: number | readonly number[];
+  /** Interrupts a program that would keep running, at its first output. */
+  readonly untilOutput?: boolean | undefined;
   readonly onStderr?: (text: string) => void;
 }
 
@@ -48,6 +50,7 @@ export async function measure(run: ProgramRun): Promise<Sample> {
   });
   let [lines, outputBytes] = [0, 0];
   child.stdout.on('data', (chunk: Buffer) => {
+    if (run.untilOutput === true && lines === 0) child.kill('SIGINT');
     outputBytes += chunk.length;
     for (let at = chunk.indexOf(10); at >= 0; at = chunk.indexOf(10, at + 1)) lines += 1;
   });

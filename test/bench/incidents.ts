@@ -23,6 +23,7 @@ interface Command {
   readonly isFor?: (input: Input, system: System) => boolean;
   /** A refused plan and a failed audit have done all their work too. */
   readonly exitCodes?: readonly number[];
+  readonly untilOutput?: true;
 }
 
 /** An observation takes a fixed time, which would hide the cost of reading. */
@@ -41,7 +42,13 @@ const commands: readonly Command[] = [
     exitCodes: [0, 5],
   },
   { name: 'history', args: (lock) => ['history', lock], isFor: readsPast },
-  { name: 'watch', args: () => ['watch', '--for', '2s'], isFor: readsPresent },
+  {
+    name: 'watch',
+    args: () => ['watch', '--for', '2m'],
+    isFor: readsPresent,
+    exitCodes: [0, 130],
+    untilOutput: true,
+  },
   { name: 'audit', args: () => ['audit'], isFor: readsPresent, exitCodes: [0, 1, 3] },
   {
     name: 'history --recording',
@@ -101,9 +108,9 @@ async function measureInput(
         await writeRecording(files.recording, target, incident.lock, size);
         writeEvents(files.events, size);
       }
-      for (const [at, { args, exitCodes = 0 }] of selected.entries()) {
+      for (const [at, { args, exitCodes = 0, untilOutput }] of selected.entries()) {
         const run = fencepost(build, [...args(incident.lock, files), '--target', target], 1);
-        samples[at]?.push(await measure({ ...run, env, exitCode: exitCodes }));
+        samples[at]?.push(await measure({ ...run, env, exitCode: exitCodes, untilOutput }));
       }
     }
   };

@@ -28,3 +28,10 @@ test.each([
 ])('keeps %s', (owner) => {
   expect(maskSecrets(owner)).toBe(owner);
 });
+
+test('huge owners are cut, and stay different', () => {
+  const [first = '', second] = ['a', 'b'].map((end) => maskSecrets('x'.repeat(1_000_000) + end));
+  expect(first.length).toBeLessThan(300);
+  expect(first).not.toBe(second);
+  expect(maskSecrets(first)).toBe(first);
+});

@@ -12,7 +12,7 @@ export function mayHaveFieldTtls({ ttlMs, field, fields, tooBig }: RedisRecord):
 
 /** A server that refuses HPTTL leaves the records as they are. */
 export async function withFieldTtls(
-  sender: Sender,
+  sender: Pick<Sender, 'sendAll'>,
   records: readonly RedisRecord[],
   how: RequestOptions,
 ): Promise<readonly RedisRecord[]> {
