@@ -34,6 +34,7 @@ const faults: ReadonlySet<string> = new Set([
   'reader-expired',
   'count-missing',
   'no-permits',
+  'no-permits',
   'awaiting-fencing',
   'unreadable-instant',
 ]);
