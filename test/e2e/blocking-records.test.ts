@@ -134,8 +134,10 @@ test('a key with a huge name is counted, and not printed', async () => {
   expect(stdout.length + stderr.length).toBeLessThan(10_000);
 });
 
-test('history without a recording ends with the command that starts one', async () => {
-  await stage.raw.set('lock:report', token);
-  const { stderr } = await run('history', 'lock:report');
-  expect(stderr).toMatch(/\n {2}fencepost watch lock:report --record locks.jsonl\n$/);
+test('history without a recording ends with a command that records this lock', async () => {
+  await stage.raw.mset('lock:report[7]', token, 'lock:report7', token);
+  const { stderr } = await run('history', 'lock:report[7]');
+  const [, pattern = ''] =
+    /\n {2}fencepost watch '(.+)' --record locks.jsonl\n$/.exec(stderr) ?? [];
+  expect((await run('ls', pattern, '-o', 'name')).stdout).toBe('lock:report[7]\n');
 });

@@ -234,10 +234,11 @@ function recordingAdvice(
 ): readonly string[] {
   if (recorded !== undefined || complete?.kind !== 'unknown') return [];
   const file = opened?.context?.recording;
+  const pattern = name.replace(/[*?[]/g, '[$&]');
   const record = ['--record', shellQuote(file ?? 'locks.jsonl')];
   return [
     `to record the next holders${file === undefined ? ' for --recording locks.jsonl' : ''}, keep this running:`,
-    `  ${aboutLock('watch', name, [...targetFlag(options), ...record])}`,
+    `  ${aboutLock('watch', pattern, [...targetFlag(options), ...record])}`,
   ];
 }
 
