@@ -194,7 +194,7 @@ describe('ZooKeeper', () => {
     await Promise.all(Array.from({ length: 204 }, () => contend(waiting, '/slow/q')));
     const show = ['show', '/slow/q', '--verbose', '--observe', 'off', '--target', lab.target];
     expect((await fencepost(show)).stdout).toMatch(
-      / 5 more stranded-waiter notes;.* 5 more waiters;/s,
+      / 5 more waiters;.* the sessions of the last 5 were not read/s,
     );
     expect(JSON.parse((await fencepost([...show, '-o', 'json'])).stdout)).toHaveProperty(
       'waiters.list.length',

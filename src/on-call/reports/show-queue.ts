@@ -1,7 +1,7 @@
 /** The parts of `show` that grow with the queue. Text is limited in length; JSON is complete. */
 import { amount, countWord } from '../../base/domain/amount.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
-import type { Waiter } from '../../locks/model/holder.ts';
+import { unreadWaiter, type Waiter } from '../../locks/model/holder.ts';
 import { isSymptom, noTtl, worstFirst } from '../../locks/model/diagnosis.ts';
 import type { LockDetail, LockNote } from '../../locks/model/lock.ts';
 import type { Paint } from '../../base/platform/terminal/paint.ts';
@@ -34,8 +34,14 @@ export function waiterLines(
         countWord(waiters.list.length),
         ...waiterTable(waiters.list.slice(0, maxRows), columns),
         ...omitted(waiters.list.length, maxRows, 'more waiter'),
+        ...(verbose ? unreadLines(waiters.list) : []),
       ];
   }
+}
+
+function unreadLines(waiters: readonly Waiter[]): readonly string[] {
+  const count = waiters.filter(({ lease }) => lease === unreadWaiter).length;
+  return count === 0 ? [] : [`the sessions of the last ${countWord(count)} were not read`];
 }
 
 const waiterColumns: readonly Column<Waiter>[] = [

@@ -31,10 +31,10 @@ export function lockHistory(
 ): LockHistory {
   let complete: Known<string> = unknown('the history was not read completely');
   let counter: bigint | undefined;
+  // A long queue is not read twice.
+  const isReused = seen !== undefined && waiterCount(seen) > maxDetailedWaiters;
   async function* records(): AsyncGenerator<FenceRecord> {
     const open = await context();
-    // A long queue is not read twice.
-    const isReused = seen !== undefined && waiterCount(seen) > maxDetailedWaiters;
     const found = isReused ? undefined : await findLock(open, ref);
     const lock = isReused
       ? seen
