@@ -131,6 +131,9 @@ for (const { title, kind, commands, args } of subjects) {
       const isWhole = await staging().isWhole();
       const down = downAfter(ran.actions);
       staging().writeConfig();
+      // Only the operator can move the address once `promote` has failed for good.
+      const [, successor] = /REPLICAOF NO ONE on (\w+)/.exec(String(ran.cluster?.safeSteps)) ?? [];
+      if (successor !== undefined) await staging().act('promote', successor);
       const healed = await fencepost(['heal'], stateOf(staging()));
       await until('the cluster is whole', () => staging().isWhole(), 60_000);
 
