@@ -104,16 +104,24 @@ export async function observeProgram(
   // The user can correct the response of a stub only in the file, so that must be written.
   if (seen.failure !== undefined && stubsUsed(draft, seen).length === 0) throw seen.failure;
   const next = possibleLockServers(draft, seen.work).find((one) => !tried.includes(one));
-  if (seen.lockNames.length > 0 || next === undefined) {
-    if (seen.failure === undefined) {
-      requireWork(seen);
-      requireSeedUsed(draft, seen);
-    }
-    return { seen, draft: finalDraft(draft, seen) };
+  if (seen.lockNames.length === 0 && next !== undefined) {
+    const servers = draft.servers.filter((one) => !onlyLock.test(one));
+    const nextDraft = { ...draft, servers, lockSystem: next };
+    // The program may need the server that this attempt leaves out.
+    const found = await observeProgram(nextDraft, requestFor, [...tried, next], seen.setupMs).catch(
+      ignoreUnlessBypassed,
+    );
+    if (found !== undefined) return found;
   }
-  const servers = draft.servers.filter((one) => !onlyLock.test(one));
-  const nextDraft = { ...draft, servers, lockSystem: next };
-  return observeProgram(nextDraft, requestFor, [...tried, next], seen.setupMs);
+  if (seen.failure === undefined) {
+    requireWork(seen);
+    requireSeedUsed(draft, seen);
+  }
+  return { seen, draft: finalDraft(draft, seen) };
+}
+
+function ignoreUnlessBypassed(error: unknown): undefined {
+  if (!(error instanceof Inconclusive) || error.problem.code === 'proxy-bypassed') throw error;
 }
 
 /** The servers in which these requests may have taken a lock. */

@@ -96,6 +96,9 @@ function url(address: Address, of: Parts, exists: boolean, allowsCommas: boolean
   if (scheme === '' && (example !== '' || !/UR[LI]S?$|DSN$|API$|ENDPOINT$/.test(variable)))
     return hosts;
   if (server === 'redis-sentinel') return sentinelUrl(example, of);
+  // Some libraries select their driver by the scheme, such as `etcd3+http`.
+  if (onlyLock.test(server) && productName(scheme) === server)
+    return `${scheme.replace('https', 'http')}://${hosts}${harmlessPath(address)}`;
   const plain = /^(?:http:|etcd)/.test(server) ? 'http' : server.replace('-cluster', '');
   return (exists ? of('url') : `${plain}://${hosts}`) + harmlessPath(address);
 }
@@ -145,7 +148,6 @@ function withOptionsOf({ server, example }: Address, template: string): string {
 
 /** Empty for the URL of another product, such as SQLite, and for HTTP, where a query often holds a key. */
 function queryOf(example: string, server: string): string {
-  if (![...databases, 'redis'].includes(server)) return '';
   const [, scheme = 'mysql', rest] =
     /^(?:([a-z][\w+:.-]*):\/\/(?:[^/]*@)?|(?:.*@)?tcp\()(.*)/i.exec(example) ?? [];
   return productName(scheme) === server ? (/\?([^#]*)/.exec(rest ?? '')?.[1] ?? '') : '';

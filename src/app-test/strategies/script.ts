@@ -4,6 +4,8 @@
  * before its own first write.
  */
 import type { PausePoint, TrialSpec } from '../../chaos/model/app-report.ts';
+import { replacesPrimary } from '../../chaos/fault-table/table.ts';
+import { unawaitedLeaseMs } from '../testbed/timing.ts';
 import { isReplicaWait } from './lose-primary.ts';
 import type { FinishedTrial, ProgramFacts } from './strategy.ts';
 
@@ -13,6 +15,7 @@ export function scriptedTrials(
   program: ProgramFacts,
 ): readonly TrialSpec[] {
   const stops = stopsOf(program);
+  const commit = unconfirmableCommit(program, stops.at(-1));
   // One pause between the requests of a leader shows whether it notices the loss of its lock.
   const idle = plans.find(({ timing }) => timing === 'after');
   const scripted = plans.filter((plan) => {
@@ -20,7 +23,8 @@ export function scriptedTrials(
     if (timing !== undefined) return plan === idle;
     // Under a server fault, A's release also comes late in each trial that stops B.
     const isRelease = fault === 'pause' && point.lockEffect === 'release' && point.occurrence === 1;
-    return variant !== undefined || isRelease || stops.includes(point);
+    const isCommit = point === commit && !replacesPrimary(fault);
+    return variant !== undefined || isRelease || isCommit || stops.includes(point);
   });
   return scripted.length > 0 ? scripted : plans.slice(0, 1);
 }
@@ -48,6 +52,20 @@ function workOf(points: readonly PausePoint[], program: ProgramFacts): readonly 
       point.lockEffect === undefined &&
       !isReplicaWait(point, program),
   );
+}
+
+/**
+ * If the lease is too long to wait for, only a request that A has already sent convicts it. A could check its
+ * deadline before the commit of its last write, so it also stops before that commit.
+ */
+function unconfirmableCommit(
+  { points, profile: { leaseMs = Infinity } }: ProgramFacts,
+  lastWrite: PausePoint | undefined,
+): PausePoint | undefined {
+  if (lastWrite === undefined || leaseMs < unawaitedLeaseMs) return undefined;
+  return points
+    .slice(points.indexOf(lastWrite))
+    .findLast(({ writes, dataUse, begins }) => writes && dataUse === undefined && begins !== true);
 }
 
 function stopsOf(program: ProgramFacts): readonly PausePoint[] {

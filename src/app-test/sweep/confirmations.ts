@@ -2,17 +2,17 @@
 import type { TrialReport, Unrepeated } from '../../chaos/model/app-report.ts';
 import { priority } from '../strategies/points.ts';
 import { strategyOf } from '../strategies/registry.ts';
+import { unawaitedLeaseMs } from '../testbed/timing.ts';
 import type { Violation } from '../../chaos/model/violation.ts';
 import { failures } from '../../chaos/result/trial.ts';
 
 /** Each attempt waits for a whole lease. */
 const maxConfirmationsPerInvariant = 4;
-const maxWaitMs = 120_000;
 
 /** @param leftMs the time that the deadline leaves for the wait */
 export function whyNotRepeat(leaseMs: number | undefined, leftMs: number): Unrepeated | undefined {
   if (leaseMs === undefined) return 'unknown-lease';
-  if (leaseMs >= maxWaitMs) return 'long-lease';
+  if (leaseMs >= unawaitedLeaseMs) return 'long-lease';
   return leaseMs >= leftMs ? 'deadline' : undefined;
 }
 

@@ -1,6 +1,13 @@
 /** Plans the trials of one part of a test: for each fault, its points, follow-ups and confirmations. */
 import { DistinctTrials } from './distinct-trials.ts';
-import { limitsFor, ranking, selectTrials, type Depth, type TrialLimits } from './selection.ts';
+import {
+  limitsFor,
+  mostPairs,
+  ranking,
+  selectTrials,
+  type Depth,
+  type TrialLimits,
+} from './selection.ts';
 import pLimit from 'p-limit';
 import { isInShard } from '../../chaos/shards/share.ts';
 import { amount } from '../../base/domain/amount.ts';
@@ -86,7 +93,7 @@ export class Scheduler {
     // The trials of a worker or a leader are slow, and its bugs usually need a lost lease.
     this.#queue = new TrialQueue(baseline.faults, options.failFast && baseline.unit.isUnprompted);
     this.#progress = new TrialProgress(
-      (fault) => limitsFor(fault, options, baseline).maxPairs,
+      (fault) => mostPairs(fault, baseline, options),
       performance.now(),
       expectedCosts(testbed, options.scriptOnly, options.laterTrials),
     );

@@ -68,6 +68,13 @@ export function limitsFor(
   };
 }
 
+/** The script has at most one pair for each of its trials. */
+export function mostPairs(fault: AppFaultName, baseline: Baseline, limits: TrialLimits): number {
+  const { maxPairs } = limitsFor(fault, limits, baseline);
+  if (!limits.scriptOnly.includes(fault)) return maxPairs;
+  return Math.min(maxPairs, plannedTrials([fault], baseline, limits).length);
+}
+
 /** Lower runs first. The classic race has two instances before one write to what they have read. */
 export function ranking({ work }: Pick<Baseline, 'work'>): (plan: TrialSpec) => number {
   const read = new Set<string>();

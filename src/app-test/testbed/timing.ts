@@ -81,6 +81,8 @@ export const maxSlowdownMs = 400;
 
 // The times of single faults.
 
+/** `pause`: a lease of this length or more is not awaited to confirm a violation. */
+export const unawaitedLeaseMs = 120_000;
 /** `overlap`, `error`: the longest work of A during which B may stand by. A longer wait could trigger B's timeouts, so B then starts late. */
 export const maxStandbyMs = 3000;
 /** `error`: without a limit in the file, the longest lease that is waited out to see whether a program keeps renewing it. */

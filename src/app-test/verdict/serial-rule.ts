@@ -150,5 +150,5 @@ function compareWithSerial(
       closest.rows.some(({ table }) => table.channel === channel && table.name === text),
     )
     .map(({ repliedMs }) => repliedMs);
-  return { checked, violation: { ...violation, requestsMs } };
+  return { checked, violation: requestsMs.length > 0 ? { ...violation, requestsMs } : violation };
 }

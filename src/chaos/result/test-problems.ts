@@ -117,7 +117,7 @@ function unconfirmedFindings({ findings }: TestFacts): readonly AppProblem[] {
     .map(({ invariant, unrepeated, fault }) => ({
       code: 'shortened-lease-only',
       message: `${invariant} was violated when fencepost ended the lease early, and was not confirmed${unrepeated === undefined ? ' with natural expiry' : `: ${unrepeatedTexts[unrepeated]}`}`,
-      hint: `This can be a false alarm if the program correctly stops at its own lease deadline. To find out, ${unrepeated === 'unknown-lease' ? 'set lock.convention.lease' : 'run the test with --natural-expiry'}.`,
+      hint: `This can be a false alarm if the program correctly stops at its own lease deadline. To find out, ${unrepeated === 'unknown-lease' ? 'set lock.convention.lease' : 'give the program a lease of a few seconds, or run "fencepost test --natural-expiry"'}.`,
       faults: [fault],
     }));
 }

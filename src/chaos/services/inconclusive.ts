@@ -17,7 +17,7 @@ export class RowLocked extends Inconclusive {
     super(
       'lease-not-ended',
       `fencepost cannot end the lease early, because an open transaction locks the row of ${name}`,
-      'Run the test with --natural-expiry.',
+      'Run "fencepost test --natural-expiry".',
     );
   }
 }

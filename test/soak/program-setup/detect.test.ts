@@ -143,3 +143,18 @@ it('starts sentinels for a job that names its own, and never contacts those', as
   const { code, stdout } = await job.run('fencepost test --lab --fault overlap --fail-fast');
   expect([code, seen.connections], stdout).toEqual([1, 0]);
 });
+
+it('reports a missing lock, and no failure, for a job that needs its sentinels but locks nothing', async () => {
+  const job = project({
+    '.env.example': 'REDIS_SENTINELS=a:26379\nREDIS_MASTER=main\nREDIS_URL=redis://b\n',
+    'job.mjs': `import Redis from 'ioredis';
+      const [host, port] = process.env.REDIS_SENTINELS.split(',')[0].split(':');
+      const options = { name: process.env.REDIS_MASTER, sentinelRetryStrategy: () => null };
+      await new Redis({ sentinels: [{ host, port: Number(port) }], ...options }).get('count');
+      await new Redis(process.env.REDIS_URL).incr('count');
+      process.exit();`,
+  });
+  const { stdout, stderr } = await job.run('fencepost test init --detect -- node job.mjs');
+  expect(stdout + stderr).not.toContain('the program failed');
+  expect(job.file()).toMatchObject({ lock: { system: 'redis-sentinel' } });
+});

@@ -31,6 +31,15 @@ describe('lock bugs', () => {
     expect(report.codes).toEqual(['shortened-lease-only']);
     expect(report.confirmations).toMatchObject([{ outcome: 'passed', expiry: 'natural' }]);
   });
+
+  it('does not convict for the data of such a check if the lease is too long to wait for', async () => {
+    const invariants = [{ serial: { name: 'same-as-serial' } }];
+    const env = { LEASE_MS: 3_600_000 };
+    const spec = mailer('flag deadline tally', { env, invariants });
+    const trial = trialBefore(await expectExit(0, spec, '--list'), 'GET template');
+    const report = await expectExit(3, spec, '--only', trial);
+    expect(report.codes).toEqual(['shortened-lease-only']);
+  });
 });
 
 describe('services', () => {

@@ -33,6 +33,16 @@ test.each([
 });
 
 test.each([
+  ['pause', 'w1 w2 COMMIT release'],
+  ['lose-primary', 'w1 w2'],
+])('under %s, A with a long lease stops before "%s"', (fault, stops) => {
+  const usual = program({ points: pointsOf('BEGIN r1 w1 w2 COMMIT release') });
+  const facts = { ...usual, profile: { ...usual.profile, leaseMs: 600_000 } };
+  const trials = scriptedTrials(planTrials([fault], facts), facts);
+  expect(trials.map(({ point: { request } }) => request).join(' ')).toBe(stops);
+});
+
+test.each([
   ['w1', 'BEGIN r1 w1 w2 release', ['w1']],
   ['w1', 'r1 release', []],
   ['release', 'r1 release', ['r1']],
