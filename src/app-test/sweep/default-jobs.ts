@@ -1,5 +1,6 @@
 /** Decides whether a test is long enough to gain from further sets of servers. */
 import { idleParallelism } from '../../base/platform/processes/idle-cores.ts';
+import { replacesPrimary } from '../../chaos/fault-table/table.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { cronPeriodMs } from '../testbed/timing.ts';
@@ -9,6 +10,8 @@ import { limitsFor, plannedTrials, type TrialLimits } from './selection.ts';
 const minLongTestMs = 30_000;
 /** A program that takes longer to start, such as a JVM, loses more by further starts than it gains. */
 const maxStartMs = 5000;
+/** One for each situation of `run core`. */
+const scriptSets = 3;
 /** The reset and the checks of a trial. */
 const trialOverheadMs = 500;
 
@@ -21,6 +24,12 @@ export async function defaultParallelism(
   if (limits.only !== undefined || (prepared.callers ?? logins) !== undefined) return 1;
   const { faults, profile, unit, keepsProcesses } = baseline;
   if (profile.startupMs > maxStartMs && !unit.isScheduled) return 1;
+  // Such a script mostly waits, for ticks or for a failover, so each of its situations gets a set.
+  const isScript = faults.length > 1 && faults.every((fault) => limits.scriptOnly.includes(fault));
+  if (isScript && (unit.isUnprompted || faults.some(replacesPrimary))) {
+    const idle = await idleParallelism();
+    return idle > 1 ? Math.max(idle, scriptSets) : 1;
+  }
   const trials = faults.map((fault) => {
     const { maxPoints, maxPairs } = limitsFor(fault, limits, baseline);
     const singles = Math.min(maxPoints, plannedTrials([fault], baseline, limits).length);

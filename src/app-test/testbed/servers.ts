@@ -172,17 +172,20 @@ function loadProxies(request: RunRequest): Promise<unknown> {
   return Promise.allSettled(systems.map(({ wire }) => loadFeature(wire, 'start a proxy')));
 }
 
+/** @param earlier its temporary dependencies stay connected, so that their snapshots stay valid */
 async function connect(
   request: RunRequest & Pick<Servers, 'processes'>,
   labs: ReadonlyMap<string, Lab>,
   undoing: Undoing,
+  earlier?: Servers,
 ): Promise<Servers> {
   const { file, lockSystem = '', target, env, processes, copiedLock } = request;
 
   const services = new Map<string, Service>();
   const variables = { ...environmentVariables(inheritedEnv(file, env)) };
   const add = (name: string, service: Service): void => {
-    undoing.push(`connection to ${name}`, () => service.close());
+    if (service !== earlier?.services.get(name))
+      undoing.push(`connection to ${name}`, () => service.close());
     services.set(name, service);
     Object.assign(variables, addressVariables(name, service, service.relays));
   };
@@ -194,11 +197,8 @@ async function connect(
   for (const place of processes) Object.assign(variables, place.variables);
   for (const [name, dependency] of Object.entries(file.dependencies)) {
     if (dependency.type === 'process') continue;
-    const url =
-      dependency.url === undefined
-        ? await temporaryUrl(request, labs, name)
-        : expand(dependency.url, variables).trim();
-    add(name, await openDependency(request, name, dependency, url));
+    const kept = earlier?.temporary.find((one) => one === earlier.services.get(name));
+    add(name, kept ?? (await openDependency(request, [name, dependency], labs, variables)));
   }
   const temporary = [...temporaryServersFor(request).keys()].flatMap(
     (name) => services.get(name) ?? [],
@@ -225,10 +225,30 @@ async function connect(
           return work(await connect(request, labs, scope));
         }
         const lab = await startLabFor(request, [lockChannel, lockSystem], scope);
-        return work(await connect(request, new Map(labs).set(lockChannel, lab), scope));
+        const fresh = await connect(request, new Map(labs).set(lockChannel, lab), scope, servers);
+        return work({ ...fresh, prepared: preparedAfter(servers, fresh) });
       }),
   };
   return servers;
+}
+
+/**
+ * Gives new lock servers the data of `prepare`. Running its steps again would be slow, and would change the times in its rows.
+ * @param fresh has the same dependencies as `earlier`, whose lock servers are still running
+ */
+function preparedAfter(earlier: Servers, fresh: Servers): Servers['prepared'] {
+  const { restore, stepCount } = earlier.prepared;
+  const [source, target] = [earlier.lock?.data?.transfer, fresh.lock?.data?.transfer];
+  if (!restore || !source || !target || stepCount === undefined) return {};
+  return {
+    stepCount,
+    async restore() {
+      if (!(await restore())) return false;
+      await fresh.lock?.erase();
+      await target.load(await source.dump());
+      return (await fresh.lock?.data?.snapshot()) !== undefined;
+    },
+  };
 }
 
 async function serverDriverOf(
@@ -297,12 +317,17 @@ async function openLockService(
   };
 }
 
-function openDependency(
-  { systems, runId }: RunRequest,
-  name: string,
-  dependency: Dependency,
-  url: string | undefined,
-): Service | Promise<Service> {
+async function openDependency(
+  request: RunRequest,
+  [name, dependency]: readonly [string, Dependency],
+  labs: ReadonlyMap<string, Lab>,
+  variables: Variables,
+): Promise<Service> {
+  const { systems, runId } = request;
+  const url =
+    dependency.url === undefined
+      ? await temporaryUrl(request, labs, name)
+      : expand(dependency.url, variables).trim();
   if (url === undefined) return openStub(name, dependency, runId);
   if (dependency.type === 'http') return httpServer(url);
   const owner = dependency.url === undefined ? 'temporary' : 'user';

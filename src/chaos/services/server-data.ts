@@ -71,6 +71,11 @@ export interface ServerData {
    * @returns undefined if the server has data that a snapshot cannot hold
    */
   snapshot(): Promise<RestoreData | undefined>;
+  /** Present if a fault can use up the server. `load` writes a `dump` of a like server into this one. */
+  readonly transfer?: {
+    dump(): Promise<string>;
+    load(dump: string): Promise<void>;
+  };
   /** Absent if the `serial` invariant does not cover the system. */
   readonly read?: ReadData<readonly DataTable[]>;
   /** What `read` and `changes` have found so far and left out, such as `large objects`. */

@@ -1,4 +1,5 @@
 /** Reads, saves and restores the keys of a temporary Redis server. */
+import pLimit from 'p-limit';
 import {
   maxPreparedRows,
   type DataChanges,
@@ -8,7 +9,14 @@ import {
 import type { WatchWrites } from '../../../chaos/services/services.ts';
 import { without } from '../../../base/domain/multiset.ts';
 import type { ServerConnection, TargetConnection } from '../client/outcomes.ts';
-import { readAllKeys, rowsOf, send, type KeyValue } from './key-values.ts';
+import {
+  keysPerRequest,
+  readAllKeys,
+  rowsOf,
+  send,
+  writeKey,
+  type KeyValue,
+} from './key-values.ts';
 import { readCollections, unblockReads } from './queues.ts';
 import { RedisSnapshots, type KeyChange } from './snapshots.ts';
 
@@ -47,10 +55,18 @@ export function redisData(
       };
     },
     async read(_maxRows, isIgnored) {
-      const keys = (await Promise.all((await primaries()).map(readAllKeys))).flat();
+      const keys = (await Promise.all(connections.map(keysOf))).flat();
       const compared = keys.filter(([name]) => !isIgnored(name));
       note(compared);
       return compared.map(tableOf);
+    },
+    transfer: {
+      dump: async () => JSON.stringify(await Promise.all(connections.map(keysOf))),
+      async load(dump) {
+        const keys = JSON.parse(dump) as readonly (readonly KeyValue[])[];
+        for (const [at, connection] of connections.entries())
+          await pLimit(keysPerRequest).map(keys[at] ?? [], (key) => writeKey(connection, key));
+      },
     },
     collections: async () => (await Promise.all((await primaries()).map(readCollections))).flat(),
     async unblock() {
@@ -68,6 +84,10 @@ export function redisData(
       servers = undefined;
     },
   };
+}
+
+async function keysOf(connection: Pick<TargetConnection, 'primaries'>): Promise<KeyValue[]> {
+  return (await Promise.all((await connection.primaries()).map(readAllKeys))).flat();
 }
 
 /** What a key holds besides its rows. */
