@@ -233,7 +233,7 @@ export interface Backend {
     onProgress?: (elapsedMs: number, totalMs: number) => void,
   ): Promise<RenewalSample>;
   /**
-   * For a server that stores no queue: looks for the clients that want these locks, and watches for
+   * Looks for the clients that want these locks but are in no queue, and watches for
    * `forMs` for those that poll. Returns the waiters of each lock, in order.
    */
   findWaiters?(

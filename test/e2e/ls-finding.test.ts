@@ -138,3 +138,9 @@ test('the framework’s keys are locks, and a translation is not', async () => {
   const shown = await run('show', 'acme:sync:de:tenant-7', '--observe', 'off', '-o', 'json');
   expect(JSON.parse(shown.stdout)).toMatchObject({ job: { framework: 'BullMQ', missing: true } });
 });
+
+test('history tells a record without an owner from a missing one', async () => {
+  await stage.raw.hset('lock:anonymous', 'state', 'locked');
+  expect((await run('history', 'lock:anonymous')).stderr).toContain('exists, but names no owner');
+  expect((await run('history', 'lock:missing')).stderr).toContain('no grants found');
+});

@@ -42,7 +42,7 @@ describe('the live screen', () => {
       await redisDo(redis, ['SET', 'lock:s0:a', 'other', 'NX']);
       return session.shown().includes('polling ');
     });
-    expect(session.shown()).toContain('wanted, not');
+    expect(session.shown()).toContain('wanted');
     session.type('q');
     expect(await session.ended()).toBe(0);
   });

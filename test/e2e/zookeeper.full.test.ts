@@ -2,6 +2,7 @@
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { RawZooKeeper } from '../contract/systems/zookeeper/zookeeper-seeder.ts';
@@ -95,7 +96,30 @@ describe('ls, show and history', () => {
         'm',
       ),
     );
-    expect(stdout).toContain('Next: the holder appears to be alive: wait for it, or stop it');
+    expect(stdout).toContain('Next: the session is alive: check its client');
+  });
+
+  test('a contender that keeps trying and leaving is a polling waiter, and ranks first', async () => {
+    for (const path of ['/locks/a', name]) {
+      await first.makePath(path);
+      await first.create(`${path}/${'a'.repeat(32)}__lock__`, 'worker-a', 'ephemeral-sequential');
+    }
+    const listing = run('ls', '--stuck', '--observe', '500ms');
+    const pending = Symbol('pending');
+    while ((await Promise.race([listing, setTimeout(100, pending)])) === pending) {
+      const path = `${name}/${'b'.repeat(32)}__lock__`;
+      await second.remove(await second.create(path, 'worker-b', 'ephemeral-sequential'));
+    }
+    const [, wanted, quiet] = (await listing).stdout.split('\n');
+    // The listing can also catch the contender in the queue.
+    expect(wanted).toMatch(/^\/locks\/build .* (?:polling|1) /);
+    expect(quiet).toMatch(/^\/locks\/a .* 0 /);
+  });
+
+  test('show of a node that is no lock names a lock that begins with its name', async () => {
+    await queue();
+    await first.create('/locks/bui', '2', 'persistent');
+    expect((await run('show', '/locks/bui')).stderr).toContain(`found "${name}"`);
   });
 
   test('history lists current contenders and notes that past holders are not stored', async () => {

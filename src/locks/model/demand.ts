@@ -8,7 +8,8 @@ export function isWanted(lock: Pick<LockSnapshot, 'waiters'>): boolean {
   return waiterCount(lock) > 0 || (demandOf(lock.waiters)?.seen ?? 'nothing') !== 'nothing';
 }
 
-/** A count of zero covers only the waiters that the lock's library registers. */
+/** A count of zero covers only the waiters that the lock's library registers. A session can try, and leave the queue. */
 export function mayHideWaiters(lock: LockSnapshot): boolean {
-  return lock.state !== 'free' && lock.waiters.kind !== 'exact' && waiterCount(lock) === 0;
+  const isComplete = lock.waiters.kind === 'exact' && lock.lease.kind !== 'session';
+  return lock.state !== 'free' && !isComplete && waiterCount(lock) === 0;
 }

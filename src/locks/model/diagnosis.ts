@@ -155,9 +155,9 @@ export function diagnoseHolder<L extends LockSnapshot>(
       warning('not-renewed', 'not renewed: the holder has stopped, or it set a fixed lease'),
     ]);
   if (sample?.outcome !== 'renewed' || !blocksOthers(lock)) return lock;
-  return withNotes(lock, [
-    warning('still-renewed', 'the holder keeps renewing while other clients wait'),
-  ]);
+  const sign =
+    lock.lease.kind === 'session' ? "holder's session is active" : 'holder keeps renewing';
+  return withNotes(lock, [warning('still-renewed', `the ${sign} while other clients wait`)]);
 }
 
 export function isDisconnected({ lease, notes }: LockSnapshot): boolean {

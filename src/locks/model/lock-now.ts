@@ -2,7 +2,7 @@
 import { mapKnown, valueOf } from '../../base/domain/known.ts';
 import type { Lease, RenewalSample, SeenRenewal } from './lease.ts';
 import type { LockDetail, LockSnapshot, ServerCopy, TimeBounds } from './lock.ts';
-import { atLeast, later, narrowed } from './times.ts';
+import { atLeast, later, minObservedMs, narrowed } from './times.ts';
 import type { GrantInRecording } from './recorded.ts';
 import type { Waiter } from './holder.ts';
 
@@ -139,7 +139,9 @@ function heldNow(
   const isOneGrant = sample?.outcome === 'not-renewed' || serverToken(lock) !== undefined;
   const isWatched = sawGrantStay(sample) && lock.lease.kind === 'ttl';
   const watchedMs = isWatched && isOneGrant ? Math.min(goneMs, sample.windowMs) : 0;
-  return later(lock.bounds?.held, goneMs) ?? (watchedMs < 1000 ? undefined : atLeast(watchedMs));
+  return (
+    later(lock.bounds?.held, goneMs) ?? (watchedMs < minObservedMs ? undefined : atLeast(watchedMs))
+  );
 }
 
 function sawGrantStay(sample: RenewalSample | undefined): sample is RenewalSample {

@@ -73,9 +73,12 @@ export function shownHold(lock: LockSnapshot): ShownHold | undefined {
   const proven = provenHold(lock);
   const { minMs = 0, likelyMs = minMs, maxMs } = proven ?? {};
   const { sameOwnerMs = 0 } = lock;
-  const isLonger = maxMs === undefined && sameOwnerMs > likelyMs + Math.min(likelyMs, resolutionMs);
-  return isLonger ? { likelyMs: sameOwnerMs } : proven;
+  const neededMs = Math.max(minObservedMs, likelyMs + Math.min(likelyMs, resolutionMs));
+  return maxMs === undefined && sameOwnerMs >= neededMs ? { minMs: sameOwnerMs } : proven;
 }
+
+/** A shorter observation says nothing about the age, and would suggest a new holder. */
+export const minObservedMs = 1000;
 
 type ShownHold = TimeBounds & { readonly isWait?: true };
 

@@ -156,13 +156,15 @@ export class AuditLog {
   /** Counts releases of any lock on this server in the last `ms` milliseconds, by the local wall clock. */
   releasesWithin(ms: number, clusterId: string | undefined): number {
     const since = Date.now() - ms;
-    return this.#lines.filter(
+    const outcomes = this.#lines.filter(
       (line) =>
         line.kind === 'outcome' &&
         isSameCluster(line.clusterId, clusterId) &&
         deleting.has(line.outcome ?? '') &&
         Date.parse(line.at) >= since,
-    ).length;
+    );
+    // The verification of a bulk release can add a second outcome.
+    return new Set(outcomes.map(({ intent, place }) => intent ?? place)).size;
   }
 
   /**

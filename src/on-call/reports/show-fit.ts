@@ -33,9 +33,12 @@ export function fitSections(
       room.width,
     ) <= room.lines;
   const shorten = (label: string, max: number): void => {
-    sections = sections.map((one) =>
-      one[0] === label ? [label, firstRows(one[1], max, room.width)] : one,
-    );
+    const lines = sections.find(([one]) => one === label)?.[1] ?? [];
+    const cutsQueue = label === 'waiters' && lines.length > 2 && heightOf(lines, room.width) > max;
+    if (cutsQueue && !names.includes(label)) names.push(label);
+    // The second line is the header of a table, which is useless without a row.
+    const kept = firstRows(lines, cutsQueue && max === 2 ? 1 : max, room.width);
+    sections = sections.map((one) => (one[0] === label ? [label, kept] : one));
   };
   for (const label of optional) {
     if (fits() || !sections.some(([one]) => one === label)) continue;

@@ -124,11 +124,15 @@ function holderAdvice(lock: LockDetail, liveness: Liveness | undefined): readonl
     return ['this record may be application data; if it is a lock, preview its release (dry run):'];
   }
   return lives
-    ? [
-        'the holder appears to be alive: wait for it, or stop it',
-        'a release would let two clients work at once; to preview it (dry run):',
-      ]
+    ? [waitAdvice(lock), 'a release would let two clients work at once; to preview it (dry run):']
     : ['preview the release (dry run):'];
+}
+
+/** A session, such as one in a pool, can outlive the work that took the lock. */
+function waitAdvice({ lease }: LockDetail): string {
+  return lease.kind === 'session'
+    ? 'the session is alive: check its client; waiting never frees a leaked lock'
+    : 'the holder appears to be alive: wait for it, or stop it';
 }
 
 export function introduced(

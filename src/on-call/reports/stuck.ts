@@ -17,7 +17,6 @@ import { jobEnded, needsAttention, usualForJobs } from '../../locks/model/diagno
 import { isWanted } from '../../locks/model/demand.ts';
 import { hasJobEnded, type LockJob } from '../../locks/model/job.ts';
 import type { StuckProof } from '../../locks/model/proof.ts';
-import { timesOf } from '../../locks/model/times.ts';
 import { jobJson, jobLine } from './job.ts';
 import { timesJson } from './times.ts';
 
@@ -175,10 +174,7 @@ export function isClearlyWanted(lock: LockSnapshot): boolean {
 }
 
 function demandWords(lock: LockSnapshot): string | undefined {
-  if (!isClearlyWanted(lock)) return undefined;
-  const isSilent =
-    demandOf(lock.waiters)?.seen === 'requests' || (timesOf(lock).sinceRenewal?.minMs ?? 0) > 0;
-  return isSilent && lock.lease.kind === 'ttl' ? 'wanted, not renewed' : 'wanted';
+  return isClearlyWanted(lock) ? 'wanted' : undefined;
 }
 
 export const maxPrintedCures = 10;

@@ -20,6 +20,28 @@ export function ownerTest(wanted: string | undefined): (lock: LockSnapshot) => b
     );
 }
 
+/** An owner's fourth lock loses as much as a lock that is a third as old. */
+const pointsPerDoubling = 0.5;
+
+/**
+ * Lowers the score of each further lock of an owner, so that about equal locks alternate between owners.
+ * @returns a function to call for each lock, the most suspicious first
+ */
+export function ownerTurns(): (worker: string | undefined, score: number) => number {
+  const counts = new Map<string, number>();
+  return (worker, score) => {
+    if (worker === undefined) return score;
+    const count = (counts.get(worker) ?? 0) + 1;
+    counts.set(worker, count);
+    return score - pointsPerDoubling * Math.log2(count);
+  };
+}
+
+export function firstWorker({ holders }: LockSnapshot): string | undefined {
+  const [first] = valueOf(holders) ?? [];
+  return first && workerOf(first);
+}
+
 /** Most owners are random tokens. One that has many locks appears among the first of a scan. */
 const maxCounted = 10_000;
 const manyLocks = 10;

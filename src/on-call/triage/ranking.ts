@@ -1,4 +1,5 @@
 /** The order of the rows of `ls --stuck`. Pure. */
+import { firstWorker, ownerTurns } from './by-owner.ts';
 import type { Subject } from './observe.ts';
 import {
   hasOwnDemand,
@@ -12,23 +13,36 @@ import { verdictOf } from './verdict.ts';
 
 /** Each lock is compared with this many others. */
 const maxPeers = 200;
+const verdictTiers = { stuck: 20, suspect: 10 } as const;
+
+type Place = Readonly<Record<'tier' | 'score', number>>;
+
+function byPlace(a: Place, b: Place): number {
+  return b.tier - a.tier || b.score - a.score;
+}
 
 /** Stuck and then suspect locks come first, in their order. The others follow by tier, and then by suspicion. */
 export function ranked<S extends Subject>(subjects: readonly S[]): readonly S[] {
   const peers = peerTtlsOf(subjects.slice(-maxPeers));
   const markers = suspicionOfMarkers(subjects.filter(({ marker }) => marker !== undefined));
-  const placeOf = (subject: Subject): { tier: number; score: number } => {
+  const placeOf = (subject: Subject): Place => {
     if (subject.marker !== undefined)
       return { tier: tierOfMarker(subject), score: markers.get(subject) ?? 0 };
     const { verdict } = verdictOf(subject);
-    if (verdict !== 'undecided')
-      return { tier: Number.MAX_VALUE, score: Number(verdict === 'stuck') };
+    if (verdict !== 'undecided') return { tier: verdictTiers[verdict], score: 0 };
     // Locks that differ only by the moment of their read keep their order.
     return { tier: tierOf(subject), score: Math.round(20 * suspicionOf(subject, peers)) / 20 };
   };
+  const inTurn = ownerTurns();
   return subjects
     .map((subject) => ({ subject, ...placeOf(subject) }))
-    .sort((a, b) => b.tier - a.tier || b.score - a.score)
+    .sort(byPlace)
+    .map((one) =>
+      one.tier >= verdictTiers.suspect
+        ? one
+        : { ...one, score: inTurn(firstWorker(one.subject.lock), one.score) },
+    )
+    .sort(byPlace)
     .map(({ subject }) => subject);
 }
 

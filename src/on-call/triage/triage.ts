@@ -23,7 +23,7 @@ import { timesOf } from '../../locks/model/times.ts';
 import { looksOld } from './verdict.ts';
 import { isUntimed, observeHolds, withStoredExcess } from './max-hold.ts';
 import { observeWaiters, periodMsOf, type ObserveOption } from '../release/waiters.ts';
-import { isWanted } from '../../locks/model/demand.ts';
+import { isWanted, mayHideWaiters } from '../../locks/model/demand.ts';
 import type { Waiters } from '../../locks/model/holder.ts';
 import { lookAgain } from './second-look.ts';
 import { countExplained } from './explanation.ts';
@@ -199,7 +199,8 @@ export class Triage {
       addJobs(locks, backends, signal, this.#observe === 'off' ? { maxWaitMs: 0 } : {}),
     ]);
     for (const [subject, waiters] of found)
-      if (subject.rise === undefined) subject.lock = { ...subject.lock, waiters };
+      if (subject.rise === undefined && mayHideWaiters(subject.lock))
+        subject.lock = { ...subject.lock, waiters };
     for (const subject of this.#spare.splice(0)) {
       const lacksJob = subject.job !== undefined && !isJobLive(subject.job);
       if (lacksJob || isWanted(subject.lock)) this.#subjects.push(subject);
@@ -301,7 +302,9 @@ export class Triage {
 /** Cheaper than the ranking: waiters first, then the worst symptom, then the oldest. */
 function urgencyOf({ lock }: Subject): number {
   const { minMs = 0, likelyMs = minMs } = timesOf(lock).held ?? {};
-  return 1000 * Math.sign(waiterCount(lock)) - rankOf(causeOf(lock).code) - 1 / (2 + likelyMs);
+  const urgency = 1000 * Math.sign(waiterCount(lock)) - rankOf(causeOf(lock).code);
+  // The turns of owners must not outweigh a symptom.
+  return 100 * urgency + 2 * Math.log10(1 + likelyMs / 1000);
 }
 
 /** @returns the waiters of the subjects on those targets that need a search for them */

@@ -7,9 +7,21 @@ import { writeRows, type ListedRows, type RowOptions } from './listed-rows.ts';
 
 /** Writes to stderr. An indented line is a command, and stays on one line so that it can be copied. */
 export function writeNotes(lines: readonly string[], io: Io): void {
+  io.err(asLines(noteRows(lines, io)));
+}
+
+export function noteRows(
+  lines: readonly string[],
+  io: Pick<Io, 'errIsTerminal' | 'columns'>,
+): readonly string[] {
   const width = io.errIsTerminal ? io.columns : undefined;
-  const rows = lines.flatMap((line) => (line.startsWith('  ') ? line : hang(line, 0, width)));
-  io.err(rows.map((row) => `${row}\n`).join(''));
+  return lines.flatMap((line) => (line.startsWith('  ') ? line : hang(line, 0, width, toWords)));
+}
+
+/** A hint that ends with an option and its value keeps them on one line. */
+function toWords(line: string): readonly string[] {
+  const [text = '', option] = line.split(/ (?=--[a-z-]+ (?:'.*'|\S+)$)/);
+  return [...text.split(' '), ...(option === undefined ? [] : [line.slice(text.length + 1)])];
 }
 
 /** Like `writeRows`, but columns that do not fit are printed under each row. */

@@ -24,7 +24,7 @@ export async function perhapsMeant(
     for await (const { ref } of backend.list(query, enough).locks) {
       if (isSlip(typed, ref.name)) return `did you mean "${ref.name}"?`;
       if (isAbove(typed, ref.name)) {
-        return `to list the locks with this prefix: fencepost ls ${shellQuote(`${typed}*`)}`;
+        return `found "${ref.name}"; to list the locks with this prefix: fencepost ls ${shellQuote(`${typed}*`)}`;
       }
       seen += 1;
       if (seen >= maxNames) return undefined;
@@ -35,11 +35,10 @@ export async function perhapsMeant(
   return undefined;
 }
 
-/** Whether `typed` is a parent folder or prefix of the lock name. */
+/** Whether `typed` is a prefix of the lock name. */
 export function isAbove(typed: string, there: string): boolean {
   // The suggestion uses it in a pattern, so it must contain no wildcards.
-  if (!there.startsWith(typed) || there === typed || !isWholeName(typed)) return false;
-  return /[/:.]$/.test(typed) || /^[/:.]/.test(there.slice(typed.length));
+  return there.startsWith(typed) && there !== typed && isWholeName(typed);
 }
 
 /**

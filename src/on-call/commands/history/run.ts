@@ -3,12 +3,13 @@ import type { LockHistory } from '../../../locks/backend.ts';
 import { amount } from '../../../base/domain/amount.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../base/domain/errors.ts';
 import type { FenceRecord, FencingToken } from '../../../locks/model/fence.ts';
-import type { Known } from '../../../base/domain/known.ts';
+import { valueOf, type Known } from '../../../base/domain/known.ts';
 import { maxDetailedWaiters } from '../../../locks/model/holder.ts';
 import type { LockRef } from '../../../locks/model/lock.ts';
 import { parseText } from '../../../base/domain/text.ts';
 import { withRecorded } from '../../recordings/recorded-grants.ts';
 import type { JoinedGrant } from '../../../locks/model/lock-history.ts';
+import { isAbsent } from '../../release/presence.ts';
 import { withReleases } from '../../release-log/forced-releases.ts';
 import { counterSentence, joinedGrants, unexplained } from '../../lock-history/joined-grants.ts';
 import { auditRecordJson } from '../../reports/release-log.ts';
@@ -85,9 +86,12 @@ async function gather(
     backend === undefined ? nothing : await newest(backend.history(ref, io.signal), kept, io);
   const grants = join(server, recorded, log);
   const total = server.total + grants.length - server.records.length;
+  const lock = total === 0 ? await backend?.inspect(ref, io.signal) : undefined;
   return {
     ...server,
     ...log,
+    isOwnerless:
+      lock !== undefined && !isAbsent(lock, undefined) && valueOf(lock.holders)?.[0] === undefined,
     target,
     name,
     recorded: recorded && { ...recorded, missed: unexplained(recorded.missed, grants) },
@@ -139,6 +143,8 @@ interface ShownHistory extends ServerHistory, LoggedReleases {
   /** Undefined: only the recording was read. */
   readonly target: string | undefined;
   readonly name: string;
+  /** The record exists, but shows no grant. */
+  readonly isOwnerless: boolean;
   readonly recorded: Recorded | undefined;
   readonly records: readonly JoinedGrant[];
 }
@@ -242,7 +248,9 @@ function recordingAdvice(
   ];
 }
 
-function grantWords({ name, total, waiting }: ShownHistory): string {
+function grantWords({ name, total, waiting, isOwnerless }: ShownHistory): string {
+  if (isOwnerless)
+    return `"${name}" exists, but names no owner; inspect it with \`fencepost show\``;
   if (total === 0) return `no grants found for "${name}"; check the name with \`fencepost ls\``;
   const grants = total - waiting;
   const queue = waiting === 0 ? '' : `, ${waiting} waiting`;

@@ -16,6 +16,7 @@ import {
 } from '../../reports/stuck.ts';
 import type { Context } from '../../../cli/config/contexts-schema.ts';
 import type { Io } from '../../../cli/io.ts';
+import { noteRows } from '../common/fitted-output.ts';
 import { refFlags } from '../common/lock-ref.ts';
 import { aboutLock, expectFlag } from '../common/next-command.ts';
 import { withProgress } from '../../../cli/output.ts';
@@ -246,7 +247,8 @@ export class StuckListing {
   }
 
   #rowCount(confirmed: number, totals: Totals): number {
-    const hints = Math.max(ownerLines(totals.summary()).length, Math.sign(confirmed));
+    const ownerRows = noteRows(ownerLines(totals.summary()), this.#io);
+    const hints = Math.max(ownerRows.length, Math.sign(confirmed));
     const maxRows = this.#isBrief ? maxBriefRows - hints : Infinity;
     return this.#options.limit ?? Math.min(confirmed + maxUndecidedRows, maxRows);
   }

@@ -25,6 +25,7 @@ import {
 import { freesItselfIn, soonMs } from '../../release/guards/owner.ts';
 import { changeSentence } from '../../watch/change-words.ts';
 import type { Io } from '../../../cli/io.ts';
+import { writeNotes } from '../common/fitted-output.ts';
 import { namedLock } from '../common/lock-name.ts';
 import { lockRef, refFlags, type LockRefOptions } from '../common/lock-ref.ts';
 import { perhapsMeant } from '../common/near-lock.ts';
@@ -286,6 +287,9 @@ async function render(
     };
     const lines = await showText(shown, await paintFor(io), io.columns);
     await io.out(asLines(lines));
+    const isNoLock = lock.recognition.convention === unrecognized;
+    const meant = isNoLock ? await perhapsMeant(lock.ref.name, backend, io.signal) : undefined;
+    if (meant !== undefined) writeNotes([meant], io);
     return;
   }
   const grants = {

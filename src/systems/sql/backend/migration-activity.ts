@@ -30,6 +30,10 @@ export async function migrationEvidence(
     ...(changing.length > 0 ? [changingText] : []),
     ...(fromOwner.length > 0 ? [`the owner's host is connected: ${listOf(fromOwner)}`] : []),
   ];
+  const seen =
+    active.length === 0
+      ? 'no other session is active at the moment'
+      : `active, but perhaps unrelated: ${listOf(active)}`;
   const base = { name: 'owner-connection', source: 'database sessions', points: 'none' } as const;
   const evidence: OwnerEvidence[] = [
     ...alive.map((text) => ({ ...base, points: 'likely-alive' as const, finding: known(text) })),
@@ -38,13 +42,12 @@ export async function migrationEvidence(
       name: 'active-sessions',
       finding:
         activity.kind === 'known'
-          ? known(active.length === 0 ? 'no other session is active' : `active: ${listOf(active)}`)
+          ? known(`the lock does not name its holder's session; ${seen}`)
           : unknown(activity.reason, activity.remedy),
     },
   ];
   if (alive.length === 0) {
-    const reason =
-      'the row names no connection, and a running migration can be idle between statements';
+    const reason = 'a running migration can be idle between statements';
     evidence.push({ ...base, finding: unknown(reason) });
   }
   return {

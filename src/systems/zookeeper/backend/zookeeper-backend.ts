@@ -16,6 +16,7 @@ import { followLocks } from './follow.ts';
 import { presentContenders } from './history.ts';
 import { inspectionOf, inspectLock, type InspectedLock, type InspectContext } from './inspect.ts';
 import { listLocks } from './list.ts';
+import { findPollers } from './pollers.ts';
 import { previewRelease } from './preview.ts';
 import { probeEnsemble } from './probe.ts';
 import { rateLimiter } from './rate.ts';
@@ -81,6 +82,8 @@ export function openZooKeeperBackend(
       presentContenders(async () => (seen && inspectionOf(seen)) ?? inspect(ref, signal)),
     sample: async (seen, forMs, signal, onProgress) =>
       sampleSession(await context(signal), seen, { forMs, signal, onProgress }),
+    findWaiters: async (locks, forMs, signal) =>
+      untilAborted(findPollers((await context(signal)).session, locks, forMs, signal), signal),
     preview: (seen, how) => previewRelease(conventions, seen, how),
     preflight: async (seen, _how, signal) =>
       untilAborted(preflightRelease(await context(signal), seen), signal),

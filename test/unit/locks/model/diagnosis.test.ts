@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { known } from '../../../../src/base/domain/known.ts';
 import { weakNote } from '../../../../src/systems/redis/conventions/string-lock.ts';
+import { noSample } from '../../../../src/locks/model/liveness.ts';
 import { lockOf } from '../../../helpers/looks.ts';
 import {
   causeOf,
@@ -53,4 +54,10 @@ test('an overdue lease that may be fixed is reported as not renewed, not as dead
   expect(causeOf(diagnoseHolder(lockOf({}), [], overdue)).code).toBe('dead-holder');
   const fixed = diagnoseHolder(lockOf({}), [], { ...overdue, mayBeFixedLease: true });
   expect(fixed.notes.map(({ code }) => code)).toEqual(['not-renewed']);
+});
+
+test('an active session is not said to renew its lock', () => {
+  const sample = noSample('renewed', '');
+  const { text } = causeOf(diagnoseHolder(lockOf({ ttlMs: 'session', waiters: 1 }), [], sample));
+  expect(text).toBe("the holder's session is active while other clients wait");
 });

@@ -25,3 +25,8 @@ test('a proven silence replaces a smaller estimate', () => {
   const lock: LockSnapshot = { ...lockOf({}), bounds, mayOverstate: true };
   expect(shownHold(lock)).toEqual({ minMs: 1_500_000 });
 });
+
+test('an observation is a lower bound of the hold, unless it is trivial', () => {
+  expect(shownHold({ ...session, sameOwnerMs: 3400 })).toEqual({ minMs: 3400 });
+  expect(shownHold({ ...session, sameOwnerMs: 4 })).toBeUndefined();
+});

@@ -50,6 +50,13 @@ describe('the release log', () => {
     expect(['c1', 'c3'].map((id) => reopened.releasesWithin(600_000, id))).toEqual([1, 0]);
   });
 
+  test('counts a release once, although its verification adds an outcome', async () => {
+    const log = await AuditLog.open(file);
+    await log.append({ ...outcome('a'), intent: '2026-12-02#1' });
+    await log.append({ ...outcome('a'), intent: '2026-12-02#1', outcome: 'taken-over-by' });
+    expect((await AuditLog.open(file)).releasesWithin(600_000, 'c1')).toBe(1);
+  });
+
   test('keeps the chain intact with concurrent writers', async () => {
     const logs = await Promise.all(Array.from({ length: 12 }, () => AuditLog.open(file)));
     const places = await Promise.all(

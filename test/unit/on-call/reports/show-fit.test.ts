@@ -27,3 +27,10 @@ test('long blocks are cut, and the first one stays', () => {
   expect(fitted[0]).toEqual(sections[0]);
   expect(fitted.map(([label]) => label)).toEqual(['problem', 'owner', 'lease', 'omitted']);
 });
+
+test.each([2, 3, 4])('in %i lines, the header of the waiters has a row or is omitted', (lines) => {
+  const waiters = ['3', '#  WAITER', '1  a', '2  b', '3  c'];
+  const text = fitSections([['waiters', waiters]], [], { lines, width: 67 }).join();
+  expect(text.includes('WAITER')).toBe(text.includes('1  a'));
+  expect(text).toContain('omitted,waiters;');
+});

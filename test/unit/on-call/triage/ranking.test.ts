@@ -5,8 +5,12 @@ import type { LockDetail } from '../../../../src/locks/model/lock.ts';
 import { withStoredExcess } from '../../../../src/on-call/triage/max-hold.ts';
 import type { Subject } from '../../../../src/on-call/triage/observe.ts';
 import { firstRanked, ranked } from '../../../../src/on-call/triage/ranking.ts';
-import { verdictOf } from '../../../../src/on-call/triage/verdict.ts';
+import { diagnosisOf, verdictOf } from '../../../../src/on-call/triage/verdict.ts';
 import { parseText } from '../../../../src/base/domain/text.ts';
+import { briefEvidence } from '../../../../src/on-call/reports/stuck.ts';
+import { Shortlist } from '../../../../src/on-call/triage/shortlist.ts';
+import { suspicionOf } from '../../../../src/on-call/triage/suspicion.ts';
+import { lockOf } from '../../../helpers/looks.ts';
 import { guardInput, sample } from '../release/guard-input.ts';
 
 function subject(detail: Partial<LockDetail>, seen: Partial<Subject> = {}): Subject {
@@ -102,4 +106,22 @@ test('a session that waits behind itself stands above a longer queue', () => {
   const [own, long] = [queue('a'), queue('b', 'c', 'd')];
   expect(ranked([long, own])).toEqual([own, long]);
   expect([own, long].map((one) => verdictOf(one).verdict)).toEqual(['suspect', 'undecided']);
+});
+
+test('locks of about the same age alternate between their owners', () => {
+  const ownedBy = (owner: string, minMs: number): Subject[] =>
+    Array.from({ length: 200 }, () =>
+      subject({ holders: lockOf({ owners: [owner] }).holders, bounds: { held: { minMs } } }),
+    );
+  const [older, newer] = [ownedBy('worker-1', 7300), ownedBy('worker-2', 5000)];
+  const shortlist = new Shortlist(100, suspicionOf, () => undefined);
+  for (const one of [...older, ...newer]) shortlist.add(one);
+  const rows = ranked(shortlist.take()).slice(0, 15);
+  expect(older).toContain(rows[0]);
+  expect(rows.filter((one) => newer.includes(one)).length).toBeGreaterThan(4);
+});
+
+test('a silence that is shorter than the renewal interval is no evidence', () => {
+  const leader = subject({ waiters: polled, bounds: { sinceRenewal: { minMs: 3000 } } });
+  expect(briefEvidence({ lock: leader.lock, diagnosis: diagnosisOf(leader) })).toBe('wanted');
 });

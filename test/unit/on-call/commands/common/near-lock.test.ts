@@ -28,7 +28,7 @@ describe('similar lock names', () => {
     ['/locks', '/locks/deploy', true],
     ['order:', 'order:17', true],
     ['order', 'order:17', true],
-    ['order', 'orders:17', false],
+    ['order', 'order-__lock__', true],
     ['order:17', 'order:17', false],
     ['order:*', 'order:*7', false],
   ])('%s is a parent of %s: %s', (typed, there, above) => {
