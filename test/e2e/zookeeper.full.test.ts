@@ -117,9 +117,10 @@ describe('ls, show and history', () => {
   });
 
   test('show of a node that is no lock names a lock that begins with its name', async () => {
-    await queue();
-    await first.create('/locks/bui', '2', 'persistent');
-    expect((await run('show', '/locks/bui')).stderr).toContain(`found "${name}"`);
+    await first.create('/shard', '2');
+    await first.makePath('/shard-gate');
+    await first.create(`/shard-gate/${'a'.repeat(32)}__lock__`, 'a', 'ephemeral-sequential');
+    expect((await run('show', '/shard')).stderr).toContain('found "/shard-gate"');
   });
 
   test('history lists current contenders and notes that past holders are not stored', async () => {

@@ -73,11 +73,17 @@ export function shownHold(lock: LockSnapshot): ShownHold | undefined {
   const proven = provenHold(lock);
   const { minMs = 0, likelyMs = minMs, maxMs } = proven ?? {};
   const { sameOwnerMs = 0 } = lock;
-  const neededMs = Math.max(minObservedMs, likelyMs + Math.min(likelyMs, resolutionMs));
-  return maxMs === undefined && sameOwnerMs >= neededMs ? { minMs: sameOwnerMs } : proven;
+  const isLonger = maxMs === undefined && sameOwnerMs > likelyMs + Math.min(likelyMs, resolutionMs);
+  return withoutTrivialBound(isLonger ? { minMs: sameOwnerMs } : proven);
 }
 
-/** A shorter observation says nothing about the age, and would suggest a new holder. */
+function withoutTrivialBound(held: ShownHold | undefined): ShownHold | undefined {
+  const { minMs = 0, likelyMs = minMs, maxMs } = held ?? {};
+  if (likelyMs >= minObservedMs || exactMs(held) !== undefined) return held;
+  return maxMs === undefined ? undefined : { maxMs };
+}
+
+/** A smaller lower bound says nothing about the age, and would suggest a new holder. */
 export const minObservedMs = 1000;
 
 type ShownHold = TimeBounds & { readonly isWait?: true };

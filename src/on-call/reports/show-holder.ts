@@ -60,10 +60,12 @@ function placeWords({ place }: Holder): string {
 export function heldLine(lock: LockDetail): string {
   const { heldForMs, holders } = lock;
   if (valueOf(holders)?.length === 0) return 'not held';
-  if (heldForMs.kind === 'unknown') return heldSentence(lock) ?? unknownSentence(heldForMs);
+  const held = heldSentence(lock);
+  if (heldForMs.kind === 'unknown') return held ?? unknownSentence(heldForMs);
+  if (held === undefined) return 'unknown';
   const isExplained = heldForMs.kind === 'partial' && shownHold(lock)?.isWait !== true;
   const reason = isExplained ? ` (${heldForMs.reason})` : '';
-  return `${heldSentence(lock) ?? ''}${reason}`;
+  return held + reason;
 }
 
 export function fenceLine({ fence }: LockDetail): string {

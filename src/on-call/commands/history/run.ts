@@ -5,7 +5,7 @@ import { exitCodes, UsageError, type ExitCode } from '../../../base/domain/error
 import type { FenceRecord, FencingToken } from '../../../locks/model/fence.ts';
 import { valueOf, type Known } from '../../../base/domain/known.ts';
 import { maxDetailedWaiters } from '../../../locks/model/holder.ts';
-import type { LockRef } from '../../../locks/model/lock.ts';
+import type { LockDetail, LockRef } from '../../../locks/model/lock.ts';
 import { parseText } from '../../../base/domain/text.ts';
 import { withRecorded } from '../../recordings/recorded-grants.ts';
 import type { JoinedGrant } from '../../../locks/model/lock-history.ts';
@@ -86,18 +86,21 @@ async function gather(
     backend === undefined ? nothing : await newest(backend.history(ref, io.signal), kept, io);
   const grants = join(server, recorded, log);
   const total = server.total + grants.length - server.records.length;
-  const lock = total === 0 ? await backend?.inspect(ref, io.signal) : undefined;
   return {
     ...server,
     ...log,
-    isOwnerless:
-      lock !== undefined && !isAbsent(lock, undefined) && valueOf(lock.holders)?.[0] === undefined,
+    isOwnerless: total === 0 && namesNoOwner(await backend?.inspect(ref, io.signal)),
     target,
     name,
     recorded: recorded && { ...recorded, missed: unexplained(recorded.missed, grants) },
     total,
     records: grants.slice(-limit),
   };
+}
+
+function namesNoOwner(lock: LockDetail | undefined): boolean {
+  if (lock === undefined || isAbsent(lock, undefined)) return false;
+  return valueOf(lock.holders)?.[0] === undefined;
 }
 
 async function readRecorded(

@@ -9,7 +9,12 @@ import {
 import type { FenceRecord } from '../../../locks/model/fence.ts';
 import { unknown, valueOf } from '../../../base/domain/known.ts';
 import { judgeLiveness, seemsAlive } from '../../../locks/model/liveness.ts';
-import { unrecognized, type LockDetail, type LockRef } from '../../../locks/model/lock.ts';
+import {
+  isOtherRecord,
+  unrecognized,
+  type LockDetail,
+  type LockRef,
+} from '../../../locks/model/lock.ts';
 import { lockNow } from '../../../locks/model/lock-now.ts';
 import { fillOwnerLink, type FilledLink, type OwnerLink } from '../../../locks/model/owner-link.ts';
 import { toJsonLine, toJsonText } from '../../../base/platform/terminal/json.ts';
@@ -287,7 +292,7 @@ async function render(
     };
     const lines = await showText(shown, await paintFor(io), io.columns);
     await io.out(asLines(lines));
-    const isNoLock = lock.recognition.convention === unrecognized;
+    const isNoLock = isOtherRecord(lock);
     const meant = isNoLock ? await perhapsMeant(lock.ref.name, backend, io.signal) : undefined;
     if (meant !== undefined) writeNotes([meant], io);
     return;

@@ -255,6 +255,9 @@ export function describeEvidence(server: TestDatabase) {
       const backend = await database.backend();
       const early = await dialoguePlan(backend, name);
       expect(early.refusedBy).toEqual([]);
+      expect(early.detail.evidence.find((one) => one.name === 'active-sessions')).toMatchObject({
+        finding: { value: expect.stringContaining('does not name its holder') as string },
+      });
       const end = await runForever(
         await database.session(),
         `/* change set 7 */ CREATE TABLE slow AS SELECT 1 AS n FROM (SELECT ${sleep}) s`,

@@ -29,4 +29,6 @@ test('a proven silence replaces a smaller estimate', () => {
 test('an observation is a lower bound of the hold, unless it is trivial', () => {
   expect(shownHold({ ...session, sameOwnerMs: 3400 })).toEqual({ minMs: 3400 });
   expect(shownHold({ ...session, sameOwnerMs: 4 })).toBeUndefined();
+  const bounds = { held: { minMs: 30, maxMs: 15_000 } };
+  expect(shownHold({ ...session, bounds })).toEqual({ maxMs: 15_000 });
 });
