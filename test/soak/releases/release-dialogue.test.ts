@@ -65,7 +65,7 @@ describe.each(['postgres', 'mysql'] as const)('%s', (system) => {
   test('session locks', async () => {
     for (const key of [1, 2, 3]) await (await database.session()).query(database.lock(key));
     const plan = operatorOf(database.url()).terminal('release', '1');
-    expect(await plan.ended()).toBe(5);
+    expect(await plan.ended()).toBe(0);
     expect(plan.shown()).toMatch(/Would end session \d+/);
     expect(plan.shown()).toMatch(/fencepost release 1 .*--end-session --execute/);
     expect(plan.shown()).not.toMatch(/remove --end-session|--override/);

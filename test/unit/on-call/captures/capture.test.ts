@@ -56,7 +56,7 @@ async function save(file: string, locks: readonly LockSnapshot[], replace = fals
       ],
     });
     for (const one of locks) await writer.lock(one, 0);
-    await writer.finish([{ target: 0, read: 3, others: 1, hidden: 0, holes: [] }]);
+    await writer.finish({ tallies: [{ target: 0, read: 3, others: 1, hidden: 0, holes: [] }] });
   } finally {
     await writer.abandon();
   }
