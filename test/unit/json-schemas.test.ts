@@ -20,7 +20,8 @@ import { formatted } from '../helpers/formatted.ts';
 const examples = [
   ...filesBelow('scenarios', /^(?!.*apps\/).*\.yaml$/).values(),
   ...[...filesBelow('test/compat/fixtures', /\.yaml$/).values()].map((text) =>
-    text.replace('{{expires}}', '2027-01-31'),
+    // That key still loads, but an editor should mark it.
+    text.replace('{{expires}}', '2027-01-31').replace(/^ *complete-if-exists:.*\n/m, ''),
   ),
   ...pages.flatMap(({ text }) =>
     blocksOf(text).flatMap(({ language, lines }) => (language === 'yaml' ? lines.join('\n') : [])),

@@ -6,9 +6,11 @@ import { redisConventions } from '../../../src/systems/redis/conventions/built-i
 import { zookeeperConventions } from '../../../src/systems/zookeeper/conventions/built-in.ts';
 import { readFixtures } from '../../contract/locks/conventions/fixture.ts';
 
+/** Only `--convention` selects `member`. The others have no holder to release, and blocking-records.test.ts has their records. */
+const withoutFixture = ['member', 'token-list-empty', 'asynq-task-id', 'bullmq-job-id'];
+
 test.each([
-  // Only `--convention` selects this one, so no record is recognized as it.
-  ['redis', redisConventions.filter(({ id }) => id !== 'member')],
+  ['redis', redisConventions.filter(({ id }) => !withoutFixture.includes(id))],
   ['etcd', etcdConventions],
   ['zookeeper', zookeeperConventions],
 ] as const)(

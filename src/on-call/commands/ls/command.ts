@@ -23,7 +23,7 @@ Examples:
   fencepost ls --target etcd://a,b,c --target zk://a,b,c -o jsonl | jq -r .name
   FENCEPOST_TARGET=redis://redis.example.com fencepost ls -o wide
   fencepost ls --target redis://redis.example.com --save before.jsonl
-  fencepost ls --target redis://redis.example.com --owner worker-7 --save dead.jsonl
+  fencepost ls --context prod --owner worker-7 --save dead.jsonl
   fencepost ls 'orders:*' --from before.jsonl --state no-ttl
   fencepost ls --target redis://redis.example.com --diff before.jsonl
   fencepost ls --target etcd://a,b,c --explain
