@@ -41,7 +41,9 @@ describe('the first commands of the README', () => {
 
   test('match the commands that CI runs', async () => {
     const ci = (await readFile(join(root, '.ci/run'), 'utf8')).split('\n');
-    const npm = commands.filter((line) => line.startsWith('npm ')).flatMap((line) => line.split(' && '));
+    const npm = commands
+      .filter((line) => line.startsWith('npm '))
+      .flatMap((line) => line.split(' && '));
     expect(npm).toEqual(['npm ci', 'npm run demo', 'npm test']);
     expect(npm.filter((part) => !ci.includes(part))).toEqual([]);
   });
