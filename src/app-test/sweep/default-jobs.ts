@@ -24,9 +24,7 @@ export async function defaultParallelism(
   if (limits.only !== undefined || (prepared.callers ?? logins) !== undefined) return 1;
   const { faults, profile, unit, keepsProcesses } = baseline;
   if (profile.startupMs > maxStartMs && !unit.isScheduled) return 1;
-  // Such a script mostly waits, for ticks or for a failover, so each of its situations gets a set.
-  const isScript = faults.length > 1 && faults.every((fault) => limits.scriptOnly.includes(fault));
-  if (isScript && (unit.isUnprompted || faults.some(replacesPrimary))) {
+  if (mostlyWaits(baseline, limits)) {
     const idle = await idleParallelism();
     return idle > 1 ? Math.max(idle, scriptSets) : 1;
   }
@@ -39,4 +37,10 @@ export async function defaultParallelism(
   const trialMs = trialOverheadMs + 2 * profile.workMs + (keepsProcesses ? 0 : startMs);
   const totalMs = trials.reduce((sum, count) => sum + count * trialMs, 0);
   return totalMs > minLongTestMs + 2 * startMs ? idleParallelism() : 1;
+}
+
+/** The script of several situations waits for ticks or for a failover, so each situation can have a set of servers. */
+function mostlyWaits({ faults, unit }: Baseline, { scriptOnly }: TrialLimits): boolean {
+  const isScript = faults.length > 1 && faults.every((fault) => scriptOnly.includes(fault));
+  return isScript && (unit.isUnprompted || faults.some(replacesPrimary));
 }

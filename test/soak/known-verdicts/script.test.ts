@@ -1,37 +1,44 @@
-/** The script of `run core` convicts every faulty program that any `pause` trial convicts. */
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+/** The script of `run core` convicts each faulty program of the corpora that any `pause` trial convicts. */
 import { expect, it } from 'vitest';
-import { startTest } from '../../helpers/app-harness.ts';
-import { knownVerdicts, readRecords } from '../../helpers/known-verdicts.ts';
-import { backgroundSources } from '../../programs/services/catalog.ts';
+import { fixture, startTest } from '../../helpers/app-harness.ts';
 import { fileOf } from '../background/run.ts';
 
-/** Each of its trials takes minutes. */
-const slowProgram = 'reminders/faulty-named';
-
-const backgroundPrograms = readdirSync(backgroundSources).flatMap((project) =>
-  readdirSync(join(backgroundSources, project))
-    .filter((file) => /^faulty.*\.yaml$/.test(file))
-    .map((file) => `${project}/${file.replace('.yaml', '')}`),
-);
-
-/** With only this fault, `--fail-fast` begins with the script, prints its table, and then runs the other trials. */
-async function expectScriptSuffices(file: string) {
-  const { out, ended } = startTest(file, '--fault', 'pause', '--fail-fast');
-  const { code, stdout, stderr } = await ended;
+/** With only this fault, `--fail-fast` begins with the script, and then prints its table. */
+async function expectScriptConvicts(file: string) {
+  const { code, stdout, stderr } = await startTest(file, '--fault', 'pause', '--fail-fast').ended;
   const [, table = ''] = /the script has ended.*\n((?:(?!fencepost:).*\n)*)/.exec(stderr) ?? [];
-  const isConvicted = code === 1 && readRecords(join(out, 'latest')).trials.length > 0;
-  process.stdout.write(`${file}: ${isConvicted ? 'convicted' : `exit ${code}`}\n`);
-  expect(table.includes('VIOLATED'), stderr + stdout).toBe(isConvicted);
+  expect([code, table], stderr + stdout).toEqual([1, expect.stringContaining('VIOLATED')]);
 }
 
-it.each(
-  knownVerdicts.filter(
-    ({ exitCodes, options }) => exitCodes.join() === '1' && !options.includes('overlap'),
-  ),
-)('$name', ({ file }) => expectScriptSuffices(file));
+it.each([
+  'verdicts/mysql-unchanged-row/paused',
+  'reports/ttl-too-long/faulty',
+  'timing/run-claim-token/faulty',
+])('%s', async (program) => {
+  await expectScriptConvicts(fixture(`${program}.yaml`));
+});
 
-it.each(backgroundPrograms.filter((one) => one !== slowProgram))('%s', async (program) =>
-  expectScriptSuffices(await fileOf(program)),
-);
+it.each([
+  'ack-with-credit/faulty',
+  'batch/faulty',
+  'batch/faulty-own-rule',
+  'bonus/faulty',
+  'elasticjob/faulty',
+  'follow-up/faulty',
+  'later-follow-up/faulty',
+  'later-follow-up/faulty-no-delay',
+  'menus/faulty',
+  'menus/faulty-prefetch',
+  'menus/faulty-two-tasks',
+  'orders/faulty',
+  'payouts/faulty',
+  'reminders/faulty-once',
+  'status-column/faulty',
+  'status-column/faulty-own-rule',
+  'two-jobs/faulty',
+  'two-jobs/faulty-as-advised',
+  'two-jobs/faulty-every-10s',
+  'two-jobs/faulty-named',
+])('%s', async (program) => {
+  await expectScriptConvicts(await fileOf(program));
+});

@@ -47,10 +47,7 @@ it.each([
   ['export CACHE="rediss://:p@cache:6380/2" # production', '${redis.url}/2'],
   ['CACHE_ADDR=cache:6379', '${redis.host}:${redis.port}'],
   ['CELERY_BROKER_URL=', '${redis.url}'],
-  [
-    'TOOZ_URL=etcd3+https://a:2379?lock_timeout=5&password=x',
-    'etcd3+http://${etcd.host}:${etcd.port}?lock_timeout=5',
-  ],
+  ['LOCK_URL=etcd3+https://a:1?ttl=5&password=x', 'etcd3+http://${etcd.host}:${etcd.port}?ttl=5'],
   ['ETCD_ENDPOINTS=a:2379,b:2379', '${etcd.hosts}'],
   ['ZK_HOSTS=a:2181', '${zookeeper.hosts}'],
   ['PAYMENT_API=https://key@pay.example.com/v1/', '${payment.url}/v1/'],

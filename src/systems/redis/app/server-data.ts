@@ -60,14 +60,7 @@ export function redisData(
       note(compared);
       return compared.map(tableOf);
     },
-    transfer: {
-      dump: async () => JSON.stringify(await Promise.all(connections.map(keysOf))),
-      async load(dump) {
-        const keys = JSON.parse(dump) as readonly (readonly KeyValue[])[];
-        for (const [at, connection] of connections.entries())
-          await pLimit(keysPerRequest).map(keys[at] ?? [], (key) => writeKey(connection, key));
-      },
-    },
+    transfer: transferOf(connections),
     collections: async () => (await Promise.all((await primaries()).map(readCollections))).flat(),
     async unblock() {
       await Promise.all((await primaries()).map((one) => unblockReads(one)));
@@ -82,6 +75,19 @@ export function redisData(
     forget() {
       for (const server of servers ?? []) server.close();
       servers = undefined;
+    },
+  };
+}
+
+function transferOf(
+  connections: readonly Pick<TargetConnection, 'primaries' | 'send'>[],
+): NonNullable<TrackedData['transfer']> {
+  return {
+    dump: async () => JSON.stringify(await Promise.all(connections.map(keysOf))),
+    async load(dump) {
+      const keys = JSON.parse(dump) as readonly (readonly KeyValue[])[];
+      for (const [at, connection] of connections.entries())
+        await pLimit(keysPerRequest).map(keys[at] ?? [], (key) => writeKey(connection, key));
     },
   };
 }

@@ -23,7 +23,13 @@ async function waitOf(url: string, name: string): Promise<number | undefined> {
 test.each([
   { library: 'ShedLock', name: 'job-lock:default:close', value: shedLockValue, wait: 3 },
   { library: 'an unknown library', name: 'lock:report', value: 'worker-7', wait: 4 },
-  { library: 'BullMQ, for a deduplication key', name: 'bull:mail:de:7', value: '7', wait: 0 },
+  { library: 'BullMQ, for a deduplication key', name: 'bull:mail:de:7', value: '7', wait: 4 },
+  {
+    library: 'asynq, for a uniqueness key',
+    name: 'asynq:{default}:unique:mail:0cc175b9c0f1b6a831c399e269772661',
+    value: '6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5',
+    wait: 0,
+  },
 ])('Redis: $library', async ({ name, value, wait }) => {
   await redisDo(redis, ['SET', name, value, 'EX', '60']);
   expect(await waitOf(redis.target, name)).toBe(wait);
