@@ -17,7 +17,7 @@ const shedLockValue = 'ADDED:2026-01-01T00:00:00.000Z@batch-7';
 /** In tens of seconds, because the lease runs down meanwhile: 2 is a third, 3 half, 4 two thirds. */
 async function waitOf(url: string, name: string): Promise<number | undefined> {
   const lock = await (await open(url)).inspect({ name: parseText(name) }, forever);
-  return lock && Math.round(untilRenewalMs(lock, 0) / 10_000);
+  return lock && Math.floor(untilRenewalMs(lock, 0) / 10_000);
 }
 
 test.each([
