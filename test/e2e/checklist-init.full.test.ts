@@ -44,7 +44,7 @@ describe('fencepost checklist init', () => {
       session.type(keys);
     };
     await reply('Your answer', 1, '\r');
-    expect(session.shown()).toMatch(/\(point 1\).*audit check X02.*Your answer/s);
+    expect(session.shown()).toMatch(/Question 1 .*audit check X02.*Your answer/s);
     await reply('Your answer', 2, 'all three services, see OPS-88\r');
     await reply('Signed by', 1, 'Orders team\r');
     await reply('Expiry date', 1, 'soon\r');

@@ -34,7 +34,7 @@ export function* limitsOf(
   for (const name of unobservedNames(dependencies))
     yield `The dependency "${name}" was not observed. Its data is not compared, and its requests are not points, so a race on its data is not found.`;
   if (app.replicas === 1)
-    yield 'In one process, B runs while A is delayed once. Schedules that also delay B were not tested.';
+    yield 'In one process, B runs while A is delayed once. Orderings that also delay B were not tested.';
   if (app.b !== undefined && (pair === undefined || app.b.command !== undefined))
     yield 'Faults were injected only into instance A. To test the other version, swap app and app.b in the application file.';
   if (app.container !== undefined)

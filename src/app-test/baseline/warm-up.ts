@@ -197,7 +197,7 @@ async function untilFinished(
 function requireCaptures({ triggered }: Instance, { redact }: Testbed): void {
   if (triggered?.uncaptured === undefined) return;
   const message = `step ${triggered.index + 1} of the trigger failed with ${resultText(triggered, redact)}`;
-  throw new Inconclusive('no-work', message, 'Correct the capture, or the login under "before".');
+  throw new Inconclusive('no-work', message, 'Correct "capture", or the login under "before".');
 }
 
 export function isLocked({ arrivedMs }: Exchange, grants: readonly InstanceGrant[]): boolean {

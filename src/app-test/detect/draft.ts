@@ -195,7 +195,8 @@ const comments: Readonly<Record<string, string>> = {
   env_file: 'Provides the variables that are not set below or in your environment.',
   env: 'Each instance gets its own proxies to the temporary servers.\n Nothing listens on ${port.unused}: the program did not use those servers.',
   trigger: 'Sent once to each instance. To give the second another request, set b.trigger.',
-  before: 'What each caller does before the race. It keeps its cookies and its captured values.',
+  before:
+    'What each caller does before the race. It keeps its cookies and the values of "capture".',
   operations: 'Any two of them that conflict are tested, and each against itself.',
   enqueue:
     'Adds one task, and runs once for each instance. For two different tasks, use ${task}: 1 or 2.',

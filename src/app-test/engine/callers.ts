@@ -117,7 +117,7 @@ export class Callers {
         ? 'The sessions seem to be in memory, so "before" ran in each process. If it cannot run twice, set "replicas: 1".'
         : result.uncaptured === undefined
           ? 'Correct that step, and create the account of each caller in "prepare".'
-          : 'Correct the capture. If the response is not the expected one, an earlier step, such as the login, was refused.',
+          : 'Correct "capture". If the response is not the expected one, an earlier step, such as the login, was refused.',
     );
   }
 }

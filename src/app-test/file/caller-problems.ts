@@ -129,7 +129,7 @@ function captureProblem(
   if (isCommand && (json ?? regex) === undefined)
     return {
       message: 'a command has no headers or cookies',
-      hint: 'capture its output with "json" or "regex"',
+      hint: 'read its output with "json" or "regex"',
     };
   try {
     if (json !== undefined) query(null, json);

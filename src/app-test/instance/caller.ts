@@ -94,7 +94,7 @@ export class Caller {
       ...result,
       ok: false,
       uncaptured,
-      text: `${text}, in which the capture "${uncaptured}" found nothing`,
+      text: `${text}, in which "capture" found nothing for "${uncaptured}"`,
     };
   }
 

@@ -115,7 +115,7 @@ export function conflictLegend({ steps = [], summary, kind }: Finding): string |
   if (steps.some(({ conflict }) => conflict)) return `! marks the steps that conflict.${keyLegend}`;
   return summary === undefined || kind === 'lock'
     ? undefined
-    : 'The order of these requests does not explain the violation. The cause may be the fault itself, or data outside the servers, such as a file.';
+    : 'The ordering of these requests does not explain the violation. The cause may be the fault itself, or data outside the servers, such as a file.';
 }
 
 export function exhibitAdvice({ main, findings, others }: Exhibit): readonly string[] {
@@ -138,7 +138,7 @@ export function exhibitAdvice({ main, findings, others }: Exhibit): readonly str
     ...new Set([...byCause.values()].flatMap(adviceLines)),
     ...(findings.every(({ isFixGeneral }) => isFixGeneral) ? [noCauseText()] : []),
     ...(places === '' ? [] : [`The same cause also violates ${places}.`]),
-    ...(columns === '' ? [] : [`In other schedules, it also leaves wrong data in ${columns}.`]),
+    ...(columns === '' ? [] : [`In other orderings, it also leaves wrong data in ${columns}.`]),
   ];
 }
 

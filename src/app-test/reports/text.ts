@@ -103,7 +103,7 @@ function methodSummary(report: AppReport): readonly string[] {
   const expiries = new Set(trials.map(({ expiry }) => expiry));
   return [
     ...(withoutResult > 0 ? [`${withoutResult} more without a result for your invariants`] : []),
-    ...(skipped > 0 ? [`${amount(skipped, 'equivalent schedule')} skipped`] : []),
+    ...(skipped > 0 ? [`${amount(skipped, 'equivalent ordering')} skipped`] : []),
     ...expirySummary(expiries.has('shortened'), expiries.has('natural')),
   ];
 }

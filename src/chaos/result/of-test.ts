@@ -165,7 +165,7 @@ function titleOf(trials: TestFacts['trials'], untestedPairs: number): string {
   const limit =
     untestedPairs === 0
       ? ''
-      : ` (${amount(untestedPairs, 'more schedule')} not run or not reached)`;
+      : ` (${amount(untestedPairs, 'more ordering')} not run or not reached)`;
   return `${passed} of ${trials.length} trials passed${limit}${repeatText(trials)}`;
 }
 

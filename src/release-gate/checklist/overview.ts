@@ -105,7 +105,7 @@ function evidenceOf({
 function uncountedText(track: CaseTrack): string {
   const why =
     track.outcome === 'passed'
-      ? 'ran only some trials (--only, --max-points or --fail-fast), so it answers no point'
+      ? 'ran only some trials (--only, --max-points or --fail-fast), so it answers no question'
       : `is ${track.outcome}, and another result decides`;
   return `The test of ${track.subject} ${whereText(track)} ${why}.`;
 }

@@ -57,7 +57,9 @@ function riskOf(
     ? `waived until ${waiver.expires} by ${waiver.owner}: "${waiver.reason}"`
     : latest && waiverFlaw(latest, evidence.nowMs);
   const words = [
-    ...(points.length === 0 ? [] : [`Point${points.length > 1 ? 's' : ''} ${points.join(', ')}`]),
+    ...(points.length === 0
+      ? []
+      : [`Question${points.length > 1 ? 's' : ''} ${points.join(', ')}`]),
     title === undefined ? source : `${source} (${title})`,
     ...(state === 'unknown' ? ['unknown'] : []),
     note === undefined ? text : `${text}; ${note}`,

@@ -91,7 +91,7 @@ export function untestedFiles(
     )
     .map(({ file }) => ({
       file,
-      reason: 'it does not run your code; to collect it, list it in `scenarios` of a point',
+      reason: 'it does not run your code; to collect it, list it in `scenarios` of a question',
     }));
   return [...own, ...unlisted];
 }

@@ -112,7 +112,7 @@ function conclusionOf(track: CaseTrack, rule: PointRule): Statement {
   if (outcome === 'failed')
     return {
       state: 'unknown',
-      text: 'it failed on an invariant that this checklist point does not cover',
+      text: 'it failed on an invariant that this checklist question does not cover',
     };
   if (code === 'example')
     return { state: 'idle', text: `passed ${where}, with built-in workers instead of your code` };

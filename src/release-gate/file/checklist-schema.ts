@@ -91,7 +91,7 @@ export function parseChecklist(
       problems.push({
         path,
         atKey: true,
-        ...unknownWord(name, pointIds, 'unknown checklist point'),
+        ...unknownWord(name, pointIds, 'unknown checklist question'),
       });
       continue;
     }

@@ -85,7 +85,7 @@ export function checklistDocument(
       testedTable(report),
       ...factLines({ 'Not tested': untestedLines(report) }),
     ]),
-    section('The twelve points', [pointTable(report)]),
+    section('The twelve questions', [pointTable(report)]),
     section('Missing evidence', [
       verdict === 'failed' ? list(missingLines(report)) : undefined,
       paragraph(report.remedy && nextTitle),
@@ -99,7 +99,7 @@ export function checklistDocument(
     section('Not counted', [list(report.notCounted)]),
     section('Signatures', [
       table(
-        ['Signed by', 'Points', 'Date', 'Valid until'],
+        ['Signed by', 'Questions', 'Date', 'Valid until'],
         signatures.map((one) => [one.who, one.points.join(', '), one.when, one.expires]),
       ) ?? paragraph('No answer is signed.'),
     ]),
@@ -147,7 +147,7 @@ function reasonsOf(report: ChecklistReport, verdict: keyof typeof maxReasons): r
   const open = report.points.flatMap((point) =>
     briefLines(point, report)
       .slice(0, 1)
-      .map((line) => `Point ${point.number} (${point.id}): ${line}`),
+      .map((line) => `Question ${point.number} (${point.id}): ${line}`),
   );
   const reasons = verdict === 'passed' ? report.acceptedRisks : [...open, ...openRisks(report)];
   const max = maxReasons[verdict];

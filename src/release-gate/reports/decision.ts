@@ -22,7 +22,7 @@ export function waiversTitle({ waiversFile }: ChecklistReport): string {
 
 export function pointsText(numbers: readonly number[]): string {
   const sorted = [...new Set(numbers)].sort((a, b) => a - b);
-  return `${sorted.length === 1 ? 'point' : 'points'} ${sorted.join(', ')}`;
+  return `${sorted.length === 1 ? 'question' : 'questions'} ${sorted.join(', ')}`;
 }
 
 /** Whether to ship. With `--tests-only`, it never says "Ship". */
@@ -52,7 +52,7 @@ export function decisionSpan(report: ChecklistReport): TonedText {
   const limits = limitsOf(report);
   const limit = limits.length === 0 ? '' : ` (${limits.join('; ')})`;
   return {
-    text: `Ship ${service}: ${[...tolerated, `every point is answered${waived}${limit}`].join('; ')}`,
+    text: `Ship ${service}: ${[...tolerated, `every question is answered${waived}${limit}`].join('; ')}`,
     tone: tolerated.length + limits.length === 0 ? 'good' : 'warn',
   };
 }
@@ -75,7 +75,7 @@ function openTexts({ points, findings, untestedFiles }: ChecklistReport): readon
   const open = points.filter(({ state }) => state === 'unanswered').length;
   const risks = findings.filter(({ waiver }) => waiver === undefined).length;
   return [
-    ...(open === 0 ? [] : [`${amount(open, 'point')} open`]),
+    ...(open === 0 ? [] : [`${amount(open, 'question')} open`]),
     ...(risks === 0 ? [] : [`${amount(risks, 'risk')} without a fix or a waiver`]),
     ...untestedTexts(untestedFiles),
   ];

@@ -134,9 +134,9 @@ function invariantsOf(
       if (one.verdict !== 'violated')
         return doubt === undefined
           ? one
-          : { ...one, verdict: 'inconclusive', note: 'not every order was decided' };
+          : { ...one, verdict: 'inconclusive', note: 'not every ordering was decided' };
       if (confirmationOf(facts) !== 'contradicted') return one;
-      const note = `an order violated it once, but not when it was repeated; remove what is random from the statements: ${one.note}`;
+      const note = `an ordering violated it once, but not when it was repeated; remove what is random from the statements: ${one.note}`;
       return { ...one, verdict: 'inconclusive', note };
     },
   );

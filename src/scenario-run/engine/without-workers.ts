@@ -74,7 +74,7 @@ function replayedFaults(
   const proven = ran.length > 0;
   const evidence = {
     source: 'runner',
-    fact: `the database answered a second worker in ${amount(ran.length, 'order')} of this fault${sessions}`,
+    fact: `the database answered a second worker in ${amount(ran.length, 'ordering')} of this fault${sessions}`,
     proves: 'the fault was applied to the statements',
     holds: proven,
   };

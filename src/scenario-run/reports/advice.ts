@@ -79,7 +79,7 @@ function statementsAdvice(
   if (outcome === 'failed')
     return (
       (cell && violationAdvice(cell)) ??
-      `Compare the order in fencepost report --verbose with the fixes in ${packageFile('docs/reference/fixing-violations.md')}`
+      `Compare the ordering in fencepost report --verbose with the fixes in ${packageFile('docs/reference/fixing-violations.md')}`
     );
   if (outcome !== 'passed') return undefined;
   const usesLab = deployment?.place === 'lab' && cells.some((one) => one.protocol !== 'none');

@@ -47,7 +47,7 @@ export function orderNotes(cells: readonly CellReport[]): readonly string[] {
   const pauseMs = Math.max(0, ...orders.map((one) => one.maxPauseMs ?? one.elapsedMs ?? 0));
   return [
     orders.some(({ isExhaustive }) => !isExhaustive)
-      ? 'There are more than 1,000 interleavings, so an order interrupts each worker at most once, before any one of its statements or commits.'
+      ? 'There are more than 1,000 orderings, so each one that runs interrupts each worker at most once, before any one of its statements or commits.'
       : [],
     pauseMs === 0
       ? []

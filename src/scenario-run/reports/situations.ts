@@ -101,17 +101,17 @@ interface Cause {
 }
 
 const confirmationTexts = {
-  confirmed: 'This order was confirmed end to end.',
-  contradicted: 'This order violated nothing end to end.',
+  confirmed: 'This ordering was confirmed end to end.',
+  contradicted: 'This ordering violated nothing end to end.',
   unfinished:
-    'This order is not confirmed end to end: that execution did not finish, or its fault had another outcome.',
+    'This ordering is not confirmed end to end: that execution did not finish, or its fault had another outcome.',
 } as const;
 
 /** Without a lock service, an order is repeated on the database alone. */
 const repetitionTexts = {
-  confirmed: 'This order was repeated, with the same result.',
-  contradicted: 'This order violated nothing when it was repeated.',
-  unfinished: 'The repetition of this order did not finish.',
+  confirmed: 'This ordering was repeated, with the same result.',
+  contradicted: 'This ordering violated nothing when it was repeated.',
+  unfinished: 'The repetition of this ordering did not finish.',
 } as const;
 
 /** Whether its statements explain its violations. A built-in invariant has a witness instead. */
@@ -165,8 +165,8 @@ function causeOf(cell: CellReport): Cause {
 /** A limit on stalls excuses no crash, because the time passes anyway. */
 function pauseText(pauseMs: number, { orders }: CellReport): string {
   return orders?.relation === 'crash'
-    ? `In this order, about ${formatDuration(pauseMs)} passes between the crash and the next worker.`
-    : `This order needs a pause of about ${formatDuration(pauseMs)}. If no worker can stall for so long, set resource.maxPause.`;
+    ? `In this ordering, about ${formatDuration(pauseMs)} passes between the crash and the next worker.`
+    : `This ordering needs a pause of about ${formatDuration(pauseMs)}. If no worker can stall for so long, set resource.maxPause.`;
 }
 
 /** @param drawn the page opens with its picture */

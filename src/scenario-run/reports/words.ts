@@ -164,7 +164,8 @@ function faultsText(report: RunReport): string {
   const [untested] = untestedText(report);
   if (untested !== undefined) return untested;
   if (simulated.length === 0) return 'every fault took effect';
-  if (simulated.length === cells.length) return 'faults were simulated by the order of statements';
+  if (simulated.length === cells.length)
+    return 'faults were simulated by the ordering of statements';
   const names = new Set(simulated.flatMap(({ situation }) => situation?.scenario ?? []));
   return `the faults of ${listOf([...names])} were simulated; the others took effect`;
 }

@@ -19,7 +19,7 @@ import { findNeverFailed } from './mutations.ts';
 
 const constantTokens: Tokens = ['1', '1'];
 const writtenOnlyNote =
-  'Without the lock, nothing is violated in the order of the steps. The work has too many other orders to run them.';
+  'Without the lock, nothing is violated in the ordering of the steps. The work has too many other orderings to run them.';
 
 export function runsOnlyItsSteps({ steps }: Pick<Scenario, 'steps'>, work: CompiledWork): boolean {
   return steps.length > 0 && hasTooManyOrders(work);
@@ -71,7 +71,7 @@ export function withoutLockService(
       false;
   if (control.result !== 'went-red' || runsSameOrders || Object.values(expect).includes('violated'))
     return control;
-  const note = `${control.note} These workers take no lock, so that can really happen. Remove \`${generated ? 'faults' : 'steps'}\` to see the order.`;
+  const note = `${control.note} These workers take no lock, so that can really happen. Remove \`${generated ? 'faults' : 'steps'}\` to see the ordering.`;
   return { ...control, result: 'inconclusive', note };
 }
 

@@ -34,7 +34,7 @@ export interface PreparedWork extends OpenWork, OrderSpace {
 }
 
 const reducedOrders =
-  'interruptions of both workers inside a transaction, because there are more than 20,000 orders';
+  'interruptions of both workers inside a transaction, because there are more than 20,000 orderings';
 
 interface Preparation extends Pick<PreparedWork, 'inTurn'> {
   readonly signal: AbortSignal;

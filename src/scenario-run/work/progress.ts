@@ -15,7 +15,7 @@ export function* withProgress<Order>(
     if (performance.now() - notedMs > noteEveryMs) {
       const left = formatDuration(Math.ceil(costMs(orders.slice(done)) / 1000) * 1000);
       onNote(
-        `${countWord(done)} of ${amount(orders.length, 'order')} of this search done; about ${left} left`,
+        `${countWord(done)} of ${amount(orders.length, 'ordering')} of this search done; about ${left} left`,
       );
       notedMs = performance.now();
     }

@@ -76,7 +76,7 @@ async function runScripts({ work, database }: OpenWork, signal: AbortSignal): Pr
       throw badWork(
         `setup failed: ${reason}`,
         { file, line: Number(line), column: 1 },
-        `correct the statement for ${work.database}, or change \`resource.database\`; setup runs before each order, so it must be repeatable, and it does not replace a table that it did not create`,
+        `correct the statement for ${work.database}, or change \`resource.database\`; setup runs before each ordering, so it must be repeatable, and it does not replace a table that it did not create`,
       );
     }
   }

@@ -194,7 +194,7 @@ function addRunOptions(command: Command): void {
       parallelismValue,
     )
     .option('--refresh-data', 'run the "prepare" steps even if their data was saved')
-    .option('--verbose', 'also show every point, invariant and schedule')
+    .option('--verbose', 'also show every point, invariant and ordering')
     .option('--fail-fast', 'stop at the first explained violation')
     .option('--dry-run', 'validate the file and print the plan without starting anything');
 }

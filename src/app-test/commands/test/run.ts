@@ -228,7 +228,7 @@ function planOf(
     invariants: invariantsOf(file).map(({ invariant }) => invariant),
     steps: [
       `Run the ${file.app.mode} without faults to find the requests at which it can be delayed.`,
-      `Test up to ${maxPoints ?? defaultTrialLimits.maxPoints} points and ${maxPairs ?? defaultTrialLimits.maxPairs} pairs per fault${(maxPoints ?? maxPairs) === undefined ? ', or every distinct overlap schedule' : ''}, with ${naturalExpiry === true ? 'natural expiry' : 'shortened leases'}.`,
+      `Test up to ${maxPoints ?? defaultTrialLimits.maxPoints} points and ${maxPairs ?? defaultTrialLimits.maxPairs} pairs per fault${(maxPoints ?? maxPairs) === undefined ? ', or every distinct overlap ordering' : ''}, with ${naturalExpiry === true ? 'natural expiry' : 'shortened leases'}.`,
     ],
     cleanup: [
       'Kill the instances, end their leases, and remove the temporary servers.',

@@ -9,7 +9,7 @@ const verbs: Readonly<Partial<Record<PictureEvent['kind'], string>>> = {
 /** A longer turn keeps only its conflicts, and the events around the lock. */
 const maxTurnEvents = 5;
 
-/** Such as `Order: A: acquired, SELECT stock, paused → B: acquired, UPDATE stock → A: resumed`. */
+/** Such as `Ordering: A: acquired, SELECT stock, paused → B: acquired, UPDATE stock → A: resumed`. */
 export function orderSentence(events: readonly PictureEvent[]): string | undefined {
   const turns: PictureEvent[][] = [];
   for (const event of events) {
@@ -17,7 +17,7 @@ export function orderSentence(events: readonly PictureEvent[]): string | undefin
     if (turn !== undefined && turn[0]?.actor === event.actor) turn.push(event);
     else turns.push([event]);
   }
-  return turns.length < 2 ? undefined : `Order: ${turns.map(turnText).join(' → ')}.`;
+  return turns.length < 2 ? undefined : `Ordering: ${turns.map(turnText).join(' → ')}.`;
 }
 
 function turnText(events: readonly PictureEvent[]): string {

@@ -22,7 +22,7 @@ export const registerReport: RegisterCommand = (program, io, setExit) => {
     .option('--out <folder>', 'folder of saved runs', 'fencepost-runs')
     .option(
       '--verbose',
-      'also show every point, invariant and schedule of a test, or every step of `run core`',
+      'also show every point, invariant and ordering of a test, or every step of `run core`',
     );
   addOutputOption(command, [...runFormats, 'sarif']).addHelpText('after', details);
   command.action(async (runs: readonly string[], options: ReportOptions) => {

@@ -27,7 +27,7 @@ The evidence is saved audits, scenario runs, application tests and the signed
 answers in the file. Without --collect, no server is contacted.
 --collect tests on temporary servers. Yours get the audit, which only reads,
 and the faults of --allow. On a terminal, it then asks the open questions.
-Exit codes: 0 Ship, 1 a point failed, 3 a point is open or a risk has no waiver.`;
+Exit codes: 0 Ship, 1 a question failed, 3 a question is open or a risk has no waiver.`;
 
 const initExamples = `
 Examples:
@@ -44,7 +44,7 @@ export const registerChecklist: RegisterCommand = (program, io, setExit) => {
     .argument('[file]', 'checklist file', defaultChecklistFile)
     .option('--audit <file>', 'output of `audit -o json` (repeatable)', listValue)
     .option('--runs <folder>', 'folder of saved runs and tests', 'fencepost-runs')
-    .option('--verbose', 'show all evidence for each point')
+    .option('--verbose', 'show all evidence for each question')
     .option(
       '--waivers <file>',
       'accepted risks (also: FENCEPOST_WAIVERS, fencepost.waivers.yaml beside the checklist)',
@@ -80,7 +80,7 @@ export const registerChecklist: RegisterCommand = (program, io, setExit) => {
     .option('--service <name>', 'name of your service')
     .option('--who <name>', 'person or team to record as the author of the --answer values')
     .option('--expires <day>', 'last date on which the --answer values are valid')
-    .option('--answer <text>', 'POINT=TEXT (repeatable)', listValue)
+    .option('--answer <text>', 'QUESTION=TEXT (repeatable)', listValue)
     .addOption(
       new Option('--for <kind>', 'kind of lock service, if no target is given').choices(
         systems.flatMap(({ audit, schemes }) => ('load' in audit ? (schemes[0]?.kind ?? []) : [])),

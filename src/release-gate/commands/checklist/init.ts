@@ -62,7 +62,7 @@ function givenTexts(answers: readonly string[]): Map<PointId, string> {
       const [, name = one, text = ''] = /^([^=]*)=(.*)$/s.exec(one) ?? [];
       const id = pointIds.find((known) => known === name);
       if (id === undefined) {
-        const { message, hint } = unknownWord(name, pointIds, 'unknown checklist point');
+        const { message, hint } = unknownWord(name, pointIds, 'unknown checklist question');
         throw new UsageError(message, { code: 'bad-answer', hint });
       }
       if (text.trim().length >= minAnswerLength) return [id, text.trim()] as const;

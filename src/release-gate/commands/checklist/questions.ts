@@ -35,7 +35,7 @@ export async function askOpenQuestions(
     const evidence = point.sources.filter(({ absent, state }) => !absent && state !== 'idle');
     const facts = [...observedLines(point), ...evidence.map(evidenceText)];
     const lines = [
-      `Question ${at + 1} of ${open.length} (point ${point.number}): ${point.question}`,
+      `Question ${point.number} (${at + 1} of ${open.length} open): ${point.question}`,
       ...(facts.length === 0 ? ['nothing was measured'] : facts).map(
         (fact) => `  - ${oneLine(fact)}`,
       ),
@@ -46,7 +46,7 @@ export async function askOpenQuestions(
     io.err(`\n${lines.flatMap((line) => hang(line, 4, io.columns)).join('\n')}\n`);
     const text = (await askLine('Your answer (empty: leave it open) > ', io)).trim();
     if (text.length < minAnswerLength) {
-      io.err('The point stays open.\n');
+      io.err('The question stays open.\n');
       continue;
     }
     signer ??= await signerOf({}, io);

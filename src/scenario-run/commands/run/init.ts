@@ -14,7 +14,7 @@ export interface RunInitOptions {
   readonly force?: true;
 }
 
-const setupText = `-- Runs before each order. With --resource, fencepost first drops the tables that this file created, and no others.
+const setupText = `-- Runs before each ordering. With --resource, fencepost first drops the tables that this file created, and no others.
 CREATE TABLE wallet (id int PRIMARY KEY, balance int NOT NULL, fence bigint NOT NULL);
 CREATE TABLE credit (worker varchar(40) NOT NULL, amount int NOT NULL);
 INSERT INTO wallet VALUES (1, 0, 0);

@@ -17,11 +17,11 @@ export function estimateLines(estimate: RunEstimate | undefined): readonly strin
   const orders = Math.max(0, ...estimate.faults.map((fault) => fault.orders));
   return [
     kills === 0
-      ? `An estimated ${amount(orders, 'order')} of the statements to check for each fault. A long search reports the time that is left.`
+      ? `An estimated ${amount(orders, 'ordering')} of the statements to check for each fault. A long search reports the time that is left.`
       : `About ${duration} and ${amount(kills, 'kill')} of a lock server. A fault is injected once more to confirm a violation${most}.`,
     ...endToEnd.map(
       (name) =>
-        `${name} needs the lock service, so each named order gets its own fault. Remove it for a faster run.`,
+        `${name} needs the lock service, so each named ordering gets its own fault. Remove it for a faster run.`,
     ),
   ];
 }
@@ -34,10 +34,10 @@ export function renderEstimate(estimate: RunEstimate | undefined): string {
   );
   const rows = estimate.faults.map(({ scenario, column, orders, isExhaustive }) => {
     const limit = isExhaustive ? '' : ', each holder interrupted at most once';
-    return `  ${padCells(placedName({ scenario, column }), width)}  ${amount(orders, 'order')}${limit}`;
+    return `  ${padCells(placedName({ scenario, column }), width)}  ${amount(orders, 'ordering')}${limit}`;
   });
   const legend =
-    'The orders run on the database alone. One of each fault follows, as steps that you can copy.';
+    'The orderings run on the database alone. One of each fault follows, as steps that you can copy.';
   return `${[...estimateLines(estimate), '', ...rows, '', legend].map(printable).join('\n')}\n\n`;
 }
 

@@ -135,7 +135,7 @@ function runAndPublish(approved: ApprovedRun, options: RunOptions, io: Io): Prom
 function deadlineHint({ works }: PreparedRun): string {
   const shorter =
     works.size > 0
-      ? 'For fewer orders, test fewer operations in one file, or remove statements that the invariants do not depend on.'
+      ? 'For fewer orderings, test fewer operations in one file, or remove statements that the invariants do not depend on.'
       : 'To split the run, use --shard.';
   return `To get a verdict, raise or remove --deadline. ${shorter}`;
 }

@@ -31,7 +31,7 @@ export function announceSetup(works: Works, resourceUrl: string | undefined, io:
   if (resourceUrl === undefined) return;
   for (const { setup, file } of works.values()) {
     const files = setup.map((one) => one.file).join(', ');
-    const line = `${files} and the statements of ${file} run on ${serverAddress(resourceUrl)} for each order; their changes are not undone`;
+    const line = `${files} and the statements of ${file} run on ${serverAddress(resourceUrl)} for each ordering; their changes are not undone`;
     io.err(`fencepost: ${printable(line)}\n`);
   }
 }

@@ -47,7 +47,7 @@ describe('a checklist draft', () => {
 const signed = 'who: Ana, when: "2026-12-01", expires: "2027-06-01", text: all of them';
 describe('a checklist', () => {
   test.each([
-    ['scpoe: {}', /c\.yaml:4:3: unknown checklist point "scpoe"/],
+    ['scpoe: {}', /c\.yaml:4:3: unknown checklist question "scpoe"/],
     ['isolation: { checks: [R04, R404] }', /c\.yaml:4:30: unknown check "R404"/],
     ['isolation: { maxAge: 7 }', /c\.yaml:4:24: duration "7" has no unit/],
     [`writers: { answer: { ${signed.replace('2026-12-01', '2026-12-24')} } }`, /is in the future/],

@@ -70,7 +70,7 @@ describe('a checklist', () => {
       'OPEN 12  Tested?',
       '          missing: scenario x: no run; next: run it',
       '',
-      'Do not ship <orders>: point 11 failed (alternatives)',
+      'Do not ship <orders>: question 11 failed (alternatives)',
       '1 answered · 1 failed · 1 open',
     ]);
   });
@@ -129,12 +129,12 @@ describe('a checklist', () => {
 
   test('as Markdown and HTML escapes untrusted markup', () => {
     const text = writeMarkdown(checklistDocument(report));
-    expect(text).toContain(String.raw`# Do not ship \<orders\>: point 11 failed (alternatives)`);
+    expect(text).toContain(String.raw`# Do not ship \<orders\>: question 11 failed (alternatives)`);
     expect(text).toContain(String.raw`- ok: Ana: this \| that`);
     expect(text).toContain('| p | c | unique index | none |');
     const page = writeHtml(checklistDocument(report));
     expect(page).toContain(
-      '<h1 class="bad">Do not ship &lt;orders&gt;: point 11 failed (alternatives)</h1>',
+      '<h1 class="bad">Do not ship &lt;orders&gt;: question 11 failed (alternatives)</h1>',
     );
     expect(page).toContain('<td>unique index</td>');
     expect(page).not.toContain('\u001b');

@@ -17,7 +17,7 @@ test('names each turn, and keeps the conflict of a long one', () => {
     event('A', 'release', { kind: 'release', tone: 'refused' }),
   ];
   expect(orderSentence(events)).toBe(
-    'Order: A: acquired, …, GET stock → servers: lose-primary → B: SET stock → A: release (no effect).',
+    'Ordering: A: acquired, …, GET stock → servers: lose-primary → B: SET stock → A: release (no effect).',
   );
   expect(orderSentence(reads)).toBeUndefined();
 });
