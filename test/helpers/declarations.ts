@@ -39,14 +39,3 @@ export function declarationOf(name: string, place = ''): ts.Node {
 export function literalsOf(node: ts.Node): readonly string[] {
   return ts.isStringLiteral(node) ? [node.text] : node.getChildren().flatMap(literalsOf);
 }
-
-/** The names of the outermost properties that a type declares, or that the objects in a function have. */
-export function fieldsOf(node: ts.Node): readonly string[] {
-  if (
-    ts.isPropertySignature(node) ||
-    ts.isPropertyAssignment(node) ||
-    ts.isShorthandPropertyAssignment(node)
-  )
-    return [node.name.getText()];
-  return ts.isParameter(node) ? [] : node.getChildren().flatMap(fieldsOf);
-}
