@@ -51,6 +51,8 @@ describe('YAML example', () => {
       .map((name) => read(folder + name)),
   );
   const base = z.record(z.string(), z.unknown()).parse(parse(read('scenarios/request-lost.yaml')));
+  /** Completes a fragment of an application file. */
+  const program = { version: 1, name: 'page', app: { command: 'true' } };
   /** Parsers by a key unique to each file type. A scenario fragment has none of these keys. */
   const readers: Readonly<Record<string, (text: string) => unknown>> = {
     app: (text) => appFile.parse(withUsualSpellings(parse(text), {})),
@@ -67,7 +69,9 @@ describe('YAML example', () => {
     if (shipped.includes(text)) return;
     const value = z.record(z.string(), z.unknown()).parse(parse(text));
     const kind = Object.keys(readers).find((key) => key in value);
+    const isOfProgram = /\/(?:app-file|app-test-method|programs)\.md:/.test(block.place);
     if ('steps' in value) expect(shipped).toContain(text);
+    else if (isOfProgram) readers['app']?.(stringify({ ...program, ...value }));
     else if (kind !== undefined) readers[kind]?.(text);
     else {
       const whole = { ...base, expect: {}, controls: [], ...value };
