@@ -8,7 +8,7 @@ import { FencepostError } from '../../../base/domain/errors.ts';
 import { known, unknown, type Known } from '../../../base/domain/known.ts';
 import type { LockRef } from '../../../locks/model/lock.ts';
 import type { Text } from '../../../base/domain/text.ts';
-import { replayEvents } from '../client/watch.ts';
+import { replayEvents } from '../client/past-events.ts';
 import type { EtcdConnection } from '../client/connection.ts';
 import type { LockHistory } from '../../../locks/backend.ts';
 import { findLock } from './find.ts';

@@ -12,7 +12,7 @@ import {
 } from '../../../locks/restoration.ts';
 import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import { keyRange, queueRange, rangeFields } from '../client/key-range.ts';
-import { replayEvents } from '../client/watch.ts';
+import { replayEvents } from '../client/past-events.ts';
 import type { EtcdContext } from './context.ts';
 import type { StoredGrant } from './identity.ts';
 import { readKey } from './range.ts';

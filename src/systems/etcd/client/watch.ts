@@ -166,14 +166,21 @@ function refusedWatch(reason: string): FencepostError {
   );
 }
 
+/** Zero without an event. */
+export function revisionOf(event: KeyEvent | undefined): bigint {
+  return BigInt(event?.kv.mod_revision ?? 0);
+}
+
 /** Longer than the 100 ms interval at which a member syncs lagging watches. */
 const settleMs = 130;
 const settledAfter = { answers: 2, silences: 6 } as const;
 
 /**
- * Reads all events up to `revision`. Before 3.4.25 and 3.5.8, a progress reply can overtake pending
- * events, so this waits for two replies with no event between them. If the member does not support
- * progress requests, it returns after a quiet period.
+ * Reads all events up to `revision`. An event of that revision or a later one is the last. Without
+ * one, this waits for two progress replies with no event between them, because a reply can overtake
+ * pending events before 3.4.25 and 3.5.8. If the member does not support progress requests, it
+ * returns after a quiet period.
+ * @param isEnough ends the read early
  * @returns the compact revision, if compaction ended the watch
  * @throws {FencepostError} if the watch is quiet because its member is silent or has no leader
  */
@@ -181,7 +188,10 @@ export async function readUntil(
   watch: Watch,
   revision: bigint,
   onEvents: (events: readonly KeyEvent[]) => void,
+  isEnough?: () => boolean,
 ): Promise<bigint | undefined> {
+  const isLast = (events: readonly KeyEvent[]): boolean =>
+    revisionOf(events.at(-1)) >= revision || isEnough?.() === true;
   let [answers, silences] = [0, 0];
   while (answers < settledAfter.answers && silences < settledAfter.silences) {
     watch.queryProgress();
@@ -193,6 +203,7 @@ export async function readUntil(
       if (message.kind === 'compacted') return message.revision;
       if (message.kind === 'events') {
         onEvents(message.events);
+        if (isLast(message.events)) return undefined;
         [answers, silences] = [0, 0];
       }
       if (message.kind === 'progress' && message.revision >= revision) heard = true;
@@ -202,26 +213,4 @@ export async function readUntil(
     if (!heard) await watch.checkMember();
   }
   return undefined;
-}
-
-/**
- * Replays the events of a range from revision `first` to at least revision `last`.
- * @returns the compact revision, if compaction removed some of the events
- */
-export async function replayEvents(
-  connection: EtcdConnection,
-  { first, last, ...range }: KeyRange & { readonly first: bigint; readonly last: bigint },
-  consumer: { apply(events: readonly KeyEvent[]): void },
-  signal: AbortSignal,
-): Promise<bigint | undefined> {
-  if (first > last) return undefined;
-  const request = { ...range, startRevision: first, previous: false };
-  const watch = await openWatch(connection, request, signal);
-  try {
-    return await readUntil(watch, last, (events) => {
-      consumer.apply(events);
-    });
-  } finally {
-    watch.close();
-  }
 }

@@ -8,7 +8,7 @@ import type { OwnerToken } from '../../../locks/model/holder.ts';
 import { type EtcdConnection, openEtcdConnection } from '../client/connection.ts';
 import { covers, everyKey, prefixRange, rangeFields, type KeyRange } from '../client/key-range.ts';
 import { rangeCall, statusCall } from '../client/reads.ts';
-import { replayEvents } from '../client/watch.ts';
+import { replayEvents } from '../client/past-events.ts';
 import { lockRange, nameBytes, releaseKey, type EtcdLayout } from '../client/lock-calls.ts';
 import { HoldLog, type RevisionGrant } from './holds.ts';
 import type {

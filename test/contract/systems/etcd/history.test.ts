@@ -3,7 +3,7 @@ import type { Etcd3 } from 'etcd3';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import type { FenceRecord } from '../../../../src/locks/model/fence.ts';
-import type { Known } from '../../../../src/base/domain/known.ts';
+import { valueOf, type Known } from '../../../../src/base/domain/known.ts';
 import { parseText, stringToText, type Text } from '../../../../src/base/domain/text.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
@@ -84,6 +84,45 @@ describe('a history', () => {
     const records = await collect(backend.history({ name }, forever).records);
     const fences = records.map(({ fence }) => (fence.kind === 'token' ? fence.token : 0n));
     expect(fences).toEqual(revisions.map((revision) => revision - 1n));
+  });
+});
+
+describe('a long history', () => {
+  /** Hands the lock over in one revision, and writes other keys in `gap` further revisions. */
+  async function handOver(count: number, gap: number): Promise<void> {
+    const put = (key: string) => raw.kv.put({ key: Buffer.from(key), value: Buffer.from(key) });
+    for (let at = 0; at < count; at += 50) {
+      const turn = async (): Promise<void> => {
+        await raw.kv.put({ key: bytes(name), value: Buffer.from(`owner-${(owners += 1)}`) });
+        for (let other = 0; other < gap; other += 1) await put('elsewhere');
+      };
+      await Promise.all(Array.from({ length: 50 }, turn));
+    }
+  }
+  let owners = 0;
+
+  test('has every grant once and in order, also if the grants become denser', async () => {
+    await handOver(1_100, 1);
+    await handOver(2_600, 0);
+    const records = await collect(backend.history({ name }, forever).records);
+    expect(new Set(records.map(({ owner }) => valueOf(owner))).size).toBe(3_700);
+    expect(records).toHaveLength(3_700);
+    const ends = records.flatMap(({ ended }) => ('revision' in ended ? [ended.revision] : []));
+    expect(ends).toHaveLength(3_699);
+    expect(ends).toEqual(ends.toSorted((a, b) => Number(a) - Number(b)));
+  });
+
+  test('ends while the lock keeps changing hands', async () => {
+    await handOver(50, 0);
+    const stop = new AbortController();
+    const busy = (async () => {
+      while (!stop.signal.aborted) await handOver(50, 0);
+    })();
+    const { holds } = await past().finally(() => {
+      stop.abort();
+    });
+    await busy;
+    expect(holds.length).toBeGreaterThanOrEqual(50);
   });
 });
 
