@@ -1,13 +1,11 @@
-/** Conventions that declare a job, and the JSON that describes the job of a lock, as in 0.9.0. */
+/** A conventions file of 0.9.0 that declares a job still finds that job. */
 import { Redis } from 'ioredis';
-import { afterAll, beforeAll, test } from 'vitest';
-import { expectJson } from './baseline.ts';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Workspace } from './workspace.ts';
 
 const workspace = new Workspace();
 const queuedId = '7f3a9c1e-55e2-417d-9f31-c0aa6e1c2d34';
 const finishedId = '2b8d4e6f-0a1b-4c5d-8e9f-a0b1c2d3e4f5';
-const values = /\.(?:job\.(?:state|framework|id|class)|convention|verdict|refusedBy\[\])$/;
 let target: string;
 
 beforeAll(async () => {
@@ -32,11 +30,19 @@ beforeAll(async () => {
 });
 afterAll(() => workspace.close());
 
-test.each([
-  ['job-ls', 'ls --stuck', 0],
-  ['job-show', 'show acme:shop:unique:import', 0],
-  ['job-release-refused', 'release acme:shop:unique:report', 5],
-])('%s: %s', async (name, command, code) => {
-  const options = `--conventions job-conventions.yaml --observe 100ms --target ${target} -o json`;
-  expectJson(name, await workspace.run(`${command} ${options}`), code, values);
+const json = (command: string, code: number): Promise<unknown> =>
+  workspace.json(`${command} --conventions job-conventions.yaml --observe 100ms --target ${target}`, code);
+
+test('the record of a job is found', async () => {
+  expect(await json('show acme:shop:unique:import', 0)).toMatchObject({
+    recognition: { convention: 'acme-unique' },
+    job: { framework: 'Acme', class: 'Import', id: finishedId },
+  });
+});
+
+test('a queued job prevents the release of its lock', async () => {
+  expect(await json('release acme:shop:unique:report', 5)).toMatchObject({
+    job: { framework: 'Acme', class: 'Report', id: queuedId, state: 'queued' },
+    refusedBy: expect.arrayContaining(['no-live-job']) as unknown,
+  });
 });

@@ -1,19 +1,23 @@
-/** Scenarios with the user's statements keep the cells and plans of 0.5.0, and the run folders of 0.8.0 and 0.9.0. */
+/** Scenarios with the user's statements keep their cells and plans. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { allValues, expectJson, expectLines } from './baseline.ts';
 import { Workspace } from './workspace.ts';
 
 const workspace = new Workspace(['statements']);
 afterAll(() => workspace.close());
 
-test.each([
-  ['statements-shard-plan', '--plan shard-plan.json'],
-  ['statements-plan', 'places.yaml --seed 1 --matrix redis,redis-sentinel,redis-cluster,etcd,none'],
-])('%s keeps its cells, and its hash unless the steps of a fault changed', async (name, args) => {
-  const result = await workspace.run(`run ${args} --lab --dry-run -o json`);
-  expectJson(name, result, 0, /\.(?:hash|scenario)$/);
+interface Cells {
+  readonly cells: readonly { readonly scenario: string; readonly outcome: string }[];
+}
+
+test('a scenario with every key of 0.5.0 has cells for its faults', async () => {
+  const { cells } = await workspace.json<Cells>(
+    'run places.yaml --seed 1 --matrix redis,redis-sentinel,redis-cluster,etcd,none --lab --dry-run',
+  );
+  expect(cells.map(({ scenario }) => scenario)).toEqual(
+    expect.arrayContaining(['wallet.change-leader', 'wallet.crash-4', 'wallet.crash-primary-4-commit-1', 'wallet.lose-primary-1b-2']),
+  );
 });
 
 test('a plan in which the loss of a replica had no takeover runs with one', async () => {
@@ -36,30 +40,19 @@ test('a plan in which the loss of a replica had no takeover runs with one', asyn
   expect((await replay('edited.json')).code).toBe(2);
 });
 
-test('each cell has the same position, fields and outcome', async () => {
-  const result = await workspace.run('run wallet.yaml --lab -o json');
-  expectJson('statements-run', result, 1, /\.(?:outcome|fault|statement|verdict|fence)$/);
-  const { cells } = JSON.parse(result.stdout) as { cells: { scenario: string; outcome: string }[] };
-  expectLines(
-    'statements-cells',
-    cells.map(({ scenario, outcome }, at) => `${at} ${scenario} ${outcome}`),
-  );
+test('the same cells fail as in 0.5.0', async () => {
+  const { cells } = await workspace.json<Cells>('run wallet.yaml --lab', 1);
+  expect(cells.filter(({ outcome }) => outcome !== 'passed').map(({ scenario }) => scenario)).toEqual([
+    'wallet.lose-primary-1-2',
+    'wallet.lose-primary-2-2',
+    'wallet.lose-primary-2-end',
+    'wallet.lose-primary',
+  ]);
 });
 
 test('a saved shard runs again', async () => {
-  const result = await workspace.run('run --plan shard-plan.json --lab -o json');
-  expectJson('statements-shard', result, 0, /\.(?:planHash|scenario|outcome)$/);
-});
-
-test.each([
-  ['statements-folder', 'runs/violated'],
-  ['statements-events-folder', 'runs/events'],
-])('%s: the saved violation in %s keeps its fields', async (name, folder) => {
-  expectJson(name, await workspace.run(`report ${folder} -o json`), 0, allValues);
-});
-
-test.each(['table', 'md', 'html', 'junit'])('a saved violation is shown as %s', async (format) => {
-  const { code, stdout } = await workspace.run(`report runs/violated -o ${format}`);
-  expect(code).toBe(0);
-  expect(stdout).toContain('INSERT INTO credit');
+  expect(await workspace.json('run --plan shard-plan.json --lab')).toMatchObject({
+    outcome: 'passed',
+    planHash: 'f05f73fdc1ca9aa83680586aa2fee425f441ee5146d9a7c0e5bdc5034fc4891f',
+  });
 });

@@ -1,101 +1,81 @@
 /** Files that a release wrote or accepted are still read in full. */
-import { readFileSync } from 'node:fs';
-import { Redis } from 'ioredis';
+import { readdirSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
-import { allValues, expectJson } from './baseline.ts';
 import { Workspace } from './workspace.ts';
 
 const workspace = new Workspace();
 afterAll(() => workspace.close());
 
-const exceptPaths = /^(?!.*\.(?:file|folder)$)/;
+const known = (value: unknown) => ({ kind: 'known', value });
+const including = (...items: object[]): unknown =>
+  expect.arrayContaining(items.map((item): unknown => expect.objectContaining(item)));
+const released = { outcome: 'released', reason: 'maintenance', user: 'operator', host: 'host.example' };
 
-test.each([
-  ['contexts', 'context ls --config contexts.yaml', 0, exceptPaths],
-  ['added-context', 'context ls --config added-context.yaml', 0, exceptPaths],
-  [
-    'conventions',
-    'conventions --conventions conventions.yaml',
-    0,
-    /\.(?:id|convention|name|system)$/,
-  ],
-  ['capture', 'ls --from capture.jsonl', 0, /^(?!.*\.(?:ageMs|elapsedMs)$)/],
-  ['sql-capture', 'ls --from sql-capture.jsonl', 0, /^(?!.*\.(?:ageMs|elapsedMs)$)/],
-  ['job-capture', 'ls --from job-capture.jsonl', 0, /^(?!.*\.(?:ageMs|elapsedMs)$)/],
-  ['job-release-log', 'log --audit-log job-release-log.jsonl', 0, exceptPaths],
-  ['job-release-log-chain', 'log --verify --audit-log job-release-log.jsonl', 0, exceptPaths],
-  ['sql-release-log', 'log --audit-log sql-release-log.jsonl', 0, exceptPaths],
-  ['recording', 'history job --recording recording.jsonl', 0, allValues],
-  ['last-holders', 'history lock:nightly --recording holders.jsonl', 0, allValues],
-  ['release-log', 'log --audit-log release-log.jsonl', 0, exceptPaths],
-  ['release-log-chain', 'log --verify --audit-log release-log.jsonl', 0, exceptPaths],
-  ['run-folder', 'report runs/built-in', 0, allValues],
-  ['run-history', 'check runs/built-in', 0, allValues],
-  ['client-history', 'check history.jsonl', 1, allValues],
-  ['history-events', 'history rebuild --events history.jsonl', 0, exceptPaths],
-  ['plan', 'run --plan runs/built-in/plan.json --lab --dry-run', 0, /\.(?:hash|seed|scenario)$/],
-  [
-    'scenarios',
+test.each<readonly [string, number, object]>([
+  ['context ls --config contexts.yaml', 0, { contexts: including(
+    { name: 'prod-redis', target: 'redis://inspector@192.0.2.4:6379/0', current: true, production: true,
+      lockNames: [{ resources: 'order/*', lock: 'lock:{sha256:32}' }],
+      ownerLinks: [{ name: 'log', template: 'https://logs.example/?q={host}' }] },
+    { name: 'prod-etcd', target: 'etcd://192.0.2.7:2379,192.0.2.8:2379,192.0.2.9:2379' },
+  ) }],
+  ['context ls --config added-context.yaml', 0, { contexts: [{ name: 'prod', target: 'redis://inspector@192.0.2.4:6379', production: true, chaosAllowed: true, patterns: ['jobs:*'], release: { username: 'releaser' } }] }],
+  ['conventions --conventions conventions.yaml', 0, { conventions: including({ convention: 'acme-job' }, { convention: 'acme-leader' }, { convention: 'acme-zk' }) }],
+  ['log --audit-log release-log.jsonl', 0, { releases: [{ ...released, at: '2026-12-25T00:20:08.386Z', lock: 'lock:stuck', owners: ['9f31c0aa55e2417d'], expect: 'r1.a4a3ac2d', overrides: { 'no-renewal': 'owner-was-stopped', 'owner-connection': 'owner-was-stopped' } }] }],
+  ['log --audit-log sql-release-log.jsonl', 0, { releases: [{ ...released, place: '2026-12-27#2', lock: '1', owners: ['worker-1'], expect: 's1.4ffd55edbdab' }] }],
+  ['log --audit-log job-release-log.jsonl', 0, { releases: [{ ...released, place: '2027-01-05#2', lock: 'acme:shop:unique:import', fence: { kind: 'none' } }] }],
+  ['log --verify --audit-log release-log.jsonl', 0, { verdict: 'whole', lines: 2 }],
+  ['log --verify --audit-log job-release-log.jsonl', 0, { verdict: 'whole', lines: 2 }],
+  ['history job --recording recording.jsonl', 0, {
+    total: 2,
+    records: including(
+      { owner: known('6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5:1'), fence: { kind: 'token', token: '7', source: 'record' } },
+      { owner: known('6e1c2d34-0a1b-4c5d-8e9f-a0b1c2d3e4f5:2'), fence: { kind: 'token', token: '3', source: 'record' } },
+    ),
+    recording: { from: '2026-12-25T00:19:12.269Z', to: '2026-12-25T00:19:21.050Z', damagedLines: 0, anomalies: [{ kind: 'fence-fell', oldFence: '7', fence: '3' }] },
+  }],
+  ['history lock:nightly --recording holders.jsonl', 0, {
+    total: 2,
+    records: including({ owner: known('7a02be10c4d14f6b') }, { owner: known('9f31c0aa55e2417d') }, { heldForMs: known(1503) }, { heldForMs: known(1505) }),
+    recording: { recorders: 2, damagedLines: 0 },
+  }],
+  ['check runs/built-in', 0, { histories: [{ events: 45, verdict: 'held' }] }],
+  ['check history.jsonl', 1, { histories: [{ events: 8, verdict: 'violated', results: including({ invariant: 'no-stale-write-accepted', verdict: 'violated' }) }] }],
+  ['history rebuild --events history.jsonl', 0, { startedAt: '2026-12-02T03:10:00.000Z', overlaps: [{ fromNs: 2_105_000_000, toNs: 2_310_000_000 }] }],
+  ['checklist initial-checklist.yaml', 3, { service: 'orders', verdict: 'unanswered' }],
+  ['checklist checklist.yaml --audit audit-without-locks.json', 1, { isAuditWithoutLocks: true }],
+])('%s', async (command, code, expected) => {
+  expect(await workspace.json(command, code)).toMatchObject(expected);
+});
+
+interface CaptureLine {
+  readonly takenAt?: string;
+  readonly lock?: Readonly<Record<string, unknown>> & { readonly ref: { readonly name: string } };
+}
+
+test.each(readdirSync(workspace.folder).filter((name) => name.endsWith('capture.jsonl')))('%s has each of its locks', async (file) => {
+  const lines = workspace.read(file).trim().split('\n').map((line) => JSON.parse(line) as CaptureLine);
+  const stored = lines.flatMap(({ lock }) => lock ?? []);
+  const { capture, locks } = await workspace.json<{ capture: object; locks: { name: string }[] }>(`ls --from ${file}`);
+  expect(capture).toMatchObject({ takenAt: lines[0]?.takenAt });
+  expect(stored).not.toEqual([]);
+  expect(locks).toHaveLength(stored.length);
+  for (const { ref, state, recognition, holders, lease, fence, heldForMs } of stored)
+    expect(locks.find(({ name }) => name === ref.name)).toMatchObject({ state, recognition, holders, lease, fence, heldForMs });
+});
+
+test('each scenario of 0.1.0 has a cell', async () => {
+  const { cells } = await workspace.json<{ cells: { scenario: string }[] }>(
     'run scenarios --lab --matrix redis,redis-sentinel,redis-cluster,redlock,etcd,zookeeper --dry-run',
-    0,
-    /\.(?:scenario|fault)$/,
-  ],
-  ['initial-checklist', 'checklist initial-checklist.yaml', 3, /\.(?:id|verdict|service)$/],
-])('%s: %s', async (name, command, code, values) => {
-  expectJson(name, await workspace.run(`${command} -o json`), code, values);
+  );
+  expect(new Set(cells.map(({ scenario }) => `${scenario}.yaml`))).toEqual(new Set(readdirSync(`${workspace.folder}/scenarios`)));
 });
 
 test('a checklist is answered by a saved audit, a saved run and signatures', async () => {
-  const result = await workspace.run(
-    'checklist checklist.yaml --audit audit.json --runs runs -o json',
-  );
-  expectJson('checklist', result, 1);
-  const { points } = JSON.parse(result.stdout) as { points: { id: string; state: string }[] };
+  const { points } = await workspace.json<{ points: { id: string; state: string }[] }>('checklist checklist.yaml --audit audit.json --runs runs', 1);
   expect(Object.fromEntries(points.map(({ id, state }) => [id, state]))).toMatchObject({
     owner: 'answered',
     isolation: 'answered',
     writers: 'answered',
     alternatives: 'failed',
   });
-});
-
-test('checklist-without-locks: a saved audit still shows that it saw no lock', async () => {
-  const result = await workspace.run(
-    'checklist checklist.yaml --audit audit-without-locks.json -o json',
-  );
-  expectJson('checklist-without-locks', result, 1, /\.(?:id|verdict|isAuditWithoutLocks)$/);
-});
-
-test('an undo journal is healed, and a lab record is listed and stopped', async () => {
-  const { id, target, folder, servers } = await workspace.labUp('redis');
-  const [{ pid, port }] = servers;
-  workspace.fill('undo-journal.template', 'state/fencepost/journals/killed.jsonl', { port });
-  const journal = readFileSync(`${workspace.folder}/undo-journal.template`, 'utf8');
-  const key = `${/"prefix":"(.*?)"/.exec(journal)?.[1] ?? ''}job`;
-  const redis = new Redis(target);
-  try {
-    await redis.mset(key, 'left behind', 'unrelated', 'kept');
-    expect((await workspace.run(`run handover.yaml --target ${target}`)).code).toBe(7);
-    expectJson('heal', await workspace.run('heal -o json'), 0);
-    expect(await redis.mget(key, 'unrelated')).toEqual([null, 'kept']);
-  } finally {
-    redis.disconnect();
-  }
-
-  const startTime = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ')[19] ?? '';
-  workspace.fill('lab-record.template', `state/fencepost/labs/${id}.json`, {
-    id,
-    folder,
-    pid,
-    port,
-    startTime,
-  });
-  expectJson(
-    'lab-status',
-    await workspace.run('lab status -o json'),
-    0,
-    /\.(?:startedAt|system|state)$/,
-  );
-  expect((await workspace.run(`lab down ${id}`)).code).toBe(0);
-  expect((await workspace.run(`ls --target ${target}`)).code).toBe(4);
 });

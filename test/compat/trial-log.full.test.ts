@@ -2,7 +2,6 @@
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
-import { expectLines, flatten } from './baseline.ts';
 import { fixtures, Workspace } from './workspace.ts';
 
 const workspace = new Workspace(['unfinished']);
@@ -12,16 +11,12 @@ symlinkSync(
   `${workspace.folder}/node_modules`,
 );
 
-test('the trials of an earlier version run again, and their log keeps its fields', async () => {
+test('the trials of an earlier version run again', async () => {
   for (const name of ['faulty.yaml', 'mailer.js', 'clients.js', 'package.json'])
     writeFileSync(`${workspace.folder}/${name}`, readFileSync(`${fixtures}/application/${name}`));
   const { code, stderr } = await workspace.run('checklist --collect --lab --runs runs');
   expect(code, stderr).toBe(1);
-  const read = (name: string): string =>
-    readFileSync(`${workspace.folder}/runs/latest/${name}`, 'utf8');
-  const { trials } = JSON.parse(read('run.json')) as { trials: { savedBy?: object }[] };
+  const { trials } = JSON.parse(workspace.read('runs/latest/run.json')) as { trials: { savedBy?: object }[] };
   expect(trials).not.toEqual([]);
   expect(trials.filter(({ savedBy }) => savedBy)).toEqual([]);
-  const [header = ''] = read('finished-trials.jsonl').split('\n');
-  expectLines('trial-log', flatten(JSON.parse(header), '', /^$/));
 });

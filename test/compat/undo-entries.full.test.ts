@@ -1,11 +1,9 @@
 /** Releases that 0.5.0 logged can still be undone. Each case recreates the state that the release left. */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { rawEtcd } from '../contract/systems/etcd/etcd-seeder.ts';
 import { rawRedis } from '../contract/systems/redis/redis-seeder.ts';
 import { connect } from '../contract/systems/sql/database.ts';
-import { fixtures, recordFrom, Workspace } from './workspace.ts';
+import { Workspace } from './workspace.ts';
 
 const workspace = new Workspace(['undo']);
 afterAll(() => workspace.close());
@@ -27,26 +25,13 @@ async function expectUndone(subject: Released) {
   const planned = await workspace.run(release);
   expect(planned.code, planned.stderr).toBe(5);
   const plan = JSON.parse(planned.stdout) as {
-    expectGrant: string;
     clusterId: { value: string };
   };
   const clusterId = plan.clusterId.value;
-  const readLog = () => readFileSync(join(workspace.folder, `${fixture}.jsonl`), 'utf8');
-  if (recordFrom === undefined) {
-    await subject.release();
-    workspace.fill(`${fixture}.template`, `${fixture}.jsonl`, { clusterId });
-  } else {
-    const overrides = '--override no-renewal=checked --override owner-connection=checked';
-    await workspace.run(
-      `${release} ${overrides} --expect ${plan.expectGrant} --verify 0s --execute`,
-    );
-    const template = readLog()
-      .replaceAll(clusterId, '{{clusterId}}')
-      .replace(/"user":".*?","host":".*?"/, '"user":"operator","host":"host.example"');
-    writeFileSync(join(fixtures, 'undo', `${fixture}.template`), template);
-  }
+  await subject.release();
+  workspace.fill(`${fixture}.template`, `${fixture}.jsonl`, { clusterId });
   expect(await subject.read()).not.toEqual(before);
-  const day = /\d{4}-\d\d-\d\d/.exec(readLog())?.[0] ?? '';
+  const day = /\d{4}-\d\d-\d\d/.exec(workspace.read(`${fixture}.jsonl`))?.[0] ?? '';
   const { code, stdout, stderr } = await workspace.run(
     `release --undo ${day}#2 ${common} --execute`,
   );

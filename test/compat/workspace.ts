@@ -1,17 +1,16 @@
 /** Runs the CLI in a temporary copy of the fixtures, with its own configuration and state. */
-import { spawn, type ChildProcess } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { expect } from 'vitest';
 import { canRunWarm, runWarm } from '../helpers/warm-programs.ts';
 
 export const fixtures = fileURLToPath(new URL('fixtures', import.meta.url));
-/** Path of a released `bin/fencepost.js`. If set, its output is recorded instead of compared. */
-export const recordFrom = process.env.COMPAT_RECORD;
-const program = recordFrom ?? fileURLToPath(new URL('../../bin/fencepost.js', import.meta.url));
+const program = fileURLToPath(new URL('../../bin/fencepost.js', import.meta.url));
 
-export interface Result {
+interface Result {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -22,7 +21,7 @@ interface Server {
   readonly port: number;
 }
 
-export interface Lab {
+interface Lab {
   readonly id: string;
   readonly target: string;
   readonly folder: string;
@@ -44,7 +43,7 @@ export class Workspace {
 
   /** Copies a fixture, replacing each `{{name}}`. */
   fill(from: string, to: string, values: Readonly<Record<string, string | number>>): void {
-    const text = readFileSync(join(this.folder, from), 'utf8');
+    const text = this.read(from);
     mkdirSync(dirname(join(this.folder, to)), { recursive: true });
     writeFileSync(
       join(this.folder, to),
@@ -63,34 +62,42 @@ export class Workspace {
     };
   }
 
-  /** @param command arguments, separated by spaces */
-  start(command: string): { readonly child: ChildProcess; readonly ended: Promise<Result> } {
-    const child = spawn(process.execPath, [program, ...command.split(' ')], {
+  read(file: string): string {
+    return readFileSync(join(this.folder, file), 'utf8');
+  }
+
+  #spawn(args: readonly string[]): Promise<Result> {
+    const child = spawn(process.execPath, [program, ...args], {
       cwd: this.folder,
       env: this.#env,
     });
     let [stdout, stderr] = ['', ''];
     child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
     child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
-    const ended = new Promise<Result>((resolve, reject) => {
+    return new Promise<Result>((resolve, reject) => {
       child.once('error', reject).once('close', (code) => {
         resolve({ code, stdout, stderr });
       });
     });
-    return { child, ended };
   }
 
+  /** @param command arguments, separated by spaces */
   async run(command: string): Promise<Result> {
     const args = command.split(' ');
-    if (recordFrom !== undefined || !canRunWarm(args, {})) return this.start(command).ended;
+    if (!canRunWarm(args, {})) return this.#spawn(args);
     const ran = await runWarm([process.execPath, program, ...args], this.#env, this.folder);
     return { ...ran, code: ran.code ?? null };
   }
 
+  /** Runs a command with `-o json`, and expects its exit code. */
+  async json<T = unknown>(command: string, exitCode = 0): Promise<T> {
+    const { code, stdout, stderr } = await this.run(`${command} -o json`);
+    expect(code, stderr + stdout).toBe(exitCode);
+    return JSON.parse(stdout) as T;
+  }
+
   async labUp(system: string): Promise<Lab> {
-    const { code, stdout, stderr } = await this.run(`lab up ${system} -o json`);
-    if (code !== 0) throw new Error(stderr);
-    const lab = JSON.parse(stdout) as Lab;
+    const lab = await this.json<Lab>(`lab up ${system}`);
     this.#labs.push(lab);
     return lab;
   }

@@ -109,6 +109,7 @@ async function expectEnd(exitCode: number, { out, ended }: ReturnType<typeof sta
     out,
     stdout,
     stderr,
+    gapTexts: report.gaps.map(({ text }) => text),
     codes: [...new Set(report.problems.map((one) => one.code))],
   };
 }

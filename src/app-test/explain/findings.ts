@@ -1,7 +1,6 @@
 /** The best evidence for each violated invariant: its shortest schedule, its fix, and how to repeat it. */
 import type { Finding, TrialReport } from '../../chaos/model/app-report.ts';
 import { bestFindings } from '../../chaos/model/app-verdicts.ts';
-import { stepSentence } from '../../chaos/model/schedule-words.ts';
 import { actionText } from '../file/actions.ts';
 import type { AppFile } from '../file/read.ts';
 import { fixFor, hasDiagnosis } from './fixes.ts';
@@ -44,7 +43,6 @@ export function findingsOf(
         unrepeated,
         confirmed: isConfirmed(trial, violation),
         steps,
-        interleaving: steps.map(stepSentence),
         fix: fixFor(violation, actualFault ?? fault, reads),
         isFixGeneral: hasDiagnosis(violation, actualFault ?? fault) ? undefined : true,
         replay: `${command} --only ${id}`,

@@ -47,7 +47,7 @@ function handlingLine(client: LockAnswer, report: AppReport): TonedText | undefi
   const isIncomplete =
     problems.length + droppedClientTrials(trials).length > 0 ||
     (origin?.only ?? origin?.isCore) !== undefined ||
-    progress?.parts.some((part) => part.unfinishedFaults?.length) === true;
+    progress.parts.some((part) => part.unfinishedFaults?.length);
   return isIncomplete
     ? { text: 'the built-in checks held so far, but not every case was tested.', tone: 'warn' }
     : { text: 'the built-in checks held.', tone: 'good' };

@@ -162,16 +162,15 @@ function faultSection({ fault, heading, operations, rows }: FaultTable): Block |
 /** @param isDrawn the page opens with its picture */
 function exhibitBlocks(exhibit: Exhibit, report: AppReport, isDrawn: boolean): Content {
   const { main, findings } = exhibit;
-  const { steps, interleaving, summary: sentence } = main;
+  const { steps, summary: sentence } = main;
   const trial = trialOf(main, report);
   const [title, legend] = [exhibitTitle(exhibit), conflictLegend(main)];
   const blocks = [
     paragraph(sentence && { text: sentence, style: 'strong' }),
     paragraph(main.operations && pairSentence(main.operations)),
     ...findings.flatMap((one) => evidenceBlocks(one, trial)),
-    list(steps === undefined ? interleaving : [], { ordered: true }),
     trial === undefined || isDrawn ? undefined : schedulePicture(trial),
-    scheduleTable(findingSchedule(steps ?? [], ({ frames = [] }) => frames.map(frameText))),
+    scheduleTable(findingSchedule(steps, ({ frames = [] }) => frames.map(frameText))),
     paragraph(legend && { text: legend, tone: 'faint' }),
     ...exhibitAdvice(exhibit).map((line) => paragraph(prose(line, trial))),
     paragraph('Replay:'),

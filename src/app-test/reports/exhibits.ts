@@ -108,7 +108,7 @@ export function frameText({ file, line, function: name }: CodeFrame): string {
 /** As in `DEL lock:order:*`, which could be read as a wildcard. */
 const maskedKey = /\w[:/_-]\*/;
 
-export function conflictLegend({ steps = [], summary, kind }: Finding): string | undefined {
+export function conflictLegend({ steps, summary, kind }: Finding): string | undefined {
   const keyLegend = steps.some(({ text }) => maskedKey.test(text))
     ? ' In a key, * stands for an ID.'
     : '';

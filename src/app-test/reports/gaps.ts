@@ -2,7 +2,6 @@
 import { amount } from '../../base/domain/amount.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
 import type { AppReport } from '../../chaos/model/app-report.ts';
-import { gapsIn } from '../../chaos/model/test-gaps.ts';
 import { shortRequest } from '../../chaos/model/short-request.ts';
 
 /** Each gap once. Those that explain a "not tested" in the table come first. */
@@ -10,7 +9,7 @@ export function gapLines(report: AppReport): readonly string[] {
   return [
     ...faultGaps(report),
     ...invariantGaps(report),
-    ...gapsIn(report).flatMap(({ kind, text }) => (kind === 'limit' ? text : [])),
+    ...report.gaps.flatMap(({ kind, text }) => (kind === 'limit' ? text : [])),
     ...(report.outcome === 'passed' ? [...callerGaps(report), ...selectionGaps(report)] : []),
   ];
 }
@@ -21,7 +20,7 @@ function faultGaps({ skippedFaults, trials, progress }: AppReport): readonly str
   // A problem explains a default fault that lacks permission.
   const open = skippedFaults.filter(
     ({ isInapplicable, lacksPermission }) =>
-      isInapplicable !== true && !(lacksPermission === true && progress?.isDefault === true),
+      isInapplicable !== true && !(lacksPermission === true && progress.isDefault),
   );
   const missed = trials.flatMap(({ fault, note, pair, target }) =>
     note === undefined || (pair ?? target) !== undefined || skipped.includes(fault)
@@ -38,7 +37,7 @@ function faultGaps({ skippedFaults, trials, progress }: AppReport): readonly str
   });
 }
 
-function invariantGaps({ verdicts = [], scope, faults, outcome }: AppReport): readonly string[] {
+function invariantGaps({ verdicts, scope, faults, outcome }: AppReport): readonly string[] {
   const { errorInvariants = [] } = scope ?? {};
   const hasFault = faults.some((fault) => fault !== 'overlap');
   return verdicts.flatMap(({ invariant, builtIn, verdict }) => {
@@ -58,7 +57,7 @@ function callerGaps({ scope }: AppReport): readonly string[] {
 
 /** A user who has chosen no fault may take the default ones for all. */
 function selectionGaps({ progress, origin }: AppReport): readonly string[] {
-  return progress?.isDefault === true && origin?.isCore !== true
+  return progress.isDefault && origin?.isCore !== true
     ? ['Other faults, such as crash. To add those that apply, use --fault all.']
     : [];
 }
@@ -66,9 +65,9 @@ function selectionGaps({ progress, origin }: AppReport): readonly string[] {
 /** The notes that `gapLines` leaves out or shortens, for `--verbose` and the details of the page. */
 export function gapDetails(report: AppReport): readonly string[] {
   return [
-    ...gapsIn(report).flatMap(({ kind, text }) => (kind === 'limit' ? [] : text)),
+    ...report.gaps.flatMap(({ kind, text }) => (kind === 'limit' ? [] : text)),
     ...report.faults
-      .filter((fault) => report.progress?.scriptOnly?.includes(fault))
+      .filter((fault) => report.progress.scriptOnly?.includes(fault))
       .map((fault) => `${fault} ran only its script. For every point, use test --fault ${fault}.`),
     ...report.skippedFaults.flatMap(({ fault, reason, isInapplicable }) =>
       isInapplicable === true ? `${fault} does not apply: ${reason}.` : [],

@@ -1,6 +1,7 @@
 /** The test cases of an application report: one per invariant and fault, one per trial, and one for the evidence as a whole. */
 import type { AppReport, TrialReport } from '../../chaos/model/app-report.ts';
 import type { CaseResult, TestCase, TestResults } from '../../base/reports/model.ts';
+import { stepSentence } from '../../chaos/model/schedule-words.ts';
 import { problemText } from '../../chaos/reports/problem-text.ts';
 import { invariantCases } from '../../chaos/reports/invariant-table.ts';
 import { testInvariants } from './results.ts';
@@ -50,7 +51,7 @@ function trialResult(trial: TrialReport, report: AppReport): CaseResult | undefi
   const { text, tone } = resultOf([trial], report);
   const advice = report.findings
     .filter((finding) => finding.trial === trial.id)
-    .flatMap((one) => [...one.interleaving, ...adviceLines([one]), `Replay: ${one.replay}`]);
+    .flatMap((one) => [...one.steps.map(stepSentence), ...adviceLines([one]), `Replay: ${one.replay}`]);
   const summaries = violations.flatMap(({ summary }) => summary ?? []);
   const details = [...summaries, ...violationLines(trial), ...advice];
   return { kind: tone === 'bad' ? 'failure' : 'error', message: text, details };

@@ -11,7 +11,7 @@ import { failedExhibits } from './findings.ts';
 
 export function hasLocation({ findings }: AppReport): boolean {
   return findings.some(
-    (one) => isFailure(one) && one.steps?.some(({ frames }) => frames?.some(({ file }) => file)),
+    (one) => isFailure(one) && one.steps.some(({ frames }) => frames?.some(({ file }) => file)),
   );
 }
 
@@ -43,7 +43,7 @@ function ruleOf({ main: { anomaly, cause } }: Exhibit): string {
 }
 
 function resultOf(exhibit: Exhibit, report: AppReport): object {
-  const { invariant, fault, fix, isFixGeneral, trial, anomaly, steps = [] } = exhibit.main;
+  const { invariant, fault, fix, isFixGeneral, trial, anomaly, steps } = exhibit.main;
   const marked = steps.filter(({ conflict }) => conflict);
   const places = marked.flatMap(placeOf);
   const title = exhibitTitle(exhibit);

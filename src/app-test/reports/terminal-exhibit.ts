@@ -43,7 +43,7 @@ const outputHint = 'To see the error, open the output of the instances in the HT
 export function exhibitLines(exhibit: Exhibit, layout: TerminalLayout): readonly string[] {
   const { paint, wrap } = layout;
   const { main, findings } = exhibit;
-  const { summary, operations, steps, interleaving, replay } = main;
+  const { summary, operations, steps, replay } = main;
   const sentence = (text: string | undefined): readonly string[] =>
     text === undefined ? [] : [wrap(`  ${text}`, 2)];
   return [
@@ -52,9 +52,7 @@ export function exhibitLines(exhibit: Exhibit, layout: TerminalLayout): readonly
     ...sentence(operations && pairSentence(operations)),
     ...findings.flatMap((finding) => evidenceLines(finding, finding === main, layout)),
     '',
-    ...(steps === undefined
-      ? interleaving.map((line, index) => wrap(`  ${index + 1}. ${line}`, 5))
-      : stepLines(steps, layout)),
+    ...stepLines(steps, layout),
     ...sentence(conflictLegend(main)).map((line) => paint.faint(line)),
     '',
     ...exhibitAdvice(exhibit).map((line) => wrap(`  ${line}`, 4)),

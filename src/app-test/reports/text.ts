@@ -73,7 +73,7 @@ export function summary(report: AppReport, isDetailed = false): string {
     ),
   ).size;
   const warned = warningsOf(trials).length;
-  const isLockOnly = report.verdicts?.every(({ builtIn }) => builtIn) === true;
+  const isLockOnly = report.verdicts.every(({ builtIn }) => builtIn);
   return [
     `${outcome.toUpperCase()} ${[...new Set(violated)].join(', ')}`.trim(),
     ...(risks > 0 ? [amount(risks, 'accepted risk')] : []),

@@ -22,16 +22,24 @@ export function lockIntervals({
 }: TrialRecord): Pick<TrialReport, 'retryIntervals' | 'renewalIntervals'> {
   if (!['no-fault', 'wait'].includes(testTraitsOf(fault).need)) return {};
   return {
-    retryIntervals: intervalsOf(requests.filter(({ busyLock }) => busyLock !== undefined)),
-    renewalIntervals: intervalsOf(requests.filter(({ lockEffect }) => lockEffect === 'renew')),
+    retryIntervals: intervalsAfter(requests, ({ busyLock }) => busyLock !== undefined),
+    renewalIntervals: intervalsAfter(requests, ({ lockEffect }) => lockEffect === 'renew'),
   };
 }
 
-/** From each reply to the next such request, so that a delay by the proxy does not count. */
-function intervalsOf(requests: readonly RecordedRequest[]): TimeRange | undefined {
-  const series = groupBy(requests, ({ instance, signature }) => `${instance} ${signature}`);
+/** From each such reply to the next such request, or to the acquire. A delay by the proxy does not count. */
+function intervalsAfter(
+  requests: readonly RecordedRequest[],
+  isSuch: (request: RecordedRequest) => boolean,
+): TimeRange | undefined {
+  const series = groupBy(
+    requests.filter((one) => isSuch(one) || one.lockEffect === 'acquire'),
+    ({ instance, signature }) => `${instance} ${signature}`,
+  );
   const gapsMs = [...series.values()].flatMap((same) =>
-    same.map(({ arrivedMs }, at) => Math.round(arrivedMs - (same[at - 1]?.repliedMs ?? Infinity))),
+    same.flatMap((one, at) =>
+      isSuch(one) ? Math.round((same[at + 1]?.arrivedMs ?? NaN) - (one.repliedMs ?? NaN)) : [],
+    ),
   );
   return rangeOf(gapsMs.filter((ms) => ms >= 0));
 }

@@ -78,7 +78,8 @@ export async function runPart(
   const openPool = async (index: number): Promise<KeptProcesses> => {
     const shared = await servers.testbedAt(index);
     const onProgress = (text: string): void => {
-      shared.onProgress(label + text);
+      // Further servers are prepared while the trials run, and must not replace their count.
+      if (index === 0) shared.onProgress(label + text);
     };
     const jvm = servers.jvm && new JvmSwitch(servers.jvm);
     const own = { ...shared, file: part.file, direct: [...shared.direct], onProgress, jvm };

@@ -2,7 +2,7 @@
 import { actionText } from '../file/actions.ts';
 import type { AppProblem, AppReport } from '../../chaos/model/app-report.ts';
 import { invariantVerdicts } from '../../chaos/model/app-verdicts.ts';
-import { gapFields, gapsOfKind, type TestGap } from '../../chaos/model/test-gaps.ts';
+import { gapsOfKind, type TestGap } from '../../chaos/model/test-gaps.ts';
 import { amount, listOf } from '../../base/domain/amount.ts';
 import { findingsOf } from '../explain/findings.ts';
 import { invariantsOf, serialRules, hasOnlySerial } from '../file/schema.ts';
@@ -65,7 +65,7 @@ export function reportOf(
     progress,
     ...(shard && !listOnly && { shard: { ...shard, planned: progress.expectedTrials } }),
     servers: state.serverNotes?.servers,
-    ...gapFields([...gapsOf(request, state)]),
+    gaps: [...gapsOf(request, state)],
     notChecked: blindSpots.length === 0 ? undefined : blindSpots,
     speedHints: [
       ...state.speedHints,

@@ -11,7 +11,7 @@ import { expandValues, type Variables } from '../file/templates.ts';
 const minNameChars = 8;
 /** The fields of reports and records that may quote a key or a path. */
 const quotingFields =
-  /^(?:request|text|table|names?|objects|conflicts|detail|message|note|fact|notCovered|interleaving|speedHints|background|ignore|busyLock|warnings|summary)$/;
+  /^(?:request|text|table|names?|objects|conflicts|detail|message|note|fact|speedHints|background|ignore|busyLock|warnings|summary)$/;
 
 export function addFileSecrets(file: AppFile, variables: Variables): void {
   const { app } = file;

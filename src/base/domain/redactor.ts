@@ -44,7 +44,7 @@ const duplicateKeys = [
 ];
 /** The fields of reports and records that quote other programs. No verdict reads them. */
 const proseFields =
-  /^(?:detail|message|note|fact|hint|failure|problems|warnings|notCovered|output)$/;
+  /^(?:detail|message|note|fact|hint|failure|problems|warnings|output)$/;
 /** Verdicts, digests and replays depend on these. */
 const exactFields = /^(?:id|runId|key|owner|token|lock|path|folder|tree|log)$/;
 const passwordHashes = new RegExp(passwordHash, 'g');

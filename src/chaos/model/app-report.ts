@@ -6,7 +6,7 @@ import type { CodeFrame, Violation, ViolationCause, LockAnswers, Renewal } from 
 import type { ClusterReport, IsolationReport } from './cluster-report.ts';
 import type { Provenance, TestOrigin } from '../../base/domain/provenance.ts';
 import type { FaultNeed } from '../fault-table/traits.ts';
-import type { TestGaps } from './test-gaps.ts';
+import type { TestGap } from './test-gaps.ts';
 import type { EquivalentTrials, TestProgress, TestScope } from './test-progress.ts';
 import type { TimeRange } from '../../base/domain/duration.ts';
 
@@ -76,7 +76,7 @@ export type ProblemCode =
 export interface AppProblem {
   readonly code: ProblemCode;
   readonly message: string;
-  /** The remedy. Reports of earlier versions may lack it. */
+  /** The remedy. */
   readonly hint: string;
   /** Set if it affects only the results of these faults. */
   readonly faults?: readonly AppFaultName[];
@@ -138,7 +138,7 @@ export interface TrialEvent {
 export interface ScheduleStep extends Pick<TrialEvent, 'instance' | 'text' | 'isOnServers'> {
   /** It is one of the steps that together cause the violation. */
   readonly conflict?: true;
-  /** The `id` of its event. Absent if the line is folded, and in the reports of 0.9.0 and earlier. */
+  /** The `id` of its event. Absent if the line is folded. */
   readonly event?: string | undefined;
   /** The line stands for this many requests. */
   readonly folded?: number;
@@ -221,7 +221,7 @@ export interface TrialReport extends TrialSpec {
   /** What B was waiting for when A resumed. */
   readonly blocked?: string | undefined;
   readonly violations: readonly Violation[];
-  /** The invariants that the trial could have violated. Absent in older reports. */
+  /** The invariants that the trial could have violated. */
   readonly exercised?: readonly string[];
   /** The SQL invariants that it checked, but whose tables it did not write. */
   readonly unwritten?: readonly string[] | undefined;
@@ -272,18 +272,14 @@ export interface Finding
   /** False if a shortened lease may have caused it. */
   readonly confirmed: boolean;
   readonly unrepeated?: Unrepeated | undefined;
-  /** These two are absent in older reports. */
   readonly need?: FaultNeed | undefined;
-  readonly steps?: readonly ScheduleStep[] | undefined;
-  /** The steps as sentences. */
-  readonly interleaving: readonly string[];
+  readonly steps: readonly ScheduleStep[];
   readonly fix: string;
   /** No cause was found, so `fix` is only the usual advice for the fault. */
   readonly isFixGeneral?: boolean | undefined;
   readonly replay: string;
 }
 
-/** `shard.planned` holds the IDs of the trials that some shard must run. */
 export interface TestedServer {
   /** That of the dependency, or `lock`. */
   readonly name: string;
@@ -292,7 +288,8 @@ export interface TestedServer {
   readonly version?: string | undefined;
 }
 
-export interface AppReport extends Sharded<string>, TestGaps {
+/** `shard.planned` holds the IDs of the trials that some shard must run. */
+export interface AppReport extends Sharded<string> {
   readonly schemaVersion: 1;
   readonly kind: 'application';
   readonly runId: string;
@@ -308,14 +305,13 @@ export interface AppReport extends Sharded<string>, TestGaps {
     readonly system: string;
     readonly names: readonly string[];
     readonly leaseMs?: number | undefined;
-    /** Without a fault. Absent if the program keeps its lock, and in older reports. */
+    /** Without a fault. Absent if the program keeps its lock. */
     readonly holdMs?: number | undefined;
     /** Set if the lock can end, but has no lease of a known length. */
     readonly ends?: 'with-session' | 'unknown-lease' | undefined;
   };
   readonly invariants: readonly string[];
-  /** Absent in older reports. */
-  readonly verdicts?: readonly InvariantVerdict[] | undefined;
+  readonly verdicts: readonly InvariantVerdict[];
   /** Set if a lock was recognized. Absent in older reports. */
   readonly answers?: LockAnswers | undefined;
   /** The faults that were selected and apply. */
@@ -328,7 +324,7 @@ export interface AppReport extends Sharded<string>, TestGaps {
   /** Reads that follow a timer rather than the work. They are not points. */
   readonly background: readonly string[];
   readonly trials: readonly TrialReport[];
-  /** The `overlap` schedules that did not run, because they equal one that did. Absent in older reports. */
+  /** The `overlap` schedules that did not run, because they equal one that did. */
   readonly equivalent?: EquivalentTrials | undefined;
   /** Set if the file has `operations` or a second caller. */
   readonly operations?: readonly PairReport[] | undefined;
@@ -338,9 +334,9 @@ export interface AppReport extends Sharded<string>, TestGaps {
   readonly problems: readonly AppProblem[];
   /** Absent in older reports. */
   readonly scope?: TestScope | undefined;
-  /** Absent in older reports. */
-  readonly progress?: TestProgress | undefined;
-  /** Absent in older reports. */
+  readonly progress: TestProgress;
+  /** What the test did not cover. */
+  readonly gaps: readonly TestGap[];
   readonly servers?: readonly TestedServer[] | undefined;
   /** Absent in older reports. */
   readonly deployment?: Provenance | undefined;

@@ -61,7 +61,7 @@ function damageOf({ operations, values = [] }: Finding): readonly string[] {
 }
 
 /** Two requests in one process are the hardest to replay, because a proxy cannot separate them. */
-function complexity({ trial, cause, steps = [] }: Finding, shared: readonly string[]): number {
+function complexity({ trial, cause, steps }: Finding, shared: readonly string[]): number {
   const penalties = [
     trial.includes(':same-process'),
     cause === undefined,
@@ -71,9 +71,9 @@ function complexity({ trial, cause, steps = [] }: Finding, shared: readonly stri
   return penalties.reduce((sum, has) => 2 * sum + Number(has), 0) * 1000 + steps.length;
 }
 
-/** The invariants of the application file. Empty for the oldest reports, which have no `verdicts`. */
+/** The invariants of the application file. */
 export function declaredInvariants({
-  verdicts = [],
+  verdicts,
 }: Pick<AppReport, 'verdicts'>): readonly string[] {
   return verdicts.flatMap(({ invariant, builtIn }) => (builtIn ? [] : invariant));
 }

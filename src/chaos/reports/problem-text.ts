@@ -1,12 +1,6 @@
-/** Why a run or a test is inconclusive. A problem in an older report may have no hint. */
-export function problemText({
-  code,
-  message,
-  hint = '',
-}: {
-  readonly code: string;
-  readonly message: string;
-  readonly hint?: string;
-}): string {
+/** Why a run or a test is inconclusive. */
+import type { AppProblem } from '../model/app-report.ts';
+
+export function problemText({ code, message, hint }: AppProblem): string {
   return `Inconclusive (${code}): ${message}. ${hint}`.trim();
 }

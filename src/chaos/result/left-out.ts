@@ -1,12 +1,12 @@
 /** A fault that may be left out, and that turned out not to apply, is reported as skipped. */
 import { testTraitsOf } from '../fault-table/table.ts';
 import { isFailure } from '../model/app-verdicts.ts';
-import { isRequired, isUnfinished, progressOf, type TestFacts } from './test-facts.ts';
+import { isRequired, isUnfinished, type TestFacts } from './test-facts.ts';
 import { isUntested } from './trial.ts';
 import { didNotWait, whyNoTrial } from './untested.ts';
 
 export function withoutUnusedFaults(test: TestFacts): TestFacts {
-  const { isDefault } = progressOf(test);
+  const { isDefault } = test.progress;
   const unused = test.faults.filter((fault) => isUnused(test, fault));
   const skipped = unused.map((fault) => {
     const first = test.trials.find((trial) => trial.fault === fault);

@@ -1,12 +1,6 @@
-/** The cases of `test`, from a report of any version: one for each fault. */
+/** The cases of `test`: one for each fault. */
 import { exitCodes } from '../../base/domain/errors.ts';
-import {
-  builtInInvariants,
-  type AppReport,
-  type Finding,
-  type TrialReport,
-  type AppProblem,
-} from '../model/app-report.ts';
+import type { AppReport, Finding, TrialReport, AppProblem } from '../model/app-report.ts';
 import { trialId } from '../model/trial-names.ts';
 import { isLeftBroken } from '../model/cluster-report.ts';
 import { judgeResult } from './outcome.ts';
@@ -24,7 +18,7 @@ import { amount } from '../../base/domain/amount.ts';
 import type { RunOutcome } from '../model/run-report.ts';
 import { judgeCombinations } from './combinations.ts';
 import { withoutUnusedFaults } from './left-out.ts';
-import { isUnfinished, progressOf, type TestFacts } from './test-facts.ts';
+import { isUnfinished, type TestFacts } from './test-facts.ts';
 import { coveredTrials, problemsOfTest } from './test-problems.ts';
 import { lockUseOf } from './lock-use.ts';
 import { isFailure } from '../model/app-verdicts.ts';
@@ -118,7 +112,7 @@ function resultOf(
     omissions: test.skippedFaults.map(({ fault, reason, lacksPermission }) => ({
       name: fault,
       reason,
-      isRequested: lacksPermission === true && progressOf(test).isDefault,
+      isRequested: lacksPermission === true && test.progress.isDefault,
       lacksPermission,
     })),
     notChecked,
@@ -131,7 +125,7 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
   const { example, source, isCore, isSample } = test.origin ?? {};
   const trials = test.trials.filter((trial) => trial.fault === fault);
   const findings = test.findings.filter((finding) => finding.fault === fault);
-  const untestedPairs = progressOf(test)
+  const untestedPairs = test.progress
     .untestedPairs.filter((one) => one.fault === fault)
     .reduce((sum, { count }) => sum + count, 0);
   const circumstances = circumstancesOf(test, fault, trials);
@@ -216,17 +210,11 @@ function findingVerdict({
 }
 
 function heldVerdicts(
-  { invariants, verdicts }: TestFacts,
+  { verdicts }: TestFacts,
   trials: readonly TrialReport[],
   findings: readonly Finding[],
 ): readonly CaseVerdict[] {
-  const all =
-    verdicts ??
-    invariants.map((invariant) => ({
-      invariant,
-      builtIn: builtInInvariants.some((one) => one === invariant),
-    }));
-  return all
+  return verdicts
     .filter(({ invariant }) => !findings.some((one) => one.invariant === invariant))
     .filter(({ invariant }) => trials.some((trial) => upholds(trial, invariant)))
     .map(({ invariant, builtIn }) => ({
@@ -283,7 +271,7 @@ function isComplete(test: TestFacts, fault: string): boolean {
   const covered = coveredTrials(test);
   return (
     test.origin?.only === undefined &&
-    !progressOf(test).parts.some(({ unfinishedFaults }) => unfinishedFaults?.includes(fault)) &&
+    !test.progress.parts.some(({ unfinishedFaults }) => unfinishedFaults?.includes(fault)) &&
     test.planned.every((spec) => spec.fault !== fault || covered.has(trialId(spec)))
   );
 }

@@ -3,29 +3,14 @@ import { testTraitsOf } from '../fault-table/table.ts';
 import type { AppReport, TrialReport } from '../model/app-report.ts';
 import { isFailure } from '../model/app-verdicts.ts';
 import { pairName, type OperationPair } from '../model/operation-pairs.ts';
-import type { PartProgress, TestProgress } from '../model/test-progress.ts';
+import type { PartProgress } from '../model/test-progress.ts';
 import { isUntested, preventsPass } from './trial.ts';
 
 export type TestFacts = Omit<AppReport, 'outcome' | 'exitCode'>;
 
-/** A report older than 0.7.0 has no `progress`. Its default requires no more evidence than that release did. */
-export function progressOf(test: TestFacts): TestProgress {
-  const { progress, faults, shard } = test;
-  if (progress !== undefined) return progress;
-  return {
-    // Before 0.7.0, the merge of shards required every fault.
-    namedFaults: shard === undefined ? [] : faults,
-    isDefault: false,
-    serialOnly: [],
-    parts: [{ faults, unfinishedFaults: undefined }],
-    expectedTrials: shard?.planned ?? [],
-    untestedPairs: [],
-  };
-}
-
 /** A fault that applies to no combination of operations gets an empty part, so that the fault cannot pass. */
 export function partsOf(test: TestFacts): readonly PartProgress[] {
-  const { parts } = progressOf(test);
+  const { parts } = test.progress;
   const faults = test.faults.filter((fault) => !parts.some((part) => part.faults.includes(fault)));
   return faults.length === 0 ? parts : [...parts, { faults, unfinishedFaults: undefined }];
 }
@@ -62,7 +47,7 @@ export function isUnfinished(test: TestFacts, fault: string, parts = partsOf(tes
  */
 export function isRequired(fault: string, test: TestFacts): boolean {
   const { fitsOnlySome, formOf = '' } = testTraitsOf(fault);
-  if (!fitsOnlySome || progressOf(test).namedFaults.includes(fault)) return true;
+  if (!fitsOnlySome || test.progress.namedFaults.includes(fault)) return true;
   const trials = test.trials.filter((trial) => trial.fault === fault);
   return (
     trials.every(isUntested) &&

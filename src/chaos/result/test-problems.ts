@@ -9,7 +9,6 @@ import {
   isUnfinished,
   mayHaveEndedEarly,
   partsOf,
-  progressOf,
   trialsOf,
   type TestFacts,
 } from './test-facts.ts';
@@ -70,11 +69,7 @@ export function gapsOfPart(test: TestFacts, part: PartProgress): readonly AppPro
       hasAllTrials(test, fault, [part]) &&
       !trials.some((trial) => trial.fault === fault && preventsPass(trial)),
   );
-  // 0.3.0 did not require a trial to exercise an invariant.
-  const isLenient = test.tool === '0.3.0' && test.progress === undefined;
-  return untestedFaults(due, trials).filter(
-    ({ code }) => !isLenient || code !== 'invariant-unchecked',
-  );
+  return untestedFaults(due, trials);
 }
 
 /**
@@ -97,7 +92,7 @@ function trialProblems(test: TestFacts, part: PartProgress): readonly AppProblem
 function unjudgedBreaches(test: TestFacts, part: PartProgress): readonly AppProblem[] {
   const trials = trialsOf(part, test.trials);
   if (test.merged === undefined || !trials.some(showsNeedForLock)) return [];
-  const { namedFaults } = progressOf(test);
+  const { namedFaults } = test.progress;
   return trials
     .filter(
       ({ fault, breaches }) =>
@@ -129,7 +124,7 @@ export function coveredTrials({ trials, equivalent }: TestFacts): ReadonlySet<st
 
 function lostTrials(test: TestFacts): readonly AppProblem[] {
   const covered = coveredTrials(test);
-  const lost = progressOf(test).expectedTrials.filter((id) => !covered.has(id));
+  const lost = test.progress.expectedTrials.filter((id) => !covered.has(id));
   // A trial ID begins with its fault.
   return [...groupBy(lost, (id) => id.slice(0, id.indexOf(':')))]
     .filter(([fault]) => hasAllTrials(test, fault))
@@ -155,7 +150,7 @@ function lostTrial(id: string, { merged }: TestFacts): AppProblem {
  * A fault that aborts the work has its data compared in each trial instead.
  */
 function uncheckedFaults(test: TestFacts): readonly AppProblem[] {
-  const { namedFaults, serialOnly } = progressOf(test);
+  const { namedFaults, serialOnly } = test.progress;
   const [rule] = serialOnly;
   if (rule === undefined || test.origin?.only !== undefined) return [];
   return namedFaults
@@ -172,7 +167,7 @@ function uncheckedFaults(test: TestFacts): readonly AppProblem[] {
 /** They affect no other fault. */
 function unpermittedFaults(test: TestFacts): readonly AppProblem[] {
   return test.skippedFaults
-    .filter(({ lacksPermission }) => lacksPermission === true && progressOf(test).isDefault)
+    .filter(({ lacksPermission }) => lacksPermission === true && test.progress.isDefault)
     .map(({ fault, reason }) => ({
       code: 'not-permitted',
       message: `${fault} did not run: ${reason}`,
@@ -199,7 +194,7 @@ function unwrittenInvariants(test: TestFacts): readonly AppProblem[] {
 function untestedRenewal(test: TestFacts): readonly AppProblem[] {
   const fault = 'slow-holder';
   const { trials, skippedFaults, origin } = test;
-  if (progressOf(test).mustRenew !== true || origin?.only !== undefined) return [];
+  if (test.progress.mustRenew !== true || origin?.only !== undefined) return [];
   const isTested = trials.some(({ exercised }) => exercised?.includes(renewalInvariant));
   if (isTested || !hasAllTrials(test, fault)) return [];
   const reason =

@@ -46,17 +46,13 @@ export function violates({ violations }: TrialReport, invariant: string): boolea
   return violations.some((one) => one.invariant === invariant);
 }
 
-/**
- * Whether the trial found the invariant true under its fault, even if it violated another one.
- * In the oldest reports, every acceptable trial checked every invariant.
- */
+/** Whether the trial found the invariant true under its fault, even if it violated another one. */
 export function upholds(trial: TrialReport, invariant: string): boolean {
   const { outcome, actualFault, exercised, note, problem, evidence } = trial;
   const injectedNothing = actualFault === 'overlap';
   if (injectedNothing || violates(trial, invariant)) return false;
-  if (isAcceptable(trial)) return exercised?.includes(invariant) ?? true;
   const ranToEnd = outcome === 'violated' && (note ?? problem) === undefined && isProven(evidence);
-  return ranToEnd && exercised?.includes(invariant) === true;
+  return (isAcceptable(trial) || ranToEnd) && exercised?.includes(invariant) === true;
 }
 
 /**

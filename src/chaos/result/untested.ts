@@ -10,7 +10,7 @@ export function untestedFaults(
 ): readonly AppProblem[] {
   return faults.flatMap((fault) => {
     const own = trials.filter((trial) => trial.fault === fault);
-    if (own.some((trial) => isAcceptable(trial) && trial.exercised?.length !== 0)) return [];
+    if (own.some((trial) => isAcceptable(trial) && (trial.exercised ?? []).length > 0)) return [];
     return { ...whyUntested(fault, own), faults: [fault] };
   });
 }

@@ -5,6 +5,4 @@ import type { SystemFault } from '../server-faults/system-fault.ts';
 export interface ScenarioSupport extends ChaosSupport {
   /** The faults that only this system has. */
   faults?(): Promise<readonly SystemFault[]>;
-  /** The longest lease that the servers of `lab up` grant. Set only if `run --lab` grants longer ones. */
-  readonly plainLabLeaseMs?: number;
 }

@@ -1,5 +1,5 @@
 /** Combines the facts in the shards of `test`. `chaos/result` judges them as it does a whole test. */
-import { gapFields, gapsIn, gapsOfKind } from '../model/test-gaps.ts';
+import { gapsOfKind } from '../model/test-gaps.ts';
 import { mergedPairs } from '../model/operation-pairs.ts';
 import { exitCodes } from '../../base/domain/errors.ts';
 import type { AppProblem, AppReport, TrialSpec } from '../model/app-report.ts';
@@ -10,7 +10,6 @@ import { bestFindings, invariantVerdicts } from '../model/app-verdicts.ts';
 import { withTestOutcome } from '../result/of-test.ts';
 import { lockAnswers } from '../model/app-answers.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
-import { progressOf } from '../result/test-facts.ts';
 import type { PartProgress, TestProgress } from '../model/test-progress.ts';
 
 export type TrialShard = AppReport & { readonly shard: ShardRecord<string> };
@@ -44,7 +43,7 @@ export function combineTrials(
     skippedFaults: skippedFaults.filter(({ fault }) => !faults.includes(fault)),
     ...(notChecked.length > 0 && { notChecked }),
     ...coverageOf(shards),
-    verdicts: first.verdicts && invariantVerdicts(first.verdicts, { trials, findings }),
+    verdicts: invariantVerdicts(first.verdicts, { trials, findings }),
     findings,
     problems: [...merged.problems, ...shards.flatMap(problemsOf)],
     trials,
@@ -73,13 +72,13 @@ function problemsOf({ outcome, problems, shard }: TrialShard): readonly AppProbl
 }
 
 function combinedProgress(first: TrialShard, shards: readonly TrialShard[]): TestProgress {
-  const all = shards.map(progressOf);
+  const all = shards.map(({ progress }) => progress);
   const parts = groupBy(
     all.flatMap((one) => one.parts),
     ({ combination }) => combination ?? '',
   );
   return {
-    ...progressOf(first),
+    ...first.progress,
     namedFaults: unique(all.flatMap(({ namedFaults }) => namedFaults)),
     parts: [...parts.values()].map((shares) => combinedPart(shares, shards.length)),
     expectedTrials: unique(shards.flatMap(({ shard }) => shard.planned)),
@@ -101,7 +100,7 @@ function combinedPart(shares: readonly PartProgress[], shardCount: number): Part
 
 function coverageOf(
   shards: readonly TrialShard[],
-): Pick<AppReport, 'points' | 'planned' | 'background' | 'notCovered' | 'gaps'> {
+): Pick<AppReport, 'points' | 'planned' | 'background' | 'gaps'> {
   const planned = unique(
     shards.flatMap((shard) => shard.planned),
     trialId,
@@ -114,9 +113,9 @@ function coverageOf(
         isInShard(spec, owner.shard) && !owner.planned.map(trialId).includes(trialId(spec)),
     );
   const gaps = shards.flatMap((own) =>
-    gapsIn(own).map(({ kind, text }) => ({
+    own.gaps.map(({ kind, text }) => ({
       kind,
-      text: `${shards.every((one) => one.notCovered.includes(text)) ? 'Each shard' : `Shard ${shardName(own.shard)}`}: ${text}`,
+      text: `${shards.every((one) => one.gaps.some((gap) => gap.text === text)) ? 'Each shard' : `Shard ${shardName(own.shard)}`}: ${text}`,
     })),
   );
   const unseen = planned
@@ -129,6 +128,6 @@ function coverageOf(
     ),
     planned: planned.filter((spec) => !isUnseen(spec)),
     background: unique(shards.flatMap((shard) => shard.background)),
-    ...gapFields([...unique(gaps, ({ text }) => text), ...gapsOfKind('limit', unseen)]),
+    gaps: [...unique(gaps, ({ text }) => text), ...gapsOfKind('limit', unseen)],
   };
 }

@@ -19,10 +19,11 @@ import type { History } from '../../locks/model/history-event.ts';
 import { failedPath, systemReason, UsageError } from '../../base/domain/errors.ts';
 import type { RunReport } from '../model/run-report.ts';
 import type { ServerLog } from '../drivers/driver.ts';
+import { migrateTestReport, type StoredTestReport } from './migrate-test-report.ts';
 import { isRunLink, runMark } from './own-folders.ts';
 import { reportPieces } from './report-pieces.ts';
 import { runReportShape } from './run-report-schema.ts';
-import { checkSeal, unsealAppReport, type SealedAppReport } from './run-seal.ts';
+import { checkSeal, unsealAppReport, type Sealed } from './run-seal.ts';
 import { readTextSync, writtenByPrograms } from '../../base/platform/files/bounded-text.ts';
 import { makeFolder } from '../../base/platform/files/make-folder.ts';
 import { toJsonText } from '../../base/platform/terminal/json.ts';
@@ -136,7 +137,7 @@ export function findRunFolder(run: string, out: string): string | undefined {
 const appReportHeader = z.object({ kind: z.literal('application'), schemaVersion: z.literal(1) });
 
 /** The seal verifies the other fields. */
-function isAppReport(json: unknown): json is SealedAppReport {
+function isAppReport(json: unknown): json is Sealed<StoredTestReport> {
   return appReportHeader.safeParse(json).success;
 }
 
@@ -154,7 +155,7 @@ export function readRun(run: string, out: string): StoredRun {
   const folder = findRunFolder(run, out);
   if (folder !== undefined) {
     const json = readReportJson(folder);
-    if (isAppReport(json)) return unsealAppReport(json, folder);
+    if (isAppReport(json)) return migrateTestReport(unsealAppReport(json, folder));
     const parsed = runReportShape.safeParse(json);
     if (parsed.success) {
       checkSeal(folder, parsed.data);

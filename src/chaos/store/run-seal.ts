@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { EvidenceLost } from '../../base/domain/errors.ts';
 import type { AppReport } from '../model/app-report.ts';
 import type { RunFile, RunReport } from '../model/run-report.ts';
+import type { StoredTestReport } from './migrate-test-report.ts';
 import { reportPieces } from './report-pieces.ts';
 
 /** The files of a run that its report was made from, relative to the run's folder. */
@@ -58,14 +59,14 @@ export function checkSeal(folder: string, report: RunReport): void {
   }
 }
 
-export type SealedAppReport = AppReport & { readonly seal?: { readonly report: string } };
+export type Sealed<Report> = Report & { readonly seal?: { readonly report: string } };
 
-export function sealAppReport(report: AppReport): SealedAppReport {
+export function sealAppReport(report: AppReport): Sealed<AppReport> {
   return { ...report, seal: { report: sha256(JSON.stringify(report)) } };
 }
 
 /** @throws {EvidenceLost} `run-changed` */
-export function unsealAppReport({ seal, ...report }: SealedAppReport, folder: string): AppReport {
+export function unsealAppReport({ seal, ...report }: Sealed<StoredTestReport>, folder: string): StoredTestReport {
   if (seal?.report === sha256(JSON.stringify(report))) return report;
   throw modified(join(folder, 'run.json'), 'Restore the file, or run the test again.');
 }

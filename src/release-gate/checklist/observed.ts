@@ -11,7 +11,7 @@ const describers: Readonly<Partial<Record<PointId, (uses: readonly LockUse[]) =>
     const retries = joinRanges(uses.map(({ retryIntervals }) => retryIntervals));
     return retries
       ? `retries a busy lock after ${rangeText(retries)}`
-      : 'was not seen to retry a busy lock';
+      : 'was not seen to poll a busy lock, so it may give up, or wait to be woken';
   },
   ttl(uses) {
     const lease = rangeOf(uses.flatMap(({ leaseMs }) => leaseMs ?? []));

@@ -66,9 +66,7 @@ export function executionRequest(
   const { tool, resourceUrl, controls, catalog } = request;
   const { protocol } = cell;
   const { lab, recoveryMs = 0 } = { ...deployment.servers?.source };
-  const assumedLeaseMs = catalog.supportOf(deployment.target.kind).plainLabLeaseMs;
-  const timing = lab ? { recoveryMs: 0, assumedLeaseMs } : { recoveryMs };
-  const scenario = withTimeoutsFor(cell.scenario, timing, catalog);
+  const scenario = withTimeoutsFor(cell.scenario, lab ? 0 : recoveryMs, catalog);
   const seed = seedOfRound(request, cell.round);
   const { target, throwaway, servers } = deployment;
   const folderName =

@@ -21,7 +21,6 @@ export const chaos: ScenarioSupport = {
     },
   ],
   faults: async () => [(await import('./faults/expire-session.ts')).expireSession],
-  plainLabLeaseMs: 10_000,
   members: {
     role: async (...args) => (await import('./faults/membership.ts')).memberRole(...args),
   },

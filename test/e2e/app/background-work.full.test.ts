@@ -28,7 +28,7 @@ it.each([
   const requests = report.trials.map(({ point }) => point.request);
   expect(requests).toContain('INCRBY balance');
   expect(requests.filter((text) => /mq:|replicas/.test(text))).toEqual([]);
-  expect(report.notCovered.join()).toContain('replicas');
+  expect(report.gapTexts.join()).toContain('replicas');
   expect(keptTrials(report).length).toBeGreaterThan(report.trials.length / 2);
 });
 

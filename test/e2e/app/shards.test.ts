@@ -129,7 +129,7 @@ test.each([
       ...merged,
       ...{
         faults: ['overlap'],
-        progress: undefined,
+        progress: { ...merged.progress, parts: [], namedFaults: [], expectedTrials: [] },
         planned: [],
         findings,
         origin: { example: false, distinctB: true },

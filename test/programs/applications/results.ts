@@ -5,7 +5,7 @@ import { operationName } from '../../../src/chaos/model/operation-pairs.ts';
 import type { RaceCounts } from './plain-races.ts';
 
 export function testResultOf(report: AppReport) {
-  const { operations, outcome, scope, trials, tookMs, problems, notCovered } = report;
+  const { operations, outcome, scope, trials, tookMs, problems, gaps } = report;
   const pairs = operations?.map(({ A, B, outcome }) => ({
     name: [A, B].map(operationName).sort().join('/'),
     outcome,
@@ -19,7 +19,7 @@ export function testResultOf(report: AppReport) {
     violated: namesOf('violated'),
     undecided: namesOf('inconclusive', 'not-run', 'interrupted'),
     problems: problems.map(({ code, message }) => `${code}: ${message}`),
-    limited: notCovered.filter((gap) => gap.includes('Raise --max-')),
+    limited: gaps.map(({ text }) => text).filter((gap) => gap.includes('Raise --max-')),
     trials: trials.length,
     tookMs,
   };

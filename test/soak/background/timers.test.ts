@@ -33,9 +33,9 @@ describe('a timer', { timeout: 30 * 60_000 }, () => {
   });
 
   it('tick-counters/fixed passes with the counters that detection lists', async () => {
-    const { findings, notCovered } = await run(0, 'tick-counters/fixed');
+    const { findings, gapTexts } = await run(0, 'tick-counters/fixed');
     expect(findings).toEqual([]);
-    expect(notCovered.join('\n')).toMatch(/ignores .*stats:bonus\.skipped/);
+    expect(gapTexts.join('\n')).toMatch(/ignores .*stats:bonus\.skipped/);
   });
 
   it.each(['fixed', 'fixed-unique-owner'])('orders/%s passes in kept JVMs', async (file) => {

@@ -18,7 +18,7 @@ describe.each(['redis-sentinel', 'redis-cluster', 'redlock'])(
       const report = await expectExit(1, spec, '--target', target, '--fail-fast');
       expect(report.findings).toMatchObject([{ invariant: 'one-mail' }]);
       expect(report.points).toMatchObject([{ channel: 'mail' }, { lockEffect: 'release' }]);
-      expect(report.notCovered.join()).not.toContain('without a proxy');
+      expect(report.gapTexts.join()).not.toContain('without a proxy');
       expect(allSavedText(report.out)).not.toContain(password);
     });
   },

@@ -70,13 +70,13 @@ describe('report', () => {
     const chosen = process.env.FENCEPOST_LAB_MYSQL;
     onTestFinished(() => void vi.stubEnv('FENCEPOST_LAB_MYSQL', chosen));
     vi.stubEnv('FENCEPOST_LAB_MYSQL', undefined);
-    const { notCovered } = await run(0, 'mariadb-snapshot-isolation/as-on-mariadb-11.8');
-    expect(notCovered.join()).toContain('innodb_snapshot_isolation is on');
+    const { gapTexts } = await run(0, 'mariadb-snapshot-isolation/as-on-mariadb-11.8');
+    expect(gapTexts.join()).toContain('innodb_snapshot_isolation is on');
   });
 
   it('lists the data that it does not compare', async () => {
-    const { notCovered } = await run(0, 'large-object/app');
-    expect(notCovered).toContain('Not compared in "db": large objects, the sequence ticket.');
+    const { gapTexts } = await run(0, 'large-object/app');
+    expect(gapTexts).toContain('Not compared in "db": large objects, the sequence ticket.');
   });
 });
 

@@ -75,7 +75,7 @@ it('does not count requests on an expired ZooKeeper session as tested', async ()
     '1',
   );
   expect(report.lock).toMatchObject({ names: ['/jobs/mail'], leaseMs: 30_000 });
-  expect(report.notCovered).not.toContainEqual(expect.stringContaining('lock.name'));
+  expect(report.gapTexts).not.toContainEqual(expect.stringContaining('lock.name'));
   expect(report.trials.slice(0, 3).map(({ outcome }) => outcome)).toEqual([
     'not-delivered',
     'passed',

@@ -27,7 +27,7 @@ describe('pause points', () => {
         .map(({ occurrence }) => occurrence),
     ).toEqual([1, 2, 50]);
     expect(report.trials.map(({ outcome }) => outcome)).toEqual(Array(7 + 2).fill('passed'));
-    expect(report.notCovered).toEqual([
+    expect(report.gapTexts).toEqual([
       expect.stringContaining('50'),
       expect.stringContaining('SET busy:*'),
       expect.stringContaining('47 of 49'),

@@ -232,7 +232,7 @@ it('--fail-fast tests the first operation before it starts the service for the o
     'later/buy': 'not-run',
     'later/later': 'not-run',
   });
-  expect(report.notCovered).toContain('Operations not run (the test ended early): later.');
+  expect(report.gapTexts).toContain('Operations not run (the test ended early): later.');
   expect(report.problems).toEqual([]);
   const runs = readdirSync(join(report.out, 'latest/baselines'));
   expect(runs.filter((name) => name.startsWith('warm-up'))).toEqual(['warm-up-buy']);

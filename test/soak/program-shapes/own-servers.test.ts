@@ -74,7 +74,7 @@ describe('a small server', () => {
     expect(starts.length).toBeGreaterThan(report.trials.length);
     expect(starts).toEqual(starts.map(() => ({ ...starts[0], files: [], APP_SETTING: undefined })));
     expect(await leftovers()).toEqual([]);
-    expect(report.notCovered.filter((line) => /"tickets"|127\.0/.test(line))).toHaveLength(1);
+    expect(report.gapTexts.filter((line) => /"tickets"|127\.0/.test(line))).toHaveLength(1);
     const logs = join(report.out, 'latest/dependencies');
     expect(readdirSync(logs)).toHaveLength(1);
     expect(allSavedText(logs)).toContain('serving with');
@@ -127,14 +127,14 @@ describe('a small server', () => {
       { reset: client('reset') },
       { command: client('web'), mode: 'service', operations: { a: 'POST /a', b: 'POST /b' } },
     );
-    const { operations = [], notCovered } = await expectExit(0, spec, '--max-pairs', '0');
+    const { operations = [], gapTexts } = await expectExit(0, spec, '--max-pairs', '0');
     expect(operations.map(({ outcome }) => outcome)).toEqual([
       'passed',
       'no-conflict',
       'no-conflict',
       'passed',
     ]);
-    expect(notCovered.join()).toContain('was not observed');
+    expect(gapTexts.join()).toContain('was not observed');
   });
 
   it('runs once for each of --jobs', async () => {
@@ -197,13 +197,13 @@ describe('RabbitMQ', () => {
     ['racy', 1],
     ['atomic', 0],
   ])('decides the %s consumer, and leaves no process', async (variant, exitCode) => {
-    const { trials, codes, runId, notCovered } = await expectExit(
+    const { trials, codes, runId, gapTexts } = await expectExit(
       exitCode,
       deposits(variant),
       '--fail-fast',
     );
     expect(codes).toEqual([]);
-    expect(notCovered.join()).toContain('"mq"');
+    expect(gapTexts.join()).toContain('"mq"');
     expect(trials.at(-1)?.outcome).toBe(exitCode === 0 ? 'passed' : 'violated');
     await expect.poll(() => taggedProcesses(`${runId}/`)).toEqual([]);
   });

@@ -89,7 +89,7 @@ describe('an address in the data', () => {
     const events = report.trials.find(({ outcome }) => outcome === 'violated')?.events ?? [];
     const calls = events.filter(({ kind, channel }) => kind === 'request' && channel === 'hook');
     expect(calls.map(({ instance }) => instance).sort()).toEqual(['A', 'B']);
-    expect(report.notCovered.join()).not.toContain('127.0.0.1');
+    expect(report.gapTexts.join()).not.toContain('127.0.0.1');
   });
 
   it('is followed from a child process without the environment of the program', async () => {

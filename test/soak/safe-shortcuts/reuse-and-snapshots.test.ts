@@ -96,8 +96,8 @@ it('finds the bug of a worker with --jobs, and repeats the evidence alone', asyn
 
 it('sees that a second request waits on the connection of the first', async () => {
   const options = ['--fault', 'overlap', '--max-pairs', '0'];
-  const { trials, notCovered } = await expectExit(0, wallet('').spec, ...options);
-  expect(notCovered).toContainEqual(expect.stringContaining('could not overtake A'));
+  const { trials, gapTexts } = await expectExit(0, wallet('').spec, ...options);
+  expect(gapTexts).toContainEqual(expect.stringContaining('could not overtake A'));
   const release = trials.find(
     ({ point, variant }) => point.lockEffect === 'release' && variant === 'same-process',
   );
@@ -203,8 +203,8 @@ it.each(['long', 'long loops'])(
   async (variants) => {
     const operations = { take: 'POST /slot', grab: 'POST /grab' };
     const { spec, starts } = slots(variants, { app: { trigger: undefined, operations } });
-    const { notCovered, trials } = await expectExit(0, spec);
-    expect(notCovered.filter((gap) => gap.includes('not run'))).toEqual([]);
+    const { gapTexts, trials } = await expectExit(0, spec);
+    expect(gapTexts.filter((gap) => gap.includes('not run'))).toEqual([]);
     const isOfPair = ({ id }: { id: string }) => id.endsWith(':same-process@take/grab');
     expect(trials.filter(isOfPair)).toHaveLength(24);
     // Two surveys and two double submissions. The other two pairs start nothing.
@@ -220,10 +220,10 @@ it.each([
 ])('reuses a process that skips the first request of "%s"', async (variants, ignore, exitCode) => {
   const invariants = [{ serial: { name: 'same-as-serial', ignore } }];
   const { spec, starts } = slots(variants, { invariants });
-  const { speedHints, notCovered, problems } = await expectExit(exitCode, spec);
+  const { speedHints, gapTexts, problems } = await expectExit(exitCode, spec);
   expect([speedHints, problems]).toEqual([[], []]);
   expect(starts()).toBeLessThanOrEqual(8);
-  expect(notCovered.join().includes('ignores queue')).toBe(variants.includes('declares'));
+  expect(gapTexts.join().includes('ignores queue')).toBe(variants.includes('declares'));
 });
 
 it.each([
@@ -254,9 +254,9 @@ it.each([
 });
 
 it('compares the declarations of a process that fails its probe', async () => {
-  const { notCovered, speedHints } = await expectExit(0, slots('declares tires').spec);
+  const { gapTexts, speedHints } = await expectExit(0, slots('declares tires').spec);
   expect(speedHints).toContainEqual(expect.stringContaining('also sent'));
-  expect(notCovered.join()).not.toContain('ignores queue');
+  expect(gapTexts.join()).not.toContain('ignores queue');
 });
 
 it('--fail-fast runs the same trials, each once, if the first operation passes', async () => {
@@ -265,5 +265,5 @@ it('--fail-fast runs the same trials, each once, if the first operation passes',
   const [usual, fast] = [await expectExit(0, spec), await expectExit(0, spec, '--fail-fast')];
   expect(fast.operations).toEqual(usual.operations);
   expect(fast.trials.map(({ id }) => id)).toEqual(usual.trials.map(({ id }) => id));
-  expect(fast.notCovered).toEqual(usual.notCovered);
+  expect(fast.gapTexts).toEqual(usual.gapTexts);
 });

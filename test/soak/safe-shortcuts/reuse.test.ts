@@ -31,7 +31,7 @@ it('runs no more trials for a poll whose reply takes time', async () => {
 
 it('tests only the distinct schedules of the work, in processes with caches and loops', async () => {
   const { spec, starts } = slots('loops caches');
-  const { trials, planned, equivalent, notCovered, scope, stdout } = await expectExit(0, spec);
+  const { trials, planned, equivalent, gapTexts, scope, stdout } = await expectExit(0, spec);
   const requests = planned.filter(({ variant }) => !variant).map(({ point }) => point.request);
   expect(requests).toEqual([
     'SELECT * FROM banner',
@@ -43,6 +43,6 @@ it('tests only the distinct schedules of the work, in processes with caches and 
   expect(equivalent?.points).toHaveLength(2);
   expect(stdout).not.toContain('not run');
   expect(scope).toMatchObject({ callers: 'one', ignored: [] });
-  expect(notCovered).toContainEqual(expect.stringContaining('SELECT * FROM site'));
+  expect(gapTexts).toContainEqual(expect.stringContaining('SELECT * FROM site'));
   expect(starts()).toBeLessThanOrEqual(5);
 });

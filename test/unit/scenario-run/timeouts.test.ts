@@ -24,30 +24,15 @@ invariants: [fence-strictly-grows]
 `;
 const scenario = toScenario(catalog, text, 'seconds.yaml');
 
-it('triples the timeouts with the lease, except for a wait that is meant to run out', () => {
-  const timing = { recoveryMs: 0, assumedLeaseMs: 10_000 };
-  expect(withTimeoutsFor(scenario, timing, catalog)).toMatchObject({
-    lock: { leaseMs: 30_000 },
-    limits: { runMs: 75_000, faultMs: 60_000 },
-    steps: [
-      {},
-      { lifetime: { addMs: 54_000 } },
-      { wait: { addMs: 12_000 } },
-      { within: { addMs: 45_000 } },
-      { wait: { addMs: 36_000 } },
-    ],
-  });
-});
-
 it('adds a failover and a rejoin for each server fault', () => {
-  expect(withTimeoutsFor(scenario, { recoveryMs: 1000 }, catalog)).toMatchObject({
+  expect(withTimeoutsFor(scenario, 1000, catalog)).toMatchObject({
     limits: { runMs: 27_000, faultMs: 22_000 },
     steps: [{}, { lifetime: { addMs: 20_000 } }, {}, { within: { addMs: 15_000 } }, {}],
   });
 });
 
-it('changes nothing in any other lab', () => {
-  expect(withTimeoutsFor(scenario, { recoveryMs: 0 }, catalog)).toEqual(scenario);
+it('changes nothing in the lab', () => {
+  expect(withTimeoutsFor(scenario, 0, catalog)).toEqual(scenario);
 });
 
 it.each(['primary-lost-unreplicated', 'fence-survives-primary'])(
@@ -55,6 +40,6 @@ it.each(['primary-lost-unreplicated', 'fence-survives-primary'])(
   (name) => {
     const core = defaultWorkFiles().map((file) => toScenario(catalog, file, 'core.yaml'));
     const loss = core.find((one) => one.name === name) ?? expect.unreachable();
-    expect(withTimeoutsFor(loss, { recoveryMs: 60_000 }, catalog).lock.leaseMs).toBe(150_000);
+    expect(withTimeoutsFor(loss, 60_000, catalog).lock.leaseMs).toBe(150_000);
   },
 );

@@ -1,6 +1,7 @@
 /** The advice under a finding: each fix once, next to its cause, and ready to be pasted. */
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { gapsOfKind } from '../../../../src/chaos/model/test-gaps.ts';
 import type { Finding } from '../../../../src/chaos/model/app-report.ts';
 import { plainPaint } from '../../../../src/base/platform/terminal/paint.ts';
 import { exhibitAdvice, exhibitsOf } from '../../../../src/app-test/reports/exhibits.ts';
@@ -30,8 +31,8 @@ test('one line accepts the risk for all invariants, and stands with its cause', 
 
 test('the fix of a single finding is on the last screen', () => {
   const findings = [finding('sum', 'write-after-lease')];
-  const notCovered = ['A long gap. '.repeat(200)];
-  const text = renderAppTerminal({ ...report, findings, notCovered }, plainPaint, 80);
+  const gaps = gapsOfKind('limit', ['A long gap. '.repeat(200)]);
+  const text = renderAppTerminal({ ...report, findings, gaps }, plainPaint, 80);
   expect(text.split('\n').slice(-24)).toContain('  Fix: mend write-after-lease');
 });
 
@@ -40,8 +41,8 @@ test('the last screen says what the first of several findings broke, and under w
     finding('no-foreign-release', 'unchecked-release', { kind: 'lock', summary: 'A deleted it.' }),
     finding('sum', 'write-after-lease', { trial: 'pause:db:9' }),
   ];
-  const notCovered = ['A long gap. '.repeat(200)];
-  const text = renderAppTerminal({ ...report, findings, notCovered }, plainPaint, 80);
+  const gaps = gapsOfKind('limit', ['A long gap. '.repeat(200)]);
+  const text = renderAppTerminal({ ...report, findings, gaps }, plainPaint, 80);
   expect(text.split('\n').slice(-24).join(' ').replace(/ +/g, ' ')).toContain(
     'built-in check no-foreign-release under pause, the first of 2 findings: A deleted it.',
   );

@@ -1,5 +1,6 @@
 /** The screen of `test`: the invariants, then the finding, then each gap once. */
 import { describe, expect, test } from 'vitest';
+import { gapsOfKind } from '../../../../src/chaos/model/test-gaps.ts';
 import type { AppReport } from '../../../../src/chaos/model/app-report.ts';
 import { gapFields } from '../../../../src/chaos/model/test-gaps.ts';
 import { plainPaint } from '../../../../src/base/platform/terminal/paint.ts';
@@ -116,16 +117,15 @@ describe('a pass', () => {
     expect(screenOf(reportOf({}, { parts }))).toContain('3 trials across 2 combinations');
   });
 
-  test('says in its last line if the file has no invariant, unless the report is too old to tell', () => {
+  test('says in its last line if the file has no invariant', () => {
     const lastLine = (report: AppReport) => screenOf(report).trimEnd().split('\n').at(-1);
     expect(lastLine({ ...pass, verdicts: [] })).toContain('no business invariant');
-    expect(lastLine({ ...pass, verdicts: undefined })).not.toContain('no business invariant');
     expect(lastLine(pass)).not.toContain('no business invariant');
   });
 
   test('leaves its later gaps to --verbose', () => {
     const notCovered = Array.from({ length: 30 }, (_, at) => `Gap ${at} is open.`);
-    const report = { ...pass, notCovered };
+    const report = { ...pass, gaps: gapsOfKind('limit', notCovered) };
     expect(screenOf(report)).toContain('Gap 0 is open.');
     expect(screenOf(report)).toMatch(/Not shown: \d+ gaps\. See --verbose/);
     expect(screenOf(report, true)).toContain('Gap 29 is open.');
@@ -137,7 +137,7 @@ describe('a pass', () => {
       (_, at) => `thing ${at} ${'took long, '.repeat(9)}`,
     );
     const trials = pass.trials.map((trial) => ({ ...trial, warnings }));
-    const report = { ...pass, trials, notCovered: ['A gap.', 'Another gap.'] };
+    const report = { ...pass, trials, gaps: gapsOfKind('limit', ['A gap.', 'Another gap.']) };
     const screen = screenOf(report);
     expect(screen.trimEnd().split('\n').length).toBeLessThanOrEqual(24);
     expect(screen).toMatch(/^sum +held +held$/m);
@@ -165,7 +165,7 @@ describe('a pass', () => {
   });
 
   test('shows the hash of a script only with --verbose', () => {
-    const report = { ...pass, notCovered: ['No trial delayed this write: EVAL e5997dba outbox.'] };
+    const report = { ...pass, gaps: gapsOfKind('limit', ['No trial delayed this write: EVAL e5997dba outbox.']) };
     expect(screenOf(report)).toContain('EVAL outbox');
     expect(screenOf(report, true)).toContain('EVAL e5997dba outbox');
   });
@@ -174,7 +174,7 @@ describe('a pass', () => {
 test('a failure shows the table first, and the finding before the gaps', () => {
   const report = {
     ...reportOf({ overlap: ['passed'], pause: ['violated'] }),
-    notCovered: ['A gap.'],
+    gaps: gapsOfKind('limit', ['A gap.']),
   };
   const order = /pause\W+overlap\W+sum\W+VIOLATED\W+held[^]*After a lost lease[^]*A gap\./;
   expect(screenOf(report)).toMatch(order);
@@ -219,7 +219,7 @@ describe('the gaps', () => {
     'first say why no-errors is not tested under a fault, in a test that has %s',
     (outcome) => {
       const scope = { operations: [], callers: 'one', ignored: [], errorInvariants: ['mail'] };
-      const report = { ...reportOf({ pause: [outcome] }), scope, notCovered: ['A gap.'] };
+      const report = { ...reportOf({ pause: [outcome] }), scope, gaps: gapsOfKind('limit', ['A gap.']) };
       expect(gapLines(report as AppReport)).toEqual([
         expect.stringMatching(/^mail is not checked after a fault/),
         'A gap.',

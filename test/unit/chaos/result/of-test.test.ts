@@ -122,14 +122,9 @@ test('each combination of operations needs a conclusive trial, also in merged sh
   });
 });
 
-test.each([
-  ['0.3.0', 'passed'],
-  ['0.4.0', 'inconclusive'],
-])('a pass of %s that exercised no invariant is %s', (tool, crash) => {
+test('a stored pass that exercised no invariant is inconclusive', () => {
   const report = wholeTest({ parts: [{ crash: ['unchecked'] }] });
-  expect(
-    faultOutcomes({ ...report, tool, progress: undefined, problems: [], outcome: 'passed' }),
-  ).toEqual({ crash });
+  expect(faultOutcomes({ ...report, problems: [], outcome: 'passed' })).toEqual({ crash: 'inconclusive' });
 });
 
 test.each([

@@ -5,6 +5,7 @@ import { resultOfTest, withTestOutcome } from '../../../../src/chaos/result/of-t
 import { judgeResult } from '../../../../src/chaos/result/outcome.ts';
 import type { TestFacts } from '../../../../src/chaos/result/test-facts.ts';
 import type { AppProblem, AppReport, TrialReport } from '../../../../src/chaos/model/app-report.ts';
+import { invariantVerdicts } from '../../../../src/chaos/model/app-verdicts.ts';
 import { trialId } from '../../../../src/chaos/model/trial-names.ts';
 import { pairName } from '../../../../src/chaos/model/operation-pairs.ts';
 import type { TestProgress } from '../../../../src/chaos/model/test-progress.ts';
@@ -90,6 +91,8 @@ function factsOf(sketch: TestSketch, trials: readonly TrialReport[]): TestFacts 
       unfinishedFaults,
     };
   });
+  const invariants = ['sum', 'mail'].map((invariant) => ({ invariant, builtIn: false }));
+  const findings = findingsOf(trials, '');
   return {
     schemaVersion: 1,
     kind: 'application',
@@ -101,6 +104,7 @@ function factsOf(sketch: TestSketch, trials: readonly TrialReport[]): TestFacts 
     tookMs: 0,
     lock: { system: 'redis', names: ['lock'] },
     invariants: ['sum', 'mail'],
+    verdicts: invariantVerdicts(invariants, { trials, findings }),
     faults: parts[0]?.faults ?? [],
     skippedFaults: [],
     points: [],
@@ -111,9 +115,9 @@ function factsOf(sketch: TestSketch, trials: readonly TrialReport[]): TestFacts 
       operations ? { ...operations, conflicts: [], outcome: 'not-run' } : [],
     ),
     confirmations: [],
-    findings: findingsOf(trials, ''),
+    findings,
     problems,
-    notCovered: [],
+    gaps: [],
     progress: {
       namedFaults,
       isDefault: false,
