@@ -18,6 +18,7 @@ import type { ChaosSystems } from '../chaos/protocol/systems.ts';
 import type { ScenarioSupport } from '../chaos/services/scenario-support.ts';
 import type { AppSystem, AppSystems } from '../chaos/services/services.ts';
 
+export { checkResourceUrl, databaseOfUrl } from './sql/resource-url.ts';
 export { resourceDatabase } from './sql/postgres/system.ts';
 
 const registered: LockSystem[] = [redis, etcd, zookeeper, postgres, mysql, runDatabase];

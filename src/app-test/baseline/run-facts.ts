@@ -8,9 +8,6 @@ import type { Sequence } from './plain-runs.ts';
 import { replyPoints } from './points.ts';
 import type { SerialModel } from './serial-sequences.ts';
 
-/** Behind a single address, the lab cannot bring a dead primary back. */
-const electingKinds: readonly string[] = ['redis-sentinel', 'redis-cluster'];
-
 type RunFacts = ReturnType<typeof replyPoints> &
   Pick<ProgramFacts, 'replicaWaits' | 'needsReplicatedFailover' | 'guarded' | 'canEnqueue'> &
   Pick<ProgramFacts, 'unit' | 'recoveryMs' | 'takeoverMs'> & {
@@ -30,7 +27,8 @@ export function factsOfRun(
   return {
     ...replyPoints(first, instance),
     replicaWaits: waits.map(({ signature }) => signature),
-    needsReplicatedFailover: waits.length > 0 && electingKinds.includes(lock?.target.kind ?? ''),
+    // Without an election, the lab cannot bring a dead primary back.
+    needsReplicatedFailover: waits.length > 0 && lock?.target.scheme.failover?.electsLaggingReplica === true,
     guarded: guardedSignatures(faultFree, model),
     canEnqueue: joinsQueue && store.enqueue !== undefined && !live,
     unit: unitTraitsOf(file, model.profile),

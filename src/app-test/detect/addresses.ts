@@ -4,14 +4,13 @@ import {
   databaseAddresses,
   isServerList,
   productName,
-  type DatabaseAddress,
 } from '../../base/domain/database-addresses.ts';
+import type { AddressField as Field } from '../../base/domain/program-traits.ts';
 import type { Variables } from '../file/templates.ts';
 import { isOneJvmCommand, jvmKindOf } from './jvm-project.ts';
 import { readsOf } from './variable-reads.ts';
 import type { Project } from './project.ts';
-
-type Field = 'url' | 'host' | 'port' | 'user' | 'password' | 'database' | 'ssl' | 'path';
+import { caches, databases, isMonitored, lockServers, serverTraits } from './server-traits.ts';
 
 /** A variable that says how to reach a server. */
 export interface Address {
@@ -28,12 +27,6 @@ export interface Address {
   /** A host for which the program takes no port: it would connect to the default one. */
   readonly lacksPort?: boolean;
 }
-
-export const databases = ['postgres', 'mysql'];
-export const sentinelPort = 26_379;
-export const lockServers = ['etcd', 'zookeeper', 'redis-sentinel', 'redis-cluster', 'redis'];
-/** These cannot be dependencies. */
-export const onlyLock = /^(?:etcd|zookeeper|redis-sentinel|redis-cluster)$/;
 
 const fieldSuffixes: readonly (readonly [Field, RegExp])[] = [
   ['host', /_?HOST(?:NAME)?$|_SERVER$/],
@@ -56,27 +49,12 @@ const primaryName =
 const ownPrefix =
   /^(?:|SERVER|APP|HTTP|WEB|API|BIND|LISTEN|SERVICE|DJANGO|GUNICORN|UVICORN|FLASK_RUN)$/;
 export const otherServer = /SMTP|MAIL|AMQP|RABBIT|KAFKA|MEMCACHE|NATS|STATSD|LDAP|FTP/;
-const drivers: Readonly<Record<string, RegExp>> = {
-  redis: /redis|valkey|redlock|bullmq/i,
-  postgres: /postgres|psycopg|asyncpg|psql|pgx|["']pg["']/i,
-  mysql: /mysql|mariadb/i,
-};
-const customary: Readonly<Record<string, Variables>> = {
-  redis: {
-    REDIS_URL: '',
-    SPRING_DATA_REDIS_HOST: '',
-    SPRING_DATA_REDIS_PORT: '',
-    SPRING_REDIS_HOST: '',
-    SPRING_REDIS_PORT: '',
-  },
-  sql: {
-    DATABASE_URL: '',
-    SPRING_DATASOURCE_URL: 'jdbc:',
-    SPRING_DATASOURCE_USERNAME: '',
-    SPRING_DATASOURCE_PASSWORD: '',
-  },
-  postgres: { PGHOST: '', PGPORT: '', PGUSER: '', PGDATABASE: '', PGSSLMODE: '' },
-  mysql: { MYSQL_HOST: '', MYSQL_TCP_PORT: '' },
+/** The variables that the clients of any SQL database read by default, each with an example. */
+const customaryForSql: Variables = {
+  DATABASE_URL: '',
+  SPRING_DATASOURCE_URL: 'jdbc:',
+  SPRING_DATASOURCE_USERNAME: '',
+  SPRING_DATASOURCE_PASSWORD: '',
 };
 
 export interface Addresses {
@@ -86,13 +64,6 @@ export interface Addresses {
   /** The servers that the program may use. */
   readonly candidates: readonly string[];
 }
-
-/** What only the dumps or the dialect of one database contain. */
-const dialects: Readonly<Record<string, RegExp>> = {
-  mysql: /^-- (?:MySQL|MariaDB) dump|\)\s*ENGINE\s*=|\bAUTO_INCREMENT\b|\b(?:TABLE|INTO) `/im,
-  postgres:
-    /^-- PostgreSQL database dump|\bFROM stdin;|\b(?:timestamptz|jsonb|bigserial|plpgsql)\b/im,
-};
 
 /**
  * @param commands the text of the program's command and of the setup steps
@@ -105,15 +76,15 @@ export function findAddresses(
   scripts = '',
 ): Addresses {
   const mentions = (type: string): number =>
-    [commands, ...project.texts.values()].filter((text) => drivers[type]?.test(text)).length;
+    [commands, ...project.texts.values()].filter((text) => serverTraits(type).drivers?.test(text)).length;
   const { values, sources } = collect(project, env);
   const named = Object.entries(values).flatMap(([variable, value]) =>
     databaseAddresses({ [variable]: value }).filter(({ type }) => databases.includes(type)),
   );
-  const written = databases.filter((type) => dialects[type]?.test(scripts));
+  const written = databases.filter((type) => serverTraits(type).dialect?.test(scripts));
   const sql =
     (written.length === 1 ? written[0] : named[0]?.type) ??
-    (mentions('mysql') > mentions('postgres') ? 'mysql' : 'postgres');
+    databases.reduce((most, type) => (mentions(type) > mentions(most) ? type : most));
   const jvm = jvmKindOf(project, commands);
   const isSpring = jvm === 'spring';
   const found = classify(values, sql, project)
@@ -129,11 +100,11 @@ export function findAddresses(
     );
   // No JVM library reads a customary name by itself, but a setup step such as psql does.
   const readsOnlyItsOwn = jvm === 'plain' && isOneJvmCommand(commands);
-  const customaryTypes = ['redis', 'sql', sql].filter(
+  const customaryTypes = [...caches, 'sql', sql].filter(
     (type) => !readsOnlyItsOwn || !hasOwnAddress(type),
   );
   const usual = customaryTypes.flatMap((type) =>
-    Object.entries(customary[type] ?? {})
+    (type === 'sql' ? Object.entries(customaryForSql) : (serverTraits(type).customaryVariables ?? []).map((name) => [name, ''] as const))
       .filter(
         ([name]) =>
           !found.some((one) => one.variable === name) && (isSpring || !name.startsWith('SPRING')),
@@ -147,7 +118,7 @@ export function findAddresses(
         mentioned: mentions(type === 'sql' ? sql : type) > 0,
       })),
   );
-  const mentioned = ['redis', sql].filter((type) => mentions(type) > 0);
+  const mentioned = [...caches, sql].filter((type) => mentions(type) > 0);
   const servers = [...found.map(({ server }) => server), ...mentioned];
   const ownPorts = Object.keys(values).filter(
     (name) => /(?:^|_)PORT$/.test(name) && !found.some(({ variable }) => variable === name),
@@ -155,7 +126,7 @@ export function findAddresses(
   return {
     addresses: [...found, ...usual].sort((a, b) => a.server.localeCompare(b.server)),
     ownPorts: [...new Set(['PORT', ...(isSpring ? ['SERVER_PORT'] : []), ...ownPorts])],
-    candidates: [...new Set([...servers, ...(mentioned.length === 0 ? ['redis', sql] : [])])],
+    candidates: [...new Set([...servers, ...(mentioned.length === 0 ? [...caches, sql] : [])])],
   };
 }
 
@@ -165,7 +136,7 @@ function staysUnset(
   project: Project,
 ): boolean {
   if (example !== '' || (field !== 'host' && field !== 'url')) return false;
-  if ([...databases, ...lockServers].includes(server) && lacksPort !== true) return false;
+  if (lockServers.includes(server) && lacksPort !== true) return false;
   const { needsValue, isSwitch } = readsOf(variable, project);
   // Without an address, a database client connects to the local server, and an HTTP client fails.
   const isAuxiliary = otherServer.test(variable) && !/MAIL.*(?:URL|API)$/.test(variable);
@@ -245,7 +216,7 @@ function classify(
     if (server === undefined) return [];
     const type = server === 'sql' ? sql : server;
     const hasPort = port !== undefined || /^(?:PG|SPRING_(?:DATA_)?REDIS)$/.test(prefix);
-    const lacksPort = isHost && !hasPort && !readsPgPort(type, project);
+    const lacksPort = isHost && !hasPort && !readsPortVariable(type, project);
     const own: Field = isHost ? 'host' : 'url';
     return [{ variable, example, prefix, server: type, field: own, lacksPort }];
   });
@@ -259,8 +230,8 @@ function classify(
     return isRedirected(server, field) ? [{ variable, example, field, server }] : [];
   });
   const found = [...anchors, ...parts];
-  const server = 'redis-sentinel';
-  if (!anchors.some((one) => one.server === server)) return found;
+  const server = anchors.find((one) => isMonitored(one.server))?.server;
+  if (server === undefined) return found;
   const names = all
     .filter(
       ({ variable }) =>
@@ -277,8 +248,8 @@ function withTopology(
   anchors: readonly Pick<Address, 'server'>[],
 ): string | undefined {
   const servers = anchors.map((one) => one.server);
-  if (server !== 'redis' || !isAccount(field) || servers.includes('redis')) return server;
-  return servers.find((one) => one.startsWith('redis-')) ?? server;
+  if (server === undefined || !isAccount(field) || servers.includes(server)) return server;
+  return servers.find((one) => one.startsWith(`${server}-`)) ?? server;
 }
 
 function isAccount(field: Field): boolean {
@@ -287,15 +258,16 @@ function isAccount(field: Field): boolean {
 
 /** Whether this setting must follow the host to a temporary server. */
 function isRedirected(server: string, field: Field): boolean {
-  if (databases.includes(server) || field === 'port') return true;
-  if (server === 'etcd') return isAccount(field);
-  return server.startsWith('redis') ? field !== 'database' : server === 'smtp' && field === 'ssl';
+  const { settings = server === 'smtp' ? ['ssl'] : [] } = serverTraits(server);
+  return field === 'port' || settings.includes(field);
 }
 
-/** libpq and node-postgres take a missing port from PGPORT. */
-function readsPgPort(type: string, { texts }: Project): boolean {
+/** Such a variable is of no use if the code has the default port, or a JDBC URL. */
+function readsPortVariable(type: string, { texts }: Project): boolean {
+  const traits = serverTraits(type);
   const code = [...texts].filter(([path]) => !path.includes('compose'));
-  return type === 'postgres' && !code.some(([, text]) => /5432|jdbc:/.test(text));
+  const hasPort = (text: string): boolean => text.includes(String(traits.defaultPort)) || text.includes('jdbc:');
+  return traits.readsPortVariable === true && !code.some(([, text]) => hasPort(text));
 }
 
 function databaseNamed(prefix: string, sql: string): string | undefined {
@@ -317,20 +289,10 @@ function serverOf(variable: string, value: string, port: string | undefined): st
   const [database] = found;
   if (database === undefined && value === '' && /JDBC_?UR[LI]$/.test(variable)) return 'sql';
   if (database === undefined) return otherServerOf(variable, value, port);
-  return database.type === 'redis' ? redisTopologyOf(variable, value, found) : database.type;
-}
-
-/** A wrong guess only makes the program fail on a temporary server. */
-function redisTopologyOf(
-  variable: string,
-  value: string,
-  found: readonly DatabaseAddress[],
-): string {
-  if (value === '') return 'redis';
+  if (value === '') return database.type;
   const words = `${variable} ${/^[\w+-]+(?=:\/\/)/.exec(value)?.[0] ?? ''}`;
-  if (/sentinel/i.test(words) || found.some(({ endpoint }) => endpoint.port === sentinelPort))
-    return 'redis-sentinel';
-  return /cluster/i.test(words) && found.length > 1 ? 'redis-cluster' : 'redis';
+  const ports = found.map(({ endpoint }) => endpoint.port);
+  return serverTraits(database.type).topologyOf?.(words, ports) ?? database.type;
 }
 
 function otherServerOf(
@@ -364,7 +326,7 @@ function serverOfName(
 ): string | undefined {
   const other = otherServer.exec(prefix)?.[0].toLowerCase();
   if (other !== undefined && hasPort !== undefined) return other === 'mail' ? 'smtp' : other;
-  if (value === '' && /BROKER|CACHE|LOCK|QUEUE/.test(prefix)) return 'redis';
+  if (value === '' && /BROKER|CACHE|LOCK|QUEUE/.test(prefix)) return caches[0];
   if (value === '' && hasPort === undefined)
     return /BIND|LISTEN/.test(prefix) ? undefined : stubFor(prefix);
   return isRemote(prefix, value, hasPort) ? (other ?? stubFor(prefix)) : undefined;

@@ -6,15 +6,10 @@ import {
 } from '../../base/domain/database-addresses.ts';
 import { portsIn } from '../../base/domain/address-list.ts';
 import type { Variables } from '../file/templates.ts';
-import {
-  databases,
-  isForOtherPrograms,
-  lockServers,
-  sentinelPort,
-  type Address,
-} from './addresses.ts';
+import { isForOtherPrograms, type Address } from './addresses.ts';
 import { fixedAddress, loadsEnvInShell, requireNoEnvOverride } from './env-override.ts';
 import { composeFile, type Project } from './project.ts';
+import { isMonitored, lockServers, monitored, serverTraits } from './server-traits.ts';
 
 /** Keeps the `${NAME}` of a shell from being read as a template. */
 export function literal(text: string): string {
@@ -79,13 +74,6 @@ const databaseUrl =
   /\b(?:rediss?|postgres(?:ql)?|mysql|mariadb)(?:\+\w+)?:\/\/(?:[^\s"'@/]*@)?[\w.-]+(?::\d+)?(?=[\s"'`/?]|$)/m;
 const fixedPort = /port["']?\s*[=:]\s*["']?(5432|3306|6379)\b/i;
 const defaultClient = /(?:Redis|\bcreateClient)\((?:\)|(?:host=)?["'](?:localhost|127\.0\.0\.1))/;
-
-const usualVariables: Readonly<Record<string, string>> = {
-  redis: 'REDIS_URL',
-  'redis-sentinel': 'REDIS_SENTINELS',
-  etcd: 'ETCD_ENDPOINTS',
-  zookeeper: 'ZK_HOSTS',
-};
 
 /** Each pattern matches a command line whose server no variable can change. */
 const hazards: readonly (readonly [RegExp, string, string])[] = [
@@ -167,7 +155,7 @@ function requireNoEmbeddedAddress(
 
 function serversOnPorts(text: string): readonly string[] {
   return portsIn(text).flatMap((port) =>
-    port === sentinelPort ? 'redis-sentinel' : (databaseOnPort(port) ?? []),
+    monitored.find(({ defaultPort }) => defaultPort === port)?.kind ?? databaseOnPort(port) ?? [],
   );
 }
 
@@ -180,7 +168,7 @@ function fixedListServer(text: string): string | undefined {
       .map(serversOnPorts)
       .find(
         ([first, second]) =>
-          first === 'redis-sentinel' || (first !== undefined && first === second),
+          first !== undefined && (isMonitored(first) || first === second),
       ) ?? [];
   return type;
 }
@@ -199,14 +187,14 @@ function requireNoFixedAddress(project: Project, addresses: readonly Address[]):
     const line = code.split('\n').findIndex((one) => fixedServer(one) === type) + 1;
     throw fixedAddress(
       `${path}${line > 0 ? `:${line}` : ''} has the address of a ${type} server, and no variable for it was found`,
-      `Make the program read ${usualVariables[type] ?? 'DATABASE_URL'}. If it reads another variable, add that to .env.example. If it never uses that address, run init without --detect.`,
+      `Make the program read ${serverTraits(type).usualVariable ?? 'a variable'}. If it reads another variable, add that to .env.example. If it never uses that address, run init without --detect.`,
     );
   }
 }
 
 /** A variable for a cache says nothing about how the program finds its sentinels. */
 function isAddressOf(type: string, { server, variable }: Address): boolean {
-  if (type === 'redis-sentinel') return /sentinel/i.test(`${server} ${variable}`);
+  if (isMonitored(type)) return /sentinel/i.test(`${server} ${variable}`);
   return server.startsWith(type);
 }
 
@@ -216,7 +204,7 @@ function fixedServer(text: string): string | undefined {
     databaseAddresses({ value: databaseUrl.exec(text)?.[0] })[0]?.type ??
     databaseOnPort(Number(fixedPort.exec(text)?.[1])) ??
     fixedListServer(text);
-  return [...databases, ...lockServers].find((one) => one === type);
+  return lockServers.find((one) => one === type);
 }
 
 /** A command, and the npm scripts and shell scripts that it runs, by their description. */

@@ -21,7 +21,7 @@ import { isSqlFile } from '../file/spellings.ts';
 import { ignoreInconclusive, Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { isIdempotencyHeader } from '../engine/data-state.ts';
 import { lacksTable } from '../../base/domain/missing-table.ts';
-import { databases, lockServers, onlyLock } from './addresses.ts';
+import { caches, databases, lockServers, onlyLock } from './server-traits.ts';
 import { channelsOf, type AppFileDraft, serversAt } from './draft.ts';
 import { lockGlobs, observeRefusedTick, withProbedKeys, withStudiedKeys } from './guesses.ts';
 import { probe, type ProbeResult } from './probe.ts';
@@ -37,9 +37,9 @@ export type RequestFor = (draft: AppFileDraft) => TestbedRequest;
 export function firstServers(
   candidates: readonly string[],
 ): Pick<AppFileDraft, 'servers' | 'lockSystem'> {
-  const lockSystem = [...lockServers, ...databases].find((one) => candidates.includes(one));
+  const lockSystem = lockServers.find((one) => candidates.includes(one));
   const servers = candidates.filter(
-    (one) => [lockSystem, 'redis', 'smtp', ...databases].includes(one) || one.startsWith('http:'),
+    (one) => [lockSystem, ...caches, 'smtp', ...databases].includes(one) || one.startsWith('http:'),
   );
   return { servers, lockSystem };
 }
@@ -105,7 +105,7 @@ export async function observeProgram(
   if (seen.failure !== undefined && stubsUsed(draft, seen).length === 0) throw seen.failure;
   const next = possibleLockServers(draft, seen.work).find((one) => !tried.includes(one));
   if (seen.lockNames.length === 0 && next !== undefined) {
-    const servers = draft.servers.filter((one) => !onlyLock.test(one));
+    const servers = draft.servers.filter((one) => !onlyLock.includes(one));
     const nextDraft = { ...draft, servers, lockSystem: next };
     // The program may need the server that this attempt leaves out.
     const found = await observeProgram(nextDraft, requestFor, [...tried, next], seen.setupMs).catch(
@@ -135,7 +135,7 @@ export function possibleLockServers(
         (effect === 'write' && text !== 'PUBLISH') || /lock/i.test(text),
     )
     .map(({ channel }) => channel);
-  return serversAt(draft, used).filter((one) => [...lockServers, ...databases].includes(one));
+  return serversAt(draft, used).filter((one) => lockServers.includes(one));
 }
 
 function stubsUsed(draft: AppFileDraft, { used }: ProbeResult): readonly string[] {
@@ -186,7 +186,7 @@ function finalDraft(draft: AppFileDraft, seen: ProbeResult): AppFileDraft {
   const servers = draft.servers.filter((one) => used.includes(one) || needed.includes(one));
   const idle = servers.filter((one) => !used.includes(one));
   const hasLock =
-    seen.lockNames.length > 0 || (onlyLock.test(lockSystem) && servers.includes(lockSystem));
+    seen.lockNames.length > 0 || (onlyLock.includes(lockSystem) && servers.includes(lockSystem));
   // Two instances start at once, perhaps on a busy machine.
   const timeoutS = Math.ceil((5 * seen.startMs + 2 * (seen.periodMs ?? 0)) / 30_000) * 30;
   return {

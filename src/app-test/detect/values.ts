@@ -3,7 +3,8 @@ import { parseAddressList } from '../../base/domain/address-list.ts';
 import { productName } from '../../base/domain/database-addresses.ts';
 import { lockChannel } from '../../chaos/model/app-report.ts';
 import { isSecretName } from '../../base/domain/secret-values.ts';
-import { databases, onlyLock, otherServer, type Address } from './addresses.ts';
+import { otherServer, type Address } from './addresses.ts';
+import { databases, isMonitored, onlyLock, serverTraits } from './server-traits.ts';
 
 /** The templates of one server. */
 type Parts = (field: string) => string;
@@ -60,8 +61,8 @@ function loginValue(
   }
   // The lock's account is empty in the lab, and that of the target on staging. Sentinels have their own.
   if (!databases.includes(server)) return isLock && !variable.includes('SENTINEL') ? of(field) : '';
-  // The temporary PostgreSQL accepts any password, and many programs reject an empty one.
-  return field === 'password' && server === 'postgres' ? 'not-checked' : of(field);
+  // Many programs reject an empty password.
+  return field === 'password' && serverTraits(server).acceptsAnyPassword ? 'not-checked' : of(field);
 }
 
 /** Leaves out the account and the options. */
@@ -80,7 +81,7 @@ function databaseUrl({ server, example, variable }: Address, of: Parts, exists: 
       ? scheme.replace('jdbc:', '')
       : server.replace('postgres', 'postgresql');
   if (/^jdbc:|JDBC|^SPRING_DATASOURCE/m.test(`${example}\n${variable}`))
-    return exists && own !== 'mariadb'
+    return exists && serverTraits(server).otherJdbcDrivers?.includes(own) !== true
       ? of('jdbcUrl')
       : `jdbc:${own}://${hosts}/${of('database')}?user=${of('user')}`;
   if (example.includes('tcp(')) return `${of('user')}@tcp(${hosts})/${of('database')}`;
@@ -95,18 +96,18 @@ function url(address: Address, of: Parts, exists: boolean, allowsCommas: boolean
   const { scheme } = splitUrl(example);
   if (scheme === '' && (example !== '' || !/UR[LI]S?$|DSN$|API$|ENDPOINT$/.test(variable)))
     return hosts;
-  if (server === 'redis-sentinel') return sentinelUrl(example, of);
+  if (isMonitored(server)) return sentinelUrl(example, of);
   // Some libraries select their driver by the scheme, such as `etcd3+http`.
-  if (onlyLock.test(server) && productName(scheme) === server)
+  if (onlyLock.includes(server) && productName(scheme) === server)
     return `${scheme.replace('https', 'http')}://${hosts}${harmlessPath(address)}`;
   const plain = /^(?:http:|etcd)/.test(server) ? 'http' : server.replace('-cluster', '');
   return (exists ? of('url') : `${plain}://${hosts}`) + harmlessPath(address);
 }
 
-/** A client with one address cannot survive the loss of that member. Every ZooKeeper client takes a list. */
+/** A client with one address cannot survive the loss of that member. */
 function takesList({ server, variable }: Address): boolean {
-  if (server === 'zookeeper') return true;
-  return onlyLock.test(server) && /(?:S|STRING)$/.test(variable) && !variable.endsWith('ADDRESS');
+  if (serverTraits(server).takesList) return true;
+  return onlyLock.includes(server) && /(?:S|STRING)$/.test(variable) && !variable.endsWith('ADDRESS');
 }
 
 /** Clients differ in the scheme, and in whether the path or the fragment names the primary. */
@@ -120,7 +121,7 @@ function sentinelUrl(example: string, of: Parts): string {
 /** The number of a Redis database, or the base path of an API. That of a webhook is a secret. */
 function harmlessPath({ server, example, variable }: Address): string {
   const { path } = splitUrl(example);
-  const harmless = server === 'redis' ? /^\/\d+$/ : /^(?:\/(?:[a-z_-]{1,20}|v\d+))*\/?$/;
+  const harmless = serverTraits(server).harmlessPath ?? /^(?:\/(?:[a-z_-]{1,20}|v\d+))*\/?$/;
   return harmless.test(path) && !isSecretName(variable) ? path : '';
 }
 

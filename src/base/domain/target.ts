@@ -1,4 +1,5 @@
 /** A target is a lock service and the account to use on it. Its text form is a URL. */
+import type { ProgramTraits } from './program-traits.ts';
 import { blot } from './redact.ts';
 
 /** A topology of a lock system, such as `redis-cluster`. It appears in JSON and in stored files. */
@@ -31,6 +32,18 @@ export interface ClientOption {
   readonly expected?: string;
   /** Returns undefined for an invalid value. */
   read(value: string): ClientSetting | undefined;
+}
+
+/** How a topology replaces its primary. */
+export interface FailoverTraits {
+  /** Only a command of the user promotes a replica. */
+  readonly lacksElection?: true;
+  /** A replica is elected, and may lack the last writes unless the client waited for it. */
+  readonly electsLaggingReplica?: true;
+  /** A planned switchover stops the writes to the old primary first, and so loses none. */
+  readonly switchesWithoutLoss?: true;
+  /** A primary whose writes are paused can be taken for dead, and replaced. */
+  readonly replacesPausedPrimary?: true;
 }
 
 /** The URL form of one topology. */
@@ -68,6 +81,9 @@ export interface UrlScheme {
   readonly pathPlaceholder?: string;
   /** Only fencepost's own processes use it: it is left out of help and hints. */
   readonly internal?: true;
+  readonly failover?: FailoverTraits;
+  /** Absent if detection never selects this topology. */
+  readonly inPrograms?: ProgramTraits;
   /** Combines the path of the URL with the parts that client options supply. */
   resolvePath?(path: string, parts: PathParts): string | UrlProblem;
   /** The name by which clients ask for the primary, if the topology has one. */

@@ -48,14 +48,18 @@ export function canFreeze(source: Abilities): boolean {
   return source.can('freeze') && source.can('thaw');
 }
 
+function lacksElection({ target }: Abilities): boolean {
+  return target?.scheme.failover?.lacksElection === true;
+}
+
 /** Whether anything can replace a primary: an election, or the source's command. */
 export function canPromote(source: Abilities): boolean {
-  return source.target?.kind !== 'redis' || source.can('promote');
+  return !lacksElection(source) || source.can('promote');
 }
 
 /** Whether the servers hold no election, and the source's command promotes a replica. */
 export function promotesByCommand(source: Abilities): boolean {
-  return source.target?.kind === 'redis' && source.can('promote');
+  return lacksElection(source) && source.can('promote');
 }
 
 /** Whether a primary without data on disk can stay frozen, and be killed once it has a successor. */

@@ -1,7 +1,6 @@
 /** The rows of the faults that act on the lock servers. `test` runs them in this order. */
-import type { TargetKind } from '../../base/domain/target.ts';
 import { stepOnly } from './client-faults.ts';
-import type { FaultTraits, LiveNeed, ServerTraits, TestTraits } from './traits.ts';
+import type { FaultTraits, LiveNeed, LivePlace, ServerTraits, TestTraits } from './traits.ts';
 
 /** A primary with two replicas, or an ensemble that keeps its quorum without one member. */
 export const minServers = 3;
@@ -39,9 +38,8 @@ function serverTrials(heading: string): TestTraits {
   };
 }
 
-/** Plain Redis holds no election. */
-function promotion(kind: TargetKind): readonly LiveNeed[] {
-  return kind === 'redis' ? ['promote'] : [];
+function promotion({ lacksElection }: LivePlace): readonly LiveNeed[] {
+  return lacksElection ? ['promote'] : [];
 }
 
 export const serverFaultRows = {
@@ -69,7 +67,7 @@ export const serverFaultRows = {
     servers: {
       kind: 'instant',
       runsInLab: true,
-      live: ({ kind }) => ['destructive', 'kill', 'start', 'freeze', 'thaw', ...promotion(kind)],
+      live: (place) => ['destructive', 'kill', 'start', 'freeze', 'thaw', ...promotion(place)],
       needsServers: minServers,
       needsReplica: true,
       needsMovableClocks: false,
@@ -110,7 +108,7 @@ export const serverFaultRows = {
     servers: {
       kind: 'instant',
       runsInLab: true,
-      live: ({ kind }) => ['destructive', 'freeze', 'thaw', ...promotion(kind)],
+      live: (place) => ['destructive', 'freeze', 'thaw', ...promotion(place)],
       needsServers: minServers,
       needsReplica: true,
       needsMovableClocks: false,
@@ -130,10 +128,9 @@ export const serverFaultRows = {
     servers: {
       kind: 'instant',
       runsInLab: true,
-      live({ kind, hasFailoverCommand }) {
-        if (kind === 'redis' || hasFailoverCommand) return ['destructive', 'failover'];
-        // Only CLUSTER FAILOVER stops the writes to the old primary first.
-        return kind === 'redis-cluster' ? [] : ['destructive'];
+      live({ lacksElection, switchesWithoutLoss, hasFailoverCommand }) {
+        if (lacksElection === true || hasFailoverCommand) return ['destructive', 'failover'];
+        return switchesWithoutLoss ? [] : ['destructive'];
       },
       needsServers: minServers,
       needsReplica: false,
@@ -242,7 +239,7 @@ export const serverFaultRows = {
     servers: {
       ...byRequest,
       needsServers: 1,
-      live: ({ kind }) => (kind === 'redis-sentinel' ? ['destructive'] : []),
+      live: ({ replacesPausedPrimary }) => (replacesPausedPrimary ? ['destructive'] : []),
     },
   },
   'migrate-slot': {

@@ -1,7 +1,7 @@
 /** The columns of the table of faults. None is optional, so a row that forgets one does not compile. */
 import type { PointId } from '../../locks/model/audit/point-ids.ts';
 import type { ServerAbility } from './server-command.ts';
-import type { TargetKind } from '../../base/domain/target.ts';
+import type { FailoverTraits } from '../../base/domain/target.ts';
 
 /**
  * A situation that a lock must survive.
@@ -38,8 +38,7 @@ export type FaultNeed = (typeof needs)[number];
 export type LiveNeed = ServerAbility | 'destructive';
 
 /** The user's servers, or a copy of a Compose project. */
-export interface LivePlace {
-  readonly kind: TargetKind;
+export interface LivePlace extends FailoverTraits {
   readonly hasFailoverCommand: boolean;
   /** The context has no `kill` command, but the system can move its leader on request. */
   readonly movesLeaderByRequest: boolean;

@@ -37,8 +37,7 @@ export function faultTitle(fault: string): string {
 }
 
 /** A system has either a primary or an elected leader. */
-export function coreSituationsOn(kind: string | undefined): readonly CoreSituation[] {
-  const hasLeader = kind === 'etcd' || kind === 'zookeeper';
+export function coreSituationsOn(hasLeader: boolean): readonly CoreSituation[] {
   const counterpart = hasLeader ? 'lose-primary' : 'change-leader';
   return Object.values(coreSituations).filter(({ fault }) => fault !== counterpart);
 }
@@ -58,7 +57,7 @@ export function isCoreRun({
 export function withoutCounterparts(report: RunReport): RunReport {
   if (!isCoreRun(report)) return report;
   const notApplicable = report.notApplicable.filter(({ scenario, column }) => {
-    const fitting = coreSituationsOn(kindOfColumn(report.cells, column));
+    const fitting = coreSituationsOn(columnHasLeader(report.cells, column));
     const situation = Object.values(coreSituations).find((one) => one.scenario === scenario);
     return situation === undefined
       ? scenario !== databaseTokenScenario
@@ -67,6 +66,6 @@ export function withoutCounterparts(report: RunReport): RunReport {
   return { ...report, notApplicable };
 }
 
-export function kindOfColumn(cells: readonly CellReport[], column: string): string | undefined {
-  return cells.find((cell) => cell.column === column && cell.kind !== undefined)?.kind;
+export function columnHasLeader(cells: readonly CellReport[], column: string): boolean {
+  return cells.some((cell) => cell.column === column && cell.hasLeader === true);
 }

@@ -170,6 +170,8 @@ export interface CellReport {
   readonly protocol: string;
   /** Of its target. Absent in older reports. */
   readonly kind?: string | undefined;
+  /** Its servers elect a leader, and have no primary. */
+  readonly hasLeader?: boolean | undefined;
   /** Without password. */
   readonly target: string;
   /** From 1; above 1 with `--repeat`. */

@@ -151,7 +151,7 @@ export interface StatementReport {
   readonly error?: WorkRejection | undefined;
   /** It was seen to wait for a lock of the database, so it began earlier than its place in the list. */
   readonly waited?: boolean | undefined;
-  /** The value of each `${name}`, as an SQL literal. Absent in older reports. */
+  /** The value of each `${name}`, as an SQL literal. */
   readonly values?: Readonly<Record<string, string>> | undefined;
   /** Its keywords are those of a write, or it is marked as external. */
   readonly writes?: boolean | undefined;

@@ -1,10 +1,12 @@
-import type { Endpoint, Target, TargetKind } from '../../base/domain/target.ts';
+import type { Endpoint, Target, UrlScheme, TargetKind } from '../../base/domain/target.ts';
 import type { ClusterAccess } from './cluster-access.ts';
 
 /** What the common faults need to know about a lock system. */
 export interface SystemTraits {
   /** Present if faults can act on its servers. */
   readonly cluster?: () => Promise<ClusterAccess>;
+  /** Its topologies, if they differ in how they fail over. */
+  readonly schemes?: readonly UrlScheme[];
   /** Present if the servers elect a leader. */
   readonly members?: MemberAccess;
   /** Clients keep their session alive on a dedicated connection, and may answer `renew` locally. */

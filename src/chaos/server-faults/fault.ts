@@ -148,7 +148,7 @@ export function declaredFault(
 
 function livePlace({ kind, support, live }: FaultPlace): LivePlace {
   return {
-    kind,
+    ...support.schemes?.find((scheme) => scheme.kind === kind)?.failover,
     hasFailoverCommand: live?.failover !== undefined,
     movesLeaderByRequest:
       support.members?.moveLeader !== undefined && live !== undefined && !hasAbility(live, 'kill'),

@@ -19,6 +19,7 @@ import type { History } from '../../locks/model/history-event.ts';
 import { failedPath, systemReason, UsageError } from '../../base/domain/errors.ts';
 import type { RunReport } from '../model/run-report.ts';
 import type { ServerLog } from '../drivers/driver.ts';
+import { migrateRunReport } from './migrate-run-report.ts';
 import { migrateTestReport, type StoredTestReport } from './migrate-test-report.ts';
 import { isRunLink, runMark } from './own-folders.ts';
 import { reportPieces } from './report-pieces.ts';
@@ -159,7 +160,7 @@ export function readRun(run: string, out: string): StoredRun {
     const parsed = runReportShape.safeParse(json);
     if (parsed.success) {
       checkSeal(folder, parsed.data);
-      return { folder, report: parsed.data };
+      return { folder, report: migrateRunReport(parsed.data) };
     }
     const message = `"${join(folder, 'run.json')}" is not a valid fencepost run report`;
     throw noRun(message, 'restore the file, or repeat the run');

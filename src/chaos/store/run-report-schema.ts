@@ -221,6 +221,7 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
       column: z.string(),
       protocol: z.string(),
       kind: z.string().optional(),
+      hasLeader: z.boolean().optional(),
       target: z.string(),
       situation: z.object({ scenario: z.string(), fault: z.string().optional() }).optional(),
       orders: orders.optional(),
@@ -250,7 +251,6 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
       ),
     }),
   ),
-  // Older reports lack this field.
   notApplicable: z
     .array(
       z.object({
@@ -261,8 +261,7 @@ export const runReportShape: z.ZodType<RunReport> = z.object({
         requested: z.literal(true).optional(),
         lacksPermission: z.boolean().optional(),
       }),
-    )
-    .default([]),
+    ),
   shard: shardShape
     .extend({
       fingerprint: z.string(),

@@ -20,6 +20,7 @@ export function cellHead(
     column: column.name,
     protocol: protocol.id,
     kind: column.kind,
+    hasLeader: request.catalog.supportOf(column.kind).members !== undefined,
     target: deployment === undefined ? '' : shownTarget(request, deployment),
     round,
     ...(request.varySeed === true ? { seed: seedOfRound(request, round) } : {}),

@@ -7,7 +7,6 @@ import {
 import { UsageError } from '../../base/domain/errors.ts';
 import type { NotApplicable } from '../../chaos/model/run-report.ts';
 import type { Scenario } from '../../chaos/model/scenario.ts';
-import type { TargetKind } from '../../base/domain/target.ts';
 import type { ChaosCatalog } from '../faults/catalog.ts';
 import { usesValue, type CompiledWork } from '../work/compile.ts';
 import { onColumn, type CellRequest, noLockColumn } from './cells.ts';
@@ -82,16 +81,17 @@ async function situationsOn(
   const situations = [inTurnSituation];
   const leftOut: NotApplicable[] = [];
   const faults = [...statementFaults, ...(catalog.customFaultNames ?? [])];
-  const named = namedFaults(scenario, work, kind);
+  const hasLeader = place.support.members !== undefined;
+  const named = namedFaults(scenario, work, hasLeader);
   const isDefault = (fault: string): boolean =>
     work.faults === undefined && statementTraitsOf(fault).isDefault;
   for (const fault of faults.filter((one) => named.includes(one) || isDefault(one))) {
     const reason = whyNot(fault, place, catalog);
     if (reason === undefined)
-      situations.push(...situationsOf(fault, place.support.members !== undefined));
+      situations.push(...situationsOf(fault, hasLeader));
     // Unless the user asks for it, a fault that this kind of target never has is not worth a line.
     else if (
-      (named.includes(fault) && !hasCounterpart(fault, named, kind)) ||
+      (named.includes(fault) && !hasCounterpart(fault, named, hasLeader)) ||
       couldApply(fault, place, catalog)
     )
       leftOut.push({
@@ -126,18 +126,18 @@ async function situationsOn(
 function namedFaults(
   { isCore }: Scenario,
   { faults = [] }: CompiledWork,
-  kind: TargetKind,
+  hasLeader: boolean,
 ): readonly string[] {
-  return [...faults, ...(isCore ? coreSituationsOn(kind).map(({ fault }) => fault) : [])];
+  return [...faults, ...(isCore ? coreSituationsOn(hasLeader).map(({ fault }) => fault) : [])];
 }
 
 /** A file for any system lists the loss of both the primary and the leader, and one of them fits. */
-function hasCounterpart(fault: string, named: readonly string[], kind: TargetKind): boolean {
+function hasCounterpart(fault: string, named: readonly string[], hasLeader: boolean): boolean {
   const pair = ['lose-primary', 'change-leader'];
   return (
     pair.includes(fault) &&
     pair.every((one) => named.includes(one)) &&
-    coreSituationsOn(kind).every((one) => one.fault !== fault)
+    coreSituationsOn(hasLeader).every((one) => one.fault !== fault)
   );
 }
 

@@ -8,7 +8,7 @@ import {
   faultTitle,
   isCoreFault,
   isCoreRun,
-  kindOfColumn,
+  columnHasLeader,
 } from '../../chaos/model/core.ts';
 import type { CellReport, NotApplicable, RunReport } from '../../chaos/model/run-report.ts';
 import {
@@ -61,7 +61,7 @@ export function coreSections(report: RunReport): Content {
 
 /** @param own has only the cells of one work on one column. @param file undefined for the default work */
 function resultOf(own: RunReport, column: string, file: string | undefined): CoreResult {
-  const faults = coreSituationsOn(kindOfColumn(own.cells, column)).map(({ fault }) => fault);
+  const faults = coreSituationsOn(columnHasLeader(own.cells, column)).map(({ fault }) => fault);
   const cellsOf = (fault: string): readonly CellReport[] =>
     own.cells.filter((cell) => faultOfCell(cell) === fault);
   const shown = faults.flatMap(cellsOf);

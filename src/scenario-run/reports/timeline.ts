@@ -212,9 +212,7 @@ function isLateRequest(event: RunEvent, cell: TimelineSource): boolean {
 
 function statementStep(one: StatementReport, isRepeat: boolean, conflict: boolean): TimelineStep {
   const { worker, statement, outcome, result, waited } = one;
-  // A report of an earlier version knows only these two values.
-  const known = { worker: `'${worker}'`, ...(one.fence !== null && { fence: one.fence }) };
-  const sql = statementText({ ...one, values: one.values ?? known });
+  const sql = statementText(one);
   const isLong = isRepeat && sql.length > maxRepeatedChars;
   const shown = isLong ? `${sql.slice(0, excerptChars)} … as above` : sql;
   const reply = [

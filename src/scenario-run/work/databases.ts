@@ -1,6 +1,5 @@
 /** Chooses, starts and prepares the databases of the scenarios that have the user's own statements. */
 import pLimit from 'p-limit';
-import { databaseOfUrl } from '../../chaos/recovery/resource-url.ts';
 import { GuardRefused } from '../../base/domain/errors.ts';
 import type { Scenario } from '../../chaos/model/scenario.ts';
 import type { WorkDatabaseKind } from '../../chaos/model/sql-work.ts';
@@ -28,6 +27,7 @@ interface WorkRequest {
 export interface WorkHost {
   readonly workSystem: (kind: WorkDatabaseKind) => Promise<WorkSystem>;
   readonly labRecipe: (kind: WorkDatabaseKind) => Promise<LabRecipe>;
+  readonly databaseOfUrl: (url: string) => WorkDatabaseKind | undefined;
   /** Shows a URL without its account. */
   readonly addressOf: (url: string) => string;
   readonly env: Environment;
@@ -49,7 +49,7 @@ export async function compileWorks(
       host.onNote(
         `warning: ${file}:${line}: YAML joins these lines, so the SQL after a comment becomes part of it and does not run; write it as a |- block`,
       );
-    const database = databaseOfUrl(resourceUrl ?? '') ?? work.database;
+    const database = host.databaseOfUrl(resourceUrl ?? '') ?? work.database;
     const compiled = compileWork({ ...work, database }, await host.workSystem(database));
     works.set(work.scenario, compiled);
   }

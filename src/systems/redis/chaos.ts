@@ -46,6 +46,7 @@ export const chaos: ScenarioSupport = {
       load: async () => (await import('./protocols/redlock.ts')).redlockPlain,
     },
   ],
+  schemes: redisSchemes,
   faults: async () => (await import('./faults/all.ts')).redisFaults,
   undoHandlers: {
     'unpause-writes': async (target, server) =>

@@ -9,6 +9,8 @@ import { passwordHint } from '../../base/domain/client-options.ts';
 import { clientOptions, databasePath, primaryOption, sentinelPath } from './client-options.ts';
 
 const defaultPort = 6379;
+const sentinelPort = 26379;
+const settings = ['user', 'password', 'ssl'] as const;
 
 /** Sentinels have their own accounts. */
 export const sentinelParams = {
@@ -34,6 +36,21 @@ const standalone: UrlScheme = {
     'SPRING_DATA_REDIS_URL',
   ],
   passwordVariable: 'REDISCLI_AUTH',
+  failover: { lacksElection: true },
+  inPrograms: {
+    role: 'cache',
+    lockRank: 5,
+    usualVariable: 'REDIS_URL',
+    settings,
+    drivers: /redis|valkey|redlock|bullmq/i,
+    customaryVariables: ['REDIS_URL', 'SPRING_DATA_REDIS_HOST', 'SPRING_DATA_REDIS_PORT', 'SPRING_REDIS_HOST', 'SPRING_REDIS_PORT'],
+    harmlessPath: /^\/\d+$/,
+    // A wrong guess only makes the program fail on a temporary server.
+    topologyOf(words, ports) {
+      if (/sentinel/i.test(words) || ports.includes(sentinelPort)) return 'redis-sentinel';
+      return /cluster/i.test(words) && ports.length > 1 ? 'redis-cluster' : 'redis';
+    },
+  },
   defaultPort,
   options: [],
   validate: ({ endpoints }) =>
@@ -57,11 +74,13 @@ const sentinel: UrlScheme = {
   fragmentOption: 'sentinelMasterId',
   resolvePath: sentinelPath,
   commaOptions: true,
-  defaultPort: 26379,
+  defaultPort: sentinelPort,
   announcedPort: defaultPort,
   options: ['nat', ...Object.values(sentinelParams)],
   pathPlaceholder: 'PRIMARY_NAME',
   primaryNameOf,
+  failover: { electsLaggingReplica: true, replacesPausedPrimary: true },
+  inPrograms: { role: 'lock-service', lockRank: 3, usualVariable: 'REDIS_SENTINELS', settings },
 };
 
 const cluster: UrlScheme = {
@@ -74,6 +93,8 @@ const cluster: UrlScheme = {
   resolvePath: databasePath,
   defaultPort,
   options: ['nat'],
+  failover: { electsLaggingReplica: true, switchesWithoutLoss: true },
+  inPrograms: { role: 'lock-service', lockRank: 4, usualVariable: 'REDIS_URL', settings },
 };
 
 const redlock: UrlScheme = {

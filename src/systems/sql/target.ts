@@ -47,6 +47,12 @@ const commonOptions: readonly ClientOption[] = [
   tuningOptions,
 ];
 
+export const databaseTraits = {
+  role: 'database',
+  usualVariable: 'DATABASE_URL',
+  settings: ['user', 'password', 'database', 'ssl'],
+} as const;
+
 export function sqlScheme(scheme: Omit<UrlScheme, 'options'>): UrlScheme {
   return {
     ...scheme,

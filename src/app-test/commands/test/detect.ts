@@ -2,7 +2,8 @@
 import { mkdtempSync, rmSync, readFileSync, existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
-import { databases, findAddresses } from '../../detect/addresses.ts';
+import { findAddresses } from '../../detect/addresses.ts';
+import { databases } from '../../detect/server-traits.ts';
 import { requireRedirectable, suggestedSteps, withOwnPort } from '../../detect/commands.ts';
 import {
   firstServers,

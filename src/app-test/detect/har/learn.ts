@@ -2,7 +2,7 @@
 import type { Testbed } from '../../testbed/testbed.ts';
 import { inheritedEnv } from '../../file/read.ts';
 import { Inconclusive, ignoreInconclusive } from '../../../chaos/services/inconclusive.ts';
-import { onlyLock } from '../addresses.ts';
+import { caches, onlyLock } from '../server-traits.ts';
 import { withTables, type RequestFor, possibleLockServers } from '../detect.ts';
 import {
   namedOperations,
@@ -107,10 +107,10 @@ function withPlan(draft: AppFileDraft, plan: SessionPlan, session: ReplayedSessi
   // Each server that is tried as the lock service costs a start, so the likeliest comes first.
   const writes = plan.operations.flat().flatMap(({ outcome }) => outcome.writes);
   const likely = possibleLockServers(draft, writes);
+  const first = draft.lockSystem ?? '';
   return {
     ...draft,
-    ...(draft.lockSystem === 'redis' &&
-      !likely.includes('redis') && { lockSystem: likely[0] ?? 'redis' }),
+    ...(caches.includes(first) && !likely.includes(first) && { lockSystem: likely[0] ?? first }),
     vars: Object.fromEntries(vars),
     before: written(plan.before),
     operations: namedOperations(plan.operations.map(written)),
@@ -121,7 +121,7 @@ function withPlan(draft: AppFileDraft, plan: SessionPlan, session: ReplayedSessi
 function withUsedServers(draft: AppFileDraft, { operations }: SessionPlan): AppFileDraft {
   const used = operations.flat().flatMap(({ outcome }) => outcome.channels);
   const idle = without(draft.servers, serversAt(draft, used));
-  const lockSystem = onlyLock.test(draft.lockSystem ?? '') ? draft.lockSystem : undefined;
+  const lockSystem = onlyLock.includes(draft.lockSystem ?? '') ? draft.lockSystem : undefined;
   return { ...draft, idle, lockSystem, final: true };
 }
 

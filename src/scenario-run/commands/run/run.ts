@@ -9,7 +9,7 @@ import { shrinkFailing, type Shrinking } from '../../engine/shrink-run.ts';
 import { exitCodes, type ExitCode } from '../../../base/domain/errors.ts';
 import type { RunReport } from '../../../chaos/model/run-report.ts';
 import { displayTarget } from '../../../base/domain/target.ts';
-import { checkResourceUrl } from '../../../chaos/recovery/resource-url.ts';
+import { checkResourceUrl } from '../../../systems/registry.ts';
 import { toJsonText } from '../../../base/platform/terminal/json.ts';
 import { renderPlan, estimateLines, renderEstimate, skippedLines } from './plan-text.ts';
 import { version } from '../../../cli/version.ts';

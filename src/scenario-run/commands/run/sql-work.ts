@@ -4,7 +4,7 @@ import type { WorkDatabaseKind } from '../../../chaos/model/sql-work.ts';
 import { printable } from '../../../base/platform/terminal/escape.ts';
 import type { WorkSystem } from '../../../chaos/services/work-database.ts';
 import type { WorkHost, Works } from '../../work/databases.ts';
-import { labRecipe, systemOf } from '../../../systems/registry.ts';
+import { databaseOfUrl, labRecipe, systemOf } from '../../../systems/registry.ts';
 import type { Io } from '../../../cli/io.ts';
 import { serverAddress } from '../../../cli/runs/live-servers.ts';
 
@@ -15,6 +15,7 @@ export function workHost(io: Io): WorkHost {
   return {
     workSystem,
     labRecipe,
+    databaseOfUrl,
     addressOf: serverAddress,
     env: io.env,
     signal: io.signal,

@@ -1,11 +1,19 @@
 import { booleanOption, ignoredOptions } from '../../../base/domain/client-options.ts';
 import type { UrlScheme } from '../../../base/domain/target.ts';
-import { sqlScheme } from '../target.ts';
+import { databaseTraits, sqlScheme } from '../target.ts';
 
 export const mysqlScheme: UrlScheme = sqlScheme({
   kind: 'mysql',
   name: 'mysql',
   defaultPort: 3306,
+  inPrograms: {
+    ...databaseTraits,
+    lockRank: 7,
+    drivers: /mysql|mariadb/i,
+    dialect: /^-- (?:MySQL|MariaDB) dump|\)\s*ENGINE\s*=|\bAUTO_INCREMENT\b|\b(?:TABLE|INTO) `/im,
+    customaryVariables: ['MYSQL_HOST', 'MYSQL_TCP_PORT'],
+    otherJdbcDrivers: ['mariadb'],
+  },
   aliases: [
     'mariadb',
     'mysql2',

@@ -1,12 +1,21 @@
 import { ignoredOptions } from '../../../base/domain/client-options.ts';
 import { searchPathOption } from '../../../base/domain/postgres-location.ts';
 import type { UrlScheme } from '../../../base/domain/target.ts';
-import { renamedOption, sqlScheme } from '../target.ts';
+import { databaseTraits, renamedOption, sqlScheme } from '../target.ts';
 
 export const postgresScheme: UrlScheme = sqlScheme({
   kind: 'postgres',
   name: 'postgres',
   defaultPort: 5432,
+  inPrograms: {
+    ...databaseTraits,
+    lockRank: 6,
+    drivers: /postgres|psycopg|asyncpg|psql|pgx|["']pg["']/i,
+    dialect: /^-- PostgreSQL database dump|\bFROM stdin;|\b(?:timestamptz|jsonb|bigserial|plpgsql)\b/im,
+    customaryVariables: ['PGHOST', 'PGPORT', 'PGUSER', 'PGDATABASE', 'PGSSLMODE'],
+    readsPortVariable: true,
+    acceptsAnyPassword: true,
+  },
   aliases: [
     'postgresql',
     'jdbc:postgresql',

@@ -37,7 +37,7 @@ function stageOf(topology: Topology, fault: string): Stage {
 
 test('every fault that may act on a live server is in the table', () => {
   const tested = table.flatMap(({ subjects }) => subjects.map(({ name }) => name));
-  const place = { kind: 'redis', hasFailoverCommand: false, movesLeaderByRequest: false } as const;
+  const place = { hasFailoverCommand: false, movesLeaderByRequest: false };
   const isLabOnly = (name: string) => typeof traitsOf(name).servers?.live(place) === 'string';
   expect(serverFaultNames.filter((name) => !tested.includes(name) && !isLabOnly(name))).toEqual([]);
 });

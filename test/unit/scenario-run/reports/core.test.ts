@@ -118,7 +118,7 @@ test('a run of an earlier version, or one shard of a run, has the ordinary repor
 });
 
 test('the end of a matrix says for each system what broke, and counts only what held throughout', () => {
-  const onEtcd = (one: CellReport): CellReport => ({ ...one, column: 'etcd', kind: 'etcd' });
+  const onEtcd = (one: CellReport): CellReport => ({ ...one, column: 'etcd', kind: 'etcd', hasLeader: true });
   const report = reportOf([
     cell(pause, 'passed'),
     cell(replica, 'passed'),

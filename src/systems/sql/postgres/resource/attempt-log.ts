@@ -9,7 +9,7 @@ import {
   UsageError,
 } from '../../../../base/domain/errors.ts';
 import { redactUrl } from '../../../../base/domain/redact.ts';
-import { checkResourceUrl } from '../../../../chaos/recovery/resource-url.ts';
+import { checkResourceUrl } from '../../resource-url.ts';
 import { searchPathOf } from '../../../../base/domain/postgres-location.ts';
 import { DatabaseError, PostgresConnection, type PostgresWork } from '../client/connection.ts';
 
