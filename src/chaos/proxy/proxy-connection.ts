@@ -82,6 +82,12 @@ export class ProxyConnection {
     return host === undefined || port === undefined ? undefined : displayEndpoint({ host, port });
   }
 
+  onUpstreamOpen(listener: (address: string) => void): void {
+    this.#server.once('connect', () => {
+      if (this.upstreamAddress !== undefined) listener(this.upstreamAddress);
+    });
+  }
+
   /** Calls `listener` once both sides are closed. */
   onClosed(listener: () => void): void {
     let open = 2;

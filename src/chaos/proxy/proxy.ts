@@ -76,6 +76,8 @@ export interface WorkerProxy extends Listener {
   counters(direction: Direction): DirectionCounters;
   /** Local addresses of the upstream connections, which the server should list as its clients. */
   upstreamAddresses(): readonly string[];
+  /** Those of every TCP connection so far. A server that was cut off still lists one that has closed. */
+  readonly usedAddresses: ReadonlySet<string>;
 }
 
 /** A proxy to the lock service. Probes use a second port with the same faults. */

@@ -20,11 +20,13 @@ export async function startTcpProxy(
   faults = new ProxyFaults(),
 ): Promise<WorkerProxy> {
   const connections = new Set<ProxyConnection>();
+  const usedAddresses = new Set<string>();
   const take = (worker: Socket): void => {
     // It may have closed during its handshake.
     if (worker.destroyed) return;
     const connection = new ProxyConnection(worker, options, faults);
     connections.add(connection);
+    connection.onUpstreamOpen((address) => usedAddresses.add(address));
     connection.onClosed(() => connections.delete(connection));
   };
   const { workerTls, acceptClient } = options;
@@ -34,7 +36,7 @@ export async function startTcpProxy(
   };
   const server =
     workerTls === undefined ? createServer(accept) : createTlsServer({ ...workerTls }, accept);
-  return workerProxy(options, await listenOnLoopback(server), faults, connections);
+  return workerProxy(options, await listenOnLoopback(server), faults, connections, usedAddresses);
 }
 
 /** The wire proxy of a TCP protocol. Each connection gets a new codec. */

@@ -19,6 +19,7 @@ export function workerProxy(
   listener: Listener,
   faults: ProxyFaults,
   connections: ReadonlySet<ConnectionPair>,
+  usedAddresses: ReadonlySet<string> = new Set(),
 ): WorkerProxy {
   const openHalves = (): ConnectionPair[] => [...connections].filter(({ isHalf }) => isHalf);
   let closedHalves = 0;
@@ -47,6 +48,7 @@ export function workerProxy(
     },
     counters: (direction) => faults.counters(direction),
     upstreamAddresses: () => [...connections].flatMap((one) => one.upstreamAddress ?? []),
+    usedAddresses,
     async close() {
       faults.close();
       for (const connection of connections) connection.destroy();

@@ -45,7 +45,7 @@ export class RouteCheck {
       const seen = await observer.connectionsOf?.(worker.clientName);
       if (seen === undefined) return;
       const own = [...before, ...proxied(worker)];
-      for (const problem of wrongRoutes(worker.id, seen, own)) this.#problems.add(problem);
+      for (const problem of wrongRoutes(worker, seen, own)) this.#problems.add(problem);
     }
   }
 }
@@ -64,20 +64,22 @@ function proxied({ proxies }: ConnectedWorker): readonly Proxied[] {
 }
 
 function wrongRoutes(
-  worker: string,
+  worker: ConnectedWorker,
   seen: readonly ServerConnections[],
   proxies: readonly Proxied[],
 ): readonly string[] {
   // Use all proxies, because a server's announced address can differ from the target's.
   const own = new Set(proxies.map(({ address }) => address));
+  const isOwn = (address: string): boolean =>
+    own.has(address) || worker.proxies.service.some((one) => one.usedAddresses.has(address));
   return seen.flatMap(({ server, addresses = [] }) => {
-    const foreign = addresses.filter((address) => !own.has(address));
+    const foreign = addresses.filter((address) => !isOwn(address));
     const here = proxies.filter((one) => one.server === server);
     // Behind NAT, no address matches, so compare the number of connections instead.
     if (foreign.length === addresses.length && foreign.length <= here.length) return [];
     return foreign.map(
       (address) =>
-        `worker ${worker} bypassed its proxies: ${server} sees its connection from ${address}, which is not a proxy address`,
+        `worker ${worker.id} bypassed its proxies: ${server} sees its connection from ${address}, which is not a proxy address`,
     );
   });
 }

@@ -8,10 +8,12 @@ import { orderLine } from './timeline.ts';
 import { omissionWord, unexpected } from './words.ts';
 import { isShown } from './work-results.ts';
 
+/** @param shown by finding, the name of the note above that has it. It adds its own. */
 export function situationNotes(
   title: string,
   cells: readonly CellReport[],
   omission: NotApplicable | undefined,
+  shown: Map<string, string>,
 ): readonly TonedText[] {
   const name = title.replace(/^./, (letter) => letter.toUpperCase());
   if (omission !== undefined) {
@@ -19,7 +21,7 @@ export function situationNotes(
     return [{ text: `${name} is ${omissionWord(omission)}: ${omission.reason}.`, tone }];
   }
   const risks = cells.map((cell) => riskNotes(title, cell)).find((notes) => notes.length > 0);
-  return [...problemNotes(() => name, cells), ...(risks ?? [])];
+  return [...problemNotes(() => name, cells, shown), ...(risks ?? [])];
 }
 
 /** Statements that fail by themselves fail in every situation, so no fault is to blame. */
@@ -32,24 +34,32 @@ export function faultlessNotes(cells: readonly CellReport[]): readonly TonedText
 }
 
 /** For the other faults of a file, or the test of tokens from the database. */
-export function otherNotes(cells: readonly CellReport[]): readonly TonedText[] {
+export function otherNotes(cells: readonly CellReport[], shown: Map<string, string>): readonly TonedText[] {
   const nameOf = ({ situation, scenario }: CellReport): string => {
     if (situation === undefined) return scenario;
     return situation.fault === undefined ? 'Without a fault' : `Under ${situation.fault}`;
   };
-  return problemNotes(nameOf, cells);
+  return problemNotes(nameOf, cells, shown);
 }
 
 /** Empty if every cell passed. */
 function problemNotes(
   nameOf: (cell: CellReport) => string,
   cells: readonly CellReport[],
+  shown: Map<string, string>,
 ): readonly TonedText[] {
   // The cell for all orders has the violation that was confirmed.
   const sorted = cells.toSorted((a, b) => Number(!a.orders) - Number(!b.orders));
   const failed = sorted.find(({ outcome }) => outcome === 'failed');
-  if (failed !== undefined)
-    return [{ text: `${nameOf(failed)}: ${finding(failed)}.`, tone: 'bad' }, ...orderLine(failed)];
+  if (failed !== undefined) {
+    const found = finding(failed);
+    // A repetition would take the room that the first order needs.
+    const earlier = shown.get(found);
+    if (earlier !== undefined)
+      return [{ text: `${nameOf(failed)}: the same as for "${earlier}".`, tone: 'bad' }];
+    shown.set(found, nameOf(failed));
+    return [{ text: `${nameOf(failed)}: ${found}.`, tone: 'bad' }, ...orderLine(failed)];
+  }
   const open = sorted.find(({ outcome }) => outcome !== 'passed');
   if (open === undefined) return [];
   const undecided = unexpected(open).map(({ invariant, note }) => `${invariant}: ${note}`);

@@ -69,6 +69,7 @@ function resultOf(own: RunReport, column: string, file: string | undefined): Cor
   const name = placedName({ scenario: file ?? coreName, column });
   const hasServers = first?.servers.kind !== undefined;
   const others = own.cells.filter((cell) => !shown.includes(cell));
+  const findings = new Map<string, string>();
   return {
     place: file === undefined ? column : name,
     title: hasServers ? `${name}: ${caseServersText(first.servers)}` : name,
@@ -79,9 +80,9 @@ function resultOf(own: RunReport, column: string, file: string | undefined): Cor
     notes: [
       faultlessNotes(others),
       ...faults.map((fault) =>
-        situationNotes(faultTitle(fault), cellsOf(fault), omissionOf(fault, own, file)),
+        situationNotes(faultTitle(fault), cellsOf(fault), omissionOf(fault, own, file), findings),
       ),
-      otherNotes(others),
+      otherNotes(others, findings),
     ].filter((notes) => notes.length > 0),
   };
 }

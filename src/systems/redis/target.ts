@@ -10,6 +10,8 @@ import { clientOptions, databasePath, primaryOption, sentinelPath } from './clie
 
 const defaultPort = 6379;
 const sentinelPort = 26379;
+/** The number of hash slots in a Cluster. */
+export const slotCount = 16_384;
 const settings = ['user', 'password', 'ssl'] as const;
 
 /** Sentinels have their own accounts. */

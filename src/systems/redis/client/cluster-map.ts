@@ -11,6 +11,7 @@ import {
   type Target,
 } from '../../../base/domain/target.ts';
 import { stringToText } from '../../../base/domain/text.ts';
+import { slotCount } from '../target.ts';
 import { badReply } from './errors.ts';
 import { asArray, asBuffer, asNumber, asText, parsePairs } from './replies.ts';
 
@@ -28,7 +29,6 @@ interface SlotRange {
   readonly owner: ClusterNode;
 }
 
-const slots = 16_384;
 
 /** One node's view of the cluster. */
 export class ClusterMap {
@@ -142,8 +142,8 @@ export function parseNodeList(reply: unknown): readonly (Endpoint & { readonly i
 
 function healthOf(info: ReadonlyMap<string, string>, ranges: readonly SlotRange[]): Ability {
   const covered = ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0);
-  if (covered < slots) {
-    return { can: false, reason: `${slots - covered} of ${slots} slots are served by no node` };
+  if (covered < slotCount) {
+    return { can: false, reason: `${slotCount - covered} of ${slotCount} slots are served by no node` };
   }
   const state = info.get('cluster_state');
   if (state !== 'ok') {

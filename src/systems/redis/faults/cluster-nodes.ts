@@ -8,8 +8,6 @@ export interface OpenSlot {
   readonly peerId: string;
 }
 
-export const slotCount = 16_384;
-
 function ownFields(nodes: string): readonly string[] {
   return (nodes.split('\\n').find((line) => line.includes(' myself,')) ?? '').split(' ');
 }

@@ -7,7 +7,7 @@ import type {
 } from '../../../chaos/protocol/cluster-access.ts';
 import { displayEndpoint, type Endpoint, type Target } from '../../../base/domain/target.ts';
 import { untilTrue } from '../../../base/platform/until-true.ts';
-import { connectionTo, factsAt, factsOf, ownersOfSlot, replyText } from './redis-servers.ts';
+import { factsAt, factsOf, ownersOfSlot, replyText, withMembers } from './redis-servers.ts';
 import { settingOf } from '../client/setting.ts';
 import { addressIn, sentinelFields } from './sentinels.ts';
 import { known, unknown } from '../../../base/domain/known.ts';
@@ -20,16 +20,12 @@ const catchUpMs = 1000;
 const strayText =
   'is a replica, but a server that `servers` omits follows it: make that one follow the primary, or list it';
 
-export async function readHealth(
+export function readHealth(
   target: Target,
   members: readonly Member[],
   lock?: string,
 ): Promise<ClusterHealth> {
-  const open = members.map((one) => ({ ...one, connection: connectionTo(target, one.endpoint) }));
-  try {
-    const all = await Promise.all(
-      open.map(async (one) => ({ ...one, ...(await factsOf(one.connection)) })),
-    );
+  return withMembers(target, members, async (all) => {
     const primaries = all.filter(({ role }) => role === 'master');
     const problems: HealthProblem[] = [];
     for (const server of all) {
@@ -54,9 +50,7 @@ export async function readHealth(
       hiddenReplicas,
       strays: (hasStrays ? relays : []).map(({ name }) => ({ subject: name, text: strayText })),
     };
-  } finally {
-    for (const { connection } of open) connection.close();
-  }
+  });
 }
 
 async function replicaSetOf(

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { notApplied } from '../../../base/domain/errors.ts';
 import type { TargetKind, Endpoint, Target } from '../../../base/domain/target.ts';
+import type { Member } from '../../../chaos/protocol/cluster-access.ts';
 import { requestTimeoutMs } from '../../../chaos/protocol/timing.ts';
 import type { ServerFaultContext, FaultPlace } from '../../../chaos/server-faults/fault.ts';
 import { untilTrue } from '../../../base/platform/until-true.ts';
@@ -193,6 +194,20 @@ export function connectionTo(
 
 export function faultClient(target: Target): ClientOptions {
   return { target, requestTimeoutMs, clientName: 'fencepost-fault' };
+}
+
+/** Reads the facts of every member. Their connections are open during `work`. */
+export async function withMembers<T>(
+  target: Target,
+  members: readonly Member[],
+  work: (all: readonly (DataServer & ReplicationFacts)[]) => Promise<T>,
+): Promise<T> {
+  const open = members.map((one) => ({ ...one, connection: connectionTo(target, one.endpoint) }));
+  try {
+    return await work(await Promise.all(open.map(async (one) => ({ ...one, ...(await factsOf(one.connection)) }))));
+  } finally {
+    for (const { connection } of open) connection.close();
+  }
 }
 
 export async function withServer<T>(

@@ -10,10 +10,11 @@ import {
 } from '../../../chaos/protocol/cluster-access.ts';
 import { listOf } from '../../../base/domain/amount.ts';
 import type { Target } from '../../../base/domain/target.ts';
-import { countOwnSlots, hasSilentReplicaSet, slotCount } from './cluster-nodes.ts';
+import { countOwnSlots, hasSilentReplicaSet } from './cluster-nodes.ts';
+import { slotCount } from '../target.ts';
 import type { Server } from './elections.ts';
 import { keyExists } from './one-redis.ts';
-import { connectionTo, factsAt, factsOf, replyText } from './redis-servers.ts';
+import { factsAt, replyText, withMembers } from './redis-servers.ts';
 import { repairsFor, type Layout } from './repairs.ts';
 import { addressIn, sentinelFields } from './sentinels.ts';
 
@@ -22,11 +23,7 @@ export async function readReplication(
   members: readonly Member[],
 ): Promise<Replication> {
   if (target.kind === 'redlock') return { startHazards: new Map(), repairs: [] };
-  const open = members.map((one) => ({ ...one, connection: connectionTo(target, one.endpoint) }));
-  try {
-    const all = await Promise.all(
-      open.map(async (one) => ({ ...one, ...(await factsOf(one.connection)) })),
-    );
+  return withMembers(target, members, async (all) => {
     const layout = await layoutOf(target, all);
     return {
       startHazards: await startHazards(layout),
@@ -34,9 +31,7 @@ export async function readReplication(
       unlistedHazard: unlistedHazard(target, layout),
       repairs: await repairsFor(target, layout),
     };
-  } finally {
-    for (const { connection } of open) connection.close();
-  }
+  });
 }
 
 async function layoutOf(target: Target, all: readonly Server[]): Promise<Layout> {

@@ -4,11 +4,11 @@ import { TargetError } from '../../../base/domain/errors.ts';
 import { stringToText } from '../../../base/domain/text.ts';
 import type { LabPlan, LabDeployment, ServerPlan } from '../../../chaos/lab/plan.ts';
 import { untilTrue } from '../../../base/platform/until-true.ts';
+import { slotCount } from '../target.ts';
 import { request, dataDirectives, isLockedOut, labUrl, planRedisServer } from './server.ts';
 import { findRedis, redisProgram } from './program.ts';
 
 const primaries = 3;
-const slots = 16_384;
 /** Redis adds this offset to the client port to get the cluster bus port. */
 const busOffset = 10_000;
 const joinDeadlineMs = 20_000;
@@ -72,8 +72,8 @@ async function joinNodes(deployment: LabDeployment, ports: readonly number[]): P
 
 /** Divides the slots into equal consecutive ranges. */
 function slotsOf(primary: number): readonly string[] {
-  const from = Math.round((slots * primary) / primaries);
-  const to = Math.round((slots * (primary + 1)) / primaries);
+  const from = Math.round((slotCount * primary) / primaries);
+  const to = Math.round((slotCount * (primary + 1)) / primaries);
   return Array.from({ length: to - from }, (_, index) => String(from + index));
 }
 

@@ -51,6 +51,17 @@ describe('heal --context', () => {
     expect(stage.starts()).toEqual(starts);
   });
 
+  test('asks for the sentinels first, and restores the cluster once they are back', async () => {
+    const stage = stageOf('sentinel');
+    stage.cluster.sentinelsAnswer = false;
+    stage.kill('r1');
+    const { exitCode, lastLine } = await stage.heal();
+    expect([exitCode, stage.starts()]).toEqual([7, []]);
+    expect(lastLine).toMatch(/Start the sentinels.*SENTINEL FAILOVER/);
+    stage.cluster.sentinelsAnswer = true;
+    expect([(await stage.heal()).exitCode, stage.cluster.hasCanary()]).toEqual([0, true]);
+  });
+
   test('does not start a primary that an unlisted replica may follow', async () => {
     const stage = stageOf('moving');
     stage.kill('r1');
