@@ -5,7 +5,8 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { buildIndex, tableOf } from '../../src/locks/history/model/build-index.ts';
+import { buildIndex } from '../../src/locks/history/model/build-index.ts';
+import { withTimes } from '../../src/locks/history/model/timed-events.ts';
 import { drawPicture } from '../../src/scenario-run/timeline/picture.ts';
 import type { RunReport } from '../../src/chaos/model/run-report.ts';
 import { runDocument } from '../../src/scenario-run/reports/document.ts';
@@ -200,7 +201,7 @@ describe('the HTML report of a synthetic history', () => {
       .observe(6, 'lock-state', { owner, fence: 1n })
       .write(hostileText, [10, 15], 1n, 'refused', { invoke: { subject: hostileText } })
       .build();
-    const picture = drawPicture(buildIndex(tableOf(history)), []);
+    const picture = drawPicture(buildIndex(withTimes(history)), []);
     const url = write('hostile.html', writeHtml(runDocument(hostileReport, () => picture)));
     const { page, unwanted } = await openPage(browser, url);
     expect(await page.locator('body').innerText()).toContain('<script>alert(1)</script>');
@@ -216,7 +217,7 @@ describe('the HTML report of a synthetic history', () => {
       .observe(6, 'lock-state', { owner: 'A-owner', fence: 7n })
       .build();
     expect(history.events).toHaveLength(3);
-    const picture = drawPicture(buildIndex(tableOf(history)), []);
+    const picture = drawPicture(buildIndex(withTimes(history)), []);
     const html = writeHtml(runDocument(hostileReport, () => picture));
     const { page, unwanted } = await openPage(browser, write('short.html', html));
     const timeline = page.locator('.timeline').first();
@@ -240,7 +241,7 @@ describe('the HTML report of a synthetic history', () => {
         .op('renew', worker, [at + 10, at + 12], 'ok')
         .release(worker, [at + 20, at + 22]);
     }
-    const picture = drawPicture(buildIndex(tableOf(long.build())), []);
+    const picture = drawPicture(buildIndex(withTimes(long.build())), []);
     const report: RunReport = hostileReport;
     const { page, unwanted } = await openPage(
       browser,

@@ -7,8 +7,6 @@ import type { Evidence } from '../../base/domain/evidence.ts';
 import type { FencingToken } from './fence.ts';
 import type { InvariantSpec } from './invariant-spec.ts';
 
-// Omitted fields may be present as undefined: a table row has every field of its event kind.
-
 /**
  * ok: took effect between invoke and complete. fail: definitely had no effect. unknown: may take
  * effect once, at any later time.

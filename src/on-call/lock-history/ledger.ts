@@ -3,9 +3,7 @@
  * attempts that no caller recorded.
  */
 import { groupBy } from '../../base/domain/group-by.ts';
-import { fields } from '../../locks/history/model/event-fields.ts';
-import type { ObservationRow } from '../../locks/history/model/event-rows.ts';
-import type { ExactNumber } from '../../locks/history/model/event-table.ts';
+import type { TimedEvent } from '../../locks/history/model/timed-events.ts';
 import type {
   Attempt,
   Fate,
@@ -16,15 +14,15 @@ import type {
 
 export interface Ledger {
   /** The ledger row that each operation wrote. */
-  readonly rowOf: ReadonlyMap<Operation, ObservationRow>;
+  readonly rowOf: ReadonlyMap<Operation, TimedEvent<'observation'>>;
   /** Rows that no operation of the history explains. */
-  readonly alone: readonly ObservationRow[];
+  readonly alone: readonly TimedEvent<'observation'>[];
 }
 
 /** Each row belongs to one operation at most, and each operation has one row at most. */
 export function readLedger(lock: IndexedLock): Ledger {
-  const rowOf = new Map<Operation, ObservationRow>();
-  const alone: ObservationRow[] = [];
+  const rowOf = new Map<Operation, TimedEvent<'observation'>>();
+  const alone: TimedEvent<'observation'>[] = [];
   const open = new OpenAttempts(lock.attempts);
   for (const row of lock.observations) {
     // Completing an effect is not a second effect.
@@ -36,14 +34,14 @@ export function readLedger(lock: IndexedLock): Ledger {
   return { rowOf, alone };
 }
 
-type Mark = ExactNumber | string | undefined;
+type Mark = bigint | string | undefined;
 
 /** Keys for finding a row's attempt. The first one that the row has is used. */
 const marks: readonly {
-  readonly ofRow: (row: ObservationRow) => Mark;
+  readonly ofRow: (row: TimedEvent<'observation'>) => Mark;
   readonly ofAttempt: (attempt: Attempt) => Mark;
 }[] = [
-  { ofRow: (row) => row.exact(fields.fence), ofAttempt: ({ token }) => token },
+  { ofRow: (row) => row.fence, ofAttempt: ({ token }) => token },
   { ofRow: (row) => row.effectId, ofAttempt: ({ operation }) => operation.invoke.effectId },
   { ofRow: (row) => row.subject, ofAttempt: ({ operation }) => operation.invoke.subject },
   { ofRow: () => 'any', ofAttempt: () => undefined },
@@ -66,7 +64,7 @@ class OpenAttempts {
   }
 
   /** Removes and returns the first matching attempt. One without the key can match any row. */
-  take(row: ObservationRow): Attempt | undefined {
+  take(row: TimedEvent<'observation'>): Attempt | undefined {
     const at = marks.findIndex(({ ofRow }) => ofRow(row) !== undefined);
     const lists = this.#byMark[at];
     for (const mark of [marks[at]?.ofRow(row), undefined]) {
@@ -85,7 +83,7 @@ class OpenAttempts {
 /** Finds the grant that a row was written under, by its token or else by its owner. */
 export function grantFinder({
   grants,
-}: IndexedLock): (row: ObservationRow) => HistoryGrant | undefined {
+}: IndexedLock): (row: TimedEvent<'observation'>) => HistoryGrant | undefined {
   const byFence = groupBy(grants, ({ fence }) => fence);
   const byOwner = groupBy(grants, ({ owner }) => owner);
   const unfenced = groupBy(grants, ({ fence, owner }) => (fence === undefined ? owner : undefined));
@@ -104,10 +102,10 @@ export function fateIn({ rowOf }: Ledger, { operation, fate }: Attempt): Fate {
   return row.accepted === false ? 'refused' : 'counted';
 }
 
-function explains({ operation: { invoke }, ownerId, fate }: Attempt, row: ObservationRow): boolean {
+function explains({ operation: { invoke }, owner, fate }: Attempt, row: TimedEvent<'observation'>): boolean {
   const counted = row.accepted !== false;
   return (
-    (ownerId === 0 || [0, ownerId].includes(row.id(fields.owner))) &&
+    isSame(owner, row.owner) &&
     isSame(invoke.effectId, row.effectId) &&
     isSame(invoke.subject, row.subject) &&
     (fate === 'maybe' || counted === (fate === 'counted'))

@@ -4,11 +4,11 @@
  */
 import { groupBy } from '../../base/domain/group-by.ts';
 import { isBusiness } from '../../locks/history/model/attempts.ts';
-import type { ObservationRow } from '../../locks/history/model/event-rows.ts';
+import type { TimedEvent } from '../../locks/history/model/timed-events.ts';
 import type {
   Attempt,
   HistoryGrant,
-  HistoryFacts,
+  HistoryIndex,
   IndexedLock,
   Operation,
 } from '../../locks/history/model/history.ts';
@@ -49,12 +49,12 @@ export const maxOverlaps = 1000;
  */
 export function tellLock(
   lock: IndexedLock,
-  facts: Pick<HistoryFacts, 'endNs' | 'timeOf'>,
+  facts: Pick<HistoryIndex, 'endNs'>,
   seen: readonly LockTimelineEntry[] = [],
 ): LockTimeline {
   const ledger = readLedger(lock);
-  const timeOf = (row: ObservationRow): number | undefined =>
-    row.clock === undefined ? facts.timeOf(row) : undefined;
+  const timeOf = (row: TimedEvent<'observation'>): number | undefined =>
+    row.clock === undefined ? row.timeNs : undefined;
   const grantOf = grantFinder(lock);
   const alone = ledger.alone.map((row) => ({ row, atNs: timeOf(row), grant: grantOf(row) }));
   const overlaps = overlapsOf(lock, { endNs: facts.endNs, ledger, alone });
@@ -67,7 +67,7 @@ export function tellLock(
       fact.fact === 'removal' || fact.fact === 'expiry'
         ? [
             entry(
-              facts.timeOf(fact),
+              fact.timeNs,
               `record of ${fact.owner ?? '?'} ended: ${fact.cause ?? fact.fact} (${fact.witness})`,
             ),
           ]
@@ -127,7 +127,7 @@ function workEntry(operation: Operation, { rowOf }: Ledger): readonly LockTimeli
 
 /** An attempt that only the resource recorded. */
 interface LoneRow {
-  readonly row: ObservationRow;
+  readonly row: TimedEvent<'observation'>;
   readonly atNs: number | undefined;
   readonly grant: HistoryGrant | undefined;
 }
@@ -138,7 +138,7 @@ function rowEntry({ row, atNs, grant }: LoneRow): LockTimelineEntry {
   return entry(atNs, `${step} ${decisionWords(row)} (${row.witness})`, row.accepted === false);
 }
 
-function decisionWords({ accepted, cause }: ObservationRow): string {
+function decisionWords({ accepted, cause }: TimedEvent<'observation'>): string {
   const reason = cause === undefined ? '' : ` ${cause}`;
   return `${accepted === false ? 'REFUSED' : 'accepted'}${reason}`;
 }

@@ -3,11 +3,10 @@
  * assumption is inconclusive.
  */
 import type { CheckResult } from '../../chaos/model/verdict.ts';
-import { fields } from '../../locks/history/model/event-fields.ts';
-import type { EventTable } from '../../locks/history/model/event-table.ts';
+import { coveredNs, type TimedEvent } from '../../locks/history/model/timed-events.ts';
 import type {
   HistoryGrant,
-  HistoryFacts,
+  HistoryIndex,
   IndexedLock,
   Operation,
 } from '../../locks/history/model/history.ts';
@@ -35,12 +34,12 @@ const longestNs = 2 ** 53;
 
 /** Checks the assumptions one lock at a time. */
 export class AssumptionsCheck {
-  readonly #facts: HistoryFacts;
+  readonly #facts: HistoryIndex;
   readonly #brokenLocks = new Map<string, string>();
   readonly #unorderedLocks = new Map<string, string>();
   #notRetired: Break | undefined;
 
-  constructor(facts: HistoryFacts) {
+  constructor(facts: HistoryIndex) {
     this.#facts = facts;
   }
 
@@ -63,8 +62,8 @@ export class AssumptionsCheck {
 
   /** The result is `held` or `inconclusive`. */
   conclude(): Assumptions {
-    const { table, pairingProblem: pairing } = this.#facts;
-    const broken = brokenSequence(table) ?? tooLong(table);
+    const { events, pairingProblem: pairing } = this.#facts;
+    const broken = brokenSequence(events) ?? tooLong(events);
     const first = [...this.#brokenLocks.values(), ...this.#unorderedLocks.values()][0];
     const note = broken ?? pairing ?? first ?? this.#notRetired?.reason;
     return {
@@ -72,7 +71,7 @@ export class AssumptionsCheck {
         invariant: assumptionsName,
         verdict: note === undefined ? 'held' : 'inconclusive',
         witness: [],
-        exercised: table.length,
+        exercised: events.length,
         note: note ?? 'the history is well-formed: every result matches exactly one request',
       },
       broken: broken ?? pairing,
@@ -83,27 +82,25 @@ export class AssumptionsCheck {
 }
 
 /** A gap in the sequence means that events are missing (a truncated or edited history). */
-function brokenSequence(table: EventTable): string | undefined {
-  for (let row = 0; row < table.length; row += 1) {
-    const seq = table.seq(row);
-    if (seq !== row) return `events are missing or out of order: event ${row} has seq ${seq}`;
-  }
-  return undefined;
+function brokenSequence(events: readonly TimedEvent[]): string | undefined {
+  const at = events.findIndex(({ seq }, position) => seq !== position);
+  const misplaced = events[at];
+  return misplaced && `events are missing or out of order: event ${at} has seq ${misplaced.seq}`;
 }
 
-function tooLong({ lastNs }: EventTable): string | undefined {
-  return [...lastNs.values()].some((atNs) => atNs >= longestNs)
+function tooLong(events: readonly TimedEvent[]): string | undefined {
+  return coveredNs(events) >= longestNs
     ? 'the history spans more than 104 days: split it'
     : undefined;
 }
 
 /** A worker may run one operation and one renewal at a time. */
 function brokenConcurrency(operations: readonly Operation[]): string | undefined {
-  const last = new Map<number, Operation>();
-  const lastRenewal = new Map<number, Operation>();
+  const last = new Map<string, Operation>();
+  const lastRenewal = new Map<string, Operation>();
   for (const operation of operations) {
     const { invoke } = operation;
-    const worker = invoke.id(fields.worker);
+    const { worker } = invoke;
     const lane = invoke.action === 'renew' ? lastRenewal : last;
     const before = lane.get(worker);
     // A completion frees the worker, even if its outcome is unknown.
@@ -117,12 +114,12 @@ function brokenConcurrency(operations: readonly Operation[]): string | undefined
 
 /** An operation that begins during its worker's successful acquire may belong to either grant. */
 function ambiguousGrant(operations: readonly Operation[]): string | undefined {
-  const acquiring = new Map<number, readonly Operation[]>();
+  const acquiring = new Map<string, readonly Operation[]>();
   for (const operation of operations) {
     const { invoke, outcome } = operation;
     const acquires = invoke.action === 'acquire';
     if (invoke.action === 'renew' || (acquires && outcome !== 'ok')) continue;
-    const worker = invoke.id(fields.worker);
+    const { worker } = invoke;
     const open = (acquiring.get(worker) ?? []).filter((one) => invoke.seq < lastSeq(one));
     const rival = open.find((one) => !haveDifferentOwners(one, operation));
     if (rival !== undefined) {
@@ -134,8 +131,8 @@ function ambiguousGrant(operations: readonly Operation[]): string | undefined {
 }
 
 function haveDifferentOwners(a: Operation, b: Operation): boolean {
-  const [left, right] = [a.invoke.id(fields.owner), b.invoke.id(fields.owner)];
-  return left !== 0 && right !== 0 && left !== right;
+  const [left, right] = [a.invoke.owner, b.invoke.owner];
+  return left !== undefined && right !== undefined && left !== right;
 }
 
 function brokenClocks(clocks: ReadonlySet<string>): string | undefined {

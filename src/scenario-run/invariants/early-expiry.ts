@@ -32,7 +32,7 @@ function judge(lock: IndexedLock, history: HistoryIndex): Findings {
   let violation: Findings['violation'];
   for (const seen of lock.observations) {
     const grant = byOwner.get(seen.owner);
-    const atNs = history.timeOf(seen);
+    const atNs = seen.timeNs;
     if (grant === undefined || atNs < grant.grantedNs) continue;
     if (seen.fact === 'lock-state' && atNs > grant.grantedNs + (grant.leaseMs ?? Infinity) * 1e6)
       extended.add(grant);

@@ -2,8 +2,7 @@
  * At-most-once invariants for idempotency keys, order closing and stock release. The resource's
  * ledger decides. Two accepted replies can prove a violation, but replies never prove a pass.
  */
-import { fields } from '../../locks/history/model/event-fields.ts';
-import type { InvokeRow, ObservationRow } from '../../locks/history/model/event-rows.ts';
+import type { TimedEvent } from '../../locks/history/model/timed-events.ts';
 import { arrived, ledgerReads, rowCounts } from '../../locks/history/model/attempts.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
@@ -13,25 +12,25 @@ import { lastSeq } from '../../locks/history/model/witness.ts';
 /** The field that identifies a counted item, and an optional business step to filter by. */
 interface Counted {
   readonly noun: string;
-  readonly field: number;
+  readonly field: 'effectId' | 'subject';
   readonly business?: string;
 }
 
 export const effectAtMostOnce = onceChecker(
   'effect-at-most-once',
   'each effect ID is applied at most once',
-  { noun: 'effect', field: fields.effectId },
+  { noun: 'effect', field: 'effectId' },
 );
 
 export const orderClosedOnce = onceChecker('order-closed-once', 'no order is closed twice', {
   noun: 'order',
-  field: fields.subject,
+  field: 'subject',
   business: 'close-order',
 });
 
 export const stockReleasedOnce = onceChecker('stock-released-once', 'no stock is released twice', {
   noun: 'item',
-  field: fields.subject,
+  field: 'subject',
   business: 'release-stock',
 });
 
@@ -43,10 +42,9 @@ type Subject = Attempt | Mentions;
 
 /** `reads` are the complete readings of its lock's ledgers. */
 interface Mentions {
-  readonly name: string;
   readonly attempts: Attempt[];
-  readonly rows: ObservationRow[];
-  readonly reads: readonly ObservationRow[];
+  readonly rows: TimedEvent<'observation'>[];
+  readonly reads: readonly TimedEvent<'observation'>[];
 }
 
 function onceChecker(name: string, title: string, counted: Counted): Checker {
@@ -64,9 +62,8 @@ function judgeOnce(lock: IndexedLock, what: Counted): Findings {
   let exercised = 0;
   let violation: Findings['violation'];
   let doubt: string | undefined;
-  for (const subject of subjects.values()) {
+  for (const [key, subject] of subjects) {
     if (!('attempts' in subject)) continue;
-    const key = subject.name;
     const tries = subject.attempts.filter(arrived).length;
     exercised += Math.max(0, tries - 1);
     const twice = countedTwice(subject);
@@ -92,33 +89,28 @@ function judgeOnce(lock: IndexedLock, what: Counted): Findings {
   };
 }
 
-function collect(lock: IndexedLock, { field, business }: Counted): ReadonlyMap<number, Subject> {
-  const subjects = new Map<number, Subject>();
+function collect(lock: IndexedLock, { field, business }: Counted): ReadonlyMap<string, Subject> {
+  const subjects = new Map<string, Subject>();
   const reads = ledgerReads(lock);
-  const keyOf = (row: InvokeRow | ObservationRow): number =>
-    business === undefined || row.business === business ? row.id(field) : 0;
-  const at = (key: number, row: InvokeRow | ObservationRow): Mentions => {
+  const keyOf = (row: TimedEvent<'invoke' | 'observation'>): string | undefined =>
+    business === undefined || row.business === business ? row[field] : undefined;
+  const at = (key: string): Mentions => {
     const seen = subjects.get(key);
     if (seen !== undefined && 'attempts' in seen) return seen;
-    const mentions = {
-      name: row.name(field),
-      attempts: seen === undefined ? [] : [seen],
-      rows: [],
-      reads,
-    };
+    const mentions = { attempts: seen === undefined ? [] : [seen], rows: [], reads };
     subjects.set(key, mentions);
     return mentions;
   };
   for (const attempt of lock.attempts) {
     const { invoke } = attempt.operation;
     const key = keyOf(invoke);
-    if (key === 0) continue;
+    if (key === undefined) continue;
     if (attempt.fate !== 'maybe' && !subjects.has(key)) subjects.set(key, attempt);
-    else at(key, invoke).attempts.push(attempt);
+    else at(key).attempts.push(attempt);
   }
   for (const fact of lock.observations) {
-    const key = fact.fact === 'effect-row' && rowCounts(fact) ? keyOf(fact) : 0;
-    if (key !== 0) at(key, fact).rows.push(fact);
+    const key = fact.fact === 'effect-row' && rowCounts(fact) ? keyOf(fact) : undefined;
+    if (key !== undefined) at(key).rows.push(fact);
   }
   return subjects;
 }
@@ -137,9 +129,9 @@ function countedTwice(subject: Mentions): readonly number[] | undefined {
  * Deduplicates rows across ledger readings by `order`. Rows without an order are distinct only
  * within one reading, which ends at `read-to-end`.
  */
-function distinctRows({ rows, reads }: Mentions): readonly ObservationRow[] {
-  const ordered = new Map<bigint, ObservationRow>();
-  const byReading = new Map<number | undefined, ObservationRow[]>();
+function distinctRows({ rows, reads }: Mentions): readonly TimedEvent<'observation'>[] {
+  const ordered = new Map<bigint, TimedEvent<'observation'>>();
+  const byReading = new Map<number | undefined, TimedEvent<'observation'>[]>();
   for (const row of rows) {
     if (row.order !== undefined) {
       if (!ordered.has(row.order)) ordered.set(row.order, row);

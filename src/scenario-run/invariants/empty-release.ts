@@ -2,7 +2,7 @@
  * A release that matches nothing shows that the worker had lost the lock. Each one is reported with
  * its cause. The worker must not treat it as a failure of the work and repeat that work.
  */
-import type { ObservationRow } from '../../locks/history/model/event-rows.ts';
+import type { TimedEvent } from '../../locks/history/model/timed-events.ts';
 import { tellsLoss } from '../../locks/history/model/build-grants.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
@@ -41,8 +41,8 @@ function judge(history: HistoryIndex, lock: IndexedLock): Findings {
 }
 
 /** Returns the service's observation of how each owner's hold ended. */
-function endsByOwner({ observations }: IndexedLock): ReadonlyMap<string, ObservationRow> {
-  const ends = new Map<string, ObservationRow>();
+function endsByOwner({ observations }: IndexedLock): ReadonlyMap<string, TimedEvent<'observation'>> {
+  const ends = new Map<string, TimedEvent<'observation'>>();
   for (const row of observations) {
     const { fact, owner } = row;
     if (owner === undefined || (fact !== 'expiry' && fact !== 'removal')) continue;
@@ -85,7 +85,7 @@ function causeOf(
   history: HistoryIndex,
   lock: IndexedLock,
   release: Operation,
-  ends: ReadonlyMap<string, ObservationRow>,
+  ends: ReadonlyMap<string, TimedEvent<'observation'>>,
 ): string {
   const { grant, invoke } = release;
   if (grant === undefined) return 'wrong owner';
@@ -107,15 +107,15 @@ const removals: Readonly<Record<string, string>> = {
 
 function endedBy(
   history: HistoryIndex,
-  end: ObservationRow | undefined,
+  end: TimedEvent<'observation'> | undefined,
   grant: HistoryGrant,
 ): string | undefined {
   const fault = history.faults.find(
     (one) =>
       one.phase === 'begin' &&
       Object.hasOwn(removals, one.fault) &&
-      history.timeOf(one) >= grant.startNs &&
-      (end === undefined || history.timeOf(one) <= history.timeOf(end)),
+      one.timeNs >= grant.startNs &&
+      (end === undefined || one.timeNs <= end.timeNs),
   );
   if (end?.cause === 'expired') return 'expired';
   if (fault !== undefined) return removals[fault.fault];

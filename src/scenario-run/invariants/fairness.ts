@@ -63,7 +63,7 @@ function waitsOf(history: HistoryIndex, lock: IndexedLock, graceNs: number): rea
     const { outcome, startNs, complete } = operation;
     const waited = outcome !== 'fail' || isBusy(operation);
     if (!waited) return [];
-    const untilNs = complete === undefined ? history.endNs : history.timeOf(complete);
+    const untilNs = complete === undefined ? history.endNs : complete.timeNs;
     const queuedNs = startNs + graceNs;
     return untilNs > queuedNs ? [{ operation, queuedNs, untilNs }] : [];
   });
@@ -110,7 +110,7 @@ function disturbance(history: HistoryIndex, { operation, untilNs }: Wait): strin
     (one) =>
       one.phase === 'begin' &&
       (one.target === undefined || one.target === worker || one.target === process) &&
-      history.timeOf(one) < untilNs,
+      one.timeNs < untilNs,
   );
   if (fault !== undefined) return `the fault ${fault.fault} may have delayed its request`;
   return operation.outcome === 'unknown' ? 'its request may never have arrived' : undefined;

@@ -3,14 +3,12 @@
  * in the service's own order if it reports one. A renewal keeps its token.
  */
 import type { ClockSkew } from '../../locks/history/model/clock-skew.ts';
-import { fields } from '../../locks/history/model/event-fields.ts';
-import type { ObservationRow } from '../../locks/history/model/event-rows.ts';
+import type { TimedEvent } from '../../locks/history/model/timed-events.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
-import type { ExactNumber } from '../../locks/history/model/event-table.ts';
 import type { HistoryGrant, IndexedLock } from '../../locks/history/model/history.ts';
 import { findOverlap, holdOf } from '../../locks/history/model/holds.ts';
-import { compare } from './ranked-order.ts';
+import { compare, type Rank } from './ranked-order.ts';
 import { grantName, lastSeq } from '../../locks/history/model/witness.ts';
 
 type Violation = NonNullable<Findings['violation']>;
@@ -25,7 +23,7 @@ export const fenceStrictlyGrows: Checker = {
 function judge(lock: IndexedLock, skew: ClockSkew): Findings {
   // Shared holds are unordered, so only exclusive ones are compared.
   const exclusive = lock.grants.filter(({ sharing }) => sharing === undefined);
-  const fenced = exclusive.filter(({ token }) => token !== undefined);
+  const fenced = exclusive.filter(({ fence }) => fence !== undefined);
   const observed = lock.observations.filter(
     (fact) => fact.fact === 'grant' && fact.fence !== undefined && !lock.shared,
   );
@@ -48,7 +46,7 @@ function judge(lock: IndexedLock, skew: ClockSkew): Findings {
 
 /** Fast path: tokens that increase in reply order pass every check in `againstOrder`. */
 function rise(grants: readonly HistoryGrant[]): boolean {
-  let last: ExactNumber = -Infinity;
+  let last: Rank = -Infinity;
   for (const grant of grants) {
     if (token(grant) <= last) return false;
     last = token(grant);
@@ -69,7 +67,7 @@ function againstOrder(grants: readonly HistoryGrant[], skew: ClockSkew): Violati
 
 /** Finds two grants with one token, whose holders the resource cannot distinguish. */
 function duplicate(grants: readonly HistoryGrant[]): Violation | undefined {
-  const byFence = new Map<ExactNumber, HistoryGrant>();
+  const byFence = new Map<Rank, HistoryGrant>();
   for (const grant of grants) {
     const twin = byFence.get(token(grant));
     if (twin !== undefined) return against(twin, grant);
@@ -114,7 +112,7 @@ function alongHolds(grants: readonly HistoryGrant[], marginNs: number): Violatio
   return undefined;
 }
 
-function againstServiceOrder(observed: readonly ObservationRow[]): Violation | undefined {
+function againstServiceOrder(observed: readonly TimedEvent<'observation'>[]): Violation | undefined {
   const ordered = observed
     .flatMap(({ order, fence, epoch, owner, seq }) =>
       order === undefined || fence === undefined ? [] : [{ order, fence, epoch, owner, seq }],
@@ -139,7 +137,7 @@ function againstServiceOrder(observed: readonly ObservationRow[]): Violation | u
 function changedByRenewal(grants: readonly HistoryGrant[]): Violation | undefined {
   for (const grant of grants) {
     const changed = grant.renewals.find(
-      ({ complete }) => ![undefined, grant.token].includes(complete?.exact(fields.fence)),
+      ({ complete }) => ![undefined, grant.fence].includes(complete?.fence),
     );
     if (changed === undefined) continue;
     return {
@@ -157,6 +155,6 @@ function against(before: HistoryGrant, after: HistoryGrant): Violation {
   };
 }
 
-function token(grant: HistoryGrant | undefined): ExactNumber {
-  return grant?.token ?? -1;
+function token(grant: HistoryGrant | undefined): Rank {
+  return grant?.fence ?? -1;
 }

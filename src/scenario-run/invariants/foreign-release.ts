@@ -6,7 +6,7 @@
  */
 import type { ClockSkew } from '../../locks/history/model/clock-skew.ts';
 import { traitsOf } from '../../chaos/fault-table/table.ts';
-import type { ObservationRow } from '../../locks/history/model/event-rows.ts';
+import type { TimedEvent } from '../../locks/history/model/timed-events.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
 import type {
@@ -170,11 +170,11 @@ interface Sightings {
   readonly loss: Loss | undefined;
   /** When its record was last seen; -Infinity if never. */
   readonly lastSeenNs: number;
-  readonly expiry: ObservationRow | undefined;
+  readonly expiry: TimedEvent<'observation'> | undefined;
 }
 
 interface Fact {
-  readonly fact: ObservationRow;
+  readonly fact: TimedEvent<'observation'>;
   readonly atNs: number;
 }
 
@@ -188,7 +188,7 @@ class SightingsReader {
   constructor(history: HistoryIndex, lock: IndexedLock) {
     this.#lock = lock;
     this.#facts = lock.observations
-      .map((fact) => ({ fact, atNs: history.timeOf(fact) }))
+      .map((fact) => ({ fact, atNs: fact.timeNs }))
       .sort((a, b) => a.atNs - b.atNs);
     this.#early = this.#facts.filter(({ fact }) => fact.cause === 'removed-early');
   }
@@ -257,7 +257,7 @@ function recordEndNs(victim: HistoryGrant): number {
 
 /** Detects a reported removal, or a record missing from an observer's second or later poll. */
 function lossShownBy(
-  fact: ObservationRow,
+  fact: TimedEvent<'observation'>,
   victim: HistoryGrant,
   lookedBefore: ReadonlySet<string>,
 ): string | undefined {
@@ -329,7 +329,7 @@ function explanation(
     (one) =>
       one.phase === 'begin' &&
       traitsOf(one.fault).mayEndLock &&
-      history.timeOf(one) <= loss.atNs &&
+      one.timeNs <= loss.atNs &&
       (endOf(history, one.faultId) ?? Infinity) >= victim.grantedNs,
   );
   return fault && `the fault ${fault.fault}`;
@@ -337,5 +337,5 @@ function explanation(
 
 function endOf(history: HistoryIndex, faultId: string): number | undefined {
   const end = history.faults.find((one) => one.phase === 'end' && one.faultId === faultId);
-  return end && history.timeOf(end);
+  return end && end.timeNs;
 }

@@ -113,7 +113,7 @@ function prolonged(history: HistoryIndex, lock: IndexedLock): Violation | undefi
   for (const observation of lock.observations) {
     const { fact, owner, ttlMs, seq } = observation;
     if (fact !== 'lock-state' || owner === undefined || ttlMs === undefined) continue;
-    const now = { atNs: history.timeOf(observation), ttlMs, seq };
+    const now = { atNs: observation.timeNs, ttlMs, seq };
     const before = last.get(owner);
     last.set(owner, now);
     if (before === undefined || now.ttlMs <= before.ttlMs) continue;

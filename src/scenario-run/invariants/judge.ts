@@ -8,11 +8,12 @@ import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
 import type { CheckResult } from '../../chaos/model/verdict.ts';
 import { AssumptionsCheck, type Assumptions } from './assumptions.ts';
 import type { IndexOptions } from '../../locks/history/model/build-grants.ts';
-import { openIndex, tableOf, type TableHistory } from '../../locks/history/model/build-index.ts';
+import { buildIndex } from '../../locks/history/model/build-index.ts';
+import { withTimes, type TimedHistory } from '../../locks/history/model/timed-events.ts';
 import { ClockSkew } from '../../locks/history/model/clock-skew.ts';
 import type { Checker } from './checker.ts';
 import { invariantName } from './conclude.ts';
-import type { HistoryFacts, HistoryIndex, IndexedLock } from '../../locks/history/model/history.ts';
+import type { HistoryIndex, IndexedLock } from '../../locks/history/model/history.ts';
 import { findChecker } from './registry.ts';
 
 export interface JudgeOptions extends IndexOptions {
@@ -20,13 +21,13 @@ export interface JudgeOptions extends IndexOptions {
   readonly maxSkewNs?: number;
 }
 
-/** `judgeTable` for a history that was not read from a file. */
+/** `judgeTimed` for a history that was not read from a file. */
 export function judge(
   history: History,
   invariants: readonly InvariantSpec[],
   options: JudgeOptions = {},
 ): readonly CheckResult[] {
-  return judgeTable(tableOf(history), invariants, options);
+  return judgeTimed(withTimes(history), invariants, options);
 }
 
 /**
@@ -34,19 +35,19 @@ export function judge(
  * history makes it throw: a failed checker or a broken assumption is inconclusive. So is an unknown
  * invariant name, which the caller should reject first (see `parseInvariant`).
  */
-export function judgeTable(
-  history: TableHistory,
+export function judgeTimed(
+  history: TimedHistory,
   invariants: readonly InvariantSpec[],
   options: JudgeOptions = {},
 ): readonly CheckResult[] {
-  const { facts, visitLocks } = openIndex(history, options);
+  const facts = buildIndex(history, options);
   const assumptions = new AssumptionsCheck(facts);
   const judges = invariants.map((spec) => new InvariantJudge(facts, spec));
-  visitLocks((lock) => {
+  for (const lock of facts.locks.values()) {
     assumptions.add(lock);
     const skewNs = lock.clocks.size > 1 ? Infinity : (options.maxSkewNs ?? 0);
     for (const one of judges) one.add(lock, skewNs);
-  });
+  }
   const concluded = assumptions.conclude();
   const results = judges.flatMap((one) => one.conclude());
   return [concluded.result, ...results.map((result) => distrust(result, concluded))];
@@ -54,12 +55,12 @@ export function judgeTable(
 
 /** Checks one invariant, one lock at a time. */
 class InvariantJudge {
-  readonly #facts: HistoryFacts;
+  readonly #facts: HistoryIndex;
   readonly #spec: InvariantSpec;
   readonly #results: CheckResult[] = [];
   #failure: string | undefined;
 
-  constructor(facts: HistoryFacts, spec: InvariantSpec) {
+  constructor(facts: HistoryIndex, spec: InvariantSpec) {
     this.#facts = facts;
     this.#spec = spec;
   }
@@ -102,7 +103,7 @@ class InvariantJudge {
     history: HistoryIndex,
     skewNs: number,
   ): CheckResult {
-    const skew = new ClockSkew(history.table, skewNs);
+    const skew = new ClockSkew(history.events, skewNs);
     const results =
       checker.allowsForSkew === true ? checker.check({ ...history, skew }, this.#spec) : [];
     const certain = results.find(({ verdict }) => verdict === 'violated');

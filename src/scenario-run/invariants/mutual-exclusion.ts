@@ -10,7 +10,6 @@ import { UsageError } from '../../base/domain/errors.ts';
 import { arrived } from '../../locks/history/model/attempts.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
-import type { ExactNumber } from '../../locks/history/model/event-table.ts';
 import type {
   Attempt,
   HistoryGrant,
@@ -40,7 +39,7 @@ import {
   findPossibleInversion,
   sentOutOfOrder,
   type Inversion,
-} from './ranked-order.ts';
+, type Rank } from './ranked-order.ts';
 import { grantName } from '../../locks/history/model/witness.ts';
 
 type Judge = (lock: IndexedLock, history: HistoryIndex) => Findings;
@@ -170,9 +169,8 @@ function contested(lock: IndexedLock): number {
   return handovers + (previous === undefined ? 0 : lock.acquires.filter(isBusy).length);
 }
 
-/** Returns the owner's ID, or the worker's if there is no owner. */
-function contender({ ownerId, workerId }: HistoryGrant): number {
-  return ownerId === 0 ? workerId : ownerId;
+function contender({ owner, worker }: HistoryGrant): string {
+  return owner ?? worker;
 }
 
 function overlapOf(
@@ -196,7 +194,7 @@ function instant(ns: number): string {
  * inconclusive, never a violation.
  */
 function sightedOverlap(lock: IndexedLock, history: HistoryIndex): string | undefined {
-  const seen = sightings(history, lock);
+  const seen = sightings(lock);
   if (seen.length === 0) return undefined;
   // A token from the resource's database is not in the lock's record.
   const storesTokens = lock.observations.some(
@@ -218,7 +216,7 @@ function judgeEffect(lock: IndexedLock, { skew }: HistoryIndex): Findings {
   // Rank by token, or by grant order if tokens are missing or have gone back.
   const fenced =
     attempts.every(({ token }) => token !== undefined) && !hasLostCounter(attempts, skew);
-  const rankOf = ({ token, operation }: Attempt): ExactNumber =>
+  const rankOf = ({ token, operation }: Attempt): Rank =>
     (fenced ? token : operation.grant?.index) ?? -1;
   const ranked = fenced ? attempts : attempts.filter(({ operation }) => operation.grant);
   const counted = ranked.filter(({ fate }) => fate === 'counted');
@@ -254,10 +252,10 @@ function hasLostCounter(attempts: readonly Attempt[], skew: ClockSkew): boolean 
   return [...grants]
     .sort((a, b) => a.index - b.index)
     .some((grant, at, sorted) => {
-      const { token = Infinity } = grant;
+      const { fence = Infinity } = grant;
       const previous = sorted[at - 1];
       return (
-        previous?.token !== undefined && precedes(previous, grant, skew) && token <= previous.token
+        previous?.fence !== undefined && precedes(previous, grant, skew) && fence <= previous.fence
       );
     });
 }

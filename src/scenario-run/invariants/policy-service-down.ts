@@ -77,8 +77,8 @@ function outagesOf(history: HistoryIndex): readonly Outage[] {
     return [
       {
         worker: begin.fault === 'cut' ? begin.target : undefined,
-        fromNs: history.timeOf(begin),
-        toNs: end === undefined ? history.endNs : history.timeOf(end),
+        fromNs: begin.timeNs,
+        toNs: end === undefined ? history.endNs : end.timeNs,
       },
     ];
   });

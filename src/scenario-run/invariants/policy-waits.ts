@@ -35,7 +35,7 @@ function triesOf(history: HistoryIndex, lock: IndexedLock): readonly Try[] {
   const holds = lock.exclusiveHolds();
   return lock.acquires.flatMap((operation) => {
     const { complete, invoke, startNs: fromNs } = operation;
-    const toNs = complete === undefined ? history.endNs : history.timeOf(complete);
+    const toNs = complete === undefined ? history.endNs : complete.timeNs;
     const tookNs = toNs - fromNs;
     const holder = holds.firstMeeting(fromNs, toNs, ({ worker }) => worker !== invoke.worker);
     const heldUp = holder !== undefined && tookNs > promptNs;

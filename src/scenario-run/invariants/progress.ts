@@ -25,7 +25,7 @@ function judge(history: HistoryIndex, lock: IndexedLock, spec: InvariantSpec): F
   const unproven = unhealed(history);
   if (unproven !== undefined) return { ...idle, doubt: unproven };
   const healed = history.faults.reduce((last, fault) => (fault.seq > last.seq ? fault : last));
-  const startNs = history.timeOf(healed);
+  const startNs = healed.timeNs;
   const boundNs = spanNs(spec.within ?? defaultSpan, longestLease(lock));
   if (boundNs === undefined)
     return {

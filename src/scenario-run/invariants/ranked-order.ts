@@ -3,11 +3,11 @@
  * grant). One sort and one sweep find a pair that definitely took effect out of order.
  */
 import type { ClockSkew } from '../../locks/history/model/clock-skew.ts';
-import type { ExactNumber } from '../../locks/history/model/event-table.ts';
 import type { Attempt } from '../../locks/history/model/history.ts';
 
-/** Returns the token, attempt number or grant index. Smaller is older. */
-export type RankOf = (attempt: Attempt) => ExactNumber;
+/** A token, an attempt number or a grant index. Smaller is older. */
+export type Rank = number | bigint;
+export type RankOf = (attempt: Attempt) => Rank;
 
 export interface Inversion {
   /** The newer write, accepted first. */
@@ -78,8 +78,8 @@ const possibly: Effect = {
  * rules out inversions by time and by version.
  */
 function rises(attempts: readonly Attempt[], rankOf: RankOf): boolean {
-  let rank: ExactNumber = -Infinity;
-  let version: ExactNumber = -Infinity;
+  let rank: Rank = -Infinity;
+  let version: Rank = -Infinity;
   let startNs = -Infinity;
   for (const attempt of attempts) {
     const next = rankOf(attempt);
@@ -103,7 +103,7 @@ function byTime(
   const sorted = [...attempts].sort((a, b) => compare(rankOf(a), rankOf(b)));
   let latest: Attempt | undefined; // pending longest, of all smaller ranks
   let same: Attempt | undefined; // and of this rank
-  let rank: ExactNumber | undefined;
+  let rank: Rank | undefined;
   for (const attempt of sorted) {
     if (rankOf(attempt) !== rank) {
       if (same !== undefined && (latest === undefined || pendingNs(same) > pendingNs(latest))) {
@@ -124,7 +124,7 @@ function byTime(
 function byVersion(attempts: readonly Attempt[], rankOf: RankOf): Inversion | undefined {
   const versioned = attempts.filter(({ version }) => version !== undefined);
   versioned.sort((a, b) => compare(a.version ?? 0, b.version ?? 0));
-  const highest = new Map<number, Attempt>();
+  const highest = new Map<string, Attempt>();
   for (const attempt of versioned) {
     const top = highest.get(attempt.row);
     if (top !== undefined && rankOf(attempt) < rankOf(top)) return { newer: top, older: attempt };
@@ -134,6 +134,6 @@ function byVersion(attempts: readonly Attempt[], rankOf: RankOf): Inversion | un
 }
 
 /** For `sort`: bigints cannot be subtracted into a number safely. */
-export function compare(a: ExactNumber, b: ExactNumber): number {
+export function compare(a: Rank, b: Rank): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }

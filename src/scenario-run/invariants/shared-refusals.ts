@@ -5,7 +5,6 @@
  */
 import { grantSharing } from '../../locks/history/model/build-grants.ts';
 import { count, type Findings } from './conclude.ts';
-import { fields } from '../../locks/history/model/event-fields.ts';
 import type { IndexedLock, Operation } from '../../locks/history/model/history.ts';
 import { IntervalList } from '../../locks/history/model/interval-list.ts';
 import {
@@ -125,10 +124,10 @@ function staysOf(lock: IndexedLock): readonly Stay[] {
     },
   }));
   // These acquires already became grants through a later confirm.
-  const confirmed = new Set(lock.grants.map(({ ownerId, startNs }) => `${ownerId} ${startNs}`));
+  const confirmed = new Set(lock.grants.map(({ owner, startNs }) => `${owner} ${startNs}`));
   const lost = lock.acquires.filter(
     ({ outcome, invoke, startNs }) =>
-      outcome === 'unknown' && !confirmed.has(`${invoke.id(fields.owner)} ${startNs}`),
+      outcome === 'unknown' && !confirmed.has(`${invoke.owner} ${startNs}`),
   );
   return [
     ...known,

@@ -5,10 +5,8 @@
 import type { ClockSkew } from '../../locks/history/model/clock-skew.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
-import { fields } from '../../locks/history/model/event-fields.ts';
-import type { ExactNumber } from '../../locks/history/model/event-table.ts';
 import type { Attempt, IndexedLock } from '../../locks/history/model/history.ts';
-import { compare, findInversion, findPossibleInversion, sentOutOfOrder } from './ranked-order.ts';
+import { compare, findInversion, findPossibleInversion, sentOutOfOrder, type Rank } from './ranked-order.ts';
 
 export const noStaleWriteAccepted: Checker = {
   name: 'no-stale-write-accepted',
@@ -57,8 +55,8 @@ function isSuspect(written: Attempt | readonly Attempt[]): boolean {
 }
 
 /** Groups the writes that have a token by row. */
-function rowsOf(attempts: readonly Attempt[]): ReadonlyMap<number, Attempt | Attempt[]> {
-  const rows = new Map<number, Attempt | Attempt[]>();
+function rowsOf(attempts: readonly Attempt[]): ReadonlyMap<string, Attempt | Attempt[]> {
+  const rows = new Map<string, Attempt | Attempt[]>();
   for (const attempt of attempts) {
     if (attempt.token === undefined) continue;
     const seen = rows.get(attempt.row);
@@ -69,7 +67,7 @@ function rowsOf(attempts: readonly Attempt[]): ReadonlyMap<number, Attempt | Att
   return rows;
 }
 
-function tokenOf({ token }: Attempt): ExactNumber {
+function tokenOf({ token }: Attempt): Rank {
   return token ?? -1;
 }
 
@@ -107,11 +105,11 @@ function possiblyShared(row: readonly Attempt[]): string | undefined {
 
 /** Returns the first two attempts with the same token and different owners. */
 function underOneToken(accepted: readonly Attempt[]): readonly [Attempt, Attempt] | undefined {
-  const byToken = new Map<ExactNumber, Attempt>();
+  const byToken = new Map<Rank, Attempt>();
   for (const one of accepted) {
     const first = byToken.get(tokenOf(one));
     if (first === undefined) byToken.set(tokenOf(one), one);
-    else if (owner(first) !== owner(one)) return [first, one];
+    else if (ownerOf(first) !== ownerOf(one)) return [first, one];
   }
   return undefined;
 }
@@ -135,7 +133,7 @@ function explainRefusals(row: readonly Attempt[]): { stale: number; unexplained:
   let unexplained = 0;
   let earliest = { startNs: Infinity, sure: Infinity };
   let pending = earliest;
-  let rank: ExactNumber | undefined;
+  let rank: Rank | undefined;
   for (const attempt of sorted) {
     const token = tokenOf(attempt);
     if (token !== rank) [earliest, rank] = [pending, token];
@@ -155,9 +153,8 @@ function explainRefusals(row: readonly Attempt[]): { stale: number; unexplained:
   return { stale, unexplained };
 }
 
-/** Returns the owner's string ID, or the worker's if no owner was reported. */
-function owner({ ownerId, operation }: Attempt): number {
-  return ownerId === 0 ? operation.invoke.id(fields.worker) : ownerId;
+function ownerOf({ owner, operation }: Attempt): string {
+  return owner ?? operation.invoke.worker;
 }
 
 function who({ operation }: Attempt): string {

@@ -3,7 +3,7 @@
  * lease's end, to the new grant, and to the first accepted work. Limits are based on the granted
  * lease, not the requested one.
  */
-import type { FaultRow } from '../../locks/history/model/event-rows.ts';
+import type { TimedEvent } from '../../locks/history/model/timed-events.ts';
 import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
 import type { Span } from '../../base/domain/span.ts';
 import type { Checker } from './checker.ts';
@@ -65,14 +65,14 @@ function takeoversOf(
     const fault = faults.find((one) => strikes(history, one, from));
     if (fault === undefined) return [];
     const to = lock.grants[from.index + 1];
-    const faultNs = history.timeOf(fault);
+    const faultNs = fault.timeNs;
     const endedNs = leaseEnd(history, lock, from, faultNs);
     return [{ from, to, startNs: fromExpiry ? endedNs : faultNs, endedNs, startSeq: fault.seq }];
   });
 }
 
-function strikes(history: HistoryIndex, fault: FaultRow, grant: HistoryGrant): boolean {
-  const at = history.timeOf(fault);
+function strikes(history: HistoryIndex, fault: TimedEvent<'fault'>, grant: HistoryGrant): boolean {
+  const at = fault.timeNs;
   const target = fault.target;
   const aimed = target === grant.worker || target === grant.process;
   return aimed && at >= grant.grantedNs && at < grant.endNs;
@@ -87,12 +87,12 @@ function leaseEnd(
 ): number {
   const seen = lock.observations.find(
     (fact) =>
-      history.timeOf(fact) >= faultNs &&
+      fact.timeNs >= faultNs &&
       ((fact.fact === 'expiry' && fact.owner === grant.owner) ||
         (fact.fact === 'removal' && fact.owner === grant.owner) ||
         (fact.fact === 'lock-state' && (fact.absent === true || fact.owner !== grant.owner))),
   );
-  return seen === undefined ? grant.validUntilNs : history.timeOf(seen);
+  return seen === undefined ? grant.validUntilNs : seen.timeNs;
 }
 
 type Violation = NonNullable<Findings['violation']>;

@@ -1,8 +1,7 @@
 /** Detects histories whose `atNs` values are probably not nanoseconds. */
 import type { CheckResult } from '../../chaos/model/verdict.ts';
 import { count } from './conclude.ts';
-import { fields } from '../../locks/history/model/event-fields.ts';
-import { wordIds, type EventTable } from '../../locks/history/model/event-table.ts';
+import { coveredNs, type TimedEvent } from '../../locks/history/model/timed-events.ts';
 
 export interface TimeUnitProblem {
   readonly warning: string;
@@ -33,10 +32,10 @@ const orderOnly: ReadonlySet<string> = new Set([
   'no-effect-without-grant',
 ]);
 
-export function findTimeUnitProblem(table: EventTable): TimeUnitProblem | undefined {
-  const spanNs = Math.max(0, ...table.lastNs.values());
-  if (table.length < 2 || (medianDurationNs(table) ?? spanNs) >= minRoundTripNs) return undefined;
-  const first = Number(table.instant(fields.atNs, 0));
+export function findTimeUnitProblem(events: readonly TimedEvent[]): TimeUnitProblem | undefined {
+  const spanNs = coveredNs(events);
+  if (events.length < 2 || (medianDurationNs(events) ?? spanNs) >= minRoundTripNs) return undefined;
+  const first = Number(events[0]?.atNs);
   const [epochUnit, perSecond = 1e9] =
     Object.entries(unitsPerSecond).find(
       ([, factor]) => first / factor >= minEpochSeconds && first / factor < maxEpochSeconds,
@@ -64,13 +63,13 @@ export function withTimeUnit(
 }
 
 /** Ignores durations of zero, which a coarse clock produces in any unit. */
-function medianDurationNs(table: EventTable): number | undefined {
-  const invokedNs = new Map<number, number>();
+function medianDurationNs(events: readonly TimedEvent[]): number | undefined {
+  const invokedNs = new Map<string, number>();
   const durations: number[] = [];
-  for (let row = 0; row < Math.min(table.length, sampledEvents); row += 1) {
-    const op = table.id(fields.op, row);
-    const timeNs = table.times[row] ?? 0;
-    if (table.id(fields.kind, row) === wordIds.invoke) invokedNs.set(op, timeNs);
+  for (const event of events.slice(0, sampledEvents)) {
+    if (!('op' in event)) continue;
+    const { op, timeNs } = event;
+    if (event.kind === 'invoke') invokedNs.set(op, timeNs);
     const durationNs = timeNs - (invokedNs.get(op) ?? timeNs);
     if (durationNs > 0) durations.push(durationNs);
   }

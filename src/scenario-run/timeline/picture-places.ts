@@ -1,26 +1,20 @@
 /** Locates events in a diagram, for the endpoints of violation arrows. */
 import type { PicturePoint } from '../../base/domain/run-picture.ts';
 import { isBusiness } from '../../locks/history/model/attempts.ts';
-import { rowOf, type EventRow, type ObservationRow } from '../../locks/history/model/event-rows.ts';
+import type { TimedEvent } from '../../locks/history/model/timed-events.ts';
 import type { HistoryIndex, Operation } from '../../locks/history/model/history.ts';
 import { operationsOf, toMs, type Lanes } from './picture-lanes.ts';
 
 export class Places {
   readonly #index: HistoryIndex;
   readonly #lanes: Lanes;
-  readonly #events: ReadonlyMap<number, EventRow>;
+  readonly #events: ReadonlyMap<number, TimedEvent>;
   readonly #operations: ReadonlyMap<string, Operation>;
 
   constructor(index: HistoryIndex, lanes: Lanes) {
     this.#index = index;
     this.#lanes = lanes;
-    const { table } = index;
-    this.#events = new Map(
-      Array.from({ length: table.length }, (_, row) => rowOf(table, row)).map((event) => [
-        event.seq,
-        event,
-      ]),
-    );
+    this.#events = new Map(index.events.map((event) => [event.seq, event]));
     this.#operations = new Map(operationsOf(index).map((one) => [one.invoke.op, one]));
   }
 
@@ -30,8 +24,8 @@ export class Places {
     return event === undefined ? [] : [this.#point(event)];
   }
 
-  #point(event: EventRow): PicturePoint {
-    const atMs = toMs(this.#index.timeOf(event));
+  #point(event: TimedEvent): PicturePoint {
+    const atMs = toMs(event.timeNs);
     const lanes = this.#lanes;
     switch (event.kind) {
       case 'invoke':
@@ -53,7 +47,7 @@ export class Places {
   /**
    * The ledger is read at the end, so a row is placed at the reply to the write that created it.
    */
-  #rowPoint(row: ObservationRow): PicturePoint {
+  #rowPoint(row: TimedEvent<'observation'>): PicturePoint {
     const lane = this.#lanes.resource(row.resource);
     const wrote = [...this.#operations.values()].find(
       ({ invoke }) =>
@@ -61,7 +55,7 @@ export class Places {
         invoke.effectId === row.effectId &&
         invoke.fence === row.fence,
     );
-    return { lane, atMs: toMs(wrote === undefined ? this.#index.timeOf(row) : replyOf(wrote)) };
+    return { lane, atMs: toMs(wrote === undefined ? row.timeNs : replyOf(wrote)) };
   }
 }
 

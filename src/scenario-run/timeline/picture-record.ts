@@ -1,5 +1,5 @@
 /** The lock service's lane: each observed record's owner, lifetime and cause of removal. */
-import type { ObservationRow } from '../../locks/history/model/event-rows.ts';
+import type { TimedEvent } from '../../locks/history/model/timed-events.ts';
 import type { PictureBar, PictureMark } from '../../base/domain/run-picture.ts';
 import type { HistoryIndex, IndexedLock } from '../../locks/history/model/history.ts';
 import { atText, toMs, type Lanes } from './picture-lanes.ts';
@@ -33,7 +33,7 @@ export function recordBars(
     open = undefined;
   };
   for (const fact of lock.observations) {
-    const atMs = toMs(index.timeOf(fact));
+    const atMs = toMs(fact.timeNs);
     const shown = shownOwner(fact);
     if (shown === undefined) continue;
     if (shown.owner === open?.owner) continue;
@@ -45,7 +45,7 @@ export function recordBars(
 }
 
 /** Returns the record's owner after the observation, or undefined if it does not show the state. */
-function shownOwner(fact: ObservationRow): { readonly owner: string | undefined } | undefined {
+function shownOwner(fact: TimedEvent<'observation'>): { readonly owner: string | undefined } | undefined {
   switch (fact.fact) {
     case 'lock-state':
       return fact.absent === true ? { owner: undefined } : { owner: fact.owner };
@@ -79,6 +79,6 @@ export function recordMarks(
     const cause = fact.cause ?? fact.fact;
     const tone = cause === 'unknown' ? 'unknown' : 'gone';
     const about = `${fact.owner ?? 'the record'}: ${cause}; ${fact.witness}`;
-    return [{ lane, atMs: toMs(index.timeOf(fact)), tone, text: cause, about }];
+    return [{ lane, atMs: toMs(fact.timeNs), tone, text: cause, about }];
   });
 }

@@ -1,5 +1,5 @@
 /** Builds a diagram of a history's holds, work and violations. */
-import type { FaultRow } from '../../locks/history/model/event-rows.ts';
+import type { TimedEvent } from '../../locks/history/model/timed-events.ts';
 import type {
   PictureArrow,
   PictureBand,
@@ -151,8 +151,8 @@ function bandsOf(index: HistoryIndex, lanes: Lanes, endMs: number): readonly Pic
     if (fault.phase !== 'begin') return [];
     const end = ends.get(fault.faultId);
     const target = fault.target ?? '';
-    const from = toMs(index.timeOf(fault));
-    const to = end === undefined ? endMs : toMs(index.timeOf(end));
+    const from = toMs(fault.timeNs);
+    const to = end === undefined ? endMs : toMs(end.timeNs);
     return [
       {
         lane: lanes.knownWorker(target),
@@ -165,7 +165,7 @@ function bandsOf(index: HistoryIndex, lanes: Lanes, endMs: number): readonly Pic
   });
 }
 
-function evidenceText(faults: readonly FaultRow[]): string {
+function evidenceText(faults: readonly TimedEvent<'fault'>[]): string {
   const facts = faults.flatMap(({ evidence }) => evidence.map(({ fact }) => fact));
   return facts.length === 0 ? 'no evidence' : facts.join('; ');
 }

@@ -7,4 +7,4 @@ const parser = new HistoryParser(file);
 for await (const piece of createReadStream(file, { highWaterMark: 2 ** 20 })) {
   parser.add(piece as Buffer);
 }
-process.stdout.write(`${parser.finish().table.length}\n`);
+process.stdout.write(`${parser.finish().events.length}\n`);

@@ -5,8 +5,8 @@
  */
 import { z } from 'zod';
 
-export const wholeNumber = /^-?\d{1,20}$/;
-export const maxTextLength = 100_000;
+const wholeNumber = /^-?\d{1,20}$/;
+const maxTextLength = 100_000;
 
 /** A signed or unsigned 64-bit integer: revisions, zxids, tokens, nanoseconds. */
 const bigDecimal = z

@@ -1,9 +1,5 @@
 /** Merges the files of one run into one history. */
-import { fields } from '../model/event-fields.ts';
-import { rowOf, type EventRow } from '../model/event-rows.ts';
-import { EventTable, wordIds } from '../model/event-table.ts';
-import { copyEvent } from './copy-event.ts';
-import { putInOrder } from '../model/row-order.ts';
+import { putInOrder, type TimedEvent } from '../model/timed-events.ts';
 import type { HistoryHeader } from '../../model/history-event.ts';
 import type { HistoryGroup, NamedHistory } from './related-histories.ts';
 import { joinWallClocks } from './unix-times.ts';
@@ -14,27 +10,19 @@ export function mergeHistories(group: HistoryGroup): NamedHistory {
   const header = mergedHeader(parts);
   const scopes = new NameScopes(parts);
   // Numbers that count across files are kept, so that a missing file shows as a gap.
-  const renumber = parts.every(({ table }) => isNumberedFromZero(table));
-  const table = new EventTable();
-  for (const [file, part] of parts.entries()) {
-    for (let row = 0; row < part.table.length; row += 1) {
-      const event = rowOf(part.table, row);
+  const isNumbered = !parts.every(({ events }) => events.every(({ seq }, at) => seq === at));
+  const events = parts.flatMap((part, file) =>
+    part.events.map((event) => {
       const clock = event.clock ?? part.header.clock;
-      table.add(
-        copyEvent(event, {
-          ...scopes.uniqueNames(event, file),
-          seq: renumber ? undefined : event.seq,
-          clock: clock === header.clock ? undefined : clock,
-        }),
-      );
-    }
-  }
-  putInOrder(table);
+      return { ...event, ...scopes.uniqueNames(event, file), clock: clock === header.clock ? undefined : clock };
+    }),
+  );
   const notes = new Set(parts.flatMap((part) => part.notes));
   return {
     name: parts.map(({ name }) => name).join(' + '),
     header,
-    table,
+    events: putInOrder(events, isNumbered),
+    isNumbered,
     notes: [`merged ${parts.length} files into one history`, ...notes],
   };
 }
@@ -50,11 +38,6 @@ function mergedHeader(parts: HistoryGroup): HistoryHeader {
   };
 }
 
-function isNumberedFromZero(table: EventTable): boolean {
-  for (let row = 0; row < table.length; row += 1) if (table.seq(row) !== row) return false;
-  return true;
-}
-
 /** Each process may number its operations from 1 and call its worker `main`. */
 class NameScopes {
   /** For each file: the process that invoked each operation id. */
@@ -62,13 +45,12 @@ class NameScopes {
   readonly #processesByWorker = new Map<string, Set<string>>();
 
   constructor(parts: HistoryGroup) {
-    this.#invoked = parts.map(({ table }) => {
+    this.#invoked = parts.map(({ events }) => {
       const invoked = new Map<string, string>();
-      for (let row = 0; row < table.length; row += 1) {
-        if (table.id(fields.kind, row) !== wordIds.invoke) continue;
-        const process = table.text(fields.process, row) ?? '';
-        const worker = table.text(fields.worker, row) ?? '';
-        invoked.set(table.text(fields.op, row) ?? '', process);
+      for (const event of events) {
+        if (event.kind !== 'invoke') continue;
+        const { process, worker, op } = event;
+        invoked.set(op, process);
         const processes = this.#processesByWorker.get(worker) ?? new Set<string>();
         this.#processesByWorker.set(worker, processes.add(process));
       }
@@ -76,7 +58,7 @@ class NameScopes {
     });
   }
 
-  uniqueNames(event: EventRow, file: number): { readonly op?: string; readonly worker?: string } {
+  uniqueNames(event: TimedEvent, file: number): { readonly op?: string; readonly worker?: string } {
     const names: { op?: string; worker?: string } = {};
     if ('op' in event)
       names.op = `${this.#invokedIn(event.op, event.process, file) + 1}:${event.op}`;

@@ -4,19 +4,19 @@
  */
 import { Buffer } from 'node:buffer';
 import { isDeepStrictEqual, TextDecoder } from 'node:util';
+import { getHeapStatistics } from 'node:v8';
+import { amount } from '../../../base/domain/amount.ts';
 import { InputFileError } from '../../../base/domain/errors.ts';
 import type { HistoryHeader } from '../../model/history-event.ts';
-import { fields } from '../model/event-fields.ts';
-import { EventTable } from '../model/event-table.ts';
+import type { TimedEvent } from '../model/timed-events.ts';
+import type { RawEvent } from './history-schema.ts';
 import { failAt, type HistoryLine } from './history-line.ts';
-import { orderSharedLog } from './shared-log.ts';
+import { orderSharedLog, type OrderedEvents } from './shared-log.ts';
 import { LineParser } from './parse-line.ts';
-import { addPlainEvent } from './read-lines.ts';
+import { readPlainEvent } from './read-lines.ts';
 
-export interface ParsedHistory {
+export interface ParsedHistory extends OrderedEvents {
   readonly header: HistoryHeader;
-  /** In the order of `seq`. */
-  readonly table: EventTable;
   /** Describes the defaults applied to a history from another program. */
   readonly notes: readonly string[];
   /** The subset of `notes` about ignored or converted input. */
@@ -27,7 +27,7 @@ export interface ParsedHistory {
  * Parses a whole file.
  * @param file its name for messages
  * @throws {InputFileError} with file, line and column: `empty-history`, `history-cut-off`,
- *   `bad-history-line`, `unknown-field`, `unknown-kind`, `no-header`
+ *   `bad-history-line`, `unknown-field`, `unknown-kind`, `no-header`, `history-too-long`
  */
 export function parseHistory(content: string, file: string): ParsedHistory {
   const parser = new HistoryParser(file);
@@ -38,12 +38,16 @@ export function parseHistory(content: string, file: string): ParsedHistory {
 const newline = 10;
 const longestLineMib = 16;
 
+/** One for each KiB of Node's heap, which leaves room for the index and for merging. */
+export const maxEvents = Math.floor(getHeapStatistics().heap_size_limit / 1024);
+
 /** Parses a history in chunks, so that the whole text is never in memory. */
 export class HistoryParser {
   readonly #file: string;
-  readonly #table = new EventTable();
+  readonly #events: RawEvent[] = [];
+  readonly #earlierEvents: number;
   readonly #parser = new LineParser();
-  /** The rows that follow a repeated header. */
+  /** The positions that follow a repeated header. */
   readonly #partStarts = new Set<number>();
   #header: HistoryHeader | undefined;
   #lines = 0;
@@ -53,9 +57,13 @@ export class HistoryParser {
   #unnumbered: HistoryLine | undefined;
   #numbered = false;
 
-  /** @param file the name to use in messages */
-  constructor(file: string) {
+  /**
+   * @param file the name to use in messages
+   * @param earlierEvents how many events of other files are in memory
+   */
+  constructor(file: string, earlierEvents = 0) {
     this.#file = file;
+    this.#earlierEvents = earlierEvents;
   }
 
   /**
@@ -95,7 +103,7 @@ export class HistoryParser {
 
   /** Ends the input and sorts the events. Call it once. @throws {InputFileError} */
   finish(): ParsedHistory {
-    this.#parseWithSchema(Buffer.concat(this.#rest), true);
+    this.#parseOtherLine(Buffer.concat(this.#rest), true);
     if (this.#header === undefined) {
       this.#parser.rejectIgnored();
       throw new InputFileError(
@@ -110,11 +118,11 @@ export class HistoryParser {
         hint: 'add seq to every event, or remove it from all',
       });
     }
-    const inputNotes = this.#parser.finish(this.#table.length);
-    const table = orderSharedLog(this.#table, this.#partStarts);
+    const inputNotes = this.#parser.finish(this.#events.length);
+    const ordered = orderSharedLog(this.#events, this.#unnumbered === undefined, this.#partStarts);
     const notes =
-      this.#unnumbered === undefined ? inputNotes : [...inputNotes, numberedNote(table)];
-    return { header: this.#header, table, notes, inputNotes };
+      this.#unnumbered === undefined ? inputNotes : [...inputNotes, numberedNote(ordered.events)];
+    return { header: this.#header, ...ordered, notes, inputNotes };
   }
 
   /** Parses the line at `from` and returns the start of the next one. */
@@ -124,15 +132,17 @@ export class HistoryParser {
     const line = { text, file: this.#file, number: this.#lines + 1, unfinished: false };
     // Invalid UTF-8 decodes to the replacement character.
     const mayBePlain = this.#header !== undefined && !text.includes('\uFFFD');
-    if (mayBePlain && addPlainEvent(this.#table, line)) {
+    const event = mayBePlain ? readPlainEvent(line) : undefined;
+    if (event === undefined) this.#parseOtherLine(bytes.subarray(from, end), false);
+    else {
       this.#lines += 1;
-      this.#noteNumber(this.#table.length - 1);
-    } else this.#parseWithSchema(bytes.subarray(from, end), false);
+      this.#addEvent(event, line);
+    }
     return end + 1;
   }
 
   /** The slow path: headers, faults, notices, lines with a logger's fields, and invalid lines. */
-  #parseWithSchema(bytes: Buffer, unfinished: boolean): void {
+  #parseOtherLine(bytes: Buffer, unfinished: boolean): void {
     this.#lines += 1;
     const line = { text: '', file: this.#file, number: this.#lines, unfinished };
     const text = decode(bytes, line).replace(/^\uFEFF|\r$/g, '');
@@ -140,15 +150,12 @@ export class HistoryParser {
     line.text = text;
     const parsed = this.#parser.parse(line, this.#header === undefined);
     if (parsed?.kind === 'header') this.#addHeader(parsed, line);
-    else if (parsed !== undefined) {
-      this.#table.add(parsed);
-      this.#noteNumber(this.#table.length - 1);
-    }
+    else if (parsed !== undefined) this.#addEvent(parsed, line);
   }
 
   #addHeader(header: HistoryHeader, line: HistoryLine): void {
     if (this.#header === undefined) this.#header = header;
-    else if (isDeepStrictEqual(header, this.#header)) this.#partStarts.add(this.#table.length);
+    else if (isDeepStrictEqual(header, this.#header)) this.#partStarts.add(this.#events.length);
     else {
       failAt(
         line,
@@ -162,12 +169,14 @@ export class HistoryParser {
     }
   }
 
-  /** Records whether the row has a `seq`. */
-  #noteNumber(row: number): void {
-    if (this.#table.has(fields.seq, row)) this.#numbered = true;
-    // A missing field has no column, so the text is not needed.
-    else
-      this.#unnumbered ??= { text: '', file: this.#file, number: this.#lines, unfinished: false };
+  #addEvent(event: RawEvent, line: HistoryLine): void {
+    if (event.seq === undefined) this.#unnumbered ??= line;
+    else this.#numbered = true;
+    if (this.#earlierEvents + this.#events.push(event) <= maxEvents) return;
+    const message = `there are more than ${amount(maxEvents, 'event')}, the limit for this size of Node's heap`;
+    failAt(line, 'seq', 'history-too-long', message, {
+      hint: 'split the history by lock, or allow 1 GiB for each million events, as in NODE_OPTIONS=--max-old-space-size=8192',
+    });
   }
 }
 
@@ -189,10 +198,7 @@ function decode(bytes: Buffer, line: HistoryLine): string {
   }
 }
 
-function numberedNote(table: EventTable): string {
-  const clocks = new Set<string>();
-  for (let row = 0; row < table.length; row += 1) {
-    clocks.add(table.text(fields.clock, row) ?? "the header's clock");
-  }
+function numberedNote(events: readonly TimedEvent[]): string {
+  const clocks = new Set(events.map(({ clock }) => clock ?? "the header's clock"));
   return `the events have no "seq" field, so they were ordered by their time on ${[...clocks].join(', ')}`;
 }

@@ -9,6 +9,7 @@ import { Interrupted, systemCode, systemReason, UsageError } from '../../../base
  * Reads in chunks, because a million operations exceed the maximum string length.
  * @param file `-` is stdin
  * @param name the name to use in messages
+ * @param earlierEvents how many events of other files are in memory
  * @throws {UsageError} `unreadable-history`
  * @throws {InputFileError} the history is malformed
  * @throws {Interrupted} the signal was aborted
@@ -17,8 +18,9 @@ export async function readHistory(
   file: string,
   name: string,
   signal: AbortSignal,
+  earlierEvents = 0,
 ): Promise<ParsedHistory> {
-  const parser = new HistoryParser(name);
+  const parser = new HistoryParser(name, earlierEvents);
   for await (const bytes of readPieces(file, name, signal)) parser.add(bytes);
   return parser.finish();
 }

@@ -1,6 +1,5 @@
 /** Decides which history files are parts of one run. Checked separately, the parts would hide conflicts. */
-import { fields } from '../model/event-fields.ts';
-import { wordIds, type EventTable } from '../model/event-table.ts';
+import { coveredNs } from '../model/timed-events.ts';
 import type { ParsedHistory } from './parse-history.ts';
 import { hasUnixTimes } from './unix-times.ts';
 import { UsageError } from '../../../base/domain/errors.ts';
@@ -85,15 +84,12 @@ function sharesProcess(a: Candidate, b: Candidate): boolean {
 /** The same worker cannot use an operation id twice in one run. */
 function repeatsOperations(a: Candidate, b: Candidate): boolean {
   if (!sharesProcess(a, b)) return false;
-  return intersects(invocations(a.history.table), new Set(invocations(b.history.table)));
+  return intersects(invocations(a.history), new Set(invocations(b.history)));
 }
 
-function* invocations(table: EventTable): Generator<string> {
-  const key = [fields.process, fields.worker, fields.op];
-  for (let row = 0; row < table.length; row += 1) {
-    if (table.id(fields.kind, row) !== wordIds.invoke) continue;
-    yield JSON.stringify(key.map((field) => table.text(field, row)));
-  }
+function* invocations({ events }: ParsedHistory): Generator<string> {
+  for (const event of events)
+    if (event.kind === 'invoke') yield JSON.stringify([event.process, event.worker, event.op]);
 }
 
 function separationNotes(
@@ -113,22 +109,16 @@ function separationNotes(
 }
 
 function candidateOf(history: NamedHistory): Candidate {
-  const { header, table } = history;
+  const { header, events } = history;
   const startMs = Date.parse(header.startedAt ?? '');
   return {
     history,
-    locks: distinct(table, fields.lock),
-    processes: distinct(table, fields.process),
-    isUnixTime: hasUnixTimes(table),
+    locks: new Set(events.flatMap((event) => ('lock' in event ? event.lock : []))),
+    processes: new Set(events.map(({ process }) => process)),
+    isUnixTime: hasUnixTimes(events),
     startMs,
-    endMs: startMs + Math.max(0, ...table.lastNs.values()) / 1e6,
+    endMs: startMs + coveredNs(events) / 1e6,
   };
-}
-
-function distinct(table: EventTable, field: number): ReadonlySet<string> {
-  const ids = new Set<number>();
-  for (let row = 0; row < table.length; row += 1) ids.add(table.id(field, row));
-  return new Set([...ids].flatMap((id) => table.texts.text(id) ?? []));
 }
 
 function intersects(values: Iterable<string>, set: ReadonlySet<string>): boolean {

@@ -1,54 +1,57 @@
 /** Several processes may write to one file, each with its own operation ids and worker names. */
-import { fields } from '../model/event-fields.ts';
-import { rowOf } from '../model/event-rows.ts';
-import { EventTable, wordIds } from '../model/event-table.ts';
-import { pairRows } from '../model/pair-rows.ts';
-import { putInOrder } from '../model/row-order.ts';
-import { copyEvent } from './copy-event.ts';
+import type { HistoryEvent } from '../../model/history-event.ts';
+import { pairEvents } from '../model/pair-events.ts';
+import { putInOrder, type TimedEvent } from '../model/timed-events.ts';
+import type { RawEvent } from './history-schema.ts';
+
+export interface OrderedEvents {
+  readonly events: readonly TimedEvent[];
+  /** False if their `seq` was derived from their times. */
+  readonly isNumbered: boolean;
+}
 
 /**
- * Sorts the events, and prefixes the names that several processes use with the process.
- * @param partStarts the rows that follow a repeated header
+ * Sorts the events in place, and prefixes the names that several processes use with the process.
+ * @param hasSeq every event has one
+ * @param partStarts the positions that follow a repeated header
  */
-export function orderSharedLog(table: EventTable, partStarts: ReadonlySet<number>): EventTable {
+export function orderSharedLog(
+  written: (RawEvent | HistoryEvent)[],
+  hasSeq: boolean,
+  partStarts: ReadonlySet<number> = new Set(),
+): OrderedEvents {
   const isJoined = partStarts.size > 0;
-  const renumber = isJoined && restartsNumbering(table, partStarts);
-  putInOrder(table);
-  if (!isJoined && pairRows(table).problem === undefined) return table;
-  const shared = { op: sharedIds(table, fields.op), worker: sharedIds(table, fields.worker) };
-  if (!isJoined && shared.op.size === 0) return table;
-  const scoped = new EventTable();
-  for (let row = 0; row < table.length; row += 1) {
-    const event = rowOf(table, row);
-    const names = (['op', 'worker'] as const)
-      .filter((name) => shared[name].has(table.id(fields[name], row)))
-      .map((name) => [name, `${event.process}/${table.text(fields[name], row) ?? ''}`] as const);
-    scoped.add(
-      copyEvent(event, { ...Object.fromEntries(names), seq: renumber ? undefined : event.seq }),
-    );
-  }
-  putInOrder(scoped);
-  return scoped;
+  const isNumbered = hasSeq && !(isJoined && restartsNumbering(written, partStarts));
+  const events = putInOrder(written, isNumbered);
+  if (!isJoined && pairEvents(events).problem === undefined) return { events, isNumbered };
+  const [ops, workers] = [sharedNames(events, 'op'), sharedNames(events, 'worker')];
+  if (!isJoined && ops.size === 0) return { events, isNumbered };
+  const scoped = events.map((event) => ({
+    ...event,
+    ...('op' in event && ops.has(event.op) && { op: `${event.process}/${event.op}` }),
+    ...('worker' in event && workers.has(event.worker) && { worker: `${event.process}/${event.worker}` }),
+  }));
+  return { events: scoped, isNumbered };
 }
 
 /** Whether each part counts from 0 without a gap. */
-function restartsNumbering(table: EventTable, partStarts: ReadonlySet<number>): boolean {
-  for (let row = 0, start = 0; row < table.length; row += 1) {
-    if (partStarts.has(row)) start = row;
-    if (table.number(fields.seq, row) !== row - start) return false;
-  }
-  return true;
+function restartsNumbering(events: readonly Pick<RawEvent, 'seq'>[], partStarts: ReadonlySet<number>): boolean {
+  let start = 0;
+  return events.every(({ seq }, position) => {
+    if (partStarts.has(position)) start = position;
+    return seq === position - start;
+  });
 }
 
 /** The values of a field that occur in the invocations of more than one process. */
-function sharedIds(table: EventTable, field: number): ReadonlySet<number> {
-  const processes = new Map<number, number>();
-  const shared = new Set<number>();
-  for (let row = 0; row < table.length; row += 1) {
-    if (table.id(fields.kind, row) !== wordIds.invoke) continue;
-    const [id, process] = [table.id(field, row), table.id(fields.process, row)];
-    if ((processes.get(id) ?? process) !== process) shared.add(id);
-    processes.set(id, process);
+function sharedNames(events: readonly TimedEvent[], field: 'op' | 'worker'): ReadonlySet<string> {
+  const processes = new Map<string, string>();
+  const shared = new Set<string>();
+  for (const event of events) {
+    if (event.kind !== 'invoke') continue;
+    const { process, [field]: name } = event;
+    if ((processes.get(name) ?? process) !== process) shared.add(name);
+    processes.set(name, process);
   }
   return shared;
 }

@@ -3,15 +3,14 @@
  * resource's ledger resolves attempts whose reply was lost.
  */
 import type { HistoryAction } from '../../model/history-event.ts';
-import { fields } from './event-fields.ts';
-import type { ObservationRow } from './event-rows.ts';
+import type { TimedEvent } from './timed-events.ts';
 import type { Attempt, Fate, IndexedLock, Operation } from './history.ts';
 import { lastSeq } from './witness.ts';
 
 /** The attempts of business operations, in the order of their invocations. */
 export function attemptsOf(
   business: readonly Operation[],
-  observations: readonly ObservationRow[],
+  observations: readonly TimedEvent<'observation'>[],
 ): readonly Attempt[] {
   const ledger = readLedger(observations);
   return business.map((operation) => attemptOf(operation, ledger));
@@ -26,19 +25,19 @@ export function arrived(attempt: Attempt): boolean {
 const aboutEffects: readonly (string | undefined)[] = ['enqueue', 'complete-effect', 'mark-sent'];
 
 /** Whether a ledger row is an accepted effect rather than a bookkeeping step. */
-export function rowCounts(row: ObservationRow): boolean {
+export function rowCounts(row: TimedEvent<'observation'>): boolean {
   return row.accepted !== false && !aboutEffects.includes(row.business);
 }
 
 /** Returns the complete ledger reads, in order. */
-export function ledgerReads(lock: IndexedLock): readonly ObservationRow[] {
+export function ledgerReads(lock: IndexedLock): readonly TimedEvent<'observation'>[] {
   return lock.observations.filter(
     (fact) => fact.fact === 'read-to-end' && fact.resource !== undefined,
   );
 }
 
 interface Ledger {
-  readonly rows: ReadonlyMap<string, readonly ObservationRow[]>;
+  readonly rows: ReadonlyMap<string, readonly TimedEvent<'observation'>[]>;
   /**
    * Event number of the last complete read, by resource. The key `undefined` means any resource.
    */
@@ -50,8 +49,8 @@ export function isBusiness(action: HistoryAction): boolean {
   return action === 'write' || action === 'effect' || action === 'checkpoint';
 }
 
-function readLedger(observations: readonly ObservationRow[]): Ledger {
-  const rows = new Map<string, ObservationRow[]>();
+function readLedger(observations: readonly TimedEvent<'observation'>[]): Ledger {
+  const rows = new Map<string, TimedEvent<'observation'>[]>();
   const readSeq = new Map<string | undefined, number>();
   for (const fact of observations) {
     if (fact.fact === 'read-to-end' && fact.resource !== undefined) {
@@ -67,15 +66,13 @@ function readLedger(observations: readonly ObservationRow[]): Ledger {
 
 function attemptOf(operation: Operation, ledger: Ledger): Attempt {
   const { invoke, complete, grant } = operation;
-  const ownerId = invoke.id(fields.owner);
   const attempt: Attempt = {
     operation,
     fate: operation.outcome === 'unknown' ? 'maybe' : knownFate(operation),
-    token: invoke.exact(fields.fence) ?? grant?.token,
-    ownerId: ownerId === 0 ? (grant?.ownerId ?? 0) : ownerId,
-    // Packs two IDs into one number. A table has far fewer than 2^26 strings.
-    row: invoke.id(fields.resource) * 2 ** 26 + invoke.id(fields.subject),
-    version: complete?.exact(fields.version),
+    token: invoke.fence ?? grant?.fence,
+    owner: invoke.owner ?? grant?.owner,
+    row: JSON.stringify([invoke.resource, invoke.subject]),
+    version: complete?.version,
     seq: lastSeq(operation),
   };
   return operation.outcome === 'unknown' ? settle(attempt, ledger) : attempt;
@@ -87,7 +84,7 @@ function settle(attempt: Attempt, ledger: Ledger): Attempt {
   const row = matchingRow(attempt, ledger);
   if (row !== undefined) {
     const fate = row.accepted === false ? 'refused' : 'counted';
-    return { ...attempt, fate, version: row.exact(fields.order), seq: row.seq };
+    return { ...attempt, fate, version: row.order, seq: row.seq };
   }
   const read = ledger.readSeq.get(invoke.resource) ?? -1;
   const settled = invoke.effectId !== undefined && read > lastSeq(attempt.operation);
@@ -103,11 +100,11 @@ function knownFate({ outcome, complete }: Operation): Fate {
   return refused ? 'refused' : 'absent';
 }
 
-function matchingRow(attempt: Attempt, ledger: Ledger): ObservationRow | undefined {
+function matchingRow(attempt: Attempt, ledger: Ledger): TimedEvent<'observation'> | undefined {
   const rows = ledger.rows.get(attempt.operation.invoke.effectId ?? '') ?? [];
   return rows.find(
     (row) =>
-      [undefined, attempt.token].includes(row.exact(fields.fence)) &&
-      [0, attempt.ownerId].includes(row.id(fields.owner)),
+      [undefined, attempt.token].includes(row.fence) &&
+      [undefined, attempt.owner].includes(row.owner),
   );
 }

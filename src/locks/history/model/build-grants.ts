@@ -2,19 +2,17 @@
  * Builds a lock's grants from its operations. Links each grant to its acquire, renewals and
  * releases, and computes the period in which it was definitely held (its core).
  */
-import { fields } from './event-fields.ts';
-import type { CompleteRow, InvokeRow, NoticeRow, ObservationRow } from './event-rows.ts';
-import type { ExactNumber } from './event-table.ts';
+import type { TimedEvent } from './timed-events.ts';
 import type { HistoryGrant, Operation, Sharing } from './history.ts';
-import type { OperationRow } from './operation-row.ts';
-import { OpenGrant } from './open-grant.ts';
+import type { LockEntry, OpenOperation } from './pair-events.ts';
 
 export interface IndexOptions {
   /** Default lease for acquires that do not specify one, in ms. */
   readonly leaseMs?: number;
 }
 
-type TimeOf = (event: { readonly timeNs: number }) => number;
+/** A grant under construction. */
+type OpenGrant = { -readonly [Key in keyof HistoryGrant]: HistoryGrant[Key] } & { readonly renewals: Operation[] };
 
 /** Failure codes of a renew, confirm or release that mean the lock was lost. */
 export const lossCodes: ReadonlySet<string> = new Set([
@@ -29,19 +27,18 @@ export const lossCodes: ReadonlySet<string> = new Set([
 ]);
 
 /** Whether the reply reports that the worker does not hold the lock. */
-export function tellsLoss(complete: CompleteRow | undefined): boolean {
+export function tellsLoss(complete: TimedEvent<'complete'> | undefined): boolean {
   return complete?.outcome === 'fail' && lossCodes.has(complete.code ?? '');
 }
 
 /** Returns grants in reply order. Sets `grant` on each operation that belongs to one. */
 export function buildGrants(
-  timeline: readonly (OperationRow | NoticeRow | ObservationRow)[],
-  timeOf: TimeOf,
+  timeline: readonly LockEntry[],
   options: IndexOptions,
 ): readonly HistoryGrant[] {
-  const builder = new GrantBuilder(timeOf, options);
+  const builder = new GrantBuilder(options);
   for (const entry of timeline) {
-    if (entry.kind === 'invoke') builder.add(entry);
+    if ('invoke' in entry) builder.add(entry);
     else if (entry.kind === 'notice') builder.lose(entry);
     else builder.observe(entry);
   }
@@ -50,23 +47,21 @@ export function buildGrants(
 
 /** Makes one pass over a lock's events, visiting operations at invocation. Each step is O(1). */
 class GrantBuilder {
-  readonly #timeOf: TimeOf;
   readonly #options: IndexOptions;
   readonly #grants: OpenGrant[] = [];
-  readonly #byWorker = new Map<number, OpenGrant>();
+  readonly #byWorker = new Map<string, OpenGrant>();
   /** Read locks and permits, which a worker may hold in addition to the exclusive lock. */
-  readonly #sharedByWorker = new Map<number, OpenGrant>();
-  readonly #byOwner = new Map<number, OpenGrant>();
+  readonly #sharedByWorker = new Map<string, OpenGrant>();
+  readonly #byOwner = new Map<string, OpenGrant>();
   readonly #byIdentity = new Map<string, OpenGrant>();
   /** Acquires whose reply was lost, by owner: a later confirm proves them. */
-  readonly #unproven = new Map<number, OperationRow>();
+  readonly #unproven = new Map<string, OpenOperation>();
 
-  constructor(timeOf: TimeOf, options: IndexOptions) {
-    this.#timeOf = timeOf;
+  constructor(options: IndexOptions) {
     this.#options = options;
   }
 
-  add(operation: OperationRow): void {
+  add(operation: OpenOperation): void {
     switch (operation.invoke.action) {
       case 'acquire':
         this.#acquire(operation);
@@ -87,20 +82,19 @@ class GrantBuilder {
     }
   }
 
-  lose(notice: NoticeRow): void {
-    const { ownerId, workerId, fence } = notice;
-    const at = this.#timeOf(notice);
+  lose(notice: TimedEvent<'notice'>): void {
+    const { owner, worker, fence, timeNs: at } = notice;
     const grant =
-      ownerId === 0 ? this.#byWorker.get(workerId) : this.#ownedBy(ownerId, token(fence));
+      owner === undefined ? this.#byWorker.get(worker) : this.#ownedBy(owner, fence);
     if (grant !== undefined && grant.grantedNs <= at) recordLoss(grant, at, notice.seq);
   }
 
   /** Records a grant ended by the service or an operator. Expiry of a known lease is ignored. */
-  observe(fact: ObservationRow): void {
+  observe(fact: TimedEvent<'observation'>): void {
     if (fact.fact !== 'removal' && fact.fact !== 'expiry') return;
-    const owner = fact.id(fields.owner);
-    const grant = owner === 0 ? undefined : this.#ownedBy(owner, fact.exact(fields.fence));
-    if (grant === undefined || grant.grantedNs > this.#timeOf(fact)) return;
+    const { owner } = fact;
+    const grant = owner === undefined ? undefined : this.#ownedBy(owner, fact.fence);
+    if (grant === undefined || grant.grantedNs > fact.timeNs) return;
     const decided = fact.cause === 'force-released' || fact.cause === 'session-ended';
     const ranOut = fact.cause === 'expired' && grant.validUntilNs === Infinity;
     if (decided || ranOut) grant.endedBy ??= fact;
@@ -121,11 +115,11 @@ class GrantBuilder {
     return this.#grants;
   }
 
-  #acquire(operation: OperationRow): void {
+  #acquire(operation: OpenOperation): void {
     if (operation.outcome === 'fail') return;
     if (operation.outcome === 'unknown') {
-      const owner = operation.invoke.id(fields.owner);
-      if (owner !== 0) this.#unproven.set(owner, operation);
+      const { owner } = operation.invoke;
+      if (owner !== undefined) this.#unproven.set(owner, operation);
       return;
     }
     const same = this.#sameGrant(operation);
@@ -138,35 +132,35 @@ class GrantBuilder {
     }
   }
 
-  #sameGrant(operation: OperationRow): OpenGrant | undefined {
-    const owner = operation.invoke.id(fields.owner);
-    if (owner === 0 || operation.invoke.limit !== undefined) return undefined;
-    const fence = operation.complete?.exact(fields.fence);
+  #sameGrant(operation: OpenOperation): OpenGrant | undefined {
+    const { owner } = operation.invoke;
+    if (owner === undefined || operation.invoke.limit !== undefined) return undefined;
+    const fence = operation.complete?.fence;
     const own = this.#own(operation.invoke);
     const nested = operation.complete?.holdCount !== undefined;
     if (fence !== undefined && !nested) {
       const owned = this.#ownedBy(owner, fence);
-      return owned?.token === fence ? owned : undefined;
+      return owned?.fence === fence ? owned : undefined;
     }
-    return own?.ownerId === owner && own.release === undefined ? own : undefined;
+    return own?.owner === owner && own.release === undefined ? own : undefined;
   }
 
-  #confirm(operation: OperationRow): void {
+  #confirm(operation: OpenOperation): void {
     const known = this.#grantOf(operation);
     operation.grant = known;
-    const owner = operation.invoke.id(fields.owner);
-    const lost = owner === 0 ? undefined : this.#unproven.get(owner);
+    const { owner } = operation.invoke;
+    const lost = owner === undefined ? undefined : this.#unproven.get(owner);
     if (operation.outcome !== 'ok') {
       if (known !== undefined) this.#refused(known, operation);
     } else if (lost !== undefined || known === undefined) {
       this.#grant(operation, lost?.startNs ?? operation.startNs);
-      this.#unproven.delete(owner);
+      if (owner !== undefined) this.#unproven.delete(owner);
     } else if (operation.complete?.validUntilNs !== undefined) {
       extend(known, this.#validUntil(operation, known));
     }
   }
 
-  #renew(operation: OperationRow): void {
+  #renew(operation: OpenOperation): void {
     const grant = this.#grantOf(operation);
     operation.grant = grant;
     if (grant === undefined || grant.release !== undefined) return;
@@ -177,7 +171,7 @@ class GrantBuilder {
     }
   }
 
-  #release(operation: OperationRow): void {
+  #release(operation: OpenOperation): void {
     const grant = this.#grantOf(operation);
     operation.grant = grant;
     if (grant === undefined) return;
@@ -192,24 +186,23 @@ class GrantBuilder {
     }
   }
 
-  #grant(operation: OperationRow, startNs: number): void {
+  #grant(operation: OpenOperation, startNs: number): void {
     const { invoke, complete } = operation;
     const leaseMs = complete?.grantedTtlMs ?? invoke.leaseMs ?? this.#options.leaseMs;
-    const grant = new OpenGrant(operation, startNs, grantSharing(invoke), leaseMs);
-    grant.validUntilNs = this.#validUntil(operation, grant);
+    const { lock, worker, process, owner } = invoke;
+    const grant: OpenGrant = {
+      lock, worker, process, owner, fence: complete?.fence, index: 0, sharing: grantSharing(invoke), depth: 1, proof: operation, startNs,
+      grantedNs: operation.replyNs, validUntilNs: this.#validUntil(operation, { leaseMs }), leaseMs, renewals: [], release: undefined, lossNs: Infinity, lossSeq: undefined, endNs: Infinity, endedBy: undefined,
+    };
     operation.grant = grant;
     this.#grants.push(grant);
-    (grant.sharing === undefined ? this.#byWorker : this.#sharedByWorker).set(
-      grant.workerId,
-      grant,
-    );
-    const owner = grant.ownerId;
-    if (owner === 0) return;
+    (grant.sharing === undefined ? this.#byWorker : this.#sharedByWorker).set(worker, grant);
+    if (owner === undefined) return;
     const earlier = this.#byOwner.get(owner);
     this.#byOwner.set(owner, grant);
     // An owner with one grant, the usual case, needs no second map.
     for (const one of earlier === undefined ? [] : [earlier, grant]) {
-      if (one.token !== undefined) this.#byIdentity.set(identity(owner, one.token), one);
+      if (one.fence !== undefined) this.#byIdentity.set(identity(owner, one.fence), one);
     }
   }
 
@@ -226,16 +219,15 @@ class GrantBuilder {
 
   /** Returns the worker's latest grant. Looks up the owner if a worker continues under a new ID. */
   #grantOf(operation: Operation): OpenGrant | undefined {
-    const owner = operation.invoke.id(fields.owner);
+    const { owner } = operation.invoke;
     const own = this.#own(operation.invoke);
-    if (owner === 0 || own?.ownerId === owner) return own;
-    return this.#ownedBy(owner, operation.invoke.exact(fields.fence));
+    if (owner === undefined || own?.owner === owner) return own;
+    return this.#ownedBy(owner, operation.invoke.fence);
   }
 
   /** Prefers the exclusive grant, unless the mode is shared or only a shared grant remains. */
-  #own(invoke: InvokeRow): OpenGrant | undefined {
-    const worker = invoke.id(fields.worker);
-    const { mode } = invoke;
+  #own(invoke: TimedEvent<'invoke'>): OpenGrant | undefined {
+    const { worker, mode } = invoke;
     const shared = this.#sharedByWorker.get(worker);
     if (mode === 'shared') return shared;
     const exclusive = this.#byWorker.get(worker);
@@ -243,15 +235,15 @@ class GrantBuilder {
     return exclusive === undefined || exclusive.release !== undefined ? shared : exclusive;
   }
 
-  #ownedBy(owner: number, fence: ExactNumber | undefined): OpenGrant | undefined {
+  #ownedBy(owner: string, fence: bigint | undefined): OpenGrant | undefined {
     const latest = this.#byOwner.get(owner);
-    if (latest === undefined || fence === undefined || latest.token === fence) return latest;
+    if (latest === undefined || fence === undefined || latest.fence === fence) return latest;
     return this.#byIdentity.get(identity(owner, fence)) ?? latest;
   }
 }
 
 /** The sharing mode of an acquire; undefined for an exclusive lock. */
-export function grantSharing({ mode, limit, permits }: InvokeRow): Sharing | undefined {
+export function grantSharing({ mode, limit, permits }: TimedEvent<'invoke'>): Sharing | undefined {
   if (limit !== undefined) return { permits: permits ?? 1, limit };
   return mode === 'shared' ? { permits: 1, limit: Infinity } : undefined;
 }
@@ -263,12 +255,7 @@ function stillHeld(grant: OpenGrant, { outcome, complete }: Operation): boolean 
   return grant.depth > 0;
 }
 
-function token(fence: bigint | undefined): ExactNumber | undefined {
-  const number = Number(fence);
-  return Number.isSafeInteger(number) ? number : fence;
-}
-
-function identity(owner: number, fence: ExactNumber): string {
+function identity(owner: string, fence: bigint): string {
   return `${fence} ${owner}`;
 }
 

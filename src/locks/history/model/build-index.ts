@@ -1,153 +1,47 @@
 /** Indexes a history for the checkers: pairs operations, sorts facts by lock, builds the grants. */
-import type { History, HistoryHeader } from '../../model/history-event.ts';
-import { attemptsOf } from './attempts.ts';
+import { attemptsOf, isBusiness } from './attempts.ts';
 import { buildGrants, grantSharing, type IndexOptions } from './build-grants.ts';
-import { arrange } from './arrange-table.ts';
 import { ClockSkew } from './clock-skew.ts';
-import { fields } from './event-fields.ts';
-import { rowOf, type FaultRow, type NoticeRow, type ObservationRow } from './event-rows.ts';
-import { EventTable, wordIds } from './event-table.ts';
-import type { HistoryGrant, HistoryFacts, HistoryIndex, IndexedLock } from './history.ts';
+import type { HistoryGrant, HistoryIndex, IndexedLock } from './history.ts';
 import { exclusiveHolds } from './holds.ts';
 import type { IntervalList } from './interval-list.ts';
-import { OperationRow } from './operation-row.ts';
-import { pairRows } from './pair-rows.ts';
-import { putInOrder } from './row-order.ts';
+import { pairEvents, type LockEntry } from './pair-events.ts';
+import { coveredNs, type TimedHistory } from './timed-events.ts';
 
-/** A history in the form that the checkers use. */
-export interface TableHistory {
-  readonly header: HistoryHeader;
-  /** The rows are sorted. */
-  readonly table: EventTable;
-}
-
-/** Builds the table for an in-memory history. */
-export function tableOf({ header, events }: History): TableHistory {
-  const table = new EventTable();
-  for (const event of events) table.add(event);
-  putInOrder(table);
-  return { header, table };
-}
-
-/** Indexes all locks at once, for diagrams. See assumptions.ts for history validation. */
-export function buildIndex(history: TableHistory, options: IndexOptions = {}): HistoryIndex {
-  const { facts, visitLocks } = openIndex(history, options);
-  const locks = new Map<string, IndexedLock>();
-  visitLocks((lock) => locks.set(lock.name, lock));
-  return { ...facts, locks };
-}
-
-/**
- * Builds and visits one lock at a time to limit memory use. An iterator would retain each lock
- * until the next is built, which doubles memory use and slows garbage collection.
- */
-export type VisitLocks = (visit: (lock: IndexedLock) => void) => void;
-
-export interface OpenIndex {
-  readonly facts: HistoryFacts;
-  readonly visitLocks: VisitLocks;
-}
-
-/** Returns the facts about the whole history, and a visitor for its locks. */
-export function openIndex(history: TableHistory, options: IndexOptions = {}): OpenIndex {
-  const { header, table } = history;
-  const { completions, problem: pairingProblem } = pairRows(table);
-  const { rows, lockIds, lockStarts } = arrange(table);
-  // Clock 0 is the header's clock, which events do not name.
-  const endNs = table.lastNs.get(0) ?? 0;
-  const timeOf = ({ timeNs }: { readonly timeNs: number }): number => timeNs;
-  const skew = new ClockSkew(table, 0);
-  const facts = { header, table, faults: faultsOf(table), skew, pairingProblem, endNs, timeOf };
-  const visitLocks: VisitLocks = (visit) => {
-    lockIds.forEach((id, index) => {
-      const lockRows = rows.subarray(lockStarts[index], lockStarts[index + 1]);
-      visit(lockOf(facts, table.texts.text(id) ?? '', { rows: lockRows, completions }, options));
-    });
+/** See assumptions.ts for the validation of a history. */
+export function buildIndex({ header, events }: TimedHistory, options: IndexOptions = {}): HistoryIndex {
+  const { timelines, problem } = pairEvents(events);
+  return {
+    header,
+    events,
+    faults: events.filter((event) => event.kind === 'fault'),
+    skew: new ClockSkew(events, 0),
+    pairingProblem: problem,
+    endNs: coveredNs(events.filter(({ clock }) => clock === undefined)),
+    locks: new Map([...timelines].map(([name, timeline]) => [name, lockOf(name, timeline, header.clock, options)])),
   };
-  return { facts, visitLocks };
 }
 
-function faultsOf(table: EventTable): readonly FaultRow[] {
-  return [...table.kept.keys()]
-    .sort((a, b) => a - b)
-    .map((row) => rowOf(table, row))
-    .filter((event) => event.kind === 'fault');
-}
-
-interface ActionLists extends Record<
-  'acquires' | 'renewals' | 'releases' | 'business',
-  OperationRow[]
-> {
-  /** The list to which the operations of each action belong. */
-  readonly byAction: ReadonlyMap<number, OperationRow[]>;
-}
-
-function actionLists(): ActionLists {
-  const acquires: OperationRow[] = [];
-  const renewals: OperationRow[] = [];
-  const releases: OperationRow[] = [];
-  const business: OperationRow[] = [];
-  const byAction = new Map([
-    [wordIds.acquire, acquires],
-    [wordIds.renew, renewals],
-    [wordIds.release, releases],
-    [wordIds.write, business],
-    [wordIds.effect, business],
-    [wordIds.checkpoint, business],
-  ]);
-  return { acquires, renewals, releases, business, byAction };
-}
-
-function lockOf(
-  facts: HistoryFacts,
-  name: string,
-  { rows, completions }: { readonly rows: Int32Array; readonly completions: Int32Array },
-  options: IndexOptions,
-): IndexedLock {
-  const { header, table } = facts;
-  const operations: OperationRow[] = [];
-  const observations: ObservationRow[] = [];
-  const notices: NoticeRow[] = [];
-  const timeline: (OperationRow | NoticeRow | ObservationRow)[] = [];
-  const clocks = new Set<string>();
-  const { acquires, renewals, releases, business, byAction } = actionLists();
-  let lastClock = -1;
-  let shared = false;
-  for (const row of rows) {
-    const kind = table.id(fields.kind, row);
-    const clock = table.id(fields.clock, row);
-    if (clock !== lastClock) clocks.add(table.texts.text(clock) ?? header.clock);
-    lastClock = clock;
-    if (kind === wordIds.invoke) {
-      const operation = new OperationRow(table, row, completions[row] ?? -1);
-      shared ||= grantSharing(operation) !== undefined;
-      operations.push(operation);
-      timeline.push(operation);
-      byAction.get(table.id(fields.action, row))?.push(operation);
-      continue;
-    }
-    const event = rowOf(table, row);
-    if (event.kind === 'observation') observations.push(event);
-    else if (event.kind === 'notice') notices.push(event);
-    else continue;
-    timeline.push(event);
-  }
-  const grants = buildGrants(timeline, facts.timeOf, options);
+function lockOf(name: string, timeline: readonly LockEntry[], ownClock: string, options: IndexOptions): IndexedLock {
+  const operations = timeline.filter((entry) => 'invoke' in entry);
+  const facts = timeline.filter((entry) => 'kind' in entry);
+  const observations = facts.filter((event) => event.kind === 'observation');
+  const grants = buildGrants(timeline, options);
   // Requires the grants: an attempt without a token inherits its grant's token.
-  const attempts = attemptsOf(business, observations);
+  const attempts = attemptsOf(operations.filter(({ invoke }) => isBusiness(invoke.action)), observations);
   let holds: IntervalList<HistoryGrant> | undefined;
   return {
     name,
     operations,
-    acquires,
-    renewals,
-    releases,
+    acquires: operations.filter(({ invoke }) => invoke.action === 'acquire'),
+    renewals: operations.filter(({ invoke }) => invoke.action === 'renew'),
+    releases: operations.filter(({ invoke }) => invoke.action === 'release'),
     grants,
-    shared,
+    shared: operations.some(({ invoke }) => grantSharing(invoke) !== undefined),
     attempts,
     observations,
-    notices,
-    clocks,
+    notices: facts.filter((event) => event.kind === 'notice'),
+    clocks: new Set(timeline.map((entry) => ('invoke' in entry ? entry.invoke : entry).clock ?? ownClock)),
     exclusiveHolds: () => (holds ??= exclusiveHolds(grants)),
   };
 }

@@ -1,15 +1,14 @@
 /** Compares times that may come from different hosts. The events of one process share a clock. */
 import { groupBy } from '../../../base/domain/group-by.ts';
-import { fields } from './event-fields.ts';
-import type { EventTable } from './event-table.ts';
+import type { TimedEvent } from './timed-events.ts';
 
 export class ClockSkew {
   /** The most by which two clocks differ. Infinity if they are unrelated. */
   readonly boundNs: number;
-  readonly #table: EventTable;
+  readonly #events: readonly TimedEvent[];
 
-  constructor(table: EventTable, boundNs: number) {
-    this.#table = table;
+  constructor(events: readonly TimedEvent[], boundNs: number) {
+    this.#events = events;
     this.boundNs = boundNs;
   }
 
@@ -35,6 +34,7 @@ export class ClockSkew {
   }
 
   #clockOf(seq: number): string {
-    return `${this.#table.id(fields.clock, seq)} ${this.#table.id(fields.process, seq)}`;
+    const event = this.#events[seq];
+    return JSON.stringify([event?.clock, event?.process]);
   }
 }

@@ -3,18 +3,17 @@
  * are nanoseconds since the first event on the same clock, or `Infinity` for never. They are exact
  * below 2^53 ns (104 days), and the assumptions check rejects longer histories.
  */
-import type { HistoryHeader, Outcome } from '../../model/history-event.ts';
+import type { Outcome } from '../../model/history-event.ts';
 import type { ClockSkew } from './clock-skew.ts';
-import type { CompleteRow, FaultRow, InvokeRow, NoticeRow, ObservationRow } from './event-rows.ts';
-import type { EventTable, ExactNumber } from './event-table.ts';
+import type { TimedEvent, TimedHistory } from './timed-events.ts';
 import type { IntervalList } from './interval-list.ts';
 
 /**
  * An invocation and its completion. Without a completion, it stays open with an unknown outcome.
  */
 export interface Operation {
-  readonly invoke: InvokeRow;
-  readonly complete: CompleteRow | undefined;
+  readonly invoke: TimedEvent<'invoke'>;
+  readonly complete: TimedEvent<'complete'> | undefined;
   /** `unknown` for an operation still open at the end. */
   readonly outcome: Outcome;
   readonly startNs: number;
@@ -37,10 +36,6 @@ export interface HistoryGrant {
   readonly process: string;
   readonly owner: string | undefined;
   readonly fence: bigint | undefined;
-  /** Comparable forms of the worker, owner (0 for none) and fencing token. */
-  readonly workerId: number;
-  readonly ownerId: number;
-  readonly token: ExactNumber | undefined;
   /** Position among the lock's grants, in reply order. */
   readonly index: number;
   /** Undefined for an exclusive grant. */
@@ -70,7 +65,7 @@ export interface HistoryGrant {
   /**
    * The observation that the service or an operator ended the grant, other than by a known lease.
    */
-  readonly endedBy: ObservationRow | undefined;
+  readonly endedBy: TimedEvent<'observation'> | undefined;
 }
 
 /**
@@ -86,13 +81,12 @@ export interface Attempt {
   readonly operation: Operation;
   readonly fate: Fate;
   /** The fencing token. */
-  readonly token: ExactNumber | undefined;
-  /** The owner's string ID, or 0 if none was reported. */
-  readonly ownerId: number;
-  /** Identifies the fenced row: resource and subject, packed into one number. */
-  readonly row: number;
+  readonly token: bigint | undefined;
+  readonly owner: string | undefined;
+  /** Identifies the fenced row: its resource and subject. */
+  readonly row: string;
   /** The resource's own order of accepted writes in this row. */
-  readonly version: ExactNumber | undefined;
+  readonly version: bigint | undefined;
   /** The event that proves the outcome: the completion or the ledger row. */
   readonly seq: number;
 }
@@ -112,27 +106,20 @@ export interface IndexedLock {
   readonly shared: boolean;
   /** Writes, effects and checkpoints among the operations. */
   readonly attempts: readonly Attempt[];
-  readonly observations: readonly ObservationRow[];
-  readonly notices: readonly NoticeRow[];
+  readonly observations: readonly TimedEvent<'observation'>[];
+  readonly notices: readonly TimedEvent<'notice'>[];
   /** The clocks of the lock's events. Times are compared only if there is a single clock. */
   readonly clocks: ReadonlySet<string>;
 }
 
-/** Facts that apply to the whole history. */
-export interface HistoryFacts {
-  readonly header: HistoryHeader;
-  readonly table: EventTable;
-  readonly faults: readonly FaultRow[];
+export interface HistoryIndex extends TimedHistory {
+  readonly faults: readonly TimedEvent<'fault'>[];
   /** The skew that a violation must exceed. */
   readonly skew: ClockSkew;
   /** Describes the first completion or invocation that cannot be paired. */
   readonly pairingProblem: string | undefined;
   /** Instant of the last event of the header's clock. */
   readonly endNs: number;
-  readonly timeOf: (event: { readonly timeNs: number }) => number;
-}
-
-/** Contains all locks, or only those currently being checked. */
-export interface HistoryIndex extends HistoryFacts {
+  /** All locks, or only the one that is being checked. */
   readonly locks: ReadonlyMap<string, IndexedLock>;
 }

@@ -1,5 +1,5 @@
 /** Intervals in which a lock was definitely held, and a sweep that finds overlaps. */
-import type { HistoryGrant, HistoryIndex, IndexedLock } from './history.ts';
+import type { HistoryGrant, IndexedLock } from './history.ts';
 import { IntervalList } from './interval-list.ts';
 import { grantName, holdSeqs } from './witness.ts';
 
@@ -114,12 +114,12 @@ export function longestTwo<Item extends Hold>(open: readonly Item[], hold: Item)
  * seen repeatedly existed from the first read to the second-to-last. The last read may have been
  * served at any time after that.
  */
-export function sightings(history: HistoryIndex, lock: IndexedLock): readonly Hold[] {
+export function sightings(lock: IndexedLock): readonly Hold[] {
   const open = new Map<string, Hold & { lastNs: number }>();
   const done: Hold[] = [];
   for (const fact of lock.observations) {
     if (fact.fact !== 'lock-state') continue;
-    const at = history.timeOf(fact);
+    const at = fact.timeNs;
     const seen = open.get(fact.process);
     const identity = fact.absent === true ? undefined : recordIdentity(fact.owner, fact.fence);
     if (seen !== undefined && seen.identity === identity) {

@@ -2,7 +2,8 @@
  * `history --events` builds one lock's timeline from application events, the protected resource's
  * log and a `watch --record` file.
  */
-import { buildIndex, type TableHistory } from '../../../locks/history/model/build-index.ts';
+import { buildIndex } from '../../../locks/history/model/build-index.ts';
+import type { TimedHistory } from '../../../locks/history/model/timed-events.ts';
 import type { HistoryIndex, IndexedLock } from '../../../locks/history/model/history.ts';
 import { amount, countWord } from '../../../base/domain/amount.ts';
 import { formatDuration } from '../../../base/domain/duration.ts';
@@ -48,13 +49,12 @@ export async function tellHistory(
   let index = buildIndex(history);
   const called = names.find((one) => index.locks.has(one)) ?? name;
   if (options.resource !== undefined) {
-    await addAttempts(history, called, { ...options, resource: options.resource, names }, io);
-    index = buildIndex(history);
+    index = buildIndex(await withAttempts(history, called, { ...options, resource: options.resource, names }, io));
   }
   const lock = index.locks.get(called);
   if (lock === undefined) throw notNamed(called, [...index.locks.keys()]);
   const recorded = await recordingOf(name, options, io);
-  const wallMs = wallClockOf(history);
+  const wallMs = wallClockOf(index);
   const timeline = tellLock(lock, index, seenBy(recorded, lock, wallMs));
   await write({ name: called, timeline, index, wallMs, recorded }, options, io);
   writeNotes(statements(lock, timeline, wallMs, rowLimit(options)), io);
@@ -65,12 +65,12 @@ export async function tellHistory(
   return exitCodes.ok;
 }
 
-async function addAttempts(
-  history: TableHistory,
+async function withAttempts(
+  history: TimedHistory,
   lock: string,
   options: HistoryOptions & { readonly resource: string; readonly names: readonly string[] },
   io: Io,
-): Promise<void> {
+): Promise<TimedHistory> {
   const { readAttemptLog } = await resourceDatabase.loadAttemptLog();
   const how = { connectTimeoutMs: options.connectTimeout, signal: io.signal };
   const attempts = await readAttemptLog(options.resource, options.names, how);
@@ -80,10 +80,10 @@ async function addAttempts(
     effectId: operationId,
     cause: code,
   }));
-  addResourceRows(history, lock, rows);
   io.err(
     `read ${rows.length} attempt${rows.length === 1 ? '' : 's'} from the resource's lock_attempts table\n`,
   );
+  return addResourceRows(history, lock, rows);
 }
 
 function recordingOf(name: string, options: HistoryOptions, io: Io): Promise<Recorded | undefined> {

@@ -1,8 +1,7 @@
 /** Implements `check`: reads histories, checks them and prints the verdicts. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { eventText } from '../../timeline/event-text.ts';
-import { rowOf } from '../../../locks/history/model/event-rows.ts';
-import type { EventTable } from '../../../locks/history/model/event-table.ts';
+import type { TimedEvent } from '../../../locks/history/model/timed-events.ts';
 import { invariantName } from '../../invariants/conclude.ts';
 import { defaultInvariants, expandInvariant } from '../../invariants/registry.ts';
 import { findTimeUnitProblem, withTimeUnit } from '../../invariants/time-unit.ts';
@@ -12,7 +11,7 @@ import { cutShortFault, type HistoryHeader } from '../../../locks/model/history-
 import type { InvariantSpec } from '../../../locks/model/invariant-spec.ts';
 import { joinVerdicts, type CheckResult, type Verdict } from '../../../chaos/model/verdict.ts';
 import { untilAborted } from '../../../base/domain/waiting.ts';
-import { judgeTable } from '../../invariants/judge.ts';
+import { judgeTimed } from '../../invariants/judge.ts';
 import { historyIn } from '../../../locks/history/format/history-files.ts';
 import { readHistory } from '../../../locks/history/format/read-history.ts';
 import { mergeHistories } from '../../../locks/history/format/merge-histories.ts';
@@ -98,7 +97,8 @@ async function* readRuns(
   const histories: NamedHistory[] = [];
   for (const file of files) {
     const name = file === '-' ? 'stdin' : file;
-    const history = { ...(await readHistory(file, name, signal)), name };
+    const earlierEvents = histories.reduce((sum, { events }) => sum + events.length, 0);
+    const history = { ...(await readHistory(file, name, signal, earlierEvents)), name };
     if (merge === false) yield [history];
     else histories.push(history);
   }
@@ -113,29 +113,29 @@ async function judgeRun(
   signal: AbortSignal,
 ): Promise<JudgedHistory> {
   const history = mergeHistories(parts);
-  const { name, header, table, notes } = history;
+  const { name, header, events, notes } = history;
   const requested = invariants ?? declaredInvariants(header);
-  const timeUnit = findTimeUnitProblem(table);
+  const timeUnit = findTimeUnitProblem(events);
   const resolution = resolutionOf(history, timeUnit, maxSkewMs);
   const maxSkewNs = (resolution.maxSkewMs * (timeUnit?.perSecond ?? 1e9)) / 1000;
-  const judged = judgeTable(
+  const judged = judgeTimed(
     history,
     requested?.flatMap(({ specs }) => specs) ?? defaultInvariants(),
     { maxSkewNs, ...(leaseMs === undefined ? {} : { leaseMs }) },
   );
   // Checking blocks the event loop. Handle a signal that arrived in the meantime.
   await untilAborted(nextTurn().then(nextTurn), signal);
-  const [cutShort] = parts.flatMap((part) => whyCutShort(part.table) ?? []);
+  const [cutShort] = parts.flatMap((part) => whyCutShort(part.events) ?? []);
   const results = judged
     .map((result) => (requested === undefined ? skipWithoutEvidence(result) : result))
     .map((result) => withTimeUnit(result, timeUnit))
     .map((result) => withResolution(result, resolution))
     .map((result) => (cutShort === undefined ? result : soFar(result, cutShort)));
-  const describe = describer(table);
+  const describe = describer(events);
   return {
     file: name,
     files: parts.map((part) => part.name),
-    events: table.length,
+    events: events.length,
     locks: new Set(results.flatMap(({ lock }) => lock ?? [])).size,
     maxSkewMs: resolution.maxSkewMs,
     resolutionMs: resolution.resolutionMs,
@@ -171,10 +171,9 @@ function declaredInvariants(header: HistoryHeader): readonly RequestedInvariant[
 }
 
 /** An interrupted run records the reason in its last event. */
-function whyCutShort(table: EventTable): string | undefined {
-  if (table.length === 0) return undefined;
-  const last = rowOf(table, table.length - 1);
-  if (last.kind !== 'fault' || last.fault !== cutShortFault) return undefined;
+function whyCutShort(events: readonly TimedEvent[]): string | undefined {
+  const last = events.at(-1);
+  if (last?.kind !== 'fault' || last.fault !== cutShortFault) return undefined;
   return last.evidence[0]?.fact ?? 'interrupted';
 }
 
@@ -186,28 +185,27 @@ function soFar(result: CheckResult, why: string): CheckResult {
 }
 
 /** Formats witness events: sequence number, time since the first event, and description. */
-function describer(table: EventTable): (seq: number) => string {
+function describer(events: readonly TimedEvent[]): (seq: number) => string {
   let known: ReturnType<typeof readOnce> | undefined;
   return (seq) => {
-    if (seq >= table.length) return `event ${seq}`;
+    const event = events[seq];
+    if (event === undefined) return `event ${seq}`;
     // Computed lazily, because most histories have no witness.
-    known ??= readOnce(table);
+    known ??= readOnce(events);
     const { originNs, operations } = known;
-    const event = rowOf(table, seq);
     const atMs = Number(event.atNs - originNs) / 1e6;
     return `event ${seq}: ${eventText(event, atMs, (op) => operations.get(op) ?? op)}`;
   };
 }
 
 /** Returns the earliest timestamp and the label of each operation. */
-function readOnce(table: EventTable): {
+function readOnce(events: readonly TimedEvent[]): {
   readonly originNs: bigint;
   readonly operations: ReadonlyMap<string, string>;
 } {
   let originNs: bigint | undefined;
   const operations = new Map<string, string>();
-  for (let row = 0; row < table.length; row += 1) {
-    const event = rowOf(table, row);
+  for (const event of events) {
     const { atNs } = event;
     if (originNs === undefined || atNs < originNs) originNs = atNs;
     if (event.kind !== 'invoke') continue;

@@ -23,8 +23,7 @@ function reportedWith(
   const header = { schemaVersion: 1, kind: 'header', clock: 'app', ...more };
   const text = [header, ...events].map((one) => `${JSON.stringify(one)}\n`).join('');
   const history = parseHistory(text, 'events');
-  if (rows.length > 0) addResourceRows(history, lock, rows);
-  const index = buildIndex(history);
+  const index = buildIndex(addResourceRows(history, lock, rows));
   const found = index.locks.get(lock);
   if (found === undefined) throw new Error('the lock is not in the history');
   return tellLock(found, index);

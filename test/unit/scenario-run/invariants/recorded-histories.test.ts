@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { judgeTable } from '../../../../src/scenario-run/invariants/judge.ts';
+import { judgeTimed } from '../../../../src/scenario-run/invariants/judge.ts';
 import { parseHistory } from '../../../../src/locks/history/format/parse-history.ts';
 import { defaultInvariants } from '../../../../src/scenario-run/invariants/registry.ts';
 
 describe('an overrunning job that frees the lock of its successor', () => {
   const file = new URL('../../../fixtures/histories/overrunning-job.jsonl', import.meta.url);
   const parsed = parseHistory(readFileSync(file, 'utf8'), 'overrunning-job.jsonl');
-  const results = judgeTable(parsed, defaultInvariants());
+  const results = judgeTimed(parsed, defaultInvariants());
   const of = (name: string) => results.find(({ invariant }) => invariant === name);
 
   test('reports the foreign release with a witness from Y, X and Z', () => {

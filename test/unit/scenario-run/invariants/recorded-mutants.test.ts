@@ -1,7 +1,7 @@
 /** Checks that saved histories of broken adapters and resources violate the expected invariants. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { judgeTable } from '../../../../src/scenario-run/invariants/judge.ts';
+import { judgeTimed } from '../../../../src/scenario-run/invariants/judge.ts';
 import { parseHistory } from '../../../../src/locks/history/format/parse-history.ts';
 import { defaultInvariants } from '../../../../src/scenario-run/invariants/registry.ts';
 
@@ -10,7 +10,7 @@ const folder = new URL('../../../fixtures/histories/', import.meta.url);
 function judged(name: string) {
   const file = `${name}.jsonl`;
   const history = parseHistory(readFileSync(new URL(file, folder), 'utf8'), file);
-  return judgeTable(history, defaultInvariants());
+  return judgeTimed(history, defaultInvariants());
 }
 
 describe('a broken adapter or resource', () => {

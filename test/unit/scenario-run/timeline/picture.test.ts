@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { buildIndex, tableOf } from '../../../../src/locks/history/model/build-index.ts';
+import { buildIndex } from '../../../../src/locks/history/model/build-index.ts';
+import { withTimes } from '../../../../src/locks/history/model/timed-events.ts';
 import { judge } from '../../../../src/scenario-run/invariants/judge.ts';
 import { drawPicture } from '../../../../src/scenario-run/timeline/picture.ts';
 import type { RunPicture } from '../../../../src/base/domain/run-picture.ts';
@@ -12,7 +13,7 @@ function draw(builder: HistoryBuilder, ...invariants: readonly string[]): RunPic
     invariants.map((name) => ({ name, options: {} })),
   );
   const violations = results.filter(({ verdict }) => verdict === 'violated');
-  return drawPicture(buildIndex(tableOf(history)), violations);
+  return drawPicture(buildIndex(withTimes(history)), violations);
 }
 
 /** A is paused past its lease, B takes over, and A's write comes late. */

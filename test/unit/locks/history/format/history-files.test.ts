@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { historyJsonSchema } from '../../../../../src/locks/history/format/history-schema.ts';
-import { judge, judgeTable } from '../../../../../src/scenario-run/invariants/judge.ts';
+import { judge, judgeTimed } from '../../../../../src/scenario-run/invariants/judge.ts';
 import {
   HistoryParser,
   parseHistory,
@@ -69,7 +69,7 @@ describe('history files', () => {
       .ledgerRead(2201)
       .build();
     const parsed = parseHistory(writeHistory(history), 'h.jsonl');
-    expect(judgeTable(parsed, defaultInvariants())).toEqual(judge(history, defaultInvariants()));
+    expect(judgeTimed(parsed, defaultInvariants())).toEqual(judge(history, defaultInvariants()));
   });
 
   test('without seq, events are ordered by time and then by file position', () => {

@@ -11,7 +11,7 @@ import {
   type ParsedHistory,
 } from '../../../../../src/locks/history/format/parse-history.ts';
 import { readHistory } from '../../../../../src/locks/history/format/read-history.ts';
-import { judgeTable } from '../../../../../src/scenario-run/invariants/judge.ts';
+import { judgeTimed } from '../../../../../src/scenario-run/invariants/judge.ts';
 import { defaultInvariants } from '../../../../../src/scenario-run/invariants/registry.ts';
 import { wallClockOf } from '../../../../../src/on-call/lock-history/wall-clock.ts';
 
@@ -52,7 +52,7 @@ const file = (lines: readonly string[]): string => `${[header, ...lines].join('\
 const exact = file(events);
 const parse = (text: string): ParsedHistory => parseHistory(text, 'h');
 const verdicts = (history: ParsedHistory): string[] =>
-  judgeTable(history, defaultInvariants()).map((one) => `${one.invariant} ${one.verdict}`);
+  judgeTimed(history, defaultInvariants()).map((one) => `${one.invariant} ${one.verdict}`);
 const timed = (field: (unixMs: number) => string): string =>
   exact.replace(/"atNs":"(\d+)"/g, (_, ns: string) => field(startMs + Number(ns) / 1e6));
 const iso = (ms: number): string => new Date(ms).toISOString();
@@ -93,7 +93,8 @@ test.each([
   const history = parse(text);
   expect(verdicts(history)).toContain('no-stale-write-accepted violated');
   expect(verdicts(history)).toEqual(verdicts(parse(exact)));
-  expect(history.table.times).toEqual(parse(exact).table.times);
+  const [times, exactTimes] = [history, parse(exact)].map((one) => one.events.map(({ timeNs }) => timeNs));
+  expect(times).toEqual(exactTimes);
   expect(wallClockOf(history)).toBe(startMs);
 });
 
@@ -150,8 +151,8 @@ test('damage to a line gives an input error, or loses no event', () => {
     fc.property(texts, fc.nat(), fc.nat(25), noise, (text, place, removed, added) => {
       const at = place % text.length;
       try {
-        const { table } = parse(text.slice(0, at) + added + text.slice(at + removed));
-        expect(table.length).toBe(events.length);
+        const parsed = parse(text.slice(0, at) + added + text.slice(at + removed));
+        expect(parsed.events.length).toBe(events.length);
       } catch (error) {
         if (!(error instanceof InputFileError)) throw error;
       }

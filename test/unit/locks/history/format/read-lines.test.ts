@@ -1,18 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import {
-  fieldNames,
-  fields,
-  fieldTypes,
-} from '../../../../../src/locks/history/model/event-fields.ts';
 import { lineSchemas } from '../../../../../src/locks/history/format/history-schema.ts';
-import { EventTable } from '../../../../../src/locks/history/model/event-table.ts';
-import { addPlainEvent } from '../../../../../src/locks/history/format/read-lines.ts';
+import { readPlainEvent } from '../../../../../src/locks/history/format/read-lines.ts';
 import {
   HistoryParser,
+  maxEvents,
   parseHistory,
 } from '../../../../../src/locks/history/format/parse-history.ts';
-import { putInOrder } from '../../../../../src/locks/history/model/row-order.ts';
 import { writeHistory } from '../../../../../src/locks/history/format/write-history.ts';
 import { plainHistory } from '../../../../helpers/plain-history.ts';
 
@@ -115,38 +109,7 @@ function json(value: unknown): string {
   return Object.is(value, -0) ? '-0' : JSON.stringify(value);
 }
 
-function addLine(table: EventTable, text: string): boolean {
-  return addPlainEvent(table, { text, file: 'h', number: 1, unfinished: false });
-}
-
-/** Returns the event that addPlainEvent parses, or undefined if it defers to the schema. */
-function readLine(line: string): object | undefined {
-  const table = new EventTable();
-  const added = addLine(table, line);
-  expect(table.length).toBe(added ? 1 : 0);
-  if (!added) return undefined;
-  const [unnumbered, sourceless] = [!table.has(fields.seq, 0), !table.has(fields.source, 0)];
-  putInOrder(table);
-  const [event] = plainHistory({ header, table }).events;
-  const { seq, source, ...rest } = event ?? {};
-  return {
-    ...rest,
-    ...(unnumbered ? {} : { seq }),
-    ...(sourceless ? {} : { source }),
-  };
-}
-
-/** Returns the names and values of a row's fields. */
-function valuesOf(table: EventTable, row: number): readonly unknown[] {
-  return fieldNames.flatMap((name, field): readonly (readonly unknown[])[] => {
-    if (!table.has(field, row)) return [];
-    const type = fieldTypes[field];
-    if (type === 'instant') return [[name, table.instant(field, row)]];
-    if (type === 'decimal') return [[name, table.decimal(field, row)]];
-    const isText = ['word', 'name', 'operation', 'text'].includes(type ?? '');
-    return [[name, isText ? table.text(field, row) : table.number(field, row)]];
-  });
-}
+const readLine = (text: string) => readPlainEvent({ text, file: 'h', number: 1, unfinished: false });
 
 function schemaOf(value: unknown): (typeof lineSchemas)[(typeof kinds)[number]] | undefined {
   const line = Object(value) as { readonly kind?: unknown };
@@ -154,7 +117,7 @@ function schemaOf(value: unknown): (typeof lineSchemas)[(typeof kinds)[number]] 
   return kind === undefined ? undefined : lineSchemas[kind];
 }
 
-describe('addPlainEvent', () => {
+describe('readPlainEvent', () => {
   test('accepts the same lines as the schema and returns the same values', () => {
     let accepted = 0;
     fc.assert(
@@ -167,22 +130,6 @@ describe('addPlainEvent', () => {
       { numRuns: 1000 },
     );
     expect(accepted).toBeGreaterThan(50);
-  });
-
-  test('parses a line independently of similar preceding lines', () => {
-    const alike = lineWith(fc.constantFrom(['seq', 'source', 'owner', 'fence'], ['leaseMs']));
-    fc.assert(
-      fc.property(fc.array(alike, { maxLength: 30 }), (texts) => {
-        const table = new EventTable();
-        for (const text of texts) {
-          const alone = new EventTable();
-          const added = addLine(alone, text);
-          expect(addLine(table, text)).toBe(added);
-          if (added) expect(valuesOf(table, table.length - 1)).toEqual(valuesOf(alone, 0));
-        }
-      }),
-      { numRuns: 300 },
-    );
   });
 
   test.each(kinds)('reads %s with every field of its schema', (kind) => {
@@ -263,6 +210,14 @@ describe('addPlainEvent', () => {
     };
     const position = expect.objectContaining({ line: 3 }) as unknown;
     expect(parse).toThrow(expect.objectContaining({ code: 'bad-history-line', position }));
+  });
+
+  test('refuses the event past the limit, which counts the files before it', () => {
+    const parse = (earlierEvents: number) => (): void => {
+      new HistoryParser('h', earlierEvents).add(Buffer.from(historyWith(plain)));
+    };
+    expect(parse(maxEvents - 2)).not.toThrow();
+    expect(parse(maxEvents - 1)).toThrow(expect.objectContaining({ code: 'history-too-long' }));
   });
 
   test.each(['9007199254740993', '"9007199254740993"'])('keeps every digit of %s', (digits) => {
