@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { runReportShape } from '../../src/chaos/store/run-report-schema.ts';
+import type { RunReport } from '../../src/chaos/model/run-report.ts';
 import { listRecords } from '../../src/chaos/lab/records.ts';
 import { openProcessReader } from '../../src/base/platform/processes/process-evidence.ts';
 import { fencepost, inShell, startFencepost, type Ran } from '../helpers/fencepost.ts';
@@ -216,7 +216,7 @@ test('a replica that needs a full synchronization confirms writes when the prima
   const out = join(folder, 'wait');
   const ran = await run('wait-confirmed-elsewhere', '--lab', '--out', out, '-o', 'json');
   expect(ran.code, ran.stdout).toBe(0);
-  const [cell] = runReportShape.parse(JSON.parse(ran.stdout)).cells;
+  const [cell] = (JSON.parse(ran.stdout) as RunReport).cells;
   expect(cell?.main?.protection).toBeUndefined();
   expect(cell?.main?.invariants.map(({ verdict }) => verdict)).toEqual(['violated', 'violated']);
 });

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { runReportShape } from '../../src/chaos/store/run-report-schema.ts';
+import type { RunReport } from '../../src/chaos/model/run-report.ts';
 import type { CellReport } from '../../src/chaos/model/run-report.ts';
 import { startFencepost, type Ran, type Running } from './fencepost.ts';
 
@@ -48,7 +48,7 @@ export function startScenario(
 /** The first cell of a run with `-o json`. */
 export function cellOf({ stdout, stderr }: Ran): CellReport {
   expect(stdout, stderr).not.toBe('');
-  const [cell] = runReportShape.parse(JSON.parse(stdout)).cells;
+  const [cell] = (JSON.parse(stdout) as RunReport).cells;
   if (cell === undefined) throw new Error(`nothing ran: ${stderr}`);
   return cell;
 }

@@ -23,7 +23,6 @@ import { migrateRunReport } from './migrate-run-report.ts';
 import { migrateTestReport, type StoredTestReport } from './migrate-test-report.ts';
 import { isRunLink, runMark } from './own-folders.ts';
 import { reportPieces } from './report-pieces.ts';
-import { runReportShape } from './run-report-schema.ts';
 import { checkSeal, unsealAppReport, type Sealed } from './run-seal.ts';
 import { readTextSync, writtenByPrograms } from '../../base/platform/files/bounded-text.ts';
 import { makeFolder } from '../../base/platform/files/make-folder.ts';
@@ -142,6 +141,13 @@ function isAppReport(json: unknown): json is Sealed<StoredTestReport> {
   return appReportHeader.safeParse(json).success;
 }
 
+const runReportHeader = z.object({ schemaVersion: z.literal(1), planHash: z.string(), cells: z.array(z.unknown()) });
+
+/** The seal verifies the other fields. */
+function isRunReport(json: unknown): json is RunReport {
+  return runReportHeader.safeParse(json).success;
+}
+
 function noRun(message: string, hint: string): UsageError {
   return new UsageError(message, { code: 'no-run', hint });
 }
@@ -157,10 +163,9 @@ export function readRun(run: string, out: string): StoredRun {
   if (folder !== undefined) {
     const json = readReportJson(folder);
     if (isAppReport(json)) return migrateTestReport(unsealAppReport(json, folder));
-    const parsed = runReportShape.safeParse(json);
-    if (parsed.success) {
-      checkSeal(folder, parsed.data);
-      return { folder, report: migrateRunReport(parsed.data) };
+    if (isRunReport(json)) {
+      checkSeal(folder, json);
+      return { folder, report: migrateRunReport(json) };
     }
     const message = `"${join(folder, 'run.json')}" is not a valid fencepost run report`;
     throw noRun(message, 'restore the file, or repeat the run');

@@ -86,7 +86,7 @@ function lost(
   });
 }
 
-/** Hashes all fields except the seal, in schema order. */
+/** Hashes all fields except the seal, in the order in which they are written. */
 function digestOf(report: RunReport): string {
   const hash = createHash('sha256');
   for (const piece of reportPieces({ ...report, seal: undefined }, JSON.stringify))

@@ -13,7 +13,6 @@ import { readTextSync, writtenByPrograms } from '../../base/platform/files/bound
 import type { TargetKind } from '../../base/domain/target.ts';
 import type { Shard } from '../../chaos/model/shard.ts';
 import { upgradeStepText } from '../file/step-text.ts';
-import { shardShape } from '../../chaos/store/run-report-schema.ts';
 import { allStatements } from '../../chaos/model/sql-work.ts';
 import { redactor } from '../../base/domain/redactor.ts';
 
@@ -43,7 +42,7 @@ const fileShape = z.object({
   seed: z.string(),
   repeat: z.int().positive(),
   varySeed: z.boolean().optional(),
-  shard: shardShape.optional(),
+  shard: z.object({ index: z.int().positive(), count: z.int().positive() }).optional(),
   cells: z.array(wordingShape).catch([]),
   columns: z.array(
     z.object({ name: z.string(), kind: z.string(), protocol: z.string().optional() }),

@@ -211,13 +211,7 @@ export function unexpected(cell: CellReport): readonly InvariantReport[] {
 
 /** Groups cells by scenario, in run order. */
 export function byScenario(report: RunReport): ReadonlyMap<string, readonly CellReport[]> {
-  const groups = new Map<string, CellReport[]>();
-  for (const cell of report.cells) {
-    const group = groups.get(cell.scenario);
-    if (group === undefined) groups.set(cell.scenario, [cell]);
-    else group.push(cell);
-  }
-  return groups;
+  return groupBy(report.cells, ({ scenario }) => scenario);
 }
 
 /**

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { runReportShape } from '../../../src/chaos/store/run-report-schema.ts';
+import type { RunReport } from '../../../src/chaos/model/run-report.ts';
 import { pythonWith } from '../../contract/locks/real-clients/python.ts';
 import { limitConcurrency } from '../../helpers/concurrent-suites.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
@@ -121,7 +121,7 @@ async function expectPassed(name: string, ...args: readonly string[]) {
   );
   expect(code, stdout + stderr).toBe(0);
   const saved = readFileSync(join(out, 'latest', 'run.json'), 'utf8');
-  const { cells } = runReportShape.parse(JSON.parse(saved));
+  const { cells } = (JSON.parse(saved) as RunReport);
   expect(cells.map(({ outcome }) => outcome)).toEqual(Array(repetitions).fill('passed'));
   // A run that ended because its lock was refused has not shown what the scenario is for.
   expect(cells.flatMap(({ main }) => main?.protection ?? [])).toEqual([]);

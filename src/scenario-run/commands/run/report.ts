@@ -1,7 +1,6 @@
 /** Saves and renders the report of a `run`. */
 import { writeRunReport, type FinishedRun } from '../../../chaos/store/run-folder.ts';
 import { pictureOfExecution } from '../../timeline/run-pictures.ts';
-import { runReportShape } from '../../../chaos/store/run-report-schema.ts';
 import { hideLateSecrets } from '../../../chaos/store/late-secrets.ts';
 import { sealRun } from '../../../chaos/store/run-seal.ts';
 import { UsageError } from '../../../base/domain/errors.ts';
@@ -21,8 +20,7 @@ export function runForms({ folder, report }: FinishedRun): ReportForms {
       const render = isCoreRun(report) && !verbose ? renderCore : renderRun;
       return `${render(report, paint, columns).join('\n')}\n`;
     },
-    // The keys are in schema order, so that a reloaded run prints the same bytes.
-    json: () => runReportShape.safeParse(report).data ?? report,
+    json: () => report,
     testResults: () => runTestResults(report),
     document: () => runDocument(report, (execution) => pictureOfExecution(folder, execution)),
     sarif() {

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { reportPieces } from '../../../../src/chaos/store/report-pieces.ts';
-import { runReportShape } from '../../../../src/chaos/store/run-report-schema.ts';
 import type { RunReport } from '../../../../src/chaos/model/run-report.ts';
 import { toJsonLine, toJsonText } from '../../../../src/base/platform/terminal/json.ts';
 import { hostileReport } from '../../../helpers/hostile-report.ts';
@@ -16,7 +15,7 @@ describe.each([
 ])('$format', ({ toJson }) => {
   test.each([0, 1, 3])('the pieces of %i copies of the cells make the whole text', (count) => {
     const report = withCopies(count);
-    expect([...reportPieces(report, toJson)].join('')).toBe(toJson(runReportShape.parse(report)));
+    expect([...reportPieces(report, toJson)].join('')).toBe(toJson(report));
   });
 
   test('the longest piece does not grow with the number of cells', () => {
