@@ -3,10 +3,11 @@
  * state folder is different or deleted. A note in each folder identifies the starter. A folder
  * without that note is not ours, whatever its name.
  */
-import { existsSync, lstatSync, readdirSync, readlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, lstatSync, readlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { z } from 'zod';
 import { parseJson } from '../../base/domain/json.ts';
+import { entriesIn } from '../../base/platform/files/project-files.ts';
 import { readIfPresent } from '../../base/platform/files/read-file.ts';
 import { labFolderParents, labFolderPrefix, removeLabFolder } from './folders.ts';
 import type { Environment } from '../../base/domain/env.ts';
@@ -109,20 +110,11 @@ async function isKept(folder: string, note: Note): Promise<boolean> {
 
 function ownLabFolders(): readonly string[] {
   return labFolderParents().flatMap((parent) =>
-    namesIn(parent)
-      .filter((name) => name.startsWith(labFolderPrefix))
-      .map((name) => join(parent, name))
+    entriesIn(parent)
+      .filter(({ name }) => name.startsWith(labFolderPrefix))
+      .map(({ name }) => join(parent, name))
       .filter(isOwnFolder),
   );
-}
-
-function namesIn(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    // The directory does not exist (/dev/shm on macOS).
-    return [];
-  }
 }
 
 function isOwnFolder(path: string): boolean {

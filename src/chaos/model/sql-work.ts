@@ -60,8 +60,7 @@ export interface SituationId {
  * - `crash`: the first stops for good, and the second works
  * - `alone`: the second is refused
  */
-export const holderRelations = ['turns', 'overlap', 'crash', 'alone'] as const;
-export type HolderRelation = (typeof holderRelations)[number];
+export type HolderRelation = 'turns' | 'overlap' | 'crash' | 'alone';
 
 /** What happens to the first holder when the others begin. */
 export interface Takeover {
@@ -89,7 +88,7 @@ export type WorkRejection = (typeof rejectionKinds)[number];
 export const abortKinds: readonly WorkRejection[] = ['deadlock', 'serialization'];
 
 /** `unfinished`: the fault had another outcome the second time, or its scenario did not end. */
-export const confirmations = ['confirmed', 'contradicted', 'unfinished'] as const;
+type Confirmation = 'confirmed' | 'contradicted' | 'unfinished';
 
 /** The orders of one fault, which ran on the database alone. */
 export interface OrdersReport {
@@ -125,12 +124,12 @@ export interface OrdersReport {
         readonly order: string;
         /** About the shortest pause with which this order violates, if it needs one. */
         readonly pauseMs?: number | undefined;
-        readonly confirmation: (typeof confirmations)[number];
+        readonly confirmation: Confirmation;
       }
     | undefined;
 }
 
-export const statementOutcomes = ['committed', 'rolled-back', 'rejected', 'failed'] as const;
+type StatementOutcome = 'committed' | 'rolled-back' | 'rejected' | 'failed';
 
 /** Each is the `result` of a statement that rejects the work without an error. */
 export const noRow = 'no row';
@@ -143,7 +142,7 @@ export interface StatementReport {
   readonly fence: string | null;
   readonly statement: string;
   readonly text: string;
-  readonly outcome: (typeof statementOutcomes)[number];
+  readonly outcome: StatementOutcome;
   /** The number of rows and the values that later statements use, or the error. */
   readonly result: string;
   /** The rows that it returned or matched, if the database counts them. */

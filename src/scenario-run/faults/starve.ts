@@ -2,6 +2,7 @@
  * Blocks a worker's event loop, like a long computation or garbage collection. The process keeps
  * running but sends no renewals.
  */
+import { cpuMs } from '../../base/platform/processes/pause-evidence.ts';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -119,10 +120,6 @@ async function untilSilent(
     if ((silent && busy) || performance.now() > deadline) return [silent, group];
     await delay(pollIntervalMs);
   }
-}
-
-function cpuMs(group: readonly ProcessFacts[]): number {
-  return group.reduce((sum, facts) => sum + facts.cpuMs, 0);
 }
 
 function bytesToServers({ worker: { proxies } }: FaultContext): number {

@@ -92,10 +92,3 @@ function lockText(lock: string | undefined): string {
 function parkText(park: string | undefined): string {
   return park === undefined ? '' : `, suspended ${park.replace('-', ' ')}`;
 }
-
-/** Converts a step's text from the wording of the first release, which saved plans can contain. */
-export function upgradeStepText(text: string): string {
-  return text
-    .replace(/ goes on$/, ' continues')
-    .replace(/, parked (\S+)$/, (_, park: string) => parkText(park));
-}

@@ -1,4 +1,5 @@
 /** Converts a checker's findings on one lock to a result, in the same way for all checkers. */
+import { invariantId } from '../../chaos/model/scenario.ts';
 import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
 import type { Span } from '../../base/domain/span.ts';
 import type { CheckResult } from '../../chaos/model/verdict.ts';
@@ -21,18 +22,13 @@ export interface Findings {
   readonly remarks?: readonly string[];
 }
 
-/** Returns the name in results: `mutual-exclusion:service`, or the bare invariant. */
-export function invariantName(spec: Pick<InvariantSpec, 'name' | 'level'>): string {
-  return spec.level === undefined ? spec.name : `${spec.name}:${spec.level}`;
-}
-
 /** Returns one result per lock, or one `not-exercised` result if there are no locks. */
 export function perLock(
   history: HistoryIndex,
   spec: Pick<InvariantSpec, 'name' | 'level'>,
   judge: (lock: IndexedLock) => Findings,
 ): readonly CheckResult[] {
-  const invariant = invariantName(spec);
+  const invariant = invariantId(spec);
   if (history.locks.size === 0) {
     const note = 'the history mentions no lock';
     return [{ invariant, verdict: 'not-exercised', witness: [], exercised: 0, note }];
@@ -87,4 +83,9 @@ export function formatNs(ns: number): string {
 /** `1 takeover`, `2 takeovers`. */
 export function count(amount: number, thing: string): string {
   return `${amount} ${thing}${amount === 1 ? '' : 's'}`;
+}
+
+export function longestLease({ grants }: IndexedLock): number | undefined {
+  const leases = grants.flatMap(({ leaseMs }) => leaseMs ?? []);
+  return leases.length === 0 ? undefined : leases.reduce((a, b) => Math.max(a, b));
 }

@@ -2,6 +2,7 @@
  * At-most-once invariants for idempotency keys, order closing and stock release. The resource's
  * ledger decides. Two accepted replies can prove a violation, but replies never prove a pass.
  */
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import type { TimedEvent } from '../../locks/history/model/timed-events.ts';
 import { arrived, ledgerReads, rowCounts } from '../../locks/history/model/attempts.ts';
 import type { Checker } from './checker.ts';
@@ -138,9 +139,7 @@ function distinctRows({ rows, reads }: Mentions): readonly TimedEvent<'observati
       continue;
     }
     const reading = reads.find(({ seq }) => seq > row.seq)?.seq;
-    const list = byReading.get(reading);
-    if (list === undefined) byReading.set(reading, [row]);
-    else list.push(row);
+    getOrInsert(byReading, reading, () => []).push(row);
   }
   return [[...ordered.values()], ...byReading.values()].reduce((max, next) =>
     next.length > max.length ? next : max,

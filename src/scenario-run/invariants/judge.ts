@@ -2,6 +2,7 @@
  * Checks a history: first the assumptions, then each invariant separately. Locks are independent
  * and are checked one at a time.
  */
+import { invariantId } from '../../chaos/model/scenario.ts';
 import { errorMessage } from '../../base/domain/errors.ts';
 import type { History } from '../../locks/model/history-event.ts';
 import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
@@ -12,7 +13,6 @@ import { buildIndex } from '../../locks/history/model/build-index.ts';
 import { withTimes, type TimedHistory } from '../../locks/history/model/timed-events.ts';
 import { ClockSkew } from '../../locks/history/model/clock-skew.ts';
 import type { Checker } from './checker.ts';
-import { invariantName } from './conclude.ts';
 import type { HistoryIndex, IndexedLock } from '../../locks/history/model/history.ts';
 import { findChecker } from './registry.ts';
 
@@ -73,7 +73,7 @@ class InvariantJudge {
     // A history without locks still gets a result.
     if (this.#results.length === 0) this.#check(new Map(), 0);
     if (this.#failure === undefined) return this.#results;
-    const invariant = invariantName(this.#spec);
+    const invariant = invariantId(this.#spec);
     return [{ invariant, verdict: 'inconclusive', witness: [], exercised: 0, note: this.#failure }];
   }
 

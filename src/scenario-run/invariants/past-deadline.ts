@@ -4,6 +4,7 @@
  * lease, minus a margin. A client that counts from the reply can start work after the server has
  * granted the lock to another.
  */
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import type { ClockSkew } from '../../locks/history/model/clock-skew.ts';
 import type { HistoryAction } from '../../locks/model/history-event.ts';
 import { isBusiness } from '../../locks/history/model/attempts.ts';
@@ -37,11 +38,7 @@ function judge(lock: IndexedLock, marginNs: number, skew: ClockSkew): Findings {
   for (const operation of lock.operations) {
     const { grant, invoke, complete, outcome } = operation;
     if (grant === undefined) continue;
-    if (outcome === 'ok' && extending.includes(invoke.action)) {
-      const list = renewed.get(grant);
-      if (list === undefined) renewed.set(grant, [operation]);
-      else list.push(operation);
-    }
+    if (outcome === 'ok' && extending.includes(invoke.action)) getOrInsert(renewed, grant, () => []).push(operation);
     if (!isBusiness(invoke.action)) continue;
     const source = latestSource(grant, renewed.get(grant) ?? [], operation.startNs);
     const deadlineNs = endOf(source, grant) - marginNs;

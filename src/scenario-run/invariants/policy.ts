@@ -5,7 +5,7 @@
 import { UsageError } from '../../base/domain/errors.ts';
 import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
 import type { Checker } from './checker.ts';
-import { perLock, spanNs, type Findings } from './conclude.ts';
+import { longestLease, perLock, spanNs, type Findings } from './conclude.ts';
 import type { HistoryIndex, IndexedLock } from '../../locks/history/model/history.ts';
 import { judgeServiceDown } from './policy-service-down.ts';
 import {
@@ -86,9 +86,4 @@ function judge(history: HistoryIndex, lock: IndexedLock, spec: InvariantSpec): F
 
 function nsOf(ms: string | number | boolean | undefined): number {
   return typeof ms === 'number' ? ms * 1e6 : 0;
-}
-
-function longestLease({ grants }: IndexedLock): number | undefined {
-  const leases = grants.flatMap(({ leaseMs }) => (leaseMs === undefined ? [] : [leaseMs]));
-  return leases.length === 0 ? undefined : leases.reduce((a, b) => Math.max(a, b));
 }

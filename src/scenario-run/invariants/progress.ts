@@ -4,7 +4,7 @@
  */
 import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
 import type { Checker } from './checker.ts';
-import { formatNs, perLock, spanNs, type Findings } from './conclude.ts';
+import { longestLease, formatNs, perLock, spanNs, type Findings } from './conclude.ts';
 import type { HistoryIndex, IndexedLock, Operation } from '../../locks/history/model/history.ts';
 
 export const progress: Checker = {
@@ -88,9 +88,4 @@ function mayProgress({ invoke, grant, startNs }: Operation): boolean {
 
 function succeeded({ outcome, complete }: Operation): boolean {
   return outcome === 'ok' && complete?.accepted !== false;
-}
-
-function longestLease(lock: IndexedLock): number | undefined {
-  const leases = lock.grants.flatMap(({ leaseMs }) => (leaseMs === undefined ? [] : [leaseMs]));
-  return leases.length === 0 ? undefined : leases.reduce((a, b) => Math.max(a, b));
 }

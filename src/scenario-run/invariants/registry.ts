@@ -10,6 +10,7 @@
  * locks still need only one pass over the sorted events. Read/write locks and semaphores use the
  * bounded search in order-search.ts. `npm run soak` compares both with an exhaustive search.
  */
+import { invariantId } from '../../chaos/model/scenario.ts';
 import { UsageError } from '../../base/domain/errors.ts';
 import { didYouMean } from '../../base/domain/nearest.ts';
 import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
@@ -68,7 +69,7 @@ export function findChecker(name: string): Checker | undefined {
 }
 
 /** All valid names, including levels: `mutual-exclusion:effect`. */
-export function invariantNames(): readonly string[] {
+export function invariantIds(): readonly string[] {
   return checkers.flatMap(({ name, levels }) =>
     levels === undefined ? [name] : levels.map((level) => `${name}:${level}`),
   );
@@ -91,8 +92,8 @@ export function parseInvariant(text: string): InvariantSpec {
     throw new UsageError(`unknown invariant "${text}"`, {
       code: 'unknown-invariant',
       hint:
-        didYouMean(text, [...byName.keys(), ...invariantNames()]) ??
-        `known: ${invariantNames().join(', ')}`,
+        didYouMean(text, [...byName.keys(), ...invariantIds()]) ??
+        `known: ${invariantIds().join(', ')}`,
     });
   }
   const chosen = level ?? levels[0];

@@ -12,7 +12,6 @@ import { planRun, type CellPlan, type MatrixColumn, type RunPlan } from './plan.
 import { readTextSync, writtenByPrograms } from '../../base/platform/files/bounded-text.ts';
 import type { TargetKind } from '../../base/domain/target.ts';
 import type { Shard } from '../../chaos/model/shard.ts';
-import { upgradeStepText } from '../file/step-text.ts';
 import { allStatements } from '../../chaos/model/sql-work.ts';
 import { redactor } from '../../base/domain/redactor.ts';
 
@@ -63,7 +62,8 @@ const fileShape = z.object({
 
 /** The contents of a plan file, for a replay. */
 export interface PlayedPlan {
-  readonly hasCoreSteps?: true | undefined;
+  /** Some of its faults had other steps when it was written, so its hash cannot match. */
+  readonly hasFormerSteps: boolean;
   readonly hash: string;
   readonly seed: string;
   readonly repeat: number;
@@ -152,16 +152,7 @@ export function readPlanFile(
     throw badPlan(`"${file}" is not a fencepost run plan`);
   const { hasCoreSteps, hash, seed, repeat, varySeed, shard, columns, sources, cells } =
     parsed.data;
-  return {
-    hasCoreSteps,
-    hash,
-    seed,
-    repeat,
-    varySeed: varySeed ?? false,
-    shard,
-    wording: cells,
-    columns: columns.map(({ name, kind, protocol }) => ({ name, kind, protocol })),
-    scenarios: sources
+  const scenarios = sources
       .map(wholeSource)
       .map(({ name, text, folder = '.', file: path, original, named, core }) => ({
         text,
@@ -171,7 +162,17 @@ export function readPlanFile(
           ...parse(text, path ?? join(folder, `${name}.yaml`)),
           ...(core && { isCore: core }),
         },
-      })),
+      }));
+  return {
+    hasFormerSteps: hasCoreSteps !== true && scenarios.some(hadOtherSteps),
+    hash,
+    seed,
+    repeat,
+    varySeed: varySeed ?? false,
+    shard,
+    wording: cells,
+    columns: columns.map(({ name, kind, protocol }) => ({ name, kind, protocol })),
+    scenarios,
   };
 }
 
@@ -181,6 +182,13 @@ export type PlanSource = z.output<typeof fileShape>['sources'][number];
 /** The unparsed scenarios of a plan. Empty if the file is missing or is not a scenario plan. */
 export function readPlanSources(file: string): readonly PlanSource[] {
   return existsSync(file) ? (fileShape.safeParse(readJson(file)).data?.sources ?? []) : [];
+}
+
+/** 0.1.0 described a step in other words. */
+function upgradeStepText(text: string): string {
+  return text
+    .replace(/ goes on$/, ' continues')
+    .replace(/, parked (\S+)$/, (_, park: string) => `, suspended ${park.replace('-', ' ')}`);
 }
 
 function withWording(cell: CellPlan, { protocolTitle, steps, controls }: CellWording): CellPlan {
@@ -210,7 +218,7 @@ export function requireSamePlan(
   const cells = plan.cells.map((cell, at) => withWording(cell, played.wording[at] ?? cell));
   const stored = planRun(plan, cells, plan.notApplicable);
   if (played.hash === stored.hash) return stored;
-  if (!played.hasCoreSteps && played.scenarios.some(hadOtherSteps)) {
+  if (played.hasFormerSteps) {
     const shards = played.shard ? ' The shards divide the cells differently, so repeat all.' : '';
     notify(
       `the plan has the steps of an earlier version for ${redefinedFaults.join(', ')}. Its scenarios run with the steps of "core", under a new hash.${shards}`,

@@ -49,7 +49,7 @@ export async function waitUntilStopped(members: Members): Promise<readonly Proce
   }
 }
 
-function cpuMs(group: readonly ProcessFacts[]): number {
+export function cpuMs(group: readonly ProcessFacts[]): number {
   return group.reduce((sum, facts) => sum + facts.cpuMs, 0);
 }
 

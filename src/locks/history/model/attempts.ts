@@ -2,6 +2,7 @@
  * Classifies each attempt on the resource as counted, refused, repeated, absent or unknown. The
  * resource's ledger resolves attempts whose reply was lost.
  */
+import { groupBy } from '../../../base/domain/group-by.ts';
 import type { HistoryAction } from '../../model/history-event.ts';
 import type { TimedEvent } from './timed-events.ts';
 import type { Attempt, Fate, IndexedLock, Operation } from './history.ts';
@@ -50,16 +51,12 @@ export function isBusiness(action: HistoryAction): boolean {
 }
 
 function readLedger(observations: readonly TimedEvent<'observation'>[]): Ledger {
-  const rows = new Map<string, TimedEvent<'observation'>[]>();
+  const rows = groupBy(observations, ({ fact, effectId }) => (fact === 'effect-row' ? effectId : undefined));
   const readSeq = new Map<string | undefined, number>();
   for (const fact of observations) {
     if (fact.fact === 'read-to-end' && fact.resource !== undefined) {
       readSeq.set(fact.resource, fact.seq).set(undefined, fact.seq);
     }
-    if (fact.fact !== 'effect-row' || fact.effectId === undefined) continue;
-    const list = rows.get(fact.effectId);
-    if (list === undefined) rows.set(fact.effectId, [fact]);
-    else list.push(fact);
   }
   return { rows, readSeq };
 }

@@ -1,8 +1,8 @@
 /** Implements `check`: reads histories, checks them and prints the verdicts. */
+import { invariantId } from '../../../chaos/model/scenario.ts';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { eventText } from '../../timeline/event-text.ts';
 import type { TimedEvent } from '../../../locks/history/model/timed-events.ts';
-import { invariantName } from '../../invariants/conclude.ts';
 import { defaultInvariants, expandInvariant } from '../../invariants/registry.ts';
 import { findTimeUnitProblem, withTimeUnit } from '../../invariants/time-unit.ts';
 import type { JudgedHistory } from '../../../chaos/model/check-report.ts';
@@ -159,7 +159,7 @@ function skipWithoutEvidence(result: CheckResult): CheckResult {
 /** Returns the invariants declared in the history's header, if any. */
 function declaredInvariants(header: HistoryHeader): readonly RequestedInvariant[] | undefined {
   return header.invariants?.map((spec) => {
-    const requested = invariantName(spec);
+    const requested = invariantId(spec);
     return {
       requested,
       specs: expandInvariant(requested).map(({ level }) => ({
@@ -226,7 +226,7 @@ function verdictOf(
   const [assumptions, ...judged] = results;
   const named = requested !== undefined;
   const wordFor = new Map(
-    requested?.flatMap((one) => one.specs.map((spec) => [invariantName(spec), one.requested])),
+    requested?.flatMap((one) => one.specs.map((spec) => [invariantId(spec), one.requested])),
   );
   const byInvariant = new Map<string, Verdict[]>();
   for (const { invariant, verdict } of judged) {

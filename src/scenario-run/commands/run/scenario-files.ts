@@ -3,7 +3,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { ScenarioSource } from '../../plan/plan-file.ts';
 import { parseScenario } from '../../file/schema.ts';
-import { checkers } from '../../invariants/registry.ts';
+import { invariantLevels } from '../../invariants/registry.ts';
 import { systemReason, UsageError } from '../../../base/domain/errors.ts';
 import { globMatcher } from '../../../base/domain/glob.ts';
 import { nearestName } from '../../../base/domain/nearest.ts';
@@ -139,6 +139,5 @@ function nearShipped(file: string): string {
  * @throws {InputFileError} with all errors
  */
 export function toScenario(catalog: ChaosCatalog, text: string, file: string): Scenario {
-  const known = Object.fromEntries(checkers.map(({ name, levels }) => [name, levels ?? []]));
-  return parseScenario(text, file, known, catalog);
+  return parseScenario(text, file, invariantLevels, catalog);
 }
