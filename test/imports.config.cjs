@@ -220,7 +220,15 @@ module.exports = {
     ...writeRules,
     rule(
       'only-commands-import-the-registry',
-      { pathNot: inFolders(['main', 'cli', '[^/]+/commands', 'release-gate/file', 'app-test/detect']) },
+      {
+        pathNot: inFolders([
+          'main',
+          'cli',
+          '[^/]+/commands',
+          'release-gate/file',
+          'app-test/detect',
+        ]),
+      },
       { path: '^src/systems/registry[.]ts$' },
     ),
     rule(

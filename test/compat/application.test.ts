@@ -12,20 +12,29 @@ symlinkSync(
   `${workspace.folder}/node_modules`,
 );
 
-const savedRun = (name: string): AppReport => JSON.parse(workspace.read(`runs/${name}/run.json`)) as AppReport;
+const savedRun = (name: string): AppReport =>
+  JSON.parse(workspace.read(`runs/${name}/run.json`)) as AppReport;
 
 test.each([
   ['violated', { trial: 'pause:mail:12eb5a', invariant: 'one-mail', confirmed: true }],
-  ['renewal', { trial: 'slow-holder:mail:12eb5a', invariant: 'lock-renewed', cause: { code: 'not-renewed' } }],
+  [
+    'renewal',
+    { trial: 'slow-holder:mail:12eb5a', invariant: 'lock-renewed', cause: { code: 'not-renewed' } },
+  ],
 ])('the replay command in runs/%s reproduces its violation', async (name, expected) => {
   const command = savedRun(name).findings[0]?.replay.replace(/^fencepost /, '') ?? '';
   const { findings } = await workspace.json<AppReport>(command, 1);
-  expect(findings.find(({ invariant }) => invariant === expected.invariant)).toMatchObject(expected);
+  expect(findings.find(({ invariant }) => invariant === expected.invariant)).toMatchObject(
+    expected,
+  );
 });
 
 test('the trial IDs of a saved run are accepted', async () => {
   const ids = savedRun('shop').trials.map(({ id }) => id);
-  const { trials, findings } = await workspace.json<AppReport>(`test shop/shop.yaml --lab --only ${ids.join()}`, 1);
+  const { trials, findings } = await workspace.json<AppReport>(
+    `test shop/shop.yaml --lab --only ${ids.join()}`,
+    1,
+  );
   expect(new Set(trials.map(({ id }) => id))).toEqual(new Set(ids));
   expect(findings.map(({ invariant }) => invariant)).toContain('as-if-alone');
 });
@@ -46,5 +55,7 @@ test('the other keys of an application file are valid', async () => {
 });
 
 test('a checklist of 0.3.0 opens, and a saved test does not answer all its points', async () => {
-  expect(await workspace.json('checklist shop/checklist.yaml --runs runs/shop', 3)).toMatchObject({ verdict: 'unanswered' });
+  expect(await workspace.json('checklist shop/checklist.yaml --runs runs/shop', 3)).toMatchObject({
+    verdict: 'unanswered',
+  });
 });

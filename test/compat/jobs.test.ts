@@ -31,7 +31,10 @@ beforeAll(async () => {
 afterAll(() => workspace.close());
 
 const json = (command: string, code: number): Promise<unknown> =>
-  workspace.json(`${command} --conventions job-conventions.yaml --observe 100ms --target ${target}`, code);
+  workspace.json(
+    `${command} --conventions job-conventions.yaml --observe 100ms --target ${target}`,
+    code,
+  );
 
 test('the record of a job is found', async () => {
   expect(await json('show acme:shop:unique:import', 0)).toMatchObject({

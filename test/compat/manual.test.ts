@@ -22,7 +22,8 @@ import { Workspace } from './workspace.ts';
 const workspace = new Workspace(['manual']);
 afterAll(() => workspace.close());
 // The examples name these files, but do not show them.
-for (const name of ['setup.sql', 'stock.sql']) writeFileSync(join(workspace.folder, name), 'SELECT 1');
+for (const name of ['setup.sql', 'stock.sql'])
+  writeFileSync(join(workspace.folder, name), 'SELECT 1');
 
 const silent: Io = {
   out: () => Promise.resolve(),
@@ -44,8 +45,14 @@ function withSubcommands(command: Command): readonly Command[] {
 }
 
 test.each(workspace.read('commands.txt').trim().split('\n'))('%s', async (line) => {
-  const words = (line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []).map((word) => word.replace(/"([^"]*)"|'([^']*)'/g, '$1$2'));
-  const program = await buildProgram(silent, ({ name }) => name === words[1], () => undefined);
+  const words = (line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []).map((word) =>
+    word.replace(/"([^"]*)"|'([^']*)'/g, '$1$2'),
+  );
+  const program = await buildProgram(
+    silent,
+    ({ name }) => name === words[1],
+    () => undefined,
+  );
   const reached: string[] = [];
   for (const command of program.commands.flatMap(withSubcommands))
     command.action(() => void reached.push(command.name()));
@@ -55,7 +62,8 @@ test.each(workspace.read('commands.txt').trim().split('\n'))('%s', async (line) 
 
 const [systems, catalogs] = await Promise.all([appSystems(), conventionCatalogs()]);
 const mapping = (text: string) => z.record(z.string(), z.unknown()).parse(parse(text));
-const scenario = (value: object, file: string) => parseScenario(stringify(value), file, invariantLevels, catalog);
+const scenario = (value: object, file: string) =>
+  parseScenario(stringify(value), file, invariantLevels, catalog);
 const statements = mapping(workspace.read('own-statements-24.yaml'));
 const steps = mapping(workspace.read('writing-scenarios-7.yaml'));
 
@@ -67,7 +75,11 @@ const readers: Readonly<Record<string, (text: string, file: string) => unknown>>
   conventions: (text, file) => parseConventions(text, file, catalogs),
   waivers: (text, file) => parseWaivers(text, file, allChecks, Date.parse('2026-12-01')),
   locks: (text, file) => parseProfile(text, file, suites),
-  work: (text, file) => scenario({ ...statements, resource: { ...(statements['resource'] as object), ...mapping(text) } }, file),
+  work: (text, file) =>
+    scenario(
+      { ...statements, resource: { ...(statements['resource'] as object), ...mapping(text) } },
+      file,
+    ),
   invariants: (text, file) => scenario({ ...steps, controls: [], ...mapping(text) }, file),
 };
 

@@ -12,25 +12,33 @@ afterAll(() => workspace.close());
 const readJson = (file: string): unknown => JSON.parse(workspace.read(file));
 const reports = readdirSync(workspace.folder, { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('/run.json'))
-  .map((file) => ({ folder: dirname(file), stored: readJson(file) as StoredTestReport & { seal: object } }));
+  .map((file) => ({
+    folder: dirname(file),
+    stored: readJson(file) as StoredTestReport & { seal: object },
+  }));
 
-describe.each(reports.filter(({ stored }) => stored.shard === undefined))('$folder', ({ folder, stored }) => {
-  test('keeps every stored value', async () => {
-    const { seal: _seal, notCovered, findings, ...same } = stored;
-    const shown = await workspace.json<AppReport>(`report ${folder}`);
-    expect(shown).toMatchObject(same);
-    if (notCovered === undefined) return;
-    expect(shown.gaps.map(({ text }) => text)).toEqual(notCovered);
-    expect(shown.findings).toMatchObject(findings.map(({ interleaving: _sentences, ...rest }) => rest));
-  });
+describe.each(reports.filter(({ stored }) => stored.shard === undefined))(
+  '$folder',
+  ({ folder, stored }) => {
+    test('keeps every stored value', async () => {
+      const { seal: _seal, notCovered, findings, ...same } = stored;
+      const shown = await workspace.json<AppReport>(`report ${folder}`);
+      expect(shown).toMatchObject(same);
+      if (notCovered === undefined) return;
+      expect(shown.gaps.map(({ text }) => text)).toEqual(notCovered);
+      expect(shown.findings).toMatchObject(
+        findings.map(({ interleaving: _sentences, ...rest }) => rest),
+      );
+    });
 
-  test.each(['table', 'md', 'html', 'junit'])('is shown as %s', async (format) => {
-    const { code, stdout } = await workspace.run(`report ${folder} -o ${format}`);
-    expect(code).toBe(0);
-    if (format === 'junit') expect(stdout.includes('<failure')).toBe(stored.exitCode === 1);
-    else expect(stdout).toMatch(stored.exitCode === 0 ? /passed/i : /failed|violat/i);
-  });
-});
+    test.each(['table', 'md', 'html', 'junit'])('is shown as %s', async (format) => {
+      const { code, stdout } = await workspace.run(`report ${folder} -o ${format}`);
+      expect(code).toBe(0);
+      if (format === 'junit') expect(stdout.includes('<failure')).toBe(stored.exitCode === 1);
+      else expect(stdout).toMatch(stored.exitCode === 0 ? /passed/i : /failed|violat/i);
+    });
+  },
+);
 
 test('the sentences of a schedule of 0.1.0 become steps', async () => {
   const { findings } = await workspace.json<AppReport>('report runs/violated');
@@ -51,11 +59,19 @@ test.each([
   expect([merged.outcome, merged.trials.length]).toEqual([outcome, trialCount]);
 });
 
-test.each(['runs/built-in/plan.json', 'runs/core/plan.json', 'shard-plan.json'])('%s keeps its hash', async (file) => {
-  const { hash, seed } = readJson(file) as { hash: string; seed: string };
-  expect(await workspace.json(`run --plan ${file} --lab --dry-run`)).toMatchObject({ hash, seed });
-});
+test.each(['runs/built-in/plan.json', 'runs/core/plan.json', 'shard-plan.json'])(
+  '%s keeps its hash',
+  async (file) => {
+    const { hash, seed } = readJson(file) as { hash: string; seed: string };
+    expect(await workspace.json(`run --plan ${file} --lab --dry-run`)).toMatchObject({
+      hash,
+      seed,
+    });
+  },
+);
 
 test('a history of a core run is checked again', async () => {
-  expect(await workspace.json('check runs/core/paused-holder-resumes-redis/history.jsonl')).toMatchObject({ histories: [{ verdict: 'held' }] });
+  expect(
+    await workspace.json('check runs/core/paused-holder-resumes-redis/history.jsonl'),
+  ).toMatchObject({ histories: [{ verdict: 'held' }] });
 });

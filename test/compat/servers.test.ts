@@ -22,7 +22,9 @@ afterAll(async () => {
 });
 
 test('a custom convention recognizes its lock', async () => {
-  expect(await workspace.json(`ls acme:* --conventions conventions.yaml --target ${target}`)).toMatchObject({
+  expect(
+    await workspace.json(`ls acme:* --conventions conventions.yaml --target ${target}`),
+  ).toMatchObject({
     locks: [{ recognition: { convention: 'acme-job' }, fence: { token: '7' } }],
   });
 });
@@ -47,7 +49,10 @@ test('release appends to an existing log, whose chain stays whole', async () => 
   await workspace.json(
     `${release} --execute --expect ${expectGrant} --confirm lock:stuck --reason maintenance --verify 100ms --override no-renewal=owner-was-stopped --override owner-connection=owner-was-stopped`,
   );
-  expect(await workspace.json('log --verify --audit-log release-log.jsonl')).toMatchObject({ verdict: 'whole', lines: 4 });
+  expect(await workspace.json('log --verify --audit-log release-log.jsonl')).toMatchObject({
+    verdict: 'whole',
+    lines: 4,
+  });
 });
 
 test('a worker of protocol 1 passes its scenario', async () => {
@@ -66,14 +71,22 @@ test('an undo journal is healed, and a lab record is listed and stopped', async 
   try {
     await client.mset(key, 'left behind', 'unrelated', 'kept');
     expect((await workspace.run(`run handover.yaml --target ${lab.target}`)).code).toBe(7);
-    expect(await workspace.json('heal')).toMatchObject({ runs: [{ runId: '20261225-002012-e9f4', left: [] }] });
+    expect(await workspace.json('heal')).toMatchObject({
+      runs: [{ runId: '20261225-002012-e9f4', left: [] }],
+    });
     expect(await client.mget(key, 'unrelated')).toEqual([null, 'kept']);
   } finally {
     client.disconnect();
   }
 
   const startTime = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ')[19] ?? '';
-  workspace.fill('lab-record.template', `state/fencepost/labs/${id}.json`, { id, folder, pid, port, startTime });
+  workspace.fill('lab-record.template', `state/fencepost/labs/${id}.json`, {
+    id,
+    folder,
+    pid,
+    port,
+    startTime,
+  });
   const { labs } = await workspace.json<{ labs: { id: string }[] }>('lab status');
   expect(labs.find((one) => one.id === id)).toMatchObject({
     spec: { system: 'redis' },

@@ -15,7 +15,9 @@ test('custom tables have the same locks', async () => {
   const client = new pg.Client(target);
   await client.connect();
   await client.query(workspace.read('sql-tables.sql')).finally(() => client.end());
-  const { locks } = await workspace.json<Listing>(`ls --target ${target} --conventions sql-conventions.yaml`);
+  const { locks } = await workspace.json<Listing>(
+    `ls --target ${target} --conventions sql-conventions.yaml`,
+  );
   expect(Object.fromEntries(locks.map((one) => [one.recognition.convention, one.name]))).toEqual({
     exports: '1',
     leases: 'acme/nightly',

@@ -16,7 +16,12 @@ test('a scenario with every key of 0.5.0 has cells for its faults', async () => 
     'run places.yaml --seed 1 --matrix redis,redis-sentinel,redis-cluster,etcd,none --lab --dry-run',
   );
   expect(cells.map(({ scenario }) => scenario)).toEqual(
-    expect.arrayContaining(['wallet.change-leader', 'wallet.crash-4', 'wallet.crash-primary-4-commit-1', 'wallet.lose-primary-1b-2']),
+    expect.arrayContaining([
+      'wallet.change-leader',
+      'wallet.crash-4',
+      'wallet.crash-primary-4-commit-1',
+      'wallet.lose-primary-1b-2',
+    ]),
   );
 });
 
@@ -42,7 +47,9 @@ test('a plan in which the loss of a replica had no takeover runs with one', asyn
 
 test('the same cells fail as in 0.5.0', async () => {
   const { cells } = await workspace.json<Cells>('run wallet.yaml --lab', 1);
-  expect(cells.filter(({ outcome }) => outcome !== 'passed').map(({ scenario }) => scenario)).toEqual([
+  expect(
+    cells.filter(({ outcome }) => outcome !== 'passed').map(({ scenario }) => scenario),
+  ).toEqual([
     'wallet.lose-primary-1-2',
     'wallet.lose-primary-2-2',
     'wallet.lose-primary-2-end',

@@ -16,7 +16,9 @@ test('the trials of an earlier version run again', async () => {
     writeFileSync(`${workspace.folder}/${name}`, readFileSync(`${fixtures}/application/${name}`));
   const { code, stderr } = await workspace.run('checklist --collect --lab --runs runs');
   expect(code, stderr).toBe(1);
-  const { trials } = JSON.parse(workspace.read('runs/latest/run.json')) as { trials: { savedBy?: object }[] };
+  const { trials } = JSON.parse(workspace.read('runs/latest/run.json')) as {
+    trials: { savedBy?: object }[];
+  };
   expect(trials).not.toEqual([]);
   expect(trials.filter(({ savedBy }) => savedBy)).toEqual([]);
 });

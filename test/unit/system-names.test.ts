@@ -37,6 +37,8 @@ test('no file outside src/systems compares the name of a system', () => {
   const files = [...filesBelow('src', /\.ts$/)].filter(([file]) => !/(?:^|\/)systems\//.test(file));
   expect(files.length).toBeGreaterThan(500);
   expect(
-    files.flatMap(([file, text]) => (text.match(comparison) ?? []).map((code) => `${file}: ${code}`)),
+    files.flatMap(([file, text]) =>
+      (text.match(comparison) ?? []).map((code) => `${file}: ${code}`),
+    ),
   ).toEqual([]);
 });

@@ -28,7 +28,8 @@ export function factsOfRun(
     ...replyPoints(first, instance),
     replicaWaits: waits.map(({ signature }) => signature),
     // Without an election, the lab cannot bring a dead primary back.
-    needsReplicatedFailover: waits.length > 0 && lock?.target.scheme.failover?.electsLaggingReplica === true,
+    needsReplicatedFailover:
+      waits.length > 0 && lock?.target.scheme.failover?.electsLaggingReplica === true,
     guarded: guardedSignatures(faultFree, model),
     canEnqueue: joinsQueue && store.enqueue !== undefined && !live,
     unit: unitTraitsOf(file, model.profile),

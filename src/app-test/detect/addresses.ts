@@ -76,7 +76,8 @@ export function findAddresses(
   scripts = '',
 ): Addresses {
   const mentions = (type: string): number =>
-    [commands, ...project.texts.values()].filter((text) => serverTraits(type).drivers?.test(text)).length;
+    [commands, ...project.texts.values()].filter((text) => serverTraits(type).drivers?.test(text))
+      .length;
   const { values, sources } = collect(project, env);
   const named = Object.entries(values).flatMap(([variable, value]) =>
     databaseAddresses({ [variable]: value }).filter(({ type }) => databases.includes(type)),
@@ -104,7 +105,10 @@ export function findAddresses(
     (type) => !readsOnlyItsOwn || !hasOwnAddress(type),
   );
   const usual = customaryTypes.flatMap((type) =>
-    (type === 'sql' ? Object.entries(customaryForSql) : (serverTraits(type).customaryVariables ?? []).map((name) => [name, ''] as const))
+    (type === 'sql'
+      ? Object.entries(customaryForSql)
+      : (serverTraits(type).customaryVariables ?? []).map((name) => [name, ''] as const)
+    )
       .filter(
         ([name]) =>
           !found.some((one) => one.variable === name) && (isSpring || !name.startsWith('SPRING')),
@@ -266,7 +270,8 @@ function isRedirected(server: string, field: Field): boolean {
 function readsPortVariable(type: string, { texts }: Project): boolean {
   const traits = serverTraits(type);
   const code = [...texts].filter(([path]) => !path.includes('compose'));
-  const hasPort = (text: string): boolean => text.includes(String(traits.defaultPort)) || text.includes('jdbc:');
+  const hasPort = (text: string): boolean =>
+    text.includes(String(traits.defaultPort)) || text.includes('jdbc:');
   return traits.readsPortVariable === true && !code.some(([, text]) => hasPort(text));
 }
 

@@ -154,8 +154,9 @@ function requireNoEmbeddedAddress(
 }
 
 function serversOnPorts(text: string): readonly string[] {
-  return portsIn(text).flatMap((port) =>
-    monitored.find(({ defaultPort }) => defaultPort === port)?.kind ?? databaseOnPort(port) ?? [],
+  return portsIn(text).flatMap(
+    (port) =>
+      monitored.find(({ defaultPort }) => defaultPort === port)?.kind ?? databaseOnPort(port) ?? [],
   );
 }
 
@@ -166,10 +167,8 @@ function fixedListServer(text: string): string | undefined {
     text
       .split('\n')
       .map(serversOnPorts)
-      .find(
-        ([first, second]) =>
-          first !== undefined && (isMonitored(first) || first === second),
-      ) ?? [];
+      .find(([first, second]) => first !== undefined && (isMonitored(first) || first === second)) ??
+    [];
   return type;
 }
 

@@ -6,7 +6,9 @@ import { urlSchemes } from '../../systems/registry.ts';
 type ServerTraits = ProgramTraits & Pick<UrlScheme, 'kind' | 'defaultPort' | 'primaryNameOf'>;
 
 const servers = urlSchemes()
-  .flatMap((scheme): ServerTraits | [] => (scheme.inPrograms ? { ...scheme, ...scheme.inPrograms } : []))
+  .flatMap((scheme): ServerTraits | [] =>
+    scheme.inPrograms ? { ...scheme, ...scheme.inPrograms } : [],
+  )
   .toSorted((a, b) => a.lockRank - b.lockRank);
 
 function kindsIn(role: ProgramTraits['role']): readonly string[] {

@@ -62,7 +62,9 @@ function loginValue(
   // The lock's account is empty in the lab, and that of the target on staging. Sentinels have their own.
   if (!databases.includes(server)) return isLock && !variable.includes('SENTINEL') ? of(field) : '';
   // Many programs reject an empty password.
-  return field === 'password' && serverTraits(server).acceptsAnyPassword ? 'not-checked' : of(field);
+  return field === 'password' && serverTraits(server).acceptsAnyPassword
+    ? 'not-checked'
+    : of(field);
 }
 
 /** Leaves out the account and the options. */
@@ -107,7 +109,9 @@ function url(address: Address, of: Parts, exists: boolean, allowsCommas: boolean
 /** A client with one address cannot survive the loss of that member. */
 function takesList({ server, variable }: Address): boolean {
   if (serverTraits(server).takesList) return true;
-  return onlyLock.includes(server) && /(?:S|STRING)$/.test(variable) && !variable.endsWith('ADDRESS');
+  return (
+    onlyLock.includes(server) && /(?:S|STRING)$/.test(variable) && !variable.endsWith('ADDRESS')
+  );
 }
 
 /** Clients differ in the scheme, and in whether the path or the fragment names the primary. */

@@ -51,7 +51,11 @@ function trialResult(trial: TrialReport, report: AppReport): CaseResult | undefi
   const { text, tone } = resultOf([trial], report);
   const advice = report.findings
     .filter((finding) => finding.trial === trial.id)
-    .flatMap((one) => [...one.steps.map(stepSentence), ...adviceLines([one]), `Replay: ${one.replay}`]);
+    .flatMap((one) => [
+      ...one.steps.map(stepSentence),
+      ...adviceLines([one]),
+      `Replay: ${one.replay}`,
+    ]);
   const summaries = violations.flatMap(({ summary }) => summary ?? []);
   const details = [...summaries, ...violationLines(trial), ...advice];
   return { kind: tone === 'bad' ? 'failure' : 'error', message: text, details };

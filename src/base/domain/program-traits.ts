@@ -1,7 +1,15 @@
 /** How programs refer to the servers of one topology. `test init --detect` reads these traits. */
 
 /** What a variable says about a server. */
-export type AddressField = 'url' | 'host' | 'port' | 'user' | 'password' | 'database' | 'ssl' | 'path';
+export type AddressField =
+  | 'url'
+  | 'host'
+  | 'port'
+  | 'user'
+  | 'password'
+  | 'database'
+  | 'ssl'
+  | 'path';
 
 export interface ProgramTraits {
   /** A `cache` is also the guess for a broker or a queue. A `lock-service` cannot be a dependency. */

@@ -43,8 +43,7 @@ const duplicateKeys = [
   /(?<=Duplicate entry ')[^\n]*?(?=' for key '(?<name>[^']*))/g,
 ];
 /** The fields of reports and records that quote other programs. No verdict reads them. */
-const proseFields =
-  /^(?:detail|message|note|fact|hint|failure|problems|warnings|output)$/;
+const proseFields = /^(?:detail|message|note|fact|hint|failure|problems|warnings|output)$/;
 /** Verdicts, digests and replays depend on these. */
 const exactFields = /^(?:id|runId|key|owner|token|lock|path|folder|tree|log)$/;
 const passwordHashes = new RegExp(passwordHash, 'g');

@@ -50,7 +50,13 @@ export function spawnServer(
       ...plan.account,
       // Output to the lab folder identifies a server that has no record.
       stdio: ['ignore', log, log],
-      env: { PATH: env['PATH'], HOME: env['HOME'], LD_LIBRARY_PATH: env['LD_LIBRARY_PATH'], LC_ALL: 'C', ...plan.env },
+      env: {
+        PATH: env['PATH'],
+        HOME: env['HOME'],
+        LD_LIBRARY_PATH: env['LD_LIBRARY_PATH'],
+        LC_ALL: 'C',
+        ...plan.env,
+      },
     });
     // A program that cannot be executed is reported by waitUntilReady, from pid and log.
     child.once('error', (error) => {

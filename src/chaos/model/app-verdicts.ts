@@ -72,9 +72,7 @@ function complexity({ trial, cause, steps }: Finding, shared: readonly string[])
 }
 
 /** The invariants of the application file. */
-export function declaredInvariants({
-  verdicts,
-}: Pick<AppReport, 'verdicts'>): readonly string[] {
+export function declaredInvariants({ verdicts }: Pick<AppReport, 'verdicts'>): readonly string[] {
   return verdicts.flatMap(({ invariant, builtIn }) => (builtIn ? [] : invariant));
 }
 

@@ -1,7 +1,15 @@
 /** What happened to the lock and the workers in one execution of `run`. Reports show it among the statements. */
 
 export interface RunEvent {
-  readonly kind: 'acquire' | 'release' | 'expire' | 'pause' | 'resume' | 'fault' | 'request' | 'note';
+  readonly kind:
+    | 'acquire'
+    | 'release'
+    | 'expire'
+    | 'pause'
+    | 'resume'
+    | 'fault'
+    | 'request'
+    | 'note';
   /** Absent for a server fault, and for the state of the lock service. */
   readonly worker?: string | undefined;
   /** A phrase that follows the worker's name, such as `released wallet/1`. */

@@ -125,8 +125,8 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
   const { example, source, isCore, isSample } = test.origin ?? {};
   const trials = test.trials.filter((trial) => trial.fault === fault);
   const findings = test.findings.filter((finding) => finding.fault === fault);
-  const untestedPairs = test.progress
-    .untestedPairs.filter((one) => one.fault === fault)
+  const untestedPairs = test.progress.untestedPairs
+    .filter((one) => one.fault === fault)
     .reduce((sum, { count }) => sum + count, 0);
   const circumstances = circumstancesOf(test, fault, trials);
   const lacksPairs =

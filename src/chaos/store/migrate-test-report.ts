@@ -15,8 +15,10 @@ import { isAcceptable } from '../result/trial.ts';
 type Lacking<T, Key extends keyof T> = Omit<T, Key> & Partial<Pick<T, Key>>;
 type StoredFinding = Lacking<Finding, 'steps'> & { readonly interleaving?: readonly string[] };
 
-export interface StoredTestReport
-  extends Lacking<Omit<AppReport, 'findings' | 'problems'>, 'gaps' | 'progress' | 'verdicts'> {
+export interface StoredTestReport extends Lacking<
+  Omit<AppReport, 'findings' | 'problems'>,
+  'gaps' | 'progress' | 'verdicts'
+> {
   readonly findings: readonly StoredFinding[];
   readonly problems: readonly Lacking<AppProblem, 'hint'>[];
   readonly notCovered?: readonly string[];
@@ -48,7 +50,9 @@ function withHint(problem: Lacking<AppProblem, 'hint'>): AppProblem {
 function migrateTrial(trial: TrialReport, invariants: readonly string[]): TrialReport {
   const { problem, exercised } = trial;
   if (problem !== undefined) return { ...trial, problem: withHint(problem) };
-  return exercised === undefined && isAcceptable(trial) ? { ...trial, exercised: invariants } : trial;
+  return exercised === undefined && isAcceptable(trial)
+    ? { ...trial, exercised: invariants }
+    : trial;
 }
 
 /** Before 0.3.0, a schedule was a list of sentences, each about the instance that it began with. */

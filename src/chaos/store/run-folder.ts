@@ -141,7 +141,11 @@ function isAppReport(json: unknown): json is Sealed<StoredTestReport> {
   return appReportHeader.safeParse(json).success;
 }
 
-const runReportHeader = z.object({ schemaVersion: z.literal(1), planHash: z.string(), cells: z.array(z.unknown()) });
+const runReportHeader = z.object({
+  schemaVersion: z.literal(1),
+  planHash: z.string(),
+  cells: z.array(z.unknown()),
+});
 
 /** The seal verifies the other fields. */
 function isRunReport(json: unknown): json is RunReport {

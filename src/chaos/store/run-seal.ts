@@ -66,7 +66,10 @@ export function sealAppReport(report: AppReport): Sealed<AppReport> {
 }
 
 /** @throws {EvidenceLost} `run-changed` */
-export function unsealAppReport({ seal, ...report }: Sealed<StoredTestReport>, folder: string): StoredTestReport {
+export function unsealAppReport(
+  { seal, ...report }: Sealed<StoredTestReport>,
+  folder: string,
+): StoredTestReport {
   if (seal?.report === sha256(JSON.stringify(report))) return report;
   throw modified(join(folder, 'run.json'), 'Restore the file, or run the test again.');
 }

@@ -102,7 +102,10 @@ export function fateIn({ rowOf }: Ledger, { operation, fate }: Attempt): Fate {
   return row.accepted === false ? 'refused' : 'counted';
 }
 
-function explains({ operation: { invoke }, owner, fate }: Attempt, row: TimedEvent<'observation'>): boolean {
+function explains(
+  { operation: { invoke }, owner, fate }: Attempt,
+  row: TimedEvent<'observation'>,
+): boolean {
   const counted = row.accepted !== false;
   return (
     isSame(owner, row.owner) &&

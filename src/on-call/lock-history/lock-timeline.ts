@@ -146,7 +146,7 @@ function decisionWords({ accepted, cause }: TimedEvent<'observation'>): string {
 function stepWords(
   who: string,
   what: string,
-  about: { readonly subject: string | undefined; readonly fence: bigint | undefined },
+  about: Pick<TimedEvent<'invoke'>, 'subject' | 'fence'>,
 ): string {
   const subject = about.subject === undefined ? '' : ` ${about.subject}`;
   return `${who}: ${what}${subject}${about.fence === undefined ? '' : ` with fence ${about.fence}`}`;

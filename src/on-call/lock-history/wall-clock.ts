@@ -1,5 +1,9 @@
 /** Aligns external wall-clock observations with the events of a history. */
-import { withTimes, type TimedEvent, type TimedHistory } from '../../locks/history/model/timed-events.ts';
+import {
+  withTimes,
+  type TimedEvent,
+  type TimedHistory,
+} from '../../locks/history/model/timed-events.ts';
 import type { ObservationEvent } from '../../locks/model/history-event.ts';
 
 /** An attempt as recorded by the protected resource. */
@@ -51,16 +55,16 @@ export function addResourceRows(
   const zeroMs = first === undefined ? undefined : unixMsOfZero(history, first.atNs);
   const nextSeq = (events.at(-1)?.seq ?? -1) + 1;
   const added = rows.map(({ atMs, worker, ...row }, at): ObservationEvent => ({
-      ...row,
-      kind: 'observation',
-      fact: 'effect-row',
-      source: 'resource',
-      witness: 'the resource',
-      seq: nextSeq + at,
-      lock,
-      process: worker ?? 'resource',
-      atNs: BigInt(Math.round((atMs - (zeroMs ?? 0)) * 1000)) * 1000n,
-      ...(zeroMs === undefined ? { clock: resourceClock } : {}),
-    }));
+    ...row,
+    kind: 'observation',
+    fact: 'effect-row',
+    source: 'resource',
+    witness: 'the resource',
+    seq: nextSeq + at,
+    lock,
+    process: worker ?? 'resource',
+    atNs: BigInt(Math.round((atMs - (zeroMs ?? 0)) * 1000)) * 1000n,
+    ...(zeroMs === undefined ? { clock: resourceClock } : {}),
+  }));
   return withTimes({ header, events: [...events, ...added] });
 }

@@ -2,7 +2,7 @@
  * The service keeps a grant until the deadline that it acknowledged. Mutual exclusion can miss a lease
  * that ends early, because a holder that learns of its loss no longer counts as one.
  */
-import type { HistoryGrant, HistoryIndex, IndexedLock } from '../../locks/history/model/history.ts';
+import type { HistoryGrant, IndexedLock } from '../../locks/history/model/history.ts';
 import type { Checker } from './checker.ts';
 import { count, formatNs, perLock, type Findings } from './conclude.ts';
 import { grantName } from '../../locks/history/model/witness.ts';
@@ -12,7 +12,7 @@ export const noEarlyExpiry: Checker = {
   title: 'the service ends no grant before the deadline of its last acknowledged renewal',
   // Many scenarios remove a lock on purpose.
   onRequest: true,
-  check: (history, spec) => perLock(history, spec, (lock) => judge(lock, history)),
+  check: (history, spec) => perLock(history, spec, judge),
 };
 
 /** Allows for the rounding of a TTL, and for clocks that run at slightly different rates. */
@@ -23,7 +23,7 @@ function dueNs({ validUntilNs, release }: HistoryGrant): number {
   return Math.min(validUntilNs - toleranceNs, release?.startNs ?? Infinity);
 }
 
-function judge(lock: IndexedLock, history: HistoryIndex): Findings {
+function judge(lock: IndexedLock): Findings {
   const leased = lock.grants.filter(
     ({ owner, validUntilNs }) => owner !== undefined && validUntilNs < Infinity,
   );

@@ -41,7 +41,9 @@ function judge(history: HistoryIndex, lock: IndexedLock): Findings {
 }
 
 /** Returns the service's observation of how each owner's hold ended. */
-function endsByOwner({ observations }: IndexedLock): ReadonlyMap<string, TimedEvent<'observation'>> {
+function endsByOwner({
+  observations,
+}: IndexedLock): ReadonlyMap<string, TimedEvent<'observation'>> {
   const ends = new Map<string, TimedEvent<'observation'>>();
   for (const row of observations) {
     const { fact, owner } = row;

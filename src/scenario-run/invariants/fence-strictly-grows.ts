@@ -112,7 +112,9 @@ function alongHolds(grants: readonly HistoryGrant[], marginNs: number): Violatio
   return undefined;
 }
 
-function againstServiceOrder(observed: readonly TimedEvent<'observation'>[]): Violation | undefined {
+function againstServiceOrder(
+  observed: readonly TimedEvent<'observation'>[],
+): Violation | undefined {
   const ordered = observed
     .flatMap(({ order, fence, epoch, owner, seq }) =>
       order === undefined || fence === undefined ? [] : [{ order, fence, epoch, owner, seq }],

@@ -34,7 +34,7 @@ export const noForeignRelease: Checker = {
 };
 
 function judge(history: HistoryIndex, lock: IndexedLock): Findings {
-  const reader = new SightingsReader(history, lock);
+  const reader = new SightingsReader(lock);
   const releases = foreignReleases(lock, () => unexplainedLosses(history, lock, reader));
   const exercised = new Set(releases.map(({ release }) => release)).size;
   let violation: Findings['violation'];
@@ -185,7 +185,7 @@ class SightingsReader {
   readonly #early: readonly Fact[];
   readonly #known = new Map<HistoryGrant, Sightings>();
 
-  constructor(history: HistoryIndex, lock: IndexedLock) {
+  constructor(lock: IndexedLock) {
     this.#lock = lock;
     this.#facts = lock.observations
       .map((fact) => ({ fact, atNs: fact.timeNs }))

@@ -43,7 +43,7 @@ function judge(history: HistoryIndex, lock: IndexedLock): Findings {
   const unknown = countUndecided(foreign);
   const taken = foreign.find((one) => acceptedInside(one, skew));
   // Readings of the record are matched with renewals by their exact order.
-  const observed = skew.boundNs > 0 ? undefined : (prolonged(history, lock) ?? recreated(lock));
+  const observed = skew.boundNs > 0 ? undefined : (prolonged(lock) ?? recreated(lock));
   return {
     violation: (taken && accepted(taken)) ?? observed,
     doubt:
@@ -101,7 +101,7 @@ function accepted({ renewal, victim }: ForeignRenewal): Violation {
 }
 
 /** Finds a TTL that rose between two readings while only another owner renewed. */
-function prolonged(history: HistoryIndex, lock: IndexedLock): Violation | undefined {
+function prolonged(lock: IndexedLock): Violation | undefined {
   if (lock.observations.length === 0) return undefined;
   const renewals = new IntervalList(
     lock.renewals

@@ -39,7 +39,8 @@ import {
   findPossibleInversion,
   sentOutOfOrder,
   type Inversion,
-, type Rank } from './ranked-order.ts';
+  type Rank,
+} from './ranked-order.ts';
 import { grantName } from '../../locks/history/model/witness.ts';
 
 type Judge = (lock: IndexedLock, history: HistoryIndex) => Findings;
@@ -81,7 +82,7 @@ function judgeService(lock: IndexedLock, history: HistoryIndex): Findings {
   const unbounded = lock.grants.some((grant) => grant.validUntilNs === Infinity);
   return {
     violation: pair && overlapOf(pair, 'were granted the lock at the same time'),
-    doubt: sightedOverlap(lock, history),
+    doubt: sightedOverlap(lock),
     exercised: contested(lock),
     held: `${count(lock.grants.length, 'grant')}, none overlapping`,
     idle: `${count(lock.grants.length, 'grant')}, and no workers competed for the lock`,
@@ -193,7 +194,7 @@ function instant(ns: number): string {
  * Observations can reveal a grant whose reply was lost. An overlap that depends on them is
  * inconclusive, never a violation.
  */
-function sightedOverlap(lock: IndexedLock, history: HistoryIndex): string | undefined {
+function sightedOverlap(lock: IndexedLock): string | undefined {
   const seen = sightings(lock);
   if (seen.length === 0) return undefined;
   // A token from the resource's database is not in the lock's record.

@@ -38,7 +38,8 @@ function judge(lock: IndexedLock, marginNs: number, skew: ClockSkew): Findings {
   for (const operation of lock.operations) {
     const { grant, invoke, complete, outcome } = operation;
     if (grant === undefined) continue;
-    if (outcome === 'ok' && extending.includes(invoke.action)) getOrInsert(renewed, grant, () => []).push(operation);
+    if (outcome === 'ok' && extending.includes(invoke.action))
+      getOrInsert(renewed, grant, () => []).push(operation);
     if (!isBusiness(invoke.action)) continue;
     const source = latestSource(grant, renewed.get(grant) ?? [], operation.startNs);
     const deadlineNs = endOf(source, grant) - marginNs;

@@ -10,7 +10,6 @@
  * locks still need only one pass over the sorted events. Read/write locks and semaphores use the
  * bounded search in order-search.ts. `npm run soak` compares both with an exhaustive search.
  */
-import { invariantId } from '../../chaos/model/scenario.ts';
 import { UsageError } from '../../base/domain/errors.ts';
 import { didYouMean } from '../../base/domain/nearest.ts';
 import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
@@ -69,7 +68,7 @@ export function findChecker(name: string): Checker | undefined {
 }
 
 /** All valid names, including levels: `mutual-exclusion:effect`. */
-export function invariantIds(): readonly string[] {
+export function invariantNames(): readonly string[] {
   return checkers.flatMap(({ name, levels }) =>
     levels === undefined ? [name] : levels.map((level) => `${name}:${level}`),
   );
@@ -92,8 +91,8 @@ export function parseInvariant(text: string): InvariantSpec {
     throw new UsageError(`unknown invariant "${text}"`, {
       code: 'unknown-invariant',
       hint:
-        didYouMean(text, [...byName.keys(), ...invariantIds()]) ??
-        `known: ${invariantIds().join(', ')}`,
+        didYouMean(text, [...byName.keys(), ...invariantNames()]) ??
+        `known: ${invariantNames().join(', ')}`,
     });
   }
   const chosen = level ?? levels[0];

@@ -6,7 +6,13 @@ import type { ClockSkew } from '../../locks/history/model/clock-skew.ts';
 import type { Checker } from './checker.ts';
 import { count, perLock, type Findings } from './conclude.ts';
 import type { Attempt, IndexedLock } from '../../locks/history/model/history.ts';
-import { compare, findInversion, findPossibleInversion, sentOutOfOrder, type Rank } from './ranked-order.ts';
+import {
+  compare,
+  findInversion,
+  findPossibleInversion,
+  sentOutOfOrder,
+  type Rank,
+} from './ranked-order.ts';
 
 export const noStaleWriteAccepted: Checker = {
   name: 'no-stale-write-accepted',

@@ -62,16 +62,16 @@ function takeoversOf(
   );
   if (faults.length === 0) return [];
   return lock.grants.flatMap((from) => {
-    const fault = faults.find((one) => strikes(history, one, from));
+    const fault = faults.find((one) => strikes(one, from));
     if (fault === undefined) return [];
     const to = lock.grants[from.index + 1];
     const faultNs = fault.timeNs;
-    const endedNs = leaseEnd(history, lock, from, faultNs);
+    const endedNs = leaseEnd(lock, from, faultNs);
     return [{ from, to, startNs: fromExpiry ? endedNs : faultNs, endedNs, startSeq: fault.seq }];
   });
 }
 
-function strikes(history: HistoryIndex, fault: TimedEvent<'fault'>, grant: HistoryGrant): boolean {
+function strikes(fault: TimedEvent<'fault'>, grant: HistoryGrant): boolean {
   const at = fault.timeNs;
   const target = fault.target;
   const aimed = target === grant.worker || target === grant.process;
@@ -79,12 +79,7 @@ function strikes(history: HistoryIndex, fault: TimedEvent<'fault'>, grant: Histo
 }
 
 /** Returns the lease's end as observed after the fault, or else the holder's own deadline. */
-function leaseEnd(
-  history: HistoryIndex,
-  lock: IndexedLock,
-  grant: HistoryGrant,
-  faultNs: number,
-): number {
+function leaseEnd(lock: IndexedLock, grant: HistoryGrant, faultNs: number): number {
   const seen = lock.observations.find(
     (fact) =>
       fact.timeNs >= faultNs &&

@@ -87,8 +87,7 @@ async function situationsOn(
     work.faults === undefined && statementTraitsOf(fault).isDefault;
   for (const fault of faults.filter((one) => named.includes(one) || isDefault(one))) {
     const reason = whyNot(fault, place, catalog);
-    if (reason === undefined)
-      situations.push(...situationsOf(fault, hasLeader));
+    if (reason === undefined) situations.push(...situationsOf(fault, hasLeader));
     // Unless the user asks for it, a fault that this kind of target never has is not worth a line.
     else if (
       (named.includes(fault) && !hasCounterpart(fault, named, hasLeader)) ||

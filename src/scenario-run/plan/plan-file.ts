@@ -153,16 +153,16 @@ export function readPlanFile(
   const { hasCoreSteps, hash, seed, repeat, varySeed, shard, columns, sources, cells } =
     parsed.data;
   const scenarios = sources
-      .map(wholeSource)
-      .map(({ name, text, folder = '.', file: path, original, named, core }) => ({
-        text,
-        ...(original !== undefined && { file: original }),
-        isNamed: named,
-        scenario: {
-          ...parse(text, path ?? join(folder, `${name}.yaml`)),
-          ...(core && { isCore: core }),
-        },
-      }));
+    .map(wholeSource)
+    .map(({ name, text, folder = '.', file: path, original, named, core }) => ({
+      text,
+      ...(original !== undefined && { file: original }),
+      isNamed: named,
+      scenario: {
+        ...parse(text, path ?? join(folder, `${name}.yaml`)),
+        ...(core && { isCore: core }),
+      },
+    }));
   return {
     hasFormerSteps: hasCoreSteps !== true && scenarios.some(hadOtherSteps),
     hash,

@@ -34,7 +34,10 @@ export function faultlessNotes(cells: readonly CellReport[]): readonly TonedText
 }
 
 /** For the other faults of a file, or the test of tokens from the database. */
-export function otherNotes(cells: readonly CellReport[], shown: Map<string, string>): readonly TonedText[] {
+export function otherNotes(
+  cells: readonly CellReport[],
+  shown: Map<string, string>,
+): readonly TonedText[] {
   const nameOf = ({ situation, scenario }: CellReport): string => {
     if (situation === undefined) return scenario;
     return situation.fault === undefined ? 'Without a fault' : `Under ${situation.fault}`;

@@ -6,13 +6,11 @@ import type { HistoryIndex, Operation } from '../../locks/history/model/history.
 import { operationsOf, toMs, type Lanes } from './picture-lanes.ts';
 
 export class Places {
-  readonly #index: HistoryIndex;
   readonly #lanes: Lanes;
   readonly #events: ReadonlyMap<number, TimedEvent>;
   readonly #operations: ReadonlyMap<string, Operation>;
 
   constructor(index: HistoryIndex, lanes: Lanes) {
-    this.#index = index;
     this.#lanes = lanes;
     this.#events = new Map(index.events.map((event) => [event.seq, event]));
     this.#operations = new Map(operationsOf(index).map((one) => [one.invoke.op, one]));

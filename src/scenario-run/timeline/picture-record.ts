@@ -1,16 +1,11 @@
 /** The lock service's lane: each observed record's owner, lifetime and cause of removal. */
 import type { TimedEvent } from '../../locks/history/model/timed-events.ts';
 import type { PictureBar, PictureMark } from '../../base/domain/run-picture.ts';
-import type { HistoryIndex, IndexedLock } from '../../locks/history/model/history.ts';
+import type { IndexedLock } from '../../locks/history/model/history.ts';
 import { atText, toMs, type Lanes } from './picture-lanes.ts';
 
 /** Returns one bar for each interval in which the record had the same owner. */
-export function recordBars(
-  index: HistoryIndex,
-  lock: IndexedLock,
-  lanes: Lanes,
-  endMs: number,
-): readonly PictureBar[] {
+export function recordBars(lock: IndexedLock, lanes: Lanes, endMs: number): readonly PictureBar[] {
   const lane = lanes.service(lock.name);
   const bars: PictureBar[] = [];
   let open: { owner: string; fence: bigint | undefined; fromMs: number } | undefined;
@@ -45,7 +40,9 @@ export function recordBars(
 }
 
 /** Returns the record's owner after the observation, or undefined if it does not show the state. */
-function shownOwner(fact: TimedEvent<'observation'>): { readonly owner: string | undefined } | undefined {
+function shownOwner(
+  fact: TimedEvent<'observation'>,
+): { readonly owner: string | undefined } | undefined {
   switch (fact.fact) {
     case 'lock-state':
       return fact.absent === true ? { owner: undefined } : { owner: fact.owner };
@@ -68,11 +65,7 @@ function grantOf(lock: IndexedLock, owner: string, fence: bigint | undefined): n
 }
 
 /** Marks how each record ended, as reported by the service. */
-export function recordMarks(
-  index: HistoryIndex,
-  lock: IndexedLock,
-  lanes: Lanes,
-): readonly PictureMark[] {
+export function recordMarks(lock: IndexedLock, lanes: Lanes): readonly PictureMark[] {
   const lane = lanes.service(lock.name);
   return lock.observations.flatMap((fact) => {
     if (fact.fact !== 'expiry' && fact.fact !== 'removal') return [];

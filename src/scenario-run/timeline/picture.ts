@@ -40,7 +40,7 @@ export function drawPicture(index: HistoryIndex, violations: readonly Pointed[])
   const endMs = Math.max(toMs(index.endNs), 1);
   const locks = [...index.locks.values()];
   const marks = [
-    ...locks.flatMap((lock) => recordMarks(index, lock, lanes)),
+    ...locks.flatMap((lock) => recordMarks(lock, lanes)),
     ...locks.flatMap((lock) => lock.attempts.map((attempt) => attemptMark(attempt, lanes))),
     ...operationsOf(index).flatMap((operation) => operationMark(operation, lanes)),
   ];
@@ -52,7 +52,7 @@ export function drawPicture(index: HistoryIndex, violations: readonly Pointed[])
     bands: bandsOf(index, lanes, endMs),
     bars: locks.flatMap((lock) => [
       ...lock.grants.flatMap((grant) => holdBars(grant, lanes, endMs)),
-      ...recordBars(index, lock, lanes, endMs),
+      ...recordBars(lock, lanes, endMs),
     ]),
     links: mostRelevant(links, maxLinks, ({ to }) => to),
     marks: drawn,

@@ -13,5 +13,10 @@ export const etcdScheme: UrlScheme = {
   clientOptions: [...accountOptions, tuningOptions],
   addressVariables: ['ETCDCTL_ENDPOINTS', 'ETCD_ENDPOINTS', 'ETCD_URL'],
   passwordVariable: 'ETCDCTL_PASSWORD',
-  inPrograms: { role: 'lock-service', lockRank: 1, usualVariable: 'ETCD_ENDPOINTS', settings: ['user', 'password'] },
+  inPrograms: {
+    role: 'lock-service',
+    lockRank: 1,
+    usualVariable: 'ETCD_ENDPOINTS',
+    settings: ['user', 'password'],
+  },
 };

@@ -45,7 +45,13 @@ const standalone: UrlScheme = {
     usualVariable: 'REDIS_URL',
     settings,
     drivers: /redis|valkey|redlock|bullmq/i,
-    customaryVariables: ['REDIS_URL', 'SPRING_DATA_REDIS_HOST', 'SPRING_DATA_REDIS_PORT', 'SPRING_REDIS_HOST', 'SPRING_REDIS_PORT'],
+    customaryVariables: [
+      'REDIS_URL',
+      'SPRING_DATA_REDIS_HOST',
+      'SPRING_DATA_REDIS_PORT',
+      'SPRING_REDIS_HOST',
+      'SPRING_REDIS_PORT',
+    ],
     harmlessPath: /^\/\d+$/,
     // A wrong guess only makes the program fail on a temporary server.
     topologyOf(words, ports) {

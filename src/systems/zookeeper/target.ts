@@ -11,7 +11,13 @@ export const zooKeeperScheme: UrlScheme = {
   name: 'zk',
   tlsName: 'zks',
   defaultPort: 2181,
-  inPrograms: { role: 'lock-service', lockRank: 2, usualVariable: 'ZK_HOSTS', settings: [], takesList: true },
+  inPrograms: {
+    role: 'lock-service',
+    lockRank: 2,
+    usualVariable: 'ZK_HOSTS',
+    settings: [],
+    takesList: true,
+  },
   options: ['admin', 'sasl'],
   validate: ({ options }) => adminProblem(options['admin']) ?? saslProblem(options['sasl']),
 };

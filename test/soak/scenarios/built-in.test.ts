@@ -121,7 +121,7 @@ async function expectPassed(name: string, ...args: readonly string[]) {
   );
   expect(code, stdout + stderr).toBe(0);
   const saved = readFileSync(join(out, 'latest', 'run.json'), 'utf8');
-  const { cells } = (JSON.parse(saved) as RunReport);
+  const { cells } = JSON.parse(saved) as RunReport;
   expect(cells.map(({ outcome }) => outcome)).toEqual(Array(repetitions).fill('passed'));
   // A run that ended because its lock was refused has not shown what the scenario is for.
   expect(cells.flatMap(({ main }) => main?.protection ?? [])).toEqual([]);

@@ -12,7 +12,13 @@ test('a closed connection of a proxy, which a server that was cut off still list
   const server = createServer((socket) => socket.resume());
   const listener = await listenOnLoopback(server);
   const upstream = listener.endpoint;
-  const proxy = await startTcpProxy({ name: 'lock', upstream, tls: undefined, framing: linesFraming, requestAction: () => undefined });
+  const proxy = await startTcpProxy({
+    name: 'lock',
+    upstream,
+    tls: undefined,
+    framing: linesFraming,
+    requestAction: () => undefined,
+  });
   onTestFinished(async () => {
     await proxy.close();
     await listener.close();
@@ -26,9 +32,13 @@ test('a closed connection of a proxy, which a server that was cut off still list
   const addresses = [`127.0.0.1:${remotePort}`, '127.0.0.1:7'];
   const service = [{ ...proxy, probeEndpoint: proxy.endpoint, workerBytes: () => 0 }];
   const routes = new RouteCheck({
-    observer: { connectionsOf: () => Promise.resolve([{ server: displayEndpoint(upstream), addresses }]) },
+    observer: {
+      connectionsOf: () => Promise.resolve([{ server: displayEndpoint(upstream), addresses }]),
+    },
     actors: [{ id: 'A', clientName: 'A', proxies: { service } }],
   });
   await routes.check();
-  expect(routes.problems.map(({ message }) => message)).toEqual([expect.stringContaining('from 127.0.0.1:7,')]);
+  expect(routes.problems.map(({ message }) => message)).toEqual([
+    expect.stringContaining('from 127.0.0.1:7,'),
+  ]);
 });

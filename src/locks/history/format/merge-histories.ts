@@ -14,7 +14,11 @@ export function mergeHistories(group: HistoryGroup): NamedHistory {
   const events = parts.flatMap((part, file) =>
     part.events.map((event) => {
       const clock = event.clock ?? part.header.clock;
-      return { ...event, ...scopes.uniqueNames(event, file), clock: clock === header.clock ? undefined : clock };
+      return {
+        ...event,
+        ...scopes.uniqueNames(event, file),
+        clock: clock === header.clock ? undefined : clock,
+      };
     }),
   );
   const notes = new Set(parts.flatMap((part) => part.notes));

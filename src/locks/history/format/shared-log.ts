@@ -29,13 +29,17 @@ export function orderSharedLog(
   const scoped = events.map((event) => ({
     ...event,
     ...('op' in event && ops.has(event.op) && { op: `${event.process}/${event.op}` }),
-    ...('worker' in event && workers.has(event.worker) && { worker: `${event.process}/${event.worker}` }),
+    ...('worker' in event &&
+      workers.has(event.worker) && { worker: `${event.process}/${event.worker}` }),
   }));
   return { events: scoped, isNumbered };
 }
 
 /** Whether each part counts from 0 without a gap. */
-function restartsNumbering(events: readonly Pick<RawEvent, 'seq'>[], partStarts: ReadonlySet<number>): boolean {
+function restartsNumbering(
+  events: readonly Pick<RawEvent, 'seq'>[],
+  partStarts: ReadonlySet<number>,
+): boolean {
   let start = 0;
   return events.every(({ seq }, position) => {
     if (partStarts.has(position)) start = position;

@@ -22,7 +22,8 @@ export function joinWallClocks<Part extends ParsedHistory>(
   const { clock } = first.header;
   const hasOneClock = ({ header, events }: Part): boolean =>
     header.clock === clock && events.every((event) => event.clock === undefined);
-  const hasMonotonicTimes = ({ events }: Part): boolean => events.length > 0 && !hasUnixTimes(events);
+  const hasMonotonicTimes = ({ events }: Part): boolean =>
+    events.length > 0 && !hasUnixTimes(events);
   if (parts.every(hasOneClock) || parts.some(hasMonotonicTimes)) return parts;
   const ambiguous = namesOnSeveralClocks(parts);
   const join = (part: Part): Part => ({
@@ -45,10 +46,17 @@ function namesOnSeveralClocks(parts: readonly ParsedHistory[]): ReadonlySet<stri
   return names;
 }
 
-function withoutClocks({ header, events, isNumbered }: ParsedHistory, ambiguous: ReadonlySet<string>): OrderedEvents {
+function withoutClocks(
+  { header, events, isNumbered }: ParsedHistory,
+  ambiguous: ReadonlySet<string>,
+): OrderedEvents {
   const joined = events.map((event) => {
     const { process, clock = header.clock } = event;
-    return { ...event, clock: undefined, process: ambiguous.has(process) ? `${clock}/${process}` : process };
+    return {
+      ...event,
+      clock: undefined,
+      process: ambiguous.has(process) ? `${clock}/${process}` : process,
+    };
   });
   return orderSharedLog(joined, isNumbered);
 }

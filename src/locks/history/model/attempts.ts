@@ -51,7 +51,9 @@ export function isBusiness(action: HistoryAction): boolean {
 }
 
 function readLedger(observations: readonly TimedEvent<'observation'>[]): Ledger {
-  const rows = groupBy(observations, ({ fact, effectId }) => (fact === 'effect-row' ? effectId : undefined));
+  const rows = groupBy(observations, ({ fact, effectId }) =>
+    fact === 'effect-row' ? effectId : undefined,
+  );
   const readSeq = new Map<string | undefined, number>();
   for (const fact of observations) {
     if (fact.fact === 'read-to-end' && fact.resource !== undefined) {

@@ -12,7 +12,9 @@ export interface IndexOptions {
 }
 
 /** A grant under construction. */
-type OpenGrant = { -readonly [Key in keyof HistoryGrant]: HistoryGrant[Key] } & { readonly renewals: Operation[] };
+type OpenGrant = { -readonly [Key in keyof HistoryGrant]: HistoryGrant[Key] } & {
+  readonly renewals: Operation[];
+};
 
 /** Failure codes of a renew, confirm or release that mean the lock was lost. */
 export const lossCodes: ReadonlySet<string> = new Set([
@@ -84,8 +86,7 @@ class GrantBuilder {
 
   lose(notice: TimedEvent<'notice'>): void {
     const { owner, worker, fence, timeNs: at } = notice;
-    const grant =
-      owner === undefined ? this.#byWorker.get(worker) : this.#ownedBy(owner, fence);
+    const grant = owner === undefined ? this.#byWorker.get(worker) : this.#ownedBy(owner, fence);
     if (grant !== undefined && grant.grantedNs <= at) recordLoss(grant, at, notice.seq);
   }
 
@@ -191,8 +192,25 @@ class GrantBuilder {
     const leaseMs = complete?.grantedTtlMs ?? invoke.leaseMs ?? this.#options.leaseMs;
     const { lock, worker, process, owner } = invoke;
     const grant: OpenGrant = {
-      lock, worker, process, owner, fence: complete?.fence, index: 0, sharing: grantSharing(invoke), depth: 1, proof: operation, startNs,
-      grantedNs: operation.replyNs, validUntilNs: this.#validUntil(operation, { leaseMs }), leaseMs, renewals: [], release: undefined, lossNs: Infinity, lossSeq: undefined, endNs: Infinity, endedBy: undefined,
+      lock,
+      worker,
+      process,
+      owner,
+      fence: complete?.fence,
+      index: 0,
+      sharing: grantSharing(invoke),
+      depth: 1,
+      proof: operation,
+      startNs,
+      grantedNs: operation.replyNs,
+      validUntilNs: this.#validUntil(operation, { leaseMs }),
+      leaseMs,
+      renewals: [],
+      release: undefined,
+      lossNs: Infinity,
+      lossSeq: undefined,
+      endNs: Infinity,
+      endedBy: undefined,
     };
     operation.grant = grant;
     this.#grants.push(grant);

@@ -9,7 +9,10 @@ import { pairEvents, type LockEntry } from './pair-events.ts';
 import { coveredNs, type TimedHistory } from './timed-events.ts';
 
 /** See assumptions.ts for the validation of a history. */
-export function buildIndex({ header, events }: TimedHistory, options: IndexOptions = {}): HistoryIndex {
+export function buildIndex(
+  { header, events }: TimedHistory,
+  options: IndexOptions = {},
+): HistoryIndex {
   const { timelines, problem } = pairEvents(events);
   return {
     header,
@@ -18,17 +21,30 @@ export function buildIndex({ header, events }: TimedHistory, options: IndexOptio
     skew: new ClockSkew(events, 0),
     pairingProblem: problem,
     endNs: coveredNs(events.filter(({ clock }) => clock === undefined)),
-    locks: new Map([...timelines].map(([name, timeline]) => [name, lockOf(name, timeline, header.clock, options)])),
+    locks: new Map(
+      [...timelines].map(([name, timeline]) => [
+        name,
+        lockOf(name, timeline, header.clock, options),
+      ]),
+    ),
   };
 }
 
-function lockOf(name: string, timeline: readonly LockEntry[], ownClock: string, options: IndexOptions): IndexedLock {
+function lockOf(
+  name: string,
+  timeline: readonly LockEntry[],
+  ownClock: string,
+  options: IndexOptions,
+): IndexedLock {
   const operations = timeline.filter((entry) => 'invoke' in entry);
   const facts = timeline.filter((entry) => 'kind' in entry);
   const observations = facts.filter((event) => event.kind === 'observation');
   const grants = buildGrants(timeline, options);
   // Requires the grants: an attempt without a token inherits its grant's token.
-  const attempts = attemptsOf(operations.filter(({ invoke }) => isBusiness(invoke.action)), observations);
+  const attempts = attemptsOf(
+    operations.filter(({ invoke }) => isBusiness(invoke.action)),
+    observations,
+  );
   let holds: IntervalList<HistoryGrant> | undefined;
   return {
     name,
@@ -41,7 +57,9 @@ function lockOf(name: string, timeline: readonly LockEntry[], ownClock: string, 
     attempts,
     observations,
     notices: facts.filter((event) => event.kind === 'notice'),
-    clocks: new Set(timeline.map((entry) => ('invoke' in entry ? entry.invoke : entry).clock ?? ownClock)),
+    clocks: new Set(
+      timeline.map((entry) => ('invoke' in entry ? entry.invoke : entry).clock ?? ownClock),
+    ),
     exclusiveHolds: () => (holds ??= exclusiveHolds(grants)),
   };
 }

@@ -37,11 +37,21 @@ export function pairEvents(events: readonly TimedEvent[]): Pairs {
 }
 
 function begin(invoke: TimedEvent<'invoke'>): OpenOperation {
-  return { invoke, complete: undefined, outcome: 'unknown', startNs: invoke.timeNs, replyNs: Infinity, grant: undefined };
+  return {
+    invoke,
+    complete: undefined,
+    outcome: 'unknown',
+    startNs: invoke.timeNs,
+    replyNs: Infinity,
+    grant: undefined,
+  };
 }
 
 /** @returns what is wrong with the completion, if anything */
-function finish(operation: OpenOperation | undefined, complete: TimedEvent<'complete'>): string | undefined {
+function finish(
+  operation: OpenOperation | undefined,
+  complete: TimedEvent<'complete'>,
+): string | undefined {
   if (operation === undefined) return 'which was never invoked';
   if (operation.complete !== undefined) return 'a second time';
   operation.complete = complete;

@@ -18,7 +18,13 @@ export interface TimedHistory {
 type AnyEvent = RawEvent | HistoryEvent;
 
 export function withTimes({ header, events }: History): TimedHistory {
-  return { header, events: putInOrder(events.map((event) => ({ ...event })), true) };
+  return {
+    header,
+    events: putInOrder(
+      events.map((event) => ({ ...event })),
+      true,
+    ),
+  };
 }
 
 /**

@@ -49,7 +49,9 @@ export async function tellHistory(
   let index = buildIndex(history);
   const called = names.find((one) => index.locks.has(one)) ?? name;
   if (options.resource !== undefined) {
-    index = buildIndex(await withAttempts(history, called, { ...options, resource: options.resource, names }, io));
+    index = buildIndex(
+      await withAttempts(history, called, { ...options, resource: options.resource, names }, io),
+    );
   }
   const lock = index.locks.get(called);
   if (lock === undefined) throw notNamed(called, [...index.locks.keys()]);

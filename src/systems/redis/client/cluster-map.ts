@@ -29,7 +29,6 @@ interface SlotRange {
   readonly owner: ClusterNode;
 }
 
-
 /** One node's view of the cluster. */
 export class ClusterMap {
   /** The reporting node's epoch. It increases with each failover and slot migration. */
@@ -143,7 +142,10 @@ export function parseNodeList(reply: unknown): readonly (Endpoint & { readonly i
 function healthOf(info: ReadonlyMap<string, string>, ranges: readonly SlotRange[]): Ability {
   const covered = ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0);
   if (covered < slotCount) {
-    return { can: false, reason: `${slotCount - covered} of ${slotCount} slots are served by no node` };
+    return {
+      can: false,
+      reason: `${slotCount - covered} of ${slotCount} slots are served by no node`,
+    };
   }
   const state = info.get('cluster_state');
   if (state !== 'ok') {

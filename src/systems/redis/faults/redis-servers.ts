@@ -204,7 +204,9 @@ export async function withMembers<T>(
 ): Promise<T> {
   const open = members.map((one) => ({ ...one, connection: connectionTo(target, one.endpoint) }));
   try {
-    return await work(await Promise.all(open.map(async (one) => ({ ...one, ...(await factsOf(one.connection)) }))));
+    return await work(
+      await Promise.all(open.map(async (one) => ({ ...one, ...(await factsOf(one.connection)) }))),
+    );
   } finally {
     for (const { connection } of open) connection.close();
   }

@@ -11,7 +11,8 @@ export const postgresScheme: UrlScheme = sqlScheme({
     ...databaseTraits,
     lockRank: 6,
     drivers: /postgres|psycopg|asyncpg|psql|pgx|["']pg["']/i,
-    dialect: /^-- PostgreSQL database dump|\bFROM stdin;|\b(?:timestamptz|jsonb|bigserial|plpgsql)\b/im,
+    dialect:
+      /^-- PostgreSQL database dump|\bFROM stdin;|\b(?:timestamptz|jsonb|bigserial|plpgsql)\b/im,
     customaryVariables: ['PGHOST', 'PGPORT', 'PGUSER', 'PGDATABASE', 'PGSSLMODE'],
     readsPortVariable: true,
     acceptsAnyPassword: true,

@@ -165,7 +165,10 @@ describe('a pass', () => {
   });
 
   test('shows the hash of a script only with --verbose', () => {
-    const report = { ...pass, gaps: gapsOfKind('limit', ['No trial delayed this write: EVAL e5997dba outbox.']) };
+    const report = {
+      ...pass,
+      gaps: gapsOfKind('limit', ['No trial delayed this write: EVAL e5997dba outbox.']),
+    };
     expect(screenOf(report)).toContain('EVAL outbox');
     expect(screenOf(report, true)).toContain('EVAL e5997dba outbox');
   });
@@ -219,7 +222,11 @@ describe('the gaps', () => {
     'first say why no-errors is not tested under a fault, in a test that has %s',
     (outcome) => {
       const scope = { operations: [], callers: 'one', ignored: [], errorInvariants: ['mail'] };
-      const report = { ...reportOf({ pause: [outcome] }), scope, gaps: gapsOfKind('limit', ['A gap.']) };
+      const report = {
+        ...reportOf({ pause: [outcome] }),
+        scope,
+        gaps: gapsOfKind('limit', ['A gap.']),
+      };
       expect(gapLines(report as AppReport)).toEqual([
         expect.stringMatching(/^mail is not checked after a fault/),
         'A gap.',

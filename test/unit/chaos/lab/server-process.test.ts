@@ -14,6 +14,9 @@ test.each([
   const args = ['-c', 'printf %s "$LD_LIBRARY_PATH$TOKEN"'];
   const server = { name: 'server', port: 0, otherPorts: {}, file: '/bin/sh', files: {} };
   const plan = { ...server, dataDir, logFile, args, env, isReady: () => Promise.resolve(true) };
-  await once(spawnServer(plan, args, { LD_LIBRARY_PATH: '/opt/redis/lib', TOKEN: 'secret' }), 'exit');
+  await once(
+    spawnServer(plan, args, { LD_LIBRARY_PATH: '/opt/redis/lib', TOKEN: 'secret' }),
+    'exit',
+  );
   expect(readFileSync(logFile, 'utf8')).toBe(expected);
 });

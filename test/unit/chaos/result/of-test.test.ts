@@ -124,7 +124,9 @@ test('each combination of operations needs a conclusive trial, also in merged sh
 
 test('a stored pass that exercised no invariant is inconclusive', () => {
   const report = wholeTest({ parts: [{ crash: ['unchecked'] }] });
-  expect(faultOutcomes({ ...report, problems: [], outcome: 'passed' })).toEqual({ crash: 'inconclusive' });
+  expect(faultOutcomes({ ...report, problems: [], outcome: 'passed' })).toEqual({
+    crash: 'inconclusive',
+  });
 });
 
 test.each([

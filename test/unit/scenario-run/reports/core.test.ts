@@ -111,9 +111,18 @@ test('long explanations are shortened to one screen, and each situation keeps it
 });
 
 test('a violation that several situations share is spelled out once', () => {
-  const broken = (name: string, note: string) => cell(name, 'failed', { verdict: 'violated', note });
-  const report = reportOf([broken(pause, 'sum 9'), broken(replica, 'sum 9'), broken(primary, 'sum 8')]);
-  expect(coreResults(report)[0]?.notes.flat().map(({ text }) => text)).toEqual([
+  const broken = (name: string, note: string) =>
+    cell(name, 'failed', { verdict: 'violated', note });
+  const report = reportOf([
+    broken(pause, 'sum 9'),
+    broken(replica, 'sum 9'),
+    broken(primary, 'sum 8'),
+  ]);
+  expect(
+    coreResults(report)[0]
+      ?.notes.flat()
+      .map(({ text }) => text),
+  ).toEqual([
     'Pause: mutual-exclusion:level-0 was violated: sum 9.',
     'Replica loss: the same as for "Pause".',
     'Primary loss: mutual-exclusion:level-0 was violated: sum 8.',
@@ -128,7 +137,12 @@ test('a run of an earlier version, or one shard of a run, has the ordinary repor
 });
 
 test('the end of a matrix says for each system what broke, and counts only what held throughout', () => {
-  const onEtcd = (one: CellReport): CellReport => ({ ...one, column: 'etcd', kind: 'etcd', hasLeader: true });
+  const onEtcd = (one: CellReport): CellReport => ({
+    ...one,
+    column: 'etcd',
+    kind: 'etcd',
+    hasLeader: true,
+  });
   const report = reportOf([
     cell(pause, 'passed'),
     cell(replica, 'passed'),

@@ -93,7 +93,9 @@ test.each([
   const history = parse(text);
   expect(verdicts(history)).toContain('no-stale-write-accepted violated');
   expect(verdicts(history)).toEqual(verdicts(parse(exact)));
-  const [times, exactTimes] = [history, parse(exact)].map((one) => one.events.map(({ timeNs }) => timeNs));
+  const [times, exactTimes] = [history, parse(exact)].map((one) =>
+    one.events.map(({ timeNs }) => timeNs),
+  );
   expect(times).toEqual(exactTimes);
   expect(wallClockOf(history)).toBe(startMs);
 });

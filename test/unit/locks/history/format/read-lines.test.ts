@@ -109,7 +109,8 @@ function json(value: unknown): string {
   return Object.is(value, -0) ? '-0' : JSON.stringify(value);
 }
 
-const readLine = (text: string) => readPlainEvent({ text, file: 'h', number: 1, unfinished: false });
+const readLine = (text: string) =>
+  readPlainEvent({ text, file: 'h', number: 1, unfinished: false });
 
 function schemaOf(value: unknown): (typeof lineSchemas)[(typeof kinds)[number]] | undefined {
   const line = Object(value) as { readonly kind?: unknown };
