@@ -39,7 +39,13 @@ test('audit applies a profile and waivers', async () => {
     `audit --check R02,R04,R10,R11,R17 --profile profile.yaml --waivers waivers.yaml --target ${target}`,
     1,
   );
-  expect(Object.fromEntries(checks.map(({ id, state }) => [id, state]))).toEqual({ TODO: 1 });
+  expect(Object.fromEntries(checks.map(({ id, state }) => [id, state]))).toEqual({
+    R02: 'pass',
+    R04: 'pass',
+    R10: 'not-applicable',
+    R11: 'waived',
+    R17: 'fail',
+  });
 });
 
 test('release appends to an existing log, whose chain stays whole', async () => {
