@@ -14,14 +14,15 @@ const reports = readdirSync(workspace.folder, { recursive: true, encoding: 'utf8
   .filter((name) => name.endsWith('/run.json'))
   .map((file) => ({
     folder: dirname(file),
-    stored: readJson(file) as StoredTestReport & { seal: object },
+    stored: readJson(file) as StoredTestReport & { seal?: object },
   }));
 
 describe.each(reports.filter(({ stored }) => stored.shard === undefined))(
   '$folder',
   ({ folder, stored }) => {
     test('keeps every stored value', async () => {
-      const { seal: _seal, notCovered, findings, ...same } = stored;
+      const { notCovered, findings, ...same } = stored;
+      delete same.seal;
       const shown = await workspace.json<AppReport>(`report ${folder}`);
       expect(shown).toMatchObject(same);
       if (notCovered === undefined) return;

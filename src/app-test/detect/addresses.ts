@@ -105,10 +105,7 @@ export function findAddresses(
     (type) => !readsOnlyItsOwn || !hasOwnAddress(type),
   );
   const usual = customaryTypes.flatMap((type) =>
-    (type === 'sql'
-      ? Object.entries(customaryForSql)
-      : (serverTraits(type).customaryVariables ?? []).map((name) => [name, ''] as const)
-    )
+    customaryVariables(type)
       .filter(
         ([name]) =>
           !found.some((one) => one.variable === name) && (isSpring || !name.startsWith('SPRING')),
@@ -132,6 +129,12 @@ export function findAddresses(
     ownPorts: [...new Set(['PORT', ...(isSpring ? ['SERVER_PORT'] : []), ...ownPorts])],
     candidates: [...new Set([...servers, ...(mentioned.length === 0 ? [...caches, sql] : [])])],
   };
+}
+
+/** The names that the clients of a server read by default, each with an example. */
+function customaryVariables(type: string): readonly (readonly [string, string | undefined])[] {
+  if (type === 'sql') return Object.entries(customaryForSql);
+  return (serverTraits(type).customaryVariables ?? []).map((name) => [name, '']);
 }
 
 /** A value for an address that is unset and has no default would turn an optional feature on. */
@@ -295,9 +298,15 @@ function serverOf(variable: string, value: string, port: string | undefined): st
   if (database === undefined && value === '' && /JDBC_?UR[LI]$/.test(variable)) return 'sql';
   if (database === undefined) return otherServerOf(variable, value, port);
   if (value === '') return database.type;
-  const words = `${variable} ${/^[\w+-]+(?=:\/\/)/.exec(value)?.[0] ?? ''}`;
   const ports = found.map(({ endpoint }) => endpoint.port);
-  return serverTraits(database.type).topologyOf?.(words, ports) ?? database.type;
+  return (
+    serverTraits(database.type).topologyOf?.(`${variable} ${schemeOf(value)}`, ports) ??
+    database.type
+  );
+}
+
+function schemeOf(url: string): string {
+  return /^[\w+-]+(?=:\/\/)/.exec(url)?.[0] ?? '';
 }
 
 function otherServerOf(

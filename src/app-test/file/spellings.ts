@@ -1,6 +1,7 @@
 /** Rewrites the other spellings of an application file into those of the schema. */
 import { entriesOf, memberOf } from '../../base/platform/files/shapes.ts';
 import type { Path } from '../../base/platform/files/yaml-source.ts';
+import { workDatabases } from '../../chaos/model/sql-work.ts';
 import type { Variables } from './templates.ts';
 
 const systemAliases = new Map([
@@ -104,6 +105,8 @@ function onlyDatabase(file: unknown): string | undefined {
     ...(entriesOf(memberOf(file, 'dependencies')) ?? []).map(
       ([name, dependency]) => [name, memberOf(dependency, 'type')] as const,
     ),
-  ].filter(([, type]) => /^(?:postgres|mysql)$/i.test(String(systemOf(type) ?? type)));
+  ].filter(([, type]) =>
+    workDatabases.some((one) => one === String(systemOf(type) ?? type).toLowerCase()),
+  );
   return types.length === 1 ? types[0]?.[0] : undefined;
 }

@@ -337,5 +337,5 @@ function explanation(
 
 function endOf(history: HistoryIndex, faultId: string): number | undefined {
   const end = history.faults.find((one) => one.phase === 'end' && one.faultId === faultId);
-  return end && end.timeNs;
+  return end?.timeNs;
 }

@@ -4,7 +4,7 @@ import { expectExit, fixture, mailer, pointId } from '../../helpers/app-harness.
 import { claimer } from './sql-apps.ts';
 
 const verdictOf = ({ verdicts }: Awaited<ReturnType<typeof expectExit>>, name: string) =>
-  verdicts?.find(({ invariant }) => invariant === name)?.verdict;
+  verdicts.find(({ invariant }) => invariant === name)?.verdict;
 
 it('does not exercise lock-expires if B never asks for a lock without expiry', async () => {
   const spec = mailer('no-ttl flag check-first blind-release', {

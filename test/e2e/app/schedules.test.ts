@@ -17,9 +17,7 @@ it('passes overlap by default, and reports an accepted risk of a pause with its 
     { need: 'lost-lease', cause: { code: 'write-after-lease' }, tolerated: tolerate[0]?.reason },
   ]);
   expect(report.confirmations).toEqual([]);
-  expect(
-    Object.fromEntries(report.verdicts?.map((one) => [one.invariant, one.verdict]) ?? []),
-  ).toEqual({
+  expect(Object.fromEntries(report.verdicts.map((one) => [one.invariant, one.verdict]))).toEqual({
     'one-mail': 'violated',
     'no-foreign-release': 'held',
     'no-foreign-renewal': 'not-exercised',
@@ -44,7 +42,7 @@ it('finds a read before the acquire, shows its steps in every format, and replay
   const report = await expectExit(1, racer('stale-read'), ...overlap);
   const [finding] = report.findings;
   expect(finding).toMatchObject({ need: 'no-fault', cause: { code: 'read-before-acquire' } });
-  const marked = finding?.steps?.filter(({ conflict }) => conflict) ?? [];
+  const marked = finding?.steps.filter(({ conflict }) => conflict) ?? [];
   expect(marked.map(({ instance, text }) => `${instance} ${text}`)).toEqual([
     'A lock server: GET sent (nil)',
     'B mail: POST /send (status 200)',

@@ -105,7 +105,7 @@ test('the checklist credits only what the trials tested', () => {
   expect(
     states('fence-checked', {
       ...merged,
-      verdicts: merged.verdicts?.filter(({ builtIn }) => builtIn),
+      verdicts: merged.verdicts.filter(({ builtIn }) => builtIn),
     }),
   ).toEqual(['idle', 'missing']);
   expect(states('fence-checked', { ...merged, trials: merged.trials.slice(1) })).toEqual([
@@ -122,7 +122,13 @@ test.each([
 ] as const)(
   'an overlap with the cause %s makes scope %s and writers %s',
   (code, scope, writers) => {
-    const finding = { fault: 'overlap', invariant: 'sum', kind: 'sql', confirmed: true } as Finding;
+    const finding = {
+      steps: [] as Finding['steps'],
+      fault: 'overlap',
+      invariant: 'sum',
+      kind: 'sql',
+      confirmed: true,
+    } as Finding;
     const findings = code === undefined ? [] : [{ ...finding, cause: { code, text: '' } }];
     const outcome = code === undefined ? 'passed' : 'violated';
     const overlap: AppReport = {
@@ -148,6 +154,7 @@ test.each([
 
 test('the checklist shows an accepted risk with its reason', () => {
   const finding = {
+    steps: [] as Finding['steps'],
     fault: 'pause',
     invariant: 'one-mail',
     kind: 'sql',
@@ -164,6 +171,7 @@ test('the checklist shows an accepted risk with its reason', () => {
 
 test('a violation outranks a missing shard, and only a complete test clears it', () => {
   const finding = {
+    steps: [] as Finding['steps'],
     fault: 'pause',
     invariant: 'one-mail',
     kind: 'at-most-once',

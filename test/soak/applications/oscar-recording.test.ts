@@ -93,7 +93,7 @@ it('finds the double submission, and with a second customer the oversale', async
   expect(oversale.findings[0]?.operations).toEqual({ A: 'trigger', B: 'b.trigger' });
   // A serial run refuses the second customer.
   expect(oversale.findings[0]?.detail).toMatch(/1 extra row in order_order,.* partner_stockrecord/);
-  const places = oversale.findings[0]?.steps?.flatMap(({ frames }) => frames?.[0] ?? []);
+  const places = oversale.findings[0]?.steps.flatMap(({ frames }) => frames?.[0] ?? []);
   expect(places).toContainEqual(
     expect.objectContaining({ file: 'oscar/apps/partner/abstract_models.py', line: 208 }),
   );

@@ -8,7 +8,7 @@ it('runs a correct service in two sandboxes, without starting it for each trial'
   const report = await expectExit(0, spec, '--fault', 'pause', '--max-pairs', '8', '--jobs', '2');
   expect(report.trials).toHaveLength(15);
   expect(report.speedHints).toEqual([]);
-  expect(report.verdicts?.[0]).toMatchObject({ invariant: 'same-as-serial', verdict: 'held' });
+  expect(report.verdicts[0]).toMatchObject({ invariant: 'same-as-serial', verdict: 'held' });
   // The baselines start it four times, and the second sandbox twice.
   expect(starts()).toBeLessThan(report.trials.length);
   expect(await alive()).toEqual([]);

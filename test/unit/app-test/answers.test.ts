@@ -5,6 +5,7 @@ import { answerLines } from '../../../src/app-test/reports/answers.ts';
 
 const trial = { fault: 'pause', takeover: true, exercised: ['balance', 'lock-expires'] };
 const report = {
+  progress: { parts: [] },
   lock: { names: ['account'] },
   verdicts: [{ invariant: 'balance', builtIn: false }],
   trials: [trial],

@@ -1,6 +1,9 @@
 /** Under which fault the table of a report lists accepted damage. */
 import { expect, test } from 'vitest';
-import type { AppReport } from '../../../src/chaos/model/app-report.ts';
+import {
+  migrateTestReport,
+  type StoredTestReport,
+} from '../../../src/chaos/store/migrate-test-report.ts';
 import { countedTest, invariantResults } from '../../../src/chaos/result/invariant-results.ts';
 
 const damage = { invariant: 'paid-once', kind: 'sql', tolerated: 'It has no fence.' };
@@ -20,8 +23,8 @@ function table(...trials: readonly ReturnType<typeof trial>[]) {
     findings: trials.flatMap(({ fault, violations }) =>
       violations.map(() => ({ ...damage, fault })),
     ),
-  } as unknown as AppReport;
-  return invariantResults([countedTest(report)]).map(
+  } as unknown as StoredTestReport;
+  return invariantResults([countedTest(migrateTestReport(report))]).map(
     ({ fault, result, count }) => `${fault} ${result} ${count}`,
   );
 }

@@ -1,8 +1,11 @@
+import {
+  migrateTestReport,
+  type StoredTestReport,
+} from '../../../src/chaos/store/migrate-test-report.ts';
 import { explain } from '../../../src/app-test/explain/explain.ts';
 import { findingsOf } from '../../../src/app-test/explain/findings.ts';
 import { maskedWorkProblem } from '../../../src/app-test/verdict/masked-work.ts';
 import { withTestOutcome } from '../../../src/chaos/result/of-test.ts';
-import type { TestFacts } from '../../../src/chaos/result/test-facts.ts';
 import type { BaselineRecord } from '../../../src/app-test/record/result.ts';
 import { getOrInsert } from '../../../src/base/domain/get-or-insert.ts';
 import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
@@ -54,6 +57,6 @@ export function reportOfSaved(saved: SavedTest, change: object = {}) {
     ...{ name: 'saved', runId: 'saved', tool: 'saved', lock: { system: 'none', names: [] } },
     ...{ faults, skippedFaults: [], invariants: [], points: [], planned: [], confirmations: [] },
     ...{ trials, findings: findingsOf(trials, ''), problems },
-  } as unknown as TestFacts;
-  return withTestOutcome(facts, { isInterrupted: false, undoFailed: false });
+  } as unknown as StoredTestReport;
+  return withTestOutcome(migrateTestReport(facts), { isInterrupted: false, undoFailed: false });
 }

@@ -4,7 +4,7 @@
  */
 import type { TimedEvent } from './timed-events.ts';
 import type { HistoryGrant, Operation, Sharing } from './history.ts';
-import type { LockEntry, OpenOperation } from './pair-events.ts';
+import type { TimelineItem, OpenOperation } from './pair-events.ts';
 
 export interface IndexOptions {
   /** Default lease for acquires that do not specify one, in ms. */
@@ -35,7 +35,7 @@ export function tellsLoss(complete: TimedEvent<'complete'> | undefined): boolean
 
 /** Returns grants in reply order. Sets `grant` on each operation that belongs to one. */
 export function buildGrants(
-  timeline: readonly LockEntry[],
+  timeline: readonly TimelineItem[],
   options: IndexOptions,
 ): readonly HistoryGrant[] {
   const builder = new GrantBuilder(options);

@@ -5,7 +5,7 @@ import { ClockSkew } from './clock-skew.ts';
 import type { HistoryGrant, HistoryIndex, IndexedLock } from './history.ts';
 import { exclusiveHolds } from './holds.ts';
 import type { IntervalList } from './interval-list.ts';
-import { pairEvents, type LockEntry } from './pair-events.ts';
+import { pairEvents, type TimelineItem } from './pair-events.ts';
 import { coveredNs, type TimedHistory } from './timed-events.ts';
 
 /** See assumptions.ts for the validation of a history. */
@@ -32,7 +32,7 @@ export function buildIndex(
 
 function lockOf(
   name: string,
-  timeline: readonly LockEntry[],
+  timeline: readonly TimelineItem[],
   ownClock: string,
   options: IndexOptions,
 ): IndexedLock {

@@ -6,17 +6,17 @@ import type { TimedEvent } from './timed-events.ts';
 /** It gets its completion here, and its grant later. */
 export type OpenOperation = { -readonly [Key in keyof Operation]: Operation[Key] };
 
-export type LockEntry = OpenOperation | TimedEvent<'notice' | 'observation'>;
+export type TimelineItem = OpenOperation | TimedEvent<'notice' | 'observation'>;
 
 export interface Pairs {
   /** By lock, in order. An operation has the place of its invocation. */
-  readonly timelines: ReadonlyMap<string, readonly LockEntry[]>;
+  readonly timelines: ReadonlyMap<string, readonly TimelineItem[]>;
   /** Describes the first completion or invocation that cannot be paired. */
   readonly problem: string | undefined;
 }
 
 export function pairEvents(events: readonly TimedEvent[]): Pairs {
-  const timelines = new Map<string, LockEntry[]>();
+  const timelines = new Map<string, TimelineItem[]>();
   const operations = new Map<string, OpenOperation>();
   let problem: string | undefined;
   for (const event of events) {

@@ -2,7 +2,6 @@
 import { describe, expect, test } from 'vitest';
 import { gapsOfKind } from '../../../../src/chaos/model/test-gaps.ts';
 import type { AppReport } from '../../../../src/chaos/model/app-report.ts';
-import { gapFields } from '../../../../src/chaos/model/test-gaps.ts';
 import { plainPaint } from '../../../../src/base/platform/terminal/paint.ts';
 import { appDocument } from '../../../../src/app-test/reports/document.ts';
 import { gapDetails, gapLines } from '../../../../src/app-test/reports/gaps.ts';
@@ -201,7 +200,7 @@ describe('the gaps', () => {
   const base = reportOf({ overlap: ['passed'] });
 
   test('of a pass include the other faults, unless the user chose the faults', () => {
-    const progress = base.progress && { ...base.progress, isDefault: true };
+    const progress = { ...base.progress, isDefault: true };
     expect(gapLines({ ...base, progress })).toEqual([expect.stringContaining('--fault all')]);
     expect(gapLines(base)).toEqual([]);
   });
@@ -242,7 +241,7 @@ describe('the gaps', () => {
 
   test('are sorted by their kind, whatever they say', () => {
     const kinds = ['method', 'limit', 'trial'] as const;
-    const report = { ...base, ...gapFields(kinds.map((kind, at) => ({ kind, text: `${at}.` }))) };
+    const report = { ...base, gaps: kinds.map((kind, at) => ({ kind, text: `${at}.` })) };
     expect([gapLines(report), gapDetails(report)]).toEqual([['1.'], ['0.', '2.']]);
   });
 });

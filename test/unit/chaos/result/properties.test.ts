@@ -3,6 +3,10 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import {
+  migrateTestReport,
+  type StoredTestReport,
+} from '../../../../src/chaos/store/migrate-test-report.ts';
 import { mergeShards } from '../../../../src/chaos/shards/merge.ts';
 import { reportOf } from '../../../../src/chaos/shards/saved.ts';
 import { resultOfRun, withRunOutcome } from '../../../../src/chaos/result/of-run.ts';
@@ -110,7 +114,7 @@ describe('test', () => {
   );
 
   test('a saved pass without progress needs its trials, their proofs and an invariant', () => {
-    const saved = read('test.json.gz') as AppReport;
+    const saved = migrateTestReport(read('test.json.gz') as StoredTestReport);
     const withAll = (changes: object) => saved.trials.map((one) => ({ ...one, ...changes }));
     expect(outcomeOf(saved)).toBe('passed');
     const evidence = [{ source: 'proxy', fact: 'A was held', holds: false }];

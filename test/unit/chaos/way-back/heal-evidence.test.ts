@@ -58,7 +58,7 @@ describe('heal --context', () => {
     const { exitCode, lastLine } = await stage.heal();
     expect([exitCode, stage.starts()]).toEqual([7, []]);
     expect(lastLine).toMatch(/Start the sentinels.*SENTINEL FAILOVER/);
-    stage.cluster.sentinelsAnswer = true;
+    Object.assign(stage.cluster, { sentinelsAnswer: true, failsOver: true });
     expect([(await stage.heal()).exitCode, stage.cluster.hasCanary()]).toEqual([0, true]);
   });
 

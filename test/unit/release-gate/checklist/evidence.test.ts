@@ -4,11 +4,14 @@ import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import {
+  migrateTestReport,
+  type StoredTestReport,
+} from '../../../../src/chaos/store/migrate-test-report.ts';
 import { judgeChecklist } from '../../../../src/release-gate/checklist/judge.ts';
 import { readSavedAudits } from '../../../../src/release-gate/file/saved-audit.ts';
 import { resultOfRun } from '../../../../src/chaos/result/of-run.ts';
 import { resultOfTest } from '../../../../src/chaos/result/of-test.ts';
-import type { AppReport } from '../../../../src/chaos/model/app-report.ts';
 import type { CellReport, RunReport } from '../../../../src/chaos/model/run-report.ts';
 import {
   decisionSpan,
@@ -34,7 +37,7 @@ const fileOf = (name: string, file = name, kinds: string[] = []) => ({
 const original = {
   audits: await readSavedAudits(pathOf('audit.json')),
   runs: [read('run.json.gz') as RunReport],
-  tests: [read('test.json.gz') as AppReport],
+  tests: [migrateTestReport(read('test.json.gz') as StoredTestReport)],
   changedFile: '',
   files: [['wallet'], ['payout-job']] as Parameters<typeof fileOf>[],
 };
@@ -218,7 +221,7 @@ test('the file of another lock system needs a pass on that system', () => {
 
 test('no waiver ships a test that checked no data', () => {
   const saved = structuredClone(original);
-  set(saved.tests[0], { verdicts: saved.tests[0]?.verdicts?.filter(({ builtIn }) => builtIn) });
+  set(saved.tests[0], { verdicts: saved.tests[0]?.verdicts.filter(({ builtIn }) => builtIn) });
   expect(judgeWaived(saved)).toMatchObject({
     verdict: 'unanswered',
     untestedFiles: [{ file: 'payout-job', reason: expect.stringContaining('no data') as string }],
