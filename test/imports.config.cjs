@@ -253,7 +253,7 @@ module.exports = {
     rule(
       'models-are-pure',
       { path: inFolders(pureFolders) },
-      { pathNot: [inFolders(pureFolders), 'node_modules/fastest-levenshtein/'] },
+      { pathNot: [inFolders(pureFolders), 'node_modules/(fastest-levenshtein|p-timeout)/'] },
     ),
     rule(
       'conventions-are-pure',

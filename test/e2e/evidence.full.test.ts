@@ -1,5 +1,5 @@
 /** Conclusions and suggestions rest on evidence, and a suggested command asks for what it lacks. */
-import crc from 'crc-32';
+import { crc32 } from 'node:zlib';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { RenewalSample } from '../../src/locks/model/lease.ts';
 import { operatorOf } from '../contract/systems/sql/command-line.ts';
@@ -144,7 +144,7 @@ describe('PostgreSQL', () => {
 
   test('no release is suggested for a migration that is executing', async () => {
     const session = await database.session();
-    const lock = `SELECT pg_advisory_lock(${2053462845n * BigInt(crc.str('app') >>> 0)})`;
+    const lock = `SELECT pg_advisory_lock(${2053462845n * BigInt(crc32('app'))})`;
     await session.query(lock);
     (await database.session()).query(lock).catch(() => undefined);
     session.query('SELECT pg_sleep(600)').catch(() => undefined);

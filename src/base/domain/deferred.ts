@@ -1,4 +1,5 @@
 /** Promises that are settled from outside, or awaited for a limited time. */
+import pTimeout from 'p-timeout';
 
 export interface Deferred<T> {
   readonly promise: Promise<T>;
@@ -14,11 +15,7 @@ export function deferred<T>(): Deferred<T> {
 
 /** Resolves with the value, or undefined after `timeoutMs`. */
 export function within<T>(promise: Promise<T>, timeoutMs: number): Promise<T | undefined> {
-  const timeout = deferred<undefined>();
-  const timer = setTimeout(timeout.resolve, timeoutMs, undefined);
-  return Promise.race([promise, timeout.promise]).finally(() => {
-    clearTimeout(timer);
-  });
+  return pTimeout(promise, { milliseconds: Math.max(1, timeoutMs), message: false });
 }
 
 /** Like `Promise.all`, but waits for every promise to settle, so that no work overlaps the undo. */

@@ -1,4 +1,6 @@
 /** Waits that can be aborted or woken early. */
+import pTimeout from 'p-timeout';
+import { deferred } from './deferred.ts';
 import { longestTimerMs } from './duration.ts';
 import { Interrupted } from './errors.ts';
 
@@ -12,18 +14,10 @@ export async function untilAborted<T>(
   signal: AbortSignal,
   how: { readonly definite?: boolean } = { definite: true },
 ): Promise<T> {
-  let onAbort: (() => void) | undefined;
-  const cut = new Promise<never>((_, reject) => {
-    onAbort = () => {
-      reject(new Interrupted(how));
-    };
-    signal.addEventListener('abort', onAbort, { once: true });
-    if (signal.aborted) onAbort();
-  });
   try {
-    return await Promise.race([work, cut]);
-  } finally {
-    if (onAbort !== undefined) signal.removeEventListener('abort', onAbort);
+    return await pTimeout(work, { milliseconds: Infinity, signal });
+  } catch (error) {
+    throw signal.aborted && error === signal.reason ? new Interrupted(how) : error;
   }
 }
 
@@ -56,7 +50,7 @@ export async function sleep(ms: number, signal: AbortSignal): Promise<void> {
 export class Wakeable {
   readonly #signal: AbortSignal;
   #called = false;
-  #wake: (() => void) | undefined;
+  #wake: ((value: undefined) => void) | undefined;
 
   constructor(signal: AbortSignal) {
     this.#signal = signal;
@@ -64,7 +58,7 @@ export class Wakeable {
 
   up(): void {
     this.#called = true;
-    this.#wake?.();
+    this.#wake?.(undefined);
   }
 
   /**
@@ -72,24 +66,15 @@ export class Wakeable {
    * @throws {Interrupted}
    */
   async sleep(ms: number): Promise<void> {
-    if (!this.#called && ms > 0 && !this.#signal.aborted) await this.#rest(ms);
+    const signal = this.#signal;
+    if (!this.#called && ms > 0) {
+      const { promise, resolve } = deferred<undefined>();
+      this.#wake = resolve;
+      const milliseconds = Math.min(ms, longestTimerMs);
+      // Only the signal rejects it.
+      await pTimeout(promise, { milliseconds, message: false, signal }).catch(() => undefined);
+    }
     this.#called = false;
-    if (!this.#signal.aborted) return;
-    throw new Interrupted({ definite: true });
-  }
-
-  /** Removes its timer and listener explicitly, because a watch can run for days. */
-  #rest(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const end = (): void => {
-        clearTimeout(timer);
-        this.#signal.removeEventListener('abort', end);
-        this.#wake = undefined;
-        resolve();
-      };
-      const timer = setTimeout(end, Math.min(ms, longestTimerMs));
-      this.#signal.addEventListener('abort', end, { once: true });
-      this.#wake = end;
-    });
+    if (signal.aborted) throw new Interrupted({ definite: true });
   }
 }

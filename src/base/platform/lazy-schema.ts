@@ -1,9 +1,11 @@
 /** Loading zod takes longer than a short listing, so modules that `ls` imports defer it. */
-import { createRequire } from 'node:module';
 import type { z } from 'zod';
+import { lazyPackage } from './lazy-package.ts';
+
+const zodPackage = lazyPackage<{ readonly z: typeof z }>('zod');
 
 /** Loads zod and builds the schema on the first call. */
 export function lazySchema<Schema>(build: (zod: typeof z) => Schema): () => Schema {
   let schema: Schema | undefined;
-  return () => (schema ??= build((createRequire(import.meta.url)('zod') as { z: typeof z }).z));
+  return () => (schema ??= build(zodPackage().z));
 }

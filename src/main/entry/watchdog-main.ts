@@ -15,6 +15,7 @@ import {
   repairJournal,
 } from '../../chaos/recovery/undo-journal.ts';
 import { deferred, within } from '../../base/domain/deferred.ts';
+import { neverAborted, Wakeable } from '../../base/domain/waiting.ts';
 import { readIfPresent } from '../../base/platform/files/read-file.ts';
 import { chaosSystems } from '../../systems/registry.ts';
 
@@ -30,7 +31,7 @@ async function main(file: string): Promise<void> {
   // The run handles Ctrl-C and a closed terminal itself.
   for (const name of ['SIGINT', 'SIGHUP'] as const) process.on(name, () => undefined);
   let pauseMs = pollIntervalMs;
-  let wake = (): void => undefined;
+  const pause = new Wakeable(neverAborted());
   // `heal` may finish the journal and delete it, which only an open file tells from a lost folder.
   const opened = keepJournalOpen(file);
   let received = '';
@@ -45,7 +46,7 @@ async function main(file: string): Promise<void> {
     header.resolve(undefined);
     closed.resolve(undefined);
     pauseMs = pollSoonMs;
-    wake();
+    pause.up();
   });
   await header.promise;
   const journal = parseJournal(file, allCopies());
@@ -60,13 +61,7 @@ async function main(file: string): Promise<void> {
       await endStopped(journal);
       break;
     }
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, pauseMs);
-      wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
+    await pause.sleep(pauseMs);
   }
   const systems = await chaosSystems();
   await within(closed.promise, pollIntervalMs);

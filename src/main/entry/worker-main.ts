@@ -3,7 +3,7 @@
  * resource connection. When stdin closes, it exits immediately without releasing anything, so that
  * a dead runner leaves no workers.
  */
-import { FencepostError, UsageError } from '../../base/domain/errors.ts';
+import { errorMessage, FencepostError, UsageError } from '../../base/domain/errors.ts';
 import { LineSplitter } from '../../base/domain/line-splitter.ts';
 import { seededRandom } from '../../base/domain/random.ts';
 import {
@@ -135,7 +135,7 @@ function receive(line: string): void {
 }
 
 function fail(error: unknown): void {
-  const text = error instanceof Error ? error.message : String(error);
+  const text = errorMessage(error);
   const code = error instanceof FencepostError ? error.code : 'worker-bug';
   process.stderr.write(`${code}: ${text}\n`);
   leave(`${code}: ${text}`, 1);

@@ -2,7 +2,7 @@
  * Appends whole lines to a shared recording, one writer at a time. At half the limit, the file is
  * rotated to FILE.1, replacing the previous FILE.1, whose last holders move to FILE.2.
  */
-import { chmod, open, rename, rm, writeFile, type FileHandle } from 'node:fs/promises';
+import { open, rename, rm, type FileHandle } from 'node:fs/promises';
 import { systemCode } from '../../base/domain/errors.ts';
 import { withFileLock } from '../../base/platform/files/file-lock.ts';
 import { appendLines } from '../../base/platform/jsonl.ts';
@@ -26,11 +26,7 @@ export function excerptFile(file: string): string {
 
 /** Returns the paths that a rotation replaces. */
 export function rotatedFiles(file: string): readonly string[] {
-  return [olderFile(file), excerptFile(file), draftFile(file)];
-}
-
-function draftFile(file: string): string {
-  return `${excerptFile(file)}.new`;
+  return [olderFile(file), excerptFile(file)];
 }
 
 export class RecordingFile {
@@ -71,19 +67,12 @@ export class RecordingFile {
 
   async #keepLastHolders(mode: number): Promise<void> {
     const { lastHolders } = await import('./last-holders.ts');
+    const { default: writeFileAtomic } = await import('write-file-atomic');
     const file = excerptFile(this.#file);
-    const temporary = draftFile(this.#file);
     try {
       const text = await lastHolders([file, olderFile(this.#file)], this.#halfBytes / 4);
-      if (text === '') {
-        await rm(file, { force: true });
-        return;
-      }
-      await writeFile(temporary, text, { mode });
-      await chmod(temporary, mode);
-      await rename(temporary, file);
+      await (text === '' ? rm(file, { force: true }) : writeFileAtomic(file, text, { mode }));
     } catch (error) {
-      await rm(temporary, { force: true });
       // The rotation frees space. The old excerpt would hide the holders that came after it.
       if (!['ENOSPC', 'EDQUOT'].includes(systemCode(error, ''))) throw error;
       await rm(file, { force: true });

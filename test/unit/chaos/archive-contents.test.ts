@@ -23,6 +23,7 @@ function zip(entries: Record<string, string | Buffer>, time: number): Buffer {
   }
   const end = Buffer.alloc(22);
   end.writeUInt32LE(0x06054b50, 0);
+  for (const at of [8, 10]) end.writeUInt16LE(Object.keys(entries).length, at);
   end.writeUInt32LE(Buffer.concat(directory).length, 12);
   end.writeUInt32LE(Buffer.concat(bodies).length, 16);
   return Buffer.concat([...bodies, ...directory, end]);

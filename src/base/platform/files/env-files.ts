@@ -1,11 +1,10 @@
 /** Reads the `.env` files that dotenv libraries load by default. */
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { parse } from 'dotenv';
 import { systemCode } from '../../domain/errors.ts';
 import type { Environment } from '../../domain/env.ts';
 import { readTextSync, writtenByHand } from './bounded-text.ts';
-import { interpolate } from './interpolation.ts';
+import { parseAsDotenv } from './env-syntax.ts';
 
 export interface EnvFile {
   /** Relative to the folder. */
@@ -36,15 +35,6 @@ export function readEnvFiles(
   });
 }
 
-/** What a program may read itself: dotenv libraries also expand single quotes and later variables. */
-function parseAsDotenv(text: string, env: Environment): Environment {
-  const own = Object.entries(parse(text));
-  const known = new Map([...own, ...Object.entries(env)]);
-  return Object.fromEntries(
-    own.map(([name, value]) => [name, interpolate(value, (other) => known.get(other))]),
-  );
-}
-
 function projectFolders(folder: string): readonly string[] {
   const folders = [];
   for (let one = folder; one !== dirname(one); one = dirname(one)) {
@@ -57,12 +47,9 @@ function projectFolders(folder: string): readonly string[] {
 /** `.env` can also be a Python environment, or the pipe of a password manager. */
 export function textOf(file: string): string {
   try {
-    const stats = statSync(file);
-    if (!stats.isFile() || stats.size > writtenByHand) return '';
-    const bytes = readFileSync(file);
-    return bytes.includes(0) ? readTextSync(file, writtenByHand) : new TextDecoder().decode(bytes);
+    return statSync(file).isFile() ? readTextSync(file, writtenByHand, String) : '';
   } catch (error) {
-    // The program cannot read it either.
+    // It is too large, or the program cannot read it either.
     if (systemCode(error, '') === '') throw error;
     return '';
   }

@@ -1,4 +1,4 @@
-/** Parses an env file as Docker Compose does. The dotenv libraries lose the quotes before they expand a value. */
+/** Parses an env file. dotenv and `util.parseEnv` lose the quotes, which decide whether a value is expanded. */
 import type { Environment } from '../../domain/env.ts';
 import { interpolate } from './interpolation.ts';
 
@@ -29,7 +29,10 @@ const escapes: Readonly<Record<string, string>> = {
   '\\': '\\',
 };
 
-/** @param env resolves references, before the variables of the text do */
+/**
+ * As Docker Compose does.
+ * @param env resolves references, before the variables of the text do
+ */
 export function parseEnvFile(
   source: string,
   env: Environment,
@@ -54,6 +57,18 @@ export function parseEnvFile(
     own.set(name, value);
   }
   return Object.fromEntries(own);
+}
+
+/** What a program may read itself: dotenv libraries also expand single quotes and later variables. */
+export function parseAsDotenv(source: string, env: Environment): Environment {
+  const own = [...source.replaceAll(/\r\n?/g, '\n').matchAll(assignment)].map(
+    ([, name = '', single, double, backQuoted, bare = '']) =>
+      [name, single ?? double ?? backQuoted ?? bare.replace(/#.*/s, '').trim()] as const,
+  );
+  const known = new Map([...own, ...Object.entries(env)]);
+  return Object.fromEntries(
+    own.map(([name, value]) => [name, interpolate(value, (other) => known.get(other))]),
+  );
 }
 
 function valueIn(variables: Environment, name: string): string | undefined {

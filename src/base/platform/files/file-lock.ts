@@ -1,10 +1,12 @@
 /**
  * Lock files for writers on one machine. A lock is acquired by exclusive creation and released by
- * removal. A dead process's lock is taken over immediately.
+ * removal. A dead process's lock is taken over immediately, and a paused one's never:
+ * proper-lockfile would go by the age of the lock in both cases.
  */
 import { link, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
+import { systemCode } from '../../domain/errors.ts';
 
 /** The age at which a lock file is stale if its owner is on another host, or if it is empty after a crash. */
 const namelessMs = 10_000;
@@ -62,9 +64,9 @@ async function tryAcquire(file: string, owner: string): Promise<boolean> {
     await writeFile(file, owner, { flag: 'wx', mode: 0o600 });
     return true;
   } catch (error) {
-    if (codeOf(error) === 'EEXIST') return false;
+    if (systemCode(error, '') === 'EEXIST') return false;
     // On a full disk, the file is created but the owner cannot be written.
-    if (noRoom.has(codeOf(error))) await rm(file, { force: true });
+    if (noRoom.has(systemCode(error, ''))) await rm(file, { force: true });
     throw error;
   }
 }
@@ -75,7 +77,7 @@ async function staleOwner(file: string, isStale: typeof isOwnerDead): Promise<st
     const content = await readFile(file, 'utf8');
     return (await isStale(content, file)) ? content : undefined;
   } catch (error) {
-    if (codeOf(error) === 'ENOENT') return undefined;
+    if (systemCode(error, '') === 'ENOENT') return undefined;
     throw error;
   }
 }
@@ -93,7 +95,7 @@ export function isAlive(pid: number): boolean {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    return codeOf(error) === 'EPERM';
+    return systemCode(error, '') === 'EPERM';
   }
 }
 
@@ -106,10 +108,6 @@ async function removeStale(file: string, owner: string): Promise<void> {
     await rm(aside, { force: true });
   } catch (error) {
     // Another process won the race. The caller retries.
-    if (codeOf(error) !== 'ENOENT' && codeOf(error) !== 'EEXIST') throw error;
+    if (systemCode(error, '') !== 'ENOENT' && systemCode(error, '') !== 'EEXIST') throw error;
   }
-}
-
-function codeOf(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : undefined;
 }

@@ -1,4 +1,8 @@
 /** Escapes text for terminals, shells, XML and Markdown. */
+import type * as Entities from 'entities/escape';
+import { lazyPackage } from '../lazy-package.ts';
+
+const entities = lazyPackage<typeof Entities>('entities/escape');
 
 /**
  * Escapes text that is not already a `Text`, such as library errors and command line arguments.
@@ -15,13 +19,7 @@ export { shellQuote } from '../../domain/shell-quote.ts';
 
 /** Text for XML content and attributes. Characters that XML 1.0 cannot carry become escapes. */
 export function escapeXml(text: string): string {
-  return printable(text)
-    .replaceAll('&', '&amp;')
-    .replaceAll('<', '&lt;')
-    .replaceAll('>', '&gt;')
-    .replaceAll('"', '&quot;')
-    .replaceAll("'", '&apos;')
-    .replaceAll('\n', '&#10;');
+  return entities().escapeUTF8(printable(text)).replaceAll('\n', '&#10;');
 }
 
 /** Text for a Markdown line or table cell: nothing in it is markup, and it stays on one line. */

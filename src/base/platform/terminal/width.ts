@@ -1,6 +1,6 @@
 /**
- * Measures text in terminal cells, and fits it to a width. string-width is not used: version 4 counts
- * most combining marks as a cell, and version 7 is slow to load and cannot be required lazily on Node 20.
+ * Measures text in terminal cells, and fits it to a width. string-width takes 40 ms to load, and is
+ * 80 times slower for a cell such as `–`. wrap-ansi has no hanging indent, and breaks commands.
  */
 import { stripVTControlCharacters } from 'node:util';
 

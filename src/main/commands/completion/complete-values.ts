@@ -10,7 +10,7 @@ import type { Io } from '../../../cli/io.ts';
 import { openTarget } from '../../../cli/target-options.ts';
 import { auditSuites, chaosSystems, targetKinds } from '../../../systems/registry.ts';
 import { chaosCatalog } from '../../../scenario-run/commands/catalog.ts';
-import { timeoutSignal } from '../../../base/domain/waiting.ts';
+import { timeoutSignal, untilAborted } from '../../../base/domain/waiting.ts';
 
 /** After this time, the candidates found so far are returned. */
 const timeoutMs = 1000;
@@ -117,12 +117,7 @@ async function gatherLocks(words: readonly string[], io: Io, found: string[]): P
     ratePerSecond: recordsPerSecond,
   };
   // Stop waiting at the timeout even if the server hangs. The process exits after printing.
-  const late = new Promise<void>((resolve) => {
-    signal.addEventListener('abort', () => {
-      resolve();
-    });
-  });
-  await Promise.race([gather(backend.list(query, signal), head, found), late]);
+  await untilAborted(gather(backend.list(query, signal), head, found), signal);
 }
 
 /** Returns the context of `CONTEXT/NAME`, if it exists. */

@@ -2,11 +2,10 @@
  * Stores summaries in the folder FILE.summary, one for each target and pattern. A checksum replaces
  * validation, which would take longer than a listing. No text of a summary is printed.
  */
-import { chmod, mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { systemCode } from '../../../base/domain/errors.ts';
 import { withoutAccount } from '../../../locks/lineage.ts';
-import { withFileLock } from '../../../base/platform/files/file-lock.ts';
 import { digest } from './keys.ts';
 import type { Summary } from './summary.ts';
 
@@ -47,13 +46,8 @@ export async function writeSummary(
     if (systemCode(error, '') !== 'EEXIST') throw error;
   });
   const body = JSON.stringify(summary);
-  // With one name, recorders that are killed leave at most one temporary file.
-  const temporary = `${file}.new`;
-  await withFileLock(`${file}.lock`, async () => {
-    await writeFile(temporary, `${headerOf(body)}\n${body}\n`, { mode });
-    await chmod(temporary, mode);
-    await rename(temporary, file);
-  });
+  const { default: writeFileAtomic } = await import('write-file-atomic');
+  await writeFileAtomic(file, `${headerOf(body)}\n${body}\n`, { mode, fsync: false });
   return body.length;
 }
 

@@ -1,14 +1,12 @@
 /** How migration tools derive the keys of their session locks. */
-import crc32 from 'crc-32';
-
-const checksum = (text: string): bigint => BigInt(crc32.str(text) >>> 0);
+import { crc32 } from 'node:zlib';
 
 export function railsKey(database: string): string {
-  return String(2_053_462_845n * checksum(database));
+  return String(2_053_462_845n * BigInt(crc32(database)));
 }
 
 export function golangMigrateKey(text: string): string {
-  return String(BigInt.asUintN(32, checksum(text) * 1_486_364_155n));
+  return String(BigInt.asUintN(32, BigInt(crc32(text)) * 1_486_364_155n));
 }
 
 /** Java's `String.hashCode`. Flyway applies it to the quoted name of its history table. */

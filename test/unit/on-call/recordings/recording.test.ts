@@ -133,7 +133,7 @@ describe('one recorder', () => {
     expect(await readFile(file, 'utf8')).toBe('{"kind":"header"}\n');
   });
 
-  test.each(['1', '2', '2.new'])('never rotates over a FILE.%s of another kind', async (suffix) => {
+  test.each(['1', '2'])('never rotates over a FILE.%s of another kind', async (suffix) => {
     await writeFile(`${file}.${suffix}`, 'my notes\n');
     await expect(record()).rejects.toMatchObject({ code: 'not-a-recording' });
     expect(await readFile(`${file}.${suffix}`, 'utf8')).toBe('my notes\n');

@@ -1,5 +1,6 @@
+import { parse } from 'dotenv';
 import { expect, it } from 'vitest';
-import { parseEnvFile } from '../../../../../src/base/platform/files/env-syntax.ts';
+import { parseAsDotenv, parseEnvFile } from '../../../../../src/base/platform/files/env-syntax.ts';
 
 const start = 'HOST=h\nEMPTY=\nBASE=http://${HOST}\n';
 
@@ -42,4 +43,14 @@ it.each([
   const problems: unknown[] = [];
   parseEnvFile(start + text, {}, { report: (...problem) => problems.push(problem) });
   expect(problems).toEqual([[line, expect.not.stringContaining('private')]]);
+});
+
+it('finds the values that dotenv finds', () => {
+  const text =
+    'source other\r\nexport A = a#note\r\nB: b\rC=\n# D=d\nE="one\ntwo" # note\nF=\'f#\'\nG=`g`\nA.B=1';
+  expect(parseAsDotenv(text, {})).toEqual(parse(text));
+});
+
+it('expands single quotes and later variables, as a program may', () => {
+  expect(parseAsDotenv("A='redis://${HOST}'\nHOST=h", {})['A']).toBe('redis://h');
 });
