@@ -73,8 +73,6 @@ export interface TestResults {
   readonly name: string;
   readonly suites: readonly TestSuite[];
   readonly tookMs?: number;
-  /** Suites state their number of skipped cases even if it is zero. */
-  readonly alwaysCountSkipped?: boolean;
 }
 
 export interface TestSuite {

@@ -50,5 +50,6 @@ export function foldedTable<Row>(
     folded
       .filter((column) => hasValue(column, row))
       .flatMap((column) => hang(`  ${column.title.toLowerCase()}: ${column.cell(row)}`, 4, width));
-  return [layout.heading(), ...rows.flatMap((row) => [layout.line(row), ...details(row)])];
+  const [heading = '', ...lines] = layout.draw(rows);
+  return [heading, ...rows.flatMap((row, at) => [lines[at] ?? '', ...details(row)])];
 }

@@ -79,11 +79,11 @@ const labelCells = 11;
 const blockCells = 2 + labelCells;
 
 /** Returns the output, wrapped to `columns` if that is defined. */
-export async function showText(
+export function showText(
   shown: ShownLock,
   paint: Paint,
   columns: number | undefined,
-): Promise<readonly string[]> {
+): readonly string[] {
   const { lock } = shown;
   const ended = endedMeanwhile(shown);
   const block: Block = (label, lines) =>
@@ -95,7 +95,7 @@ export async function showText(
     ended === undefined && lock.identity
       ? [expectValue(lock.identity, shown.sample?.outcome === 'renewed')]
       : [];
-  const servers = await renderTable((lock.copies ?? []).map(copyRow));
+  const servers = renderTable((lock.copies ?? []).map(copyRow));
   const sections: readonly ShowSection[] = [
     ['warning', serverWarnings(lock.server).map((line) => paint.warn(line))],
     ...sectionsOf(shown, paint, columns && columns - blockCells),

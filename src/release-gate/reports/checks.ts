@@ -3,7 +3,7 @@ import { schemaVersion, toJsonText } from '../../base/platform/terminal/json.ts'
 import type { CheckDescription } from '../../locks/model/audit/audit-report.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
 import { versionWord, type Threshold } from '../../locks/model/audit/profile.ts';
-import { ColumnLayout, type Column } from '../../base/platform/terminal/table.ts';
+import { renderTable } from '../../base/platform/terminal/table.ts';
 import { withInstalledPages } from '../../base/platform/package-files.ts';
 
 /** The output of `--list`. */
@@ -12,14 +12,10 @@ export function checkList(checks: readonly CheckDescription[], output: string): 
     const listed = checks.map(({ id, severity, title, reads }) => ({ id, severity, title, reads }));
     return toJsonText({ schemaVersion, checks: listed });
   }
-  const columns: readonly Column<CheckDescription>[] = [
-    { title: 'ID', cell: ({ id }) => id },
-    { title: 'SEVERITY', cell: ({ severity }) => severity },
-    { title: 'CHECK', cell: ({ title }) => title },
-    { title: 'READS', cell: ({ reads }) => reads.join('; ') },
-  ];
-  const layout = new ColumnLayout(columns, checks);
-  return [layout.heading(), ...checks.map((check) => layout.line(check))].join('\n');
+  return renderTable([
+    ['ID', 'SEVERITY', 'CHECK', 'READS'],
+    ...checks.map(({ id, severity, title, reads }) => [id, severity, title, reads.join('; ')]),
+  ]).join('\n');
 }
 
 /** The lines of `audit explain`. */

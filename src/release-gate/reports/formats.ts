@@ -155,7 +155,7 @@ export function auditTestResults(reports: readonly AuditReport[]): TestResults {
       result: caseResult(result, report),
     })),
   }));
-  return { name: 'fencepost audit', suites, alwaysCountSkipped: true };
+  return { name: 'fencepost audit', suites };
 }
 
 function caseResult(result: AuditResult, { failOn }: AuditReport): CaseResult | undefined {

@@ -47,12 +47,11 @@ function table(history: JudgedHistory, paint: Paint, fitTo: number | undefined):
       title: 'VERDICT',
       cell: ({ verdict, notChecked }) =>
         notChecked === true ? 'not checked' : verdictWords[verdict],
-      paint: (padded, { verdict }) => paint[verdictTones[verdict]](padded),
+      paint: (text, { verdict }) => paint[verdictTones[verdict]](text),
     },
     { title: 'NOTE', cell: ({ note }) => note },
   ];
-  const layout = new ColumnLayout(columns, rows, fitTo);
-  return [layout.heading(), ...rows.map((row) => layout.line(row))];
+  return new ColumnLayout(columns, rows, fitTo).draw(rows);
 }
 
 /** With several locks, unexercised results are merged into one row per invariant. */
@@ -109,7 +108,7 @@ export function checkTestResults(histories: readonly JudgedHistory[]): TestResul
     name: file,
     cases: results.map((result) => ({ name: nameOf(result), result: caseResult(result) })),
   }));
-  return { name: 'fencepost check', suites, alwaysCountSkipped: true };
+  return { name: 'fencepost check', suites };
 }
 
 function caseResult({ verdict, named, note, witnessLines }: JudgedResult): CaseResult | undefined {

@@ -1,15 +1,17 @@
 /**
- * Renders complete tables with cli-table3, and streams unbounded ones row by row. cli-table3 cannot
- * stream, and takes about 250 µs per row.
+ * Fits columns to the terminal. cli-table3 draws whole tables. It cannot stream, and its time grows
+ * with the square of the rows, so unbounded tables are streamed row by row.
  */
+import type Table from 'cli-table3';
 import { shortened } from '../../domain/text.ts';
+import { lazyPackage } from '../lazy-package.ts';
 import { directionEnd, displayWidth, fitCells, fitMiddle, padCells } from './width.ts';
 
 export interface Column<Row> {
   readonly title: string;
   cell(row: Row): string;
-  /** Colors a cell after it has been padded. */
-  paint?(padded: string, row: Row): string;
+  /** Colors a cell, which may have been truncated or padded. */
+  paint?(text: string, row: Row): string;
   /** Allows truncation on a narrow terminal, down to this many cells. */
   readonly shrinkTo?: number;
   /** Columns of a lower rank are truncated first. Default: 0. */
@@ -31,6 +33,9 @@ const widestPadded = 120;
 
 /** Applies to piped output too. */
 const maxCellChars = 2000;
+
+/** A longer table is streamed. */
+const maxDrawnRows = 200;
 
 /** The first page sets the widths. A longer cell on a later page affects only its own row. */
 export class ColumnLayout<Row> {
@@ -72,6 +77,20 @@ export class ColumnLayout<Row> {
       ),
     );
     if (this.#fitTo !== undefined) this.#shrink(this.#fitTo);
+  }
+
+  /** The heading, and then one line for each row. */
+  draw(rows: readonly Row[]): readonly string[] {
+    if (rows.length > maxDrawnRows) return [this.heading(), ...rows.map((row) => this.line(row))];
+    const cellsOf = (row: Row): readonly string[] =>
+      this.#columns.map((column, at) => {
+        const text = this.#cuts[at]?.(column.cell(row)) ?? '';
+        return text === '' ? text : (column.paint?.(text, row) ?? text);
+      });
+    const cells = [this.#columns.map(({ title }) => title), ...rows.map(cellsOf)];
+    // cli-table3 gives the mark a width, so every row needs it.
+    const mark = this.#fitTo === undefined ? '' : directionEnd(cells.join());
+    return renderTable(cells, mark + gap);
   }
 
   heading(): string {
@@ -170,14 +189,16 @@ const border = [
   ['bottom-right', 'left', 'left-mid', 'mid', 'mid-mid', 'right', 'right-mid'],
 ].flat();
 
-/** A whole table without borders, its rows given at once. Loads cli-table3. */
-export async function renderTable(
+const cliTable = lazyPackage<typeof Table>('cli-table3');
+
+/** A whole table without borders, its rows given at once. */
+export function renderTable(
   rows: readonly (readonly string[])[],
-): Promise<readonly string[]> {
+  separator = gap,
+): readonly string[] {
   if (rows.length === 0) return [];
-  const { default: Table } = await import('cli-table3');
-  const table = new Table({
-    chars: { ...Object.fromEntries(border.map((place) => [place, ''])), middle: gap },
+  const table = new (cliTable())({
+    chars: { ...Object.fromEntries(border.map((place) => [place, ''])), middle: separator },
     style: { 'padding-left': 0, 'padding-right': 0, head: [], border: [] },
   });
   for (const row of rows) table.push([...row]);

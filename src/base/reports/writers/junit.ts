@@ -3,26 +3,20 @@ import { withPortablePages } from '../../platform/package-files.ts';
 import { escapeXml } from '../../platform/terminal/escape.ts';
 import type { CaseResult, TestCase, TestResults, TestSuite } from '../model.ts';
 
-export function writeJunit(results: TestResults): string {
-  const { name, suites, tookMs } = results;
+export function writeJunit({ name, suites, tookMs }: TestResults): string {
   const all = suites.flatMap(({ cases }) => cases);
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
     // The JUnit schema allows `skipped` on <testsuite>, but not on <testsuites>.
     `<testsuites name="${escapeXml(name)}" ${counts(all)}${time(tookMs)}>`,
-    ...suites.flatMap((suite) => suiteLines(suite, results)),
+    ...suites.flatMap(suiteLines),
     '</testsuites>\n',
   ].join('\n');
 }
 
-function suiteLines(
-  { name, cases, tookMs, servers }: TestSuite,
-  { alwaysCountSkipped = false }: TestResults,
-): readonly string[] {
-  const count = countOf(cases, 'skipped');
-  const skipped = count > 0 || alwaysCountSkipped ? ` skipped="${count}"` : '';
+function suiteLines({ name, cases, tookMs, servers }: TestSuite): readonly string[] {
   return [
-    `  <testsuite name="${escapeXml(name)}" ${counts(cases)}${skipped}${time(tookMs)}>`,
+    `  <testsuite name="${escapeXml(name)}" ${counts(cases)} skipped="${countOf(cases, 'skipped')}"${time(tookMs)}>`,
     ...(servers === undefined
       ? []
       : [`    <properties><property name="servers" value="${escapeXml(servers)}"/></properties>`]),

@@ -15,14 +15,11 @@ export function tableLines(table: Table<TextSpan> | undefined, paint: Paint): re
   const columns = table.heads.map((head, at): Column<readonly TextSpan[]> => ({
     title: oneLine(head),
     cell: (row) => oneLine(row[at]?.text ?? ''),
-    paint: (padded, row) => {
+    paint: (text, row) => {
       const { tone } = row[at] ?? {};
       // Padding inside a color would survive the trimming of the line.
-      return tone === undefined ? padded : padded.replace(/.*\S/, (text) => paint[tone](text));
+      return tone === undefined ? text : text.replace(/.*\S/, (words) => paint[tone](words));
     },
   }));
-  const layout = new ColumnLayout(columns, table.rows);
-  return [layout.heading(), ...table.rows.map((row) => layout.line(row))].map(
-    (line) => `  ${line}`,
-  );
+  return new ColumnLayout(columns, table.rows).draw(table.rows).map((line) => `  ${line}`);
 }

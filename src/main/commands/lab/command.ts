@@ -1,8 +1,9 @@
 /** `fencepost lab`: wires install, up, down and status to src/chaos/lab. */
-import Table from 'cli-table3';
 import { Argument, Option, type Command } from 'commander';
 import { formatDuration } from '../../../base/domain/duration.ts';
 import { UsageError } from '../../../base/domain/errors.ts';
+import { schemaVersion, toJsonText } from '../../../base/platform/terminal/json.ts';
+import { renderTable } from '../../../base/platform/terminal/table.ts';
 import {
   installAllServers,
   installServers,
@@ -22,7 +23,7 @@ import { badBinary, programVariable } from '../../../chaos/lab/programs.ts';
 import { startLab } from '../../../chaos/lab/start-lab.ts';
 import type { Io } from '../../../cli/io.ts';
 import { listValue } from '../../../cli/option-values.ts';
-import { addOutputOption } from '../../../cli/output.ts';
+import { addOutputOption, asLines } from '../../../cli/output.ts';
 import type { RegisterCommand } from '../../../cli/command.ts';
 import type { LabRecipe } from '../../../chaos/lab/recipe.ts';
 import { labRecipes } from '../../../systems/registry.ts';
@@ -131,7 +132,7 @@ function registerUp(lab: Command, recipes: readonly LabRecipe[], io: Io): void {
         'pass a configuration setting to the server; for ZooKeeper, 4lw=off disables the four-letter commands',
       )
         .default([], 'none')
-        .argParser((value: string, before: readonly string[]) => [...before, value]),
+        .argParser(listValue),
     );
   addComposeOptions(command, ['members', 'binary', 'tls', 'option']);
   addOutputOption(command, ['table', 'json']).action(
@@ -221,7 +222,7 @@ async function tidy(io: Io): Promise<void> {
 }
 
 function json(value: object): string {
-  return `${JSON.stringify({ schemaVersion: 1, ...value }, undefined, 2)}\n`;
+  return `${toJsonText({ schemaVersion, ...value })}\n`;
 }
 
 function plainLab(lab: LabInfo & { readonly folder: string }): object {
@@ -230,38 +231,18 @@ function plainLab(lab: LabInfo & { readonly folder: string }): object {
 }
 
 function statusTable(labs: readonly LabStatus[]): string {
-  return plainTable(
-    ['ID', 'STATE', 'TARGET', 'PIDS', 'AGE', 'ENDS WITH'],
-    labs.map((lab) => [
-      lab.id,
-      lab.state,
-      lab.target,
-      lab.servers.map(({ pid }) => pid).join(','),
-      formatDuration(lab.ageMs),
-      lab.ownerPid === undefined ? 'lab down' : `run ${lab.ownerPid}`,
-    ]),
-  );
+  const rows = labs.map((lab) => [
+    lab.id,
+    lab.state,
+    lab.target,
+    lab.servers.map(({ pid }) => pid).join(','),
+    formatDuration(lab.ageMs),
+    lab.ownerPid === undefined ? 'lab down' : `run ${lab.ownerPid}`,
+  ]);
+  return asLines(renderTable([['ID', 'STATE', 'TARGET', 'PIDS', 'AGE', 'ENDS WITH'], ...rows]));
 }
 
 function foundTable(found: readonly FoundServer[]): string {
-  return plainTable(
-    ['SERVER', 'VERSION', 'FROM', 'FILE'],
-    found.map(({ name, version, from, file }) => [name, version, from, file]),
-  );
-}
-
-/** Renders a table without borders. */
-function plainTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const none = ['top', 'bottom', 'left', 'right', 'mid'] as const;
-  const chars = Object.fromEntries(
-    none.flatMap((side) =>
-      [side, `${side}-mid`, `${side}-left`, `${side}-right`].map((k) => [k, '']),
-    ),
-  );
-  const table = new Table({
-    chars: { ...chars, 'left-mid': '', 'mid-mid': '', 'right-mid': '', middle: '  ' },
-    style: { head: [], border: [], 'padding-left': 0, 'padding-right': 0 },
-  });
-  table.push([...head], ...rows.map((row) => [...row]));
-  return `${table.toString().replaceAll(/ +$/gm, '')}\n`;
+  const rows = found.map(({ name, version, from, file }) => [name, version, from, file]);
+  return asLines(renderTable([['SERVER', 'VERSION', 'FROM', 'FILE'], ...rows]));
 }

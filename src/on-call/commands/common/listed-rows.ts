@@ -52,7 +52,6 @@ function* linesOf<Row>(
     if (layout.dropped.length > 0) {
       io.err(`no room for ${layout.dropped.join(', ')}: widen the terminal, or use -o json\n`);
     }
-    if (headers) yield layout.heading();
-    for (const row of rows) yield layout.line(row);
+    yield* layout.draw(rows).slice(headers ? 0 : 1);
   }
 }

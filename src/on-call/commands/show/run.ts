@@ -290,7 +290,7 @@ async function render(
       longerWatchMs: options.observe === 'auto' ? longerWatchMs(lock, sample) : undefined,
       ...(await nextCommands(backend, seen, options, io.signal)),
     };
-    const lines = await showText(shown, await paintFor(io), io.columns);
+    const lines = showText(shown, await paintFor(io), io.columns);
     await io.out(asLines(lines));
     const isNoLock = isOtherRecord(lock);
     const meant = isNoLock ? await perhapsMeant(lock.ref.name, backend, io.signal) : undefined;

@@ -1,7 +1,8 @@
 /** Renders the list of scenarios: one line each, or one block each. */
 import { formatDuration } from '../../../base/domain/duration.ts';
 import { printable } from '../../../base/platform/terminal/escape.ts';
-import { hang, padCells } from '../../../base/platform/terminal/width.ts';
+import { renderTable } from '../../../base/platform/terminal/table.ts';
+import { hang } from '../../../base/platform/terminal/width.ts';
 import type { ListedScenario } from '../../plan/list.ts';
 
 const valueIndent = 14;
@@ -34,11 +35,11 @@ function headingOf({ faults }: ListedScenario): string {
 
 /** Ends with a line break. */
 export function renderScenarioIndex(scenarios: readonly ListedScenario[]): string {
-  const width = Math.max(...scenarios.map(({ name }) => name.length));
+  const table = renderTable(scenarios.map(({ name, title }) => [name, title].map(printable)));
   const lines = [...situations.map(([heading]) => heading), ...otherHeadings].flatMap((heading) => {
-    const rows = scenarios
-      .filter((scenario) => headingOf(scenario) === heading)
-      .map(({ name, title }) => printable(`  ${padCells(name, width)}  ${title}`));
+    const rows = scenarios.flatMap((one, at) =>
+      headingOf(one) === heading ? `  ${table[at] ?? ''}` : [],
+    );
     return rows.length === 0 ? [] : [heading, ...rows, ''];
   });
   return `${lines.join('\n')}\nTo begin with the most important ones: fencepost run core --lab\nFor the faults, invariants and requirements of one: fencepost run --list NAME\n`;

@@ -93,9 +93,18 @@ describe('streaming tables', () => {
   });
 });
 
-test('renderTable emits no borders or trailing spaces', async () => {
+test.each([2, 300])('a table of %i rows looks the same drawn and streamed', (length) => {
+  const rows = Array.from({ length }, (_, at) => ({
+    name: `锁:${'x'.repeat(at + 9)}`,
+    note: 'ok',
+  }));
+  const layout = new ColumnLayout(columns, rows, 16);
+  expect(layout.draw(rows)).toEqual([layout.heading(), ...rows.map((row) => layout.line(row))]);
+});
+
+test('renderTable emits no borders or trailing spaces', () => {
   expect(
-    await renderTable([
+    renderTable([
       ['#', 'NODE'],
       ['1', 'a'],
       ['10', 'longer'],
