@@ -4,7 +4,11 @@ import { existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { InternalError, systemReason, UsageError } from '../../base/domain/errors.ts';
 import { kindOfTestFile } from '../../chaos/model/file-kinds.ts';
-import { readTextSync, writtenByHand } from '../../base/platform/files/bounded-text.ts';
+import {
+  maxYamlBytes,
+  readTextSync,
+  writtenByHand,
+} from '../../base/platform/files/bounded-text.ts';
 import { readSqlFile } from '../../base/platform/files/sql-file.ts';
 import { parseEnvFile } from '../../base/platform/files/env-syntax.ts';
 import { checkShape } from '../../base/platform/files/shapes.ts';
@@ -92,7 +96,7 @@ export function parseAppFile(text: string, file: string, given: FileContext): Ap
 
 function readText(file: string): string {
   try {
-    return readTextSync(file, writtenByHand);
+    return readTextSync(file, maxYamlBytes);
   } catch (cause) {
     throw new UsageError(`cannot read the application file "${file}": ${systemReason(cause)}`, {
       code: 'no-app-file',

@@ -1,7 +1,7 @@
 /** Finds a user file from the command line, the environment or its default path. */
 import { join } from 'node:path';
 import { systemCode, systemReason, UsageError } from '../../base/domain/errors.ts';
-import { readText, writtenByHand } from '../../base/platform/files/bounded-text.ts';
+import { readText, maxYamlBytes } from '../../base/platform/files/bounded-text.ts';
 import type { Environment } from '../../base/domain/env.ts';
 import { homeFolder } from '../../base/platform/user.ts';
 
@@ -34,7 +34,7 @@ export async function readUserFile(
   const file = requested ?? ('usual' in kind ? usualPlace(kind, env) : undefined);
   if (file === undefined) return undefined;
   try {
-    return { file, text: await readText(file, writtenByHand) };
+    return { file, text: await readText(file, maxYamlBytes) };
   } catch (cause) {
     const code = systemCode(cause, 'unreadable');
     if (requested === undefined && (code === 'ENOENT' || code === 'ENOTDIR')) return undefined;

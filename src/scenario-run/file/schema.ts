@@ -4,7 +4,7 @@
  */
 import { dirname } from 'node:path';
 import { z } from 'zod';
-import { InternalError, UsageError } from '../../base/domain/errors.ts';
+import { UsageError } from '../../base/domain/errors.ts';
 import { kindOfTestFile } from '../../chaos/model/file-kinds.ts';
 import { shellQuote } from '../../base/platform/terminal/escape.ts';
 import { type AcceptRule, type Scenario, invariantId } from '../../chaos/model/scenario.ts';
@@ -23,8 +23,8 @@ import {
 import { lockName, parseSteps, stepWords } from './steps.ts';
 import { workerMutations } from '../workers/worker-mutations.ts';
 import {
+  problemsError,
   readYaml,
-  throwProblems,
   type FileKind,
   type Path,
   type FileProblem,
@@ -163,8 +163,7 @@ export function parseScenario(
   const source = readYaml(text, file, scenarioFile);
   const problems: FileProblem[] = [];
   const stop = (): never => {
-    throwProblems(problems, source, scenarioFile);
-    throw new InternalError('an invalid file has a problem', { code: 'bug' });
+    throw problemsError(problems, source, scenarioFile);
   };
   const parsed = checkShape(shapeOf(source.value, catalog), source.value, [], problems);
   if (parsed === undefined) return stop();

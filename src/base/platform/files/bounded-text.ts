@@ -4,7 +4,8 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 
 const mebibyte = 2 ** 20;
-/** The limit for hand-written files. */
+export const maxYamlBytes = mebibyte / 4;
+/** The limit for other hand-written files. */
 export const writtenByHand = mebibyte;
 /** The limit for generated files: audits, plans, run reports and the release log. */
 export const writtenByPrograms = 256 * mebibyte;
@@ -20,11 +21,13 @@ type Decode = (bytes: Buffer) => string;
 export async function readText(file: string, maxBytes: number): Promise<string> {
   const handle = await open(file, 'r');
   try {
-    const pieces = new Pieces(maxBytes);
-    for (;;) {
-      const { buffer, bytesRead } = await handle.read(Buffer.alloc(pieceBytes), 0, pieceBytes);
-      if (!pieces.add(buffer, bytesRead)) return pieces.text();
+    const pieces: Buffer[] = [];
+    for (let total = 0, length = 1; length > 0 && total <= maxBytes; total += length) {
+      const piece = Buffer.alloc(pieceBytes);
+      length = (await handle.read(piece, 0, pieceBytes)).bytesRead;
+      pieces.push(piece.subarray(0, length));
     }
+    return decoded(Buffer.concat(pieces), maxBytes);
   } finally {
     await handle.close();
   }
@@ -34,57 +37,35 @@ export async function readText(file: string, maxBytes: number): Promise<string> 
 export function readTextSync(file: string, maxBytes: number, decodeOther?: Decode): string {
   const handle = openSync(file, 'r');
   try {
-    const pieces = new Pieces(maxBytes);
-    for (;;) {
-      const buffer = Buffer.alloc(pieceBytes);
-      if (!pieces.add(buffer, readSync(handle, buffer))) return pieces.text(decodeOther);
+    const pieces: Buffer[] = [];
+    for (let total = 0, length = 1; length > 0 && total <= maxBytes; total += length) {
+      const piece = Buffer.alloc(pieceBytes);
+      length = readSync(handle, piece);
+      pieces.push(piece.subarray(0, length));
     }
+    return decoded(Buffer.concat(pieces), maxBytes, decodeOther);
   } finally {
     closeSync(handle);
   }
 }
 
-class Pieces {
-  readonly #maxBytes: number;
-  readonly #pieces: Buffer[] = [];
-  #bytes = 0;
+const byteOrderMarks: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' };
 
-  constructor(maxBytes: number) {
-    this.#maxBytes = maxBytes;
+function decoded(bytes: Buffer, maxBytes: number, decodeOther: Decode = refuseEncoding): string {
+  if (bytes.length > maxBytes) {
+    const limit = maxBytes < mebibyte ? `${maxBytes / 1024} KiB` : `${maxBytes / mebibyte} MiB`;
+    throw unfit(`it is larger than ${limit}`);
   }
-
-  /** Whether more may follow. */
-  add(piece: Buffer, length: number): boolean {
-    this.#bytes += length;
-    if (this.#bytes > this.#maxBytes) {
-      throw unfit(`it is larger than ${this.#maxBytes / mebibyte} MiB`);
-    }
-    this.#pieces.push(piece.subarray(0, length));
-    return length > 0;
-  }
-
-  text(decodeOther: Decode = refuseEncoding): string {
-    return decoded(Buffer.concat(this.#pieces), decodeOther);
-  }
-}
-
-const newline = 10;
-
-function decoded(bytes: Buffer, decodeOther: Decode): string {
-  const mark = bytes.length < 2 ? 0 : bytes.readUInt16BE(0);
-  if (mark === 0xfffe) return new TextDecoder('utf-16le').decode(bytes);
-  if (mark === 0xfeff) return new TextDecoder('utf-16be').decode(bytes);
-  return isUtf8(bytes) ? new TextDecoder().decode(bytes) : decodeOther(bytes);
+  const encoding = byteOrderMarks[bytes.toString('hex', 0, 2)];
+  if (encoding === undefined && !isUtf8(bytes)) return decodeOther(bytes);
+  return new TextDecoder(encoding).decode(bytes);
 }
 
 /** Guessing the encoding could silently change lock or user names. */
 function refuseEncoding(bytes: Buffer): never {
-  for (let line = 1, from = 0; ; line += 1) {
-    const end = bytes.indexOf(newline, from);
-    const wrong = !isUtf8(bytes.subarray(from, end < 0 ? bytes.length : end));
-    if (wrong || end < 0) throw unfit(`line ${line} is not UTF-8: save the file as UTF-8`);
-    from = end + 1;
-  }
+  const lines = bytes.toString('latin1').split('\n');
+  const index = lines.findIndex((line) => !isUtf8(Buffer.from(line, 'latin1')));
+  throw unfit(`line ${index + 1} is not UTF-8: save the file as UTF-8`);
 }
 
 function unfit(words: string): Error {

@@ -1,11 +1,11 @@
 /**
- * Updates a small hand-written file. A lock file prevents lost updates, and an atomic rename
+ * Updates a YAML file. A lock file prevents lost updates, and an atomic rename
  * prevents partial writes.
  */
 import { realpath } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { systemCode } from '../../domain/errors.ts';
-import { readText, writtenByHand } from './bounded-text.ts';
+import { readText, maxYamlBytes } from './bounded-text.ts';
 import { withFileLock } from './file-lock.ts';
 import { makeFolder } from './make-folder.ts';
 
@@ -21,7 +21,7 @@ export async function replaceFile(
   makeFolder(dirname(file), 0o700);
   const path = await realpath(file).catch(() => file);
   await withFileLock(`${path}.lock`, async () => {
-    const before = await readText(path, writtenByHand).catch((error: unknown) => {
+    const before = await readText(path, maxYamlBytes).catch((error: unknown) => {
       if (systemCode(error, '') === 'ENOENT') return undefined;
       throw error;
     });

@@ -35,18 +35,32 @@ export function yamlErrors(
   text: string,
   dialect: YamlDialect,
 ): readonly YamlProblem[] {
-  const error = document.errors.find(({ code }) => code !== 'DUPLICATE_KEY');
+  const [error] = document.errors;
   // Later syntax errors are usually consequences of the first.
   if (error !== undefined) return [pasteError(text) ?? syntaxError(error, text)];
   // With old Mac line ends, a comment in the first line hides the whole file.
   const hidden = document.contents === null ? pasteError(text) : undefined;
   if (hidden !== undefined) return [hidden];
-  const duplicates = document.errors.map(({ pos }) => ({
-    offset: pos[0],
-    message: 'duplicate key',
-    hint: 'remove one of them',
-  }));
-  return [...duplicates, ...ambiguities(document, dialect)];
+  return [...duplicateKeys(document), ...ambiguities(document, dialect)];
+}
+
+function duplicateKeys(document: Document): readonly YamlProblem[] {
+  const found: YamlProblem[] = [];
+  visit(document, {
+    Map(_, { items }) {
+      const seen = new Set<unknown>();
+      for (const { value, range } of items.map(({ key }) => key).filter(isScalar)) {
+        if (seen.has(value))
+          found.push({
+            offset: range?.[0] ?? 0,
+            message: 'duplicate key',
+            hint: 'remove one of them',
+          });
+        seen.add(value);
+      }
+    },
+  });
+  return found;
 }
 
 const unusualSpace: Explanation = {

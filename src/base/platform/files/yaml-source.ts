@@ -14,6 +14,7 @@ import {
   type Pair,
 } from 'yaml';
 import { InputFileError, type SourcePosition } from '../../domain/errors.ts';
+import { maxYamlBytes } from './bounded-text.ts';
 import { yamlErrors, type YamlDialect } from './yaml-errors.ts';
 
 export type Path = readonly PropertyKey[];
@@ -45,7 +46,8 @@ export interface YamlSource {
   writtenLines(path: Path): readonly string[];
 }
 
-const maxBytes = 256 * 1024;
+/** More errors than this usually mean that it is the wrong file. */
+const maxListedErrors = 50;
 
 /**
  * Parses one document.
@@ -54,8 +56,8 @@ const maxBytes = 256 * 1024;
  */
 export function readYaml(text: string, file: string, kind: FileKind): YamlSource {
   const start: SourcePosition = { file, line: 1, column: 1 };
-  if (Buffer.byteLength(text) > maxBytes) {
-    throw new InputFileError(`the file is larger than ${maxBytes / 1024} KiB`, start, {
+  if (Buffer.byteLength(text) > maxYamlBytes) {
+    throw new InputFileError(`the file is larger than ${maxYamlBytes / 1024} KiB`, start, {
       code: kind.code,
     });
   }
@@ -63,7 +65,8 @@ export function readYaml(text: string, file: string, kind: FileKind): YamlSource
   const document = parseDocument(text, {
     lineCounter: lines,
     version: '1.2',
-    uniqueKeys: true,
+    // The check of the library takes quadratic time, so `yamlErrors` has its own.
+    uniqueKeys: false,
     merge: kind.likeCompose === true,
     prettyErrors: false,
   });
@@ -156,11 +159,12 @@ export function joinErrors(
     readonly hint?: string | undefined;
   }[],
   kind: FileKind,
+  count = problems.length,
 ): InputFileError {
   const sorted = [...problems].sort(
     (a, b) => a.position.line - b.position.line || a.position.column - b.position.column,
   );
-  const [first, ...rest] = sorted;
+  const [first, ...rest] = sorted.slice(0, maxListedErrors);
   const position = first?.position ?? { file: '', line: 1, column: 1 };
   const more = rest.map(
     ({ position: { file, line, column }, message, hint }) =>
@@ -170,7 +174,8 @@ export function joinErrors(
     rest.length > 0 && first?.hint !== undefined
       ? `${first.message} (${first.hint})`
       : (first?.message ?? 'bad file');
-  const hint = rest.length === 0 ? first?.hint : `${sorted.length} errors; ${kind.consequence}`;
+  const listed = count > maxListedErrors ? `, of which ${maxListedErrors} are listed` : '';
+  const hint = count === 1 ? first?.hint : `${count} errors${listed}; ${kind.consequence}`;
   return new InputFileError(headline + more.join(''), position, {
     code: kind.code,
     hint,
@@ -183,10 +188,17 @@ export function throwProblems(
   source: YamlSource,
   kind: FileKind,
 ): void {
-  if (problems.length === 0) return;
-  const located = problems.map(({ path, atKey, ...problem }) => ({
+  if (problems.length > 0) throw problemsError(problems, source, kind);
+}
+
+export function problemsError(
+  problems: readonly FileProblem[],
+  source: YamlSource,
+  kind: FileKind,
+): InputFileError {
+  const located = problems.slice(0, maxListedErrors).map(({ path, atKey, ...problem }) => ({
     ...problem,
     position: source.positionOf(path, atKey),
   }));
-  throw joinErrors(located, kind);
+  return joinErrors(located, kind, problems.length);
 }

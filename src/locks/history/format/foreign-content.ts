@@ -23,7 +23,8 @@ const eventSignatures = [
 
 export function resemblesEvent(text: string, kind = ''): boolean {
   if (kinds.some((known) => isMisspelling(kind, known))) return true;
-  const keys = new Set(Array.from(text.matchAll(eventKey), ([, key = '']) => plain(key)));
+  const keys = new Set<string>();
+  for (const [, key = ''] of text.matchAll(eventKey)) keys.add(plain(key));
   return eventSignatures.some((signature) => signature.every((key) => keys.has(key)));
 }
 
@@ -74,6 +75,12 @@ export function isMisspelling(text: string, name: string): boolean {
   return edits <= 1 || (edits === 2 && (known.length >= 8 || sorted(word) === sorted(known)));
 }
 
+/** No field has a longer name, and one of megabytes would take seconds to rewrite. */
+const maxNameChars = 100;
+
 function plain(name: string): string {
-  return name.toLowerCase().replace(/[\s_.-]/g, '');
+  return name
+    .slice(0, maxNameChars)
+    .toLowerCase()
+    .replace(/[\s_.-]/g, '');
 }

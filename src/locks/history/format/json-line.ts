@@ -1,6 +1,7 @@
 /** Parses a JSON line, and keeps what JSON.parse discards: repeated keys and the digits of numbers. */
+import { amount } from '../../../base/domain/amount.ts';
 import { errorMessage, InputFileError } from '../../../base/domain/errors.ts';
-import type { HistoryLine } from './history-line.ts';
+import { failAt, type HistoryLine } from './history-line.ts';
 
 /**
  * Returns the top-level numbers of a valid JSON object as they are written, by key.
@@ -52,7 +53,26 @@ function endOfString(text: string, from: number): number {
   return at + 1;
 }
 
+/** Each value takes far more memory than its text. */
+const maxValues = 100_000;
+
+/** Call it before JSON.parse. @throws {InputFileError} */
+export function checkValueCount(line: HistoryLine): void {
+  if (line.text.length <= maxValues) return;
+  const marks = /[[{,"]/g;
+  let values = 0;
+  for (let mark = marks.exec(line.text); mark !== null; mark = marks.exec(line.text)) {
+    if (mark[0] === '"') marks.lastIndex = endOfString(line.text, mark.index);
+    else values += 1;
+    if (values <= maxValues) continue;
+    failAt(line, '', 'bad-history-line', `this line has more than ${amount(maxValues, 'value')}`, {
+      hint: "write one event per line; to convert an array: jq -c '.[]' FILE",
+    });
+  }
+}
+
 export function parseJson(line: HistoryLine): unknown {
+  checkValueCount(line);
   try {
     return JSON.parse(line.text);
   } catch (error) {

@@ -5,18 +5,19 @@
 import { parseJson } from '../../../base/domain/json.ts';
 import type { HistoryLine } from './history-line.ts';
 import { lineSchemas, type RawEvent } from './history-schema.ts';
-import { scanFields } from './json-line.ts';
+import { checkValueCount, scanFields } from './json-line.ts';
 import type { Fields } from './logger-fields.ts';
 
 const commonKinds = ['invoke', 'complete', 'observation'] as const;
 
 /**
  * Returns undefined for any other line.
- * @throws {InputFileError} a key is repeated
+ * @throws {InputFileError} a key is repeated, or the line has too many values
  */
 export function readPlainEvent(line: HistoryLine): RawEvent | undefined {
   // An exception for each line of plain text would be slow.
   if (!line.text.startsWith('{')) return undefined;
+  checkValueCount(line);
   const written = (parseJson(line.text) ?? {}) as Fields;
   const kind = commonKinds.find((one) => one === written['kind']);
   const event = kind && lineSchemas[kind].safeParse(written).data;

@@ -5,7 +5,7 @@ import { points } from '../../checklist/points.ts';
 import type { ChecklistReport, Signature } from '../../model/checklist.ts';
 import { observedLines } from '../../reports/checklist.ts';
 import { evidenceText } from '../../reports/checklist-page.ts';
-import { readText, writtenByHand } from '../../../base/platform/files/bounded-text.ts';
+import { readText, maxYamlBytes } from '../../../base/platform/files/bounded-text.ts';
 import { hang } from '../../../base/platform/terminal/width.ts';
 import { oneLine } from '../../../base/reports/writers/terminal.ts';
 import { noteOwnFile } from '../../../chaos/store/own-files.ts';
@@ -50,7 +50,7 @@ export async function askOpenQuestions(
       continue;
     }
     signer ??= await signerOf({}, io);
-    const before = await readText(file, writtenByHand);
+    const before = await readText(file, maxYamlBytes);
     await writeFileAtomic(file, withAnswers(before, new Map([[point.id, text]]), signer));
     noteOwnFile(file);
   }

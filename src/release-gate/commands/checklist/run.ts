@@ -16,7 +16,7 @@ import { writeJunit } from '../../../base/reports/writers/junit.ts';
 import { writeMarkdown } from '../../../base/reports/writers/markdown.ts';
 import type { Io } from '../../../cli/io.ts';
 import { paintFor } from '../../../cli/output.ts';
-import { readText, writtenByHand } from '../../../base/platform/files/bounded-text.ts';
+import { readText, maxYamlBytes } from '../../../base/platform/files/bounded-text.ts';
 import { readEvidence, saveInRuns, violationPictures } from './saved-runs.ts';
 import { auditSuites } from '../../../systems/registry.ts';
 import { loadWaivers } from '../../file/waivers-file.ts';
@@ -111,7 +111,7 @@ async function readChecklist(
   file: string,
   checks: readonly CheckDescription[],
 ): Promise<Checklist> {
-  const text = await readText(file, writtenByHand).catch((cause: unknown) => {
+  const text = await readText(file, maxYamlBytes).catch((cause: unknown) => {
     throw new UsageError(`cannot read the checklist "${file}": ${systemReason(cause)}`, {
       code: 'checklist-file',
       hint: 'Check the path, or create a file with: fencepost checklist init',

@@ -1,7 +1,7 @@
 /** Recognizes `run core` with an application file. */
 import { existsSync, statSync } from 'node:fs';
 import { UsageError } from '../../../base/domain/errors.ts';
-import { readTextSync, writtenByHand } from '../../../base/platform/files/bounded-text.ts';
+import { readTextSync, maxYamlBytes } from '../../../base/platform/files/bounded-text.ts';
 import { shellQuote } from '../../../base/platform/terminal/escape.ts';
 import { coreName } from '../../../chaos/model/core.ts';
 import { kindOfTestFile } from '../../../chaos/model/file-kinds.ts';
@@ -29,7 +29,7 @@ export function programOf(paths: readonly string[], options: RunOptions): string
 function isApplicationFile(path: string): boolean {
   try {
     return (
-      statSync(path).isFile() && kindOfTestFile(readTextSync(path, writtenByHand)) === 'application'
+      statSync(path).isFile() && kindOfTestFile(readTextSync(path, maxYamlBytes)) === 'application'
     );
   } catch {
     return false;

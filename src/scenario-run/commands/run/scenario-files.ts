@@ -10,7 +10,7 @@ import { nearestName } from '../../../base/domain/nearest.ts';
 import { coreName } from '../../../chaos/model/core.ts';
 import type { Scenario } from '../../../chaos/model/scenario.ts';
 import { stringToText } from '../../../base/domain/text.ts';
-import { readTextSync, writtenByHand } from '../../../base/platform/files/bounded-text.ts';
+import { readTextSync, maxYamlBytes } from '../../../base/platform/files/bounded-text.ts';
 import { shellQuote } from '../../../base/platform/terminal/escape.ts';
 import { defaultWorkFiles } from '../../plan/core-work.ts';
 import type { ChaosCatalog } from '../../faults/catalog.ts';
@@ -111,7 +111,7 @@ function readScenario(catalog: ChaosCatalog, file: string): ScenarioSource {
   }
   let text: string;
   try {
-    text = readTextSync(file, writtenByHand);
+    text = readTextSync(file, maxYamlBytes);
   } catch (cause) {
     throw new UsageError(`cannot read the scenario "${file}": ${systemReason(cause)}`, {
       code: 'no-scenario',

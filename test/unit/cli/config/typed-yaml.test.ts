@@ -59,3 +59,12 @@ test.each([
 ])('a badly pasted file gets one error that mentions %s', (hint, text) => {
   expectHint(text, hint);
 });
+
+test('a file with thousands of unknown keys gets a short error', () => {
+  const keys = Array.from({ length: 26_000 }, (_, at) => `k${at}: 1\n`).join('');
+  expectHint(plain + keys, '26000 errors, of which 50 are listed');
+});
+
+test('a repeated key is reported at its second place', () => {
+  expect(() => parse(`${plain}    production: false\n`)).toThrow('f:6:5: duplicate key');
+});

@@ -4,7 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { systemReason } from '../../../../../src/base/domain/errors.ts';
-import { readText, readTextSync } from '../../../../../src/base/platform/files/bounded-text.ts';
+import {
+  maxYamlBytes,
+  readText,
+  readTextSync,
+} from '../../../../../src/base/platform/files/bounded-text.ts';
 import { replaceFile } from '../../../../../src/base/platform/files/replace-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'fencepost-text-'));
@@ -47,9 +51,16 @@ test('replaceFile leaves a file with invalid UTF-8 unchanged', async () => {
   expect(readFileSync(file)).toEqual(bytes);
 });
 
-test('rejects an oversized file', () => {
-  writeFileSync(file, 'a'.repeat(2 ** 20 + 1));
-  expect(reasonOf(() => readTextSync(file, 2 ** 20))).toBe('it is larger than 1 MiB');
+test.each([
+  [2 ** 20, '1 MiB'],
+  [maxYamlBytes, '256 KiB'],
+])('reads %i bytes, and rejects one more', async (maxBytes, limit) => {
+  writeFileSync(file, 'a'.repeat(maxBytes));
+  expect(readTextSync(file, maxBytes)).toHaveLength(maxBytes);
+  expect(await readText(file, maxBytes)).toHaveLength(maxBytes);
+  writeFileSync(file, 'a'.repeat(maxBytes + 1));
+  expect(reasonOf(() => readTextSync(file, maxBytes))).toBe(`it is larger than ${limit}`);
+  await expect(readText(file, maxBytes)).rejects.toThrow(`it is larger than ${limit}`);
 });
 
 function reasonOf(act: () => unknown): string {

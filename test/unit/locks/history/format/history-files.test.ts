@@ -126,6 +126,14 @@ describe('history files', () => {
     }).toThrow('longer than 16 MiB');
   });
 
+  test('rejects a line with too many values, but not a long text', () => {
+    const header = '{"schemaVersion":1,"kind":"header","clock":"c"}\n';
+    const parse = (value: string): unknown =>
+      parseHistory(`${header}{"log":${value}}\n`, 'h.jsonl');
+    expect(() => parse(`[${'{},'.repeat(60_000)}1]`)).toThrow('more than 100,000 values');
+    expect(() => parse(`"${'{},'.repeat(60_000)}"`)).not.toThrow();
+  });
+
   test('rejects a UTF-16 file', () => {
     const parser = new HistoryParser('h.jsonl');
     const bytes = Buffer.from('\uFEFF{"schemaVersion":1,"kind":"header"}\n', 'utf16le');
