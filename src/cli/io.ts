@@ -160,6 +160,12 @@ function outputStream(
   };
 }
 
+/** Resolves once both streams have written everything, or failed. A pipe takes only 64 KiB at once. */
+export async function flushOutput(): Promise<void> {
+  const pending = [process.stdout, process.stderr].filter((stream) => stream.writableLength > 0);
+  await Promise.all(pending.map((stream) => new Promise((resolve) => stream.write('', resolve))));
+}
+
 /** Describes which stream failed and why. */
 export function lossSentence({ stream, error }: Lost): string {
   return `fencepost: ${stream} could not be written: ${systemReason(error)}`;

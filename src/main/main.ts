@@ -6,7 +6,7 @@ import { exitCodes, type ExitCode } from '../base/domain/errors.ts';
 import { redactUrl } from '../base/domain/redact.ts';
 import { completeCommand, manCommand, type CommandEntry } from './commands/index.ts';
 import { admitOwedRestoration, afterOutput, reportError } from '../cli/exit.ts';
-import { processIo, type Io } from '../cli/io.ts';
+import { flushOutput, processIo, type Io } from '../cli/io.ts';
 import { outputRedactor } from '../cli/output-redactor.ts';
 import { buildProgram } from './program.ts';
 
@@ -24,7 +24,7 @@ export async function main(argv: readonly string[]): Promise<void> {
   // A report that the shell saves in the project must not count as a change of the code.
   if ([1, 2].some((descriptor) => fstatSync(descriptor).isFile()))
     process.on('exit', (await import('../chaos/store/own-files.ts')).noteOwnOutput);
-  await io.out('');
+  await flushOutput();
   await nextTurn();
   // Setting exitCode is not enough: a client library's leftover timer would delay the exit.
   process.exit(afterOutput(code, io));

@@ -50,9 +50,6 @@ export async function buildProgram(
       writeErr: (text) => {
         io.err(text);
       },
-      outputError: (text, write) => {
-        write(usageMessage(text));
-      },
     })
     .enablePositionalOptions()
     .addHelpText('after', `\n${firstSteps}\n\n${exitCodeHelp}`);
@@ -71,11 +68,16 @@ export async function buildProgram(
   return program;
 }
 
-/** Makes each usage error point to the help of its command. */
+/** Makes a usage error point to the help of its command. That of an invalid value has its own hint. */
 function nameHelp(command: Command, before = ''): void {
   const words = `${before}${command.name()}`;
   const what = command.commands.length > 0 ? 'commands and options' : 'options';
-  command.showHelpAfterError(`  \`${words} --help\` lists its ${what}`);
+  const hint = `  \`${words} --help\` lists its ${what}\n`;
+  command.configureOutput({
+    outputError: (text, write) => {
+      write(usageMessage(text) + (text.includes(' is invalid') ? '' : hint));
+    },
+  });
   for (const one of command.commands) nameHelp(one, `${words} `);
 }
 

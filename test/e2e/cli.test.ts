@@ -123,6 +123,16 @@ describe('usage errors', () => {
     expect((await fencepost(args)).stderr).toContain(hint);
   });
 
+  test('an invalid duration has its own hint, and none to the help', async () => {
+    const { stderr } = await fencepost(['ls', '--timeout', '5']);
+    expect(stderr).toMatch(/has no unit; write 5s or 5ms\n$/);
+  });
+
+  test('a diagnostic that is longer than a pipe holds arrives whole', async () => {
+    const { stderr } = await fencepost(['ls', '--timeout', 'é'.repeat(60_000)]);
+    expect(stderr).toMatch(/write 500ms, 2s, 10m or 1h30m\n$/);
+  });
+
   test('escapes control characters in an echoed argument', async () => {
     const { stderr } = await fencepost(['\u001b[31mls']);
     expect(stderr).toContain("unknown command '\\x1b[31mls'");
