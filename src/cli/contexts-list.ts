@@ -50,27 +50,16 @@ export const contextColumns: readonly Column<ListedContext>[] = [
   },
 ];
 
-/** Fixes the field order. Unset restrictions are omitted. */
+/** Unset restrictions are omitted. */
 export function contextJson(one: ListedContext): object {
-  const { name, current, target, password, release, conventions, patterns } = one;
-  const { fenceKeys, ownerLinks, lockNames, production, chaosAllowed, servers } = one;
-  const { destructive, recoveryMs, hasFailoverCommand, faults } = one;
+  const { name, current, target, destructive, recoveryMs, hasFailoverCommand, faults, ...rest } =
+    one;
   return {
     name,
     current,
     target,
-    password,
-    release,
-    conventions,
-    patterns,
-    fenceKeys,
-    ownerLinks,
-    lockNames,
-    recording: one.recording,
-    production,
-    chaosAllowed,
-    ...(chaosAllowed && { destructive, recoveryMs, hasFailoverCommand }),
+    ...rest,
+    ...(one.chaosAllowed && { destructive, recoveryMs, hasFailoverCommand }),
     ...(faults.length > 0 && { faults }),
-    servers,
   };
 }

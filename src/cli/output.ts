@@ -1,13 +1,13 @@
 /** Output helpers: the `-o` option, batched lines, colors and transient progress. */
 import { Option, type Command } from 'commander';
-import { plainPaint, type Paint } from '../base/platform/terminal/paint.ts';
+import { colorPaint, plainPaint, type Paint } from '../base/platform/terminal/paint.ts';
 import { countWord } from '../base/domain/amount.ts';
 import { formatDuration } from '../base/domain/duration.ts';
 import { fitCells } from '../base/platform/terminal/width.ts';
 import type { Io } from './io.ts';
 
-/** Output formats of `run` and `report`. `text` is an alias of `table`. */
-export const runFormats = ['table', 'text', 'json', 'junit', 'md', 'html'] as const;
+/** Output formats of `run` and `report`. */
+export const runFormats = ['table', 'json', 'junit', 'md', 'html'] as const;
 export type RunFormat = (typeof runFormats)[number];
 
 /** Adds `-o, --output`; the first format is the default. */
@@ -19,9 +19,7 @@ export function addOutputOption(command: Command, formats: readonly string[]): C
 
 /** Returns the colors for stdout, loading them only if enabled. */
 export async function paintFor(io: Io): Promise<Paint> {
-  if (!io.color) return plainPaint;
-  const { colorPaint } = await import('../base/platform/terminal/paint.ts');
-  return colorPaint();
+  return io.color ? colorPaint() : plainPaint;
 }
 
 export interface LineWriter {

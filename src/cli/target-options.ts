@@ -44,7 +44,7 @@ export interface TargetOptions extends ChoiceOptions {
 
 /** Adds `--target` and related options. They repeat for commands that take several targets. */
 export function addTargetOptions(command: Command): Command {
-  const chosen = command
+  command
     .addOption(
       new Option(
         '--target <url>',
@@ -53,14 +53,18 @@ export function addTargetOptions(command: Command): Command {
     )
     .addOption(
       new Option('--context <name>', 'named connection from the config file').argParser(wordsValue),
-    )
-    .option(
-      '--config <file>',
-      'config file with named connections (also: FENCEPOST_CONFIG, ~/.config/fencepost/config.yaml)',
-    )
+    );
+  addConfigOption(command)
     .option('--password-file <file>', 'read the password from a file')
     .option('--ask-password', 'prompt for the password (also: FENCEPOST_PASSWORD)');
-  return addTimeouts(chosen);
+  return addTimeouts(command);
+}
+
+export function addConfigOption(command: Command): Command {
+  return command.option(
+    '--config <file>',
+    'config file with named connections (also: FENCEPOST_CONFIG, ~/.config/fencepost/config.yaml)',
+  );
 }
 
 const defaults = { connectTimeout: 1500, timeout: 5000 } as const;

@@ -109,12 +109,10 @@ describe('the HTML report of a run', () => {
     }
   });
 
-  test('-o text matches the default output', async () => {
-    const report = ['report', 'latest', '--out', folder];
-    const [text, table] = [await fencepost([...report, '-o', 'text']), await fencepost(report)];
-    expect(text.code).toBe(0);
-    expect(text.stdout).toContain('control resource-accepts-any');
-    expect(text.stdout).toBe(table.stdout);
+  test('-o text is refused with the name of the default format', async () => {
+    const { code, stderr } = await fencepost(['report', 'latest', '--out', folder, '-o', 'text']);
+    expect(code).toBe(2);
+    expect(stderr).toContain('Allowed choices are table,');
   });
 
   test('renders the timeline in a browser without network requests', async () => {

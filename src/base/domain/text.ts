@@ -83,22 +83,12 @@ export function textToBytes(text: string): Uint8Array {
     last = match.index + match[0].length;
   }
   parts.push(encoder.encode(text.slice(last)));
-  return concat(parts);
+  return new Uint8Array(Buffer.concat(parts));
 }
 
 function codePoint(hex: string): string {
   const value = parseInt(hex, 16);
   return value <= 0x10ffff ? String.fromCodePoint(value) : `\\u{${hex}}`;
-}
-
-function concat(parts: readonly Uint8Array[]): Uint8Array {
-  const out = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
-  let at = 0;
-  for (const part of parts) {
-    out.set(part, at);
-    at += part.length;
-  }
-  return out;
 }
 
 /** Normalizes a typed name to its canonical `Text`, regardless of the escapes used. */

@@ -8,8 +8,7 @@ import { progressOn, type ProgressLine } from '../output.ts';
 const lineEveryMs = 5000;
 const maxCells = 160;
 
-/** A note stays, whereas the progress line is overwritten. */
-/** Of the notes on one topic, it prints only the first. */
+/** A note stays, whereas the progress line is overwritten. Only the first on a topic is printed. */
 export function notePrinter(
   progress: ProgressLine,
   io: Io,

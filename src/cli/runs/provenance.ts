@@ -2,7 +2,7 @@
 import { dirname, relative } from 'node:path';
 import { testedFiles } from '../../chaos/store/tested-source.ts';
 import type { Environment } from '../../base/domain/env.ts';
-import { FencepostError } from '../../base/domain/errors.ts';
+import { ignoreExpected } from '../../base/domain/errors.ts';
 import { valueOf } from '../../base/domain/known.ts';
 import type { ComposeReport } from '../../chaos/model/compose-report.ts';
 import { sharesServer, withoutAccount, type Provenance } from '../../base/domain/provenance.ts';
@@ -29,24 +29,18 @@ export function provenanceOf(
 }
 
 export function backendVersion(backend: Backend, signal: AbortSignal): Promise<string | undefined> {
-  return backend.probe(signal).then(({ version }) => valueOf(version), noVersion);
+  return backend.probe(signal).then(({ version }) => valueOf(version), ignoreExpected);
 }
 
 /** It asks less of the servers than a probe does. */
 export async function targetVersion(target: Target): Promise<string | undefined> {
   const app = targetKinds().includes(target.kind) ? systemOf(target.kind).app : undefined;
   if (app === undefined || !('load' in app)) return undefined;
-  const connection = await (await app.load()).openLock(target).catch(noVersion);
+  const connection = await (await app.load()).openLock(target).catch(ignoreExpected);
   try {
-    const server = await connection?.describe?.().catch(noVersion);
+    const server = await connection?.describe?.().catch(ignoreExpected);
     return server?.version && `${server.product} ${server.version}`;
   } finally {
     await connection?.close();
   }
-}
-
-/** The command itself reports a server that it cannot use. */
-function noVersion(error: unknown): undefined {
-  if (!(error instanceof FencepostError)) throw error;
-  return undefined;
 }

@@ -9,7 +9,7 @@ import type { Io } from '../io.ts';
 import { paintFor, type RunFormat } from '../output.ts';
 
 export type ReportFormat = RunFormat | 'sarif';
-export type FileFormat = Exclude<ReportFormat, 'table' | 'text'>;
+export type FileFormat = Exclude<ReportFormat, 'table'>;
 
 /** One finished run or test, in the form that each writer takes. */
 export interface ReportForms {
@@ -26,7 +26,7 @@ export async function printReport(
   io: Io,
   verbose = false,
 ): Promise<void> {
-  if (format !== 'table' && format !== 'text') return io.out(reportText(forms, format));
+  if (format !== 'table') return io.out(reportText(forms, format));
   return io.out(forms.terminal(await paintFor(io), io.columns, verbose));
 }
 

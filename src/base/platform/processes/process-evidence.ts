@@ -5,6 +5,7 @@
 import { execFile } from 'node:child_process';
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs';
 import { promisify } from 'node:util';
+import { systemCode } from '../../domain/errors.ts';
 
 /** Identifies a process even if its pid is later reused. */
 export interface ProcessIdentity {
@@ -79,8 +80,7 @@ function groupExists(pgid: number): boolean {
 
 /** ENOENT before the open, ESRCH when the process ends between open and read. */
 function isGone(error: unknown): boolean {
-  const code = error instanceof Error && 'code' in error ? error.code : undefined;
-  return code === 'ENOENT' || code === 'ESRCH';
+  return ['ENOENT', 'ESRCH'].includes(systemCode(error, ''));
 }
 
 /** USER_HZ: Linux exports 100 to user space on every architecture Node runs on. */
@@ -124,7 +124,7 @@ async function ps(selection: readonly string[]): Promise<readonly ProcessFacts[]
     return parsePs(stdout);
   } catch (error) {
     // ps exits 1 when nothing was selected; anything else is a real failure.
-    if (error instanceof Error && 'code' in error && error.code === 1) return [];
+    if (systemCode(error, '') === '1') return [];
     throw error;
   }
 }

@@ -5,7 +5,7 @@ import type { ExitCode } from '../../../base/domain/errors.ts';
 import type { Io } from '../../../cli/io.ts';
 import { listValue, wordsValue } from '../../../cli/option-values.ts';
 import { addOutputOption } from '../../../cli/output.ts';
-import { addConventionsOption, addTimeouts } from '../../../cli/target-options.ts';
+import { addConfigOption, addConventionsOption, addTimeouts } from '../../../cli/target-options.ts';
 import type { RegisterCommand } from '../../../cli/command.ts';
 import type { AddContextOptions } from './add.ts';
 import type { ContextOptions, ListContextsOptions } from './run.ts';
@@ -55,13 +55,6 @@ Missing permissions are listed. The exit code is 4 if a context is unreachable.`
       const { testContexts } = await import('./test.ts');
       setExit(await testContexts(names, options, io));
     });
-}
-
-function addConfigOption(command: Command): Command {
-  return command.option(
-    '--config <file>',
-    'config file with named connections (also: FENCEPOST_CONFIG, ~/.config/fencepost/config.yaml)',
-  );
 }
 
 function registerList(context: Command, io: Io): void {

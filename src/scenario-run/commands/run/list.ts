@@ -19,7 +19,7 @@ export async function listRun(
   { output, filter }: Pick<RunOptions, 'output' | 'filter'>,
   io: Io,
 ): Promise<ExitCode> {
-  if (output !== 'json' && output !== 'table' && output !== 'text') {
+  if (output !== 'json' && output !== 'table') {
     throw new UsageError(`--list does not support the format ${output}`, {
       code: 'list-format',
       hint: 'omit -o, or use -o json',
