@@ -70,7 +70,7 @@ describe('help', () => {
     await fencepost(['ls', '--help'], { NODE_OPTIONS: `--import ${trace}` });
     const files = readFileSync(loaded, 'utf8');
     expect(files).toContain('node_modules/commander/');
-    expect(files).not.toMatch(/node_modules\/(?!commander\/|fastest-levenshtein\/)/);
+    expect(files).not.toMatch(/node_modules\/(?!commander\/|fastest-levenshtein\/|p-timeout\/)/);
   });
 });
 
