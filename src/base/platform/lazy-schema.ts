@@ -2,7 +2,7 @@
 import type { z } from 'zod';
 import { lazyPackage } from './lazy-package.ts';
 
-const zodPackage = lazyPackage<{ readonly z: typeof z }>('zod');
+const zodPackage = lazyPackage('zod');
 
 /** Loads zod and builds the schema on the first call. */
 export function lazySchema<Schema>(build: (zod: typeof z) => Schema): () => Schema {

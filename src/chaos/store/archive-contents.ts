@@ -1,9 +1,8 @@
 /** Describes an archive by its contents, without the times and the order that each build changes. */
-import type AdmZip from 'adm-zip';
 import { lazyPackage } from '../../base/platform/lazy-package.ts';
 import { isExcluded } from './code-files.ts';
 
-const zipReader = lazyPackage<typeof AdmZip>('adm-zip');
+const zipReader = lazyPackage('adm-zip');
 const zipName = /\.(?:jar|war|ear|zip|whl|pyz)$/i;
 const maxDepth = 3;
 const maxUnpackedBytes = 1024 ** 3;

@@ -1,8 +1,7 @@
 /** Escapes text for terminals, shells, XML and Markdown. */
-import type * as Entities from 'entities/escape';
 import { lazyPackage } from '../lazy-package.ts';
 
-const entities = lazyPackage<typeof Entities>('entities/escape');
+const entities = lazyPackage('entities/escape');
 
 /**
  * Escapes text that is not already a `Text`, such as library errors and command line arguments.

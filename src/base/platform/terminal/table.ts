@@ -2,7 +2,6 @@
  * Fits columns to the terminal. cli-table3 draws whole tables. It cannot stream, and its time grows
  * with the square of the rows, so unbounded tables are streamed row by row.
  */
-import type Table from 'cli-table3';
 import { shortened } from '../../domain/text.ts';
 import { lazyPackage } from '../lazy-package.ts';
 import { directionEnd, displayWidth, fitCells, fitMiddle, padCells } from './width.ts';
@@ -189,7 +188,7 @@ const border = [
   ['bottom-right', 'left', 'left-mid', 'mid', 'mid-mid', 'right', 'right-mid'],
 ].flat();
 
-const cliTable = lazyPackage<typeof Table>('cli-table3');
+const cliTable = lazyPackage('cli-table3');
 
 /** A whole table without borders, its rows given at once. */
 export function renderTable(
