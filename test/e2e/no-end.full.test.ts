@@ -21,19 +21,20 @@ afterAll(() => {
 
 const line = /\/dev\/zero:1:1: this line is longer than \d+ MiB/;
 const file = /"\/dev\/zero"(?: cannot be read)?: it is larger than \d+ MiB/;
+const yaml = /"\/dev\/zero": it is larger than 256 KiB/;
 
 test.each([
   ['check /dev/zero', line],
   ['history lock:a --events /dev/zero', line],
   ['ls --from /dev/zero', line],
   [`history lock:a --recording /dev/zero --target ${nobody}`, line],
-  ['run /dev/zero --lab', file],
+  ['run /dev/zero --lab', yaml],
   ['run --plan /dev/zero --lab', file],
-  ['checklist /dev/zero', file],
-  [`audit --waivers /dev/zero --target ${nobody}`, file],
-  [`audit --profile /dev/zero --target ${nobody}`, file],
-  [`ls --conventions /dev/zero --target ${nobody}`, file],
-  ['ls --config /dev/zero --context a', file],
+  ['checklist /dev/zero', yaml],
+  [`audit --waivers /dev/zero --target ${nobody}`, yaml],
+  [`audit --profile /dev/zero --target ${nobody}`, yaml],
+  [`ls --conventions /dev/zero --target ${nobody}`, yaml],
+  ['ls --config /dev/zero --context a', yaml],
   [`ls --password-file /dev/zero --target ${nobody}`, file],
   ['log --audit-log /dev/zero', file],
 ])('`fencepost %s` stops at its limit', async (words, sentence) => {
