@@ -27,7 +27,8 @@ The evidence is saved audits, scenario runs, application tests and the signed
 answers in the file. Without --collect, no server is contacted.
 --collect tests on temporary servers. Yours get the audit, which only reads,
 and the faults of --allow. On a terminal, it then asks the open questions.
-Exit codes: 0 Ship, 1 a question failed, 3 a question is open or a risk has no waiver.`;
+Exit codes: 0 Ship, 1 a question failed, 3 a question is open or a risk has
+no waiver.`;
 
 const initExamples = `
 Examples:
