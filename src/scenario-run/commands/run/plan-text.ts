@@ -2,7 +2,7 @@
 import { isCoreRun } from '../../../chaos/model/core.ts';
 import { omissionWord, placedName } from '../../reports/words.ts';
 import { printable } from '../../../base/platform/terminal/escape.ts';
-import { padCells } from '../../../base/platform/terminal/width.ts';
+import { renderTable } from '../../../base/platform/terminal/table.ts';
 import { shownStepText } from '../../file/step-text.ts';
 import type { CellPlan, RunPlan } from '../../plan/plan.ts';
 import type { RunEstimate } from '../../plan/situation-groups.ts';
@@ -29,16 +29,15 @@ export function estimateLines(estimate: RunEstimate | undefined): readonly strin
 /** Ends with a line break, unless it is empty. */
 export function renderEstimate(estimate: RunEstimate | undefined): string {
   if (estimate === undefined) return '';
-  const width = Math.max(
-    ...estimate.faults.map(({ scenario, column }) => placedName({ scenario, column }).length),
-  );
   const rows = estimate.faults.map(({ scenario, column, orders, isExhaustive }) => {
     const limit = isExhaustive ? '' : ', each holder interrupted at most once';
-    return `  ${padCells(placedName({ scenario, column }), width)}  ${amount(orders, 'ordering')}${limit}`;
+    return [`  ${placedName({ scenario, column })}`, `${amount(orders, 'ordering')}${limit}`].map(
+      printable,
+    );
   });
   const legend =
     'The orderings run on the database alone. One of each fault follows, as steps that you can copy.';
-  return `${[...estimateLines(estimate), '', ...rows, '', legend].map(printable).join('\n')}\n\n`;
+  return `${[...estimateLines(estimate), '', ...renderTable(rows), '', legend].map(printable).join('\n')}\n\n`;
 }
 
 /** Ends with a line break. */
@@ -63,7 +62,13 @@ export function renderPlan(
 }
 
 function cellLines(cell: CellPlan): readonly string[] {
-  const width = Math.max(...cell.steps.map(({ id }) => id.length));
+  const steps = cell.steps.map(({ id, text, span, undo }) => {
+    const more = [span, undo === undefined ? undefined : `undo: ${undo}`];
+    const notes = more.filter((part) => part !== undefined).join('; ');
+    return [`    ${id}`, `${shownStepText(text)}${notes === '' ? '' : `   [${notes}]`}`].map(
+      printable,
+    );
+  });
   const lease = `requested lease ${cell.leaseMs} ms, ends up to ${cell.granularityMs} ms late`;
   return [
     `${placedName(cell)}: ${cell.title}`,
@@ -72,11 +77,7 @@ function cellLines(cell: CellPlan): readonly string[] {
     ...(cell.statements?.map((one) => `  statement  ${one}`) ?? [
       `  resource   accepts ${cell.accept}`,
     ]),
-    ...cell.steps.map(({ id, text, span, undo }) => {
-      const more = [span, undo === undefined ? undefined : `undo: ${undo}`];
-      const notes = more.filter((part) => part !== undefined).join('; ');
-      return `    ${padCells(id, width)}  ${shownStepText(text)}${notes === '' ? '' : `   [${notes}]`}`;
-    }),
+    ...renderTable(steps),
     `  checks     ${cell.invariants.join(', ')}`,
     ...cell.controls.map(({ mutate, how, reason }) =>
       how === 'prevented'
