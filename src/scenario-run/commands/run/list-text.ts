@@ -3,6 +3,7 @@ import { formatDuration } from '../../../base/domain/duration.ts';
 import { printable } from '../../../base/platform/terminal/escape.ts';
 import { renderTable } from '../../../base/platform/terminal/table.ts';
 import { hang } from '../../../base/platform/terminal/width.ts';
+import { oneLine } from '../../../base/reports/writers/terminal.ts';
 import type { ListedScenario } from '../../plan/list.ts';
 
 const valueIndent = 14;
@@ -35,7 +36,7 @@ function headingOf({ faults }: ListedScenario): string {
 
 /** Ends with a line break. */
 export function renderScenarioIndex(scenarios: readonly ListedScenario[]): string {
-  const table = renderTable(scenarios.map(({ name, title }) => [name, title].map(printable)));
+  const table = renderTable(scenarios.map(({ name, title }) => [name, title].map(oneLine)));
   const lines = [...situations.map(([heading]) => heading), ...otherHeadings].flatMap((heading) => {
     const rows = scenarios.flatMap((one, at) =>
       headingOf(one) === heading ? `  ${table[at] ?? ''}` : [],
