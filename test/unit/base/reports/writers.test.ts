@@ -66,8 +66,10 @@ test('a page without timelines or folded sections allows no script', () => {
   expect(writeHtml(documentOf(paragraph('<details>')))).not.toMatch(/<script|script-src/);
 });
 
-test('a problem of an older report needs no hint', () => {
-  expect(problemText({ code: 'c', message: 'm' })).toBe('Inconclusive (c): m.');
+test('a problem with an empty hint ends with its message', () => {
+  expect(problemText({ code: 'not-finished', message: 'm', hint: '' })).toBe(
+    'Inconclusive (not-finished): m.',
+  );
 });
 
 test('a saved report names a page of the manual without the folder of the installation', () => {
