@@ -53,6 +53,8 @@ export interface TimingProfile {
   readonly writesAtStartup: boolean;
   /** False if the servers had the same data after those writes, as after a PUBLISH or a released lock. */
   readonly startupLeavesData?: boolean;
+  /** It subscribes before its work. On standby, it could not answer the messages of a rival. */
+  readonly subscribesFirst?: boolean;
   /** It creates or alters tables, so what it reads from the catalog depends on the other instance. */
   readonly changesSchema: boolean;
   /** The trigger returns only after the release, and does more than queue a task. */
@@ -128,6 +130,7 @@ export function profileOf(
     writesAtStartup: exchanges.some(
       (one) => one.arrivedMs < firstMs && one.request.effect === 'write' && !isSetup(one),
     ),
+    subscribesFirst: instance.valve.subscribesFirst,
     changesSchema: work.some(({ request }) => request.sql?.changesSchema),
     triggerWaits: !isWorker && answeredMs > (releases ? Math.max(...releasesMs) : lastMs),
     routine: isEndless ? routineOf(work, acquiredMs) : undefined,

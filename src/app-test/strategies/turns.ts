@@ -14,7 +14,8 @@ export function* startBoth(
   { unit, profile }: ProgramFacts,
   trap?: Trap,
 ): Script {
-  if (!unit.canStandBy && profile.workMs >= Math.max(maxStandbyMs, profile.startupMs))
+  const isSlow = !unit.canStandBy && profile.workMs >= Math.max(maxStandbyMs, profile.startupMs);
+  if (isSlow || (unit.endsWithExit && profile.subscribesFirst === true))
     return yield { ...start('A', trap), breakpoint };
   yield { ...start('A', trap), standby: true };
   if (profile.writesAtStartup) yield wait('A', 'ready');

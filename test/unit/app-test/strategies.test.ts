@@ -90,6 +90,11 @@ describe('overlap', () => {
     expect(busy).toBe('waited');
   });
 
+  test('keeps no job on standby that subscribes first, because its rival would take it for dead', () => {
+    const { schedule } = play(at('overlap'), program({ profile: { subscribesFirst: true } }));
+    expect(schedule.slice(0, 3)).toEqual(['start A', 'wait A point', 'start B']);
+  });
+
   test('does not count a trial in which a lease ended, unless the program outlives its lease', () => {
     const lapsed = { 'check A after': { disturbance: 'the lease expired', violated } };
     expect(play(at('overlap'), program(), lapsed)).toMatchObject({
