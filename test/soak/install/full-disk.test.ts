@@ -50,7 +50,9 @@ test.each([
   const { stderr, code } = await line(`fencepost ${words} >/dev/full`);
   expect(stderr.split('\n').filter((row) => row.startsWith(lost))).toHaveLength(1);
   expect(stderr).not.toMatch(/internal error|bug/);
-  expect([1, 3, 5]).toContain(code);
+  // A failed check and a refusal keep their own codes.
+  const own = { audit: 1, release: 5 }[words.replace(/ lock:a .*/, '')];
+  expect(code).toBe(own ?? 3);
 });
 
 test('a full stderr exits 3 and does not affect stdout', async () => {
@@ -119,7 +121,7 @@ test.each([
   const { stderr, code } = await withoutRoom(`fencepost ${words} | cat; exit \${PIPESTATUS[0]}`);
   expect(stderr).toMatch(/^fencepost: .*file size limit/m);
   expect(stderr).not.toMatch(/internal error|bug/);
-  expect([2, 3, 7]).toContain(code);
+  expect(code).toBe(words.startsWith('lab up') ? 3 : 2);
 });
 
 test.each([
