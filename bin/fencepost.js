@@ -3,7 +3,8 @@ import * as nodeModule from 'node:module';
 import { fileURLToPath } from 'node:url';
 
 // Importing node:fs would also load its streams and its promise API.
-const { existsSync, readFileSync } = nodeModule.createRequire(import.meta.url)('node:fs');
+const require = nodeModule.createRequire(import.meta.url);
+const { existsSync, readFileSync } = require('node:fs');
 
 // The build keeps the answer to `--help` as a file: it needs neither the parser nor our modules.
 const help = fileURLToPath(import.meta.resolve('../dist/help.txt'));
@@ -11,9 +12,10 @@ const [argument, ...others] = process.argv.slice(2);
 const asksForHelp = ['--help', '-h', 'help'].includes(argument) && others.length === 0;
 
 if (asksForHelp && existsSync(help)) {
-  process.stdout.on('error', ({ code }) => {
+  process.stdout.on('error', ({ code, errno }) => {
     if (code !== 'EPIPE') {
-      process.stderr.write(`fencepost: standard output could not be written: ${code}\n`);
+      const [, reason = code] = require('node:util').getSystemErrorMap().get(errno) ?? [];
+      process.stderr.write(`fencepost: standard output could not be written: ${reason}\n`);
     }
     process.exit(code === 'EPIPE' ? 0 : 3);
   });

@@ -10,6 +10,7 @@ import {
   Interrupted,
   type ExitCode,
   errorMessage,
+  systemReason,
 } from '../../base/domain/errors.ts';
 import { isSameCluster } from '../../locks/model/cluster-id.ts';
 import type { ServerInfo } from '../../locks/model/server-info.ts';
@@ -73,7 +74,7 @@ export async function recordIntent(
     // The intent was written locally, so it requires an outcome.
     if (error instanceof CopyFailed) await loggedAt(error.place).record('refused');
     return refusedRelease(
-      `the release log cannot be written: ${errorMessage(error)}`,
+      `the release log cannot be written: ${systemReason(error)}`,
       'choose another file with --audit-log FILE, or fix the --audit-copy command',
     );
   }
