@@ -130,7 +130,7 @@ export function profileOf(
     writesAtStartup: exchanges.some(
       (one) => one.arrivedMs < firstMs && one.request.effect === 'write' && !isSetup(one),
     ),
-    subscribesFirst: instance.valve.subscribesFirst,
+    subscribesFirst: instance.valve.trace.subscribesFirst,
     changesSchema: work.some(({ request }) => request.sql?.changesSchema),
     triggerWaits: !isWorker && answeredMs > (releases ? Math.max(...releasesMs) : lastMs),
     routine: isEndless ? routineOf(work, acquiredMs) : undefined,

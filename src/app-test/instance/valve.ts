@@ -69,8 +69,6 @@ export class InstanceValve extends EventEmitter<ValveEvents> {
   readonly subscriptions = new OpenSubscriptions();
   /** When it last subscribed to notifications. */
   subscribedMs = 0;
-  /** It subscribed before the first request of its work. */
-  subscribesFirst = false;
   /** While it is set, it receives the requests in place of `trace`, and they are no points. */
   aside: Trace | undefined;
   /** Until it resolves, the process receives nothing from the lock service. */
@@ -123,7 +121,7 @@ export class InstanceValve extends EventEmitter<ValveEvents> {
         this.subscriptions.remove(client);
       },
       subscribing: async (client) => {
-        this.subscribesFirst ||= this.trace.exchanges.every(({ ordinal }) => ordinal === 0);
+        this.trace.noteSubscription();
         if (channel === this.#rules.channel) this.subscriptions.add(client, this.#closed.promise);
         const request = { text: 'SUBSCRIBE', effect: 'control', opens: 'subscription' } as const;
         await this.#noteControl(channel, request);

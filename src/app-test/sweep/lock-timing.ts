@@ -19,7 +19,10 @@ export function lockTiming(
 export function lockIntervals({
   fault,
   requests,
-}: TrialRecord): Pick<TrialReport, 'retryIntervals' | 'renewalIntervals'> {
+}: Pick<TrialRecord, 'fault' | 'requests'>): Pick<
+  TrialReport,
+  'retryIntervals' | 'renewalIntervals'
+> {
   if (!['no-fault', 'wait'].includes(testTraitsOf(fault).need)) return {};
   return {
     retryIntervals: intervalsAfter(requests, ({ busyLock }) => busyLock !== undefined),

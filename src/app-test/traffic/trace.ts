@@ -175,6 +175,8 @@ export class Trace {
   progressMs = performance.now();
   /** The same for any write. */
   writeMs = performance.now();
+  /** It subscribed before the first request of its work. */
+  subscribesFirst = false;
   readonly #occurrences = new Map<string, number>();
   readonly #signatures = new Map<string, string>();
   readonly #ordinals = new Map<string, number>();
@@ -189,6 +191,10 @@ export class Trace {
   /** Its tick or task has not begun. */
   get isBeforeUnit(): boolean {
     return this.#bounds !== undefined && this.startingUp;
+  }
+
+  noteSubscription(): void {
+    this.subscribesFirst ||= this.exchanges.every(({ ordinal }) => ordinal === 0);
   }
 
   /** The process starts up until the request that opens its unit. */

@@ -61,8 +61,11 @@ function damageOf({ operations, values = [] }: Finding): readonly string[] {
 }
 
 /** Two requests in one process are the hardest to replay, because a proxy cannot separate them. */
-function complexity({ trial, cause, steps }: Finding, shared: readonly string[]): number {
+function complexity(finding: Finding, shared: readonly string[]): number {
+  const { trial, cause, unrepeated, steps } = finding;
   const penalties = [
+    // A trial that waited for the lease is the better evidence.
+    unrepeated !== undefined,
     trial.includes(':same-process'),
     cause === undefined,
     trial.includes('+'),

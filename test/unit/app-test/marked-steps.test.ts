@@ -157,3 +157,14 @@ it('advises a lock, and no snapshot, if a repeated check fails', () => {
   expect(anomaly).toMatchObject({ code: 'check-then-act', form: 'reread' });
   expect(fix).toMatch(/^Before the first read, lock/);
 });
+
+it('shows the trial that waited for the lease, and not one that had no time for that', () => {
+  const trials = judgeSaved(savedRecords('applications/oscar/last-item'))
+    .filter(({ violations }) => violations.length > 0)
+    .slice(0, 1)
+    .flatMap((trial) => [
+      { ...trial, id: 'hurried', unrepeated: 'deadline' as const },
+      { ...trial, id: 'awaited' },
+    ]);
+  expect(new Set(findingsOf(trials, '').map(({ trial }) => trial))).toEqual(new Set(['awaited']));
+});
