@@ -2,7 +2,7 @@
 import { InternalError } from '../base/domain/errors.ts';
 import { loadFeature } from '../base/domain/feature.ts';
 import { parseTargetUrl } from '../base/domain/parse-target.ts';
-import type { Target, TargetKind, UrlScheme } from '../base/domain/target.ts';
+import { findScheme, type Target, type TargetKind, type UrlScheme } from '../base/domain/target.ts';
 import type { Backend, BackendOptions } from '../locks/backend.ts';
 import { etcd } from './etcd/system.ts';
 import { redis } from './redis/system.ts';
@@ -44,6 +44,13 @@ export function systemOf(kind: TargetKind): LockSystem {
 /** @throws {UsageError} `bad-target` */
 export function parseTarget(url: string): Target {
   return parseTargetUrl(url, urlSchemes());
+}
+
+/** Parses a URL from a file. Up to 0.10.0, every scheme accepted `admin=`, and most ignored it. */
+export function parseStoredTarget(url: string): Target {
+  const found = findScheme(url.split('://', 1).join(), urlSchemes());
+  const isIgnored = found?.scheme.options.includes('admin') === false;
+  return parseTarget(isIgnored ? url.replace(/(?<=[?&])admin=[^&#@]*/g, '') : url);
 }
 
 export function urlSchemes(): readonly UrlScheme[] {
@@ -89,7 +96,7 @@ export async function chaosSystems(): Promise<ChaosSystems<ScenarioSupport>> {
   for (const { schemes, chaos } of systems) {
     if ('load' in chaos) for (const { kind } of schemes) supports.set(kind, await chaos.load());
   }
-  return (await import('../chaos/protocol/systems.ts')).combineSystems(supports, parseTarget);
+  return (await import('../chaos/protocol/systems.ts')).combineSystems(supports, parseStoredTarget);
 }
 
 export const openProtocol: ChaosSystems['openProtocol'] = async (name, kind) =>

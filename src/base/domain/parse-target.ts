@@ -16,9 +16,6 @@ import {
   type UrlScheme,
 } from './target.ts';
 
-/** Released versions accepted this option on every scheme, so stored URLs may have it. */
-const toleratedOption = 'admin';
-
 /**
  * Parses `scheme://[user[:password]@]host[:port][,host…][/path][?option=value…]`.
  * An `@` after the host must be written `%40`. Otherwise it could end a password that contains a
@@ -149,7 +146,7 @@ function parseQuery(
   for (const [name, value] of query) {
     const field = match.scheme.tlsName === undefined ? undefined : tlsFields.get(name);
     if (field !== undefined) settings.push({ tls: { [field]: value } });
-    else if (![...match.scheme.options, toleratedOption].includes(name)) {
+    else if (!match.scheme.options.includes(name)) {
       const setting = findClientOption(match.scheme, name)?.read(value);
       if (setting === undefined) {
         throw invalid(

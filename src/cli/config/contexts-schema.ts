@@ -17,7 +17,7 @@ import {
   type FileProblem,
 } from '../../base/platform/files/yaml-source.ts';
 import { problemOf, type LockNames } from './lock-names.ts';
-import { parseTarget } from '../../systems/registry.ts';
+import { parseStoredTarget } from '../../systems/registry.ts';
 import { homeFolder } from '../../base/platform/user.ts';
 import { jsonSchemaOf } from '../../base/platform/files/json-schema.ts';
 
@@ -82,7 +82,7 @@ const placeHint = '{ env: NAME }, { file: PATH } or { command: COMMAND }';
 
 const targetShape = z
   .string()
-  .transform((url, context) => parseOrReject(context, () => parseTarget(url)))
+  .transform((url, context) => parseOrReject(context, () => parseStoredTarget(url)))
   .transform((target, context): Target => {
     if (target.password === undefined) return target;
     const message = 'the URL contains a password, which cannot be stored in the config file';

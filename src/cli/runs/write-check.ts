@@ -8,7 +8,7 @@ import { shellQuote } from '../../base/platform/terminal/escape.ts';
 import { otherDatabases, type DatabaseContents } from '../../chaos/services/server-contents.ts';
 import { looksLikeProduction, manyRecords } from '../../base/domain/real-use.ts';
 import type { DirectConnection } from '../../chaos/services/services.ts';
-import { parseTarget, systemOf } from '../../systems/registry.ts';
+import { parseStoredTarget, systemOf } from '../../systems/registry.ts';
 import type { Io } from '../io.ts';
 import type { TargetOptions } from '../target-options.ts';
 import { usage } from './lab-options.ts';
@@ -80,7 +80,7 @@ export async function checkWrites(request: PlannedWrites, options: Options, io: 
   const databases: CountedDatabase[] = [];
   for (const { name, store } of stores.filter((one) => !dryRun || one.store.isUsedInDryRun)) {
     // A server that an earlier run left down calls for `heal`, and is not merely unreachable.
-    await requireCleanJournals(io.env, parseTarget, { target: store.target });
+    await requireCleanJournals(io.env, parseStoredTarget, { target: store.target });
     databases.push(...(await readContents(store)).map((one) => ({ ...one, name, store })));
   }
   const allowed = new Set(databases.filter((one) => isAllowed(one, allowWrites)).map(placeOf));

@@ -13,7 +13,7 @@ import {
 } from '../../base/platform/files/yaml-source.ts';
 import { errorMessage } from '../../base/domain/errors.ts';
 import { targetUrl } from '../../base/domain/target.ts';
-import { parseTarget, targetKinds } from '../../systems/registry.ts';
+import { parseStoredTarget, targetKinds } from '../../systems/registry.ts';
 import { pointIds, type PointId } from '../../locks/model/audit/point-ids.ts';
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
@@ -141,7 +141,7 @@ function lockServiceOf(
   try {
     return {
       system,
-      target: target === undefined ? undefined : targetUrl(parseTarget(target), ''),
+      target: target === undefined ? undefined : targetUrl(parseStoredTarget(target), ''),
     };
   } catch (error) {
     problems.push({ path: ['lock', 'target'], message: errorMessage(error) });

@@ -32,7 +32,13 @@ import { newRunId } from '../../../chaos/store/run-folder.ts';
 import { exitCodes, Interrupted, type ExitCode } from '../../../base/domain/errors.ts';
 import type { AppProblem } from '../../../chaos/model/app-report.ts';
 import { printable, shellQuote } from '../../../base/platform/terminal/escape.ts';
-import { appSystems, chaosSystems, labRecipe, parseTarget } from '../../../systems/registry.ts';
+import {
+  parseStoredTarget,
+  appSystems,
+  chaosSystems,
+  labRecipe,
+  parseTarget,
+} from '../../../systems/registry.ts';
 import type { Io } from '../../../cli/io.ts';
 import { askForInput, type DetectInput } from './detect-input.ts';
 import { summaryLines } from './detect-summary.ts';
@@ -60,7 +66,7 @@ export async function detectAppFile(
   const suggestions = suggestedSteps(project, words);
   const input = await askForInput(options, suggestions, project, io);
   const first = firstDraft(words, input, project, options, io);
-  await requireCleanJournals(io.env, parseTarget);
+  await requireCleanJournals(io.env, parseStoredTarget);
   const run = (copy?: ComposeCopy): Promise<ExitCode> =>
     detect({ first, input, suggestions, copy }, options, io);
   return options.compose === undefined

@@ -11,7 +11,7 @@ import { tidyLabs } from '../../../chaos/lab/leftovers.ts';
 import { oweRestoration } from '../../../base/platform/owed-restoration.ts';
 import { printable } from '../../../base/platform/terminal/escape.ts';
 import { schemaVersion, toJsonText } from '../../../base/platform/terminal/json.ts';
-import { chaosSystems, parseTarget } from '../../../systems/registry.ts';
+import { parseStoredTarget, chaosSystems } from '../../../systems/registry.ts';
 import {
   contextPassword,
   contextsOf,
@@ -131,7 +131,7 @@ async function currentContext(
 ): Promise<CurrentContext | undefined> {
   const config = options.config ?? (existsSync(origin.config ?? '') ? origin.config : undefined);
   const file = await contextsOf(config === undefined ? {} : { config }, io);
-  const used = parseTarget(origin.target);
+  const used = parseStoredTarget(origin.target);
   const candidates = [...file.byName.values()].filter(
     ({ target }) => sharesEndpoint(target, used) && target.path === used.path,
   );

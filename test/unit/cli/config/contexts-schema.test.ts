@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { parseContexts } from '../../../../src/cli/config/contexts-schema.ts';
 import { InputFileError } from '../../../../src/base/domain/errors.ts';
+import { parseTarget } from '../../../../src/systems/registry.ts';
 
 function refusal(body: string): string {
   try {
@@ -48,4 +49,17 @@ test.each([
 ])('rejects %s with a specific error that reveals no password', (body, told) => {
   expect(refusal(body)).toMatch(told);
   expect(refusal(body)).not.toContain('secret');
+});
+
+test.each([
+  ['redis://h?admin=8080', {}],
+  ['postgres://u@h/shop?admin=off&sslmode=require', { sslmode: 'require' }],
+  ['zk://h?admin=8080', { admin: '8080' }],
+])('a stored context with %s opens, and only ZooKeeper keeps admin=', (url, options) => {
+  const { byName } = parseContexts(`version: 1\ncontexts:\n  a: { target: "${url}" }`, 'c.yaml');
+  expect(byName.get('a')?.target.options).toEqual(options);
+});
+
+test('admin= is refused in a new URL of another system', () => {
+  expect(() => parseTarget('redis://h?admin=8080')).toThrow('unknown option "admin"');
 });
