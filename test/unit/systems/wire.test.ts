@@ -94,6 +94,15 @@ describe('Redis', () => {
     expect(new Set(accesses).size).toBe(2);
   });
 
+  it.each([
+    ['SET lock a IFEQ a PX 3000', { unconditional: false, onlyReplaces: true }],
+    ['SET lock a ifdeq 0123456789abcdef', { unconditional: false, onlyReplaces: true }],
+    ['SET lock a IFNE b', { unconditional: false, onlyReplaces: false }],
+    ['SET lock ifeq PX 3000', { unconditional: true, onlyReplaces: false }],
+  ])('knows the condition of %s', (line, facts) => {
+    expect(decode(new RedisCodec(), line)).toMatchObject([facts]);
+  });
+
   it('does not mistake a pushed message for a reply', () => {
     const codec = new RedisCodec();
     decode(codec, 'SUBSCRIBE c', 'PING');

@@ -226,15 +226,22 @@ function isConfined(command: string, args: readonly Buffer[], keys: readonly str
   return args.length > maxArguments ? singleKey.test(command) : keys.length > 0;
 }
 
+/** The options with which SET compares the value or its digest. An absent key equals nothing. */
+const comparison = /^ifd?(?:eq|ne)$/i;
+
 function conditionOf(
   command: string,
   tokens: readonly string[],
 ): Pick<WireRequest, 'condition' | 'unconditional' | 'onlyReplaces'> {
   if (scriptCall.test(command)) return { unconditional: false, condition: 'hidden' };
-  if (command.endsWith('nx') || tokens.some((word) => /^nx$/i.test(word)))
-    return { unconditional: false };
-  const onlyReplaces = tokens.some((word) => /^xx$/i.test(word));
-  return { unconditional: /^(?:m?set|p?setex)$/.test(command), onlyReplaces, condition: 'none' };
+  // The first token of SET is its value.
+  const options = command === 'set' ? tokens.slice(1) : tokens;
+  const has = (option: RegExp): boolean => options.some((word) => option.test(word));
+  if (command.endsWith('nx') || has(/^nx$/i)) return { unconditional: false };
+  if (command === 'set' && has(comparison))
+    return { unconditional: false, onlyReplaces: has(/^ifd?eq$/i) };
+  const unconditional = /^(?:m?set|p?setex)$/.test(command);
+  return { unconditional, onlyReplaces: has(/^xx$/i), condition: 'none' };
 }
 
 function isRead(command: string): boolean {
@@ -306,7 +313,7 @@ function countReply(head: string, text: string): WireReply {
 
 /** With GET, the reply is the previous value. */
 function wasSet(options: readonly string[], isNil: boolean): boolean {
-  if (!options.includes('get') || options.includes('xx')) return !isNil;
+  if (!options.includes('get') || options.some((one) => /^(?:xx|ifd?eq)$/.test(one))) return !isNil;
   return isNil || !options.includes('nx');
 }
 

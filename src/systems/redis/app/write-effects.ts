@@ -6,7 +6,7 @@ import type { WireReply, WireRequest } from '../../../chaos/proxy/wire.ts';
 /** Unless it fails, such a command has written, even if the key already had that value. */
 const alwaysWrites =
   /^(?:[mh]?set|hmset|p?setex|getset|append|setrange|setbit|lset|[lr]push|xadd|[hz]?(?:incr|decr)\w*|zadd|geoadd)$/;
-const conditionOption = /^(?:nx|xx|gt|lt|ifeq|ifne|nomkstream)$/i;
+const conditionOption = /^(?:nx|xx|gt|lt|ifd?eq|ifd?ne|nomkstream)$/i;
 
 /** @param values the arguments other than keys */
 export function mayWriteNothing(command: string, values: readonly string[]): boolean {
