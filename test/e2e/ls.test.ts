@@ -85,6 +85,22 @@ describe('lock recognition and expiry', () => {
     expect((await ls('lock:sku:1', '-o', 'name')).stdout).toBe('');
   });
 
+  test('scans no more often for a word with a separator than for one without', async () => {
+    const scans = async (word: string): Promise<unknown> => {
+      await redisDo(redis, ['CONFIG', 'RESETSTAT']);
+      await ls(word);
+      return (
+        /cmdstat_scan:calls=(\d+)/.exec(
+          String(await redisDo(redis, ['INFO', 'commandstats'])),
+        )?.[1] ?? word
+      );
+    };
+    expect(await scans('no:such')).toBe(await scans('nosuch'));
+    expect(rows(await ls('lock:sku', '--no-headers')).map(([name]) => name)).toEqual([
+      'lock:sku:12',
+    ]);
+  });
+
   test('suggests a pattern when a partial name matches nothing for a program', async () => {
     const env = { FENCEPOST_TARGET: redis.target };
     const part = await fencepost(['ls', 'import', '-o', 'name'], env);

@@ -1,5 +1,7 @@
 /** A record that may be a lock or application data. */
+import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { fencepost } from '../helpers/fencepost.ts';
 import type { TerminalSession } from '../helpers/terminal.ts';
 import { token, useReleaseStage } from './release-stage.ts';
 
@@ -52,6 +54,17 @@ test('a count that has risen is kept, and is not called a change of holder', asy
   const { code, stderr } = await stage.release('lock:schema', ...consent);
   expect([code, await stage.raw.get('lock:schema')]).toEqual([6, '3']);
   expect(stderr).not.toContain('changed hands');
+});
+
+test('a bulk release does not call a count that has risen a change of holder', async () => {
+  const capture = join(dirname(stage.auditFile), 'counts.jsonl');
+  await stage.raw.set('lock:schema', 1);
+  await fencepost(['ls', '--target', stage.lab.target, '--save', capture]);
+  await stage.raw.incrby('lock:schema', 2);
+  const { code, stdout } = await stage.release('--from', capture, '--execute', '--confirm=1');
+  expect([code, await stage.raw.get('lock:schema')]).toEqual([6, '3']);
+  expect(stdout).toContain('1 value-changed');
+  expect(stdout).not.toMatch(/changed.hands/);
 });
 
 test('the default answer keeps the record', async () => {

@@ -326,12 +326,14 @@ async function listNamed(
   index: number,
   around: ListContext,
 ): Promise<number> {
-  const { pattern, totals, search } = around;
+  const { pattern, options, totals, search } = around;
   const found = await listMatching(target, index, pattern, around);
   const below = belowName(pattern);
   if (found > 0 || below === undefined) return found;
-  // The search for a single word also finds the names below it, which saves a scan.
-  if (search !== undefined && !/[/:]/.test(search.word)) return 0;
+  // The search by word also finds the names below, which saves a scan. A path is read without a
+  // scan, and a capture gets the narrower selection.
+  const isExact = pattern?.startsWith('/') === true || options.save !== undefined;
+  if (search !== undefined && !(isExact && /[/:]/.test(search.word))) return 0;
   const foundBelow = await listMatching(target, index, below, around);
   if (foundBelow > 0) totals.listBelow(below);
   return foundBelow;
