@@ -165,6 +165,7 @@ const ref = z.object({
 /** A placeholder: captures omit the data that a backend compares when releasing a lock. */
 const captured = JSON.stringify({ captured: true }) as IdentityRecord;
 
+/** Older captures have only `expect`, which is a value without marks. */
 const identity: z.ZodType<LockIdentity> = z
   .object({ expect: text, expectGrant: text.optional() })
   .transform(({ expect, expectGrant = expect }) => ({

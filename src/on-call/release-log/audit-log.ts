@@ -21,7 +21,7 @@ const lineShape = z.looseObject({
   lock: z.string(),
   clusterId: z.string().optional(),
   outcome: z.string().optional(),
-  /** For an outcome, the position of its intent. Absent in older logs. */
+  /** For an outcome, the position of its intent. */
   intent: z.string().optional(),
   previous: z.string(),
 });
@@ -246,7 +246,23 @@ export function readChain(text: string): AuditChain {
     if (parsed !== undefined) lines.push({ ...parsed, place: placeWord({ day, number }) });
     lastDigest = digest(row);
   });
-  return { lines, brokenAt, count: rows.length, lastDigest };
+  return { lines: migrated(lines), brokenAt, count: rows.length, lastDigest };
+}
+
+/** In older logs, an outcome names only its lock. It belongs to the last open intent of that lock. */
+function migrated(lines: readonly AuditLine[]): readonly AuditLine[] {
+  const open: AuditLine[] = [];
+  return lines.map((line) => {
+    if (line.kind === 'intent') {
+      open.push(line);
+      return line;
+    }
+    const at = open.findLastIndex(({ place, lock }) =>
+      line.intent === undefined ? lock === line.lock : place === line.intent,
+    );
+    const [begun] = at < 0 ? [] : open.splice(at, 1);
+    return { ...line, intent: line.intent ?? begun?.place };
+  });
 }
 
 function lastLine(text: string): string {

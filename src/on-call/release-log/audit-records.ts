@@ -26,7 +26,7 @@ const intentShape = z.object({
 /** Returns all started releases, oldest first, each with the position that `release` printed. */
 export function auditRecords(lines: readonly AuditLine[]): readonly AuditRecord[] {
   const records: AuditRecord[] = [];
-  const indexByIntent = new Map<string, number>();
+  const indexByIntent = new Map<string | undefined, number>();
   for (const line of lines) {
     if (line.kind === 'intent') {
       indexByIntent.set(line.place, records.length);
@@ -34,20 +34,12 @@ export function auditRecords(lines: readonly AuditLine[]): readonly AuditRecord[
       continue;
     }
     // The verification of a bulk release can add a second outcome, which replaces the first.
-    const at =
-      line.intent === undefined ? lastOpen(records, line) : (indexByIntent.get(line.intent) ?? -1);
+    const at = indexByIntent.get(line.intent) ?? -1;
     const record = records[at];
     if (record === undefined) continue;
     records[at] = { ...record, place: line.place, outcome: parseText(line.outcome ?? 'unknown') };
   }
   return records;
-}
-
-/** In older logs, an outcome names only its lock. */
-function lastOpen(records: readonly AuditRecord[], line: AuditLine): number {
-  return records.findLastIndex(
-    ({ outcome, lock }) => outcome === undefined && lock === parseText(line.lock),
-  );
 }
 
 function toRecord(line: AuditLine): AuditRecord {
