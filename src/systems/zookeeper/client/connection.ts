@@ -1,7 +1,9 @@
 /**
- * A ZooKeeper connection with no automatic pings, reconnects or retries. A lock client measures its
- * lease from when the last answered request was sent, so it must control every request. Replies are
- * ordered, so a missing one closes the connection.
+ * The second ZooKeeper client, beside node-zookeeper-client in session.ts, which inspects and releases
+ * locks. That library pings, reconnects and resends by itself, and has no persistent watch. A scenario's
+ * worker measures its lease from when its last answered request was sent, so it must control every
+ * request, and `watch` needs a recursive watch. This connection sends nothing unless it is asked to.
+ * Replies are ordered, so a missing one closes it.
  */
 import type { Socket } from 'node:net';
 import { chrootOf, fullPath } from './chroot.ts';
