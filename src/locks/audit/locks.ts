@@ -1,7 +1,7 @@
 /** Helpers for checks on the lock sample. */
 import { amount } from '../../base/domain/amount.ts';
 import type { Judgement } from '../model/audit/audit-report.ts';
-import type { Known } from '../../base/domain/known.ts';
+import { valueOf, type Known } from '../../base/domain/known.ts';
 import { shortened } from '../../base/domain/text.ts';
 import type { LockSnapshot } from '../model/lock.ts';
 import type { LockSample } from './check.ts';
@@ -20,9 +20,10 @@ export const partOnly = {
 } as const;
 
 /** The result of a lock check when there are no locks. */
-export const noLocks: Judgement = {
-  state: 'not-applicable',
+const noLocks: Judgement = {
+  state: 'unknown',
   reason: 'no locks exist at the moment, so there are none to check',
+  remedy: 'run the audit while your application holds its locks',
   sawNoLock: true,
   evidence: [],
 };
@@ -45,6 +46,11 @@ export function nothingSeen(sample: Known<LockSample>, whole: Judgement): Judgem
     return { ...partOnly, reason: `no locks found${rangeNote(sample.value)}` };
   }
   return onWholeSample(sample, whole);
+}
+
+/** The result of a check that has nothing to examine. It does not apply if there are locks. */
+export function nothingToCheck(sample: Known<LockSample>, reason: string): Judgement {
+  return nothingSeen(sample, valueOf(sample)?.locks.length === 0 ? noLocks : notApplicable(reason));
 }
 
 /** Qualifies a result that covers only the ranges that the account may read. */

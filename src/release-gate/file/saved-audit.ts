@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { noteOwnFile } from '../../chaos/store/own-files.ts';
 import { parseJson } from '../../base/domain/json.ts';
-import { severities } from '../../locks/model/audit/audit-report.ts';
+import { type Judgement, severities } from '../../locks/model/audit/audit-report.ts';
 import type { SavedAudit } from '../model/checklist.ts';
 import { systemReason, UsageError } from '../../base/domain/errors.ts';
 import { readText, writtenByPrograms } from '../../base/platform/files/bounded-text.ts';
@@ -69,7 +69,7 @@ export async function readSavedAudits(file: string): Promise<readonly SavedAudit
     ...audit,
     // The checklist applies the waiver itself, because it may have ended since the audit.
     checks: profileChecks.map((check) => {
-      const state = check.state === 'waived' ? check.was : check.state;
+      const state = stateOf(check, (audit.deployment?.place ?? 'live') === 'live');
       return { ...check, state, text: words({ ...check, state }) };
     }),
     otherFindings: checks
@@ -79,6 +79,15 @@ export async function readSavedAudits(file: string): Promise<readonly SavedAudit
       )
       .map(words),
   }));
+}
+
+/** No application uses temporary servers during an audit, so no audit of them can see a lock. */
+function stateOf(
+  { state, was, sawNoLock }: z.output<typeof checkShape>,
+  isLive: boolean,
+): Judgement['state'] {
+  if (sawNoLock === true) return isLive ? 'unknown' : 'not-applicable';
+  return state === 'waived' ? was : state;
 }
 
 function words({ state, found, wanted, reason }: z.output<typeof checkShape>): string {

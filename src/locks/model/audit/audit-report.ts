@@ -34,13 +34,14 @@ export type Judgement =
       readonly reason: string;
       /** The permission or information needed to evaluate it. */
       readonly remedy: string;
+      /** The check requires a lock, and the server had none. */
+      readonly sawNoLock?: true;
       readonly evidence: readonly AuditEvidence[];
     }
   | {
       readonly state: 'not-applicable';
       readonly reason: string;
-      /** The check requires a lock, and the server had none. */
-      readonly sawNoLock?: true;
+
       readonly evidence: readonly AuditEvidence[];
     };
 

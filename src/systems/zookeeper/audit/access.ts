@@ -1,6 +1,6 @@
 /** Checks of lock permissions, encryption and monitoring access. */
 import { known } from '../../../base/domain/known.ts';
-import { noLocks, nothingSeen } from '../../../locks/audit/locks.ts';
+import { nothingToCheck } from '../../../locks/audit/locks.ts';
 import {
   failIf,
   inForm,
@@ -22,7 +22,7 @@ export const openParents: ZooKeeperCheck = {
   fix: 'create lock parents with a digest or SASL ACL for the application, and world:anyone with r at most',
   judge: ({ server, locks }) => {
     if (server.parents.kind === 'known' && server.parents.value.length === 0) {
-      return nothingSeen(locks, noLocks);
+      return nothingToCheck(locks, 'no lock has a parent that was read');
     }
     const wanted = 'world:anyone with r at most';
     return judgeFact('getAcl', server.parents, (parents) => {

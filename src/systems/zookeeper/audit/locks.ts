@@ -3,7 +3,12 @@ import { valueOf } from '../../../base/domain/known.ts';
 import type { Threshold } from '../../../locks/model/audit/profile.ts';
 import type { LockFolder, ZooKeeperCheck } from './facts.ts';
 import { limit } from '../../../locks/audit/check.ts';
-import { judgeLocks, noLocks, nothingSeen, sampleReads } from '../../../locks/audit/locks.ts';
+import {
+  nothingToCheck,
+  judgeLocks,
+  nothingSeen,
+  sampleReads,
+} from '../../../locks/audit/locks.ts';
 import { notApplicable, judgeFact } from '../../../locks/audit/readings.ts';
 
 export const ephemeralLocks: ZooKeeperCheck = {
@@ -61,7 +66,7 @@ export const emptyParents: ZooKeeperCheck = {
   judge: ({ server, locks }, limits) => {
     const allowedEmpty = limit(limits, maxEmpty);
     if (server.folders.kind !== 'unknown' && server.folders.value.length === 0) {
-      return nothingSeen(locks, noLocks);
+      return nothingToCheck(locks, 'no lock is inside a folder');
     }
     return judgeFact('children', server.folders, (folders) => ({
       ok: Math.max(0, ...folders.map(emptyOf)) <= allowedEmpty,

@@ -294,7 +294,10 @@ describe('non-applicable checks', () => {
   });
 
   test('R01 without locks', () => {
-    expect(judge('R01', facts({ locks: lockSample([]) })).state).toBe('not-applicable');
+    expect(judge('R01', facts({ locks: lockSample([]) }))).toMatchObject({
+      state: 'unknown',
+      sawNoLock: true,
+    });
   });
 });
 

@@ -232,7 +232,10 @@ describe('non-applicable checks', () => {
       parents: known([]),
       folders: known([]),
     };
-    expect(judge(id, zooKeeperFacts(none, lockSample([]))).state).toBe('not-applicable');
+    expect(judge(id, zooKeeperFacts(none, lockSample([])))).toMatchObject({
+      state: 'unknown',
+      sawNoLock: true,
+    });
   });
 
   test('Z02 on a standalone server', () => {
