@@ -17,7 +17,7 @@ export class CaptureWriter {
   readonly #draft: string;
   readonly #replace: boolean;
   readonly #handle: FileHandle;
-  #batch: string;
+  #batch = '';
   #locks = 0;
 
   private constructor(file: string, draft: string, replace: boolean, handle: FileHandle) {
@@ -25,7 +25,6 @@ export class CaptureWriter {
     this.#draft = draft;
     this.#replace = replace;
     this.#handle = handle;
-    this.#batch = '';
   }
 
   /**

@@ -15,6 +15,7 @@ import type { Leftovers, LockDetail } from '../../locks/model/lock.ts';
 import type { ServerInfo } from '../../locks/model/server-info.ts';
 import type { ReleasePreview, ReleaseResult } from '../../locks/model/release.ts';
 import {
+  unknownRelease,
   refusedRelease,
   alreadyGone,
   holderChanged,
@@ -208,7 +209,7 @@ export async function executeClean(
   const { seen, remaining } = await afterwards(backend, plan, result, signal);
   if (remaining > 0 && result.outcome === 'released') {
     const reason = `${remaining} of the removed entries are present again`;
-    result = { outcome: 'unknown', reason, reply: result.reply, fenceRaisedTo: undefined };
+    result = unknownRelease(reason, result.reply);
   }
   const outcome = cleanWord(result);
   const logged = await record(outcome, { ...result, outcome, seen });

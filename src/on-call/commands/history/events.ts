@@ -8,7 +8,6 @@ import type { HistoryIndex, IndexedLock } from '../../../locks/history/model/his
 import { amount, countWord } from '../../../base/domain/amount.ts';
 import { formatDuration } from '../../../base/domain/duration.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../base/domain/errors.ts';
-import { parseText } from '../../../base/domain/text.ts';
 import { readHistory } from '../../../locks/history/format/read-history.ts';
 import { recordedStory } from '../../recordings/recorded-story.ts';
 import { printable } from '../../../base/platform/terminal/escape.ts';
@@ -29,6 +28,7 @@ import { rowLimit, type HistoryOptions } from './options.ts';
 import { missedSentences, recordedFrom, recordedSentences, type Recorded } from './recorded.ts';
 import { writeNotes } from '../common/fitted-output.ts';
 import { hang } from '../../../base/platform/terminal/width.ts';
+import { lockRef } from '../common/lock-ref.ts';
 
 /**
  * Prints the lock's timeline. Overlapping work is reported but does not fail; `check` does that.
@@ -60,10 +60,7 @@ export async function tellHistory(
   const timeline = tellLock(lock, index, seenBy(recorded, lock, wallMs));
   await write({ name: called, timeline, index, wallMs, recorded }, options, io);
   writeNotes(statements(lock, timeline, wallMs, rowLimit(options)), io);
-  writeNotes(
-    recorded === undefined ? [] : [...recordedSentences(recorded), ...missedSentences(recorded)],
-    io,
-  );
+  if (recorded) writeNotes([...recordedSentences(recorded), ...missedSentences(recorded)], io);
   return exitCodes.ok;
 }
 
@@ -82,17 +79,14 @@ async function withAttempts(
     effectId: operationId,
     cause: code,
   }));
-  io.err(
-    `read ${rows.length} attempt${rows.length === 1 ? '' : 's'} from the resource's lock_attempts table\n`,
-  );
+  io.err(`read ${amount(rows.length, 'attempt')} from the resource's lock_attempts table\n`);
   return addResourceRows(history, lock, rows);
 }
 
 function recordingOf(name: string, options: HistoryOptions, io: Io): Promise<Recorded | undefined> {
-  const { recording, convention } = options;
+  const { recording } = options;
   if (recording === undefined) return Promise.resolve(undefined);
-  const ref = { name: parseText(name), ...(convention === undefined ? {} : { convention }) };
-  return recordedFrom(recording, ref, undefined, io.signal);
+  return recordedFrom(recording, lockRef(name, options), undefined, io.signal);
 }
 
 /** Converts a recording to entries on the events' timeline. */

@@ -6,7 +6,6 @@ import type { FenceRecord, FencingToken } from '../../../locks/model/fence.ts';
 import { valueOf, type Known } from '../../../base/domain/known.ts';
 import { maxDetailedWaiters } from '../../../locks/model/holder.ts';
 import type { LockDetail, LockRef } from '../../../locks/model/lock.ts';
-import { parseText } from '../../../base/domain/text.ts';
 import { withRecorded } from '../../recordings/recorded-grants.ts';
 import type { JoinedGrant } from '../../../locks/model/lock-history.ts';
 import { isAbsent } from '../../release/presence.ts';
@@ -30,6 +29,7 @@ import {
   type Recorded,
 } from './recorded.ts';
 import { printable, shellQuote } from '../../../base/platform/terminal/escape.ts';
+import { lockRef } from '../common/lock-ref.ts';
 
 /**
  * Lists past and current grants. An empty history is not an error. With a recording, the target is
@@ -37,10 +37,7 @@ import { printable, shellQuote } from '../../../base/platform/terminal/escape.ts
  */
 export async function showHistory(word: string, given: HistoryOptions, io: Io): Promise<ExitCode> {
   const { name, options } = await namedLock(word, given, io);
-  const ref: LockRef = {
-    name: parseText(name),
-    ...(options.convention === undefined ? {} : { convention: options.convention }),
-  };
+  const ref = lockRef(name, options);
   const opened = await openUnlessOffline(options, io);
   try {
     const shown = await gather(opened, ref, options, io);
@@ -255,9 +252,9 @@ function grantWords({ name, total, waiting, isOwnerless }: ShownHistory): string
   if (isOwnerless)
     return `"${name}" exists, but names no owner; inspect it with \`fencepost show\``;
   if (total === 0) return `no grants found for "${name}"; check the name with \`fencepost ls\``;
-  const grants = total - waiting;
+
   const queue = waiting === 0 ? '' : `, ${waiting} waiting`;
-  return `${grants} grant${grants === 1 ? '' : 's'}${queue}`;
+  return `${amount(total - waiting, 'grant')}${queue}`;
 }
 
 function completeWords(complete: Known<string>, recorded: Recorded | undefined): string {

@@ -17,6 +17,7 @@ import type { Io } from '../../../cli/io.ts';
 import { writeRows } from '../common/listed-rows.ts';
 import { paintFor } from '../../../cli/output.ts';
 import { readText, writtenByPrograms } from '../../../base/platform/files/bounded-text.ts';
+import { amount } from '../../../base/domain/amount.ts';
 
 export interface LogOptions {
   readonly verify?: true;
@@ -113,8 +114,7 @@ async function readLog({ auditLog }: LogOptions, io: Io): Promise<ReadLog> {
 function verifyWords(file: string, chain: AuditChain | undefined): string {
   if (chain === undefined) return `nothing to verify: ${file} does not exist`;
   if (chain.brokenAt !== undefined) return `BROKEN   ${brokenWords(file, chain.brokenAt)}`;
-  const lines = `${chain.count} line${chain.count === 1 ? '' : 's'}`;
-  return `intact  ${lines}, last digest ${chain.lastDigest}`;
+  return `intact  ${amount(chain.count, 'line')}, last digest ${chain.lastDigest}`;
 }
 
 function brokenWords(file: string, line: number): string {

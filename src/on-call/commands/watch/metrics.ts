@@ -1,6 +1,6 @@
 /** `watch --metrics`: collects metrics and serves them to Prometheus. */
 import { Registry } from 'prom-client';
-import { systemCode } from '../../../base/domain/errors.ts';
+import { errorMessage, systemCode } from '../../../base/domain/errors.ts';
 import type { Endpoint } from '../../../base/domain/target.ts';
 import { EventMetrics } from '../../metrics/event-metrics.ts';
 import { LockGroups } from '../../watch/lock-groups.ts';
@@ -57,7 +57,7 @@ export async function openMetrics(
       events.line(line);
     };
     followEvents(options.events, take, end.signal).catch((error: unknown) => {
-      const what = error instanceof Error ? error.message : String(error);
+      const what = errorMessage(error);
       io.err(`fencepost: ${printable(what)}; application event metrics are no longer updated\n`);
     });
   }

@@ -157,12 +157,6 @@ async function readLeaseKeys(
   );
 }
 
-const rootNeeded = {
-  reason: 'only root can list roles',
-  remedy:
-    'run the audit with the root role, or check `etcdctl role get ROLE` and pass --allow-unknown E12',
-} as const;
-
 async function readWideRoles(
   connection: EtcdConnection,
   signal: AbortSignal,
@@ -170,7 +164,11 @@ async function readWideRoles(
   const names = await orUnknown(
     connection.read((api, how) => api.auth.roleList(how), { signal }).then(({ roles }) => roles),
   );
-  if (names.kind === 'unknown') return unknown(rootNeeded.reason, rootNeeded.remedy);
+  if (names.kind === 'unknown')
+    return unknown(
+      'only root can list roles',
+      'run the audit with the root role, or check `etcdctl role get ROLE` and pass --allow-unknown E12',
+    );
   const wide: Text[] = [];
   for (const name of names.value.filter((one) => one !== 'root')) {
     if (writesAll(await permissionsOf(connection, name, signal))) wide.push(stringToText(name));

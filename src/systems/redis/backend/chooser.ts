@@ -202,6 +202,6 @@ function processOf({ key, value }: RedisRecord): Text | undefined {
   return process === undefined || namesData(key) ? undefined : process;
 }
 
-function surely(convention: RedisConvention): RecognizedKey {
+export function surely(convention: RedisConvention): RecognizedKey {
   return { convention, confidence: 'high', candidates: [], forced: false };
 }

@@ -20,6 +20,7 @@ import { asArray, toValue, pairsOf } from '../client/replies.ts';
 import { toSnapshot } from './snapshot.ts';
 import { parseStreamEntry, type StreamEntry } from './stream-entry.ts';
 import { maskSecrets } from '../../../locks/owner-secrets.ts';
+import { parseToken } from '../conventions/parts.ts';
 
 const pageLength = 200;
 const streamSource = 'acquire stream';
@@ -89,8 +90,7 @@ class StreamReading {
     this.#signal = context.signal;
     this.#name = fencepostFenced.nameOf?.(record.key) ?? record.key;
     this.#stream = textToBuffer(parseText(fencedKeys(this.#name).history));
-    const fence = record.fields?.get(stringToText(fencedFields.fence));
-    this.#holding = fence !== undefined && /^\d+$/.test(fence) ? BigInt(fence) : undefined;
+    this.#holding = parseToken(record.fields?.get(stringToText(fencedFields.fence)));
   }
 
   async *records(): AsyncGenerator<FenceRecord> {

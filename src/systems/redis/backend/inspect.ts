@@ -281,16 +281,11 @@ async function findAbsent(
 }
 
 async function complement(
-  backendContext: InspectContext,
+  { sender, reader, signal }: InspectContext,
   record: RedisRecord,
   convention: RedisConvention,
 ): Promise<RedisRecord> {
-  const [complete] = await withSiblings(
-    backendContext.sender,
-    backendContext.reader,
-    [{ record, convention }],
-    { signal: backendContext.signal },
-  );
+  const [complete] = await withSiblings(sender, reader, [{ record, convention }], { signal });
   return complete ?? record;
 }
 

@@ -26,7 +26,7 @@ import type { RecordReader } from './reader.ts';
 import { ownersOf, toSnapshot, type SnapshotContext } from './snapshot.ts';
 import { completed, type Candidate } from './complete-candidates.ts';
 import { redisConventions } from '../conventions/built-in.ts';
-import { Chooser } from './chooser.ts';
+import { surely, Chooser } from './chooser.ts';
 import { Recent } from './scan/recent.ts';
 
 export interface ListContext {
@@ -111,10 +111,7 @@ export async function rereadLocks(
         one.outlives !== undefined && (id === undefined ? one.keyOf === undefined : one.id === id),
     );
     if (convention === undefined) return [];
-    const record = absentRecord(key, page.serverTimeMs);
-    return [
-      { record, recognized: { convention, confidence: 'high', candidates: [], forced: false } },
-    ];
+    return [{ record: absentRecord(key, page.serverTimeMs), recognized: surely(convention) }];
   });
   const withFields = conventions.all.filter(({ fieldLocks }) => fieldLocks !== undefined);
   const fields = await Promise.all(

@@ -3,6 +3,7 @@ import type { Text } from '../../../base/domain/text.ts';
 import { badReply } from '../client/errors.ts';
 import { fieldsOf, items, type RedisValue } from '../client/replies.ts';
 import { fencedEntryFields } from '../conventions/fenced-layout.ts';
+import { parseToken } from '../conventions/parts.ts';
 
 export interface StreamEntry {
   readonly id: string;
@@ -17,12 +18,12 @@ export function parseStreamEntry(value: RedisValue): StreamEntry {
   const [id, flat] = items(value);
   if (typeof id !== 'string' || typeof flat !== 'object') throw badReply('XRANGE');
   const fields = fieldsOf(flat);
-  const fence = fields.get(fencedEntryFields.fence);
+
   return {
     id,
     type: fields.get(fencedEntryFields.type) ?? '',
     owner: fields.get(fencedEntryFields.owner),
-    fence: fence !== undefined && /^\d{1,19}$/.test(fence) ? BigInt(fence) : undefined,
+    fence: parseToken(fields.get(fencedEntryFields.fence)),
     at: isoTime(fields.get(fencedEntryFields.at)),
   };
 }

@@ -3,7 +3,7 @@
  * parent with a trailing slash. Paths include the client's chroot.
  * @see apache/zookeeper zookeeper-jute/src/main/resources/zookeeper.jute
  */
-import { JuteFrames, JuteReader } from '../client/jute.ts';
+import { juteFrames, JuteReader } from '../client/jute.ts';
 import { stringToText } from '../../../base/domain/text.ts';
 import { memberProxy } from '../../../chaos/proxy/proxy-group.ts';
 import { maskName } from '../../../chaos/proxy/mask.ts';
@@ -54,8 +54,8 @@ export const sequenceSuffix = /\d{10}$/;
 
 export class ZooKeeperCodec implements WireCodec {
   readonly serial = true;
-  readonly #requests = new JuteFrames();
-  readonly #replies = new JuteFrames();
+  readonly #requests = juteFrames();
+  readonly #replies = juteFrames();
   readonly #pending: WireRequest[] = [];
   readonly #failed = new WeakSet<WireRequest>();
   #connect: WireRequest | undefined;

@@ -10,7 +10,7 @@ import {
   type Target,
 } from '../../../base/domain/target.ts';
 import { sessionExpired } from './answers.ts';
-import { JuteFrames, JuteReader, JuteWriter } from './jute.ts';
+import { juteFrames, JuteReader, JuteWriter } from './jute.ts';
 import { LeanConnection, type SessionIdentity } from './connection.ts';
 import { connectFailure, notServing, openSocket, tlsFailure, unreachable } from './socket.ts';
 import {
@@ -94,7 +94,7 @@ function open(
       handshakeSent = true;
       socket.write(connectRequest(attachment));
     });
-    const frames = new JuteFrames();
+    const frames = juteFrames();
     let connection: LeanConnection | undefined;
     let handshakeSent = false;
     const refuse = (why: TargetError): void => {

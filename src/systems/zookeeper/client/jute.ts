@@ -121,15 +121,10 @@ export class JuteReader {
   }
 }
 
-/** Splits a byte stream into frames. */
-export class JuteFrames {
-  readonly #splitter = splitterBy((bytes) => {
+/** Splits a byte stream into frames, which keep their length prefixes. */
+export function juteFrames(): ReturnType<typeof splitterBy> {
+  return splitterBy((bytes) => {
     const end = bytes.length < 4 ? Infinity : 4 + Math.max(0, bytes.readInt32BE(0));
     return end <= bytes.length ? end : undefined;
   });
-
-  /** Returns the frames that this chunk completes, including their length prefixes. */
-  push(chunk: Buffer): readonly Buffer[] {
-    return this.#splitter.push(chunk);
-  }
 }

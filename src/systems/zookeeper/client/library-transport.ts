@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Target } from '../../../base/domain/target.ts';
-import { JuteFrames, JuteWriter } from './jute.ts';
+import { juteFrames, JuteWriter } from './jute.ts';
 import { openSocket } from './socket.ts';
 
 interface Server {
@@ -81,7 +81,7 @@ export function queueSync(manager: ConnectionManager, path: string, callback: Re
 }
 
 function open(manager: ConnectionManager, target: Target, { host, port }: Server): Socket {
-  const frames = new JuteFrames();
+  const frames = juteFrames();
   const socket = openSocket(target, { host, port: Number(port) }, () => {
     clearTimeout(timer);
     manager.onSocketConnected();

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { PermissionError } from '../../../base/domain/errors.ts';
 import { displayTarget, type Target } from '../../../base/domain/target.ts';
 import { answerChallenge } from './digest-md5.ts';
-import { JuteFrames, JuteReader, JuteWriter } from './jute.ts';
+import { juteFrames, JuteReader, JuteWriter } from './jute.ts';
 import { unreachable } from './socket.ts';
 
 const saslOpcode = 102;
@@ -63,7 +63,7 @@ function exchange(
 ): Promise<string> {
   return new Promise((resolve, reject) => {
     const readers = socket.listeners('data') as ((chunk: Buffer) => void)[];
-    const frames = new JuteFrames();
+    const frames = juteFrames();
     const restore = (): void => {
       clearTimeout(timer);
       socket.off('close', fail).off('data', read);

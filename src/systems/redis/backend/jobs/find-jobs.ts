@@ -1,6 +1,5 @@
 /** Looks up the jobs of many locks, as their conventions declare. */
 import pLimit from 'p-limit';
-import { getOrInsert } from '../../../../base/domain/get-or-insert.ts';
 import { groupBy } from '../../../../base/domain/group-by.ts';
 import { valueOf } from '../../../../base/domain/known.ts';
 import { isJobLive, type JobSearchOptions, type LockJob } from '../../../../locks/model/job.ts';
@@ -8,7 +7,6 @@ import type { LockSnapshot } from '../../../../locks/model/lock.ts';
 import { sleep } from '../../../../base/domain/waiting.ts';
 import { isMasked } from '../../../../locks/owner-secrets.ts';
 import type { RedisConventions } from '../../conventions/recognize.ts';
-import type { JobDeclaration } from '../../conventions/jobs/declaration.ts';
 import type { RedisConvention } from '../../conventions/types.ts';
 import { JobReader } from './job-reader.ts';
 import type { JobServers } from './servers.ts';
@@ -48,11 +46,7 @@ function jobsOf(lock: LockSnapshot, convention: RedisConvention | undefined): So
 }
 
 function storesOf(jobs: readonly SoughtJob[]): readonly StoreSearch[] {
-  const byDeclaration = new Map<JobDeclaration, SoughtJob[]>();
-  for (const job of jobs) {
-    if (job.convention.job) getOrInsert(byDeclaration, job.convention.job, () => []).push(job);
-  }
-  return [...byDeclaration].flatMap(([declaration, all]) =>
+  return [...groupBy(jobs, ({ convention }) => convention.job)].flatMap(([declaration, all]) =>
     [...groupBy(all, ({ holder }) => declaration.scopeOf(holder.name)).values()].flatMap((own) =>
       own[0] ? new StoreSearch(declaration, declaration.storeOf(own[0].holder.name), own) : [],
     ),

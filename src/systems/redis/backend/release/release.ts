@@ -38,6 +38,7 @@ import { needsTransaction, releaseWithoutScript } from '../scriptless/release.ts
 import { saveRecord, withUndo } from './undo.ts';
 import { counterChange, hasNewLease } from '../../../../locks/model/grant-marks.ts';
 import { markConditions, marksOf } from './marks.ts';
+import { parseToken } from '../../conventions/parts.ts';
 
 export interface ReleaseContext {
   /** The server that stores the lock and receives the write. */
@@ -257,7 +258,7 @@ async function interpret(
   if (outcome === 'other-lease') return leaseChanged(reply);
   if (outcome === 'other-token') return holderChanged('its fencing token has changed', reply);
   if (outcome === 'refused') {
-    return { ...refusedRelease(stringToText(second)), reply, fenceRaisedTo: parseFence(third) };
+    return { ...refusedRelease(stringToText(second)), reply, fenceRaisedTo: parseToken(third) };
   }
   if (outcome !== 'released') throw misrouted(`the answer ${reply}`);
   const woken = asNumber(answer[2], 'the release script');
@@ -268,7 +269,7 @@ async function interpret(
         ? unknown(`Redis refused the notification to waiters: ${stringToText(fourth)}`)
         : known(woken),
     reply,
-    fenceRaisedTo: parseFence(second),
+    fenceRaisedTo: parseToken(second),
   };
 }
 
@@ -284,10 +285,6 @@ async function notDeleted(
   const now = await poll(readingOf(context), stored, neverAborted());
   if (outcome === 'gone' && compare(stored, now)?.outcome === 'already-gone') return gone;
   return holderChanged(describe(stored, now), reply);
-}
-
-function parseFence(text: string): bigint | undefined {
-  return /^\d+$/.test(text) ? BigInt(text) : undefined;
 }
 
 /** Handles a failed write. If it may have been applied, rereads the lock to find the outcome. */

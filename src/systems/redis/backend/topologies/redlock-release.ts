@@ -53,16 +53,11 @@ export function previewRedlock(
   seen: LockSnapshot,
   how: Pick<ReleaseOptions, 'hold' | 'endSession'>,
 ): ReleasePreview {
-  if (seen.identity === undefined) return previewRelease(conventions, seen, how);
+  const [first] = firstGrant(seen);
+  if (seen.identity === undefined || first === undefined)
+    return previewRelease(conventions, seen, how);
   const { nodes, grants } = readRedlockIdentity(seen.identity.record);
-  const [first] = grants;
-  if (first === undefined) return previewRelease(conventions, seen, how);
-  const { endSession } = how;
-  const plan = previewRelease(
-    conventions,
-    grantOn(seen, first),
-    endSession === undefined ? {} : { endSession },
-  );
+  const plan = previewRelease(conventions, first, { endSession: how.endSession === true });
   const refused = how.hold === undefined ? undefined : noHold;
   return {
     ...plan,

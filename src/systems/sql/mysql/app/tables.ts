@@ -11,6 +11,7 @@ import {
   source,
   sourceOf,
 } from './catalog.ts';
+import { groupBy } from '../../../../base/domain/group-by.ts';
 
 export interface MysqlColumn {
   /** With its quotes. */
@@ -119,7 +120,6 @@ export function valuesOf(rows: readonly DataRow[], field: string): readonly stri
 }
 
 function bySource(rows: readonly DataRow[]): (source: string) => readonly DataRow[] {
-  const groups = new Map<unknown, DataRow[]>();
-  for (const row of rows) groups.set(row['source'], [...(groups.get(row['source']) ?? []), row]);
+  const groups = groupBy(rows, (row) => row['source']);
   return (source) => groups.get(source) ?? [];
 }

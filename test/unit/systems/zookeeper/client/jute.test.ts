@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import {
-  JuteFrames,
+  juteFrames,
   JuteReader,
   JuteWriter,
 } from '../../../../../src/systems/zookeeper/client/jute.ts';
@@ -31,7 +31,7 @@ describe('jute', () => {
   test('reassembles frames at every split position', () => {
     const stream = Buffer.concat([frame, frame]);
     for (let cut = 0; cut <= stream.length; cut += 1) {
-      const frames = new JuteFrames();
+      const frames = juteFrames();
       const pushed = [stream.subarray(0, cut), stream.subarray(cut)].map((one) => frames.push(one));
       expect(pushed.flat()).toEqual([frame, frame]);
     }
