@@ -130,7 +130,7 @@ export interface LockHistory {
 }
 
 /** The changes that a server sends notifications for. `writes` excludes lease renewals. */
-export type ReportedByServer = 'everything' | 'writes' | 'nothing';
+export type ReportedByServer = 'writes' | 'nothing';
 
 /** The locks for which a server reports every single write. All other locks are polled. */
 export interface TrackingStatus {

@@ -25,7 +25,6 @@ interface DroppedPeriod {
 
 /** One recorder's lines, in write order. */
 export interface RecorderLines {
-  readonly recorder: string;
   readonly header: Extract<RecordingLine, { readonly kind: 'recorder' }>;
   /** The lines for the requested locks. */
   readonly locks: readonly RecordedLockLine[];
@@ -134,13 +133,13 @@ class RecordingReader {
 
   finish(): Recording {
     const recorders: RecorderLines[] = [];
-    for (const [recorder, { header, lines, seen }] of this.#recorders) {
+    for (const { header, lines, seen } of this.#recorders.values()) {
       if (header === undefined) {
         // Every file repeats the header, so a missing one was removed manually.
         this.#damaged += lines.length;
         continue;
       }
-      recorders.push(toRecorder(recorder, header, lines, seen));
+      recorders.push(toRecorder(header, lines, seen));
     }
     recorders.sort((a, b) => (a.firstAt < b.firstAt ? -1 : a.firstAt > b.firstAt ? 1 : 0));
     return { recorders, damaged: this.#damaged, cutOff: this.#cutOff };
@@ -207,7 +206,6 @@ function aliveOf({ recorder, seq, at }: RecordingLine): RecordingLine {
 }
 
 function toRecorder(
-  recorder: string,
   header: RecorderLines['header'],
   unsorted: readonly RecordingLine[],
   seen: OpenRecorder['seen'],
@@ -215,7 +213,6 @@ function toRecorder(
   const lines = [...unsorted].sort((a, b) => a.seq - b.seq);
   const times = lines.map(({ at }) => at);
   return {
-    recorder,
     header,
     locks: lines.filter(isLockLine),
     gaps: lines.filter((line) => line.kind === 'gap'),

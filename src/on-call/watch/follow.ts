@@ -217,15 +217,15 @@ class Pursuit {
         await sleep(Math.ceil(restMs), this.#signal);
         continue;
       }
-      const { follower, told: reported } = this.#listener;
+      const { follower } = this.#listener;
       if (follower === undefined) {
         await this.#wake.sleep(this.#listAtMs - now);
         continue;
       }
-      const refs = this.#locks.choose(reported, now, isActive);
+      const refs = this.#locks.choose(now, isActive);
       const heartbeatAtMs = isActive ? this.#lookedMs + heartbeatMs : Infinity;
       if (refs.length > 0 || now >= heartbeatAtMs) return await this.#reread(follower, refs);
-      const readAtMs = this.#locks.nextMs(reported, now);
+      const readAtMs = this.#locks.nextMs(now);
       await this.#wake.sleep(Math.min(readAtMs, heartbeatAtMs, this.#listAtMs) - now);
     }
   }

@@ -1,5 +1,4 @@
 /** A bounded set of followed locks, with their last read times and read order. */
-import type { ReportedByServer } from '../../locks/backend.ts';
 import type { LockRef, LockSnapshot } from '../../locks/model/lock.ts';
 import type { Text } from '../../base/domain/text.ts';
 import { lockKey } from './observation.ts';
@@ -117,14 +116,14 @@ export class FollowedLocks {
   }
 
   /** Selects the next reads within the rate limit: visible locks, then touched, then the oldest. */
-  choose(reported: ReportedByServer, nowMs: number, isTracking = false): readonly LockRef[] {
+  choose(nowMs: number, isTracking = false): readonly LockRef[] {
     this.#fill(nowMs);
     const isRoutineDue = nowMs >= this.#routineAtMs;
     const wanted = isTracking ? this.#touched.size + routine.atOnce : Infinity;
     const max = Math.min(maxAtOnce, wanted, Math.floor(this.#tokens));
     if (max === 0) return [];
     if (isTracking && isRoutineDue) this.#routineAtMs = nowMs + routine.everyMs;
-    const dueMs = reported === 'everything' || !isRoutineDue ? -Infinity : nowMs - this.#everyMs;
+    const dueMs = isRoutineDue ? nowMs - this.#everyMs : -Infinity;
     if (isTracking) this.#skipResting(dueMs, nowMs);
     const chosen = new Map<Text, LockRef>();
     for (const ref of this.#wanted(dueMs)) {
@@ -168,14 +167,10 @@ export class FollowedLocks {
   }
 
   /** Returns the time at which `choose` next has work, unless a lock is touched earlier. */
-  nextMs(reported: ReportedByServer, nowMs: number): number {
+  nextMs(nowMs: number): number {
     const [oldest] = this.#locks.values();
-    const dueMs =
-      this.#touched.size > 0
-        ? nowMs
-        : reported === 'everything' || oldest === undefined
-          ? Infinity
-          : Math.max(oldest.readMs + this.#everyMs, this.#routineAtMs);
+    const routineMs = Math.max((oldest?.readMs ?? Infinity) + this.#everyMs, this.#routineAtMs);
+    const dueMs = this.#touched.size > 0 ? nowMs : routineMs;
     const tokenMs = nowMs + ((1 - this.#tokens) / this.#perSecond) * 1000;
     return Math.max(dueMs, tokenMs);
   }

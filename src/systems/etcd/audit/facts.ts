@@ -8,9 +8,6 @@ import type { Text } from '../../../base/domain/text.ts';
 
 /** An entry of the member list. */
 export interface EtcdPeer {
-  readonly name: Text;
-  /** Hex, as etcd's own tools print it. */
-  readonly id: string;
   readonly learner: boolean;
 }
 

@@ -45,13 +45,7 @@ export async function readAuditFacts(
     at,
     encrypted: target.tls !== undefined,
     certificate: target.tls?.certFile !== undefined,
-    peers: mapKnown(peers, (all) =>
-      all.map(({ name, ID, isLearner }) => ({
-        name: stringToText(name),
-        id: BigInt(ID).toString(16),
-        learner: isLearner,
-      })),
-    ),
+    peers: mapKnown(peers, (all) => all.map(({ isLearner }) => ({ learner: isLearner }))),
     members: await readEach(backend, signal),
     alarms: await orUnknown(readAlarms(connection, signal)),
     openToAll,

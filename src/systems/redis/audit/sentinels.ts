@@ -18,10 +18,9 @@ import { lostLock } from './durability.ts';
 
 function words(
   { sentinels }: SentinelFacts,
-  command: string,
   of: (word: SentinelStatus) => Description,
 ): readonly Reading[] {
-  return sentinels.map(({ sentinel, word }) => reading(`${command} of ${sentinel}`, word, of));
+  return sentinels.map(({ sentinel, word }) => reading(`SENTINEL MASTER of ${sentinel}`, word, of));
 }
 
 export const sentinelCount: SentinelCheck = {
@@ -33,7 +32,7 @@ export const sentinelCount: SentinelCheck = {
   fix: 'run three or five sentinels on separate machines',
   judge: ({ server }) =>
     judgeReadings(
-      words(server, 'SENTINEL MASTER', ({ others }) => {
+      words(server, ({ others }) => {
         const total = others + 1;
         return failIf(total < 3 || total % 2 !== 1, `${total} sentinels`);
       }),
@@ -50,7 +49,7 @@ export const quorumMajority: SentinelCheck = {
   fix: 'run SENTINEL SET NAME quorum N on every sentinel, where N is a majority',
   judge: ({ server }) =>
     judgeReadings(
-      words(server, 'SENTINEL MASTER', ({ quorum, others }) => {
+      words(server, ({ quorum, others }) => {
         const isMajority = quorum > (others + 1) / 2;
         const text = `${quorum} of ${others + 1}`;
         return failIf(!isMajority, text, `quorum ${text}`);
@@ -72,7 +71,7 @@ export const failoverInLease: SentinelCheck = {
   fix: 'use fencing tokens, Redlock or a consensus store; a shorter lease only reduces the risk',
   weights: lostLock,
   judge: ({ server, locks }, { leaseMs, groups = [] }) => {
-    const downAfter = words(server, 'SENTINEL MASTER', ({ downAfterMs }) => `${downAfterMs} ms`);
+    const downAfter = words(server, ({ downAfterMs }) => `${downAfterMs} ms`);
     const wanted = 'a fencing token for locks whose lease outlives a failover';
     const judged = judgeLocks(locks, wanted, ({ ref, fence }) =>
       fence.kind === 'token' || isFencedElsewhere(ref.name, groups) ? undefined : 'no fence',
@@ -114,7 +113,7 @@ export const onePrimary: SentinelCheck = {
   fix: 'wait for any failover to finish, or run SENTINEL RESET NAME on the sentinel that disagrees',
   judge: ({ server }) =>
     judgeTogether(
-      words(server, 'SENTINEL MASTER', ({ primary }) => primary),
+      words(server, ({ primary }) => primary),
       [],
       {
         fault: (named) =>

@@ -214,25 +214,22 @@ function sessionLease(node: ZooKeeperChild, connections: Connections): Lease {
     kind: 'session',
     sessionId: sessionText(node.ephemeralOwner),
     timeoutMs:
-      timeoutMs === undefined
-        ? unknownFrom(connections, 'no member shows a connection of this session')
-        : { kind: 'known', value: timeoutMs },
+      timeoutMs === undefined ? noConnection(connections) : { kind: 'known', value: timeoutMs },
   };
 }
 
 function sessionPlace(node: ZooKeeperChild, connections: Connections): Holder['place'] {
   if (node.ephemeralOwner === 0n) return unknown('a persistent node belongs to no session');
   const connection = valueOf(connections)?.get(node.ephemeralOwner);
-  if (connection === undefined) {
-    return unknownFrom(connections, 'no member shows a connection of this session');
-  }
+  if (connection === undefined) return noConnection(connections);
   return {
     kind: 'known',
     value: { host: connection.address, source: `${connection.source} of ${connection.member}` },
   };
 }
 
-function unknownFrom(fact: Known<unknown>, otherwise: string): Known<never> {
+function noConnection(fact: Connections): Known<never> {
+  const otherwise = 'no member shows a connection of this session';
   return fact.kind === 'known' ? unknown(otherwise) : unknown(fact.reason, fact.remedy);
 }
 

@@ -47,7 +47,7 @@ interface RawClient {
   close(): void;
   addAuthInfo(scheme: string, auth: Buffer): void;
   getSessionId(): Buffer;
-  getSessionTimeout(): number;
+
   getData(path: string, callback: Callback<[Buffer | null, RawStat]>): void;
   getChildren(path: string, callback: Callback<[string[], RawStat]>): void;
   getACL(path: string, callback: Callback<[AclEntry[], RawStat]>): void;

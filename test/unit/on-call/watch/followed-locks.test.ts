@@ -6,9 +6,9 @@ import { lock } from '../../../helpers/audit-facts.ts';
 const everyMs = 1000;
 const [a, b] = [lock('a', 60_000), lock('b', 60_000)];
 const follow = (limit = 10) => new FollowedLocks({ limit, everyMs, rereadsPerSecond: 100 });
-/** Returns the names to reread next, assuming that the server reports every write. */
+/** Returns the names to reread before the next routine poll is due. */
 const chosen = (locks: FollowedLocks): readonly string[] =>
-  locks.choose('everything', performance.now() + everyMs).map(({ name }) => name);
+  locks.choose(performance.now() + everyMs / 2).map(({ name }) => name);
 
 describe('rereading after a listing', () => {
   test('skips locks changed before the listing started', () => {

@@ -45,7 +45,7 @@ export async function openMysqlService(
   const { withSession, withScriptSession, proxyTls } = await openSessions(target);
   const [endpoint] = target.endpoints;
   const query = (statement: string): Promise<readonly SqlRow[]> =>
-    withSession(false, async (send) => {
+    withSession(async (send) => {
       // DDL would commit a single read-only transaction, and then run.
       await send('SET SESSION TRANSACTION READ ONLY');
       const rows = await send(statement);
@@ -73,7 +73,7 @@ export async function openMysqlService(
     },
     erase() {
       data.forget();
-      return withSession(false, (send) => eraseMysql(send, target));
+      return withSession((send) => eraseMysql(send, target));
     },
     data,
     readContents: () => mysqlContents({ withSession }, waits === mariaDbWaits),

@@ -25,15 +25,15 @@ export async function mysqlContents(
   const timeLimit = isMariaDb
     ? `max_statement_time = ${countWithinMs / 1000}`
     : `max_execution_time = ${countWithinMs}`;
-  const grants = await withSession(false, (send) => send('SHOW GRANTS'));
+  const grants = await withSession((send) => send('SHOW GRANTS'));
   const lines = grants.flatMap((row) => Object.values(row).join());
-  const databases = (await withSession(false, (send) => send(databasesQuery)))
+  const databases = (await withSession((send) => send(databasesQuery)))
     .map((row) => ({ database: row['name'] ?? '', isSelected: row['is_current'] === '1' }))
     .filter(
       ({ database, isSelected }) => isSelected || lines.some((one) => mayWrite(one, database)),
     );
   return countDatabases(databases, ({ database }) =>
-    withSession(false, async (send) => {
+    withSession(async (send) => {
       await send(`SET SESSION lock_wait_timeout = 2, ${timeLimit}`);
       return countDatabase(send, database);
     }),

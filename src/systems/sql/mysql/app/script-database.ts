@@ -12,6 +12,6 @@ export async function urlForScripts(url: string, scripts: readonly string[]): Pr
   const name = scriptDatabase(url, scripts.map(statementsOf), reserved);
   if (name === undefined) return url;
   const { withSession } = await openSessions(parseTargetUrl(url, [mysqlScheme]));
-  await withSession(false, (send) => send(`CREATE DATABASE IF NOT EXISTS ${syntax.quote(name)}`));
+  await withSession((send) => send(`CREATE DATABASE IF NOT EXISTS ${syntax.quote(name)}`));
   return Object.assign(new URL(url), { pathname: `/${encodeURIComponent(name)}` }).href;
 }

@@ -9,7 +9,7 @@ import { MysqlSnapshots } from './snapshot.ts';
 export function mysqlData({ withSession }: Pick<Sessions, 'withSession'>): TrackedData {
   let snapshots = new MysqlSnapshots();
   const use = <T>(work: (send: SendSql) => Promise<T>): Promise<T> =>
-    withSession(false, (send) => work(snapshots.log.own(send)));
+    withSession((send) => work(snapshots.log.own(send)));
   const uncompared = new Set<string>();
   return {
     uncompared,

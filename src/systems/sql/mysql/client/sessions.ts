@@ -15,7 +15,7 @@ type Work<T> = (send: (sql: string) => Promise<SqlRow[]>) => Promise<T>;
 
 export interface Sessions {
   /** Each use has a new connection, so that a script leaves no settings or table locks behind. */
-  readonly withSession: <T>(multipleStatements: boolean, work: Work<T>) => Promise<T>;
+  readonly withSession: <T>(work: Work<T>) => Promise<T>;
   /** Sends statements byte for byte, as the mysql client does. Only `signal` limits their time. */
   readonly withScriptSession: <T>(signal: AbortSignal, work: Work<T>) => Promise<T>;
   /** The caller closes this connection. */
@@ -33,8 +33,8 @@ export async function openSessions(target: Target): Promise<Sessions> {
   const using = (tls: Tls, proxyTls: Tls): Sessions => ({
     proxyTls,
     connect: (settings) => connect(target, tls, settings),
-    withSession: (multipleStatements, work) =>
-      withConnection(target, tls, multipleStatements, ({ client }) =>
+    withSession: (work) =>
+      withConnection(target, tls, false, ({ client }) =>
         work(
           async (sql) =>
             (await client.query<RowDataPacket[]>({ sql, timeout: statementTimeoutMs }))[0],

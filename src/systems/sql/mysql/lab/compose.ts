@@ -63,7 +63,7 @@ async function ask(target: Target): ReturnType<ComposeSupport['ask']> {
     return /ACCESS_DENIED|HOST_NOT_PRIVILEGED/.test(systemCode(sessions.cause, ''))
       ? 'refused'
       : undefined;
-  return sessions.withSession(false, async (send) => {
+  return sessions.withSession(async (send) => {
     const [row] = await send('SELECT VERSION() AS version, @@read_only AS read_only');
     const version = row?.['version'] ?? '';
     const product = `${version.includes('MariaDB') ? 'MariaDB' : 'MySQL'} ${version.replace(/-.*/, '')}`;

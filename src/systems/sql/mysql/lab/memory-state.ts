@@ -9,7 +9,7 @@ const memoryTables = `SELECT TABLE_NAME FROM information_schema.TABLES
 
 export async function readMemoryState(url: string): Promise<UncopiedState> {
   const { withSession } = await openSessions(parseTargetUrl(url, [mysqlScheme]));
-  return withSession(false, async (send) => ({
+  return withSession(async (send) => ({
     settings: JSON.stringify(await send('SHOW GLOBAL VARIABLES')),
     'MEMORY tables': JSON.stringify(await send(memoryTables)),
   }));

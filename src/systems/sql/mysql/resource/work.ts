@@ -88,8 +88,7 @@ export const workSystem: WorkSystem = {
         }),
       isWaiting: (sessionId) => withReader(readers, (send) => isWaiting(send, sessionId)),
       locksTable: (sessionIds) => withReader(readers, (send) => locksTable(send, sessionIds)),
-      findFixedClock: (statements) =>
-        withSession(false, (send) => findFixedClock(statements, send)),
+      findFixedClock: (statements) => withSession((send) => findFixedClock(statements, send)),
       snapshot: async () => service.data?.snapshot(),
       rejectionOf,
       openSession: async () => sessionOf(await connect(exactValues), withSession),
@@ -134,7 +133,7 @@ function sessionOf(
   let manualCommits: Promise<unknown> | undefined;
   const release = async (): Promise<unknown> => {
     // A busy thread does not notice that its client has gone.
-    if (isRunning) return withSession(false, (send) => send(`KILL ${client.threadId}`));
+    if (isRunning) return withSession((send) => send(`KILL ${client.threadId}`));
     // Unlike the end of the connection, this confirms that the locks are free.
     return client.reset();
   };
