@@ -1,8 +1,8 @@
 /** Checks that fencing counters are durable. A counter that rolls back reissues old tokens. */
 import type { Weights } from '../../../locks/model/audit/audit-report.ts';
 import { valueOf } from '../../../base/domain/known.ts';
-import { nothingSeen, sampleReads } from '../../../locks/audit/locks.ts';
-import { either, judgeBy, notApplicable, reading } from '../../../locks/audit/readings.ts';
+import { nothingToCheck, sampleReads } from '../../../locks/audit/locks.ts';
+import { either, judgeBy, reading } from '../../../locks/audit/readings.ts';
 import { info, setting } from './readings.ts';
 import type { RedisCheck } from './facts.ts';
 
@@ -25,7 +25,7 @@ export const lastingFences: RedisCheck = {
   judge: (facts) => {
     const { fenceKeys } = facts.server;
     if (fenceKeys.kind === 'known' && fenceKeys.value.length === 0) {
-      return nothingSeen(facts.locks, notApplicable('no lock has a fencing counter: see R17'));
+      return nothingToCheck(facts.locks, 'no lock has a fencing counter: see R17');
     }
     const keys = reading('PTTL', fenceKeys, (all) => {
       const [first, ...more] = all.filter(({ ttlMs }) => ttlMs !== undefined);

@@ -2,9 +2,8 @@
 import { formatDuration } from '../../../base/domain/duration.ts';
 import type { Threshold } from '../../../locks/model/audit/profile.ts';
 import { limit } from '../../../locks/audit/check.ts';
-import { judgeLocks, sampleReads, nothingSeen } from '../../../locks/audit/locks.ts';
+import { nothingToCheck, judgeLocks, sampleReads } from '../../../locks/audit/locks.ts';
 import { valueOf } from '../../../base/domain/known.ts';
-import { notApplicable } from '../../../locks/audit/readings.ts';
 import type { RedisCheck } from './facts.ts';
 
 const maxTtl: Threshold = {
@@ -64,7 +63,7 @@ export const spreadTags: RedisCheck = {
   judge: ({ locks }) => {
     const names = (valueOf(locks)?.locks ?? []).map(({ ref }) => ref.name);
     if (locks.kind !== 'unknown' && names.length < fewLocks) {
-      return nothingSeen(locks, notApplicable(`fewer than ${fewLocks} locks`));
+      return nothingToCheck(locks, `fewer than ${fewLocks} locks`);
     }
     const tags = new Set(names.map(tagOf));
     const [tag = ''] = tags;

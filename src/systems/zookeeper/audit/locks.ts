@@ -3,13 +3,8 @@ import { valueOf } from '../../../base/domain/known.ts';
 import type { Threshold } from '../../../locks/model/audit/profile.ts';
 import type { LockFolder, ZooKeeperCheck } from './facts.ts';
 import { limit } from '../../../locks/audit/check.ts';
-import {
-  nothingToCheck,
-  judgeLocks,
-  nothingSeen,
-  sampleReads,
-} from '../../../locks/audit/locks.ts';
-import { notApplicable, judgeFact } from '../../../locks/audit/readings.ts';
+import { nothingToCheck, judgeLocks, sampleReads } from '../../../locks/audit/locks.ts';
+import { judgeFact } from '../../../locks/audit/readings.ts';
 
 export const ephemeralLocks: ZooKeeperCheck = {
   id: 'Z03',
@@ -35,7 +30,7 @@ export const strandedWaiters: ZooKeeperCheck = {
   fix: 'find the client with `fencepost show PATH` and restart it; then check its library for a lost watch',
   judge: ({ server: { queues }, locks }) => {
     if (queues.kind === 'known' && queues.value.length === 0) {
-      return nothingSeen(locks, notApplicable('no waiters'));
+      return nothingToCheck(locks, 'no waiters');
     }
     return judgeFact('wchp', queues, (all) => {
       const shown = all

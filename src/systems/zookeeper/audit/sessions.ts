@@ -4,12 +4,11 @@ import { valueOf } from '../../../base/domain/known.ts';
 import type { Threshold } from '../../../locks/model/audit/profile.ts';
 import type { ZooKeeperFacts, ZooKeeperCheck } from './facts.ts';
 import { leaseSource, limit, type Limits } from '../../../locks/audit/check.ts';
-import { nothingSeen } from '../../../locks/audit/locks.ts';
+import { nothingToCheck } from '../../../locks/audit/locks.ts';
 import {
   failIf,
   judgeReadings,
   judgeBy,
-  notApplicable,
   reading,
   whole,
   type Description,
@@ -41,7 +40,7 @@ export const sessionLength: ZooKeeperCheck = {
   judge: ({ server, locks }, limits) => {
     const [ticksWanted, longestMs] = [limit(limits, fewestTicks), limit(limits, longest)];
     if (valueOf(server.sessions)?.length === 0 && server.sessions.kind === 'known') {
-      return nothingSeen(locks, notApplicable('no session holds a lock at this moment'));
+      return nothingToCheck(locks, 'no session holds a lock at this moment');
     }
     const reported = reading('cons', server.sessions, (sessions) =>
       [...new Set(sessions.map(({ timeoutMs }) => timeoutMs))].join(', '),
