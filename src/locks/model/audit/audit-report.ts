@@ -41,7 +41,6 @@ export type Judgement =
   | {
       readonly state: 'not-applicable';
       readonly reason: string;
-
       readonly evidence: readonly AuditEvidence[];
     };
 

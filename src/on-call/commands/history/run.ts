@@ -252,7 +252,6 @@ function grantWords({ name, total, waiting, isOwnerless }: ShownHistory): string
   if (isOwnerless)
     return `"${name}" exists, but names no owner; inspect it with \`fencepost show\``;
   if (total === 0) return `no grants found for "${name}"; check the name with \`fencepost ls\``;
-
   const queue = waiting === 0 ? '' : `, ${waiting} waiting`;
   return `${amount(total - waiting, 'grant')}${queue}`;
 }

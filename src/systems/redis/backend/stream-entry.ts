@@ -18,7 +18,6 @@ export function parseStreamEntry(value: RedisValue): StreamEntry {
   const [id, flat] = items(value);
   if (typeof id !== 'string' || typeof flat !== 'object') throw badReply('XRANGE');
   const fields = fieldsOf(flat);
-
   return {
     id,
     type: fields.get(fencedEntryFields.type) ?? '',

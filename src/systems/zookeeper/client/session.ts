@@ -47,7 +47,6 @@ interface RawClient {
   close(): void;
   addAuthInfo(scheme: string, auth: Buffer): void;
   getSessionId(): Buffer;
-
   getData(path: string, callback: Callback<[Buffer | null, RawStat]>): void;
   getChildren(path: string, callback: Callback<[string[], RawStat]>): void;
   getACL(path: string, callback: Callback<[AclEntry[], RawStat]>): void;

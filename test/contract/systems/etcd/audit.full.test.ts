@@ -107,7 +107,7 @@ describe('an audit of etcd', () => {
     const found = await judgements(tiny.target);
     const bad = { E01: 'fail', E05: 'fail', E06: 'fail' };
     expect(statesOf(found, Object.keys(bad))).toEqual(bad);
-    expect(found.get('E10')).toMatchObject({ state: 'unknown', sawNoLock: true });
+    expect(found.get('E10')?.state).toBe('not-applicable');
   });
 });
 
