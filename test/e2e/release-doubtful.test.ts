@@ -57,7 +57,7 @@ test('a count that has risen is kept, and is not called a change of holder', asy
 });
 
 test('a bulk release does not call a count that has risen a change of holder', async () => {
-  const capture = join(dirname(stage.auditFile), 'counts.jsonl');
+  const capture = join(dirname(dirname(stage.auditFile)), 'counts.jsonl');
   await stage.raw.set('lock:schema', 1);
   await fencepost(['ls', '--target', stage.lab.target, '--save', capture]);
   await stage.raw.incrby('lock:schema', 2);
