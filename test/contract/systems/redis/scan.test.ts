@@ -124,6 +124,9 @@ test('a pattern reads the keys that Redis matches, with and without scripts', as
 test('audit --sample-time limits the lock sample', async () => {
   await fillCache(5000);
   const audit = ['audit', '--target', redis.lab.target, '--check', 'R01', '--sample-time'];
-  expect((await fencepost([...audit, '1ms'])).code).toBe(3);
+  const limited = await fencepost([...audit, '1ms', '-o', 'json']);
+  expect(limited.code).toBe(3);
+  expect(limited.stdout).not.toContain('sawNoLock');
+  await redis.raw.set('lock:order', '9f31c0aa55e2417d8b3c7e10d2f4a6b8', 'EX', 300);
   expect((await fencepost([...audit, '1m'])).code).toBe(0);
 });
