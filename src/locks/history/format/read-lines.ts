@@ -2,13 +2,20 @@
  * Reads the common lines of a history, which have exactly the fields of the schema. Other lines go to
  * parse-line.ts, which converts the fields of a logger and reports precise errors.
  */
+import type { z } from 'zod';
 import { parseJson } from '../../../base/domain/json.ts';
 import type { HistoryLine } from './history-line.ts';
 import { lineSchemas, type RawEvent } from './history-schema.ts';
 import { checkValueCount, scanFields } from './json-line.ts';
-import type { Fields } from './logger-fields.ts';
 
-const commonKinds = ['invoke', 'complete', 'observation'] as const;
+/** The schema of a whole line takes twice as long, because it also tries each absent field. */
+const commonKinds = new Map<unknown, { fields: Map<string, z.ZodType>; required: string[] }>(
+  (['invoke', 'complete', 'observation'] as const).map((kind) => {
+    const fields = new Map<string, z.ZodType>(Object.entries(lineSchemas[kind].shape));
+    const required = [...fields].filter(([, field]) => field.type !== 'optional');
+    return [kind, { fields, required: required.map(([key]) => key) }];
+  }),
+);
 
 /**
  * Returns undefined for any other line.
@@ -18,12 +25,17 @@ export function readPlainEvent(line: HistoryLine): RawEvent | undefined {
   // An exception for each line of plain text would be slow.
   if (!line.text.startsWith('{')) return undefined;
   checkValueCount(line);
-  const written = (parseJson(line.text) ?? {}) as Fields;
-  const kind = commonKinds.find((one) => one === written['kind']);
-  const event = kind && lineSchemas[kind].safeParse(written).data;
+  const event = (parseJson(line.text) ?? {}) as Record<string, unknown>;
+  const kind = commonKinds.get(event['kind']);
+  if (kind?.required.every((key) => key in event) !== true) return undefined;
+  const keys = Object.keys(event);
+  for (const key of keys) {
+    event[key] = kind.fields.get(key)?.safeParse(event[key]).data;
+    if (event[key] === undefined) return undefined;
+  }
   // JSON.parse hides a repeated key, but that takes an additional comma.
-  if (event && commasIn(line.text) >= Object.keys(written).length) scanFields(line, () => true);
-  return event;
+  if (commasIn(line.text) >= keys.length) scanFields(line, () => true);
+  return event as RawEvent;
 }
 
 function commasIn(text: string): number {
