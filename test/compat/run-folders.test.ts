@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { AppReport } from '../../src/chaos/model/app-report.ts';
+import type { RunReport } from '../../src/chaos/model/run-report.ts';
 import type { StoredTestReport } from '../../src/chaos/store/migrate-test-report.ts';
 import { Workspace } from './workspace.ts';
 
@@ -51,6 +52,21 @@ test('the sentences of a schedule of 0.1.0 become steps', async () => {
   expect(findings[0]?.steps).toHaveLength(13);
 });
 
+test('the twin fields of 0.10.0 leave one field each', async () => {
+  const shown = await workspace.json<AppReport>('report runs/replayed');
+  expect(shown).not.toHaveProperty('notCovered');
+  expect(shown.findings[0]).not.toHaveProperty('interleaving');
+  expect(shown.findings[0]?.steps).toContainEqual(
+    expect.objectContaining({ instance: 'B', text: 'acquired busy:42' }),
+  );
+});
+
+test('a core run of 0.10.0 shows that its servers have a leader', async () => {
+  const { cells } = await workspace.json<RunReport>('report runs/etcd');
+  expect(cells.map(({ hasLeader }) => hasLeader)).toEqual([true, true, true]);
+  expect((await workspace.run('report runs/etcd -o table')).stdout).toContain('leader loss');
+});
+
 test.each([
   ['runs/shards', 0, 'passed', 18],
   ['runs/tolerated', 1, 'violated', 4],
@@ -60,16 +76,18 @@ test.each([
   expect([merged.outcome, merged.trials.length]).toEqual([outcome, trialCount]);
 });
 
-test.each(['runs/built-in/plan.json', 'runs/core/plan.json', 'shard-plan.json'])(
-  '%s keeps its hash',
-  async (file) => {
-    const { hash, seed } = readJson(file) as { hash: string; seed: string };
-    expect(await workspace.json(`run --plan ${file} --lab --dry-run`)).toMatchObject({
-      hash,
-      seed,
-    });
-  },
-);
+test.each([
+  'runs/built-in/plan.json',
+  'runs/core/plan.json',
+  'runs/etcd/plan.json',
+  'shard-plan.json',
+])('%s keeps its hash', async (file) => {
+  const { hash, seed } = readJson(file) as { hash: string; seed: string };
+  expect(await workspace.json(`run --plan ${file} --lab --dry-run`)).toMatchObject({
+    hash,
+    seed,
+  });
+});
 
 test('a history of a core run is checked again', async () => {
   expect(
