@@ -10,7 +10,11 @@ import { Workspace } from './workspace.ts';
 const workspace = new Workspace(['generated', 'application', 'core', 'statements']);
 afterAll(() => workspace.close());
 
-const readJson = (file: string): unknown => JSON.parse(workspace.read(file));
+/** Leaves out `timeline`, which repeated `steps`. */
+const readJson = (file: string): unknown =>
+  JSON.parse(workspace.read(file), (key, value: unknown) =>
+    key === 'timeline' ? undefined : value,
+  );
 const reports = readdirSync(workspace.folder, { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('/run.json'))
   .map((file) => ({
@@ -50,6 +54,13 @@ test('the sentences of a schedule of 0.1.0 become steps', async () => {
     { instance: 'B', text: 'acquired busy:42' },
   ]);
   expect(findings[0]?.steps).toHaveLength(13);
+});
+
+test('the timeline of 0.1.0 becomes events', async () => {
+  const { cells } = await workspace.json<RunReport>('report runs/built-in');
+  const { steps = [], events = [] } = cells[0]?.main ?? {};
+  expect(events).not.toEqual([]);
+  expect(events.map(({ text }) => text)).toEqual(steps.map(({ text }) => text));
 });
 
 test('the twin fields of 0.10.0 leave one field each', async () => {

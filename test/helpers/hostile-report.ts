@@ -63,7 +63,7 @@ export const hostileReport: RunReport = {
             witnessLines: ['1.00 s  B writes', hostile],
           },
         ],
-        timeline: [{ atMs: 10, text: 'A acquires', result: hostile, tone: 'plain' }],
+        events: [{ kind: 'note', worker: '', text: 'A acquires', reply: hostile, position: 0 }],
         problems: [hostile],
         schedulerLagMs: 3,
       },

@@ -96,13 +96,6 @@ export interface InvariantReport {
   readonly rows?: readonly Readonly<Record<string, string | null>>[] | undefined;
 }
 
-export interface TimelineEntry {
-  readonly atMs: number;
-  readonly text: string;
-  readonly result: string;
-  readonly tone: 'plain' | 'fault' | 'refused' | 'bad';
-}
-
 /** One execution of the steps: the unmodified scenario, or one of its controls. */
 export interface ExecutionReport {
   /** `main`, or the control's mutation. */
@@ -113,8 +106,7 @@ export interface ExecutionReport {
   readonly steps: readonly StepReport[];
   readonly faults: readonly FaultReport[];
   readonly invariants: readonly InvariantReport[];
-  readonly timeline: readonly TimelineEntry[];
-  /** What reports show among the statements. Absent in older reports. */
+  /** What reports show among the statements. */
   readonly events?: readonly RunEvent[] | undefined;
   /** Problems that weaken the result; empty for a pass. */
   readonly problems: readonly string[];

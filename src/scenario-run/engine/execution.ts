@@ -17,7 +17,6 @@ import { coded, withProblems, type ExecutionProblem } from './problems.ts';
 import { runScenarioSteps, stepsNotRun, type PerformedSteps } from './step-runner.ts';
 import { prepareEnvironment, type ExecutionEnvironment } from './environment.ts';
 import { stepEvents } from './step-events.ts';
-import { timelineOf } from './timeline.ts';
 import { heartbeatEveryMs } from '../../chaos/protocol/timing.ts';
 import { Undoing } from '../../chaos/recovery/undoing.ts';
 import { invariantReports } from './verdicts.ts';
@@ -144,7 +143,6 @@ function report(
     tookMs: environment.recorder.reportMs(),
     steps: stepsResult.steps,
     faults,
-    timeline: timelineOf(stepsResult.steps, faults),
     events: stepEvents(stepsResult.finished, scenario, faults, new Set()),
     schedulerLagMs,
     clockStepMs,

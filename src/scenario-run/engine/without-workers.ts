@@ -19,7 +19,6 @@ export function emptyExecution({ folderName }: Cell): ExecutionReport {
     steps: [],
     faults: [],
     invariants: [],
-    timeline: [],
     problems: [],
     schedulerLagMs: 0,
     grants: [],

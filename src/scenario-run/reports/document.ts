@@ -79,7 +79,6 @@ export function runDocument(whole: RunReport, pictureOf: PictureOf): ReportDocum
     blocks: blocksOf([
       // The heading of a run without a finding does not say what the picture shows.
       paragraph(finding ? undefined : opening && `${cellName(opening, report)}: ${opening.title}`),
-      // A report of an earlier version has only the picture of its history.
       opening?.main && (cellPicture(opening) ?? timeline(opening.main, pictureOf)),
       ...resultBlocks(whole, opening),
       paragraph(finding && summarySpan(report).text),

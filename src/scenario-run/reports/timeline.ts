@@ -28,9 +28,7 @@ interface TimelineStep {
 }
 
 type TimelineSource = Pick<CellReport, 'situation'> & {
-  readonly main?:
-    | Pick<ExecutionReport, 'events' | 'statements' | 'timeline' | 'invariants'>
-    | undefined;
+  readonly main?: Pick<ExecutionReport, 'events' | 'statements' | 'invariants'> | undefined;
 };
 
 export function cellSchedule(cell: TimelineSource): Schedule {
@@ -38,10 +36,10 @@ export function cellSchedule(cell: TimelineSource): Schedule {
   return { noun: 'worker', actors: actorsOf(lines), lines };
 }
 
-/** Undefined if the report has neither events nor statements, as those of earlier versions. */
+/** Undefined if nothing names a worker, so that there would be no lane. */
 export function cellPicture(cell: CellReport): Picture | undefined {
   const { events = [], statements = [] } = cell.main ?? {};
-  if (events.length + statements.length === 0) return undefined;
+  if (statements.length === 0 && events.every(({ worker }) => worker === '')) return undefined;
   return timelinePicture(`timeline of ${cell.scenario}`, () => {
     return { actors: cellSchedule(cell).actors, events: pictureEvents(cell) };
   });
@@ -83,13 +81,7 @@ function actorsOf(lines: readonly ScheduleLine[]): readonly string[] {
 }
 
 function stepsOf(cell: TimelineSource): readonly TimelineStep[] {
-  const { events = [], statements = [], timeline = [] } = cell.main ?? {};
-  // The steps of an earlier version do not name their workers.
-  if (events.length + statements.length === 0)
-    return timeline.map(({ text, result }) => ({
-      line: { actor: '', text: withReply(text, result) },
-      drawn: { kind: 'note', label: text, tone: 'ok' },
-    }));
+  const { events = [] } = cell.main ?? {};
   const placed = [
     ...events.map((event) => ({ at: event.position, step: eventStep(event, cell) })),
     ...statementSteps(cell),

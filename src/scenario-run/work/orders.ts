@@ -99,8 +99,8 @@ export function crashTurns([first, second]: Holders, steps: number): string {
   return first.worker.repeat(steps) + second.worker.repeat(second.operation.stops.length);
 }
 
-export function inTurnOrder(holders: Holders, elapsedMs = 0): StatementOrder {
-  return { holders, turns: interruptedTurns(holders, stepCounts(holders)[0]), elapsedMs };
+export function inTurnOrder(holders: Holders): StatementOrder {
+  return { holders, turns: interruptedTurns(holders, stepCounts(holders)[0]), elapsedMs: 0 };
 }
 
 /** The orders of two holders, without a pause and with each. */

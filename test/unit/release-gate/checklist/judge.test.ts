@@ -57,7 +57,6 @@ const main = (faults: readonly string[], proven = true): NonNullable<CellReport[
   steps: [],
   faults: faults.map((name) => fault(name, proven)),
   invariants: ['takeover', 'no-foreign-release', 'no-stale-write-accepted'].map(invariant),
-  timeline: [],
   problems: [],
   schedulerLagMs: 0,
 });

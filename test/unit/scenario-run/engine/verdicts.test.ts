@@ -35,7 +35,6 @@ function execution(...invariants: readonly InvariantReport[]): ExecutionReport {
     steps: [],
     faults: [],
     invariants,
-    timeline: [],
     problems: [],
     schedulerLagMs: 0,
   };

@@ -52,7 +52,7 @@ function cell(
     round: 1,
     outcome,
     problems,
-    main: { ...main, steps: [], faults: [], timeline: [] },
+    main: { ...main, steps: [], faults: [] },
     controls: [{ mutate: 'm', result: 'went-red', note: '' }],
   };
 }

@@ -18,7 +18,6 @@ const execution = (shortfalls: number | undefined): ExecutionReport => ({
   steps: [],
   faults: [],
   invariants: [],
-  timeline: [],
   problems: [],
   schedulerLagMs: 0,
   shortfalls,
