@@ -6,6 +6,7 @@ import type { Testbed } from '../../../src/app-test/testbed/testbed.ts';
 import { openWorkspace } from '../../../src/app-test/instance/workspace.ts';
 import { portsFolder } from '../../../src/chaos/lab/folders.ts';
 import { listenOnLoopback } from '../../../src/chaos/proxy/listen.ts';
+import { partial } from '../../helpers/partial.ts';
 
 /** Linux offers a listener one of 7,000 ports, so unprotected ports would be taken about 20 times. */
 const promised = 200;
@@ -13,7 +14,7 @@ const proxies = 700;
 
 it('gives a program ports that no proxy and no lab can take before it listens', async () => {
   const command = Array.from({ length: promised - 1 }, (_, index) => `\${port.p${index}}`);
-  const workspace = await openWorkspace({ file: { app: { command } } } as unknown as Testbed, {});
+  const workspace = await openWorkspace(partial<Testbed>({ file: { app: { command } } }), {});
   onTestFinished(() => workspace.remove());
   const ports = Object.values(workspace.variables).map(Number);
   expect(new Set(ports).size).toBe(promised);

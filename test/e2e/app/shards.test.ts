@@ -13,6 +13,7 @@ import { mailer } from '../../helpers/app-harness.ts';
 import { codeSources } from '../../helpers/checklist.ts';
 import { resultOfTest } from '../../../src/chaos/result/of-test.ts';
 import type { PointId } from '../../../src/locks/model/audit/point-ids.ts';
+import { partial } from '../../helpers/partial.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'fencepost-shards-'));
 const mergeTrialShards = (all: readonly TrialShard[]): AppReport => mergeShards(all) as AppReport;
@@ -88,7 +89,7 @@ test('a duplicate, other inputs, or a trial that no shard ran is inconclusive', 
 
 test('shards that are all empty do not pass', () => {
   const empty = shards.map((one) => ({ ...one, trials: [], shard: { ...one.shard, planned: [] } }));
-  expect(mergeTrialShards(empty as unknown as typeof shards)).toMatchObject({
+  expect(mergeTrialShards(partial<typeof shards>(empty))).toMatchObject({
     exitCode: 3,
     problems: [{ code: 'no-work' }],
   });

@@ -8,6 +8,7 @@ import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
 import { Reference } from '../../../src/app-test/verdict/reference.ts';
 import { request, trialFacts } from './fake-executor.ts';
 import { tester, trialMs, type Program } from './serial-tester.ts';
+import { partial } from '../../helpers/partial.ts';
 
 const deposit: Program = (count) => ({ tables: { account: [{ id: 1, balance: 10 * count }] } });
 const usual = { exit: 0, writes: ['account.balance'] };
@@ -80,7 +81,7 @@ describe('a delay that has become a timeout', () => {
   it('is not repeated once it has shown damage that is undecided', () => {
     const repeats = (tables: typeof intact) => {
       const report = { ...judged(tables, timeout(false)), fault: 'overlap' };
-      return needsRepeat({ report, outcome: ending } as unknown as FinishedTrial, []);
+      return needsRepeat(partial<FinishedTrial>({ report, outcome: ending }), []);
     };
     expect([repeats(lostUpdate), repeats(intact)]).toEqual([false, true]);
   });

@@ -4,15 +4,16 @@ import { LockDiscovery } from '../../../src/app-test/lock/discovery.ts';
 import { emptyStore } from '../../../src/app-test/testbed/servers.ts';
 import type { InstanceGrant } from '../../../src/app-test/lock/grant.ts';
 import type { RecordKind } from '../../../src/chaos/services/services.ts';
+import { partial } from '../../helpers/partial.ts';
 
 /** @param use words: nx, script, plain; expires; released; work; undeclared */
 function grant(record: string, use: string): InstanceGrant {
   const has = (word: string) => use.split(' ').includes(word);
   const condition = has('nx') ? undefined : has('script') ? 'hidden' : 'none';
   const records = has('undeclared') ? [] : [record];
-  const exchange = {
+  const exchange = partial<Exchange>({
     request: { text: '', effect: 'write', condition, records },
-  } as unknown as Exchange;
+  });
   return {
     ...{ record, owner: 'A', fromMs: 0, acquiredBy: exchange, guardsWork: has('work') },
     entry: { id: '1', waiting: false, expiry: has('expires') ? 'server' : 'never' },

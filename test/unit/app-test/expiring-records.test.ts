@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { hasExpiringRecord } from '../../../src/app-test/engine/expiring-records.ts';
 import type { TrialExecutor } from '../../../src/app-test/engine/trial-executor.ts';
 import type { LockEntry } from '../../../src/chaos/services/services.ts';
+import { partial } from '../../helpers/partial.ts';
 
 const leaseMs = 10_000;
 
@@ -16,11 +17,11 @@ function trialWith(brief: string): TrialExecutor {
     const ttlMs = record === brief ? leaseMs : 100 * leaseMs;
     return Promise.resolve([{ id: 'value', waiting: false, expiry: 'server', ttlMs }]);
   };
-  return {
+  return partial<TrialExecutor>({
     exchangesOf: () => [{ ...write('mutex'), lockEffect: 'acquire' }, ...orders],
     tracker: { recordsOf: () => ['mutex'] },
     testbed: { services: new Map([['lock', { store: { read } }]]) },
-  } as unknown as TrialExecutor;
+  });
 }
 
 it.each(['order:0', 'order:100', 'order:249'])(

@@ -5,6 +5,7 @@ import {
   type StoredTestReport,
 } from '../../../src/chaos/store/migrate-test-report.ts';
 import { countedTest, invariantResults } from '../../../src/chaos/result/invariant-results.ts';
+import { partial } from '../../helpers/partial.ts';
 
 const damage = { invariant: 'paid-once', kind: 'sql', tolerated: 'It has no fence.' };
 const trial = (fault: string, more: object = {}) => ({
@@ -16,14 +17,14 @@ const damaged = (fault: string, actualFault?: string) =>
   trial(fault, { outcome: 'violated', violations: [damage], actualFault });
 
 function table(...trials: readonly ReturnType<typeof trial>[]) {
-  const report = {
+  const report = partial<StoredTestReport>({
     ...{ name: 'job', outcome: 'passed', lock: { system: 'redis', names: [] }, trials },
     ...{ faults: [...new Set(trials.map(({ fault }) => fault))], invariants: ['paid-once'] },
     ...{ skippedFaults: [], points: [], planned: [], confirmations: [], problems: [] },
     findings: trials.flatMap(({ fault, violations }) =>
       violations.map(() => ({ ...damage, fault })),
     ),
-  } as unknown as StoredTestReport;
+  });
   return invariantResults([countedTest(migrateTestReport(report))]).map(
     ({ fault, result, count }) => `${fault} ${result} ${count}`,
   );

@@ -12,6 +12,7 @@ import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
 import { Reference } from '../../../src/app-test/verdict/reference.ts';
 import type { TrialReport } from '../../../src/chaos/model/app-report.ts';
 import type { SavedTest } from '../../helpers/known-verdicts.ts';
+import { partial } from '../../helpers/partial.ts';
 
 /** A reference takes long to build. */
 const references = new WeakMap<BaselineRecord, Reference>();
@@ -38,11 +39,11 @@ export function judgeSaved({ trials, baselines }: SavedTest, change: object = {}
       tolerated: verdict.accepted.some((risk) => risk.invariant === one.invariant) ? '' : undefined,
     }));
     const { id, fault, evidence } = trial;
-    return {
+    return partial<TrialReport>({
       ...{ ...verdict, ...explanation, violations },
       ...{ id, fault, evidence, point: {} },
       actualFault: verdict.fault === fault ? undefined : verdict.fault,
-    } as unknown as TrialReport;
+    });
   });
 }
 
@@ -53,10 +54,10 @@ export function reportOfSaved(saved: SavedTest, change: object = {}) {
   const problems = Object.values(baselines).flatMap(
     (one) => maskedWorkProblem(referenceOf(one, {}), faults) ?? [],
   );
-  const facts = {
+  const facts = partial<StoredTestReport>({
     ...{ name: 'saved', runId: 'saved', tool: 'saved', lock: { system: 'none', names: [] } },
     ...{ faults, skippedFaults: [], invariants: [], points: [], planned: [], confirmations: [] },
     ...{ trials, findings: findingsOf(trials, ''), problems },
-  } as unknown as StoredTestReport;
+  });
   return withTestOutcome(migrateTestReport(facts), { isInterrupted: false, undoFailed: false });
 }

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { KnownCauses } from '../../../src/app-test/sweep/known-causes.ts';
 import type { TrialReport } from '../../../src/chaos/model/app-report.ts';
+import { partial } from '../../helpers/partial.ts';
 
 /** Each letter is a pair with that cause. `.` passes, and `?` has a tolerated violation. */
 function stopsAfter(results: string) {
@@ -12,7 +13,7 @@ function stopsAfter(results: string) {
       tolerated: id === '?' ? 'why' : undefined,
     };
     const violations = id === '.' ? [] : [violation];
-    causes.note({ fault: 'overlap', pair: {}, violations } as unknown as TrialReport);
+    causes.note(partial<TrialReport>({ fault: 'overlap', pair: {}, violations }));
   }
   return causes.reasonToStop !== undefined;
 }

@@ -8,6 +8,7 @@ import { afterMoreVariation, afterRepeat } from '../../../src/app-test/sweep/rep
 import { maskedWorkProblem } from '../../../src/app-test/verdict/masked-work.ts';
 import { Reference } from '../../../src/app-test/verdict/reference.ts';
 import { tester, type Program } from './serial-tester.ts';
+import { partial } from '../../helpers/partial.ts';
 
 const hintOf = (reference: Reference) => maskedWorkProblem(reference, ['overlap'])?.hint;
 
@@ -63,7 +64,7 @@ it.each([
   [{ keptState: true }, {}, undefined],
 ])('after a violation with %j and a pass with %j, the problem is %s', (first, second, code) => {
   const trial = (facts: object, violations: object[]) =>
-    ({ ...facts, report: { violations } }) as unknown as FinishedTrial;
+    partial<FinishedTrial>({ ...facts, report: { violations } });
   const { report } = afterRepeat(trial(first, [{ invariant: 'serial' }]), trial(second, []));
   expect(report.problem?.code).toBe(code);
 });
@@ -72,7 +73,7 @@ it.each([
   [['serial'], undefined],
   [['serial', 'sql'], 'not-repeated'],
 ])('after violations of %j, newly found variation and a pass, the problem is %s', (kinds, code) => {
-  const trial = (violations: object[]) => ({ report: { violations } }) as unknown as FinishedTrial;
+  const trial = (violations: object[]) => partial<FinishedTrial>({ report: { violations } });
   const first = trial(kinds.map((kind) => ({ kind, invariant: `rule-${kind}` })));
   const { report } = afterMoreVariation(first, trial([]));
   expect(report.problem?.code).toBe(code);

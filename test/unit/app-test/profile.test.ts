@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import type { Instance } from '../../../src/app-test/instance/instance.ts';
 import { profileOf } from '../../../src/app-test/instance/profile.ts';
 import { Trace } from '../../../src/app-test/traffic/trace.ts';
+import { partial } from '../../helpers/partial.ts';
 
 it('does not take a script that the server had not cached for a write at start-up', () => {
   const trace = new Trace();
@@ -13,5 +14,5 @@ it('does not take a script that the server had not cached for a write at start-u
   send('resend');
   send('accepted');
   const instance = { valve: { trace }, program: { ended: 'exit 0' }, startedMs: 0 };
-  expect(profileOf(instance as unknown as Instance, []).writesAtStartup).toBe(false);
+  expect(profileOf(partial<Instance>(instance), []).writesAtStartup).toBe(false);
 });

@@ -8,6 +8,7 @@ import { Secrets } from '../../../src/app-test/testbed/secrets.ts';
 import { readTrialLog, startTrialLog } from '../../../src/chaos/store/trial-log.ts';
 import { scratchFolder } from '../../helpers/app-harness.ts';
 import { point } from './fake-executor.ts';
+import { partial } from '../../helpers/partial.ts';
 
 const header = {
   runId: 'first',
@@ -28,7 +29,7 @@ function savedRun(report: object = {}, isSound = true, secrets = new Secrets()) 
   startTrialLog(folder, header);
   const usual = { outcome: 'passed', violations: [], record: 'a.json', instances: [] };
   const trial = { report: { ...key.plan, ...usual, ...report }, outcome: {} };
-  new SavedTrials(folder, []).add(key, trial as unknown as FinishedTrial, isSound, secrets);
+  new SavedTrials(folder, []).add(key, partial<FinishedTrial>(trial), isSound, secrets);
   const nextRun = () =>
     new SavedTrials(join(runs, 'second'), [readTrialLog(folder, () => true) ?? []].flat());
   return { nextRun, file: join(folder, 'finished-trials.jsonl') };

@@ -9,6 +9,7 @@ import { deferred } from '../../../src/base/domain/deferred.ts';
 import { TrialOrder } from '../../../src/app-test/sweep/trial-order.ts';
 import { point, program } from './fake-executor.ts';
 import { TrialQueue, type Ticket } from '../../../src/app-test/sweep/trial-queue.ts';
+import { partial } from '../../helpers/partial.ts';
 
 function queueOf(sandboxes: number) {
   const queue = new TrialQueue<number>(['overlap', 'pause']);
@@ -121,10 +122,10 @@ it('starts nothing after a failure', async () => {
 it('counts the trials of all faults, with the pairs that are likely to follow', () => {
   const progress = new TrialProgress(() => 100, 0);
   const trial = (violations: object[]) =>
-    ({
+    partial<FinishedTrial>({
       report: { fault: 'overlap', violations },
       outcome: { pairs: [{}, {}] },
-    }) as unknown as FinishedTrial;
+    });
   progress.plan('overlap', 6, true);
   progress.plan('crash', 3, false);
   expect(progress.text()).toBe('0 trials, 0 violations');
@@ -140,7 +141,7 @@ it('counts the trials of all faults, with the pairs that are likely to follow', 
 it('estimates the time left from the trials of each fault, however slow they are', () => {
   const progress = new TrialProgress(() => 0, 0);
   const trial = (fault: string) =>
-    ({ report: { fault, violations: [] }, outcome: {} }) as unknown as FinishedTrial;
+    partial<FinishedTrial>({ report: { fault, violations: [] }, outcome: {} });
   progress.plan('overlap', 5, false);
   progress.plan('slow-holder', 10, false);
   for (const done of [1, 2, 3, 4, 5]) progress.finish(trial('overlap'), 1000 * done, 5 - done);
@@ -149,13 +150,13 @@ it('estimates the time left from the trials of each fault, however slow they are
 });
 
 const file = (parts: object) =>
-  ({
+  partial<AppFile>({
     app: { env: { PORT: '${port}' } },
     dependencies: {},
     setup: [],
     invariants: [],
     ...parts,
-  }) as unknown as AppFile;
+  });
 const lab = { live: false, hasDirectConnections: false };
 const resetsFile = { setup: [{ command: 'rm -f ledger.txt' }] };
 const readsFile = { invariants: [{ command: { run: ['./count.sh'] } }] };

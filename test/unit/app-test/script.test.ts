@@ -5,6 +5,7 @@ import { isScriptedPair, scriptedTrials } from '../../../src/app-test/strategies
 import type { FinishedTrial } from '../../../src/app-test/strategies/strategy.ts';
 import type { PausePoint } from '../../../src/chaos/model/app-report.ts';
 import { point, program } from './fake-executor.ts';
+import { partial } from '../../helpers/partial.ts';
 
 /** `r1` reads, `w1` writes, and `w1.2` repeats that write. */
 function pointsOf(steps: string): PausePoint[] {
@@ -49,7 +50,7 @@ test.each([
 ])('if A is before %s, B of "%s" stops before %j', (stop, steps, expected) => {
   const [held = point('')] = pointsOf(stop);
   const pairs = pointsOf(steps);
-  const singles = [{ report: { point: held }, outcome: { pairs } }] as unknown as FinishedTrial[];
+  const singles = partial<FinishedTrial[]>([{ report: { point: held }, outcome: { pairs } }]);
   const kept = pairs.filter((pair) =>
     isScriptedPair({ fault: 'pause', point: held, pair }, singles, program()),
   );

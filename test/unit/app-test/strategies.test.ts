@@ -10,6 +10,7 @@ import { trialId } from '../../../src/chaos/model/trial-names.ts';
 import { anywhere, lock, play, point, program, request } from './fake-executor.ts';
 import { playAndJudge } from './play-and-judge.ts';
 import { appFaultNames, testTraitsOf } from '../../../src/chaos/fault-table/table.ts';
+import { partial } from '../../helpers/partial.ts';
 
 const update = point('UPDATE');
 const at = (fault: AppFaultName, more: Partial<TrialSpec> = {}) => ({
@@ -144,7 +145,7 @@ describe('overlap', () => {
 
   test('lets B give up once, and at every point only if it then uses the data', () => {
     const done = (plan: TrialSpec, outcome: Partial<StrategyResult>) => ({
-      report: { ...plan, events: [] } as unknown as TrialReport,
+      report: partial<TrialReport>({ ...plan, events: [] }),
       outcome: { outcome: 'passed', ...outcome } as const,
     });
     const singles = [point('SELECT'), update].map((one) =>

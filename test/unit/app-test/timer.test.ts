@@ -5,6 +5,7 @@ import { notePrinter } from '../../../src/cli/runs/progress.ts';
 import type { Io } from '../../../src/cli/io.ts';
 import { noteSchedule } from '../../../src/app-test/baseline/schedule-advice.ts';
 import { periodOf, scheduleHints, timerText } from '../../../src/app-test/detect/timer.ts';
+import { partial } from '../../helpers/partial.ts';
 
 it.each([
   ['even ticks', [0, 1010, 1990, 3005], 2, 1000],
@@ -18,10 +19,12 @@ it.each([
 });
 
 it('names the period, its cost, and the variable that may shorten it', () => {
-  const hints = scheduleHints({
-    texts: new Map([['job.ts', '@Cron(process.env.INVOICE_CRON)']]),
-    settings: ['DB_HOST', 'RETRY_INTERVAL', 'INVOICE_CRON'].map((name) => ({ name })),
-  } as unknown as Project);
+  const hints = scheduleHints(
+    partial<Project>({
+      texts: new Map([['job.ts', '@Cron(process.env.INVOICE_CRON)']]),
+      settings: ['DB_HOST', 'RETRY_INTERVAL', 'INVOICE_CRON'].map((name) => ({ name })),
+    }),
+  );
   expect(hints).toEqual({ usesScheduler: true, variables: ['INVOICE_CRON'] });
   expect(timerText(60_000, hints)).toMatch(
     /every 1m.*INVOICE_CRON.*20m.*1h40m.*background-work\.md/,
@@ -42,5 +45,5 @@ it.each([
   ['\tgithub.com/robfig/cron/v3 v3.0.1 // indirect', false],
 ])('expects a schedule for the module "%s": %s', (line, usesScheduler) => {
   const project = { texts: new Map([['go.mod', `require (\n${line}\n)`]]), settings: [] };
-  expect(scheduleHints(project as unknown as Project)).toMatchObject({ usesScheduler });
+  expect(scheduleHints(partial<Project>(project))).toMatchObject({ usesScheduler });
 });

@@ -6,6 +6,7 @@ import { tableLinksOf } from '../../../src/systems/sql/app/table-links.ts';
 import { Trace } from '../../../src/app-test/traffic/trace.ts';
 import { parseStatements } from '../../../src/systems/sql/postgres/app/parse.ts';
 import { describeStatements } from '../../../src/systems/sql/statements/request.ts';
+import { partial } from '../../helpers/partial.ts';
 
 const tables = tableLinksOf([
   ...['payments', 'refunds', 'orders', 'lines'].map((name) => ({ name, fact: 'plain' })),
@@ -24,11 +25,13 @@ function unwritten(query: string, statements: readonly string[]) {
   const file = { invariants: [{ sql: { name: 'paid-once', on: 'db', query } }] };
   const testbed = { file, services: new Map([['db', { sql }]]) };
   const completion = { traits: { isQueued: false } };
-  return unwrittenInvariants({
-    testbed,
-    exchanges: trace.exchanges,
-    completion,
-  } as unknown as Executor);
+  return unwrittenInvariants(
+    partial<Executor>({
+      testbed,
+      exchanges: trace.exchanges,
+      completion,
+    }),
+  );
 }
 
 const pay = [

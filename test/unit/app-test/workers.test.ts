@@ -9,6 +9,7 @@ import { Trace } from '../../../src/app-test/traffic/trace.ts';
 import { limitByRank, priority } from '../../../src/app-test/strategies/points.ts';
 import { suggestConvention } from '../../../src/systems/sql/app/suggest-convention.ts';
 import { play, point, request, underLock } from './fake-executor.ts';
+import { partial } from '../../helpers/partial.ts';
 
 /** One request every 100 ms. GET is a read, and RENEW a renewal. */
 function run(texts: string) {
@@ -110,7 +111,7 @@ describe('a shortened lease', () => {
     ],
   ])('%s', (_, requests, violation, expected) => {
     const events = [{ atMs: 10, instance: 'A', kind: 'expire', text: 'shortened' }];
-    const record = { requests, events } as unknown as TrialRecord;
+    const record = partial<TrialRecord>({ requests, events });
     expect(wasAlreadySent(record, violation as RecordedViolation)).toBe(expected);
   });
 });

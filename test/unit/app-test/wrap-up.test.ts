@@ -5,6 +5,7 @@ import { neverExpires, notReached } from '../../../src/app-test/strategies/outco
 import type { TrialState } from '../../../src/app-test/strategies/state.ts';
 import { wrapUp } from '../../../src/app-test/strategies/wrap-up.ts';
 import { lock, program, request } from './fake-executor.ts';
+import { partial } from '../../helpers/partial.ts';
 
 const early = notReached('it ended early');
 const idle = { started: false, finished: false, locks: [], requests: [] };
@@ -12,7 +13,7 @@ const acquired = [request('SET', { lockEffect: 'acquire' })];
 const done = { started: true, finished: true, exited: true, lastHeld: {} };
 
 function wrapped(A: object, result = early, schedule: Action[] = []) {
-  const state = { A: { ...idle, ...A }, B: idle, violated: [] } as unknown as TrialState;
+  const state = partial<TrialState>({ A: { ...idle, ...A }, B: idle, violated: [] });
   const script = wrapUp(result, state, schedule, program());
   const actions: string[] = [];
   for (let step = script.next(); ; step = script.next(state)) {

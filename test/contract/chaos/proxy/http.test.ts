@@ -12,6 +12,7 @@ import { startHttpProxy } from '../../../../src/chaos/proxy/http-proxy.ts';
 import { listenOnLoopback } from '../../../../src/chaos/proxy/listen.ts';
 import { makeAuthority, makeCertificate } from '../../../helpers/certificates.ts';
 import { gated, injectedError } from './fake-valve.ts';
+import { partial } from '../../../helpers/partial.ts';
 
 /** `?to=` redirects. Any other request is recorded. A WebSocket at /ws greets, and records its bytes. */
 async function start(secure = false) {
@@ -95,9 +96,9 @@ it.each([
   [{ authorization: 'AWS4-HMAC-SHA256 Credential=a' }, '127.0.0.1:1'],
   [{ 'signature-input': 'a=("@authority")' }, '127.0.0.1:1'],
 ])('gives a virtual host its name unless the request is signed: %j', (headers, host) => {
-  const request = {
+  const request = partial<http.IncomingMessage>({
     headers: { host: '127.0.0.1:1', ...headers },
-  } as unknown as http.IncomingMessage;
+  });
   expect(hostFor(request, new URL('https://api.test'))).toBe(host);
 });
 

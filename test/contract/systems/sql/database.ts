@@ -9,6 +9,7 @@ import { conventionCatalogs, openBackend, parseTarget } from '../../../../src/sy
 import { useLab } from '../../../helpers/servers.ts';
 import { until } from '../../../helpers/until.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
+import { partial } from '../../../helpers/partial.ts';
 
 export const sqlSystems = ['postgres', 'mysql'] as const;
 export type SqlSystem = (typeof sqlSystems)[number];
@@ -71,7 +72,7 @@ export async function connect(url: string, application = 'app'): Promise<Session
     id: String((await query('SELECT pg_backend_pid()')).rows[0]?.[0]),
     query,
     async close() {
-      for (const socket of sockets) await (socket as unknown as pg.Client).end();
+      for (const socket of sockets) await partial<pg.Client>(socket).end();
     },
   };
 }

@@ -39,6 +39,7 @@ import {
 import { addressPort, found, sentinelPorts, SimulatedCluster, type Topology } from './cluster.ts';
 import type { Machine } from './machine.ts';
 import { host } from './redis-commands.ts';
+import { partial } from '../../../helpers/partial.ts';
 
 const recoveryMs = 6000;
 const lock = 'fencepost-run-lock';
@@ -169,8 +170,8 @@ export async function healByContext(
   const { target, permissions } = contextOf(topology);
   const servers = permissions.servers.filter(({ name }) => listed?.includes(name) ?? true);
   const context = { ...permissions, servers, name: 'staging', target, chaosAllowed: true };
-  const file = { byName: new Map([['staging', context]]) } as unknown as ContextsFile;
-  const io = { env: {}, signal: neverAborted(), err: () => undefined } as unknown as Io;
+  const file = partial<ContextsFile>({ byName: new Map([['staging', context]]) });
+  const io = partial<Io>({ env: {}, signal: neverAborted(), err: () => undefined });
   const state = await repairCluster('staging', { systems, file, io });
   return { exitCode: needsRepair(state) ? 7 : 0, lastLine: clusterLine(state, true) };
 }
@@ -272,13 +273,15 @@ class Run {
     await marker.release();
     await machine.whileAlive();
     const cluster = servers.report();
-    const report = withRunOutcome({
-      tookMs: 0,
-      undoFailed: !this.#journal.close() || !isUndone || isLeftBroken(cluster),
-      cluster,
-      cells: [{ outcome: end.result?.outcome ?? 'inconclusive', problems: [], controls: [] }],
-      notApplicable: [],
-    } as unknown as RunReport);
+    const report = withRunOutcome(
+      partial<RunReport>({
+        tookMs: 0,
+        undoFailed: !this.#journal.close() || !isUndone || isLeftBroken(cluster),
+        cluster,
+        cells: [{ outcome: end.result?.outcome ?? 'inconclusive', problems: [], controls: [] }],
+        notApplicable: [],
+      }),
+    );
     return { exitCode: report.exitCode, lastLine: summarySpan(report).text, report };
   }
 

@@ -8,6 +8,7 @@ import {
   counterSentence,
   joinedGrants,
 } from '../../../../src/on-call/lock-history/joined-grants.ts';
+import { partial } from '../../../helpers/partial.ts';
 
 const at = (seconds: number): string => new Date(seconds * 1000).toISOString();
 
@@ -30,7 +31,7 @@ function hold(token: bigint, fromS: number, toS: number, seen = {}): FenceRecord
 }
 
 function endsWith(records: readonly FenceRecord[], atS: number, outcome = 'released') {
-  const release = { at: at(atS), outcome, owners: ['A'] } as unknown as AuditRecord;
+  const release = partial<AuditRecord>({ at: at(atS), outcome, owners: ['A'] });
   return withReleases(records, [release]).map(({ ended }) => ended.how === 'force-released');
 }
 
@@ -84,11 +85,11 @@ test('a release that etcd has compacted away comes before the grants that it sti
     ended: { how: 'deleted' },
     source: 'etcd revisions',
   };
-  const release = {
+  const release = partial<AuditRecord>({
     at: at(1),
     outcome: 'released',
     owners: ['A'],
     fence: fence(4n),
-  } as unknown as AuditRecord;
+  });
   expect(withReleases([kept], [release])).toMatchObject([{ fence: fence(4n) }, kept]);
 });

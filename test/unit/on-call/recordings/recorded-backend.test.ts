@@ -9,6 +9,7 @@ import { firstChars } from '../../../../src/on-call/recordings/recording-file.ts
 import { openSummaryWriter } from '../../../../src/on-call/recordings/summary/summary-writer.ts';
 import { everyLock, type Backend } from '../../../../src/locks/backend.ts';
 import { inspect, lockOf } from '../../../helpers/looks.ts';
+import { partial } from '../../../helpers/partial.ts';
 
 const lock = lockOf({ fence: 7n });
 const timeout = new TargetError('no reply', { code: 'timeout' });
@@ -33,7 +34,7 @@ async function slowServer(failures: number, read = () => Promise.resolve({ ...lo
   };
   const server = { display: target, lineage, inspect: read, list: () => ({ locks: locks() }) };
   const warn = vi.fn();
-  const backend = withRecording(server as unknown as Backend, { file, warn }, join(folder, 'log'));
+  const backend = withRecording(partial<Backend>(server), { file, warn }, join(folder, 'log'));
   return { backend, lineage, warn };
 }
 

@@ -8,6 +8,7 @@ import { noSample } from '../../../../src/locks/model/liveness.ts';
 import type { LockDetail } from '../../../../src/locks/model/lock.ts';
 import { withLatestLease } from '../../../../src/on-call/release/latest-lease.ts';
 import { guardInput } from './guard-input.ts';
+import { partial } from '../../../helpers/partial.ts';
 
 const { detail } = guardInput({});
 const atMs = performance.now() - 60_000;
@@ -20,7 +21,7 @@ const renewed: RenewalSample = {
 };
 
 function afterReading(now: LockDetail | undefined): Promise<RenewalSample | undefined> {
-  const backend = { inspect: () => Promise.resolve(now) } as unknown as Backend;
+  const backend = partial<Backend>({ inspect: () => Promise.resolve(now) });
   return withLatestLease(backend, detail, renewed, neverAborted());
 }
 

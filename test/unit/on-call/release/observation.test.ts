@@ -9,10 +9,11 @@ import {
   windowOf,
 } from '../../../../src/on-call/release/observation.ts';
 import { sample } from './guard-input.ts';
+import { partial } from '../../../helpers/partial.ts';
 
 const ref = { name: parseText('lock:job') };
 const lockWith = (lease: Lease) =>
-  ({ ref, holders: known([]), lease, renewalFractions: [1 / 3] }) as unknown as LockDetail;
+  partial<LockDetail>({ ref, holders: known([]), lease, renewalFractions: [1 / 3] });
 const ttl = (leftS: number, grantedS?: number): Lease => ({
   kind: 'ttl',
   ttlMs: leftS * 1000,

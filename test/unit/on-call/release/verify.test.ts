@@ -6,6 +6,7 @@ import { neverAborted } from '../../../../src/base/domain/waiting.ts';
 import { verifyRelease, withRemainingBlocker } from '../../../../src/on-call/release/verify.ts';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import { guardInput } from './guard-input.ts';
+import { partial } from '../../../helpers/partial.ts';
 
 const { detail } = guardInput({});
 
@@ -13,10 +14,10 @@ const { detail } = guardInput({});
 function backendWithTakeover(): Backend {
   const holders = known([{ owner: stringToText('next'), holds: 1 }]);
   const reads = [{ ...detail, holders, evidence: [] }];
-  return {
+  return partial<Backend>({
     inspect: () => Promise.resolve(reads.shift()),
     remainingBlocker: () => Promise.resolve(known('a subscriber')),
-  } as unknown as Backend;
+  });
 }
 
 test('a waiter that still sleeps is reported, although another has come and gone', async () => {
@@ -49,7 +50,7 @@ test.each([
     evidence: [{ name: 'lease', source: 'server', points: 'likely-dead', finding: known('ended') }],
   });
   const reads = [heldBy('first'), heldBy(later)];
-  const backend = { inspect: () => Promise.resolve(reads.shift()) } as unknown as Backend;
+  const backend = partial<Backend>({ inspect: () => Promise.resolve(reads.shift()) });
   const seen = await verifyRelease(backend, detail, undefined, 0, neverAborted());
   expect([seen.outcome, seen.stillBlocked]).toEqual(['taken-over', stillBlocked]);
 });
@@ -60,7 +61,7 @@ test.each([
   ['1', 'taken-over'],
 ])('a released counter that returns with the value %s is %s', async (value, outcome) => {
   const now = { ...detail, holders: known([{ owner: stringToText(value), holds: 1 }]) };
-  const backend = { inspect: () => Promise.resolve(now) } as unknown as Backend;
+  const backend = partial<Backend>({ inspect: () => Promise.resolve(now) });
   const seen = await verifyRelease(backend, detail, undefined, 0, neverAborted());
   expect(seen.outcome).toBe(outcome);
 });

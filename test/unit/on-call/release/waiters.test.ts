@@ -6,6 +6,7 @@ import { neverAborted } from '../../../../src/base/domain/waiting.ts';
 import { withCurrentQueue } from '../../../../src/on-call/release/waiters.ts';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import { guardInput } from './guard-input.ts';
+import { partial } from '../../../helpers/partial.ts';
 
 function withWaiter(ttlMs: number): LockDetail {
   const lease = { kind: 'ttl', ttlMs, grantedMs: unknown('not read') } as const;
@@ -17,7 +18,7 @@ test.each([
   ['is read again', withWaiter(26_000), { kind: 'ttl', ttlMs: 26_000 }],
   ['is unknown if the grant has ended', undefined, { kind: 'unknown' }],
 ])('after an observation, the lease of a waiter %s', async (_, now, lease) => {
-  const backend = { inspect: () => Promise.resolve(now) } as unknown as Backend;
+  const backend = partial<Backend>({ inspect: () => Promise.resolve(now) });
   const sample = noSample('not-renewed', 'no renewal in 20s');
   const { waiters } = await withCurrentQueue(backend, withWaiter(5000), sample, neverAborted());
   expect(waiters).toMatchObject({ list: [{ lease }] });

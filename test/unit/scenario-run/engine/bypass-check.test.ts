@@ -6,15 +6,16 @@ import { LockWatch } from '../../../../src/scenario-run/engine/lock-watch.ts';
 import type { Actor } from '../../../../src/scenario-run/workers/actor.ts';
 import { WorkerTraffic } from '../../../../src/scenario-run/workers/worker-traffic.ts';
 import { catalog } from '../../../helpers/chaos.ts';
+import { partial } from '../../../helpers/partial.ts';
 
 it.each([
   ['SET lock A.1', true],
   ['SET other decoy', false],
 ])('checks a holder whose grant is not logged yet, after %s', async (request, usesProxies) => {
-  const observer = {
+  const observer = partial<LockObserver>({
     state: () => Promise.resolve({ kind: 'held', owner: 'A.1', record: 'lock' }),
     grants: () => Promise.resolve([]),
-  } as unknown as LockObserver;
+  });
   const recorder = new HistoryRecorder(
     {
       runId: 'r',
@@ -30,7 +31,7 @@ it.each([
   const watch = new LockWatch({ observer, lock: 'lock', witness: 'history', recorder, everyMs: 1 });
   const traffic = new WorkerTraffic();
   const service = [{ workerBytes: () => request.length }];
-  const actor = { id: 'A', proxies: { traffic, service } } as unknown as Actor;
+  const actor = partial<Actor>({ id: 'A', proxies: { traffic, service } });
   traffic.expectToken('A.1');
   traffic.recordRequest(Buffer.from(request));
   await watch.look();

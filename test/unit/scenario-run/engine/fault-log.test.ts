@@ -13,6 +13,7 @@ import { untilTrue } from '../../../../src/base/platform/until-true.ts';
 import { HistoryRecorder } from '../../../../src/locks/history/recorder.ts';
 import { readJournal, UndoJournal } from '../../../../src/chaos/recovery/undo-journal.ts';
 import { FaultNotApplied } from '../../../../src/base/domain/errors.ts';
+import { partial } from '../../../helpers/partial.ts';
 
 let folder: string;
 let journal: UndoJournal;
@@ -27,8 +28,8 @@ afterEach(() => {
 const group = { pid: 1, startTime: 'never' };
 const undo = { type: 'kill-group', group } as const;
 /** Stubs suffice: the log only passes the worker, proxies and context to the fault. */
-const actor = { handle: { id: 'A' }, proxies: {}, owner: undefined } as unknown as Actor;
-const context = { protocol: { shortfallCodes: ['too-few'] } } as unknown as SharedFaultContext;
+const actor = partial<Actor>({ handle: { id: 'A' }, proxies: {}, owner: undefined });
+const context = partial<SharedFaultContext>({ protocol: { shortfallCodes: ['too-few'] } });
 
 function faultNamed(name: string, end: () => Promise<readonly []>): Fault {
   return {

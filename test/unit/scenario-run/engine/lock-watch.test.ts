@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { observationFailed } from '../../../../src/chaos/protocol/observation.ts';
 import { LockWatch, type WatchedLock } from '../../../../src/scenario-run/engine/lock-watch.ts';
+import { partial } from '../../../helpers/partial.ts';
 
 function watchThatFailsOnce(limits: Pick<WatchedLock, 'recoveryMs' | 'signal'>) {
   const afterFailure = (value: unknown) =>
@@ -9,7 +10,7 @@ function watchThatFailsOnce(limits: Pick<WatchedLock, 'recoveryMs' | 'signal'>) 
     state: afterFailure({ kind: 'held', owner: 'A', record: 'lock' }),
     grants: afterFailure([{ owner: 'A', order: 1n }]),
   };
-  const parts = { observer, recorder: { record: vi.fn() } } as unknown as WatchedLock;
+  const parts = partial<WatchedLock>({ observer, recorder: { record: vi.fn() } });
   return new LockWatch({ ...parts, ...limits });
 }
 

@@ -1,19 +1,20 @@
 import { expect, test } from 'vitest';
 import type { CellReport } from '../../../../src/chaos/model/run-report.ts';
 import { causesOf } from '../../../../src/scenario-run/reports/situations.ts';
+import { partial } from '../../../helpers/partial.ts';
 
 test.each([
   ['overlap', true],
   ['crash', false],
 ])('for a timed violation after %s, a limit on stalls is offered: %s', (relation, isOffered) => {
-  const cell = {
+  const cell = partial<CellReport>({
     main: {
       steps: [],
       statements: [{ worker: 'A', text: 'DELETE FROM job', outcome: 'committed' }],
       invariants: [{ invariant: 'once', verdict: 'violated', expected: 'held', witness: [] }],
     },
     orders: { relation, firstViolation: { pauseMs: 60_000, confirmation: 'confirmed' } },
-  } as unknown as CellReport;
+  });
   const evidence = causesOf([cell])[0]?.evidence.join() ?? '';
   expect(evidence).toContain('1m');
   expect(evidence.includes('maxPause')).toBe(isOffered);
@@ -35,5 +36,5 @@ test.each([
     },
     orders: { relation: 'overlap', firstViolation: { order: `order ${at}` } },
   }));
-  expect(causesOf(cells as unknown as CellReport[])).toHaveLength(count);
+  expect(causesOf(partial<CellReport[]>(cells))).toHaveLength(count);
 });

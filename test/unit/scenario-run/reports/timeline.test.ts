@@ -10,6 +10,7 @@ import { writeHtml } from '../../../../src/base/reports/writers/html.ts';
 import { oneLine } from '../../../../src/base/reports/writers/terminal.ts';
 import { BoundValues } from '../../../../src/scenario-run/work/values.ts';
 import { blocksOf } from '../../../../src/base/reports/model.ts';
+import { partial } from '../../../helpers/partial.ts';
 
 const layout = { paint: plainPaint, shown: oneLine, columns: 80, overflow: 'wrap' } as const;
 
@@ -27,7 +28,7 @@ const write = (worker: string, more: Partial<StatementReport> = {}): StatementRe
 
 function cellOf(events: readonly RunEvent[], statements: readonly StatementReport[]): CellReport {
   const main = { events, statements, invariants: [{ verdict: 'violated' }] };
-  return { scenario: 's', situation: { scenario: 's' }, main } as unknown as CellReport;
+  return partial<CellReport>({ scenario: 's', situation: { scenario: 's' }, main });
 }
 
 const takeover = cellOf(

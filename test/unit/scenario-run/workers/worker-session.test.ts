@@ -8,13 +8,14 @@ import type {
 import type { AcquireRequest, LockClient } from '../../../../src/chaos/protocol/protocol.ts';
 import { ResourceClient } from '../../../../src/chaos/services/resource/resource-client.ts';
 import { until } from '../../../helpers/until.ts';
+import { partial } from '../../../helpers/partial.ts';
 
 const init = { workerId: 'A', lock: 'own', leaseMs: 9000, renewEveryMs: null } as InitMessage;
 
 test('a worker reports the loss of its main lock only', async () => {
   const messages: WorkerMessage[] = [];
   let lose: (lock: string, reason: string) => void = () => undefined;
-  const client = {
+  const client = partial<LockClient>({
     acquire: ({ lock, owner }: AcquireRequest) => {
       const validUntilNs = process.hrtime.bigint() + 9_000_000_000n;
       const grant = { owner, fence: 1n, grantedTtlMs: 9000, validUntilNs, record: lock };
@@ -23,7 +24,7 @@ test('a worker reports the loss of its main lock only', async () => {
     onLost: (listener: typeof lose) => {
       lose = listener;
     },
-  } as unknown as LockClient;
+  });
   const resource = new ResourceClient({ host: '127.0.0.1', port: 1 }, 1000);
   const session = new WorkerSession(init, client, resource, (message) => messages.push(message));
   const acquire: OpMessage = { type: 'op', id: 'a', action: 'acquire', owner: 'A.1', waitMs: 0 };
@@ -38,7 +39,7 @@ test('a worker reports the loss of its main lock only', async () => {
 test('a requested renewal waits for an automatic renewal in progress', async () => {
   const messages: WorkerMessage[] = [];
   const answers: (() => void)[] = [];
-  const client = {
+  const client = partial<LockClient>({
     acquire: ({ lock, owner }: AcquireRequest) => {
       const validUntilNs = process.hrtime.bigint() + 9_000_000_000n;
       const grant = { owner, fence: 1n, grantedTtlMs: 9000, validUntilNs, record: lock };
@@ -51,7 +52,7 @@ test('a requested renewal waits for an automatic renewal in progress', async () 
         });
       }),
     onLost: () => undefined,
-  } as unknown as LockClient;
+  });
   const resource = new ResourceClient({ host: '127.0.0.1', port: 1 }, 1000);
   const renewing = { ...init, renewEveryMs: 5, renewals: 1 };
   const session = new WorkerSession(renewing, client, resource, (one) => messages.push(one));

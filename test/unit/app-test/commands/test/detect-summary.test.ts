@@ -2,12 +2,13 @@ import { expect, it } from 'vitest';
 import type { Verified } from '../../../../../src/app-test/detect/detect.ts';
 import type { ProbeResult } from '../../../../../src/app-test/detect/probe.ts';
 import { summaryLines } from '../../../../../src/app-test/commands/test/detect-summary.ts';
+import { partial } from '../../../../helpers/partial.ts';
 
 function rows(label: string, verified: object, seen: object = {}, draft: object = {}) {
   const whole = { draft: { servers: [], addresses: [], atMostOnce: [], ...draft }, ...verified };
   return summaryLines(
-    whole as unknown as Verified,
-    { lockNames: [], ...seen } as unknown as ProbeResult,
+    partial<Verified>(whole),
+    partial<ProbeResult>({ lockNames: [], ...seen }),
   ).filter((line) => line.startsWith(`${label}:`));
 }
 

@@ -3,6 +3,7 @@ import type { ServiceEvidence } from '../../../../../src/release-gate/checklist/
 import { auditChosenServers } from '../../../../../src/release-gate/commands/checklist/collect-audit.ts';
 import type { ChecklistOptions } from '../../../../../src/release-gate/commands/checklist/options.ts';
 import type { Io } from '../../../../../src/cli/io.ts';
+import { partial } from '../../../../helpers/partial.ts';
 
 it.each([
   ['redis+sentinel://sentinel.test/main/2', 'main'],
@@ -15,7 +16,7 @@ it.each([
   const services = [{ system: 'redis-sentinel', target }];
   const servers = await auditChosenServers(
     { lab: true, testsOnly: true } as ChecklistOptions,
-    { services, audits: [] } as unknown as ServiceEvidence,
+    partial<ServiceEvidence>({ services, audits: [] }),
     {} as Io,
   );
   expect(servers.primaryName).toBe(name);
