@@ -5,7 +5,8 @@ import { longestTimerMs } from './duration.ts';
 import { Interrupted } from './errors.ts';
 
 /**
- * Stops waiting when `signal` is aborted. The work itself is not canceled.
+ * Stops waiting when `signal` is aborted. The work itself is not canceled. Unlike with p-timeout,
+ * work that has already ended gives its result, even if the signal was aborted before.
  * @param how the error details; the default, for reads, states that nothing was changed
  * @throws {Interrupted}
  */
@@ -14,10 +15,18 @@ export async function untilAborted<T>(
   signal: AbortSignal,
   how: { readonly definite?: boolean } = { definite: true },
 ): Promise<T> {
+  let onAbort: (() => void) | undefined;
+  const cut = new Promise<never>((_, reject) => {
+    onAbort = () => {
+      reject(new Interrupted(how));
+    };
+    signal.addEventListener('abort', onAbort, { once: true });
+    if (signal.aborted) onAbort();
+  });
   try {
-    return await pTimeout(work, { milliseconds: Infinity, signal });
-  } catch (error) {
-    throw signal.aborted && error === signal.reason ? new Interrupted(how) : error;
+    return await Promise.race([work, cut]);
+  } finally {
+    if (onAbort !== undefined) signal.removeEventListener('abort', onAbort);
   }
 }
 
