@@ -1,4 +1,5 @@
 /** `npm run release-check`: runs the stages that this commit has not passed yet, and prints one table. */
+import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
@@ -62,6 +63,8 @@ if (!flags.status) {
   const selected = stages.filter(({ name }) => chosen.length === 0 || chosen.includes(name));
   if (flags.fresh) for (const { name } of selected) results.delete(name);
   saveResults(commit, results);
+  // Without the stage `ci`, the tests would run the build of another commit.
+  execFileSync('npm', ['run', '--if-present', 'build'], { stdio: 'ignore' });
   for (const stage of selected)
     if (!hasPassed(stage.name) && !stop.signal.aborted) await run(stage);
 }
