@@ -22,7 +22,7 @@ export const partOnly = {
 /** The result of a lock check when there are no locks. */
 const noLocks: Judgement = {
   state: 'unknown',
-  reason: 'no locks exist at the moment, so there are none to check',
+  reason: 'no lock was recognized, so there is none to check',
   remedy: 'run the audit while your application holds its locks',
   sawNoLock: true,
   evidence: [],
