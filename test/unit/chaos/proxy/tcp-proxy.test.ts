@@ -187,7 +187,10 @@ describe('a worker proxy', () => {
     const start = performance.now();
     const delays = vi.spyOn(ProxyFaults.prototype, 'delayMs');
     worker.send('one');
-    await until('the proxy delays the reply', () => delays.mock.calls.flat().includes('to-worker'));
+    // The proxy of an earlier test may still be closing, and has no delay.
+    await until('the proxy delays the reply', () =>
+      delays.mock.results.some(({ value }) => value === 120),
+    );
     delays.mockRestore();
     proxy.delay('to-worker', 0);
     worker.send('two');
