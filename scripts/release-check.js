@@ -63,8 +63,9 @@ if (!flags.status) {
   const selected = stages.filter(({ name }) => chosen.length === 0 || chosen.includes(name));
   if (flags.fresh) for (const { name } of selected) results.delete(name);
   saveResults(commit, results);
-  // Without the stage `ci`, the tests would run the build of another commit.
-  execFileSync('npm', ['run', '--if-present', 'build'], { stdio: 'ignore' });
+  // The stage `ci` installs and builds. Without it, the tests could run the build of another commit.
+  if (selected.every(({ name }) => name !== 'ci' || hasPassed(name)))
+    execFileSync('npm', ['run', 'build'], { stdio: 'ignore' });
   for (const stage of selected)
     if (!hasPassed(stage.name) && !stop.signal.aborted) await run(stage);
 }

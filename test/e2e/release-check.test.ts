@@ -29,6 +29,7 @@ function repository(stages: readonly object[]) {
   };
   write('.gitignore', 'build\nnode_modules\n');
   write('build/ran', '');
+  write('package.json', JSON.stringify({ scripts: { build: 'touch build/built' } }));
   write(stagesFile, JSON.stringify(stages));
   git('init', '--quiet');
   commit();
@@ -42,6 +43,11 @@ function repository(stages: readonly object[]) {
     ran: () => readFileSync(join(cwd, 'build/ran'), 'utf8').split('\n').filter(Boolean),
   };
 }
+
+test('a single stage tests the build of its commit', () => {
+  const { check } = repository([stage('a', 'test -e build/built')]);
+  expect(check('a').status).toBe(0);
+});
 
 test('it repeats only what has not passed, and shows the second attempt', () => {
   const { check, ran, write } = repository([stage('a', 'test -f build/fixed'), stage('b')]);
