@@ -9,7 +9,7 @@ import { editsOf, type Edit } from './edits.ts';
 export interface Subject {
   readonly name: string;
   readonly system: 'redis' | 'etcd' | 'zookeeper';
-  /** The rules of `test` were written with `seen`. Each other set had a blind run: see docs/figures.md. */
+  /** The rules of `test` were written with `seen`. Each other set had a blind run: see scores.tsv. */
   readonly half: 'seen' | 'unseen' | 'second' | 'third';
   /** Its Go module and version. */
   readonly module?: string;
