@@ -50,11 +50,11 @@ export async function locateFindings(
   if (!processes.some(({ tool }) => tool !== undefined)) {
     const [first] = processes;
     const hasSql = findings
-      .flatMap((one) => one.steps ?? [])
+      .flatMap((one) => one.steps)
       .some((step) => runs.some((run) => isMarkedSql(step, run)));
     if (first === undefined && !hasSql) return { steps, hint: undefined };
     const remedy = first ? readers[first.runtime].install : 'add sqlcommenter comments to the SQL';
-    const isBare = findings.some((one) => !one.steps?.some(({ frames }) => frames));
+    const isBare = findings.some((one) => !one.steps.some(({ frames }) => frames));
     return { steps, hint: isBare ? `To see the code of the marked steps, ${remedy}.` : undefined };
   }
   const reasons: string[] = [];
@@ -63,7 +63,7 @@ export async function locateFindings(
       index < maxReplays
         ? await replay(finding, runs, endsAtMs)
         : `only ${maxReplays} findings are replayed`;
-    const located = (finding.steps ?? []).map((step) => {
+    const located = finding.steps.map((step) => {
       if (!lacksLine(step)) return step;
       const result = typeof results === 'string' ? results : results.get(stepKey(step));
       if (typeof result === 'object') return { ...step, frames: result };
@@ -84,7 +84,7 @@ export function withoutReplay(report: AppReport): Locations {
 }
 
 function findingsToLocate(report: AppReport): readonly Finding[] {
-  return failedExhibits(report).flatMap(({ main }) => (main.steps?.some(lacksLine) ? main : []));
+  return failedExhibits(report).flatMap(({ main }) => (main.steps.some(lacksLine) ? main : []));
 }
 
 /** @returns the results, or why there was no replay */
@@ -99,7 +99,7 @@ async function replay(
   const trial = trials?.find(isOwn);
   if (!trial || !pool || !baseline) return 'its trial cannot be replayed';
   if (baseline.unit.isScheduled) return 'a replay would wait for another tick';
-  const steps = (finding.steps ?? []).filter(lacksLine);
+  const steps = finding.steps.filter(lacksLine);
   if (performance.now() + 2 * trial.tookMs + steps.length * readMs > endsAtMs)
     return 'there was no time for a replay before --deadline';
   const { testbed } = pool;

@@ -18,14 +18,14 @@ export function joinRanges(ranges: readonly (TimeRange | undefined)[]): TimeRang
   return rangeOf(ranges.flatMap((one) => (one === undefined ? [] : [one.minMs, one.maxMs])));
 }
 
-/** Undefined if the program took no lock, or if the report is too old to have these observations. */
+/** Undefined if the program took no lock. */
 export function lockUseOf({
   lock,
   points,
   trials,
   progress,
 }: Pick<AppReport, 'lock' | 'points' | 'trials' | 'progress'>): LockUse | undefined {
-  if (lock.names.length === 0 || progress === undefined) return undefined;
+  if (lock.names.length === 0) return undefined;
   return {
     ...lock,
     renews: points.some(({ lockEffect }) => lockEffect === 'renew'),

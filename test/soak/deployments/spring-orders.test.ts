@@ -16,7 +16,7 @@ it('@Transactional around the lock is violated with no fault', async () => {
   expect(findings).toMatchObject([
     { invariant, fault: 'overlap', cause: { code: 'commit-after-release' } },
   ]);
-  const places = findings[0]?.steps?.flatMap(({ frames }) => frames?.[0] ?? []);
+  const places = findings[0]?.steps.flatMap(({ frames }) => frames?.[0] ?? []);
   expect(places).toContainEqual(
     expect.objectContaining({ function: 'LockInTransaction.run', line: 29 }),
   );

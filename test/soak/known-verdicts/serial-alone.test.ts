@@ -38,7 +38,7 @@ it.each([
   'fail-open/fixed',
 ])('passes %s', async (name) => {
   const { verdicts } = await expectExit(0, withSerial(name), '--fault', 'overlap');
-  expect(verdicts?.[0]).toMatchObject({ invariant: 'same-as-serial', verdict: 'held' });
+  expect(verdicts[0]).toMatchObject({ invariant: 'same-as-serial', verdict: 'held' });
 });
 
 it('passes a program with a fencing token once the file lists it', async () => {

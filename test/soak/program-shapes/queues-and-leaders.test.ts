@@ -48,7 +48,7 @@ describe('a leader', () => {
 
   it('passes at-most-once with periodic requests that differ', async () => {
     const { verdicts } = await expectExit(0, service('leader.js', '', { app }), '--max-pairs', '0');
-    expect(verdicts?.[0]).toMatchObject({ invariant: 'one-mail', verdict: 'held' });
+    expect(verdicts[0]).toMatchObject({ invariant: 'one-mail', verdict: 'held' });
   });
 });
 

@@ -89,7 +89,7 @@ it('takes the place of a marked step from its comment, and writes SARIF', async 
   ];
   const invariants = [{ sql: { name: 'one', on: 'db', query: 'SELECT id FROM t', rows: 1 } }];
   const { findings, out } = await expectExit(1, program(statements, { invariants }), '--fail-fast');
-  expect(findings[0]?.steps?.flatMap(({ frames = [] }) => frames)).toContainEqual({
+  expect(findings[0]?.steps.flatMap(({ frames = [] }) => frames)).toContainEqual({
     file: 'users.js',
     line: 7,
   });
