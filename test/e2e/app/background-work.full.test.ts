@@ -1,14 +1,7 @@
-/** Ticks and tasks as units of work. `soak/program-shapes/background-work` has more programs. */
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+/** A task as the unit of work. The soak groups `background` and `program-shapes` have more programs. */
 import { expect, it } from 'vitest';
-import { bonus, causesOf, keptTrials, ownQueue } from './background-work.ts';
+import { bonus, causesOf, impatient } from './background-work.ts';
 import { expectExit } from '../../helpers/app-harness.ts';
-
-const singles = ['--max-pairs', '0', '--jobs', '1'];
-
-/** A violation counts only when it has outlasted `app.timeout`. */
-const impatient = (spec: { app: object }) => ({ ...spec, app: { ...spec.app, timeout: '8s' } });
 
 it('runs the last step for each worker, and confirms the violation in new processes', async () => {
   const spec = impatient(bonus('task', 1));
@@ -17,40 +10,4 @@ it('runs the last step for each worker, and confirms the violation in new proces
   const shown = report.trials.find(({ id }) => id === report.findings[0]?.trial);
   expect(shown).toMatchObject({ takeover: true });
   expect(shown?.instances.map(({ reused }) => reused)).toEqual([undefined, undefined]);
-});
-
-it.each([
-  ['task', 1],
-  ['tick', 0],
-])('passes a correct %s in kept processes, without its queue and start-up', async (kind, tasks) => {
-  const spec = bonus(`${kind} fixed`, tasks);
-  const report = await expectExit(0, spec, '--fault', 'overlap,pause', ...singles);
-  const requests = report.trials.map(({ point }) => point.request);
-  expect(requests).toContain('INCRBY balance');
-  expect(requests.filter((text) => /mq:|replicas/.test(text))).toEqual([]);
-  expect(report.gapTexts.join()).toContain('replicas');
-  expect(keptTrials(report).length).toBeGreaterThan(report.trials.length / 2);
-});
-
-it('prints the ignore line for what only the start-up of a timer writes', async () => {
-  const spec = { ...bonus('tick fixed'), invariants: [] };
-  const { problems } = await expectExit(3, spec, '--fault', 'overlap', ...singles);
-  expect(problems.map(({ hint }) => hint).join()).toMatch(/ignore: \[\W?replicas/);
-});
-
-it('watches a timer only once if the file has its period', async () => {
-  const spec = bonus('tick');
-  const timer = { ...spec, app: { ...spec.app, unit: 'tick', period: '1s', timeout: '5s' } };
-  const found = await expectExit(1, timer, '--fault', 'pause', '--fail-fast');
-  expect(causesOf(found)).toEqual(['write-after-lease']);
-  const baselines = readdirSync(join(found.out, 'latest/baselines'));
-  expect(baselines.filter((name) => name.startsWith('warm-up'))).toEqual(['warm-up-ticks']);
-});
-
-it('repeats no task that its worker has dropped', async () => {
-  const spec = impatient(ownQueue('list deposit drop', '${task}', 20));
-  const { findings } = await expectExit(1, spec, '--fault', 'overlap', ...singles);
-  expect(findings.find(({ invariant }) => invariant === 'balance')?.cause?.code).toBe(
-    'task-dropped',
-  );
 });

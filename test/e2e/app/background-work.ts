@@ -68,3 +68,9 @@ export function ownQueue(variants: string, account = '7', balance = 10) {
     ],
   };
 }
+
+/** A violation counts only when it has outlasted `app.timeout`. */
+export const impatient = (spec: { app: object }) => ({
+  ...spec,
+  app: { ...spec.app, timeout: '8s' },
+});

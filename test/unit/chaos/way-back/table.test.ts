@@ -1,4 +1,4 @@
-/** The whole table of endings, on a simulated cluster. The soak group `way-back` uses real servers. */
+/** The table of endings, on a simulated cluster. The soak group `way-back` uses real servers. */
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { traitsOf } from '../../../../src/chaos/fault-table/table.ts';
@@ -11,6 +11,7 @@ import {
   supervisorDelaysMs,
   type Ending,
 } from '../../../helpers/way-back.ts';
+import { isFullSoak } from '../../../soak/size.ts';
 import { found, topologies, type SimulatedCluster, type Topology } from './cluster.ts';
 import { Machine } from './machine.ts';
 import { contextOf, runCase, type Stage } from './simulated-case.ts';
@@ -22,6 +23,11 @@ const table = await Promise.all(
     return { topology, subjects: await subjectsOn(target.kind, permissions) };
   }),
 );
+
+/** Without SOAK_FULL=1, each ending is applied at every third point, and each point gets a third of the endings. */
+function endingsAt(point: number) {
+  return endings.filter((_, index) => isFullSoak || (point + index) % 3 === 0);
+}
 
 function subjectOf(topology: Topology, fault: string) {
   const { subjects } = found(table.find((row) => row.topology === topology));
@@ -58,7 +64,9 @@ describe.each(table)('on $topology', ({ topology, subjects }) => {
           .slice(0, point + 1)
           .findLast((one) => /^(?:kill|start)/.test(one))
           ?.startsWith('kill') === true;
-      for (const ending of endings.filter((one) => isDown || !(one in supervisorDelaysMs))) {
+      for (const ending of endingsAt(point).filter(
+        (one) => isDown || !(one in supervisorDelaysMs),
+      )) {
         const seen = await runCase(stage, ending, point);
         // To give up is safe, but right only if nothing may or can replace the primary.
         const mayGiveUp =

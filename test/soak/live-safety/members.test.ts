@@ -2,9 +2,9 @@
 import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { listJournals } from '../../src/chaos/recovery/undo-journal.ts';
-import { describeConcurrently } from '../helpers/concurrent-suites.ts';
-import { fencepost } from '../helpers/fencepost.ts';
+import { listJournals } from '../../../src/chaos/recovery/undo-journal.ts';
+import { describeConcurrently } from '../../helpers/concurrent-suites.ts';
+import { fencepost } from '../../helpers/fencepost.ts';
 import {
   payoutJob,
   editedScenario,
@@ -12,9 +12,9 @@ import {
   startOn,
   stateOf,
   useStaging,
-} from '../helpers/live-runs.ts';
-import type { Staging } from '../helpers/staging.ts';
-import { until } from '../helpers/until.ts';
+} from '../../helpers/live-runs.ts';
+import type { Staging } from '../../helpers/staging.ts';
+import { until } from '../../helpers/until.ts';
 
 const replicaLoss = ['run', 'replica-lost', '--allow', 'lose-replica'];
 

@@ -3,11 +3,11 @@ import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } 
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { stringify } from 'yaml';
-import type { ChecklistReport } from '../../src/release-gate/model/checklist.ts';
-import { pointIds } from '../../src/locks/model/audit/point-ids.ts';
-import type { AppReport } from '../../src/chaos/model/app-report.ts';
-import { fencepost, inShell, program, start } from '../helpers/fencepost.ts';
-import { fixture, mailer, scratchFolder } from '../helpers/app-harness.ts';
+import type { ChecklistReport } from '../../../src/release-gate/model/checklist.ts';
+import { pointIds } from '../../../src/locks/model/audit/point-ids.ts';
+import type { AppReport } from '../../../src/chaos/model/app-report.ts';
+import { fencepost, inShell, program, start } from '../../helpers/fencepost.ts';
+import { fixture, mailer, scratchFolder } from '../../helpers/app-harness.ts';
 
 /** With HANG, the second trial does not end, so the test is still running when it is killed. */
 const hangsOnRequest =

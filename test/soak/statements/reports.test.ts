@@ -1,11 +1,11 @@
-/** `run` with the user's own statements, from the file to the reports. The matrix is in the soak tests. */
+/** `run` with the user's own statements, from the file to the reports. */
 import { appendFileSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readEvidence } from '../../src/release-gate/commands/checklist/saved-runs.ts';
-import { eventSentence } from '../../src/chaos/model/schedule-words.ts';
-import { cellSchedule } from '../../src/scenario-run/reports/timeline.ts';
-import { fencepost } from '../helpers/fencepost.ts';
+import { readEvidence } from '../../../src/release-gate/commands/checklist/saved-runs.ts';
+import { eventSentence } from '../../../src/chaos/model/schedule-words.ts';
+import { cellSchedule } from '../../../src/scenario-run/reports/timeline.ts';
+import { fencepost } from '../../helpers/fencepost.ts';
 import {
   notPassed,
   runStatements,
@@ -13,11 +13,11 @@ import {
   useStatementFiles,
   works,
   noRows,
-} from '../helpers/own-statements.ts';
-import { codeSources } from '../helpers/checklist.ts';
-import type { RunEstimate } from '../../src/scenario-run/plan/situation-groups.ts';
+} from '../../helpers/own-statements.ts';
+import { codeSources } from '../../helpers/checklist.ts';
+import type { RunEstimate } from '../../../src/scenario-run/plan/situation-groups.ts';
 import { globSync } from 'tinyglobby';
-import type { PointId } from '../../src/locks/model/audit/point-ids.ts';
+import type { PointId } from '../../../src/locks/model/audit/point-ids.ts';
 
 const writeFile = useStatementFiles();
 /** The contract tests cover pauses. */
