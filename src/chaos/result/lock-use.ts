@@ -23,8 +23,7 @@ export function lockUseOf({
   lock,
   points,
   trials,
-  progress,
-}: Pick<AppReport, 'lock' | 'points' | 'trials' | 'progress'>): LockUse | undefined {
+}: Pick<AppReport, 'lock' | 'points' | 'trials'>): LockUse | undefined {
   if (lock.names.length === 0) return undefined;
   return {
     ...lock,
