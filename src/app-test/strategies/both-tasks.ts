@@ -7,13 +7,16 @@ import { conclude, runTo, wait } from './steps.ts';
 import type { Place, ProgramFacts, Script, StrategyResult } from './strategy.ts';
 import { notInterleaved } from './turns.ts';
 
-/** A worker that waits for a task only between two tasks cannot run them at once, so one trial is enough. */
+/**
+ * Every worker gets a trial at each write. No run shows that it takes one task at a time: on a busy
+ * machine, a concurrent worker may also finish a short task before it asks for the next.
+ */
 export function planBothTasks({ unit, anyPoints, profile }: ProgramFacts): readonly Place[] {
   if (!unit.isQueued || profile.b !== undefined) return [];
   const isWrite = ({ writes, lockEffect, occurrence, begins }: PausePoint): boolean =>
     writes && begins !== true && lockEffect === undefined && occurrence === 1;
   return anyPoints
-    .filter((point, at) => at === 0 || (!unit.showsEnd && isWrite(point)))
+    .filter((point, at) => at === 0 || isWrite(point))
     .map((point) => ({ point, variant: 'same-process' }));
 }
 

@@ -1,4 +1,5 @@
 import { requestKind } from '../../../src/app-test/unit/request.ts';
+import { taskKind } from '../../../src/app-test/unit/task.ts';
 import { termKind } from '../../../src/app-test/unit/term.ts';
 import { describe, expect, test } from 'vitest';
 import { Inconclusive } from '../../../src/chaos/services/inconclusive.ts';
@@ -80,6 +81,14 @@ describe('overlap', () => {
       'overlap:db:UPDATE:same-process',
     );
   });
+
+  test.each([true, false])(
+    'gives one worker both tasks at its write, if showsEnd is %s',
+    (showsEnd) => {
+      const unit = { ...taskKind.traits(undefined), showsEnd };
+      expect(ids('overlap', program({ unit }))).toContain('overlap:db:UPDATE:same-process');
+    },
+  );
 
   test('starts both first, ends no lease, and suspends a waiting B while A finishes', () => {
     const { schedule, busy } = play(at('overlap'), program(), { 'wait B turn': { B: waits } });
