@@ -54,7 +54,7 @@ function duplicateKeys(document: Document): readonly YamlProblem[] {
           found.push({
             offset: range?.[0] ?? 0,
             message: 'duplicate key',
-            hint: 'remove one of them',
+            hint: 'merge their values under one key, or remove one of them',
           });
         seen.add(value);
       }
