@@ -5,6 +5,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { parseDocument } from 'yaml';
+import { withFileLock } from '../../../src/base/platform/files/file-lock.ts';
 
 export interface ExpectedResult {
   readonly project: string;
@@ -42,10 +43,19 @@ export function expectedResults(): readonly ExpectedResult[] {
 
 /** Returns the folder of a built copy. The project's `setup` runs only if one of its files has changed. */
 export async function buildService(project: string, parent = sources): Promise<string> {
-  const [source, folder] = [join(parent, project), join(builds, project)];
+  const folder = join(builds, project);
+  fs.mkdirSync(builds, { recursive: true });
+  // Test files that run at once may need the same project.
+  await withFileLock(`${folder}.lock`, () => build(project, join(parent, project), folder), {
+    timeoutMs: 20 * 60_000,
+  });
+  return folder;
+}
+
+async function build(project: string, source: string, folder: string): Promise<void> {
   const stamp = join(folder, 'built');
   const digest = digestOf(source);
-  if (fs.existsSync(stamp) && fs.readFileSync(stamp, 'utf8') === digest) return folder;
+  if (fs.existsSync(stamp) && fs.readFileSync(stamp, 'utf8') === digest) return;
   // The build runs in its final folder, because a Python environment cannot be moved.
   fs.rmSync(folder, { recursive: true, force: true });
   fs.cpSync(source, folder, { recursive: true });
@@ -59,7 +69,6 @@ export async function buildService(project: string, parent = sources): Promise<s
     throw new Error(`The setup of ${project} failed.\n${stdout}`, { cause });
   }
   fs.writeFileSync(stamp, digest);
-  return folder;
 }
 
 /** Copies an application file with one key changed, and returns the path of the copy. */
