@@ -6,6 +6,7 @@ import { EventEmitter } from 'node:events';
 import { Deferrals } from './deferrals.ts';
 import { OpenSubscriptions } from './open-subscriptions.ts';
 import { ParkedRequests } from './parked-requests.ts';
+import { ReplyBatches } from './reply-batches.ts';
 import type { Socket } from 'node:net';
 import { lockChannel, type InstanceName } from '../../chaos/model/app-report.ts';
 import { maxMessageBytes } from '../../chaos/proxy/size-limits.ts';
@@ -25,22 +26,7 @@ import type { LockTracker } from '../lock/tracker.ts';
 import type { Breakpoint, Suspension } from '../record/action.ts';
 import { isReplyAt, wasDelivered, type HeldMessage } from './held-message.ts';
 import type { RequestTrap } from './request-trap.ts';
-
-/**
- * The stages of a request, in order. A listener may `delay` it at each.
- * - `arrived`: it is in the trace. A listener may also `park` it.
- * - `admitted`: no suspension holds it any more. A breakpoint or a partition still may.
- * - `sending`: it is about to reach the server.
- * - `replied`: the program is about to get the reply.
- */
-type Stage = 'arrived' | 'admitted' | 'sending' | 'replied';
-
-interface ValveEvents extends Record<Stage, [exchange: Exchange]> {
-  /** Anything about the instance has changed: its requests, connections, triggers or process. */
-  changed: [];
-  /** The run cannot go on. */
-  failed: [error: unknown];
-}
+import type { Stage, ValveEvents } from './valve-events.ts';
 
 /** Bounds the memory of a trace. */
 const maxRequests = 20_000;
@@ -83,6 +69,8 @@ export class InstanceValve extends EventEmitter<ValveEvents> {
   #endHold: ((loss?: ReplyLoss) => void) | undefined;
   #failing: WireRequest | undefined;
   #open = true;
+  /** Set once the process works for a second trigger. */
+  #batches: ReplyBatches | undefined;
   /** The connection of the held request, and what it had received when a second trigger was sent. */
   #heldConnection: Socket | undefined;
   #heldBytes = Infinity;
@@ -173,6 +161,7 @@ export class InstanceValve extends EventEmitter<ValveEvents> {
   /** From now on, the process works for a second trigger. */
   actAs(actor: InstanceName): void {
     this.actor = actor;
+    this.#batches ??= new ReplyBatches();
     this.#heldBytes = this.#heldConnection?.bytesRead ?? Infinity;
     this.suspend(undefined);
   }
@@ -376,6 +365,7 @@ export class InstanceValve extends EventEmitter<ValveEvents> {
       if (replying !== undefined) await replying;
     };
     this.trace.inFlight.add(exchange);
+    if (connection && exchange.request.blocking !== true) this.#batches?.noteRequest(connection);
     const finished = (
       exchange.channel === this.#rules.channel ? this.#tracker.observe(exchange, send) : send()
     )
@@ -390,6 +380,7 @@ export class InstanceValve extends EventEmitter<ValveEvents> {
     return async (reply) => {
       replied.resolve(reply);
       await finished;
+      if (connection) this.#batches?.noteReply(connection);
       const hold = this.#breakAt('reply', exchange);
       if (hold === undefined) return this.trap?.complete(exchange.request, reply);
       this.#heldConnection = connection;

@@ -1,7 +1,7 @@
 /** A variant of `overlap`: one worker gets both tasks, so that they share its memory and its connections. */
 import { amount } from '../../base/domain/amount.ts';
 import type { PausePoint, TrialSpec } from '../../chaos/model/app-report.ts';
-import { drainMs } from '../testbed/timing.ts';
+import { reactionMs } from '../testbed/timing.ts';
 import { notReached, pointNotReached } from './outcomes.ts';
 import { conclude, runTo, wait } from './steps.ts';
 import type { Place, ProgramFacts, Script, StrategyResult } from './strategy.ts';
@@ -31,7 +31,8 @@ export function* runBothTasks(plan: TrialSpec, program: ProgramFacts): Script<St
     const state = yield wait('A', 'point');
     if (!state.A.held) return notReached('neither task sent the request of this trial');
   }
-  const turn = yield { ...wait('A', 'quiet'), quietMs: 2 * drainMs };
+  const quietMs = Math.min(reactionMs, (program.profile.leaseMs ?? Infinity) / 4);
+  const turn = yield { ...wait('A', 'quiet'), quietMs };
   yield { type: 'deliver', instance: 'A' };
   const drained = yield wait('A', 'end');
   const end = yield* conclude(program);

@@ -1,4 +1,5 @@
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
+import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { InstanceValve } from '../../../src/app-test/instance/valve.ts';
 import { pointOf } from '../../../src/app-test/traffic/trace.ts';
@@ -73,4 +74,37 @@ it.each([
   expect(valve.parkedRequests.holdsUp([])).toBe(false);
   valve.forChannel('cache').queueBehind?.(request)?.({ text: 'HSET job', effect: 'write' });
   expect(valve.parkedRequests.holdsUp([])).toBe(expected);
+});
+
+it.each([
+  ['another request', {}, 1],
+  ['a blocking read', { blocking: true }, 0],
+])('batches the reply to one of two tasks if %s follows it: %j', async (_, next, corked) => {
+  const [valve, connection] = [openValve(), new Socket()];
+  const { admit } = valve.forChannel('cache');
+  const reply = { text: 'ok', status: 'accepted' } as const;
+  valve.actAs('B');
+  const first = await admit({ text: 'GET a', effect: 'read' }, connection);
+  await first?.(reply);
+  const second = await admit({ text: 'GET b', effect: 'read', ...next }, connection);
+  await setImmediate();
+  expect(connection.writableCorked).toBe(corked);
+  await second?.(reply);
+  await setImmediate();
+  expect(connection.writableCorked).toBe(0);
+});
+
+it('returns a batch of replies when the next request is held', async () => {
+  const [valve, connection] = [openValve(), new Socket()];
+  const { admit } = valve.forChannel('cache');
+  valve.actAs('B');
+  const first = await admit({ text: 'GET a', effect: 'read' }, connection);
+  valve.suspend('all');
+  await first?.({ text: 'ok', status: 'accepted' });
+  const second = admit({ text: 'SET a', effect: 'write' }, connection);
+  expect(connection.writableCorked).toBe(1);
+  await setImmediate();
+  expect(connection.writableCorked).toBe(0);
+  valve.close();
+  await second;
 });
