@@ -81,12 +81,12 @@ it.each([
   ['a blocking read', { blocking: true }, 0],
 ])('batches the reply to one of two tasks if %s follows it: %j', async (_, next, corked) => {
   const [valve, connection] = [openValve(), new Socket()];
-  const { admit } = valve.forChannel('cache');
+  const cache = valve.forChannel('cache');
   const reply = { text: 'ok', status: 'accepted' } as const;
   valve.actAs('B');
-  const first = await admit({ text: 'GET a', effect: 'read' }, connection);
+  const first = await cache.admit({ text: 'GET a', effect: 'read' }, connection);
   await first?.(reply);
-  const second = await admit({ text: 'GET b', effect: 'read', ...next }, connection);
+  const second = await cache.admit({ text: 'GET b', effect: 'read', ...next }, connection);
   await setImmediate();
   expect(connection.writableCorked).toBe(corked);
   await second?.(reply);
@@ -96,12 +96,12 @@ it.each([
 
 it('returns a batch of replies when the next request is held', async () => {
   const [valve, connection] = [openValve(), new Socket()];
-  const { admit } = valve.forChannel('cache');
+  const cache = valve.forChannel('cache');
   valve.actAs('B');
-  const first = await admit({ text: 'GET a', effect: 'read' }, connection);
+  const first = await cache.admit({ text: 'GET a', effect: 'read' }, connection);
   valve.suspend('all');
   await first?.({ text: 'ok', status: 'accepted' });
-  const second = admit({ text: 'SET a', effect: 'write' }, connection);
+  const second = cache.admit({ text: 'SET a', effect: 'write' }, connection);
   expect(connection.writableCorked).toBe(1);
   await setImmediate();
   expect(connection.writableCorked).toBe(0);
