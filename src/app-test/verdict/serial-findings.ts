@@ -144,10 +144,15 @@ export function undecidedProblem({ name }: SerialRule, { doubt }: OrderCompariso
   return { code: 'invariant-unchecked', message, hint };
 }
 
-/** @param names the likely tokens, counters and logs in which alone a trial differs from a serial run */
-export function unlistedProblem(rule: SerialRule, names: readonly string[]): AppProblem {
+/** @param names the likely tokens, copies, counters and logs in which alone a trial differs from a serial run */
+export function unlistedProblem(
+  rule: SerialRule,
+  names: readonly string[],
+  copies: readonly string[],
+): AppProblem {
   const roles = names.map((name) => {
     if (rule.tokens?.includes(name)) return `${name} (perhaps a fencing token)`;
+    if (copies.includes(name)) return `${name} (perhaps a copy of a token)`;
     return rule.incidental?.includes(name)
       ? `${name} (perhaps no work of a tick, such as a counter)`
       : `${name} (perhaps a log of failed attempts)`;

@@ -19,6 +19,7 @@ import {
   unlistedProblem,
 } from './serial-findings.ts';
 import { judgeSerial, SerialCheck } from './serial.ts';
+import { tokenCopies } from './token-copies.ts';
 
 export function judgeRule(
   rule: SerialRule,
@@ -46,7 +47,7 @@ function uncheckedDifference({ name, under }: SerialRule, fault: string): AppPro
 }
 
 /**
- * Only the file can excuse a difference. A likely token, counter or log only spares the trial a violation.
+ * Only the file can excuse a difference. A likely token, copy, counter or log only spares the trial a violation.
  * @param check its rule ignores the likely tokens and counters
  */
 function compareAsListed(
@@ -65,14 +66,15 @@ function compareAsListed(
   const guessed = guessedNames(rule);
   const lenient = guessed.length === 0 ? strict : without(guessed);
   const logs = differs(lenient) ? keyNames(runLogs(facts, reference)) : [];
-  const all = [...guessed, ...logs];
-  // A table that holds all of the program's work is no log.
-  if (differs(lenient) && (logs.length === 0 || !reference.seesWork([...rule.ignore, ...logs])))
-    return lenient;
-  const rest = logs.length === 0 ? lenient : without(all);
+  const copies = differs(lenient) ? tokenCopies(check) : [];
+  const ofTrial = [...new Set([...logs, ...copies])];
+  // What holds all of the program's work is neither a log nor a copy.
+  const isWork = ofTrial.length === 0 || !reference.seesWork([...rule.ignore, ...ofTrial]);
+  const all = isWork ? guessed : [...guessed, ...ofTrial];
+  const rest = isWork ? lenient : without(all);
   if (differs(rest)) return rest;
   const needed = all.filter((name) => differs(without(all.filter((one) => one !== name))));
-  const problem = unlistedProblem(rule, needed.length > 0 ? needed : all);
+  const problem = unlistedProblem(rule, needed.length > 0 ? needed : all, copies);
   return { problem, undecided: rule.name };
 }
 

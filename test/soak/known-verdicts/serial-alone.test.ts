@@ -115,7 +115,8 @@ it('does not count a timeout on the held request as an overlap', async () => {
   const env = { LOCK_URL: '${jobs.url}', MAIL_URL: '${mail.url}' };
   const app = { command: [process.execPath, fixture('impatient.js')], env };
   const dependencies = { jobs: { type: 'redis' }, mail: { type: 'http' } };
-  const serial = { name: 'same-as-serial', under: ['overlap'] };
+  // The job drops its work after a timeout. This is the line that the violation prints.
+  const serial = { name: 'same-as-serial', ignore: ['POST /begin'] };
   const spec = { version: 1, name: 'impatient', app, dependencies, invariants: [{ serial }] };
   const ids = [pointId('POST /begin', 'mail'), pointId('GET job', 'jobs')].map(
     (id) => `overlap:${id}`,
