@@ -46,9 +46,7 @@ export function findTokens(work: readonly Exchange[], state: DataState | undefin
       if (isRaised && (guardsLater || acquires)) return name;
       if (!guardsLater && !has(String.raw`COLUMN\s*<|>=?\s*COLUMN`, conditions)) return [];
       const counter = counters.find((one) => one !== stored && hasAny(one, values));
-      return counter === undefined
-        ? []
-        : [name, ...(counter.isLock === true ? [] : [counter.name])];
+      return counter === undefined ? [] : withCounter(name, counter);
     }),
   );
   const ofScripts = work.flatMap((one) => tokenOfScript(one, tables, counters));
@@ -73,8 +71,12 @@ function tokenOfScript(
         .flatMap((row) => Object.entries(row))
         .flatMap(([field, value]) => (drawn.includes(value ?? '') ? `${name}.${field}` : [])),
     );
-  if (fields.length !== 1) return [];
-  return counter.isLock === true ? fields : [...fields, counter.name];
+  return fields.length === 1 ? fields.flatMap((field) => withCounter(field, counter)) : [];
+}
+
+/** A counter that is known to belong to the lock is never compared. */
+function withCounter(token: string, { name, isLock, mayBeData }: StateTable): readonly string[] {
+  return isLock === true && mayBeData !== true ? [token] : [token, name];
 }
 
 function statementsOf({ request, lockEffect }: Exchange): readonly Statement[] {

@@ -20,7 +20,7 @@ import { endedColumn, ignoreMatcher, tasksSuffix, type TableName } from '../verd
 /** Keys and paths that differ only in their IDs are rows of one table. */
 export interface StateTable extends Pick<
   TableChange,
-  'channel' | 'name' | 'keys' | 'isLock' | 'persists'
+  'channel' | 'name' | 'keys' | 'isLock' | 'mayBeData' | 'persists'
 > {
   /** The rows that `prepare` did not leave. */
   readonly rows: readonly DataRow[];
@@ -58,7 +58,7 @@ export async function readDataState(run: RunSoFar): Promise<DataState> {
   const isIgnored = (channel: string, name: string): boolean =>
     (leftOut.length > 0 && isLeftOut(channel, name)) ||
     (ignores.length > 0 && ignores.every((matches) => matches(channel, name)));
-  const belongsToLock = lockMatcher(store, exchanges, isLock);
+  const lockFactsOf = lockMatcher(store, exchanges, isLock);
   const tables = httpWrites(testbed, exchanges).filter(
     ({ channel, name }) => !isIgnored(channel, name),
   );
@@ -68,7 +68,7 @@ export async function readDataState(run: RunSoFar): Promise<DataState> {
     const read = await readServer(testbed, service.data, (name) => isIgnored(channel, name));
     if (read.prepared !== undefined) prepared.set(channel, read.prepared);
     for (const table of read.tables)
-      tables.push({ ...table, channel, isLock: channel === leaseChannel && belongsToLock(table) });
+      tables.push({ ...table, channel, ...(channel === leaseChannel && lockFactsOf(table)) });
   }
   tables.push(...(await remainingTasks(run)));
   requireBounded(tables);
@@ -134,14 +134,15 @@ function lockMatcher(
   store: LockStore,
   exchanges: readonly Exchange[],
   isLock: (record: string) => boolean,
-): (table: DataTable) => boolean {
+): (table: DataTable) => Pick<StateTable, 'isLock' | 'mayBeData'> {
   const acquires = exchanges.filter(({ lockEffect }) => lockEffect === 'acquire');
   const named = new Set(acquires.flatMap(({ request }) => request.records ?? []));
   return ({ name, record }) => {
     if (record === undefined)
-      return store.tables?.isLeaseTable(name) === true && !writesBusiness(name);
+      return { isLock: store.tables?.isLeaseTable(name) === true && !writesBusiness(name) };
     const kind = store.kindOf?.(record, { id: '', waiting: false, expiry: 'never' });
-    return isLock(record) || named.has(record) || kind === 'auxiliary';
+    if (isLock(record) || kind === 'auxiliary') return { isLock: true };
+    return named.has(record) ? { isLock: true, mayBeData: true } : {};
   };
 
   /** A job table has its lease and its business data in one row. */
@@ -193,20 +194,13 @@ function contentOf({ body, digest, headers }: HttpRequestFacts): DataRow {
 
 function merged(tables: readonly ReadTable[]): DataState {
   const state = new Map<string, StateTable & Record<'rows' | 'removed', DataRow[]>>();
-  for (const {
-    channel,
-    record,
-    rows,
-    removed = [],
-    keys,
-    isLock,
-    persists,
-    name: exact,
-  } of tables) {
+  for (const { record, rows, removed = [], persists, name: exact, ...facts } of tables) {
+    const { channel, keys, isLock, mayBeData } = facts;
     const areKeys = record !== undefined;
     const name = areKeys ? maskName(exact) : exact;
     const id = tableId(channel, name);
-    const table = state.get(id) ?? { channel, name, keys, isLock, areKeys, rows: [], removed: [] };
+    const known = { channel, name, keys, isLock, mayBeData, areKeys };
+    const table = state.get(id) ?? { ...known, rows: [], removed: [] };
     state.set(id, persists === true ? { ...table, persists } : table);
     for (const row of rows) table.rows.push(areKeys ? keyRow(exact, row) : row);
     for (const row of removed) table.removed.push(areKeys ? keyRow(exact, row) : row);
@@ -277,9 +271,9 @@ export function changesOf(
       (rows) => rows.flatMap(encode),
     );
     if (added.length + removed.length === 0) return [];
-    const { channel, name, keys, isLock } = table;
+    const { channel, name, keys, isLock, mayBeData } = table;
     const net = { added: without(added, removed), removed: without(removed, added) };
     const persists = table.persists ?? initial.get(id)?.persists;
-    return { channel, name, keys, isLock, persists, ...net };
+    return { channel, name, keys, isLock, mayBeData, persists, ...net };
   });
 }

@@ -16,6 +16,8 @@ export interface TableChange {
   readonly name: string;
   /** The table belongs to the recognized lock. */
   readonly isLock?: boolean | undefined;
+  /** That is a guess: the acquire only names these keys, as it does a fencing counter or a reserved stock. */
+  readonly mayBeData?: boolean | undefined;
   /** The table has or had a Redis key without a TTL. */
   readonly persists?: boolean | undefined;
   /** The columns that hold keys, each with the column in which its keys originate. */

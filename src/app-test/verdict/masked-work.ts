@@ -29,7 +29,7 @@ export function maskedWorkProblem(
     const found = reference.repeats.flatMap((runs) =>
       runs
         .flatMap(({ changes = [] }) => changes)
-        .filter((table) => !reference.isLock(table))
+        .filter((table) => table.mayBeData ?? !reference.isLock(table))
         .flatMap((table) =>
           maskedWork(reference, runs, table)
             .filter((column) => covers(table, column))

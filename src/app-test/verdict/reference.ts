@@ -75,9 +75,17 @@ export class Reference {
     return table.isLock === true || this.#locks.has(idOf(table));
   }
 
-  compare(serial: RunTables, actual: RunTables, covers: Covers): TableComparison {
+  /** @param lockKeys the keys of the lock that are compared like data */
+  compare(
+    serial: RunTables,
+    actual: RunTables,
+    covers: Covers,
+    lockKeys: readonly TableName[] = [],
+  ): TableComparison {
+    const ids = new Set(lockKeys.map(idOf));
+    const isData = (table: TableName): boolean => !this.isLock(table) || ids.has(idOf(table));
     const isCompared: Covers = (table, column) =>
-      !this.isLock(table) && !this.variation.isMasked(table, column) && covers(table, column);
+      isData(table) && !this.variation.isMasked(table, column) && covers(table, column);
     return compareTables(serial, actual, this.variation, isCompared);
   }
 

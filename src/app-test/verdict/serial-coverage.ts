@@ -15,7 +15,7 @@ export function treatments(reference: Reference): ReadonlyMap<string, Treatment>
   const { variation, baseline } = reference;
   const tables = baseline.runs.flatMap((run) => [...tablesOf(run, callersOf(run)).tables.values()]);
   const entries = tables.flatMap((table): (readonly [string, Treatment])[] => {
-    if (reference.isLock(table)) return [[table.name, 'lock']];
+    if (reference.isLock(table) && table.mayBeData !== true) return [[table.name, 'lock']];
     if (variation.isMasked(table)) return [[table.name, 'masked']];
     return columnsOf(table.added).flatMap((column): (readonly [string, Treatment])[] => {
       const name = `${table.name}.${column}`;

@@ -11,6 +11,7 @@ import type { RecordedViolation } from '../record/trial.ts';
 import type { SerialRule } from '../record/result.ts';
 import { wholeRows } from '../record/rows.ts';
 import type { DifferentRow } from './comparison.ts';
+import { keyNames } from './expired-keys.ts';
 import { closestOf, judgeSerial, type OrderComparison, SerialCheck } from './serial.ts';
 import { afterName, callerColumn, columnsOf, isResponse, responseName } from './tables.ts';
 import { writtenBy } from './writes.ts';
@@ -146,12 +147,14 @@ export function undecidedProblem({ name }: SerialRule, { doubt }: OrderCompariso
 
 /** @param names the likely tokens, copies, counters and logs in which alone a trial differs from a serial run */
 export function unlistedProblem(
-  rule: SerialRule,
+  { rule, trial }: SerialCheck,
   names: readonly string[],
   copies: readonly string[],
 ): AppProblem {
   const roles = names.map((name) => {
     if (rule.tokens?.includes(name)) return `${name} (perhaps a fencing token)`;
+    if (keyNames(trial.lockKeys).includes(name))
+      return `${name} (perhaps a part of the lock, whose acquire names it)`;
     if (copies.includes(name)) return `${name} (perhaps a copy of a token)`;
     return rule.incidental?.includes(name)
       ? `${name} (perhaps no work of a tick, such as a counter)`

@@ -29,7 +29,11 @@ export function judgeRule(
 ): InvariantJudgement {
   const { result, oneProcess, fault } = facts;
   if (result?.changes === undefined || !reference.seesWork(rule.ignore)) return {};
-  const trial = { result, oneProcess, hasFault: hasFault(facts), stale: staleWorkers(facts) };
+  const lockKeys = [result, ...reference.baseline.runs]
+    .flatMap(({ changes = [] }) => changes)
+    .filter(({ mayBeData }) => mayBeData);
+  const stale = staleWorkers(facts);
+  const trial = { result, oneProcess, hasFault: hasFault(facts), stale, lockKeys };
   const compare = (): InvariantJudgement =>
     compareAsListed(new SerialCheck(rule, trial, reference), facts, reveal);
   if (isUnder(rule, endedWritingSession(facts) ? 'crash' : fault)) return compare();
@@ -63,7 +67,7 @@ function compareAsListed(
   };
   const strict = without([]);
   if (!differs(strict)) return strict;
-  const guessed = guessedNames(rule);
+  const guessed = [...new Set([...guessedNames(rule), ...keyNames(trial.lockKeys)])];
   const lenient = guessed.length === 0 ? strict : without(guessed);
   const logs = differs(lenient) ? keyNames(runLogs(facts, reference)) : [];
   const copies = differs(lenient) ? tokenCopies(check) : [];
@@ -74,7 +78,7 @@ function compareAsListed(
   const rest = isWork ? lenient : without(all);
   if (differs(rest)) return rest;
   const needed = all.filter((name) => differs(without(all.filter((one) => one !== name))));
-  const problem = unlistedProblem(rule, needed.length > 0 ? needed : all, copies);
+  const problem = unlistedProblem(check, needed.length > 0 ? needed : all, copies);
   return { problem, undecided: rule.name };
 }
 

@@ -35,6 +35,8 @@ export interface SerialTrial extends JudgedTrial {
   readonly stale?: readonly InstanceName[];
   /** What is not compared: keys whose TTL ran out. */
   readonly leftOut?: readonly TableName[];
+  /** The keys that are only guessed to belong to the lock. */
+  readonly lockKeys: readonly TableName[];
   /** Further serial runs that the trial may equal. */
   readonly spacedRuns?: readonly SerialRun[];
 }
@@ -224,7 +226,7 @@ export class SerialCheck {
   }
 
   #compareData(order: SerialOrder, run: SerialRun, bodies: boolean): TableComparison {
-    const { result } = this.trial;
+    const { result, lockKeys } = this.trial;
     const shown = (operations: readonly (OperationRecord | undefined)[]) =>
       instancesOf(order).map((name, position) => {
         const operation = operations[position];
@@ -243,13 +245,13 @@ export class SerialCheck {
     const mayHaveFailed = order.length < 2 && (this.trial.stale ?? []).length === 0;
     const covers: Covers = (table, column) =>
       this.#covers(table, column) && !(mayHaveFailed && column === endedColumn);
-    const whole = this.reference.compare(serial, actual, covers);
+    const whole = this.reference.compare(serial, actual, covers, lockKeys);
     const side = absentFrom(order).flatMap((name) => this.participation.sideWrites(name));
     if (isEqual(whole) || side.length === 0 || !this.participation.tookEffect(side)) return whole;
     const isSide = writtenBy(side);
     const rest: Covers = (table, column) =>
       covers(table, column) &&
       (column === undefined || isResponse(table) || !isSide(table, column));
-    return this.reference.compare(serial, actual, rest);
+    return this.reference.compare(serial, actual, rest, lockKeys);
   }
 }

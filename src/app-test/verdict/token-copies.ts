@@ -25,9 +25,7 @@ export function tokenCopies({ rule, trial, reference }: SerialCheck): readonly s
     const own = new Set(run.filter(isToken).flatMap(numbersOf));
     return run.filter((one) => numbersOf(one).some((n) => own.has(n) && !usual.has(n)));
   };
-  const writers = Object.values(trial.result.operations).map(({ writes }) =>
-    writtenBy(writes.filter(({ effect }) => effect !== 'wrote-nothing')),
-  );
+  const writers = Object.values(trial.result.operations).map(({ writes }) => writtenBy(writes));
   const actual = fieldsOf(trial.result);
   const copies = reference.baseline.runs.map(fieldsOf).flatMap((serial) => {
     const names = new Set(copiesIn(serial, actual).map(nameOf));

@@ -1,0 +1,8 @@
+version: 1
+name: acquire-reserves
+app:
+  command: [sh, reserve.sh, faulty]
+  env: { REDIS_URL: '${lock.url}' }
+lock: { system: redis, name: 'lock:order' }
+prepare:
+  - redis-cli -u "$REDIS_URL" SET stock 10
