@@ -1,5 +1,5 @@
 /** What the runs without a fault show that a test cannot cover. */
-import { amount } from '../../base/domain/amount.ts';
+import { amount, listOf } from '../../base/domain/amount.ts';
 import { displayEndpoint, type Endpoint } from '../../base/domain/target.ts';
 import { unobservedNames } from '../file/dependencies.ts';
 import type { AppFile } from '../file/read.ts';
@@ -64,13 +64,6 @@ export function missingTask(
   return `B has no task of its own${reason === undefined ? '' : `, because ${reason}`}. After a fault, it waits up to ${wait} (app.takeover) for the queue to deliver the task of A again. If the queue does not do that, ${remedy}.`;
 }
 
-function shortList(names: readonly string[]): string {
-  const maxNames = 6;
-  const rest = names.length > maxNames + 1 ? names.slice(maxNames) : [];
-  const shown = names.slice(0, names.length - rest.length).join(', ');
-  return rest.length > 0 ? `${shown} and ${rest.length} more` : shown;
-}
-
 export function* unproxiedLimits(connections: readonly Endpoint[]): Iterable<string> {
   const direct = [...new Set(connections.map(displayEndpoint))].slice(0, 5);
   if (direct.length > 0)
@@ -106,7 +99,7 @@ function* serviceLimits(
   { trigger, rounds, takeover, period }: AppFile['app'],
 ): Iterable<string> {
   if (leftOut.length > 0)
-    yield `Not compared, because only the queue or the start-up uses them: ${shortList(leftOut)}.`;
+    yield `Not compared, because only the queue or the start-up uses them: ${listOf(leftOut)}.`;
   if (cycle?.kind === 'task' && !takesLock)
     yield `A worker was frozen for ${formatDuration(takeover ?? maxOutwaitedLeaseMs.implied)} (app.takeover), to let its queue deliver its task again. A later redelivery was not tested.`;
   if (cycle !== undefined) yield cycleLimit(cycle, rounds, period);
