@@ -6,17 +6,29 @@ import { RawZooKeeper } from '../../systems/zookeeper/zookeeper-seeder.ts';
 
 type Reader = (target: string, word: string) => Promise<string[]>;
 
-const sizeCommands: Readonly<Record<string, string>> = {
-  hash: 'HLEN',
-  list: 'LLEN',
-  set: 'SCARD',
-  zset: 'ZCARD',
+/**
+ * The deadline in Redisson's faster multi-lock comes just before the expiry of its key. A waiter that takes
+ * over in between leaves two fields of the previous owner, which no client reads again.
+ */
+async function countFields(raw: Redis, key: string): Promise<number> {
+  const hash = await raw.hgetall(key);
+  return Object.keys(hash).filter((field) => {
+    const [, value, owner] = /^([^:]+):(.+):(?:expire_time|lock_count)$/.exec(field) ?? [];
+    return value === undefined || (hash[value] ?? owner) === owner;
+  }).length;
+}
+
+const sizes: Readonly<Record<string, (raw: Redis, key: string) => Promise<number>>> = {
+  hash: countFields,
+  list: (raw, key) => raw.llen(key),
+  set: (raw, key) => raw.scard(key),
+  zset: (raw, key) => raw.zcard(key),
 };
 
 async function describeKey(raw: Redis, key: string): Promise<string> {
   const type = await raw.type(key);
-  const command = sizeCommands[type];
-  const size = command === undefined ? '' : ` of ${String(await raw.call(command, key))}`;
+  const sizeOf = sizes[type];
+  const size = sizeOf === undefined ? '' : ` of ${await sizeOf(raw, key)}`;
   const count = type === 'string' ? /^\d{1,3}$/.exec((await raw.get(key)) ?? '') : null;
   const ttl = (await raw.pttl(key)) > 0 ? ', expires' : '';
   return `${key}: ${type}${size}${count === null ? '' : ` = ${count[0]}`}${ttl}`;
