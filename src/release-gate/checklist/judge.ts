@@ -82,17 +82,18 @@ function sourcesOf(
 ): readonly SourceResult[] {
   const { answer } = given;
   const { sources, isTested } = caseEvidence(point.id, given, evidence);
-  const isShown = sources.some(({ state }) => state === 'ok');
+  const tests = [...sources, ...(isTested ? [] : testMissing(point, given, evidence))];
+  // A test that is still to be collected keeps the point open by itself.
+  const isLeftToTests = tests.some(({ state, need }) => state === 'ok' || need !== undefined);
   const checks = given.checks.flatMap((check) =>
     checkResults(check, given, evidence).filter(
-      ({ state }) => !(isShown && check === point.declaration && state === 'unknown'),
+      ({ state }) => !(isLeftToTests && check === point.declaration && state === 'unknown'),
     ),
   );
   return [
     ...checks,
     ...auditRisk(given, evidence),
-    ...sources,
-    ...(isTested ? [] : testMissing(point, given, evidence)),
+    ...tests,
     ...(answer === undefined ? answerMissing(point) : [answerResult(answer, evidence.nowMs)]),
   ];
 }

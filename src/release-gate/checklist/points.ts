@@ -7,7 +7,7 @@ export interface Point {
   readonly question: string;
   /** Set if a manual sign-off is required: what to review, or why. */
   readonly person?: string;
-  /** The ID of the check that reads the profile. Its result may be unknown if a run has answered the point. */
+  /** The ID of the check that reads the profile. Its result may be unknown if a run answers the point. */
   readonly declaration?: string;
   /** The common checks for this point. Each audit suite adds its own. */
   readonly checks?: readonly string[];

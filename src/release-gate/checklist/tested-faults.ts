@@ -6,9 +6,11 @@ import { caseServersText } from '../../chaos/result/result.ts';
 import { allFaults } from '../../chaos/model/app-faults.ts';
 import { gatedFiles, type ServiceEvidence, type SubjectFile } from './evidence.ts';
 import { finding } from './waivers.ts';
-import { isResultOf, type CaseTrack } from './tracks.ts';
+import { isLimitedPass, isResultOf, type CaseTrack } from './tracks.ts';
 
-function isConclusive({ outcome, outdated, fault }: CaseTrack): boolean {
+function isConclusive(track: CaseTrack): boolean {
+  const { outcome, outdated, fault } = track;
+  if (isLimitedPass(track)) return false;
   return fault !== undefined && outdated === undefined && ['passed', 'failed'].includes(outcome);
 }
 

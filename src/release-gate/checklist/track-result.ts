@@ -3,7 +3,13 @@ import type { SourceResult } from '../model/checklist.ts';
 import { isAcceptedViolation, isContrary } from '../../chaos/result/outcome.ts';
 import { caseServersText, type CaseVerdict } from '../../chaos/result/result.ts';
 import type { PointRule } from './rules.ts';
-import { hasDoubtfulViolation, isOnOwnServers, trackName, type CaseTrack } from './tracks.ts';
+import {
+  endedAtViolation,
+  hasDoubtfulViolation,
+  isOnOwnServers,
+  trackName,
+  type CaseTrack,
+} from './tracks.ts';
 import { finding } from './waivers.ts';
 import { runsInLab } from '../../chaos/fault-table/table.ts';
 import { noFault } from '../../chaos/result/of-run.ts';
@@ -26,7 +32,7 @@ export function trackResult(track: CaseTrack, rule: PointRule = {}): SourceResul
       ...(track.hasChanged && { isOfEarlierBuild: true }),
       ...(track.outdated && repetitionOf(track)),
     };
-  const open = track.outdated ?? whyOpen(track);
+  const open = whyOpen(track);
   if (open === undefined) return { ...head, ...conclusionOf(track, rule) };
   if (!hasDoubtfulViolation(track)) return { ...head, ...open, ...repetitionOf(track) };
   return {
@@ -69,14 +75,18 @@ function failureOf(track: CaseTrack, { failsOn = () => true }: PointRule): State
 
 /** Why a result leaves its point open. */
 function whyOpen(track: CaseTrack): Statement | undefined {
-  const { result, cases, outcome, isPartial } = track;
+  const { result, cases, outcome, isPartial, outdated } = track;
+  if (outdated !== undefined) return { ...outdated, text: `${outdated.text}, so repeat it` };
   if (outcome !== 'passed' && outcome !== 'failed') {
     const [
       problem = result.cleanup === 'done' ? 'an invariant is undecided' : 'a fault was not undone',
     ] = [result, ...cases].flatMap(({ problems }) => problems);
     return { state: 'missing', text: `${outcome} ${whereText(track)}: ${problem}` };
   }
-  return isPartial ? stoppedAtViolation : undefined;
+  if (!isPartial) return undefined;
+  return endedAtViolation(result)
+    ? stoppedAtViolation
+    : { state: 'missing', text: `only some trials ran ${whereText(track)}` };
 }
 
 /** The violations that its file tolerates or expects. Those of built-in workers count only on the team's servers. */

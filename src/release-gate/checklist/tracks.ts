@@ -1,7 +1,7 @@
 /** Chooses the saved result that decides for each scenario, and for each fault of a test. */
 import type { SourceResult } from '../model/checklist.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
-import { isContrary, judgeResult } from '../../chaos/result/outcome.ts';
+import { isAcceptedViolation, isContrary, judgeResult } from '../../chaos/result/outcome.ts';
 import type { Case, ChaosResult } from '../../chaos/result/result.ts';
 import type { RunOutcome } from '../../chaos/model/run-report.ts';
 import {
@@ -77,9 +77,7 @@ export function hasRun({ result: { lockUse, cases } }: CaseTrack): boolean {
 export function decidingTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly CaseTrack[] {
   const groups = groupBy(allTracks(evidence, maxAgeMs), (one) => keyOf(one, evidence));
   const deciding = [...groups.values()].flatMap((tracks) => decide(tracks) ?? []);
-  return deciding.filter(
-    (track) => !isLimitedPass(track) && !deciding.some((other) => retires(other, track)),
-  );
+  return deciding.filter((track) => !deciding.some((other) => retires(other, track)));
 }
 
 /** Whether the test found a violation, and did not run all of its trials. */
@@ -91,7 +89,7 @@ export function endedAtViolation({ cases }: ChaosResult): boolean {
 }
 
 /** Some trials of the fault did not run, and the others did not fail. That answers nothing. */
-function isLimitedPass({ isPartial, outcome }: CaseTrack): boolean {
+export function isLimitedPass({ isPartial, outcome }: CaseTrack): boolean {
   return isPartial && outcome === 'passed';
 }
 
@@ -136,16 +134,17 @@ function isLater(one: CaseTrack, other: CaseTrack): boolean {
 
 /**
  * The newest result decides, with three exceptions:
- * - A partial test that found nothing replaces no result.
+ * - A partial test that did not fail replaces no result, except a failure that it shows to be tolerated now.
  * - After a revert, the result of the restored code counts again.
  * - A pass on less relevant servers does not replace the result of the same code on the team's servers.
  */
 function decide(tracks: readonly CaseTrack[]): CaseTrack | undefined {
-  const conclusive = tracks.filter(({ isPartial, outcome }) => !isPartial || outcome !== 'passed');
-  const [latest = tracks[0]] = conclusive;
+  const conclusive = tracks.filter((track) => !isLimitedPass(track));
+  const [latest] = conclusive;
   const restored = conclusive.find(({ source, hasChanged }) => source !== undefined && !hasChanged);
   const newest = latest?.hasChanged === true ? (restored ?? latest) : latest;
-  if (newest?.outcome !== 'passed') return newest;
+  if (newest === undefined) return undefined;
+  if (newest.outcome !== 'passed') return tracks.find((one) => tolerates(one, newest)) ?? newest;
   const closer = standings
     .slice(standings.indexOf(newest.standing) + 1)
     .flatMap(
@@ -154,6 +153,16 @@ function decide(tracks: readonly CaseTrack[]): CaseTrack | undefined {
   const stands = ({ outcome, outdated }: CaseTrack): boolean =>
     outcome === 'failed' || (outcome === 'passed' && outdated === undefined);
   return closer.findLast(stands) ?? newest;
+}
+
+/** Whether a test of changed code has repeated each violation of an older one, and its file tolerates them all. */
+function tolerates(later: CaseTrack, old: CaseTrack): boolean {
+  if (old.outcome !== 'failed' || !old.hasChanged || !isLater(later, old)) return false;
+  const accepted = later.cases.flatMap(({ verdicts }) => verdicts).filter(isAcceptedViolation);
+  return old.cases
+    .flatMap(({ verdicts }) => verdicts)
+    .filter(isContrary)
+    .every(({ invariant }) => accepted.some((one) => one.invariant === invariant));
 }
 
 function keyOf(

@@ -70,14 +70,17 @@ function isDecided(fault: string, current: readonly CaseTrack[]): boolean {
 /**
  * The faults of the next test on servers of this standing: none if all are decided, or after a violation.
  * The test itself skips the trials that have a saved result.
+ * @param keepGoing after a violation, the other faults are still tested
  */
 export function faultsToTest(
   wanted: readonly string[],
   tracks: readonly CaseTrack[],
   standing: Standing,
+  keepGoing = false,
 ): readonly string[] {
   const current = currentTracks(tracks, standing).filter(({ isSample }) => isSample !== true);
-  if (current.some((one) => one.outcome === 'failed' && isNewest(one, current))) return [];
+  const newest = current.filter((one) => isNewest(one, current));
+  if (!keepGoing && newest.some(({ outcome }) => outcome === 'failed')) return [];
   const isSkipped = (fault: string): boolean =>
     current.every((one) => one.fault !== fault) &&
     current
@@ -86,12 +89,9 @@ export function faultsToTest(
         result.omissions.some((one) => one.name === fault && one.lacksPermission !== true),
       );
   if (wanted.every((fault) => isDecided(fault, current) || isSkipped(fault))) return [];
-  // The trial of an unconfirmed violation may not be saved, if its test had other settings. Skip its whole fault.
-  const isInDoubt = (fault: string): boolean =>
-    current.some(
-      (one) => one.fault === fault && isNewest(one, current) && hasDoubtfulViolation(one),
-    );
-  return wanted.filter((fault) => !isInDoubt(fault));
+  // The trial of a violation may not be saved, if its test had other settings. Skip its whole fault.
+  const violated = newest.filter((one) => one.outcome === 'failed' || hasDoubtfulViolation(one));
+  return wanted.filter((fault) => !violated.some((one) => one.fault === fault));
 }
 
 /**

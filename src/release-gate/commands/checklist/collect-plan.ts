@@ -125,8 +125,8 @@ function* testSteps(
     (fault) => isServerFault(fault) && traitsOf(fault).test !== undefined,
   );
   const blocking = tracksOf(subject, collection, decidingTracks).flatMap(
-    ({ outcome, outdated, fault = '' }) =>
-      outcome === 'passed' && outdated === undefined ? [] : fault,
+    ({ outcome, outdated, isPartial, fault = '' }) =>
+      outcome === 'passed' && !isPartial && outdated === undefined ? [] : fault,
   );
   const explored = faultsToExplore(
     subject.faults,
@@ -137,7 +137,12 @@ function* testSteps(
   const wanted = [...new Set([...explored, ...blocking])].filter((fault) =>
     isInLab ? runsInLab(fault) : !(isLimited && isServerFault(fault)),
   );
-  const faults = faultsToTest(wanted, tracksOf(subject, collection), isInLab ? 'lab' : standing);
+  const faults = faultsToTest(
+    wanted,
+    tracksOf(subject, collection),
+    isInLab ? 'lab' : standing,
+    options.keepGoing,
+  );
   if (faults.length > 0) yield { isInLab, faults, laterTrials: isLimited ? allowed.length : 0 };
   const trials = isLimited ? sampleTrials(allowed, tracksOf(subject, collection), standing) : [];
   if (trials.length > 0) yield { isInLab: false, trials };

@@ -190,7 +190,9 @@ function runStep(
   }
   // Some faults are only for scenarios.
   const allow = common.allow?.filter((one) => traitsOf(one).test !== undefined);
-  const selection = trials ? { only: trials.join() } : ({ fault: faults, failFast: true } as const);
+  const selection = trials
+    ? { only: trials.join() }
+    : { fault: faults, ...(options.keepGoing !== true && { failFast: true as const }) };
   const settings = testSettings(step, collection);
   return runTest(file, { ...common, ...(allow && { allow }), ...selection, ...settings }, stepIo);
 }

@@ -106,7 +106,7 @@ function addCollectOptions(command: Command): readonly Option[] {
   const before = command.options.length;
   command
     .option('--lab', 'collect on temporary servers, which answer only for the code')
-    .option('--keep-going', 'go on after "Do not ship" is decided')
+    .option('--keep-going', 'go on after "Do not ship" is decided, and test every fault')
     .option(
       '--profile <file>',
       'profile for the audit (also: FENCEPOST_PROFILE, fencepost.profile.yaml beside the checklist)',

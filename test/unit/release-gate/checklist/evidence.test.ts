@@ -60,12 +60,13 @@ const answer = {
 function judge(
   { audits, runs, tests, changedFile, files: folder }: Saved,
   waivers: readonly Waiver[] = [],
+  listed = checks,
 ) {
   const points = new Map(
     pointIds.map((id) => [
       id,
       {
-        checks: checks[id] ?? [],
+        checks: listed[id] ?? [],
         scenarios: [],
         maxAgeMs: 7 * dayMs,
         answer,
@@ -375,4 +376,24 @@ test('with statements alone, only a waiver accepts that the program was not run'
 
 test('an audit, a run and a test on one cluster name it once, with each version', () => {
   expect(judge(original).servers).toEqual([`${target} (Redis 7.0.15, PostgreSQL 15.18)`]);
+});
+
+test('no waiver is offered for an unknown X01 while a test can settle it', () => {
+  const unknown = { id: 'X01', severity: 'high', state: 'unknown', text: 'no profile' } as const;
+  const audits = original.audits.map((one) => ({ ...one, checks: [...one.checks, unknown] }));
+  const judgeWith = (changes: Partial<Saved>) =>
+    judge({ ...original, audits, runs: [], files: [['payout-job']], ...changes }, [], {
+      'fence-checked': ['X01'],
+    });
+  const stale = judgeWith({ changedFile: 'payout.js' });
+  expect(stale.points[7]).toMatchObject({
+    state: 'unanswered',
+    sources: expect.arrayContaining([
+      expect.objectContaining({ state: 'stale', text: 'changed, so repeat it', need: 'test' }),
+    ]) as unknown,
+  });
+  const untested = judgeWith({ tests: [] });
+  expect(untested.points[7]?.state).toBe('unanswered');
+  for (const report of [stale, untested]) expect(waiverLines(report).join()).not.toContain('X01');
+  expect(waiverLines(judgeWith({ tests: [], files: [] })).join()).toContain('X01');
 });

@@ -1,5 +1,5 @@
 /** What `checklist --collect` runs, given the saved results of one program. */
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { withServices } from '../../../../../src/release-gate/checklist/evidence.ts';
 import { judgeChecklist } from '../../../../../src/release-gate/checklist/judge.ts';
 import {
@@ -7,7 +7,9 @@ import {
   leftFault,
   stepsOf,
 } from '../../../../../src/release-gate/commands/checklist/collect-plan.ts';
+import type { ChecklistOptions } from '../../../../../src/release-gate/commands/checklist/options.ts';
 import { parseChecklist } from '../../../../../src/release-gate/file/checklist-schema.ts';
+import { decisionSpan } from '../../../../../src/release-gate/reports/decision.ts';
 import { traitsOf } from '../../../../../src/chaos/fault-table/table.ts';
 import type { Case, ChaosResult } from '../../../../../src/chaos/result/result.ts';
 import { evidenceOf } from '../../../../helpers/checklist.ts';
@@ -93,14 +95,14 @@ function saved(runs: readonly Run[]) {
   });
 }
 
-function nextStep(runs: readonly Run[], servers = staging, allowWrites: string[] = []) {
+function nextStep(runs: readonly Run[], servers = staging, more: Partial<ChecklistOptions> = {}) {
   const options = {
     runs: '',
     output: '',
     connectTimeout: 1,
     timeout: 1,
-    allowWrites,
     allow: ['lose-primary', 'partition'],
+    ...more,
   };
   const collection = {
     checklist,
@@ -168,8 +170,8 @@ test.each<[string, Run[], string | undefined]>([
 });
 
 test('without the lab, the cluster still gets one trial of each server fault', () => {
-  expect(nextStep([], staging, ['lock'])).toBe('cluster pause');
-  expect(nextStep([{ pause: { servers: staging } }], staging, ['lock'])).toBe(
+  expect(nextStep([], staging, { allowWrites: ['lock'] })).toBe('cluster pause');
+  expect(nextStep([{ pause: { servers: staging } }], staging, { allowWrites: ['lock'] })).toBe(
     'cluster lose-primary:db:1,partition:db:1',
   );
 });
@@ -224,4 +226,45 @@ test('after a violation, the passes of earlier code are not asked for again', ()
   const { points, tested } = judgeChecklist(checklist, saved([earlier, stopped]));
   expect(points.at(-1)?.sources.filter(({ state }) => state === 'stale')).toEqual([]);
   expect(tested).toMatchObject([{ faults: ['pause'] }]);
+});
+
+test('with --keep-going, the other faults are tested after a violation, and its own is not repeated', () => {
+  const stopped = { pause: { ...violated, isPartial: true }, 'lose-primary': { isPartial: true } };
+  expect(nextStep([stopped])).toBeUndefined();
+  expect(nextStep([stopped], staging, { keepGoing: true })).toBe('lab lose-primary,change-leader');
+  expect(nextStep([stopped, { 'lose-primary': {} }], staging, { keepGoing: true })).toBeUndefined();
+});
+
+describe('after a failure, and a partial test of a file that tolerates it', () => {
+  const accepted = { ...verdict, verdict: 'violated', expected: 'violated' } as const;
+  const tolerated = { verdicts: [accepted], isPartial: true };
+  const earlier = { crash: { ...violated, ...changed } };
+  const judge = (runs: Run[]) => judgeChecklist(checklist, saved(runs));
+
+  test('the violation is shown as tolerated', () => {
+    const report = judge([earlier, { crash: tolerated, 'lose-primary': violated }]);
+    expect(decisionSpan(report).text).toBe(
+      'Do not ship pay: paid-once was violated under lose-primary; paid-once was violated under crash (tolerated, but not waived)',
+    );
+    expect(report.tested).toMatchObject([{ faults: ['lose-primary'] }]);
+  });
+
+  test('the rest of its fault must still be tested', () => {
+    const runs = [earlier, { ...explored, crash: tolerated }];
+    expect(judge(runs).points.at(-1)?.state).toBe('unanswered');
+    expect(nextStep(runs)).toBe(`${wholeTest},crash`);
+  });
+
+  test.each<[string, Run[]]>([
+    ['did not run its fault', [earlier, { pause: tolerated }]],
+    ['did not reach it', [earlier, { crash: { isPartial: true } }]],
+    [
+      'tolerates another invariant',
+      [earlier, { crash: { ...tolerated, verdicts: [{ ...accepted, invariant: 'other' }] } }],
+    ],
+    ['is of the same code', [{ crash: violated }, { crash: tolerated }]],
+    ['is older', [{ crash: tolerated }, earlier]],
+  ])('the failure stands if that test %s', (_name, runs) => {
+    expect(judge(runs).verdict).toBe('failed');
+  });
 });
