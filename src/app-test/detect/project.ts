@@ -42,7 +42,7 @@ const springFile = /(?:^|\/)(?:application|bootstrap)(?:-[\w-]+)?\.(?:properties
 const exampleFiles = ['.env.example', '.env.sample', '.env.template', '.env.dist', 'example.env'];
 
 export function readProject(folder: string, env: Variables): Project {
-  const { paths } = listProjectFiles(folder, skippedFolder);
+  const paths = listProjectFiles(folder, skippedFolder);
   const installed = installedByPip(folder, paths);
   const texts = new Map(
     paths

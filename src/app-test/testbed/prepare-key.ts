@@ -57,10 +57,7 @@ export async function keyOf(request: ServersRequest, sources: Sources): Promise<
   const referenced = variablesUnder([given, app.command]);
   // The inherited environment differs between terminals, so only its relevant part counts.
   const isRelevant = (name: string): boolean =>
-    file.inputFiles === undefined ||
-    name === 'PATH' ||
-    name in file.envFromFiles ||
-    sources.words.has(name);
+    name === 'PATH' || name in file.envFromFiles || sources.words.has(name);
   const variables = Object.entries(inheritedEnv(file, env))
     .filter(
       ([name]) =>
@@ -81,11 +78,8 @@ const skippedFolder =
 const skippedFile = /\.(?:log|sw[op])$|\.DS_Store$/;
 
 /** Omits logs, and the file that receives fencepost's output. @param ownPaths fencepost's other files and folders */
-export function stampProject(
-  folder: string,
-  ownPaths: readonly string[],
-): { readonly stamps: Stamps; readonly isComplete: boolean } {
-  const { paths, isComplete } = listProjectFiles(folder, skippedFolder);
+export function stampProject(folder: string, ownPaths: readonly string[]): Stamps {
+  const paths = listProjectFiles(folder, skippedFolder);
   const outputs = [1, 2].map((descriptor) => orElse(() => fstatSync(descriptor).ino, -1));
   const prefixes = ownPaths.map((path) => `${resolve(path)}/`);
   const isOwn = (path: string): boolean => prefixes.some((one) => `${path}/`.startsWith(one));
@@ -96,11 +90,7 @@ export function stampProject(
       if (stats === undefined || outputs.includes(stats.ino)) return [];
       return [[path, `${stats.size}:${stats.mtimeMs}`] as const];
     });
-  return { stamps: Object.fromEntries(stamps), isComplete };
-}
-
-export function digestOfStamps(stamps: Stamps): string {
-  return sha256(JSON.stringify(Object.entries(stamps).sort(([a], [b]) => (a < b ? -1 : 1))));
+  return Object.fromEntries(stamps);
 }
 
 /** A file may disappear at any time. */

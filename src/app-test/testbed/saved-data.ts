@@ -4,31 +4,23 @@ import { formatDuration } from '../../base/domain/duration.ts';
 import type { Environment } from '../../base/domain/env.ts';
 import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { stringToText } from '../../base/domain/text.ts';
-import {
-  DataStore,
-  NotSaved,
-  type DataEntry,
-  type EntryFiles,
-} from '../../chaos/lab/data-store.ts';
+import { DataStore, NotSaved, type DataEntry } from '../../chaos/lab/data-store.ts';
 import { cacheFolder, stateFolder } from '../../chaos/lab/folders.ts';
 import type { Lab } from '../../chaos/lab/lab.ts';
 import type { AppFile } from '../file/read.ts';
 import type { DataKeeper, ServersRequest, Preparation } from './servers.ts';
 import { topologyOfConnection } from '../../chaos/services/services.ts';
-import { digestOfStamps, keyOf, readSources, stampProject } from './prepare-key.ts';
+import { keyOf, readSources, stampProject, type Stamps } from './prepare-key.ts';
 
 export interface SavedDataOptions {
   readonly env: Environment;
   /** The application file and the run folder. They may be in the project, but are not part of it. */
   readonly ownPaths: readonly string[];
-  /** `parallel`: a test with `--jobs`. Any other test may choose further servers later. */
-  readonly use: 'detection' | 'test' | 'parallel';
   readonly refresh?: boolean | undefined;
   /** Faster steps are not worth a hint, or a restart of the servers of a detection. */
   readonly minStepsMs?: number;
 }
 
-const maxHandOverAgeMs = 3_600_000;
 const slowStepsMs = 10_000;
 
 /** One for each command. Without `prepareInputs`, its entries have private keys and end with it. */
@@ -58,26 +50,26 @@ export class SavedData implements DataKeeper {
     }
     if (request.copied !== undefined || !labs.some((lab) => lab.hasPortableData)) return run();
     const key =
-      this.#options.use === 'detection'
+      request.isDetection === true
         ? this.#privateKey(readSources(file).digest)
         : await getOrInsert(this.#testKeys, file.prepare.length, () => this.#openTestKey(request));
     if (await this.#load(key, preparation)) return;
     const stepsMs = await this.#runAndSave(key, preparation);
-    if (this.#options.use === 'test' && file.inputFiles === undefined && stepsMs > slowStepsMs)
+    if (request.isDetection !== true && file.inputFiles === undefined && stepsMs > slowStepsMs)
       this.#hint(
         'To reuse the data of "prepare", list the files that it reads in "prepareInputs".',
       );
   }
 
-  /** Leaves the data of a detection to the test of its final file. @returns whether there is any */
+  /** Leaves the data of a detection to the tests of its final file, if that has `prepareInputs`. @returns whether there is any */
   async handOver(finalRequest: () => ServersRequest): Promise<boolean> {
     if (![...this.#privateKeys].some((key) => this.#store.find(key))) return false;
     const request = finalRequest();
+    if (request.file.inputFiles === undefined) return false;
     const sources = readSources(request.file);
     const ownKey = this.#privateKey(sources.digest);
     const entry = this.#store.find(ownKey);
-    if (entry === undefined || this.#whyStale(entry, request.file, true) !== undefined)
-      return false;
+    if (entry === undefined || this.#changedFile(entry, request.file) !== undefined) return false;
     this.#store.rename(ownKey, await keyOf(request, sources));
     return true;
   }
@@ -93,44 +85,35 @@ export class SavedData implements DataKeeper {
   }
 
   async #openTestKey(request: ServersRequest): Promise<string> {
-    const key = await keyOf(request, readSources(request.file));
+    const sources = readSources(request.file);
+    if (request.file.inputFiles === undefined) return this.#privateKey(sources.digest);
+    const key = await keyOf(request, sources);
     if (this.#options.refresh === true) this.#store.remove(key);
-    if (request.file.inputFiles !== undefined) return key;
-    // Only a detection leaves an entry without inputs, and only one test may take it.
-    const ownKey = this.#privateKey(key);
-    this.#store.rename(key, ownKey);
-    const entry = this.#store.find(ownKey);
-    if (entry !== undefined) this.#discardIf(ownKey, this.#whyStale(entry, request.file, true));
-    return ownKey;
+    return key;
   }
 
-  /** @param isHandOver without inputs, any file of the project may be one */
-  #whyStale(entry: DataEntry, file: AppFile, isHandOver = false): string | undefined {
-    const { stamps } = this.#stamp(file);
-    const [changed] =
-      Object.entries(entry.writtenFiles).find(([path, stamp]) => (stamps[path] ?? '') !== stamp) ??
-      [];
-    if (changed !== undefined)
-      return `${stringToText(changed)} was written while they ran, and has changed since`;
-    if (!isHandOver || file.inputFiles !== undefined) return undefined;
-    if (Date.now() - entry.savedAtMs > maxHandOverAgeMs)
-      return 'the detection was more than an hour ago';
-    return entry.projectDigest === digestOfStamps(stamps)
-      ? undefined
-      : 'a file of the project has changed since the detection';
+  /** A file that the steps wrote, such as a token or an upload, belongs with their data. */
+  #changedFile({ writtenFiles }: DataEntry, file: AppFile): string | undefined {
+    const stamps = this.#stamp(file);
+    return Object.keys(writtenFiles).find((path) => (stamps[path] ?? '') !== writtenFiles[path]);
   }
 
-  #discardIf(key: string, reason: string | undefined): boolean {
-    if (reason === undefined) return false;
+  #discard(key: string, reason: string): void {
     this.#store.remove(key);
     this.#hint(`The "prepare" steps ran again, because ${reason}.`);
-    return true;
   }
 
   async #load(key: string, { request, labs, erase }: Preparation): Promise<boolean> {
     const entry = this.#store.find(key);
-    if (entry === undefined || this.#discardIf(key, this.#whyStale(entry, request.file)))
+    if (entry === undefined) return false;
+    const changed = this.#changedFile(entry, request.file);
+    if (changed !== undefined) {
+      this.#discard(
+        key,
+        `${stringToText(changed)} was written while they ran, and has changed since`,
+      );
       return false;
+    }
     request.onProgress('loading the saved data of "prepare"');
     const isLoaded = await this.#store.load(key, entry, labs).catch((error: unknown) => {
       // Data from which a server cannot start must not fail the next test too.
@@ -141,7 +124,7 @@ export class SavedData implements DataKeeper {
       if (!this.#hasRunSteps) this.reuseNotes[0] ??= reuseNote(entry, request.file);
       return true;
     }
-    this.#discardIf(key, 'their saved data was damaged');
+    this.#discard(key, 'their saved data was damaged');
     await erase();
     return false;
   }
@@ -153,21 +136,21 @@ export class SavedData implements DataKeeper {
    */
   async #runAndSave(key: string, preparation: Preparation): Promise<number> {
     const { request, labs, run } = preparation;
-    const { use, minStepsMs = 2000 } = this.#options;
+    const { minStepsMs = 2000 } = this.#options;
     const isRepeated = this.#hasRunSteps;
     this.#hasRunSteps = true;
-    const project = this.#stamp(request.file);
+    const stamps = this.#stamp(request.file);
     const state = await uncopiedState(labs);
     const startedMs = performance.now();
     await run();
     const stepsMs = performance.now() - startedMs;
-    if (use === 'detection' && stepsMs < minStepsMs) return stepsMs;
+    if (request.isDetection === true && stepsMs < minStepsMs) return stepsMs;
     try {
       const after = await uncopiedState(labs);
       const [lost] = [...state, ...after].find(([id]) => state.get(id) !== after.get(id)) ?? [];
       if (lost !== undefined) throw new NotSaved(`a copy would lose ${lost.replace(/^\d+ /, '')}`);
-      const files = filesOf(project, this.#stamp(request.file));
-      await this.#store.save(key, labs, files, addressCheck(preparation));
+      const written = changedStamps(stamps, this.#stamp(request.file));
+      await this.#store.save(key, labs, written, addressCheck(preparation));
     } catch (error) {
       if (!(error instanceof NotSaved)) throw error;
       if (isRepeated || stepsMs >= minStepsMs)
@@ -176,7 +159,7 @@ export class SavedData implements DataKeeper {
     return stepsMs;
   }
 
-  #stamp({ folder }: AppFile): Project {
+  #stamp({ folder }: AppFile): Stamps {
     const { env, ownPaths } = this.#options;
     return stampProject(folder, [...ownPaths, cacheFolder(env), stateFolder(env)]);
   }
@@ -198,16 +181,10 @@ async function uncopiedState(labs: readonly Lab[]): Promise<ReadonlyMap<string, 
   return new Map(states.flat().map(([what, value], index) => [`${index} ${what}`, value]));
 }
 
-type Project = ReturnType<typeof stampProject>;
-
-/** A file that the steps wrote, such as a token or an upload, belongs with their data. */
-function filesOf({ stamps: before }: Project, { stamps: after, isComplete }: Project): EntryFiles {
-  const written = Object.keys({ ...before, ...after }).filter((one) => before[one] !== after[one]);
-  return {
-    writtenFiles: Object.fromEntries(written.map((path) => [path, after[path] ?? ''])),
-    // A file that was edited while the steps ran keeps its earlier stamp, and so counts as changed.
-    projectDigest: isComplete ? digestOfStamps({ ...after, ...before }) : undefined,
-  };
+/** A file that was removed gets an empty stamp. */
+function changedStamps(before: Stamps, after: Stamps): Stamps {
+  const paths = Object.keys({ ...before, ...after }).filter((one) => before[one] !== after[one]);
+  return Object.fromEntries(paths.map((path) => [path, after[path] ?? '']));
 }
 
 /** The servers that load the data have other ports. */
@@ -224,12 +201,9 @@ function addressCheck({ services }: Preparation): (content: Buffer) => void {
   };
 }
 
-function reuseNote({ savedAtMs }: DataEntry, { prepareInputs }: AppFile): string {
+function reuseNote({ savedAtMs }: DataEntry, { prepareInputs = [] }: AppFile): string {
   const time = new Date(savedAtMs).toISOString().replace(/\.\d+/, '');
   const age = formatDuration(Math.max(1, Math.round((Date.now() - savedAtMs) / 1000)) * 1000);
-  const basis =
-    prepareInputs === undefined
-      ? 'by the detection. No file of the project has changed since'
-      : `for the same inputs: ${stringToText(prepareInputs.join(', '))}`;
-  return `The "prepare" steps did not run. Their data was saved at ${time} (${age} ago) ${basis}. To run them, add --refresh-data.`;
+  const inputs = stringToText(prepareInputs.join(', '));
+  return `The "prepare" steps did not run. Their data was saved at ${time} (${age} ago) for the same inputs: ${inputs}. To run them, add --refresh-data.`;
 }

@@ -21,10 +21,8 @@ const manifestShape = z.object({
   digests: z.record(z.string(), z.string()),
   /** The store does not interpret these: the stamps of the files that belong with the data. */
   writtenFiles: z.record(z.string(), z.string()),
-  projectDigest: z.string().optional(),
 });
 export type DataEntry = z.infer<typeof manifestShape>;
-export type EntryFiles = Pick<DataEntry, 'writtenFiles' | 'projectDigest'>;
 
 /** The message completes the sentence "The data was not saved, because". */
 export class NotSaved extends Error {}
@@ -57,11 +55,11 @@ export class DataStore {
   async save(
     key: string,
     labs: readonly Lab[],
-    files: EntryFiles,
+    writtenFiles: DataEntry['writtenFiles'],
     inspect: (content: Buffer) => void,
   ): Promise<void> {
     const draft = `${key}.${process.pid}`;
-    const entry: DataEntry = { ...files, savedAtMs: Date.now(), bytes: 0, digests: {} };
+    const entry: DataEntry = { writtenFiles, savedAtMs: Date.now(), bytes: 0, digests: {} };
     const count = (content: Buffer): void => {
       entry.bytes += content.length;
       if (entry.bytes > this.#maxBytes) throw new NotSaved('it is too large');

@@ -68,24 +68,28 @@ it.each([
 });
 
 it.each([
-  ['sh fill.sh', ['fill.sh'], 1],
-  ['eval "$(cat fill.*)"', undefined, 2],
-])('a detection with the setup %s leaves its data to the test', async (step, inputs, runs) => {
-  const { run, stepRuns, file } = savedProject({
-    // The program first seems to lock in Redis, which only the setup uses.
-    'fill.sh': `${slowStep}; redis-cli -u "$REDIS_URL" SET ready 1`,
-    'schema.sql': table,
-    'job.cjs': `const db = new (require('pg').Client)(process.env.DATABASE_URL);
+  ['sh fill.sh', ['fill.sh'], [1, 1]],
+  ['eval "$(cat fill.*)"', undefined, [2, 3]],
+])(
+  'a detection with the setup %s leaves its data to tests if it finds the inputs',
+  async (step, inputs, runs) => {
+    const { run, stepRuns, file } = savedProject({
+      // The program first seems to lock in Redis, which only the setup uses.
+      'fill.sh': `${slowStep}; redis-cli -u "$REDIS_URL" SET ready 1`,
+      'schema.sql': table,
+      'job.cjs': `const db = new (require('pg').Client)(process.env.DATABASE_URL);
       db.connect().then(() => db.query('UPDATE stock SET n = n - 1')).then(() => db.end());`,
-  });
-  const detection = await run(
-    `fencepost test init --detect --setup schema.sql --setup '${step}' -- node job.cjs`,
-  );
-  expect(detection.stdout, detection.stderr).toContain('saved for the test');
-  expect(file()).toMatchObject({ dependencies: { redis: { optional: true } } });
-  expect((file() as { prepareInputs?: unknown }).prepareInputs).toEqual(inputs);
-  const { code, stdout } = await run('fencepost test --lab --jobs 2 --out results');
-  expect({ code, runs: stepRuns() }, stdout).toEqual({ code: 0, runs: 1 });
-  await run('fencepost test --lab --jobs 2');
-  expect(stepRuns()).toBe(runs);
-});
+    });
+    const detection = await run(
+      `fencepost test init --detect --setup schema.sql --setup '${step}' -- node job.cjs`,
+    );
+    expect(detection.code, detection.stderr).toBe(0);
+    expect(detection.stdout.includes('saved for the test')).toBe(inputs !== undefined);
+    expect(file()).toMatchObject({ dependencies: { redis: { optional: true } } });
+    expect((file() as { prepareInputs?: unknown }).prepareInputs).toEqual(inputs);
+    const { code, stdout } = await run('fencepost test --lab --jobs 2 --out results');
+    expect({ code, runs: stepRuns() }, stdout).toEqual({ code: 0, runs: runs[0] });
+    await run('fencepost test --lab --jobs 2');
+    expect(stepRuns()).toBe(runs[1]);
+  },
+);

@@ -3,7 +3,7 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import type { ServersRequest, Preparation } from '../../../src/app-test/testbed/servers.ts';
-import { SavedData, type SavedDataOptions } from '../../../src/app-test/testbed/saved-data.ts';
+import { SavedData } from '../../../src/app-test/testbed/saved-data.ts';
 import { parseAppFile } from '../../../src/app-test/file/read.ts';
 import { DataStore } from '../../../src/chaos/lab/data-store.ts';
 import type { Lab } from '../../../src/chaos/lab/lab.ts';
@@ -62,14 +62,15 @@ function shop(text = withInputs) {
     version: () => Promise.resolve(state.version),
   };
   const recipe = { programs: [program], topologies: { postgres: { members: [1] } } };
-  const request = () =>
+  const request = (isDetection = false) =>
     ({
+      isDetection,
       file: parseAppFile(state.text, join(folder, 'app.yaml'), { env, systems }),
       env,
       labRecipe: () => Promise.resolve(recipe),
       onProgress: () => undefined,
     }) as unknown as ServersRequest;
-  const prepare = async (saved: SavedData) => {
+  const prepare = async (saved: SavedData, isDetection: boolean) => {
     const { lab, rows } = fakeLab(state);
     const run = () => {
       state.runs += 1;
@@ -80,18 +81,18 @@ function shop(text = withInputs) {
     };
     const services = new Map([['mail', { endpoint: { host: '127.0.0.1', port: 4567 } }]]);
     const erase = () => Promise.resolve();
-    const preparation = { request: request(), labs: [lab], services, run, erase };
+    const preparation = { request: request(isDetection), labs: [lab], services, run, erase };
     await saved.prepare(preparation as unknown as Preparation);
     expect(fs.readFileSync(rows, 'utf8')).toBe(state.rows);
   };
   /** One command. Only a plain test has one set of servers. With `parallel`, it chooses a second one later. */
-  const command = async (kind: SavedDataOptions['use'] = 'test', options = {}) => {
-    const use = kind === 'parallel' ? 'test' : kind;
-    const saved = new SavedData({ env, ownPaths, use, minStepsMs: 0, ...options });
+  const command = async (kind: 'detection' | 'test' | 'parallel' = 'test', options = {}) => {
+    const isDetection = kind === 'detection';
+    const saved = new SavedData({ env, ownPaths, minStepsMs: 0, ...options });
     const before = state.runs;
-    await prepare(saved);
-    if (kind !== 'test') await prepare(saved);
-    if (use === 'detection') await saved.handOver(request);
+    await prepare(saved, isDetection);
+    if (kind !== 'test') await prepare(saved, isDetection);
+    if (isDetection) await saved.handOver(request);
     saved.close();
     return { runs: state.runs - before, said: [...saved.reuseNotes, ...saved.speedHints].join() };
   };
@@ -154,25 +155,17 @@ it('only the owner can read the copy, which has no variable', async () => {
   }
 });
 
-it('without inputs, only one test gets the data of a detection, and nothing remains', async () => {
-  const { command, write, savedPaths } = shop(withoutInputs);
+it('a test gets the data of a detection', async () => {
+  const { command } = shop();
   expect((await command('detection')).runs).toBe(1);
-  write('app.yaml');
-  expect((await command('parallel')).said).toContain('by the detection');
-  for (const use of ['parallel', 'test', 'test'] as const)
-    expect(await command(use)).toEqual({ runs: 1, said: '' });
-  expect(savedPaths()).toEqual([]);
+  expect((await command()).runs).toBe(0);
 });
 
-it.each<[string, Change]>([
-  ['any file', ({ write }) => write('lib/models.py')],
-  ['any variable', ({ state }) => (state.env['LOCALE'] = 'de')],
-  ['the hour', after(2 * hourMs)],
-])('without inputs, a change of %s discards the data of a detection', async (_, change) => {
-  const project = shop(withoutInputs);
-  await project.command('detection');
-  change(project);
-  expect((await project.command()).runs).toBe(1);
+it('without inputs, each command runs the steps once, and nothing remains', async () => {
+  const { command, savedPaths } = shop(withoutInputs);
+  for (const kind of ['detection', 'parallel', 'test', 'test'] as const)
+    expect(await command(kind)).toEqual({ runs: 1, said: '' });
+  expect(savedPaths()).toEqual([]);
 });
 
 it('a file that the steps wrote must still be there', async () => {
@@ -225,7 +218,7 @@ it('the oldest entries make room', async () => {
   const keys = ['a', 'b', 'c'];
   for (const key of keys) {
     after(1000)();
-    await store.save(key, [lab], { writtenFiles: {} }, () => undefined);
+    await store.save(key, [lab], {}, () => undefined);
   }
   expect(keys.filter((key) => store.find(key))).toEqual(['b', 'c']);
 });

@@ -90,8 +90,7 @@ async function detect(
   const progress = timedProgress(io);
   const signal = withDeadline(io.signal, options.deadline);
   const file = draftWriter(options, progress, io);
-  const ownPaths = [options.file, folder];
-  const savedData = new SavedData({ env: io.env, ownPaths, use: 'detection' });
+  const savedData = new SavedData({ env: io.env, ownPaths: [options.file, folder] });
   const requestFor = await requester(options.file, folder, io, {
     savedData,
     onProgress: progress.show,

@@ -95,7 +95,6 @@ async function runRequest(
   const savedData = new SavedData({
     env: io.env,
     ownPaths: [path, folder],
-    use: (options.jobs ?? 1) > 1 ? 'parallel' : 'test',
     refresh: options.refreshData,
   });
   const deployment = provenanceOf(request.target && displayTarget(request.target), io.env, compose);

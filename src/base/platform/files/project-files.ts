@@ -6,10 +6,7 @@ import { systemCode } from '../../domain/errors.ts';
 const maxEntries = 20_000;
 
 /** Breadth first, so that the limit cuts off the deepest files. The paths are relative to `folder`. */
-export function listProjectFiles(
-  folder: string,
-  skippedFolder: RegExp,
-): { readonly paths: readonly string[]; readonly isComplete: boolean } {
+export function listProjectFiles(folder: string, skippedFolder: RegExp): readonly string[] {
   const [folders, paths] = [[''], [] as string[]];
   for (const parent of folders) {
     const entries = entriesIn(join(folder, parent));
@@ -18,9 +15,9 @@ export function listProjectFiles(
       if (!entry.isDirectory()) paths.push(join(parent, entry.name));
       else if (!skippedFolder.test(entry.name)) folders.push(join(parent, entry.name));
     }
-    if (folders.length + paths.length > maxEntries) return { paths, isComplete: false };
+    if (folders.length + paths.length > maxEntries) return paths;
   }
-  return { paths, isComplete: true };
+  return paths;
 }
 
 /** Empty if the folder is unreadable, as the volume of a container may be. */
