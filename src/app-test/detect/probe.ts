@@ -1,7 +1,6 @@
 /** Runs a program once, to see which servers it uses, whether it exits, and whether it takes a lock. */
 import { ConnectionSampler, listeningPorts } from '../../base/platform/processes/connections.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
-import { lockChannel } from '../../chaos/model/app-report.ts';
 import { findTokens } from '../baseline/find-tokens.ts';
 import { watchSleep } from '../baseline/first-tick.ts';
 import { noteSchedule } from '../baseline/schedule-advice.ts';
@@ -203,17 +202,11 @@ class Run {
     'used' | 'connected' | 'isJob' | 'listens' | 'answer' | 'fullAnswer' | 'summary'
   > {
     const { valve, process, program, triggered, summary } = this.instance;
-    // The lock service can have several proxies. Each dependency has one.
-    const dependencies = [...process.testbed.services.keys()].filter((one) => one !== lockChannel);
-    const others = process.proxies.filter((proxy) => !process.lockProxies.includes(proxy));
-    const hasConnected = (channel: string): boolean =>
-      (channel === lockChannel
-        ? process.lockProxies
-        : [others[dependencies.indexOf(channel)]]
-      ).some((proxy) => this.#remotePorts.has(proxy?.endpoint.port ?? 0));
     return {
       used: [...new Set(valve.trace.exchanges.map(({ channel }) => channel))],
-      connected: [...process.testbed.services.keys()].filter(hasConnected),
+      connected: [...process.proxyPorts].flatMap(([channel, ports]) =>
+        ports.some((port) => this.#remotePorts.has(port)) ? channel : [],
+      ),
       isJob: program.closed && !this.#hasTrigger,
       listens: this.#listenedMs !== undefined,
       answer: triggered?.text,

@@ -138,5 +138,5 @@ async function commandFailure(
   const result = await runCommand(testbed, run, variables, testbed.file.app.timeout);
   const failure = checkExit(result, exit);
   if (failure !== undefined || value === undefined) return failure;
-  return checkOutput(result.stdout, expand(value, variables), result.redact);
+  return checkOutput(result.stdout, expand(value, variables), testbed.redact);
 }

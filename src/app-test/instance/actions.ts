@@ -19,7 +19,6 @@ import { inheritedEnv } from '../file/read.ts';
 import { Program } from './program.ts';
 import { instanceTestbed } from './settings.ts';
 import { reactionMs, outputEndMs, readyPollMs } from '../testbed/timing.ts';
-import type { Listener } from '../../chaos/proxy/listen.ts';
 import { Container } from './container.ts';
 import { openWorkspace, type Workspace } from './workspace.ts';
 
@@ -29,32 +28,21 @@ export interface CommandResult {
   readonly summary: string;
   /** The end of both streams, without credentials. */
   readonly output: string;
-  /** It may contain credentials, which `redact` removes. */
+  /** It may contain credentials, which `testbed.redact` removes. */
   readonly stdout: string;
-  readonly redact: Testbed['redact'];
 }
 
 /** Runs a setup step or an invariant, with its own copy of `app.files`. */
-export async function runCommand(
+export function runCommand(
   testbed: Testbed,
   command: CommandLine,
   variables: Variables,
   timeoutMs: number,
 ): Promise<CommandResult> {
-  const workspace = await openStepWorkspace(testbed, command, variables);
-  try {
+  return withStepWorkspace(testbed, command, variables, (own, container) =>
     // The command is not an instance, so `app.env` gives it no name.
-    const own = { ...workspace.variables, instance: undefined };
-    return await runToEnd(
-      stepTestbed(workspace.testbed),
-      command,
-      own,
-      timeoutMs,
-      workspace.container,
-    );
-  } finally {
-    await workspace.remove();
-  }
+    runToEnd(stepTestbed(testbed), command, { ...own, instance: undefined }, timeoutMs, container),
+  );
 }
 
 /** A migration often validates the service's settings, so a step gets a port unless it inherits one. */
@@ -85,7 +73,7 @@ export async function runToEnd(
     await untilEvent(() => program.ended !== undefined, timeoutMs, changed);
     await untilEvent(() => program.closed, outputEndMs, changed);
     const { exitCode, summary, output, stdout } = program;
-    return { exitCode, summary, output, stdout, redact: testbed.redact };
+    return { exitCode, summary, output, stdout };
   } finally {
     await program.kill();
   }
@@ -93,38 +81,38 @@ export async function runToEnd(
 
 /** Runs a service with direct addresses until it is ready. @returns the cause of a failure */
 export async function startAndStop(shared: Testbed): Promise<string | undefined> {
-  const own = await instanceTestbed(shared, 'A');
-  const workspace = await openStepWorkspace(own, own.file.app.command, own.variables);
-  const { testbed, variables } = workspace;
+  const testbed = await instanceTestbed(shared, 'A');
   const { command, ready, timeout } = testbed.file.app;
-  const program = new Program(testbed, command, variables, workspace.container);
-  program.watchClosely(command);
-  const signal = AbortSignal.any([testbed.signal, timeoutSignal(timeout)]);
-  const isSettled = async (): Promise<boolean> => program.closed || (await checkReady()).ok;
-  const checkReady = (): Promise<ActionResult> =>
-    ready
-      ? runAction({ ...testbed, signal }, ready, variables)
-      : canConnect(firstRequest(testbed.file.app), variables);
-  try {
-    const settled = await untilTrue(isSettled, timeout, testbed.signal, readyPollMs);
-    return settled && !program.closed ? undefined : program.summary;
-  } catch (error) {
-    if (testbed.signal.aborted || !signal.aborted) throw error;
-    return program.summary;
-  } finally {
-    await program.kill();
-    await workspace.remove();
-  }
+  return withStepWorkspace(testbed, command, testbed.variables, async (variables, container) => {
+    const program = new Program(testbed, command, variables, container);
+    program.watchClosely(command);
+    const signal = AbortSignal.any([testbed.signal, timeoutSignal(timeout)]);
+    const isSettled = async (): Promise<boolean> => program.closed || (await checkReady()).ok;
+    const checkReady = (): Promise<ActionResult> =>
+      ready
+        ? runAction({ ...testbed, signal }, ready, variables)
+        : canConnect(firstRequest(testbed.file.app), variables);
+    try {
+      const settled = await untilTrue(isSettled, timeout, testbed.signal, readyPollMs);
+      return settled && !program.closed ? undefined : program.summary;
+    } catch (error) {
+      if (testbed.signal.aborted || !signal.aborted) throw error;
+      return program.summary;
+    } finally {
+      await program.kill();
+    }
+  });
 }
 
 const startsContainer = /\b(?:docker|podman|nerdctl)\b.*\brun\b/s;
 
 /** A command that names `${container}` runs in one, which is stopped like that of an instance. */
-async function openStepWorkspace(
+async function withStepWorkspace<T>(
   testbed: Testbed,
   command: CommandLine,
   variables: Variables,
-): Promise<Workspace & { readonly container: Container | undefined }> {
+  work: (variables: Variables, container: Container | undefined) => Promise<T>,
+): Promise<T> {
   const spec = testbed.file.app.container;
   const isContained = variablesUnder(command).includes('container');
   // Such a command may also use the host's network, where `proxyHost` may not resolve.
@@ -132,23 +120,15 @@ async function openStepWorkspace(
     spec?.proxyHost === undefined && startsContainer.test([command].flat().join(' '));
   const container =
     spec && (isContained || mayUseBridge) ? new Container(testbed, spec) : undefined;
-  const relays: Listener[] = [];
-  const closeRelays = (): Promise<unknown> => Promise.all(relays.map((relay) => relay.close()));
+  let workspace: Workspace | undefined;
   try {
-    const workspace = await openWorkspace(testbed, {
-      ...variables,
-      ...(await container?.exposeServers(relays)),
-      instance: 'setup',
-    });
+    const exposed = await container?.exposeServers();
+    workspace = await openWorkspace(testbed, { ...variables, ...exposed, instance: 'setup' });
     if (isContained) await container?.announce(workspace.variables);
-    return {
-      ...workspace,
-      container: isContained ? container : undefined,
-      remove: () => workspace.remove().finally(closeRelays),
-    };
-  } catch (error) {
-    await closeRelays();
-    throw error;
+    return await work(workspace.variables, isContained ? container : undefined);
+  } finally {
+    await container?.hideServers();
+    await workspace?.remove();
   }
 }
 
@@ -160,11 +140,6 @@ export interface ActionResult {
   /** These two may contain credentials. */
   readonly response?: HttpResponse;
   readonly stdout?: string;
-}
-
-export interface HttpClient {
-  request(): ActionRequest;
-  onResponse?(request: ActionRequest, response: HttpResponse): void;
 }
 
 /** It may contain credentials. */
@@ -182,16 +157,14 @@ export async function runAction(
   testbed: Testbed,
   action: AppAction,
   variables: Variables,
-  client: HttpClient = { request: () => requestOf(action, variables) },
+  exchange = (): Promise<HttpResponse> => send(requestOf(action, variables), testbed.signal),
 ): Promise<ActionResult> {
   if (action.command !== undefined) {
     const { exitCode, summary, stdout } = await runToEnd(testbed, action.command, variables);
     return { ok: exitCode === 0, text: summary, exitCode, stdout };
   }
   try {
-    const request = client.request();
-    const response = await send(request, testbed.signal);
-    client.onResponse?.(request, response);
+    const response = await exchange();
     return { ok: response.status < 400, text: `status ${response.status}`, response };
   } catch (error) {
     return { ok: false, text: systemCode(error, 'request failed') };
@@ -223,7 +196,7 @@ export async function tryConnect(endpoint: Endpoint): Promise<string> {
   }
 }
 
-function send(
+export function send(
   { url, method, headers, body }: ActionRequest,
   signal: AbortSignal,
 ): Promise<HttpResponse> {

@@ -8,7 +8,7 @@ import { addStubClient, type StubClient } from '../testbed/stub-address.ts';
 import { isStub } from '../file/dependencies.ts';
 import type { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { InstanceValve } from './valve.ts';
-import { addressVariables } from '../file/templates.ts';
+import { addressVariables, type Variables } from '../file/templates.ts';
 import type { OwnedSession } from '../lock/attribution.ts';
 import { topologyOfConnection } from '../../chaos/services/services.ts';
 import { Container } from './container.ts';
@@ -17,14 +17,18 @@ import { processServers } from './process-server.ts';
 import { hostNameLauncher } from './host-name.ts';
 import { stoppedByUs, Program } from './program.ts';
 import { instanceTestbed } from './settings.ts';
-import { openWorkspace, type Workspace } from './workspace.ts';
+import { openWorkspace } from './workspace.ts';
 import { isAcross, type SideOf } from '../../chaos/server-faults/fault.ts';
 import type { Endpoint } from '../../base/domain/target.ts';
 
-export interface AppProcess extends Pick<Workspace, 'testbed' | 'variables'> {
+export interface AppProcess {
+  readonly testbed: Testbed;
+  readonly variables: Variables;
   readonly program: Program;
   readonly proxies: readonly Listener[];
   readonly lockProxies: readonly Listener[];
+  /** The ports of its proxies, by channel. */
+  readonly proxyPorts: ReadonlyMap<string, readonly number[]>;
   readonly valves: ValveSwitch;
   /** The sessions and leases that it opened in earlier runs. */
   sessions: readonly OwnedSession[];
@@ -42,22 +46,18 @@ export async function startProcess(
   valve: InstanceValve,
   profile?: { readonly ownerIsHostName?: boolean },
 ): Promise<AppProcess> {
-  const own = await instanceTestbed(shared, name);
-  const { app } = own.file;
-  const container = app.container && new Container(own, app.container);
+  const testbed = await instanceTestbed(shared, name);
+  const { app } = testbed.file;
+  const container = app.container && new Container(testbed, app.container);
   const valves = new ValveSwitch(valve);
-  const { proxies, lockProxies, addresses, stubs, divide } = await openProxies(
-    own,
-    name,
-    valves,
-    container,
-  );
-  const closeProxies = (): Promise<unknown> => Promise.all(proxies.map((proxy) => proxy.close()));
-  const workspace = await openWorkspace(own, addresses).catch(async (error: unknown) => {
+  const { addresses, stubs, ...proxied } = await openProxies(testbed, name, valves, container);
+  const closeProxies = (): Promise<unknown> =>
+    Promise.all(proxied.proxies.map((proxy) => proxy.close()));
+  const workspace = await openWorkspace(testbed, addresses).catch(async (error: unknown) => {
     await closeProxies();
     throw error;
   });
-  const { testbed, variables } = workspace;
+  const { variables } = workspace;
   await container?.announce(variables);
   const command = shared.jvm?.commandFor(app.command) ?? app.command;
   const needsName = profile?.ownerIsHostName === true && container === undefined;
@@ -82,25 +82,17 @@ export async function startProcess(
       await workspace.remove();
     }
   };
-  return {
-    testbed,
-    variables,
-    program,
-    proxies,
-    lockProxies,
-    valves,
-    sessions: [],
-    callers: new Map(),
-    divide,
-    end,
-  };
+  return { ...proxied, testbed, variables, program, valves, sessions: [], callers: new Map(), end };
 }
 
 type ProxiedStub = Pick<StubClient, 'channel' | 'direct' | 'proxy'>;
 
-interface ProcessProxies extends Pick<AppProcess, 'proxies' | 'lockProxies' | 'divide'> {
+interface ProcessProxies extends Pick<
+  AppProcess,
+  'proxies' | 'lockProxies' | 'proxyPorts' | 'divide'
+> {
   /** The testbed's variables, with each server's address replaced by that of its proxy. */
-  readonly addresses: Testbed['variables'];
+  readonly addresses: Variables;
   readonly stubs: readonly ProxiedStub[];
 }
 
@@ -113,6 +105,7 @@ async function openProxies(
   const addresses = { ...own.variables, instance: name, container: container?.name };
   const proxies: Listener[] = [];
   const lockProxies = new Map<Listener, Endpoint>();
+  const proxyPorts = new Map<string, readonly number[]>();
   const stubs: ProxiedStub[] = [];
   for (const [channel, service] of own.services) {
     const dependency = own.file.dependencies[channel];
@@ -128,10 +121,14 @@ async function openProxies(
       },
     );
     proxies.push(...listeners);
+    proxyPorts.set(
+      channel,
+      listeners.map(({ endpoint }) => endpoint.port),
+    );
     Object.assign(addresses, addressVariables(channel, service, seeds));
   }
   const divide: AppProcess['divide'] = (sideOf) => {
     for (const [proxy, server] of lockProxies) proxy.refuse(isAcross(sideOf, server, name === 'A'));
   };
-  return { proxies, lockProxies: [...lockProxies.keys()], addresses, stubs, divide };
+  return { proxies, lockProxies: [...lockProxies.keys()], proxyPorts, addresses, stubs, divide };
 }

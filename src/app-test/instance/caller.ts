@@ -7,7 +7,7 @@ import { isSecretName } from '../../base/domain/secret-values.ts';
 import type { Secrets } from '../testbed/secrets.ts';
 import type { AppAction, CallerSteps } from '../file/actions.ts';
 import { expand, type Variables } from '../file/templates.ts';
-import { runAction, type ActionResult, type HttpClient, type HttpResponse } from './actions.ts';
+import { runAction, send, type ActionResult, type HttpResponse } from './actions.ts';
 import { captured, fromJson } from './capture.ts';
 import { requestOf, type ActionRequest } from './http-request.ts';
 import { maskName } from '../../chaos/proxy/mask.ts';
@@ -79,13 +79,12 @@ export class Caller {
   ): Promise<Omit<StepsResult, 'index'>> {
     const own = [...this.#variables].map(([name, { text }]) => [name, text] as const);
     const variables = { ...given, ...Object.fromEntries(own) };
-    const client: HttpClient = {
-      request: () => this.#withCookies(requestOf(step, variables, this.#variables)),
-      onResponse: (request, response) => {
-        this.#storeCookies(request, response);
-      },
-    };
-    const result = await runAction(testbed, step, variables, client);
+    const result = await runAction(testbed, step, variables, async () => {
+      const request = this.#withCookies(requestOf(step, variables, this.#variables));
+      const response = await send(request, testbed.signal);
+      this.#storeCookies(request, response);
+      return response;
+    });
     const uncaptured = result.ok ? this.#capture(step, result) : undefined;
     // The text of a command quotes its output.
     const text = redactor.hide(result.text);

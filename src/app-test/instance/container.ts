@@ -36,6 +36,7 @@ export class Container {
   readonly #testbed: Testbed;
   readonly #spec: ContainerSpec;
   readonly #sockets: Socket[] = [];
+  readonly #serverRelays: Listener[] = [];
   readonly #older = new Set(processTable().all());
   #pids: readonly number[] = [];
   #variables: Variables = {};
@@ -93,13 +94,13 @@ export class Container {
   }
 
   /** Gives a command without proxies the addresses at which a container reaches the servers on 127.0.0.1. */
-  async exposeServers(relays: Listener[]): Promise<Variables> {
+  async exposeServers(): Promise<Variables> {
     const variables = { container: this.name };
     for (const [channel, service] of this.#testbed.services) {
       if (!isLoopback(service.endpoint) || service.tls !== undefined) continue;
       const expose = async (endpoint: Endpoint): Promise<Endpoint> => {
         const relay = await this.expose({ endpoint, close: () => Promise.resolve() });
-        relays.push(relay);
+        this.#serverRelays.push(relay);
         return relay.endpoint;
       };
       const [first, ...rest] = service.relays ?? topologyOfConnection(service).seeds;
@@ -107,6 +108,10 @@ export class Container {
       Object.assign(variables, addressVariables(channel, service, exposed));
     }
     return variables;
+  }
+
+  async hideServers(): Promise<void> {
+    await Promise.all(this.#serverRelays.map((relay) => relay.close()));
   }
 
   /** Journals the `stop` command. Call it before the container starts. */

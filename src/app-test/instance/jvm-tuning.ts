@@ -1,9 +1,7 @@
 /** Shortens the starts of a JVM under test, with two options and an archive of the classes that it loads. */
-import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { removeFolder } from '../../chaos/recovery/remove-folder.ts';
+import { join } from 'node:path';
+import { newFolderPath, removeFolder } from '../../chaos/recovery/remove-folder.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { runToEnd } from './actions.ts';
@@ -29,7 +27,7 @@ export class JvmTuning {
   static open({ file, env, runId }: Testbed, undoing: Undoing): JvmTuning | undefined {
     const java = tunableJava(file, env);
     if (java === undefined) return undefined;
-    const path = resolve(tmpdir(), `fencepost-files-${randomBytes(8).toString('hex')}`);
+    const path = newFolderPath();
     undoing.announce(`folder ${path}`, { type: 'remove-folder', path, tag: `${runId}/` }, () =>
       removeFolder(path),
     );

@@ -112,10 +112,6 @@ export class Program {
     const [{ file, env, addresses }, variables] = [this.#testbed, this.#variables];
     const [executable = '', ...args] = [...this.#launcher, ...expandCommand(command, variables)];
     redactor.addCommand(args.join(' '));
-    // An empty port would fail where a program parses its settings.
-    const settings = Object.entries(file.app.env).filter(
-      ([, value]) => value !== '${port}' || variables['port'] !== undefined,
-    );
     const child: ChildProcess = spawn(executable, args, {
       cwd: file.folder,
       // Python would lose buffered output when a service is killed.
@@ -123,7 +119,7 @@ export class Program {
         PYTHONUNBUFFERED: '1',
         ...inheritedEnv(file, env),
         ...addresses.decoys,
-        ...expandValues(Object.fromEntries(settings), variables),
+        ...expandValues(file.app.env, variables),
         [tagVariable]: this.#tag,
       },
       detached: true,

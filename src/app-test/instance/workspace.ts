@@ -1,19 +1,15 @@
 /** The free ports, the empty folder and the rendered files of one start of a program. */
-import { randomBytes } from 'node:crypto';
 import { chmodSync, chownSync, mkdirSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { systemReason, UsageError } from '../../base/domain/errors.ts';
 import { releasePorts, reservePorts, thisProcess } from '../../chaos/lab/ports.ts';
-import { removeFolder } from '../../chaos/recovery/remove-folder.ts';
+import { newFolderPath, removeFolder } from '../../chaos/recovery/remove-folder.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { fileNameOf, userIdsOf } from '../file/rendered-files.ts';
 import { expand, isNamedPort, variablesUnder, type Variables } from '../file/templates.ts';
 import { addFileSecrets } from '../testbed/secrets.ts';
 
 export interface Workspace {
-  /** Its `redact` also removes the passwords that the files contain. */
-  readonly testbed: Testbed;
   readonly variables: Variables;
   /** Call it after the program has been killed. @throws {UndoFailed} */
   remove(): Promise<void>;
@@ -34,9 +30,8 @@ export async function openWorkspace(testbed: Testbed, given: Variables): Promise
   const names = [...new Set(['port', ...used.filter(isNamedPort)])].filter(
     (name) => !(name in given),
   );
-  const ports = await assignPorts(names.length);
+  const ports: number[] = [];
   const variables = { ...given };
-  for (const [index, name] of names.entries()) variables[name] = String(ports[index]);
   const needsFolder = used.includes('dir') || Object.keys(app.files ?? {}).length > 0;
   let folder: Workspace | undefined;
   const remove = async (): Promise<void> => {
@@ -45,26 +40,25 @@ export async function openWorkspace(testbed: Testbed, given: Variables): Promise
     await folder?.remove();
   };
   try {
+    // A port stays free until its program listens. A proxy that took it would get the program's requests.
+    for (const name of names) {
+      const [port] = await reservePorts(thisProcess);
+      ports.push(port);
+      assignedPorts.add(port);
+      variables[name] = String(port);
+    }
     if (needsFolder) folder = await openFolder(testbed, variables);
-    return { testbed, variables, ...folder, remove };
+    return { variables, ...folder, remove };
   } catch (error) {
     await remove();
     throw error;
   }
 }
 
-/** A port stays free until its program listens. A proxy that took it would get the program's requests. */
-async function assignPorts(count: number): Promise<number[]> {
-  const ports: number[] = [];
-  while (ports.length < count) ports.push(...(await reservePorts(thisProcess)));
-  for (const port of ports) assignedPorts.add(port);
-  return ports;
-}
-
 /** The files may contain passwords, so they are not in the run folder, which gets shared. */
 async function openFolder(testbed: Testbed, given: Variables): Promise<Workspace> {
   const { file, journal, runId } = testbed;
-  const path = resolve(tmpdir(), `fencepost-files-${randomBytes(8).toString('hex')}`);
+  const path = newFolderPath();
   const files = Object.entries(file.app.files ?? {}).map(([name, { template, content = '' }]) => ({
     variable: `files.${name}`,
     path: join(path, 'files', fileNameOf(name, template)),
@@ -91,9 +85,8 @@ async function openFolder(testbed: Testbed, given: Variables): Promise<Workspace
       cause,
     });
   }
-  const env = { ...file.app.env, ...settingsIn([...texts.values()].join('\n')) };
-  addFileSecrets({ ...file, app: { ...file.app, env } }, variables);
-  return { testbed, variables, remove };
+  addFileSecrets(file, variables, settingsIn([...texts.values()].join('\n')));
+  return { variables, remove };
 }
 
 /** Only the owner can read the files. They change their owner last, when nothing more is written. */

@@ -23,7 +23,6 @@ export class AddressGuard {
   readonly #stop = new AbortController();
   readonly #running = new Set<() => Pids>();
   readonly #starts = new Map<string, number>();
-  #error: Inconclusive | undefined;
 
   constructor(request: TestbedRequest) {
     this.#request = request;
@@ -52,7 +51,7 @@ export class AddressGuard {
   }
 
   get error(): Inconclusive | undefined {
-    return this.#error;
+    return this.signal.reason as Inconclusive | undefined;
   }
 
   /** Call it before the first command starts. */
@@ -106,8 +105,7 @@ export class AddressGuard {
   }
 
   #end(message: string, hint: string): void {
-    this.#error ??= new Inconclusive('proxy-bypassed', message, hint);
-    this.#stop.abort(this.#error);
+    this.#stop.abort(new Inconclusive('proxy-bypassed', message, hint));
     signalTagged(`${this.#request.runId}/`, 'SIGKILL');
   }
 

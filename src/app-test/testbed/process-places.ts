@@ -1,8 +1,5 @@
 /** The ports and the folder of each `process` dependency. They stay the same for a whole test. */
-import { randomBytes } from 'node:crypto';
-import { tmpdir } from 'node:os';
-import { resolve } from 'node:path';
-import { removeFolder } from '../../chaos/recovery/remove-folder.ts';
+import { newFolderPath, removeFolder } from '../../chaos/recovery/remove-folder.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import { releasePorts, reservePorts, thisProcess } from '../../chaos/lab/ports.ts';
 import { portVariablesOf, type Dependency } from '../file/dependencies.ts';
@@ -41,7 +38,7 @@ export async function reservePlaces(
       ports.push(port);
       variables[variable] = String(port);
     }
-    const folder = resolve(tmpdir(), `fencepost-files-${randomBytes(8).toString('hex')}`);
+    const folder = newFolderPath();
     variables[`${name}.host`] = processHost;
     variables[`${name}.hosts`] = `${processHost}:${ports[0]}`;
     variables[`${name}.dir`] = folder;

@@ -13,10 +13,15 @@ const minNameChars = 8;
 const quotingFields =
   /^(?:request|text|table|names?|objects|conflicts|detail|message|note|fact|speedHints|background|ignore|busyLock|warnings|summary)$/;
 
-export function addFileSecrets(file: AppFile, variables: Variables): void {
+/** @param others settings from elsewhere, such as a rendered file */
+export function addFileSecrets(
+  file: AppFile,
+  variables: Variables,
+  others: Readonly<Record<string, string>> = {},
+): void {
   const { app } = file;
   const settings = [
-    app.env,
+    { ...app.env, ...others },
     app.b?.env ?? {},
     app.ready?.headers ?? {},
     ...actionLists(app).flatMap(([, steps]) => steps.map(({ headers }) => headers)),

@@ -1,6 +1,14 @@
-/** Removes the temporary folder of a program that has just been killed. */
+/** Names the temporary folder of a program, and removes it once the program has been killed. */
+import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { resolve } from 'node:path';
 import { systemReason, UndoFailed } from '../../base/domain/errors.ts';
+
+/** A journal can order the removal only of a folder with such a name. */
+export function newFolderPath(): string {
+  return resolve(tmpdir(), `fencepost-files-${randomBytes(8).toString('hex')}`);
+}
 
 /** Retries, because a dying process may still create files. @throws {UndoFailed} */
 export async function removeFolder(path: string): Promise<void> {
