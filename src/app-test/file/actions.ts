@@ -1,13 +1,35 @@
 /** What the callers of a service do: the shape of `before`, `trigger`, `operations` and `after`. */
 import type { InstanceName } from '../../chaos/model/app-report.ts';
+import { query } from 'jsonpath-rfc9535';
 import { z } from 'zod';
+import { reject } from '../../base/platform/files/shapes.ts';
 import { body, command, headers, identifier, oneOf, scalar, text } from './shapes.ts';
+
+/** A text that `parse` accepts. */
+function syntax(what: string, hint: string, parse: (value: string) => unknown): z.ZodString {
+  return text.superRefine((value, context) => {
+    try {
+      parse(value);
+    } catch {
+      reject(context, { message: `"${value}" is not a valid ${what}`, hint });
+    }
+  });
+}
+
+const jsonPath = syntax('JSONPath', 'write it as in $.items[0].id or $["access-token"]', (path) =>
+  query(null, path),
+);
+const regex = syntax(
+  'regular expression',
+  'use the syntax of JavaScript, in single quotes',
+  RegExp,
+);
 
 const capture = oneOf(
   z.strictObject(
     {
-      json: text.optional().describe('A JSONPath into the body, such as $.token.'),
-      regex: text
+      json: jsonPath.optional().describe('A JSONPath into the body, such as $.token.'),
+      regex: regex
         .optional()
         .describe('A regular expression for the body. Its first group is the value.'),
       header: text.optional().describe('The name of a response header.'),
@@ -63,6 +85,7 @@ export const callerKeys = {
   trigger: actions.optional().describe('Makes a service do its work once.'),
   operations: z
     .record(identifier, actions)
+    .refine((all) => Object.keys(all).length > 0, 'add an operation, such as "buy: POST /orders"')
     .optional()
     .describe('Instead of "trigger". Any two of them that conflict are tested.'),
   after: actions

@@ -1,27 +1,22 @@
 /** Restores the numbers and booleans that a program receives as text: `1.10` must not become `1.1`. */
 import type { Path, YamlSource } from '../../base/platform/files/yaml-source.ts';
+import { rewritten } from './spellings.ts';
 
 const textMaps = /^(?:env|headers|form)$/;
 const bodies = /(?:^|\.)(?:trigger|ready|respond|before|after|operations\.[^.]+)(?:\.\d+)?\.body$/;
 const commandLists = /^(?:command|run|pause|resume|stop)$/;
 const jsonNumber = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?$/i;
 
-export function valuesAsTyped(source: YamlSource, value = source.value, path: Path = []): unknown {
-  const place = path.join('.');
-  if (/^app\.(?:b\.)?vars\.[^.]+$/.test(place) && value !== null)
-    return jsonAsTyped(source, value, path);
-  if (bodies.test(place))
-    return typeof value === 'string' ? value : jsonAsTyped(source, value, path);
-  if (typeof value !== 'object' || value === null)
-    return isText(value, path) ? (source.typedText(path) ?? value) : value;
-  if (Array.isArray(value))
-    return value.map((item: unknown, index) => valuesAsTyped(source, item, [...path, index]));
-  return Object.fromEntries(
-    Object.entries(value).map(([name, item]) => [
-      name,
-      valuesAsTyped(source, item, [...path, name]),
-    ]),
-  );
+export function valuesAsTyped(source: YamlSource): unknown {
+  return rewritten(source.value, (value, path) => {
+    const place = path.join('.');
+    if (/^app\.(?:b\.)?vars\.[^.]+$/.test(place) && value !== null)
+      return jsonAsTyped(source, value, path);
+    if (bodies.test(place))
+      return typeof value === 'string' ? value : jsonAsTyped(source, value, path);
+    const isScalar = typeof value !== 'object' || value === null;
+    return isScalar && isText(value, path) ? (source.typedText(path) ?? value) : value;
+  });
 }
 
 function isText(value: unknown, path: Path): boolean {

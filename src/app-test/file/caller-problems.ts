@@ -1,7 +1,6 @@
 /** Checks the actions of the callers, and the keys that apply only to a service. */
-import { query } from 'jsonpath-rfc9535';
 import type { FileProblem, Path } from '../../base/platform/files/yaml-source.ts';
-import { actionLists, type AppAction, type CaptureRule } from './actions.ts';
+import { actionLists, type AppAction } from './actions.ts';
 import { isOtherProgram, type AppSpec } from './schema.ts';
 import { templateProblems } from './template-problems.ts';
 import type { Variables } from './templates.ts';
@@ -47,6 +46,8 @@ function keyProblems(app: App): readonly FileProblem[] {
 /** The keys that need another. */
 function requirements(app: App): readonly KeyRule[] {
   const { mode, trigger, operations, b, replicas, vars } = app;
+  const isCalled = (trigger ?? operations) !== undefined;
+  const worksAlone = mode === 'service' && !isCalled;
   const given = { ...app, replicas: replicas === 1 || undefined, 'b.vars': b?.vars };
   return [
     ...(['ready', 'trigger', 'operations', 'companions'] as const).map((key): KeyRule => [
@@ -56,11 +57,23 @@ function requirements(app: App): readonly KeyRule[] {
       'add "mode: service"',
     ]),
     ...(['before', 'after', 'replicas', 'b.vars'] as const).map((key): KeyRule => [
-      given[key] !== undefined && (trigger ?? operations) === undefined,
+      given[key] !== undefined && !isCalled,
       key,
       `"${key}" requires app.trigger or app.operations`,
       'add one, such as "trigger: POST /orders"',
     ]),
+    ...(['enqueue', 'unit'] as const).map((key): KeyRule => [
+      given[key] !== undefined && !worksAlone,
+      key,
+      `app.${key} applies only to a service without a trigger`,
+      `set "mode: service" and remove the trigger, or ${key === 'unit' ? 'remove "unit"' : 'move the command to "setup"'}`,
+    ]),
+    [
+      app.period !== undefined && app.unit !== 'tick',
+      'period',
+      'app.period applies only with "unit: tick"',
+      'remove "period"',
+    ],
     ...Object.keys(b?.vars ?? {}).map((name): KeyRule => [
       !Object.hasOwn(vars, name),
       `b.vars.${name}`,
@@ -87,12 +100,6 @@ function combinations(app: App): readonly KeyRule[] {
       'make it one of the operations',
     ],
     [
-      operations !== undefined && Object.keys(operations).length === 0,
-      'operations',
-      '"operations" is empty',
-      'add one, such as "buy: POST /orders"',
-    ],
-    [
       replicas === 1 && isOtherProgram(app),
       'replicas',
       'with one replica, B cannot have its own command or env',
@@ -116,35 +123,14 @@ function* actionProblems(
     const message = `"form" cannot be combined with "${body === undefined ? 'command' : 'body'}"`;
     yield { path: [...path, 'form'], atKey: true, message, hint: 'remove one of them' };
   }
-  for (const [name, rule] of Object.entries(capture)) {
-    const problem = captureProblem(rule, command !== undefined);
-    if (problem !== undefined) yield { path: [...path, 'capture', name], ...problem };
-  }
-}
-
-function captureProblem(
-  { json, regex }: CaptureRule,
-  isCommand: boolean,
-): Pick<FileProblem, 'message' | 'hint'> | undefined {
-  if (isCommand && (json ?? regex) === undefined)
-    return {
-      message: 'a command has no headers or cookies',
+  for (const [name, { json, regex }] of Object.entries(capture)) {
+    if (command === undefined || (json ?? regex) !== undefined) continue;
+    const message = 'a command has no headers or cookies';
+    yield {
+      path: [...path, 'capture', name],
+      message,
       hint: 'read its output with "json" or "regex"',
     };
-  try {
-    if (json !== undefined) query(null, json);
-    if (regex !== undefined) RegExp(regex);
-    return undefined;
-  } catch {
-    return json === undefined
-      ? {
-          message: `"${regex ?? ''}" is not a valid regular expression`,
-          hint: 'use the syntax of JavaScript, in single quotes',
-        }
-      : {
-          message: `"${json}" is not a valid JSONPath`,
-          hint: 'write it as in $.items[0].id or $["access-token"]',
-        };
   }
 }
 

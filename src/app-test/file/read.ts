@@ -3,6 +3,7 @@ import type { OperationPair } from '../../chaos/model/operation-pairs.ts';
 import { existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { InternalError, systemReason, UsageError } from '../../base/domain/errors.ts';
+import { allFaults } from '../../chaos/model/app-faults.ts';
 import { kindOfTestFile } from '../../chaos/model/file-kinds.ts';
 import {
   maxYamlBytes,
@@ -21,7 +22,6 @@ import {
 } from '../../base/platform/files/yaml-source.ts';
 import { shellQuote } from '../../base/platform/terminal/escape.ts';
 import { valuesAsTyped } from './as-typed.ts';
-import { checkedInvariants, withDefaultSerial } from './data-invariant.ts';
 import { findInputs } from './prepare-inputs.ts';
 import { fileProblems, templateFileProblems } from './rendered-files.ts';
 import { appShape, type AppSpec } from './schema.ts';
@@ -78,20 +78,29 @@ export function parseAppFile(text: string, file: string, given: FileContext): Ap
     throw new InternalError('an invalid file has a problem', { code: 'bug' });
   }
   const spec = withDefaultSerial(written);
+  const load = loaderFor(folder, problems);
   const envFromFiles = loadEnvFiles(spec, folder, given.env, problems);
   const context = { ...given, env: inheritedEnv({ envFromFiles }, given.env) };
   const cwd = resolve(folder, spec.app.cwd ?? '');
-  problems.push(
-    ...loadSql(spec, folder, given),
-    ...loadTemplates(spec, folder),
-    ...cwdProblems(cwd),
-  );
+  loadSql(spec, load, given);
+  loadTemplates(spec, load);
+  load(['app', 'cwd'], cwd, (path) => statSync(`${path}/.`));
   problems.push(...validate(spec, context), ...fileProblems(spec, context));
   const inputFiles = findInputs(spec, folder, problems);
   throwProblems(problems, source, kind);
   const inTemplates = [...templateFileProblems(spec, context, dirname(file))];
   if (inTemplates.length > 0) throw joinErrors(inTemplates, kind);
-  return { ...spec, invariants: checkedInvariants(spec), folder: cwd, envFromFiles, inputFiles };
+  // A `serial` that ignores everything only states that the file checks no data.
+  const invariants = spec.invariants.filter(({ serial }) => serial?.ignore.includes('*') !== true);
+  return { ...spec, invariants, folder: cwd, envFromFiles, inputFiles };
+}
+
+/** A file without an invariant on the data gets `serial`. */
+function withDefaultSerial(spec: AppSpec): AppSpec {
+  const { invariants } = spec;
+  if (invariants.some((one) => one['no-errors'] === undefined)) return spec;
+  const serial = { name: 'same-as-serial', ignore: [], under: [allFaults] };
+  return { ...spec, invariants: [...invariants, { serial }] };
 }
 
 function readText(file: string): string {
@@ -120,6 +129,7 @@ function loadEnvFiles(
   env: Variables,
   problems: FileProblem[],
 ): Variables {
+  const load = loaderFor(folder, problems);
   const variables = {};
   for (const [index, entry] of (app.env_file ?? []).entries()) {
     const path = envFilePath(entry, folder);
@@ -131,62 +141,52 @@ function loadEnvFiles(
         hint: 'set the variables that it refers to, or put the value in single quotes',
       });
     };
-    try {
-      const text = readTextSync(resolve(folder, path), writtenByHand);
-      Object.assign(variables, parseEnvFile(text, env, { earlier: variables, report }));
-    } catch (error) {
-      problems.push(unreadable(['app', 'env_file', index], path, error));
-    }
+    load(['app', 'env_file', index], path, (file) =>
+      Object.assign(variables, parseEnvFile(readByHand(file), env, { earlier: variables, report })),
+    );
   }
   return variables;
 }
 
-function* cwdProblems(cwd: string): Iterable<FileProblem> {
-  try {
-    statSync(`${cwd}/.`);
-  } catch (error) {
-    yield unreadable(['app', 'cwd'], cwd, error);
-  }
-}
-
-function* loadSql(spec: AppSpec, folder: string, context: FileContext): Iterable<FileProblem> {
+function loadSql(spec: AppSpec, load: Loader, { systems }: FileContext): void {
   for (const section of ['prepare', 'setup', 'invariants'] as const) {
     for (const [index, { sql }] of spec[section].entries()) {
       if (sql?.file === undefined) continue;
-      const takesBytes = section !== 'invariants' && takesBinaryScripts(spec, sql.on, context);
-      try {
-        sql.query = readSqlFile(resolve(folder, sql.file), takesBytes);
-      } catch (error) {
-        yield unreadable([section, index, 'sql', 'file'], sql.file, error);
-      }
+      const system = systems.get(spec.dependencies[sql.on]?.type ?? spec.lock.system ?? '');
+      const takesBytes = section !== 'invariants' && system?.dependency?.binaryScripts === true;
+      sql.query = load([section, index, 'sql', 'file'], sql.file, (path) =>
+        readSqlFile(path, takesBytes),
+      );
     }
   }
 }
 
-function takesBinaryScripts(
-  { dependencies, lock }: AppSpec,
-  channel: string,
-  { systems }: FileContext,
-): boolean {
-  const system = systems.get(dependencies[channel]?.type ?? lock.system ?? '');
-  return system?.dependency?.binaryScripts === true;
-}
-
-function* loadTemplates({ app }: AppSpec, folder: string): Iterable<FileProblem> {
+function loadTemplates({ app }: AppSpec, load: Loader): void {
   for (const [name, file] of Object.entries(app.files ?? {})) {
-    if (file.template === undefined) continue;
-    try {
-      file.content = readTextSync(resolve(folder, file.template), writtenByHand);
-    } catch (error) {
-      yield unreadable(['app', 'files', name, 'template'], file.template, error);
-    }
+    if (file.template !== undefined)
+      file.content = load(['app', 'files', name, 'template'], file.template, readByHand);
   }
 }
 
-function unreadable(path: FileProblem['path'], file: string, error: unknown): FileProblem {
-  return {
-    path,
-    message: `cannot read "${file}": ${systemReason(error)}`,
-    hint: 'paths are relative to the application file',
+function readByHand(path: string): string {
+  return readTextSync(path, writtenByHand);
+}
+
+/** Reads the file that the key at `path` names. @returns undefined after it has added a problem */
+type Loader = <T>(
+  path: FileProblem['path'],
+  file: string,
+  read: (absolutePath: string) => T,
+) => T | undefined;
+
+function loaderFor(folder: string, problems: FileProblem[]): Loader {
+  return (path, file, read) => {
+    try {
+      return read(resolve(folder, file));
+    } catch (error) {
+      const message = `cannot read "${file}": ${systemReason(error)}`;
+      problems.push({ path, message, hint: 'paths are relative to the application file' });
+      return undefined;
+    }
   };
 }

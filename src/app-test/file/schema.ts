@@ -58,7 +58,12 @@ const sqlSource = {
 };
 const when = z
   .array(z.enum(['before', 'during', 'after']))
-  .min(1)
+  .min(1, { abort: true })
+  .refine((times) => times.some((time) => time !== 'before'), {
+    error:
+      'the invariant would be checked only before the program starts, so it could not detect a bug',
+    params: { hint: 'add "after" to "when"' },
+  })
   .default(['after']);
 
 const sqlInvariant = z.strictObject({

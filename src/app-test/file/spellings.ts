@@ -11,13 +11,10 @@ const systemAliases = new Map([
   ['valkey', 'redis'],
   ['zk', 'zookeeper'],
 ]);
-const keyAliases = new Map([
-  ['.prepare_inputs', 'prepareInputs'],
-  ['.prepare-inputs', 'prepareInputs'],
-  ['app.envFile', 'env_file'],
-  ['app.env-file', 'env_file'],
-  ['app.environment', 'env'],
-  ['app.working_dir', 'cwd'],
+/** The keys of a Compose service that have another name under `app`. */
+const composeKeys = new Map([
+  ['environment', 'env'],
+  ['working_dir', 'cwd'],
 ]);
 
 const actionList = String.raw`app\.(?:before|after|(?:b\.)?trigger|operations\.[^.]+)`;
@@ -26,6 +23,8 @@ const actionList = String.raw`app\.(?:before|after|(?:b\.)?trigger|operations\.[
 export function withUsualSpellings(file: unknown, env: Variables): unknown {
   const database = onlyDatabase(file);
   const rules: readonly (readonly [RegExp, (value: unknown) => unknown])[] = [
+    [/^$/, (value) => sectionOf(value)],
+    [/^app$/, (value) => sectionOf(value, composeKeys)],
     [/^(?:lock\.system|dependencies\.[^.]+\.type)$/, systemOf],
     [/^app\.(?:b\.)?env$/, (value) => variablesOf(value, env)],
     [
@@ -33,27 +32,41 @@ export function withUsualSpellings(file: unknown, env: Variables): unknown {
       (value) => (Array.isArray(value) || value === null ? value : [value]),
     ],
     [new RegExp(String.raw`^(?:app\.ready|${actionList}\.\d+)$`), spelledAction],
-    [/^(?:app\.env_file|prepareInputs)$/, (value) => (typeof value === 'string' ? [value] : value)],
-    [/^(?:setup|prepare)$/, (value) => (typeof value === 'string' ? [value] : value)],
+    [
+      /^(?:app\.env_file|prepareInputs|setup|prepare)$/,
+      (value) => (typeof value === 'string' ? [value] : value),
+    ],
     [/^(?:setup|prepare)\.\d+$/, (value) => stepOf(value, database)],
   ];
-  const visit = (original: unknown, path: Path): unknown => {
-    const place = path.join('.');
-    const value = rules.find(([places]) => places.test(place))?.[1](original) ?? original;
-    if (Array.isArray(value)) return value.map((item, index) => visit(item, [...path, index]));
-    const entries = entriesOf(value)
-      // A section whose lines are all commented out is null. `x-` keys hold anchors, as in Compose.
-      ?.filter(
-        ([key, item]) => !/^(?:app)?$/.test(place) || (item !== null && !key.startsWith('x-')),
-      )
-      .map(([typed, item]) => {
-        const alias = keyAliases.get(`${place}.${typed}`) ?? typed;
-        const key = alias in Object(value) ? typed : alias;
-        return [key, visit(item, [...path, key])] as const;
-      });
-    return entries === undefined ? value : Object.fromEntries(entries);
-  };
-  return visit(file, []);
+  return rewritten(
+    file,
+    (value, path) => rules.find(([places]) => places.test(path.join('.')))?.[1](value) ?? value,
+  );
+}
+
+/** Applies `change` to a value, and then to each member of the result. */
+export function rewritten(
+  original: unknown,
+  change: (value: unknown, path: Path) => unknown,
+  path: Path = [],
+): unknown {
+  const value = change(original, path);
+  const inner = (item: unknown, key: PropertyKey): unknown =>
+    rewritten(item, change, [...path, key]);
+  if (Array.isArray(value)) return value.map(inner);
+  const entries = entriesOf(value)?.map(([key, item]) => [key, inner(item, key)] as const);
+  return entries === undefined ? value : Object.fromEntries(entries);
+}
+
+/** A section whose lines are all commented out is null. `x-` keys hold anchors, as in Compose. */
+function sectionOf(value: unknown, aliases?: ReadonlyMap<string, string>): unknown {
+  const entries = entriesOf(value)
+    ?.filter(([key, item]) => item !== null && !key.startsWith('x-'))
+    .map(([typed, item]) => {
+      const alias = aliases?.get(typed) ?? typed;
+      return [alias in Object(value) ? typed : alias, item] as const;
+    });
+  return entries && Object.fromEntries(entries);
 }
 
 function systemOf(value: unknown): unknown {

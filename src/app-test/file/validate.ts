@@ -15,11 +15,9 @@ import type { Path, FileProblem } from '../../base/platform/files/yaml-source.ts
 import {
   appInvariantName,
   invariantsOf,
-  isLooping,
   serialRules,
   type AppSpec,
   type Invariant,
-  customCheckOf,
 } from './schema.ts';
 import { isNamedPort, variablesUnder, type Variables } from './templates.ts';
 import { type AppSystems, loginFields, systemsFor } from '../../chaos/services/services.ts';
@@ -37,7 +35,7 @@ export function* validate(
   spec: AppSpec,
   { env, systems, faultNames = appFaultNames }: FileContext,
 ): Iterable<FileProblem> {
-  yield* unknownFaults(spec, faultNames);
+  yield* unknownNames(spec, faultNames);
   const lockSystems = systemsFor(systems, 'lock');
   const databases = systemsFor(systems, 'sql');
   const { system } = spec.lock;
@@ -50,16 +48,16 @@ export function* validate(
   }
   yield* conventionProblems(spec, systems);
   const { addresses, shared, perInstance } = knownVariables(spec, systems);
+  const { prepare, setup, invariants } = spec;
   const { command, ready, container, companions, vars } = spec.app;
   const b = { ...spec.app.b, trigger: undefined };
   const ofProcess = { command, env: spec.app.env, ready, container, companions, vars, b };
   yield* templateProblems(ofProcess, ['app'], perInstance, env);
   yield* callerProblems(spec.app, perInstance, env);
-  yield* enqueueProblems(spec, shared, env);
-  yield* unitProblems(spec);
-  yield* (['prepare', 'setup', 'invariants'] as const)
-    .flatMap((section) => [...templateProblems(spec[section], [section], shared, env)])
-    .map((problem) => withAppVariable(problem, spec));
+  yield* [
+    ...templateProblems(spec.app.enqueue, ['app', 'enqueue'], [...shared, 'task'], env),
+    ...templateProblems({ prepare, setup, invariants }, [], shared, env),
+  ].map((problem) => withAppVariable(problem, spec));
   for (const [name, dependency] of Object.entries(spec.dependencies)) {
     const urlPattern = systems.get(dependency.type)?.dependency?.urlPattern;
     yield* dependencyProblems(name, dependency, env, urlPattern);
@@ -76,34 +74,7 @@ export function* validate(
   }
   yield* stepProblems(spec, databases);
   yield* invariantProblems(spec, databases);
-  yield* toleranceProblems(spec);
   yield* renewalProblems(spec);
-}
-
-function* enqueueProblems(
-  spec: AppSpec,
-  known: readonly string[],
-  env: Variables,
-): Iterable<FileProblem> {
-  const { enqueue, operations } = spec.app;
-  const path = ['app', 'enqueue'];
-  for (const problem of templateProblems(enqueue, path, [...known, 'task'], env))
-    yield withAppVariable(problem, spec);
-  if (enqueue === undefined || (isLooping(spec) && operations === undefined)) return;
-  yield {
-    path,
-    atKey: true,
-    message: 'app.enqueue applies only to a service without a trigger',
-    hint: 'set "mode: service" and remove the trigger, or move the command to "setup"',
-  };
-}
-
-function* unitProblems(spec: AppSpec): Iterable<FileProblem> {
-  const { unit, period, operations } = spec.app;
-  if (unit !== undefined && (!isLooping(spec) || operations !== undefined))
-    yield misplacedKey(['app'], 'unit', 'app.unit applies only to a service without a trigger');
-  if (period !== undefined && unit !== 'tick')
-    yield misplacedKey(['app'], 'period', 'app.period applies only with "unit: tick"');
 }
 
 function* renewalProblems({ lock, faults = [allFaults] }: AppSpec): Iterable<FileProblem> {
@@ -162,30 +133,23 @@ export function knownVariables(
   return { addresses, shared, perInstance: [...shared, ...ports, ...others] };
 }
 
-function* toleranceProblems(spec: AppSpec): Iterable<FileProblem> {
-  const names = invariantsOf(spec).map(({ invariant }) => invariant);
-  for (const [index, { invariant }] of spec.tolerate.entries()) {
-    if (names.includes(invariant)) continue;
-    const path = ['tolerate', index, 'invariant'];
-    yield { path, ...unknownWord(invariant, names, 'there is no invariant named') };
+function* unknownNames(spec: AppSpec, faults: readonly string[]): Iterable<FileProblem> {
+  const check =
+    (what: string, known: readonly string[]) =>
+    (name: string, path: Path): FileProblem[] =>
+      known.includes(name)
+        ? []
+        : [{ path, ...unknownWord(name, known, `there is no ${what} named`) }];
+  const choice = check('fault', [...faults, allFaults]);
+  const invariants = invariantsOf(spec).map(({ invariant }) => invariant);
+  for (const [index, name] of (spec.faults ?? []).entries()) yield* choice(name, ['faults', index]);
+  for (const [index, { fault, invariant }] of spec.tolerate.entries()) {
+    yield* check('fault', faults)(fault, ['tolerate', index, 'fault']);
+    yield* check('invariant', invariants)(invariant, ['tolerate', index, 'invariant']);
   }
-}
-
-function* unknownFaults(
-  { faults = [], tolerate, invariants }: AppSpec,
-  known: readonly string[],
-): Iterable<FileProblem> {
-  const check = (name: string, path: FileProblem['path'], choices = known): FileProblem[] =>
-    choices.includes(name)
-      ? []
-      : [{ path, ...unknownWord(name, choices, 'there is no fault named') }];
-  for (const [index, name] of faults.entries())
-    yield* check(name, ['faults', index], [...known, allFaults]);
-  for (const [index, { fault }] of tolerate.entries())
-    yield* check(fault, ['tolerate', index, 'fault']);
-  for (const [index, { serial }] of invariants.entries()) {
+  for (const [index, { serial }] of spec.invariants.entries()) {
     for (const [at, name] of (serial?.under ?? []).entries())
-      yield* check(name, ['invariants', index, 'serial', 'under', at], [...known, allFaults]);
+      yield* choice(name, ['invariants', index, 'serial', 'under', at]);
   }
 }
 
@@ -276,12 +240,5 @@ function* invariantProblems(spec: AppSpec, databases: readonly string[]): Iterab
     yield* referenceProblems(spec, invariant.sql?.on, databases, [...path, 'sql', 'on']);
     yield* atMostOnceProblems(spec, invariant, [...path, 'at-most-once']);
     yield* httpUrlProblems(invariant.http?.url, [...path, 'http', 'url']);
-    if (customCheckOf(invariant)?.when.every((time) => time === 'before') === true) {
-      yield {
-        path,
-        message: `invariant "${name}" would be checked only before the program starts, so it could not detect a bug`,
-        hint: 'add "after" to "when"',
-      };
-    }
   }
 }
