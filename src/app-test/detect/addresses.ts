@@ -7,7 +7,6 @@ import {
 } from '../../base/domain/database-addresses.ts';
 import type { AddressField as Field } from '../../base/domain/program-traits.ts';
 import type { Variables } from '../file/templates.ts';
-import { isOneJvmCommand, jvmKindOf } from './jvm-project.ts';
 import { readsOf } from './variable-reads.ts';
 import type { Project } from './project.ts';
 import { caches, databases, isMonitored, lockServers, serverTraits } from './server-traits.ts';
@@ -86,26 +85,15 @@ export function findAddresses(
   const sql =
     (written.length === 1 ? written[0] : named[0]?.type) ??
     databases.reduce((most, type) => (mentions(type) > mentions(most) ? type : most));
-  const jvm = jvmKindOf(project, commands);
-  const isSpring = jvm === 'spring';
+  const isSpring = mayUseSpring(project, commands);
   const found = classify(values, sql, project)
     .filter((one) => !staysUnset(one, project))
     .map((one) => ({ ...one, source: sources.get(one.variable) }));
   const jdbcUrl = found.find(
     (one) => one.server === sql && one.example.startsWith('jdbc:'),
   )?.example;
-  const hasOwnAddress = (type: string): boolean =>
-    found.some(
-      ({ server, field }) =>
-        server.startsWith(type === 'sql' ? sql : type) && (field === 'url' || field === 'host'),
-    );
-  // No JVM library reads a customary name by itself, but a setup step such as psql does.
-  const readsOnlyItsOwn = jvm === 'plain' && isOneJvmCommand(commands);
-  const customaryTypes = [...caches, 'sql', sql].filter(
-    (type) => !readsOnlyItsOwn || !hasOwnAddress(type),
-  );
-  const usual = customaryTypes.flatMap((type) =>
-    customaryVariables(type)
+  const usual = [...caches, sql].flatMap((server) =>
+    customaryVariables(server)
       .filter(
         ([name]) =>
           !found.some((one) => one.variable === name) && (isSpring || !name.startsWith('SPRING')),
@@ -115,8 +103,8 @@ export function findAddresses(
         // It overrides the property that reads the project's own variable, and so needs its options.
         example: example === 'jdbc:' ? (jdbcUrl ?? example) : example,
         field: splitName(variable).field ?? 'url',
-        server: type === 'sql' ? sql : type,
-        mentioned: mentions(type === 'sql' ? sql : type) > 0,
+        server,
+        mentioned: mentions(server) > 0,
       })),
   );
   const mentioned = [...caches, sql].filter((type) => mentions(type) > 0);
@@ -133,8 +121,22 @@ export function findAddresses(
 
 /** The names that the clients of a server read by default, each with an example. */
 function customaryVariables(type: string): readonly (readonly [string, string | undefined])[] {
-  if (type === 'sql') return Object.entries(customaryForSql);
-  return (serverTraits(type).customaryVariables ?? []).map((name) => [name, '']);
+  return [
+    ...(databases.includes(type) ? Object.entries(customaryForSql) : []),
+    ...(serverTraits(type).customaryVariables ?? []).map((name) => [name, ''] as const),
+  ];
+}
+
+/** Spring, Quarkus and Micronaut read variables that the code never names. Without its source, any JVM program may use them. */
+function mayUseSpring({ paths, texts }: Project, commands: string): boolean {
+  const isJvm =
+    /\b(?:java|mvnw?|gradlew?)\b/.test(commands) ||
+    paths.some((path) => /^(?:pom\.xml|build\.gradle)/.test(path));
+  const hasSource = [...texts.keys()].some((path) => /\.(?:java|kt|scala)$/.test(path));
+  const hasFramework = [commands, ...texts.values()].some((text) =>
+    /spring|quarkus|micronaut/i.test(text),
+  );
+  return isJvm && (hasFramework || !hasSource);
 }
 
 /** A value for an address that is unset and has no default would turn an optional feature on. */

@@ -97,7 +97,10 @@ export async function observeProgram(
   const [draft, probed] = await withTables(
     given,
     async (one) =>
-      [one, await withTestbed(requestFor(one), (testbed) => probe(testbed, one.schedule))] as const,
+      [
+        one,
+        await withTestbed(requestFor(one), (testbed) => probe(testbed, one.usesScheduler)),
+      ] as const,
   );
   // Only the first run shows how long the setup takes. The others load its saved data.
   const seen = { ...probed, setupMs: Math.max(probed.setupMs, earlierSetupMs) };

@@ -9,7 +9,6 @@ import { isSqlFile } from '../file/spellings.ts';
 import type { Address, Addresses } from './addresses.ts';
 import { databases } from './server-traits.ts';
 import { literal } from './commands.ts';
-import type { ScheduleHints } from './timer.ts';
 import { ownPortOf, templateFor } from './values.ts';
 
 /** An HTTP action, as the file spells it. */
@@ -48,7 +47,7 @@ export interface AppFileDraft extends Omit<Addresses, 'candidates'> {
   /** A single one is written as `trigger`. A job or a worker has none. */
   readonly operations: Readonly<Record<string, readonly WrittenStep[]>>;
   readonly mode: 'job' | 'service';
-  readonly schedule: ScheduleHints;
+  readonly usesScheduler: boolean;
   /** The servers to start, as in `Address.server`. */
   readonly servers: readonly string[];
   /** The servers that only the program's start or the setup needs. */

@@ -15,10 +15,9 @@ import { ignoreInconclusive, Inconclusive } from '../../chaos/services/inconclus
 import type { Instance } from '../instance/instance.ts';
 import { isNovel, type Exchange } from '../traffic/trace.ts';
 import { LockDiscovery, type IdentifiedLock } from '../lock/discovery.ts';
-import { isOwnedByHost, type InstanceGrant } from '../lock/grant.ts';
-import { canSetHostName, sharedHostNote } from '../instance/host-name.ts';
+import type { InstanceGrant } from '../lock/grant.ts';
 import { rankRecords } from './lock-candidates.ts';
-import { maxTickWaitMs, periodOf, type ScheduleHints } from './timer.ts';
+import { maxTickWaitMs, periodOf } from './timer.ts';
 
 export interface ProbeResult {
   /** Its requests, without those of a service's start. */
@@ -67,12 +66,12 @@ const tickStepMs = 500;
 const startupMarginMs = 300;
 
 /** Runs each of several operations alone. @throws {Inconclusive} */
-export async function probe(testbed: Testbed, schedule: ScheduleHints): Promise<ProbeResult> {
+export async function probe(testbed: Testbed, usesScheduler: boolean): Promise<ProbeResult> {
   const operations = new Map<string, ProbeResult>();
   for (const one of calledOperations(testbed.file)) {
     const seen = await probeOnce(
       { ...testbed, file: withTriggers(testbed.file, one, one) },
-      schedule,
+      usesScheduler,
     );
     if (seen.failure !== undefined && seen.answer === undefined) return seen;
     operations.set(one.name, seen);
@@ -83,7 +82,7 @@ export async function probe(testbed: Testbed, schedule: ScheduleHints): Promise<
     all.find(({ failure }) => failure?.problem.code === 'program-crashed') ??
     all.find(({ failure }) => failure === undefined) ??
     all[0];
-  if (first === undefined) return probeOnce(testbed, schedule);
+  if (first === undefined) return probeOnce(testbed, usesScheduler);
   const union = (key: 'used' | 'connected' | 'lockNames' | 'sureNames' | 'tokens'): string[] => [
     ...new Set(all.flatMap((one) => one[key])),
   ];
@@ -102,7 +101,7 @@ export async function probe(testbed: Testbed, schedule: ScheduleHints): Promise<
   };
 }
 
-async function probeOnce(testbed: Testbed, { usesScheduler }: ScheduleHints): Promise<ProbeResult> {
+async function probeOnce(testbed: Testbed, usesScheduler: boolean): Promise<ProbeResult> {
   const discovery = new LockDiscovery(testbed.store);
   const scope = await discovery.initialScope(testbed.live);
   const executor = new Executor(testbed, { scope, profile: undefined }, 'detect');
@@ -126,7 +125,6 @@ async function probeOnce(testbed: Testbed, { usesScheduler }: ScheduleHints): Pr
     const all = discovery.namesOf(discovery.identify(executor.tracker.grants).grants);
     const every = discovery.identify(eligible, isLooping(testbed.file));
     const { instance, work } = run;
-    noteSharedHost(instance, grants);
     const workMs = grants[0]?.fromMs ?? work[0]?.arrivedMs ?? 0;
     const periodMs = run.periodMs(grants);
     noteSchedule(testbed, periodMs);
@@ -161,12 +159,6 @@ async function tokensOf(
   const isLock = (record: string): boolean => scope.includes(record);
   const state = await readDataState({ testbed, exchanges: own, isLock }).catch(ignoreInconclusive);
   return findTokens(workOf(exchanges), state);
-}
-
-function noteSharedHost({ program, process }: Instance, grants: readonly InstanceGrant[]): void {
-  const isService = !program.closed && process.testbed.file.app.trigger === undefined;
-  if (isService && grants.some(isOwnedByHost) && !canSetHostName())
-    process.testbed.onNote?.(sharedHostNote);
 }
 
 async function filledChannels({ services }: Testbed): Promise<readonly string[]> {
@@ -280,7 +272,7 @@ class Run {
 
   #patienceMs(grants: readonly InstanceGrant[]): number {
     const { triggered, isReady } = this.instance;
-    const hasReleased = grants.length > 0 && grants.some(({ toMs }) => toMs !== undefined);
+    const hasReleased = grants.some(({ toMs }) => toMs !== undefined);
     if (triggered !== undefined)
       return hasReleased || !triggered.ok ? quietMs.answered : quietMs.listening;
     // It may listen on another port than that of the trigger.

@@ -3,20 +3,11 @@ import { formatDuration } from '../../base/domain/duration.ts';
 import { scheduleAdvice, slowPeriodMs } from '../baseline/schedule-advice.ts';
 import type { Project } from './project.ts';
 
-/** What the files of a project suggest. It decides only how long detection waits, and its advice. */
-export interface ScheduleHints {
-  readonly usesScheduler: boolean;
-  /** The variables that may set the schedule. */
-  readonly variables: readonly string[];
-}
-
 /** A cron schedule of once a minute, with a margin. */
 export const maxTickWaitMs = 70_000;
 /** Closer acquires belong to one tick. */
 const minPeriodMs = 500;
 const maxJitter = 0.25;
-/** With a longer period, the schedule takes most of the time of a test. */
-const shortPeriodMs = 2000;
 
 const scheduler =
   /@(?:Cron|Interval|Scheduled)\b|\bCronJob\(|node-cron|node-schedule|\bcroner\b|robfig\/cron|gocron|apscheduler|\bschedule\.every\b|rufus.scheduler|org\.quartz/i;
@@ -24,15 +15,9 @@ const scheduler =
 /** A line of go.mod for a module that only a library imports. */
 const indirect = /^.*\/\/ indirect$/gm;
 
-export function scheduleHints({ texts, settings }: Project): ScheduleHints {
-  const names = settings
-    .map(({ name }) => name)
-    .filter((name) => /(?:^|_)(?:CRON(?:TAB)?|SCHEDULE|INTERVAL|PERIOD)(?:_|$)/.test(name));
-  const ofCron = names.filter((name) => /CRON|SCHEDULE/.test(name));
-  return {
-    usesScheduler: [...texts.values()].some((text) => scheduler.test(text.replace(indirect, ''))),
-    variables: [...new Set(ofCron.length > 0 ? ofCron : names)].slice(0, 3),
-  };
+/** It decides only how long detection waits for a tick. */
+export function usesScheduler({ texts }: Project): boolean {
+  return [...texts.values()].some((text) => scheduler.test(text.replace(indirect, '')));
 }
 
 /**
@@ -55,11 +40,7 @@ export function roundedPeriodMs(ms: number): number {
   return Math.max(1, Math.round(ms / stepMs)) * stepMs;
 }
 
-export function timerText(periodMs: number, { variables }: ScheduleHints): string {
-  const variable =
-    periodMs > shortPeriodMs &&
-    variables.length > 0 &&
-    `${variables.join(' or ')} may set the schedule. A period of one second, in app.env, makes a test faster`;
-  const advice = periodMs > slowPeriodMs && scheduleAdvice(periodMs);
-  return [`every ${formatDuration(periodMs)}`, variable, advice].filter(Boolean).join('. ');
+export function timerText(periodMs: number): string {
+  const advice = periodMs > slowPeriodMs ? `. ${scheduleAdvice(periodMs)}` : '';
+  return `every ${formatDuration(periodMs)}${advice}`;
 }

@@ -382,8 +382,9 @@ function jvmVariables(files: Texts, commands = 'java -jar job.jar') {
   );
 }
 
-it("gives a plain Java job only its own variables, with the lock's account", () => {
-  expect(jvmVariables(orderJob)).toEqual({
+it("gives a plain Java job its own variables with the lock's account, and none of Spring", () => {
+  expect(Object.keys(jvmVariables(orderJob)).join()).not.toContain('SPRING');
+  expect(jvmVariables(orderJob)).toMatchObject({
     JDBC_URL: '${db.jdbcUrl}',
     REDIS_SENTINELS: '${lock.hosts}',
     REDIS_PASSWORD: '${lock.password}',

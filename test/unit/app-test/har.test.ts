@@ -244,10 +244,10 @@ it.each<[Partial<HarExchange>, Partial<HarExchange>, boolean]>([
 });
 
 it.each([
-  ['', 'it is empty'],
-  ['{"log": {"entries": [{"password": "tulip', 'it ends too early'],
-  ['{"log": {},\n"password": tulip, "entries": []}', 'line 2, column 14'],
-  ['{\n"password": "tulip" "a"}', 'line 2, column 21'],
+  ['', 'not valid JSON'],
+  ['{"log": {"entries": [{"password": "tulip', 'not valid JSON'],
+  ['{"log": {},\n"password": tulip, "entries": []}', 'not valid JSON'],
+  ['{\n"password": "tulip" "a"}', 'not valid JSON'],
   ['{"log": {}}', 'log.entries is missing'],
   [harOf([]), 'no successful request'],
   [

@@ -4,7 +4,7 @@ import type { Project } from '../../../src/app-test/detect/project.ts';
 import { notePrinter } from '../../../src/cli/runs/progress.ts';
 import type { Io } from '../../../src/cli/io.ts';
 import { noteSchedule } from '../../../src/app-test/baseline/schedule-advice.ts';
-import { periodOf, scheduleHints, timerText } from '../../../src/app-test/detect/timer.ts';
+import { periodOf, timerText, usesScheduler } from '../../../src/app-test/detect/timer.ts';
 import { partial } from '../../helpers/partial.ts';
 
 it.each([
@@ -18,18 +18,9 @@ it.each([
   expect(periodOf(timesMs, minGaps)).toBe(periodMs);
 });
 
-it('names the period, its cost, and the variable that may shorten it', () => {
-  const hints = scheduleHints(
-    partial<Project>({
-      texts: new Map([['job.ts', '@Cron(process.env.INVOICE_CRON)']]),
-      settings: ['DB_HOST', 'RETRY_INTERVAL', 'INVOICE_CRON'].map((name) => ({ name })),
-    }),
-  );
-  expect(hints).toEqual({ usesScheduler: true, variables: ['INVOICE_CRON'] });
-  expect(timerText(60_000, hints)).toMatch(
-    /every 1m.*INVOICE_CRON.*20m.*1h40m.*background-work\.md/,
-  );
-  expect(timerText(1000, hints)).not.toContain('INVOICE_CRON');
+it('names the period, and the cost of a long one', () => {
+  expect(timerText(60_000)).toMatch(/every 1m.*20m.*1h40m.*background-work\.md/);
+  expect(timerText(1000)).toBe('every 1s');
 });
 
 it('estimates a slow schedule once, and a fast one never', () => {
@@ -43,7 +34,7 @@ it('estimates a slow schedule once, and a fast one never', () => {
 it.each([
   ['\tgithub.com/robfig/cron/v3 v3.0.1', true],
   ['\tgithub.com/robfig/cron/v3 v3.0.1 // indirect', false],
-])('expects a schedule for the module "%s": %s', (line, usesScheduler) => {
-  const project = { texts: new Map([['go.mod', `require (\n${line}\n)`]]), settings: [] };
-  expect(scheduleHints(partial<Project>(project))).toMatchObject({ usesScheduler });
+])('expects a schedule for the module "%s": %s', (line, expected) => {
+  const project = { texts: new Map([['go.mod', `require (\n${line}\n)`]]) };
+  expect(usesScheduler(partial<Project>(project))).toBe(expected);
 });

@@ -22,7 +22,7 @@ export function summaryLines(
   const rows: readonly (readonly [string, string])[] = [
     ['Program', kindOf(seen, baseline?.profile.cycle)],
     ['Enqueue', draft.enqueue ?? ''],
-    ['Timer', seen.periodMs === undefined ? '' : timerText(seen.periodMs, draft.schedule)],
+    ['Timer', seen.periodMs === undefined ? '' : timerText(seen.periodMs)],
     ...[...(seen.operations ?? [])].map(([name, { failure, answer = '', fullAnswer = '' }]) =>
       failure === undefined
         ? (['Operation', `${name} got ${answer}`] as const)

@@ -19,7 +19,7 @@ import { envFileEntry } from '../../detect/env-file.ts';
 import { learnSession, type LearnedSession } from '../../detect/har/learn.ts';
 import { likelyInputs } from '../../detect/inputs.ts';
 import { readProject, type Project } from '../../detect/project.ts';
-import { scheduleHints } from '../../detect/timer.ts';
+import { usesScheduler } from '../../detect/timer.ts';
 import { parseAppFile } from '../../file/read.ts';
 import { isSqlFile } from '../../file/spellings.ts';
 import { isSecretName } from '../../../base/domain/secret-values.ts';
@@ -250,7 +250,7 @@ function firstDraft(
     operations: namedOperations(input.triggers.map((step) => [step])),
     mode:
       input.triggers.length === 0 && (input.recorded ?? enqueue) === undefined ? 'job' : 'service',
-    schedule: scheduleHints(project),
+    usesScheduler: usesScheduler(project),
     timeout: `${Math.ceil(Math.max(deadline, minStartWaitMs) / 1000)}s`,
     atMostOnce: [],
     idle: [],

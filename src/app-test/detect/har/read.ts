@@ -1,6 +1,7 @@
 /** Reads a HAR file. No error quotes its content, which has passwords and cookies. */
 import { z } from 'zod';
 import { systemReason, UsageError } from '../../../base/domain/errors.ts';
+import { parseJson } from '../../../base/domain/json.ts';
 import { readTextSync, writtenByPrograms } from '../../../base/platform/files/bounded-text.ts';
 import { maxBodyChars } from '../../instance/actions.ts';
 
@@ -169,28 +170,9 @@ function jsonOf(file: string): unknown {
       'Give an uncompressed HAR file. To make it smaller, record only the steps to test.';
     throw badHar(file, `cannot read the HAR file: ${systemReason(error)}`, hint);
   }
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    throw badHar(file, `the HAR file is not valid JSON${placeOfError(String(error), text)}`);
-  }
-}
-
-function placeOfError(message: string, text: string): string {
-  if (text.trim() === '') return ': it is empty';
-  const offset = offsetOfError(message, text);
-  if (offset >= text.trimEnd().length || message.includes('end of JSON'))
-    return ': it ends too early';
-  if (Number.isNaN(offset)) return '';
-  const lines = text.slice(0, offset).split('\n');
-  return ` at line ${lines.length}, column ${(lines.at(-1) ?? '').length + 1}`;
-}
-
-/** V8 gives either the position, or the ten characters on each side of it. */
-function offsetOfError(message: string, text: string): number {
-  const [, token = '', cut, around] = /token '(.)', (\.{3})?"(.*)"\.* is not/s.exec(message) ?? [];
-  if (around === undefined) return Number(/ at position (\d+)/.exec(message)?.[1]);
-  return cut === undefined ? text.indexOf(token) : text.indexOf(around) + 10;
+  const value = parseJson(text);
+  if (value === undefined) throw badHar(file, 'the HAR file is incomplete, or is not valid JSON');
+  return value;
 }
 
 function checked<T>(
