@@ -12,6 +12,7 @@ export function evidenceOf(given: Partial<SavedEvidence>): SavedEvidence {
     files: [],
     waivers: [],
     identify: identifySystem,
+    changeSince: () => undefined,
     nowMs: Date.now(),
     ...given,
   };

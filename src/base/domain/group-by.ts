@@ -13,3 +13,13 @@ export function groupBy<Item, Key>(
   }
   return groups;
 }
+
+/** One result for each group of items with the same key. */
+export function mergeBy<Item, Merged>(
+  items: Iterable<Item>,
+  keyOf: (item: Item) => string,
+  merge: (first: Item, group: readonly Item[]) => Merged,
+): Merged[] {
+  const groups = [...groupBy(items, keyOf).values()];
+  return groups.flatMap((group) => group.slice(0, 1).map((first) => merge(first, group)));
+}

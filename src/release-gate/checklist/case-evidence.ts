@@ -7,6 +7,7 @@ import { needFor, stoppedAtViolation, trackResult } from './track-result.ts';
 import {
   decidingTracks,
   endedAtViolation,
+  gatedTracks,
   isOnOwnServers,
   trackName,
   type CaseTrack,
@@ -35,11 +36,12 @@ export function caseEvidence(
   evidence: ServiceEvidence,
 ): CaseEvidence {
   const rule = ruleOf(id);
-  const tracks = relevantTracks(evidence, given);
+  const tracks = gatedTracks(evidence, given.maxAgeMs);
   const weighed = tracks
     .filter(({ code }) => code !== 'statements' || rule.isAboutLockClient === undefined)
     .map((track) => ({ track, result: trackResult(track, rule) }));
   const own = weighed.filter(({ track }) => track.code !== 'example');
+  const whole = own.filter(({ track }) => track.isSample !== true);
   const listed = given.scenarios.flatMap((name) => listedResults(name, given, evidence));
   const isListed = ({ subject, fault }: CaseTrack): boolean =>
     fault === undefined && given.scenarios.some((name) => name.split('@')[0] === subject);
@@ -48,10 +50,7 @@ export function caseEvidence(
     ...weighed
       .filter((one) => !isListed(one.track) && concerns(one, rule))
       .map(({ result }) => result),
-    ...uncovered(
-      own.filter(({ track }) => track.isSample !== true),
-      rule,
-    ),
+    ...uncovered(whole, rule),
     ...(id === 'fault-tests'
       ? [
           ...sharedNames(evidence),
@@ -62,18 +61,11 @@ export function caseEvidence(
       : []),
     ...(rule.isAboutDeployment ? bySubject(own).flatMap(deploymentRisk) : []),
   ];
-  return { sources, isTested: own.some(({ track }) => track.isSample !== true) };
+  return { sources, isTested: whole.length > 0 };
 }
 
-function relevantTracks(
-  evidence: ServiceEvidence,
-  { maxAgeMs }: PointSources,
-): readonly CaseTrack[] {
-  return decidingTracks(evidence, maxAgeMs).filter(({ standing }) => standing !== 'other-system');
-}
-
-function shows({ cases }: CaseTrack, circumstance: Circumstance | undefined): boolean {
-  return cases.some(({ circumstances }) => circumstances.some((one) => one === circumstance));
+function shows({ circumstances }: CaseTrack, circumstance: Circumstance | undefined): boolean {
+  return circumstances.some((one) => one === circumstance);
 }
 
 function canAnswer(track: CaseTrack, { faults, shownBy }: PointRule): boolean {
@@ -111,7 +103,7 @@ function listedResults(
         one.subject === name && one.column !== undefined && one.column === (column ?? one.column),
     ),
   }));
-  const tracks = relevantTracks({ ...evidence, results }, given);
+  const tracks = gatedTracks({ ...evidence, results }, given.maxAgeMs);
   const source = `scenario ${named}`;
   if (tracks.length === 0) {
     const text = 'no saved run on your lock system';
@@ -145,9 +137,7 @@ function uncovered(own: readonly Weighed[], rule: PointRule): readonly SourceRes
     );
     const track = group[0]?.track;
     const isOpen = answers.some(
-      (one) =>
-        one.result.state === 'missing' ||
-        [one.track.result, ...one.track.cases].some(({ problems }) => problems.length > 0),
+      (one) => one.result.state === 'missing' || one.track.problems.length > 0,
     );
     if (track === undefined || lacking.length === 0 || isOpen) return [];
     return [gapOf(track, lacking)];
@@ -209,7 +199,7 @@ function untriedGap(
  * the other.
  */
 function sharedNames(evidence: ServiceEvidence): readonly SourceResult[] {
-  const files = gatedFiles(evidence.files, evidence);
+  const files = gatedFiles(evidence);
   return [...groupBy(files, ({ name, isApplication }) => `${isApplication} ${name}`).values()]
     .filter((group) => group.length > 1)
     .map((group) => ({

@@ -6,10 +6,11 @@ import {
   isSameService,
   schemeOf,
   withoutAccount,
+  type SourceChange,
   type TestedSource,
 } from '../../base/domain/provenance.ts';
 import type { Waiver } from '../../locks/model/audit/waiver.ts';
-import type { Age } from './staleness.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
 
 /** A scenario or an application file that tests the team's code. */
 export interface SubjectFile {
@@ -24,7 +25,9 @@ export interface SubjectFile {
   readonly isSource: (source: TestedSource) => boolean;
 }
 
-export interface SavedEvidence extends Omit<Age, 'maxAgeMs'> {
+export interface SavedEvidence {
+  readonly nowMs: number;
+  readonly changeSince: (source: TestedSource | undefined) => SourceChange | undefined;
   readonly audits: readonly SavedAudit[];
   readonly results: readonly ChaosResult[];
   readonly files: readonly SubjectFile[];
@@ -85,14 +88,15 @@ export function standingOf(
 }
 
 /** The files that can use the checklist's lock system. */
-export function gatedFiles<File extends SubjectFile>(
-  files: readonly File[],
-  { services, identify }: ServiceEvidence,
-): readonly File[] {
+export function gatedFiles({ files, services, identify }: ServiceEvidence): readonly SubjectFile[] {
   const systems = [undefined, ...services.map(({ system }) => identify(system)?.system)];
   const fits = (kind: string): boolean =>
     services.length === 0 || systems.includes(identify(kind)?.system);
   return files.filter(({ kinds }) => kinds.length === 0 || kinds.some(fits));
+}
+
+export function hasApplicationFile(evidence: ServiceEvidence): boolean {
+  return gatedFiles(evidence).some(({ isApplication }) => isApplication);
 }
 
 export function auditedServers({ target, deployment }: SavedAudit): CaseServers {
@@ -115,7 +119,14 @@ export function auditCounts(audit: SavedAudit, evidence: ServiceEvidence): boole
 }
 
 /** The newest audit of each target. */
-export function newestAudits(audits: readonly SavedAudit[]): readonly SavedAudit[] {
+export function newestAudits<Audit extends SavedAudit>(audits: readonly Audit[]): readonly Audit[] {
   const sorted = audits.toSorted((a, b) => a.at.localeCompare(b.at));
   return [...new Map(sorted.map((audit) => [withoutAccount(audit.target), audit])).values()];
+}
+
+/** Undefined if the evidence is recent enough. */
+export function staleText(at: string, maxAgeMs: number, nowMs: number): string | undefined {
+  const ageMs = nowMs - Date.parse(at);
+  if (ageMs <= maxAgeMs) return undefined;
+  return `${formatDuration(ageMs)} old (maxAge is ${formatDuration(maxAgeMs)})`;
 }

@@ -10,17 +10,29 @@ import { decisionSeeds, points, type Point } from './points.ts';
 import { answerResult, checkResults, auditRisk, unlistedFindings } from './sources.ts';
 import { areWaived } from './waivers.ts';
 import { caseEvidence } from './case-evidence.ts';
-import { gatedFiles, withServices, type SavedEvidence, type ServiceEvidence } from './evidence.ts';
+import {
+  hasApplicationFile,
+  withServices,
+  type SavedEvidence,
+  type ServiceEvidence,
+} from './evidence.ts';
 import { overviewOf } from './overview.ts';
 import { ruleOf } from './rules.ts';
 import { observedFor } from './observed.ts';
-import { decidingTracks } from './tracks.ts';
+import { gatedTracks } from './tracks.ts';
 
-/** Pure: the same checklist, evidence and time give the same report. */
-export function judgeChecklist(written: Checklist, saved: SavedEvidence): ChecklistReport {
+/**
+ * Pure: the same checklist, evidence and time give the same report.
+ * @param testsOnly adds a verdict on the tests alone, as for a pull request
+ */
+export function judgeChecklist(
+  written: Checklist,
+  saved: SavedEvidence,
+  testsOnly = false,
+): ChecklistReport {
   const evidence = withServices(written, saved);
   const checklist = withBlockers(written, evidence);
-  const tracks = decidingTracks(evidence, checklist.points.get('fault-tests')?.maxAgeMs ?? 0);
+  const tracks = gatedTracks(evidence, checklist.points.get('fault-tests')?.maxAgeMs ?? 0);
   const results = points.map((point, at) => ({
     ...judgePoint(point, at + 1, checklist.points.get(point.id), evidence),
     observed: observedFor(point.id, tracks),
@@ -28,7 +40,7 @@ export function judgeChecklist(written: Checklist, saved: SavedEvidence): Checkl
   const has = (state: PointResult['state']): boolean => results.some((one) => one.state === state);
   const overview = overviewOf(checklist, results, evidence);
   const isOpen = has('unanswered') || overview.findings.some(({ waiver }) => waiver === undefined);
-  return {
+  const report: ChecklistReport = {
     service: checklist.service,
     file: checklist.file,
     at: new Date(evidence.nowMs).toISOString(),
@@ -36,6 +48,25 @@ export function judgeChecklist(written: Checklist, saved: SavedEvidence): Checkl
     ...overview,
     decisions: decisionSeeds,
   };
+  return testsOnly
+    ? { ...report, testsVerdict: testsVerdict(checklist, evidence, report) }
+    : report;
+}
+
+/** The tests pass if none leaves a point failed or open, and each tolerated violation has a waiver. */
+function testsVerdict(
+  checklist: Checklist,
+  evidence: ServiceEvidence,
+  { tested, findings }: ChecklistReport,
+): ChecklistReport['verdict'] {
+  const all = [...checklist.points].flatMap(
+    ([id, given]) => caseEvidence(id, given, evidence).sources,
+  );
+  const state = join(all, evidence);
+  if (state !== 'answered') return state;
+  const isShown = tested.length > 0 && all.some((one) => ['ok', 'tolerated'].includes(one.state));
+  const lacksWaiver = findings.some(({ violation, waiver }) => violation && !waiver);
+  return isShown && !lacksWaiver ? 'passed' : 'unanswered';
 }
 
 /** Adds each serious failed check that no point lists to its usual point, or else to the point `isolation`. */
@@ -111,19 +142,13 @@ function testMissing(
   evidence: ServiceEvidence,
 ): readonly SourceResult[] {
   const { requires } = ruleOf(id);
-  const app = gatedFiles(evidence.files, evidence).find(({ isApplication }) => isApplication);
-  if (requires === undefined || (app === undefined && answer !== undefined)) return [];
+  const hasFile = hasApplicationFile(evidence);
+  if (requires === undefined || (!hasFile && answer !== undefined)) return [];
   const text = `no test or run of your own code covers ${requires.join(', ')}`;
   const missing = { state: 'missing', text, absent: true } as const;
-  if (app === undefined)
-    return [
-      {
-        ...missing,
-        source: 'a fault test of your own code, or a manual sign-off',
-        needsAnswer: true,
-      },
-    ];
-  return [{ ...missing, source: 'a fault test of your program', need: 'test' }];
+  if (hasFile) return [{ ...missing, source: 'a fault test of your program', need: 'test' }];
+  const source = 'a fault test of your own code, or a manual sign-off';
+  return [{ ...missing, source, needsAnswer: true }];
 }
 
 /** Any contradiction fails the point. An unknown result keeps it open until it has a waiver. */

@@ -3,7 +3,8 @@ import type { PointId } from '../../locks/model/audit/point-ids.ts';
 import { formatDuration, type TimeRange } from '../../base/domain/duration.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
 import { joinRanges, rangeOf, type LockUse } from '../../chaos/result/lock-use.ts';
-import type { CaseTrack } from './tracks.ts';
+import type { ServiceEvidence } from './evidence.ts';
+import { gatedTracks, type CaseTrack } from './tracks.ts';
 
 const describers: Readonly<Partial<Record<PointId, (uses: readonly LockUse[]) => string>>> = {
   scope: (uses) => `locks ${[...new Set(uses.flatMap(({ names }) => names))].join(', ')}`,
@@ -25,17 +26,13 @@ const describers: Readonly<Partial<Record<PointId, (uses: readonly LockUse[]) =>
 };
 
 /** The shortest lease of the current code. */
-export function observedLeaseMs(tracks: readonly CaseTrack[]): number | undefined {
-  const own = tracks.filter(
-    ({ hasChanged, standing }) => !hasChanged && standing !== 'other-system',
-  );
+export function observedLeaseMs(evidence: ServiceEvidence): number | undefined {
+  const own = gatedTracks(evidence, Infinity).filter(({ hasChanged }) => !hasChanged);
   return rangeOf(own.flatMap(({ result }) => result.lockUse?.leaseMs ?? []))?.minMs;
 }
 
 export function observedFor(id: PointId, tracks: readonly CaseTrack[]): readonly string[] {
-  const current = tracks.filter(
-    ({ outdated, standing }) => outdated === undefined && standing !== 'other-system',
-  );
+  const current = tracks.filter(({ outdated }) => outdated === undefined);
   const describe = describers[id];
   return [...groupBy(current, ({ subject }) => subject)].flatMap(([subject, own]) => {
     const uses = own.flatMap(({ result }) => result.lockUse ?? []);

@@ -6,7 +6,7 @@ import type {
   PointResult,
   Signature,
 } from '../model/checklist.ts';
-import { groupBy } from '../../base/domain/group-by.ts';
+import { groupBy, mergeBy } from '../../base/domain/group-by.ts';
 import { faultTitle } from '../../chaos/model/core.ts';
 import { isContrary } from '../../chaos/result/outcome.ts';
 import { caseServersText, type CaseServers, type ChaosResult } from '../../chaos/result/result.ts';
@@ -83,7 +83,7 @@ function coverageRows(tracks: readonly CaseTrack[]): readonly CoverageRow[] {
   return [...groupBy(declared, ({ subject }) => subject)].flatMap(([subject, own]) => {
     const violations = tracks
       .filter((track) => track.subject === subject)
-      .flatMap(({ cases }) => cases.flatMap(({ verdicts }) => verdicts.filter(isContrary)));
+      .flatMap(({ verdicts }) => verdicts.filter(isContrary));
     return [...groupBy(own, ({ invariant }) => invariant)].map(([invariant, row]) => ({
       subject,
       invariant,
@@ -123,29 +123,25 @@ function otherSystems(tracks: readonly CaseTrack[]): readonly string[] {
 }
 
 function signaturesOf({ points }: Checklist, nowMs: number): readonly Signature[] {
-  const signatures = new Map<string, Signature>();
-  for (const [at, id] of pointIds.entries()) {
+  const signed = pointIds.flatMap((id, at) => {
     const answer = points.get(id)?.answer;
-    if (answer === undefined || answerResult(answer, nowMs).state === 'missing') continue;
+    if (answer === undefined || answerResult(answer, nowMs).state === 'missing') return [];
     const { who, when, expires } = answer;
-    const key = `${when} ${expires} ${who}`;
-    signatures.set(key, {
-      who,
-      when,
-      expires,
-      points: [...(signatures.get(key)?.points ?? []), at + 1],
-    });
-  }
-  return [...signatures.values()];
+    return { signer: { who, when, expires }, number: at + 1 };
+  });
+  return mergeBy(
+    signed,
+    ({ signer }) => JSON.stringify(signer),
+    ({ signer }, same) => ({ ...signer, points: same.map(({ number }) => number) }),
+  );
 }
 
 /** Names each deployment once. An audit knows only the version of the lock service, and a test knows more. */
 function distinctServers(servers: readonly CaseServers[]): readonly string[] {
-  const byName = new Map<string, CaseServers>();
-  for (const one of servers) {
-    const name = caseServersText({ ...one, versions: [] });
-    const versions = new Set([...(byName.get(name)?.versions ?? []), ...one.versions]);
-    byName.set(name, { ...one, versions: [...versions] });
-  }
-  return [...byName.values()].map(caseServersText);
+  return mergeBy(
+    servers,
+    (one) => caseServersText({ ...one, versions: [] }),
+    (first, same) =>
+      caseServersText({ ...first, versions: [...new Set(same.flatMap((one) => one.versions))] }),
+  );
 }

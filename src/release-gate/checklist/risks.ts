@@ -7,7 +7,7 @@ import {
   type Risk,
   type SourceResult,
 } from '../model/checklist.ts';
-import { groupBy } from '../../base/domain/group-by.ts';
+import { mergeBy } from '../../base/domain/group-by.ts';
 import type { ServiceEvidence } from './evidence.ts';
 import { unlistedFindings } from './sources.ts';
 import { toleratedResult, trackResult } from './track-result.ts';
@@ -37,12 +37,12 @@ export function risksOf(
     ),
     ...others.map((result) => ({ result, at: [] })),
   ].flatMap(({ result, at }) => (result.findings ?? []).map((found) => ({ found, result, at })));
-  return [...groupBy(all, ({ found }) => `${found.id} ${found.scope}`).values()]
-    .flatMap((same) => {
-      const numbers = [...new Set(same.flatMap(({ at }) => at))];
-      return same.slice(0, 1).map(({ found, result }) => riskOf(found, result, numbers, evidence));
-    })
-    .sort((a, b) => Number(b.violation !== undefined) - Number(a.violation !== undefined));
+  return mergeBy(
+    all,
+    ({ found }) => `${found.id} ${found.scope}`,
+    ({ found, result }, same) =>
+      riskOf(found, result, [...new Set(same.flatMap(({ at }) => at))], evidence),
+  ).sort((a, b) => Number(b.violation !== undefined) - Number(a.violation !== undefined));
 }
 
 function riskOf(

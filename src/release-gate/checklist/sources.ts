@@ -8,16 +8,18 @@ import type {
   SourceResult,
 } from '../model/checklist.ts';
 import { isPast } from '../../base/domain/day.ts';
-import { staleText } from './staleness.ts';
 import {
   auditCounts,
   auditedServers,
   newestAudits,
+  staleText,
   standingOf,
   type ServiceEvidence,
 } from './evidence.ts';
 import { areWaived, finding, isPlaceholder } from './waivers.ts';
 import { caseServersText } from '../../chaos/result/result.ts';
+
+type CheckInAudit = SavedAudit & { readonly check: SavedAudit['checks'][number] };
 
 /** The latest result of one check for each target. */
 export function checkResults(
@@ -26,15 +28,17 @@ export function checkResults(
   evidence: ServiceEvidence,
 ): readonly SourceResult[] {
   const newest = auditsWith(id, evidence);
-  if (newest.length > 0) return newest.map((audit) => checkResult(id, audit, maxAgeMs, evidence));
+  if (newest.length > 0) return newest.map((one) => checkResult(one, maxAgeMs, evidence));
   const [source, text, next] = [`check ${id}`, 'no audit result', 'pass a report with --audit'];
   return [{ source, state: 'missing', text, next, absent: true, need: 'audit' }];
 }
 
-function auditsWith(id: string, evidence: ServiceEvidence): readonly SavedAudit[] {
+/** The newest audits that have this check, each with its result. */
+function auditsWith(id: string, evidence: ServiceEvidence): readonly CheckInAudit[] {
+  const counted = evidence.audits.filter((audit) => auditCounts(audit, evidence));
   return newestAudits(
-    evidence.audits.filter(
-      (audit) => auditCounts(audit, evidence) && audit.checks.some((check) => check.id === id),
+    counted.flatMap((audit) =>
+      audit.checks.filter((check) => check.id === id).map((check) => ({ ...audit, check })),
     ),
   );
 }
@@ -58,7 +62,7 @@ export function unlistedFindings(
     .sort((a, b) => severities.indexOf(b.severity) - severities.indexOf(a.severity));
   return [...new Set(checks.map(({ id }) => id))].flatMap((id) =>
     auditsWith(id, evidence)
-      .map((audit) => checkResult(id, audit, Infinity, evidence))
+      .map((one) => checkResult(one, Infinity, evidence))
       .filter(({ findings }) => findings !== undefined)
       .map((result) => ({
         ...result,
@@ -86,16 +90,12 @@ export function auditRisk(
 }
 
 function checkResult(
-  id: string,
-  audit: SavedAudit,
+  audit: CheckInAudit,
   maxAgeMs: number,
   evidence: ServiceEvidence,
 ): SourceResult {
+  const { id, state, text, severity, title, assumesLease } = audit.check;
   const source = `check ${id} on ${audit.target}`;
-  const check = audit.checks.find((one) => one.id === id);
-  if (check === undefined)
-    return { source, state: 'missing', text: 'the audit report has no result for this check' };
-  const { state, text, severity, title, assumesLease } = check;
   const findings = [{ id, scope: audit.target, pattern: targetPattern(audit) }];
   const next = `fencepost audit explain ${id}`;
   const found = { source, title, text: `${text}; severity ${severity}`, next, findings };

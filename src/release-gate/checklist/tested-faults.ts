@@ -1,10 +1,15 @@
 /** What ran where, and what did not run. */
 import type { SourceResult, TestedFaults, UntestedFile } from '../model/checklist.ts';
 import { appFaultNames, runsInLab, defaultStatementFaults } from '../../chaos/fault-table/table.ts';
-import { groupBy } from '../../base/domain/group-by.ts';
+import { groupBy, mergeBy } from '../../base/domain/group-by.ts';
 import { caseServersText } from '../../chaos/result/result.ts';
 import { allFaults } from '../../chaos/model/app-faults.ts';
-import { gatedFiles, type ServiceEvidence, type SubjectFile } from './evidence.ts';
+import {
+  gatedFiles,
+  hasApplicationFile,
+  type ServiceEvidence,
+  type SubjectFile,
+} from './evidence.ts';
 import { finding } from './waivers.ts';
 import { isLimitedPass, isResultOf, type CaseTrack } from './tracks.ts';
 
@@ -15,14 +20,20 @@ function isConclusive(track: CaseTrack): boolean {
 }
 
 export function testedFaults(tracks: readonly CaseTrack[]): readonly TestedFaults[] {
-  const rows = new Map<string, TestedFaults>();
-  for (const track of tracks.filter(isConclusive)) {
-    const { subject, fault = '', isSample = false } = track;
-    const place = { subject, servers: caseServersText(track.servers), isSample };
-    const key = JSON.stringify(place);
-    rows.set(key, { ...place, faults: [...(rows.get(key)?.faults ?? []), fault] });
-  }
-  return [...rows.values()];
+  const placeOf = ({
+    subject,
+    servers,
+    isSample = false,
+  }: CaseTrack): Omit<TestedFaults, 'faults'> => ({
+    subject,
+    servers: caseServersText(servers),
+    isSample,
+  });
+  return mergeBy(
+    tracks.filter(isConclusive),
+    (track) => JSON.stringify(placeOf(track)),
+    (first, same) => ({ ...placeOf(first), faults: same.flatMap(({ fault }) => fault ?? []) }),
+  );
 }
 
 /** The faults without a result, except those that the lock system cannot have, or that did not apply in the lab. */
@@ -57,7 +68,7 @@ export function fileGap(
   tracks: readonly CaseTrack[],
   evidence: ServiceEvidence,
 ): string | undefined {
-  const isGated = gatedFiles([file], evidence).length > 0;
+  const isGated = gatedFiles(evidence).includes(file);
   const own = tracks.filter(
     (one) =>
       isResultOf(file, one) &&
@@ -68,8 +79,8 @@ export function fileGap(
   if (!isGated && (current.length === 0 || own.some(({ outcome }) => outcome !== 'passed')))
     return `it is for ${file.kinds.join(' or ')}, and has no current pass; run: fencepost ${file.isApplication ? 'test' : 'run'} ${file.file} --lab`;
   if (current.length === 0) return noResult;
-  const hasCheckedData = ({ outcome, cases }: CaseTrack): boolean =>
-    outcome !== 'passed' || cases.some(({ verdicts }) => verdicts.some((one) => one.isDeclared));
+  const hasCheckedData = ({ outcome, verdicts }: CaseTrack): boolean =>
+    outcome !== 'passed' || verdicts.some(({ isDeclared }) => isDeclared);
   return file.isApplication && !current.some(hasCheckedData)
     ? 'its test checked no data; add your business rule under `invariants`'
     : undefined;
@@ -118,15 +129,13 @@ export function untestedRisks(
     return [{ source: file.file, state: 'risk', text, findings }];
   });
   // An application file must be tested, so no waiver is offered for it.
-  const hasFile = gatedFiles(evidence.files, evidence).some(({ isApplication }) => isApplication);
-  if (hasFile || !isProgramUntested(tracks)) return listed;
-  const statements = tracks.filter(({ code }) => code === 'statements').map((one) => one.subject);
-  const text =
-    statements.length === 0
-      ? 'it was not run, because there is no application file'
-      : 'it was not run, so its queries and migrations may differ from the tested statements';
-  const findings = [
-    finding('untested-program', statements.length === 0 ? 'no-test' : 'statements-only'),
+  if (hasApplicationFile(evidence) || !isProgramUntested(tracks)) return listed;
+  const [scope, why] = tracks.some(({ code }) => code === 'statements')
+    ? ['statements-only', 'so its queries and migrations may differ from the tested statements']
+    : ['no-test', 'because there is no application file'];
+  const findings = [finding('untested-program', scope)];
+  return [
+    { source: 'the program', state: 'risk', text: `it was not run, ${why}`, findings },
+    ...listed,
   ];
-  return [{ source: 'the program', state: 'risk', text, findings }, ...listed];
 }

@@ -1,7 +1,7 @@
 /** What one saved result says about a point. */
 import type { SourceResult } from '../model/checklist.ts';
 import { isAcceptedViolation, isContrary } from '../../chaos/result/outcome.ts';
-import { caseServersText, type CaseVerdict } from '../../chaos/result/result.ts';
+import { caseServersText } from '../../chaos/result/result.ts';
 import type { PointRule } from './rules.ts';
 import {
   endedAtViolation,
@@ -75,13 +75,12 @@ function failureOf(track: CaseTrack, { failsOn = () => true }: PointRule): State
 
 /** Why a result leaves its point open. */
 function whyOpen(track: CaseTrack): Statement | undefined {
-  const { result, cases, outcome, isPartial, outdated } = track;
+  const { result, problems, outcome, isPartial, outdated } = track;
   if (outdated !== undefined) return { ...outdated, text: `${outdated.text}, so repeat it` };
   if (outcome !== 'passed' && outcome !== 'failed') {
-    const [
-      problem = result.cleanup === 'done' ? 'an invariant is undecided' : 'a fault was not undone',
-    ] = [result, ...cases].flatMap(({ problems }) => problems);
-    return { state: 'missing', text: `${outcome} ${whereText(track)}: ${problem}` };
+    const general =
+      result.cleanup === 'done' ? 'an invariant is undecided' : 'a fault was not undone';
+    return { state: 'missing', text: `${outcome} ${whereText(track)}: ${problems[0] ?? general}` };
   }
   if (!isPartial) return undefined;
   return endedAtViolation(result)
@@ -94,10 +93,8 @@ export function toleratedResult(
   track: CaseTrack,
   { failsOn = () => true }: PointRule = {},
 ): SourceResult | undefined {
-  const { cases, code, subject, fault } = track;
-  const accepted = cases
-    .flatMap(({ verdicts }) => verdicts)
-    .filter((one) => isAcceptedViolation(one) && failsOn(one));
+  const { verdicts, code, subject, fault } = track;
+  const accepted = verdicts.filter((one) => isAcceptedViolation(one) && failsOn(one));
   if (accepted.length === 0 || (code === 'example' && !isOnOwnServers(track))) return undefined;
   const texts = accepted.map(
     ({ invariant, because = 'as expected' }) =>
@@ -115,7 +112,7 @@ export function toleratedResult(
 }
 
 function conclusionOf(track: CaseTrack, rule: PointRule): Statement {
-  const { cases, code, outcome } = track;
+  const { cases, verdicts, code, outcome } = track;
   const where = whereText(track);
   const tolerated = toleratedResult(track, rule);
   if (tolerated !== undefined) return tolerated;
@@ -126,9 +123,7 @@ function conclusionOf(track: CaseTrack, rule: PointRule): Statement {
     };
   if (code === 'example')
     return { state: 'idle', text: `passed ${where}, with built-in workers instead of your code` };
-  const isRelevant = ({ isDeclared }: CaseVerdict): boolean =>
-    isDeclared || rule.isAboutLockClient === true;
-  if (!cases.some(({ verdicts }) => verdicts.some(isRelevant)))
+  if (!verdicts.some(({ isDeclared }) => isDeclared || rule.isAboutLockClient === true))
     return { state: 'idle', text: `none of your invariants was checked ${where}` };
   return {
     state: 'ok',

@@ -1,32 +1,25 @@
 /** Chooses the saved result that decides for each scenario, and for each fault of a test. */
 import type { SourceResult } from '../model/checklist.ts';
-import { groupBy } from '../../base/domain/group-by.ts';
+import { groupBy, mergeBy } from '../../base/domain/group-by.ts';
 import { isAcceptedViolation, isContrary, judgeResult } from '../../chaos/result/outcome.ts';
 import type { Case, ChaosResult } from '../../chaos/result/result.ts';
 import type { RunOutcome } from '../../chaos/model/run-report.ts';
 import {
+  staleText,
   standingOf,
   standings,
   type ServiceEvidence,
   type Standing,
   type SubjectFile,
 } from './evidence.ts';
-import { changedResult, staleText } from './staleness.ts';
 
-/** The cases of one result that have the same subject, fault and lock system. */
-export interface CaseTrack extends Pick<
-  Case,
-  | 'subject'
-  | 'fault'
-  | 'code'
-  | 'servers'
-  | 'source'
-  | 'isPartial'
-  | 'lacksPairs'
-  | 'isSample'
-  | 'keyTrial'
-  | 'hasUnconfirmedViolation'
-> {
+/**
+ * The cases of one result that have the same subject, fault and lock system. It has the verdicts, circumstances
+ * and problems of them all.
+ */
+export interface CaseTrack extends Omit<Case, 'title' | 'column' | 'endedAs'> {
+  /** Of the tracks with one key, at most one decides. */
+  readonly key: string;
   readonly result: ChaosResult;
   readonly cases: readonly Case[];
   readonly standing: Standing;
@@ -45,11 +38,7 @@ export function allTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly
   const timeOf = ({ outcome, result }: CaseTrack): string =>
     outcome === 'passed' ? result.startedAt : result.lastStartedAt;
   const tracks = evidence.results
-    .flatMap((result) =>
-      [...groupBy(result.cases, (one) => keyOf(one, evidence)).values()].flatMap((cases) =>
-        trackOf(result, cases, evidence, maxAgeMs),
-      ),
-    )
+    .flatMap((result) => tracksOf(result, evidence, maxAgeMs))
     .sort((a, b) => timeOf(b).localeCompare(timeOf(a)));
   const onOwnServers = tracks.filter(
     (one) =>
@@ -75,9 +64,14 @@ export function hasRun({ result: { lockUse, cases } }: CaseTrack): boolean {
 }
 
 export function decidingTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly CaseTrack[] {
-  const groups = groupBy(allTracks(evidence, maxAgeMs), (one) => keyOf(one, evidence));
+  const groups = groupBy(allTracks(evidence, maxAgeMs), ({ key }) => key);
   const deciding = [...groups.values()].flatMap((tracks) => decide(tracks) ?? []);
   return deciding.filter((track) => !deciding.some((other) => retires(other, track)));
+}
+
+/** The deciding results that can answer a point. */
+export function gatedTracks(evidence: ServiceEvidence, maxAgeMs: number): readonly CaseTrack[] {
+  return decidingTracks(evidence, maxAgeMs).filter(({ standing }) => standing !== 'other-system');
 }
 
 /** Whether the test found a violation, and did not run all of its trials. */
@@ -100,7 +94,7 @@ export function uncountedTracks(
   maxAgeMs: number,
 ): readonly CaseTrack[] {
   return allTracks(evidence, maxAgeMs).filter((track) => {
-    const same = deciding.filter((one) => keyOf(one, evidence) === keyOf(track, evidence));
+    const same = deciding.filter(({ key }) => key === track.key);
     if (track.outdated !== undefined || endedAtViolation(track.result)) return false;
     if (isOnOwnServers(track)) return !same.some(isOnOwnServers) || isLimitedPass(track);
     return isLimitedPass(track) && same.length === 0;
@@ -158,42 +152,38 @@ function decide(tracks: readonly CaseTrack[]): CaseTrack | undefined {
 /** Whether a test of changed code has repeated each violation of an older one, and its file tolerates them all. */
 function tolerates(later: CaseTrack, old: CaseTrack): boolean {
   if (old.outcome !== 'failed' || !old.hasChanged || !isLater(later, old)) return false;
-  const accepted = later.cases.flatMap(({ verdicts }) => verdicts).filter(isAcceptedViolation);
-  return old.cases
-    .flatMap(({ verdicts }) => verdicts)
+  const accepted = later.verdicts.filter(isAcceptedViolation);
+  return old.verdicts
     .filter(isContrary)
     .every(({ invariant }) => accepted.some((one) => one.invariant === invariant));
 }
 
-function keyOf(
-  { subject, code, fault, servers, isSample }: Case | CaseTrack,
-  { identify }: ServiceEvidence,
-): string {
-  return JSON.stringify([subject, code, fault, isSample, identify(servers.kind ?? '')?.system]);
-}
-
-function trackOf(
+function tracksOf(
   result: ChaosResult,
-  cases: readonly Case[],
   evidence: ServiceEvidence,
   maxAgeMs: number,
 ): readonly CaseTrack[] {
-  const [first] = cases;
-  if (first === undefined) return [];
-  const change =
-    changedResult(first.source, evidence) ?? changedResult(first.servers.source, evidence);
   const tooOld = staleText(result.oldestTrialAt ?? result.startedAt, maxAgeMs, evidence.nowMs);
-  return [
-    {
+  const keyOf = ({ subject, code, fault, isSample, servers }: Case): string =>
+    JSON.stringify([subject, code, fault, isSample, evidence.identify(servers.kind ?? '')?.system]);
+  return mergeBy(result.cases, keyOf, (first, cases): CaseTrack => {
+    const change = evidence.changeSince(first.source) ?? evidence.changeSince(first.servers.source);
+    const changed =
+      change && ({ state: change.known ? 'stale' : 'unknown', text: change.text } as const);
+    return {
       ...first,
+      verdicts: cases.flatMap(({ verdicts }) => verdicts),
+      circumstances: cases.flatMap(({ circumstances }) => circumstances),
+      problems: [result, ...cases].flatMap(({ problems }) => problems),
+      key: keyOf(first),
       result,
       cases,
       standing: standingOf(first.servers, evidence),
       outcome: outcomeOf(result, cases),
-      hasChanged: change?.state === 'stale',
-      outdated: tooOld === undefined ? change : { state: 'stale', text: tooOld },
-    },
-  ];
+      hasChanged: change?.known === true,
+      outdated: tooOld === undefined ? changed : { state: 'stale', text: tooOld },
+    };
+  });
 }
 
 /** A violation stands, even if the test was interrupted after it. */

@@ -4,7 +4,6 @@ import {
   type DecisionSeed,
   type PointResult,
   type SourceResult,
-  risksOfPoint,
 } from '../model/checklist.ts';
 import {
   blocksOf,
@@ -32,13 +31,12 @@ import {
   openRisks,
   nextTitle,
   sourceText,
-  toneOf,
+  labelOf,
   untestedLines,
-  hasOpenRisk,
   resultsBySubject,
   sourceWords,
 } from './checklist.ts';
-import { decisionSpan, waiverLines, waiversTitle } from './decision.ts';
+import { contradictions, decisionSpan, waiverLines, waiversTitle } from './decision.ts';
 
 const decisionHeads = ['Use case', 'Cost of a duplicate', 'Safer mechanism', 'Role of the lock'];
 const reasonTitles = {
@@ -119,10 +117,6 @@ function findingLines({ coverage }: ChecklistReport): Content {
   return [paragraph([{ text: `${first.invariant}:`, style: 'strong' }, ` ${first.finding ?? ''}`])];
 }
 
-function contradictions({ points }: ChecklistReport): readonly SourceResult[] {
-  return points.flatMap(({ sources }) => sources.filter(({ state }) => state === 'contradicted'));
-}
-
 function violationTimeline(
   report: ChecklistReport,
   pictureOf: (runId: string) => Picture | undefined,
@@ -170,24 +164,13 @@ function testedTable({ tested }: ChecklistReport): Block | undefined {
 }
 
 function pointTable(report: ChecklistReport): Block | undefined {
-  const rows = report.points.map((point) => [
-    String(point.number),
-    { text: resultWords(point), tone: toneOf(point) },
-    {
-      lines: [
-        { text: point.question, style: 'strong' as const },
-        ...answerLines(point),
-        ...evidenceLines(point, report),
-      ],
-    },
-  ]);
+  const rows = report.points.map((point) => {
+    const { words, tone } = labelOf(point);
+    const question = { text: point.question, style: 'strong' } as const;
+    const lines = [question, ...answerLines(point), ...evidenceLines(point, report)];
+    return [String(point.number), { text: words, tone }, { lines }];
+  });
   return table(['', 'Result', 'Question, answer and evidence'], rows);
-}
-
-function resultWords(point: PointResult): string {
-  if (point.state !== 'answered') return point.state === 'failed' ? 'FAILED' : 'open';
-  if (hasOpenRisk(point)) return 'answered, with a risk';
-  return risksOfPoint(point).length > 0 ? 'answered, risk waived' : 'answered';
 }
 
 /** An answer that fails its point is among the evidence that blocks it. */

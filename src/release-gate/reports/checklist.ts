@@ -11,7 +11,7 @@ import { printable } from '../../base/platform/terminal/escape.ts';
 import { schemaVersion, toJsonText } from '../../base/platform/terminal/json.ts';
 import type { Paint } from '../../base/platform/terminal/paint.ts';
 import { hang } from '../../base/platform/terminal/width.ts';
-import type { TestCase, TestResults, Tone } from '../../base/reports/model.ts';
+import type { TestCase, TestResults } from '../../base/reports/model.ts';
 import type { InvariantResult } from '../../chaos/result/invariant-results.ts';
 import { invariantRecap, scrolls } from '../../chaos/reports/recap.ts';
 import {
@@ -22,13 +22,16 @@ import {
 import { decisionSpan, needsFix, pointsText, waiverLines, waiversTitle } from './decision.ts';
 import { oneLine } from '../../base/reports/writers/terminal.ts';
 import { amount } from '../../base/domain/amount.ts';
-import { groupBy } from '../../base/domain/group-by.ts';
+import { groupBy, mergeBy } from '../../base/domain/group-by.ts';
 
-const pointWords: Readonly<Record<PointResult['state'], string>> = {
-  answered: 'ok  ',
-  failed: 'FAIL',
-  unanswered: 'OPEN',
-};
+/** How the terminal and the page show a point. */
+const pointLabels = {
+  answered: { mark: 'ok  ', words: 'answered', tone: 'good' },
+  waived: { mark: 'WAIV', words: 'answered, risk waived', tone: 'good' },
+  risk: { mark: 'RISK', words: 'answered, with a risk', tone: 'warn' },
+  failed: { mark: 'FAIL', words: 'FAILED', tone: 'bad' },
+  unanswered: { mark: 'OPEN', words: 'open', tone: 'warn' },
+} as const;
 
 export const sourceWords: Readonly<Record<SourceState, string>> = {
   ok: 'ok',
@@ -76,13 +79,10 @@ export function renderChecklist(
     ]),
     ...report.points.flatMap((point) => [
       ...questionLines(point, paint, columns),
-      ...(verbose
-        ? [...detailLines(point, report), ...observedLines(point)]
-        : [
-            ...briefLines(point, report),
-            ...(point.state === 'answered' ? [] : observedLines(point)),
-          ]
-      ).flatMap((text) => hang(' '.repeat(10) + text, 12, columns)),
+      ...[
+        ...(verbose ? detailLines(point, report) : briefLines(point, report)),
+        ...(verbose || point.state !== 'answered' ? observedLines(point) : []),
+      ].flatMap((text) => hang(' '.repeat(10) + text, 12, columns)),
     ]),
   ];
   const isShipped = report.verdict === 'passed';
@@ -99,7 +99,7 @@ export function renderChecklist(
       ? []
       : ['', ...hang(waiversTitle(report), 0, columns), '', ...waivers]),
     ...listed('Missing:', missingLines(report)),
-    ...nextLines(report),
+    ...(report.remedy === undefined ? [] : ['', nextTitle, '', `  ${printable(report.remedy)}`]),
     '',
     ...hang(oneLine(decision.text), 2, columns).map((line) => paint[decision.tone](line)),
     ...hang(countsText(report) + (verbose ? '' : ' · use --verbose for details'), 2, columns),
@@ -140,13 +140,13 @@ const reasonOf = ({ state, text }: SourceResult): string => `${state} ${text}`;
 
 /** Joins the results that say the same. */
 export function distinctResults(results: readonly SourceResult[]): readonly SourceResult[] {
-  return [...groupBy(results, reasonOf).values()].flatMap((same) => {
+  return mergeBy(results, reasonOf, (first, same) => {
     const names = [...new Set(same.map(({ source }) => source))];
     // "test pay (pause), test pay (cut)" becomes "test pay (pause, cut)".
     const source = [...groupBy(names, (name) => name.replace(/\([^(]*\)$/, '('))]
       .map(([head, group]) => group.join('').replaceAll(`)${head}`, ', '))
       .join(', ');
-    return same.slice(0, 1).map((first) => ({ ...first, source }));
+    return { ...first, source };
   });
 }
 
@@ -200,19 +200,11 @@ export function openRisks({ risks, acceptedRisks }: ChecklistReport): readonly s
   return risks.filter((risk) => !acceptedRisks.includes(risk));
 }
 
-function nextLines({ remedy }: ChecklistReport): readonly string[] {
-  return remedy === undefined ? [] : ['', nextTitle, '', `  ${printable(remedy)}`];
-}
-
-function questionLines(
-  point: PointResult,
-  paint: Paint,
-  columns: number | undefined,
-): readonly string[] {
-  const word = wordOf(point);
-  const head = `${word} ${String(point.number).padStart(2)}  `;
+function questionLines(point: PointResult, paint: Paint, columns: number): readonly string[] {
+  const { mark, tone } = labelOf(point);
+  const head = `${mark} ${String(point.number).padStart(2)}  `;
   const [first = '', ...more] = hang(head + point.question + basisOf(point), head.length, columns);
-  return [paint[toneOf(point)](word) + first.slice(word.length), ...more];
+  return [paint[tone](mark) + first.slice(mark.length), ...more];
 }
 
 /** Tells a point that rests on a signature from one that a test or an audit supports. */
@@ -223,20 +215,10 @@ function basisOf({ state, sources }: PointResult): string {
   return isOnlySigned ? ' (signed, not measured)' : '';
 }
 
-function wordOf(point: PointResult): string {
+export function labelOf(point: PointResult): (typeof pointLabels)[keyof typeof pointLabels] {
   if (point.state !== 'answered' || risksOfPoint(point).length === 0)
-    return pointWords[point.state];
-  return hasOpenRisk(point) ? 'RISK' : 'WAIV';
-}
-
-/** The point is answered in spite of a risk that nobody has accepted. */
-export function hasOpenRisk(point: PointResult): boolean {
-  return point.state === 'answered' && point.areRisksAccepted === false;
-}
-
-export function toneOf(point: PointResult): Tone {
-  if (point.state === 'answered' && !hasOpenRisk(point)) return 'good';
-  return point.state === 'failed' ? 'bad' : 'warn';
+    return pointLabels[point.state];
+  return point.areRisksAccepted === false ? pointLabels.risk : pointLabels.waived;
 }
 
 function decisionLines(seed: DecisionSeed): readonly string[] {

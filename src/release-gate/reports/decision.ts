@@ -3,7 +3,7 @@ import type { ChecklistReport, PointResult, Risk, SourceResult } from '../model/
 import type { TonedText } from '../../base/reports/model.ts';
 import { violationText } from '../../chaos/reports/invariant-table.ts';
 import { amount } from '../../base/domain/amount.ts';
-import { groupBy } from '../../base/domain/group-by.ts';
+import { mergeBy } from '../../base/domain/group-by.ts';
 
 const testsWords: Readonly<Record<ChecklistReport['verdict'], string>> = {
   passed: 'passed',
@@ -39,7 +39,7 @@ export function decisionSpan(report: ChecklistReport): TonedText {
   if (verdict === 'failed') {
     const violations = violationText(report.invariantResults);
     const reasons = violations
-      ? [violations + earlierBuildNote(points), ...tolerated]
+      ? [violations + earlierBuildNote(report), ...tolerated]
       : [...tolerated, failedPointsText(points)];
     return { text: `Do not ship ${service}: ${reasons.join('; ')}`, tone: 'bad' };
   }
@@ -63,10 +63,12 @@ function toleratedTexts(findings: readonly Risk[]): readonly string[] {
       ? { ...violation, note: waiver ? 'tolerated and waived' : 'tolerated, but not waived' }
       : [],
   );
-  return [...groupBy(violations, ({ invariant, note }) => `${invariant} ${note}`).values()].map(
-    (same) => {
+  return mergeBy(
+    violations,
+    ({ invariant, note }) => `${invariant} ${note}`,
+    ({ invariant, note }, same) => {
       const faults = [...new Set(same.flatMap(({ fault }) => fault ?? []))].join(', ');
-      return `${same[0]?.invariant ?? ''} was violated${faults && ` under ${faults}`} (${same[0]?.note ?? ''})`;
+      return `${invariant} was violated${faults && ` under ${faults}`} (${note})`;
     },
   );
 }
@@ -94,10 +96,8 @@ function limitsOf(report: ChecklistReport): readonly string[] {
 }
 
 /** A failure stands until the changed code has passed that test. */
-function earlierBuildNote(points: readonly PointResult[]): string {
-  const failures = points
-    .flatMap(({ sources }) => sources)
-    .filter(({ state, runId }) => state === 'contradicted' && runId !== undefined);
+function earlierBuildNote(report: ChecklistReport): string {
+  const failures = contradictions(report).filter(({ runId }) => runId !== undefined);
   return failures.length > 0 && failures.every((one) => one.isOfEarlierBuild === true)
     ? ' (in an earlier build; this one has not finished that test)'
     : '';
@@ -108,20 +108,23 @@ function failedPointsText(points: readonly PointResult[]): string {
   return `${pointsText(failed.map(({ number }) => number))} failed (${failed.map(({ id }) => id).join(', ')})`;
 }
 
+/** The results that fail a point. */
+export function contradictions({ points }: ChecklistReport): readonly SourceResult[] {
+  return points.flatMap(({ sources }) => sources.filter(({ state }) => state === 'contradicted'));
+}
+
 /** Whether a point has failed on evidence that no further test replaces. */
-export function isDecided({ points, testsVerdict, verdict }: ChecklistReport): boolean {
-  const isFinal = ({ state, need, serverFault, assumesLease }: SourceResult): boolean =>
-    state === 'contradicted' && (need ?? serverFault ?? assumesLease) === undefined;
+export function isDecided(report: ChecklistReport): boolean {
+  const isFinal = ({ need, serverFault, assumesLease }: SourceResult): boolean =>
+    (need ?? serverFault ?? assumesLease) === undefined;
   return (
-    (testsVerdict ?? verdict) === 'failed' && points.some(({ sources }) => sources.some(isFinal))
+    (report.testsVerdict ?? report.verdict) === 'failed' && contradictions(report).some(isFinal)
   );
 }
 
 /** Whether a point has failed in a way that no waiver can accept. */
-export function needsFix({ points }: ChecklistReport): boolean {
-  return points
-    .flatMap(({ sources }) => sources)
-    .some(({ state, findings }) => state === 'contradicted' && findings === undefined);
+export function needsFix(report: ChecklistReport): boolean {
+  return contradictions(report).some(({ findings }) => findings === undefined);
 }
 
 /** YAML with one line for each risk that has no waiver. Empty if waivers would not change the decision. */

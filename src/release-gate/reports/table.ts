@@ -51,13 +51,12 @@ export function renderAudit(report: AuditReport, options: AuditTableOptions): re
   const titles = Math.max(0, ...results.map(({ title }) => displayWidth(title)));
   const beside = columns === undefined || columns - indent - titles - 2 >= minFindingWidth;
   const layout = { indent, titles: beside ? titles : undefined, columns, paint };
-  const findings = withoutRepeats(results);
   return [
     ...hang(`Audit of ${whose(report)} at ${report.at}`, 2, columns).map((line) =>
       paint.heading(line),
     ),
-    ...results.flatMap((result, at) => [
-      ...resultLines(result, findings[at] ?? '', layout),
+    ...results.flatMap((result) => [
+      ...resultLines(withoutRepeat(result, results), layout),
       ...detailLines(result, options).flatMap((line) =>
         hang(' '.repeat(indent) + line, indent + (/^\w+: /.exec(line)?.[0].length ?? 0), columns),
       ),
@@ -87,11 +86,11 @@ interface Layout {
 
 function resultLines(
   result: AuditResult,
-  finding: string,
   { indent, titles, columns, paint }: Layout,
 ): readonly string[] {
   const state = stateOf(result);
   const word = stateWords[state];
+  const finding = findingText(result);
   const head = padCells(headOf(result), indent);
   const [first = '', ...more] =
     titles === undefined
@@ -101,20 +100,14 @@ function resultLines(
 }
 
 /** Prints a long remedy only once. Later unknown results refer to it, as in `see R11`. */
-function withoutRepeats(results: readonly AuditResult[]): readonly string[] {
-  const said = new Map<string, string>();
-  return results.map((result) => {
-    const { judgement, id } = result;
-    if (judgement.state !== 'unknown' || judgement.remedy.length < minFindingWidth) {
-      return findingText(result);
-    }
-    const before = said.get(judgement.remedy);
-    if (before === undefined) {
-      said.set(judgement.remedy, id);
-      return findingText(result);
-    }
-    return findingText({ ...result, judgement: { ...judgement, remedy: `see ${before}` } });
-  });
+function withoutRepeat(result: AuditResult, all: readonly AuditResult[]): AuditResult {
+  const { judgement } = result;
+  if (judgement.state !== 'unknown' || judgement.remedy.length < minFindingWidth) return result;
+  const first = all.find(
+    (one) => 'remedy' in one.judgement && one.judgement.remedy === judgement.remedy,
+  );
+  if (first === undefined || first === result) return result;
+  return { ...result, judgement: { ...judgement, remedy: `see ${first.id}` } };
 }
 
 function detailLines(

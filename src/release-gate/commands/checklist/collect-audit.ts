@@ -1,7 +1,6 @@
 /** The first step of `checklist --collect`: identifies the chosen servers, and audits them. */
 import { standingOf, type ServiceEvidence } from '../../checklist/evidence.ts';
 import { observedLeaseMs } from '../../checklist/observed.ts';
-import { decidingTracks } from '../../checklist/tracks.ts';
 import type { GatedService } from '../../model/checklist.ts';
 import type { CaseServers } from '../../../chaos/result/result.ts';
 import { lockChannel } from '../../../chaos/model/app-report.ts';
@@ -99,10 +98,6 @@ async function auditCopy(
   });
 }
 
-export function leaseSeenIn(evidence: ServiceEvidence): number | undefined {
-  return observedLeaseMs(decidingTracks(evidence, Infinity));
-}
-
 async function saveAudit(
   options: ChecklistOptions,
   evidence: ServiceEvidence,
@@ -118,7 +113,7 @@ async function saveAudit(
     {
       ...options,
       waivers: undefined,
-      observedLeaseMs: leaseSeenIn(evidence),
+      observedLeaseMs: observedLeaseMs(evidence),
       failOn: 'med',
       output: 'json',
     },

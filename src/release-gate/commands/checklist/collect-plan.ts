@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import {
   gatedFiles,
+  staleText,
   standingOf,
   type SavedEvidence,
   type ServiceEvidence,
@@ -21,7 +22,6 @@ import {
   sampleTrials,
 } from '../../checklist/wanted.ts';
 import { faultsToShow } from '../../checklist/rules.ts';
-import { changedResult, staleText } from '../../checklist/staleness.ts';
 import type { TrialLogHeader } from '../../../chaos/store/trial-log.ts';
 import type { Checklist } from '../../model/checklist.ts';
 import { isServerFault, runsInLab, traitsOf } from '../../../chaos/fault-table/table.ts';
@@ -66,7 +66,7 @@ export function subjectsOf({
   const { identify, files } = evidence;
   const fits = (kind: string): boolean =>
     [undefined, identify(servers.kind ?? '')?.system].includes(identify(kind)?.system);
-  const own = gatedFiles(files, { ...evidence, services: [{ system: servers.kind ?? '' }] });
+  const own = gatedFiles({ ...evidence, services: [{ system: servers.kind ?? '' }] });
   const listed = [...new Set([...checklist.points.values()].flatMap(({ scenarios }) => scenarios))]
     .map((named) => named.split('@'))
     .map(([name = '', column]) => ({
@@ -200,7 +200,7 @@ export function hasCurrentTrials(
   { checklist, evidence }: Collection,
 ): boolean {
   const tooOld = staleText(startedAt, shortestMaxAgeMs(checklist), evidence.nowMs);
-  return tooOld === undefined && changedResult(source, evidence) === undefined;
+  return tooOld === undefined && evidence.changeSince(source) === undefined;
 }
 
 /** If so, no further fault may be injected. The exit code of a violation hides a failed undo. */

@@ -4,7 +4,9 @@ import {
   type SavedEvidence,
   type ServiceEvidence,
 } from '../../checklist/evidence.ts';
-import type { Checklist, ChecklistReport } from '../../model/checklist.ts';
+import { judgeChecklist } from '../../checklist/judge.ts';
+import { observedLeaseMs } from '../../checklist/observed.ts';
+import type { Checklist } from '../../model/checklist.ts';
 import { decisionSpan, isDecided } from '../../reports/decision.ts';
 import { exitCodes, TargetError, type ExitCode } from '../../../base/domain/errors.ts';
 import { traitsOf } from '../../../chaos/fault-table/table.ts';
@@ -17,7 +19,7 @@ import { runServerNames } from '../../../scenario-run/commands/run/written-serve
 import { run } from '../../../scenario-run/commands/run/run.ts';
 import type { TestOptions } from '../../../app-test/commands/test/options.ts';
 import { runTest } from '../../../app-test/commands/test/run.ts';
-import { auditChosenServers, leaseSeenIn } from './collect-audit.ts';
+import { auditChosenServers } from './collect-audit.ts';
 import {
   hasCurrentTrials,
   isUnfitForLab,
@@ -36,11 +38,6 @@ interface RunningCollection extends Collection {
   readonly labParallelism: number;
 }
 
-interface Judging {
-  readonly read: () => Promise<SavedEvidence>;
-  readonly judge: (evidence: SavedEvidence) => ChecklistReport;
-}
-
 /** The checklist itself reports these. */
 const verdictCodes: readonly ExitCode[] = [exitCodes.ok, exitCodes.violated];
 /** Of a trial whose fault is not proven. */
@@ -49,23 +46,18 @@ const maxAttempts = { lab: 3, chosen: 2 } as const;
 /** @returns the exit code of a step that gave no verdict, if any */
 export async function collect(
   checklist: Checklist,
-  { read, judge }: Judging,
+  read: () => Promise<SavedEvidence>,
   options: ChecklistOptions,
   io: Io,
 ): Promise<ExitCode | undefined> {
   const endsAtMs = performance.now() + (options.deadline ?? Infinity);
   // It is read before the audit and the tests add to the load.
   const labParallelism = options.jobs ?? (await idleParallelism());
-  const servers = await auditChosenServers(options, withServices(checklist, await read()), io);
-  const collection = {
-    checklist,
-    servers,
-    options,
-    labParallelism,
-    evidence: withServices(checklist, await read()),
-  };
+  const current = async (): Promise<ServiceEvidence> => withServices(checklist, await read());
+  const servers = await auditChosenServers(options, await current(), io);
+  const collection = { checklist, servers, options, labParallelism, evidence: await current() };
   const codes: ExitCode[] = [];
-  for (const [subject, step] of allSteps(collection, judge, io)) {
+  for (const [subject, step] of allSteps(collection, io)) {
     const leftMs = Math.floor(endsAtMs - performance.now());
     if (leftMs <= 0) {
       io.err('fencepost: --deadline was reached; run the same command to continue\n');
@@ -77,7 +69,7 @@ export async function collect(
       io,
     );
     const before = collection.evidence;
-    collection.evidence = withServices(checklist, await read());
+    collection.evidence = await current();
     if (leftFault(code, before, collection.evidence)) return exitCodes.undo;
     if (io.signal.aborted) return exitCodes.interrupted;
     // The audit must not judge by an assumed lease once a test has seen the real one.
@@ -93,15 +85,14 @@ export async function collect(
 /** Announces a decided "Do not ship" before the next step, and ends there without `--keep-going`. */
 function* allSteps(
   collection: Collection,
-  judge: Judging['judge'],
   io: Io,
 ): Iterable<readonly [CollectSubject, CollectStep]> {
-  const { keepGoing = false } = collection.options;
+  const { keepGoing = false, testsOnly } = collection.options;
   let isAnnounced = false;
   for (const subject of subjectsOf(collection)) {
     let isCurrent = true;
     for (const step of stepsOf(subject, collection)) {
-      const report = judge(collection.evidence);
+      const report = judgeChecklist(collection.checklist, collection.evidence, testsOnly);
       if (!isAnnounced && isDecided(report)) {
         const next = keepGoing ? 'going on' : 'stopped; add --keep-going to collect the rest';
         io.err(`fencepost: ${printable(decisionSpan(report).text)}\nfencepost: ${next}\n`);
@@ -116,7 +107,7 @@ function* allSteps(
 }
 
 function hasNewLease(before: ServiceEvidence, { options, evidence }: Collection): boolean {
-  return options.lab !== true && leaseSeenIn(evidence) !== leaseSeenIn(before);
+  return options.lab !== true && observedLeaseMs(evidence) !== observedLeaseMs(before);
 }
 
 /** The code may require the team's account or data, or this machine may lack a server. Overload is no such reason. */
@@ -138,15 +129,9 @@ function stepText({ isInLab, faults, trials }: CollectStep): string {
   return `running ${isInLab ? 'in the lab' : 'on your servers'}${items === undefined ? '' : `: ${items}`}`;
 }
 
-function inLab({
-  runs,
-  output,
-  connectTimeout,
-  timeout,
-  config,
-  conventions,
-  allowWrites,
-}: ChecklistOptions): ChecklistOptions {
+/** Without the options that name the team's servers, or permit faults on them. */
+function inLab(options: ChecklistOptions): ChecklistOptions {
+  const { runs, output, connectTimeout, timeout, config, conventions, allowWrites } = options;
   return {
     lab: true,
     runs,

@@ -1,5 +1,6 @@
 /** The `--collect` command that gets the missing evidence of a checklist. */
 import type { ChecklistReport } from '../../model/checklist.ts';
+import { contradictions } from '../../reports/decision.ts';
 import { ignoreExpected } from '../../../base/domain/errors.ts';
 import { isSameService } from '../../../base/domain/provenance.ts';
 import { displayTarget } from '../../../base/domain/target.ts';
@@ -80,9 +81,8 @@ async function serverFlags(
     .filter(({ state }) => state !== 'answered')
     .flatMap(({ sources }) => sources);
   // `--collect` does not test a program further while a violation of its current code stands.
-  const isViolated = open.some(
-    ({ state, runId, isOfEarlierBuild }) =>
-      state === 'contradicted' && runId !== undefined && isOfEarlierBuild !== true,
+  const isViolated = contradictions(report).some(
+    ({ runId, isOfEarlierBuild }) => runId !== undefined && isOfEarlierBuild !== true,
   );
   const needs = open
     .flatMap(({ need }) => need ?? [])
@@ -95,13 +95,9 @@ async function serverFlags(
   const allow = flag('--allow', [...new Set([...(options.allow ?? []), ...faults])].join());
   if (namesServers(options))
     return [...targetFlag(options), ...allow, ...flag('--override', options.override)];
-  const lab = labFlags(report, needsCode);
+  const lab = needsCode && report.lockServices.length > 0 ? ['--lab'] : undefined;
   if (faults.length === 0 && !needs.includes('audit')) return lab;
   return (await lockServiceFlags(report, allow, options, io)) ?? lab;
-}
-
-function labFlags(report: ChecklistReport, needsCode: boolean): readonly string[] | undefined {
-  return needsCode && report.lockServices.length > 0 ? ['--lab'] : undefined;
 }
 
 /** The checklist has the address of the lock service, but only a context or the environment has its account. */

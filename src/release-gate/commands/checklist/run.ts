@@ -1,7 +1,6 @@
 /** Implements `checklist`: reads the saved evidence, evaluates the points and prints them. */
 import { noteOwnFile } from '../../../chaos/store/own-files.ts';
 import { judgeChecklist } from '../../checklist/judge.ts';
-import { testsVerdict } from '../../checklist/tests-verdict.ts';
 import { combineChecks } from '../../audit/registry.ts';
 import { parseChecklist } from '../../file/checklist-schema.ts';
 import type { Checklist, ChecklistReport } from '../../model/checklist.ts';
@@ -56,15 +55,14 @@ export async function checklist(
     usualPointOf: (check) =>
       pointIds.find((id) => suites.some((one) => one.checklist[id]?.includes(check))),
   });
-  const judging = { read, judge: (evidence: SavedEvidence) => judge(given, evidence, options) };
   const failure =
-    options.collect && (await (await import('./collect.ts')).collect(given, judging, inputs, io));
+    options.collect && (await (await import('./collect.ts')).collect(given, read, inputs, io));
   if (failure === exitCodes.interrupted) return failure;
   const evidence = { ...(await read()), collectFailure: failure };
-  let result = judge(given, evidence, options);
+  let result = judgeChecklist(given, evidence, options.testsOnly);
   if (failure === undefined && mayAsk(result, options, io)) {
     await (await import('./questions.ts')).askOpenQuestions(result, io);
-    result = judge(await readChecklist(file, checks), evidence, options);
+    result = judgeChecklist(await readChecklist(file, checks), evidence, options.testsOnly);
   }
   const remedy = await remedyFor(result, options, io);
   const report = {
@@ -88,16 +86,6 @@ export async function checklist(
     failed: exitCodes.violated,
     unanswered: failure ?? exitCodes.inconclusive,
   }[report.testsVerdict ?? report.verdict];
-}
-
-function judge(
-  given: Checklist,
-  evidence: SavedEvidence,
-  { testsOnly }: ChecklistOptions,
-): ChecklistReport {
-  const report = judgeChecklist(given, evidence);
-  if (testsOnly !== true) return report;
-  return { ...report, testsVerdict: testsVerdict(given, evidence, report) };
 }
 
 function mayAsk({ verdict }: ChecklistReport, options: ChecklistOptions, io: Io): boolean {

@@ -52,7 +52,7 @@ export async function readEvidence(
     waivers: [],
     impossibleFaults: await impossibleFaultsIn(results),
     identify: identifySystem,
-    changeSince: (source) => changes.since(source),
+    changeSince: (source) => source && changes.since(source),
     nowMs: Date.now(),
   };
 }

@@ -80,8 +80,8 @@ function judge(
       waivers,
       results: [...runs.map((one) => resultOfRun(one)), ...tests.map(resultOfTest)],
       files: folder.map((one) => fileOf(...one)),
-      changeSince: ({ files }) =>
-        changedFile in files ? { known: true, text: 'changed' } : undefined,
+      changeSince: (source) =>
+        source && changedFile in source.files ? { known: true, text: 'changed' } : undefined,
       nowMs: Date.parse(daysLater(1)),
     }),
   );

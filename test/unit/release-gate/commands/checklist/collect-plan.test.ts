@@ -91,7 +91,10 @@ function saved(runs: readonly Run[]) {
         isSource: ({ paths }) => paths.includes('pay.yaml'),
       },
     ],
-    changeSince: ({ tree }) => (tree === 'current' ? undefined : { known: true, text: 'changed' }),
+    changeSince: (tested) =>
+      tested === undefined || tested.tree === 'current'
+        ? undefined
+        : { known: true, text: 'changed' },
   });
 }
 
