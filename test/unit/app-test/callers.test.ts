@@ -90,8 +90,8 @@ it('hides a token that does not look random in the keys of a report', () => {
 it.each([
   [['trigger: POST /${vars.missing}'], 6, 3],
   [['trigger: { http: /, heders: {} }'], 6, 23],
-  [['trigger: { http: /, capture: { id: { json: id } } }'], 6, 38],
-  [["trigger: { http: /, capture: { id: { regex: '(' } } }"], 6, 38],
+  [['trigger: { http: /, capture: { id: { json: id } } }'], 6, 46],
+  [["trigger: { http: /, capture: { id: { regex: '(' } } }"], 6, 47],
   [['trigger: { http: /, form: {}, body: x }'], 6, 23],
   [['before: GET /login'], 6, 3],
   [['trigger: /', 'b: { vars: { user: bert } }'], 7, 16],
