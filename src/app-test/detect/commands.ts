@@ -119,10 +119,10 @@ export function requireRedirectable(
     if (what !== undefined) throw fixedAddress(`${place} ${what}`, hint);
   }
   requireNoEnvOverride(
-    { code: project.texts },
     addresses.flatMap(({ variable, source = '' }) =>
       /^(?:\.\.\/)*\.env(?:\.local)?$/.test(source) ? { variable, source } : [],
     ),
+    project.texts,
   );
   requireNoFixedAddress(project, addresses);
   requireNoEmbeddedAddress(project, addresses, env);

@@ -12,16 +12,11 @@ export interface ReplacedAddress {
   readonly source: string;
 }
 
-export interface ProgramTexts {
-  /** By path. */
-  readonly code: ReadonlyMap<string, string>;
-  readonly commands?: readonly (readonly [description: string, text: string])[];
-}
-
-/** @throws {UsageError} `fixed-address` */
+/** @param code by path @throws {UsageError} `fixed-address` */
 export function requireNoEnvOverride(
-  { code, commands = [] }: ProgramTexts,
   replaced: readonly ReplacedAddress[],
+  code: ReadonlyMap<string, string>,
+  commands: readonly (readonly [description: string, text: string])[] = [],
 ): void {
   if (replaced.length === 0) return;
   const [place] =

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { newFolderPath, removeFolder } from '../../chaos/recovery/remove-folder.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
-import type { Testbed } from '../testbed/testbed.ts';
+import type { JvmLauncher, Testbed } from '../testbed/testbed.ts';
 import { runToEnd } from './actions.ts';
 import { lenientOption, quickStartOptions, tunableJava, type JavaCommand } from './jvm-options.ts';
 
@@ -35,18 +35,29 @@ export class JvmTuning {
     return new JvmTuning(java, path);
   }
 
+  /** Chooses the options of the next processes of one testbed. */
+  newLauncher(): JvmLauncher {
+    let quickOptions: readonly string[] | undefined;
+    return {
+      commandFor: (command) =>
+        typeof command === 'string'
+          ? command
+          : command.toSpliced(1, 0, ...(quickOptions ?? this.#plainOptions())),
+      withQuickStart: async (testbed, work) => {
+        quickOptions = await (this.#options ??= this.#prepare(testbed));
+        return work().finally(() => (quickOptions = undefined));
+      },
+    };
+  }
+
   /** For a run with the user's own settings. The first one also lists the classes that it loads. */
-  plainOptions(): readonly string[] {
+  #plainOptions(): readonly string[] {
     if (this.#hasListed) return [];
     this.#hasListed = true;
     return [lenientOption, `-XX:DumpLoadedClassList=${this.#classList}`];
   }
 
-  /** The first call builds the archive, and tells the user. */
-  quickOptions(testbed: Testbed): Promise<readonly string[]> {
-    return (this.#options ??= this.#prepare(testbed));
-  }
-
+  /** Builds the archive, and tells the user. @returns the options for a quick start */
   async #prepare(testbed: Testbed): Promise<readonly string[]> {
     const hasArchive = await this.#buildArchive(testbed);
     const added = `${quickStartOptions.join(' ')}${hasArchive ? ' and a class archive' : ''}`;

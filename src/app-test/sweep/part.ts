@@ -3,7 +3,6 @@ import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { AppProblem, TrialReport } from '../../chaos/model/app-report.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { Testbed } from '../testbed/testbed.ts';
-import { JvmSwitch } from '../instance/jvm-switch.ts';
 import type { JvmTuning } from '../instance/jvm-tuning.ts';
 import { KeptProcesses } from '../reuse/kept-processes.ts';
 import { ignoreInconclusive, Inconclusive } from '../../chaos/services/inconclusive.ts';
@@ -81,7 +80,7 @@ export async function runPart(
       // Further servers are prepared while the trials run, and must not replace their count.
       if (index === 0) shared.onProgress(label + text);
     };
-    const jvm = servers.jvm && new JvmSwitch(servers.jvm);
+    const jvm = servers.jvm?.newLauncher();
     const own = { ...shared, file: part.file, direct: [...shared.direct], onProgress, jvm };
     const pool = new KeptProcesses(own, result.pool?.evidence);
     servers.undoing.push('processes between trials', () => pool.clear());

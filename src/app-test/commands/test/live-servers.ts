@@ -16,14 +16,9 @@ import { findOtherLocks, hasStepOnLockService } from './other-locks.ts';
 import { requireDeclaredAddresses, requireReplacedAddresses } from './stray-addresses.ts';
 import { dependencyUrls, writesOfTest } from './written-servers.ts';
 
-type Request = Pick<
-  ServersRequest,
-  'file' | 'systems' | 'lockSystem' | 'target' | 'permissions' | 'env'
->;
-
 /** @throws {UsageError | GuardRefused} */
 export async function confirmLiveServers(
-  request: Request,
+  request: ServersRequest,
   options: TestOptions,
   io: Io,
 ): Promise<void> {
@@ -47,7 +42,7 @@ export async function confirmLiveServers(
 
 /** A bare `--allow-writes lock` follows the URL, which may since lead to a server that others use. */
 async function confirmOtherLocks(
-  { file, target }: Request,
+  { file, target }: ServersRequest,
   options: TestOptions,
   io: Io,
 ): Promise<void> {

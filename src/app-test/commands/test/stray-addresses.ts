@@ -63,7 +63,7 @@ export function requireReplacedAddresses(request: Request): void {
   for (const folder of new Set([file.folder, ...folders])) {
     const project = readProject(folder, env);
     const scripts = commands.flatMap((command) => [...expansions(command, project)]);
-    requireNoEnvOverride({ code: project.texts, commands: scripts }, replaced);
+    requireNoEnvOverride(replaced, project.texts, scripts);
   }
 }
 
