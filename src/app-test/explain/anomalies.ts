@@ -2,19 +2,15 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Anomaly, AnomalyCode } from '../../chaos/model/violation.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
-import type { Reference } from '../verdict/reference.ts';
 import type { Access } from './accesses.ts';
 import { storesValue } from './caches.ts';
-import { isRefusedDuplicate, type ConflictGraph, type Cycle } from './cycles.ts';
+import {
+  isRefusedDuplicate,
+  type ConflictGraph,
+  type Cycle,
+  type TrialConflicts,
+} from './cycles.ts';
 import { anomalyOf, nameOf, type Diagnosis, unlocked } from './diagnosis.ts';
-import type { Focus } from './focus.ts';
-
-export interface TrialConflicts {
-  readonly record: TrialRecord;
-  readonly graph: ConflictGraph;
-  readonly focus: Focus;
-  readonly reference: Reference | undefined;
-}
 
 /** How many of the likeliest cycles are searched for a stale cache. */
 const maxCacheCycles = 200;
@@ -43,11 +39,8 @@ export function diagnoseCycle(cycle: Cycle, trial: TrialConflicts): Diagnosis {
 }
 
 /** A cache in another server, or in the memory of a process, keeps what a database had before a write. */
-export function diagnoseCache(
-  cycles: readonly Cycle[],
-  trial: TrialConflicts,
-): Diagnosis | undefined {
-  const { graph, focus } = trial;
+export function diagnoseCache(trial: TrialConflicts): Diagnosis | undefined {
+  const { graph, cycles, focus } = trial;
   const cycle = cycles.slice(0, maxCacheCycles).find((one) => fillsCache(one, trial));
   if (cycle !== undefined) return diagnoseCycle(cycle, trial);
   const stale = graph.conflicts.find(({ kind, bySnapshot }) => kind === 'missed' && !bySnapshot);
@@ -58,18 +51,14 @@ export function diagnoseCache(
   return unlocked(text, anomaly, read.atMs, write.atMs, write.committedMs);
 }
 
-/** @param cycles sorted with the likeliest first */
-export function diagnoseRace(
-  cycles: readonly Cycle[],
-  trial: TrialConflicts,
-): Diagnosis | undefined {
-  const cycle = cycles.find(isRefusedDuplicate) ?? cycles[0];
-  return diagnoseRefusal(cycles, trial) ?? (cycle && diagnoseCycle(cycle, trial));
+export function diagnoseRace(trial: TrialConflicts): Diagnosis | undefined {
+  const cycle = trial.cycles.find(isRefusedDuplicate) ?? trial.cycles[0];
+  return diagnoseRefusal(trial) ?? (cycle && diagnoseCycle(cycle, trial));
 }
 
 /** An operation that ends in an error has usually had its last write refused, as by a foreign key. */
-function diagnoseRefusal(cycles: readonly Cycle[], trial: TrialConflicts): Diagnosis | undefined {
-  const { record, graph } = trial;
+function diagnoseRefusal(trial: TrialConflicts): Diagnosis | undefined {
+  const { record, graph, cycles } = trial;
   if (record.violations.some(({ kind }) => kind !== 'no-errors')) return undefined;
   const own = (['A', 'B'] as const)
     .flatMap((name) => graph.lastWriteOf(name) ?? [])

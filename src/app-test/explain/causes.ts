@@ -1,9 +1,9 @@
 /** Names the cause of a race from where its requests lie relative to the lock. */
-import type { ViolationCause, CauseCode } from '../../chaos/model/violation.ts';
+import type { ViolationCause } from '../../chaos/model/violation.ts';
 import { otherInstance } from '../../chaos/model/app-report.ts';
 import type { TrialRecord } from '../record/trial.ts';
-import type { Diagnosis } from './diagnosis.ts';
-import type { Race, Write } from './races.ts';
+import { causedBy, type Diagnosis } from './diagnosis.ts';
+import { racesIn, type Race, type Write } from './races.ts';
 import {
   checkThenSet,
   heldAt,
@@ -13,7 +13,7 @@ import {
   whyNotExcluded,
   type Section,
 } from './sections.ts';
-import type { TrialConflicts } from './anomalies.ts';
+import type { TrialConflicts } from './cycles.ts';
 import { ignoredRenewal, ignoredRenewalText, wasLost } from '../verdict/renewals.ts';
 import { replacesPrimary } from '../../chaos/fault-table/table.ts';
 
@@ -39,20 +39,16 @@ const rules: readonly Rule[] = [
   heldTogether,
 ];
 
-/**
- * @param races sorted with the likeliest first
- * @returns the cause, and the cycle that shows it
- */
-export function diagnoseLock(
-  races: readonly Race[],
-  { record, reference }: TrialConflicts,
-): (Diagnosis & Pick<Race, 'cycle'>) | undefined {
+/** @returns the cause, and the cycle that shows it */
+export function diagnoseLock(trial: TrialConflicts): (Diagnosis & Pick<Race, 'cycle'>) | undefined {
+  const { record, reference } = trial;
   const renewals = reference?.baseline.renewals ?? [];
   const steps = checkThenSet(record);
   if (steps.length > 0) {
     const text = 'The acquire is not atomic: both instances read the lock before either wrote it.';
-    return found('acquire-not-atomic', text, ...steps.map(({ atMs }) => atMs));
+    return causedBy('acquire-not-atomic', text, ...steps.map(({ atMs }) => atMs));
   }
+  const races = racesIn(trial);
   for (const rank of new Set(races.map((race) => race.rank))) {
     for (const rule of rules) {
       for (const race of races.filter((one) => one.rank === rank)) {
@@ -65,10 +61,6 @@ export function diagnoseLock(
     }
   }
   return undefined;
-}
-
-function found(code: CauseCode, text: string, ...stepsMs: (number | undefined)[]): Diagnosis {
-  return { cause: { code, text }, stepsMs };
 }
 
 function eitherWrite(rule: WriteRule): Rule {
@@ -84,12 +76,12 @@ function afterLease(write: Write, inRace: Case): Diagnosis | undefined {
   const [renewal, next] = ignoredRenewal(lost, record, renewals);
   if (renewal !== undefined) {
     const text = ignoredRenewalText(lost, renewal);
-    return found('ignored-failed-renewal', text, expiry?.atMs, renewal.atMs, next?.atMs);
+    return causedBy('ignored-failed-renewal', text, expiry?.atMs, renewal.atMs, next?.atMs);
   }
   const text = replacesPrimary(record.fault)
     ? `${instance} wrote after it had lost ${lost.name} in the failover.`
     : `${instance} lost its lease on ${lost.name} before its work was done, and still wrote.`;
-  return found('write-after-lease', text, expiry?.atMs, committedMs);
+  return causedBy('write-after-lease', text, expiry?.atMs, committedMs);
 }
 
 /**
@@ -101,7 +93,7 @@ function lostHoldOf(write: Write, { record, race }: Case): Section | undefined {
   const lost = sections.filter(
     (one) => wasLost(one, record) && (one.toMs ?? 0) < write.committedMs,
   );
-  const readMs = write === race.own ? readMsOf(race) : undefined;
+  const readMs = write === race.own ? race.readMs : undefined;
   const [ofRead] = readMs === undefined ? [] : heldAt(lost, readMs);
   const latest = lost.at(-1);
   const isHeldAgain = heldAt(sections, write.sentMs).some(
@@ -123,8 +115,8 @@ function brokenLock({ record, race }: Case): Diagnosis | undefined {
 
 /** Without a read, either write can be the one that the other instance did not wait for. */
 function commitAfterRelease({ record, race }: Case): Diagnosis | undefined {
-  const { own, theirs, read } = race;
-  if (read !== undefined) return releasedEarly(theirs, readMsOf(race) ?? Infinity, record);
+  const { own, theirs, read, readMs = Infinity } = race;
+  if (read !== undefined) return releasedEarly(theirs, readMs, record);
   return releasedEarly(theirs, own.sentMs, record) ?? releasedEarly(own, theirs.sentMs, record);
 }
 
@@ -136,7 +128,7 @@ function releasedEarly(write: Write, otherMs: number, record: TrialRecord): Diag
   );
   if (released === undefined) return undefined;
   const text = `The COMMIT follows the release: ${instance} released ${released.name} while its write was not yet visible.`;
-  return found('commit-after-release', text, released.toMs, committedMs);
+  return causedBy('commit-after-release', text, released.toMs, committedMs);
 }
 
 /** The instance asked for the lock, did not get it, and wrote anyway. */
@@ -159,20 +151,16 @@ function afterRefusal({ instance, sentMs }: Write, { record }: Case): Diagnosis 
   if (hasMovedOn && !nestsLocks(record)) return undefined;
   if (reply === undefined || reply.injected === true) {
     const text = `${instance} worked without the lock: it continued after its acquire ended in an error.`;
-    return found('continued-after-error', text, atMs);
+    return causedBy('continued-after-error', text, atMs);
   }
   const [ofFirst] = heldAt(sectionsOf(record, otherInstance(instance)), atMs);
   const entered = busyLock ?? ofFirst?.name;
   if (record.oneProcess && entered !== undefined) {
     const text = `A second request or task in the process entered ${entered} while the first held it. The lock does not tell them apart.`;
-    return found('shared-owner', text, atMs);
+    return causedBy('shared-owner', text, atMs);
   }
   const text = `${instance} wrote without the lock: it ignored a failed acquire.`;
-  return found('ignored-failed-acquire', text, atMs);
-}
-
-function readMsOf({ read, bySnapshot }: Race): number | undefined {
-  return bySnapshot ? read?.snapshotMs : read?.atMs;
+  return causedBy('ignored-failed-acquire', text, atMs);
 }
 
 function locksOf(record: TrialRecord, write: Write): readonly Section[] {
@@ -185,12 +173,11 @@ function differentLocks({ record, race: { own, theirs } }: Case): Diagnosis | un
   if (shares || first.length === 0 || second.length === 0) return undefined;
   const names = (held: readonly Section[]): string => held.map(({ name }) => name).join(' and ');
   const text = `The instances held different locks for the same data: ${own.instance} held ${names(first)}, and ${theirs.instance} held ${names(second)}.`;
-  return found('different-locks', text, ...[...first, ...second].map(({ fromMs }) => fromMs));
+  return causedBy('different-locks', text, ...[...first, ...second].map(({ fromMs }) => fromMs));
 }
 
 function readBeforeAcquire({ record, race }: Case): Diagnosis | undefined {
-  const { own, theirs, bySnapshot } = race;
-  const readMs = readMsOf(race) ?? Infinity;
+  const { own, theirs, bySnapshot, readMs = Infinity } = race;
   const names = locksOf(record, theirs).map(({ name }) => name);
   const lock = locksOf(record, own).find(
     ({ name, fromMs }) => names.includes(name) && readMs < fromMs,
@@ -198,7 +185,7 @@ function readBeforeAcquire({ record, race }: Case): Diagnosis | undefined {
   if (lock === undefined) return undefined;
   const what = bySnapshot ? "The transaction's snapshot" : 'The read';
   const text = `${what} precedes the acquire: ${theirs.instance} changed the data before ${own.instance} took ${lock.name}.${bySnapshot ? ' The snapshot is taken when the first statement starts.' : ''}`;
-  return found('read-before-acquire', text, readMs, lock.fromMs);
+  return causedBy('read-before-acquire', text, readMs, lock.fromMs);
 }
 
 function withoutLock(write: Write, { record }: Case): Diagnosis | undefined {
@@ -210,18 +197,18 @@ function withoutLock(write: Write, { record }: Case): Diagnosis | undefined {
   // An ORM sends its writes only when the transaction commits.
   if (earlier?.end === 'released' && snapshotMs < (earlier.toMs ?? 0)) {
     const text = `The COMMIT follows the release: the transaction of ${instance} was still open when it released ${earlier.name}, and wrote afterwards.`;
-    return found('commit-after-release', text, earlier.toMs, write.committedMs);
+    return causedBy('commit-after-release', text, earlier.toMs, write.committedMs);
   }
   if (earlier !== undefined) {
     const text = `${instance} wrote without the lock: it had already released ${earlier.name}.`;
-    return found('write-outside-lock', text, earlier.toMs);
+    return causedBy('write-outside-lock', text, earlier.toMs);
   }
   if (first !== undefined) {
     const text = `${instance} wrote without the lock: it took ${first.name} only afterwards.`;
-    return found('write-outside-lock', text, first.fromMs);
+    return causedBy('write-outside-lock', text, first.fromMs);
   }
   const hasAsked = record.requests.some((one) => one.instance === instance && one.role === 'lock');
-  return found(
+  return causedBy(
     'no-lock',
     record.grants.length > 0
       ? `${instance} wrote without the lock: it never ${hasAsked ? 'got' : 'asked for'} it.`

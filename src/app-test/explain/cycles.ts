@@ -7,7 +7,7 @@ import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';
 import { accessesOf, doubts, Overlaps, startupOf, type Access } from './accesses.ts';
 import { distances, type Focus } from './focus.ts';
-import { mayCancel, ReadEvidence } from './read-evidence.ts';
+import { mayCancel, readEvidence, type IsUnaffected } from './read-evidence.ts';
 
 /**
  * The operation of `first` must precede that of `second`.
@@ -32,6 +32,15 @@ export interface Cycle {
   readonly rank: number;
 }
 
+export interface TrialConflicts {
+  readonly record: TrialRecord;
+  readonly graph: ConflictGraph;
+  /** The cycles of the graph, with the likeliest first. */
+  readonly cycles: readonly Cycle[];
+  readonly focus: Focus;
+  readonly reference: Reference | undefined;
+}
+
 /** The limit for each direction. */
 const maxConflicts = 80;
 const kindRanks: Readonly<Record<OrderConflict['kind'], number>> = {
@@ -42,7 +51,7 @@ const kindRanks: Readonly<Record<OrderConflict['kind'], number>> = {
 
 export class ConflictGraph {
   readonly #focus: Focus;
-  readonly #evidence: ReadEvidence;
+  readonly #isUnaffected: IsUnaffected;
   readonly #overlaps: Overlaps;
   readonly #startup: ReadonlySet<RecordedRequest>;
   readonly #accesses: Readonly<Record<InstanceName, readonly Access[]>>;
@@ -50,7 +59,7 @@ export class ConflictGraph {
   readonly #conflicts: Readonly<Record<InstanceName, readonly OrderConflict[]>>;
 
   constructor(record: TrialRecord, focus: Focus, reference: Reference | undefined) {
-    this.#evidence = new ReadEvidence(record, reference);
+    this.#isUnaffected = readEvidence(record, reference);
     this.#focus = focus;
     this.#overlaps = new Overlaps(record);
     this.#startup = startupOf(record);
@@ -151,7 +160,7 @@ export class ConflictGraph {
     const doubt = this.#overlaps.doubt(first, second);
     if (doubt === undefined || kind === 'overwritten') return doubt;
     const [read, write, position] = kind === 'missed' ? [first, second, 1] : [second, first, 0];
-    if (!this.#evidence.isUnaffected(read, write, position)) return doubt;
+    if (!this.#isUnaffected(read, write, position)) return doubt;
     // A serial run shows only the final data, so it cannot rule out a write that its operation later undoes.
     if (!this.#accesses[write.request.instance].some((one) => mayCancel(write, one)))
       return undefined;

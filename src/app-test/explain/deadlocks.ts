@@ -2,7 +2,7 @@
 import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
 import { accessesIn, objectName, Overlaps, type Access } from './accesses.ts';
-import { anomalyOf, nameOf, type Diagnosis } from './diagnosis.ts';
+import { anomalyOf, nameOf, causedBy, type Diagnosis } from './diagnosis.ts';
 import { objectOf } from '../verdict/tables.ts';
 
 interface Waiter {
@@ -23,41 +23,32 @@ export function diagnoseDeadlock(
   const [a, b] = [waiterOf(record, 'A', endMs), waiterOf(record, 'B', endMs)];
   if (a === undefined || b === undefined) return undefined;
   const overlaps = new Overlaps(record);
-  const blocking = (own: Waiter, { wanted }: Waiter): readonly Access[] =>
+  const blocking = (own: Waiter, other: Waiter): readonly Access[] =>
     own.earlier.filter(
       (one) =>
-        overlaps.doubt({ ...one, sets: undefined }, { ...wanted, sets: undefined }) !== undefined,
+        overlaps.doubt({ ...one, sets: undefined }, { ...other.wanted, sets: undefined }) !==
+        undefined,
     );
   const [ofA, ofB] = [blocking(a, b), blocking(b, a)];
   const exclusive = [ofA.findLast(isExclusive), ofB.findLast(isExclusive)];
   const [first, second] = [nameOf(a.wanted), nameOf(b.wanted)];
+  const wanted = [a.wanted, b.wanted];
+  const timesOf = (holders: readonly (Access | undefined)[]): Diagnosis['stepsMs'] =>
+    [...holders, ...wanted].map((one) => one?.request.atMs);
   if (first === second && exclusive.every((one) => one === undefined)) {
     const shared = [sharedLockOf(a, ofA, record), sharedLockOf(b, ofB, record)];
     const reason =
       shared[0]?.use === 'insert' ? `, which the foreign key of ${nameOf(shared[0])} takes` : '';
     const text = `A shared lock is upgraded: A and B both hold one on ${first}${reason}. Each then waits for the other before it can write.`;
-    return found('lock-upgrade', text, [a, b], shared);
+    const anomaly = anomalyOf('deadlock-by-upgrade', wanted);
+    return { ...causedBy('lock-upgrade', text, ...timesOf(shared)), anomaly };
   }
   const text =
     first === second
       ? `A and B lock rows of ${first} in different orders.`
       : `A and B take their locks in different orders: A has ${second} and waits for ${first}, and B has ${first} and waits for ${second}.`;
-  return found('lock-order', text, [a, b], exclusive);
-}
-
-function found(
-  code: 'lock-order' | 'lock-upgrade',
-  text: string,
-  waiters: readonly Waiter[],
-  holders: readonly (Access | undefined)[],
-): Diagnosis {
-  const wanted = waiters.map((one) => one.wanted);
-  const name = code === 'lock-order' ? 'deadlock-by-order' : 'deadlock-by-upgrade';
-  return {
-    cause: { code, text },
-    anomaly: anomalyOf(name, wanted),
-    stepsMs: [...holders, ...wanted].map((one) => one?.request.atMs),
-  };
+  const anomaly = anomalyOf('deadlock-by-order', wanted);
+  return { ...causedBy('lock-order', text, ...timesOf(exclusive)), anomaly };
 }
 
 function waiterOf(

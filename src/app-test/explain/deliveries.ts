@@ -1,7 +1,7 @@
 /** Explains damage by what a queue did with a task: it never delivered it again, or it delivered it twice. */
 import { isCommittedData, type RecordedRequest, type TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';
-import type { Diagnosis } from './diagnosis.ts';
+import { causedBy, type Diagnosis } from './diagnosis.ts';
 
 /** After the drain, fewer grants than in a serial run show that no retry has done the work. */
 export function diagnoseDroppedTask(
@@ -21,7 +21,7 @@ export function diagnoseDroppedTask(
   );
   if (isQueued !== true || refusal === undefined || grants.length >= usualGrants) return undefined;
   const text = `${refusal.instance} found ${refusal.busyLock ?? ''} busy and ended its task without the work. The queue did not deliver that task again.`;
-  return { cause: { code: 'task-dropped', text }, stepsMs: [refusal.atMs] };
+  return causedBy('task-dropped', text, refusal.atMs);
 }
 
 const redelivered = {

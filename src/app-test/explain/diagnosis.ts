@@ -1,6 +1,11 @@
 /** The result of every rule that explains a violation. */
 import { createHash } from 'node:crypto';
-import type { Anomaly, AnomalyCode, ViolationCause } from '../../chaos/model/violation.ts';
+import type {
+  Anomaly,
+  AnomalyCode,
+  CauseCode,
+  ViolationCause,
+} from '../../chaos/model/violation.ts';
 import type { Access } from './accesses.ts';
 
 type StepMs = number | undefined;
@@ -12,6 +17,10 @@ export interface Diagnosis {
   readonly ignore?: readonly string[];
   /** The times of the steps that conflict. */
   readonly stepsMs: readonly StepMs[];
+}
+
+export function causedBy(code: CauseCode, text: string, ...stepsMs: StepMs[]): Diagnosis {
+  return { cause: { code, text }, stepsMs };
 }
 
 /** The table, key or request, for a sentence. */

@@ -1,7 +1,7 @@
 /** Finds an effect outside the database that was sent while its transaction was still open. */
 import type { RecordedRequest } from '../record/trial.ts';
 import { accessesIn, type Access } from './accesses.ts';
-import type { TrialConflicts } from './anomalies.ts';
+import type { TrialConflicts } from './cycles.ts';
 import { anomalyOf, nameOf, type Diagnosis, unlocked } from './diagnosis.ts';
 
 const maxEffects = 50;

@@ -1,5 +1,5 @@
 /** Explains the violations of a trial: their causes, and its schedule with the conflicts marked. */
-import { accessesIn } from './accesses.ts';
+import { accessesIn, type Access } from './accesses.ts';
 import type { ScheduleStep } from '../../chaos/model/app-report.ts';
 import type { Violation, CauseCode } from '../../chaos/model/violation.ts';
 import {
@@ -11,15 +11,14 @@ import {
 import { keysExpiredIn, keyNames } from '../verdict/expired-keys.ts';
 import { listOf } from '../../base/domain/amount.ts';
 import type { Reference } from '../verdict/reference.ts';
-import { diagnoseCache, diagnoseCycle, diagnoseRace, type TrialConflicts } from './anomalies.ts';
+import { diagnoseCache, diagnoseCycle, diagnoseRace } from './anomalies.ts';
 import { diagnoseMissingEntry } from './caches.ts';
 import { diagnoseLock } from './causes.ts';
-import { ConflictGraph } from './cycles.ts';
+import { ConflictGraph, type TrialConflicts } from './cycles.ts';
 import { diagnoseDeadlock } from './deadlocks.ts';
-import type { Diagnosis } from './diagnosis.ts';
+import { causedBy, type Diagnosis } from './diagnosis.ts';
 import { diagnoseEarlyEffect } from './early-effects.ts';
 import { distances, Focus } from './focus.ts';
-import { racesIn } from './races.ts';
 import { diagnoseDroppedTask, diagnoseLostClaim, diagnoseRedelivery } from './deliveries.ts';
 import { sectionsOf } from './sections.ts';
 import { contestedFirst, summaryOf } from './summary.ts';
@@ -48,11 +47,12 @@ export function explain(record: TrialRecord, reference?: Reference): Explanation
     : undefined;
   const conflictsMs = new Set<number | undefined>();
   const violations = record.violations.map((one) => {
-    const ofLock = (one === stalled ? deadlock : undefined) ?? lockDiagnosis(one, record);
+    const recorded = one.cause && { cause: one.cause, stepsMs: lockStepsMs(one, record) };
+    const ofLock = (one === stalled ? deadlock : undefined) ?? recorded;
     const diagnosis = one.kind === 'lock' ? ofLock : ofData;
     const duplicatesMs = one.requestsMs?.slice(0, maxDuplicates) ?? [];
     for (const atMs of [...(diagnosis?.stepsMs ?? []), ...duplicatesMs]) conflictsMs.add(atMs);
-    return withExpiries(reported(one, diagnosis, record), record, reference);
+    return reported(one, diagnosis, record, reference);
   });
   for (const { atMs } of duplicateInserts(record, conflictsMs)) conflictsMs.add(atMs);
   return { violations, steps: stepsOf(record, conflictsMs) };
@@ -78,7 +78,7 @@ function diagnoseSequence({ schedule, requests }: TrialRecord): Diagnosis | unde
   if (second?.type !== 'wait' || second.until !== 'end') return undefined;
   const text = 'B ran after A had finished, and changed the data again. That needs no race.';
   const writes = requests.filter(isCommittedData).slice(-2 * maxDuplicates);
-  return { cause: { code: 'repeated-work', text }, stepsMs: writes.map(({ atMs }) => atMs) };
+  return causedBy('repeated-work', text, ...writes.map(({ atMs }) => atMs));
 }
 
 /**
@@ -121,6 +121,7 @@ function reported(
   { invariant, kind, detail, rows, differences, values, ignore: accepted }: RecordedViolation,
   diagnosis: Diagnosis | undefined,
   record: TrialRecord,
+  reference: Reference | undefined,
 ): Violation {
   const { cause, anomaly, ignore = accepted } = diagnosis ?? {};
   const violation = {
@@ -134,60 +135,58 @@ function reported(
     ...(values && { values: contestedFirst(values, anomaly) }),
     ...(ignore && { ignore }),
   };
-  return { ...violation, summary: summaryOf(violation, record) };
+  const note = kind === 'lock' ? '' : expiryNote(record, reference);
+  return { ...violation, summary: summaryOf(violation, record) + note };
 }
 
 /** Names the keys that expired. No request shows an expiry, so the conflicts may not be the whole cause. */
-function withExpiries(
-  violation: Violation,
-  { result }: TrialRecord,
-  reference?: Reference,
-): Violation {
+function expiryNote({ result }: TrialRecord, reference: Reference | undefined): string {
   const names = keyNames(result && reference ? keysExpiredIn(result, reference) : []);
-  if (names.length === 0 || violation.kind === 'lock' || violation.summary === undefined)
-    return violation;
-  const advice =
-    'If such a key marks the work as done, or counts fencing tokens, it needs a longer TTL.';
-  return {
-    ...violation,
-    summary: `${violation.summary} Meanwhile, ${listOf(names)} expired. ${advice}`,
-  };
+  return names.length === 0
+    ? ''
+    : ` Meanwhile, ${listOf(names)} expired. If such a key marks the work as done, or counts fencing tokens, it needs a longer TTL.`;
 }
 
 /** Explains damaged data. If the program has a lock, the cause says why the lock did not prevent the anomaly. */
 function diagnoseData(
-  trialRecord: TrialRecord,
+  record: TrialRecord,
   reference: Reference | undefined,
   deadlock: Diagnosis | undefined,
 ): Diagnosis | undefined {
-  const focus = new Focus(trialRecord);
+  const focus = new Focus(record);
   // A table whose values are wrong holds business data, even if it is named like a lock.
-  const requests = trialRecord.requests.map((one) =>
-    one.apparentLock !== undefined &&
-    accessesIn(one).some((access) => focus.distance(access) === distances.contested)
-      ? { ...one, apparentLock: undefined }
-      : one,
+  const isContested = (access: Access): boolean => focus.distance(access) === distances.contested;
+  const trial = conflictsIn({ record, focus, reference }, (one) =>
+    accessesIn(one).some(isContested),
   );
-  const record = { ...trialRecord, requests };
+  return diagnoseMissingEntry(trial) ?? diagnoseConflicts(trial, deadlock);
+}
+
+/** @param isData whether a request for an apparent lock counts as one for data */
+function conflictsIn(
+  { record: given, focus, reference }: Omit<TrialConflicts, 'graph' | 'cycles'>,
+  isData: (request: RecordedRequest) => boolean,
+): TrialConflicts {
+  const requests = given.requests.map((one) =>
+    one.apparentLock !== undefined && isData(one) ? { ...one, apparentLock: undefined } : one,
+  );
+  const record = { ...given, requests };
   const graph = new ConflictGraph(record, focus, reference);
-  const trial = { record, graph, focus, reference };
-  return diagnoseMissingEntry(record, graph) ?? diagnoseConflicts(trial, deadlock);
+  return { record, graph, cycles: graph.cycles(), focus, reference };
 }
 
 function diagnoseConflicts(
   trial: TrialConflicts,
   deadlock: Diagnosis | undefined,
 ): Diagnosis | undefined {
-  const { record, graph } = trial;
-  const cycles = graph.cycles();
-  const ofLock = diagnoseLock(racesIn(cycles, trial), trial);
-  const hasLock = (['A', 'B'] as const).some((name) => sectionsOf(record, name).length > 0);
+  const ofLock = diagnoseLock(trial);
+  const hasLock = (['A', 'B'] as const).some((name) => sectionsOf(trial.record, name).length > 0);
   if (ofLock && (ofLock.cause.code !== 'no-lock' || hasLock) && deadlock === undefined) {
     const ofData = ofLock.cycle ? diagnoseCycle(ofLock.cycle, trial) : withoutApparentLocks(trial);
     return { ...ofLock, anomaly: ofData?.anomaly };
   }
-  const special = diagnoseCache(cycles, trial) ?? diagnoseEarlyEffect(trial) ?? deadlock;
-  return special ?? diagnoseRace(cycles, trial) ?? diagnoseAnswer(trial);
+  const special = diagnoseCache(trial) ?? diagnoseEarlyEffect(trial) ?? deadlock;
+  return special ?? diagnoseRace(trial) ?? diagnoseAnswer(trial);
 }
 
 /** A wrong answer may come from rows that are named like a lock. */
@@ -198,19 +197,8 @@ function diagnoseAnswer(trial: TrialConflicts): Diagnosis | undefined {
 
 /** An apparent lock is recognized only by its name, so this searches its rows for the anomaly too. */
 function withoutApparentLocks(trial: TrialConflicts): Diagnosis | undefined {
-  const { requests } = trial.record;
-  if (requests.every(({ apparentLock }) => apparentLock === undefined)) return undefined;
-  const record = {
-    ...trial.record,
-    requests: requests.map((one) => ({ ...one, apparentLock: undefined })),
-  };
-  const graph = new ConflictGraph(record, trial.focus, trial.reference);
-  return diagnoseRace(graph.cycles(), { ...trial, record, graph });
-}
-
-function lockDiagnosis(violation: RecordedViolation, record: TrialRecord): Diagnosis | undefined {
-  const { cause } = violation;
-  return cause && { cause, stepsMs: lockStepsMs(violation, record) };
+  const hasOne = trial.record.requests.some(({ apparentLock }) => apparentLock !== undefined);
+  return hasOne ? diagnoseRace(conflictsIn(trial, () => true)) : undefined;
 }
 
 const causesAfterFault: readonly (CauseCode | undefined)[] = [

@@ -1,8 +1,7 @@
 /** The two writes of a race, for the rules that compare them with the lock. */
 import type { RecordedRequest } from '../record/trial.ts';
 import type { Access } from './accesses.ts';
-import type { OrderConflict, Cycle } from './cycles.ts';
-import type { TrialConflicts } from './anomalies.ts';
+import type { OrderConflict, Cycle, TrialConflicts } from './cycles.ts';
 
 export type Write = RecordedRequest & { readonly sentMs: number; readonly committedMs: number };
 
@@ -10,6 +9,8 @@ export type Write = RecordedRequest & { readonly sentMs: number; readonly commit
 export interface Race {
   /** The read that missed `theirs`. Absent if both instances wrote without reading. */
   readonly read: RecordedRequest | undefined;
+  /** When the data of that read was current. */
+  readonly readMs: number | undefined;
   /** The read came late enough, but its transaction had already begun. */
   readonly bySnapshot: boolean;
   readonly theirs: Write;
@@ -27,8 +28,7 @@ const halfRank = 100;
  * A broken lock also shows without a cycle, as when both instances send the same payment.
  * @returns the races, with the likeliest first
  */
-export function racesIn(cycles: readonly Cycle[], trial: TrialConflicts): readonly Race[] {
-  const { record, graph, focus } = trial;
+export function racesIn({ record, graph, cycles, focus }: TrialConflicts): readonly Race[] {
   const raceOf = (
     { kind, first, second, bySnapshot }: OrderConflict,
     own: readonly Access[],
@@ -36,7 +36,8 @@ export function racesIn(cycles: readonly Cycle[], trial: TrialConflicts): readon
   ): readonly Race[] => {
     const [theirs, write] = [second.request, own.map(({ request }) => request).find(isWrite)];
     const read = kind === 'missed' ? first.request : undefined;
-    return isWrite(theirs) && write ? [{ read, bySnapshot, theirs, own: write, rank }] : [];
+    const readMs = bySnapshot ? read?.snapshotMs : read?.atMs;
+    return isWrite(theirs) && write ? [{ read, readMs, bySnapshot, theirs, own: write, rank }] : [];
   };
   const whole = cycles.slice(0, maxRaces).flatMap((cycle) => {
     const { out, back, rank } = cycle;

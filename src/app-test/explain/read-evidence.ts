@@ -5,35 +5,28 @@ import type { TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';
 import { objectName, rowId, type Access } from './accesses.ts';
 
-export class ReadEvidence {
-  readonly #result: TrialRecord['result'];
-  readonly #reference: Reference | undefined;
-  readonly #changes = new Map<Access, boolean>();
+/**
+ * Whether the read returns the same rows before and after the operation that writes.
+ * @param position the number of operations that precede the reader in the serial run to compare with
+ */
+export type IsUnaffected = (read: Access, write: Access, position: number) => boolean;
 
-  constructor({ result }: TrialRecord, reference: Reference | undefined) {
-    this.#result = result;
-    this.#reference = reference;
-  }
-
-  /**
-   * Whether the read returns the same rows before and after the operation that writes.
-   * @param position the number of operations that precede the reader in the serial run to compare with
-   */
-  isUnaffected(read: Access, write: Access, position: number): boolean {
+export function readEvidence({ result }: TrialRecord, reference?: Reference): IsUnaffected {
+  const tables = [result, ...(reference?.baseline.runs ?? [])].flatMap((run) => run?.changes ?? []);
+  const known = new Map<Access, boolean>();
+  return (read, write, position) => {
     const { instance, anyPoint: { id = '' } = {} } = read.request;
-    const rows = this.#result?.operations[instance]?.reads?.[id];
-    const usual = rows === undefined ? [] : (this.#reference?.usual(instance) ?? []);
-    const changes = getOrInsert(this.#changes, write, () => this.#changesValues(write));
+    const rows = result?.operations[instance]?.reads?.[id];
+    const usual = rows === undefined ? [] : (reference?.usual(instance) ?? []);
+    const changes = getOrInsert(known, write, () => changesValues(write, tables));
     return !changes || usual.some((one) => one.position === position && one.reads?.[id] === rows);
-  }
+  };
+}
 
-  /** An update may assign the values that its rows already have. */
-  #changesValues({ object, sets }: Access): boolean {
-    const tables = [this.#result, ...(this.#reference?.baseline.runs ?? [])]
-      .flatMap((run) => run?.changes ?? [])
-      .filter((table) => objectName(table) === object);
-    return sets === undefined || tables.length === 0 || tables.some((one) => differsIn(one, sets));
-  }
+/** An update may assign the values that its rows already have. */
+function changesValues({ object, sets }: Access, tables: readonly TableChange[]): boolean {
+  const own = tables.filter((table) => objectName(table) === object);
+  return sets === undefined || own.length === 0 || own.some((one) => differsIn(one, sets));
 }
 
 function differsIn(table: TableChange, columns: readonly string[]): boolean {

@@ -1,4 +1,5 @@
 /** The bounded list of events that a report keeps of each trial. */
+import { groupBy } from '../../base/domain/group-by.ts';
 import { shortRequest } from '../../chaos/model/short-request.ts';
 import type { ScheduleStep, TrialEvent, TrialReport } from '../../chaos/model/app-report.ts';
 import type { RecordedRequest, TrialRecord } from '../record/trial.ts';
@@ -75,26 +76,16 @@ function boundedRequests(
   sent: readonly RecordedRequest[],
   events: readonly TrialEvent[],
 ): readonly RecordedRequest[] {
-  return (['A', 'B'] as const).flatMap((name) =>
-    withoutRepetitions(
-      sent.filter(
-        ({ instance, role }) => instance === name && role !== 'setup' && role !== 'timer',
-      ),
-      events.filter(({ instance }) => instance === name),
-    ).slice(0, maxRequestsPerInstance),
-  );
+  const work = sent.filter(({ role }) => role !== 'setup' && role !== 'timer');
+  const repetitionOf = ({ instance, signature, sentMs = 0 }: RecordedRequest): string =>
+    `${instance} ${signature} ${events.filter((one) => one.instance === instance && one.atMs < sentMs).length}`;
+  const distinct = firstOfEach(work, repetitionOf, maxRepetitions);
+  return firstOfEach(distinct, ({ instance }) => instance, maxRequestsPerInstance);
 }
 
-function withoutRepetitions(
-  requests: readonly RecordedRequest[],
-  events: readonly TrialEvent[],
-): readonly RecordedRequest[] {
-  const counts = new Map<string, number>();
-  return requests.filter(({ signature, sentMs = 0 }) => {
-    const key = `${signature} ${events.filter(({ atMs }) => atMs < sentMs).length}`;
-    counts.set(key, (counts.get(key) ?? 0) + 1);
-    return (counts.get(key) ?? 0) <= maxRepetitions;
-  });
+function firstOfEach<T>(items: readonly T[], keyOf: (item: T) => string, limit: number): T[] {
+  const kept = new Set([...groupBy(items, keyOf).values()].flatMap((same) => same.slice(0, limit)));
+  return items.filter((item) => kept.has(item));
 }
 
 function requestEvent(request: RecordedRequest): TrialEvent {
