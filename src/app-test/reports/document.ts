@@ -82,12 +82,10 @@ export function appDocument(report: AppReport): ReportDocument {
       paragraph(finding && summary(report)),
       paragraph({ text: about, tone: 'faint' }),
       ...invariantTable(leading),
-      ...needGroups(report).map(({ title, text, tone, exhibits }) =>
+      ...needGroups(report).map(({ exhibits, ...heading }) =>
         resultSection(
-          { text: `${title}: ${text}`, tone },
-          exhibits.flatMap((exhibit) =>
-            exhibitBlocks(exhibit, report, exhibit.main === first?.main),
-          ),
+          heading,
+          exhibits.flatMap((one) => exhibitBlocks(one, report, one.main === first?.main)),
         ),
       ),
       ...warnings([...report.problems.map(problemText), ...warningsOf(trials)]),
@@ -182,7 +180,7 @@ function exhibitBlocks(exhibit: Exhibit, report: AppReport, isDrawn: boolean): C
 
 function evidenceBlocks(finding: Finding, trial: TrialReport | undefined): Content {
   const rows = codeBlock(rowLines(finding).join('\n'));
-  const { table: all } = valueTable(finding);
+  const all = valueTable(finding);
   if (all === undefined)
     return [resultSection(prose(violationTitle(finding), trial), [codeBlock(finding.query), rows])];
   const rest = table(all.heads, all.rows.slice(maxOpenValues));

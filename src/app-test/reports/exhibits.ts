@@ -1,5 +1,4 @@
 /** One cause of violations with its evidence, as every format shows it. */
-import { amount } from '../../base/domain/amount.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
 import type { Finding } from '../../chaos/model/app-report.ts';
 import type { AnomalyCode, CodeFrame, Violation } from '../../chaos/model/violation.ts';
@@ -82,22 +81,14 @@ export function exhibitTitle({ main: { anomaly } }: Exhibit): string | undefined
   );
 }
 
-/** @returns the table of a finding of `serial`, and the number of values that it leaves out */
-export function valueTable(
-  { invariant, values = [] }: Violation,
-  maxRows = Infinity,
-): { readonly table: Table<TextSpan> | undefined; readonly rest: string | undefined } {
-  const shown = values.length > maxRows + 1 ? values.slice(0, maxRows) : values;
-  const rows = shown.map((one, index): TextSpan[] => [
+/** The differences of a finding of `serial`. */
+export function valueTable({ invariant, values = [] }: Violation): Table<TextSpan> | undefined {
+  const rows = values.map((one, index): TextSpan[] => [
     { text: valueName(one), style: index === 0 ? 'strong' : undefined },
     { text: one.serial ?? 'NULL' },
     { text: one.concurrent ?? 'NULL', tone: index === 0 ? 'bad' : undefined },
   ]);
-  const rest =
-    shown === values
-      ? undefined
-      : `… ${amount(values.length - maxRows, 'more difference')} in the HTML report`;
-  return { table: table([invariant, 'serial', 'concurrent'], rows), rest };
+  return table([invariant, 'serial', 'concurrent'], rows);
 }
 
 export function frameText({ file, line, function: name }: CodeFrame): string {

@@ -16,7 +16,6 @@ const needTitles: Readonly<Record<FaultNeed, string>> = {
 };
 
 interface NeedGroup extends TonedText {
-  readonly title: string;
   readonly exhibits: readonly Exhibit[];
 }
 
@@ -27,7 +26,8 @@ export function needGroups({ findings }: AppReport): readonly NeedGroup[] {
       .filter((finding) => needOf(finding) === need)
       .sort((a, b) => Number(concernsClient(b)) - Number(concernsClient(a)));
     if (own.length === 0) return [];
-    return { title: needTitles[need], ...groupResult(own), exhibits: exhibitsOf(own) };
+    const { text, tone } = groupResult(own);
+    return { text: `${needTitles[need]}: ${text}`, tone, exhibits: exhibitsOf(own) };
   });
 }
 

@@ -1,5 +1,6 @@
 /** One finding for a terminal. It should fit on a screen. */
 import { isDeepStrictEqual } from 'node:util';
+import { amount } from '../../base/domain/amount.ts';
 import type { CodeFrame } from '../../chaos/model/violation.ts';
 import type { Finding, ScheduleStep } from '../../chaos/model/app-report.ts';
 import { printable } from '../../base/platform/terminal/escape.ts';
@@ -97,13 +98,17 @@ function evidenceLines(
   isMain: boolean,
   { paint, wrap, columns }: TerminalLayout,
 ): readonly string[] {
-  const { table, rest } = valueTable(finding, maxValueRows);
-  if (table !== undefined)
+  const table = valueTable(finding);
+  if (table !== undefined) {
+    const rest = table.rows.length - maxValueRows;
+    const shown = rest > 1 ? { ...table, rows: table.rows.slice(0, maxValueRows) } : table;
+    const more = `  … ${amount(rest, 'more difference')} in the HTML report`;
     return [
       '',
-      ...tableLines(fitted(table, columns), paint),
-      ...(rest === undefined ? [] : [paint.faint(`  ${rest}`)]),
+      ...tableLines(fitted(shown, columns), paint),
+      ...(rest > 1 ? [paint.faint(more)] : []),
     ];
+  }
   const isSaid = isMain && finding.summary !== undefined;
   const rows = rowLines(finding);
   return [

@@ -31,7 +31,7 @@ import {
   type FaultTable,
 } from './text.ts';
 import { answerLines } from './answers.ts';
-import { type Exhibit, isAccepted } from './exhibits.ts';
+import { isAccepted } from './exhibits.ts';
 
 /** The width of the table when the output is not a terminal. */
 const defaultColumns = 100;
@@ -85,7 +85,7 @@ function briefBlocks(report: AppReport, layout: TerminalLayout): readonly Lines[
     invariantLines(testInvariants(report).leading, paint, columns),
     ...groupBlocks(report, layout, false),
     outcome === 'passed' ? firstNotes(warnings, 'warning') : warnings,
-    ...(outcome === 'passed' ? [] : matrixBlocks(report, paint, wrap)),
+    ...(outcome === 'passed' ? [] : matrixBlocks(report, layout)),
     listed('Not covered:', firstNotes(gapLines(report), 'gap'), layout),
     [locationHint, tookMs > slowTestMs ? speedHints : []].flat().map((hint) => wrap(hint)),
   ];
@@ -109,8 +109,8 @@ function detailedBlocks(report: AppReport, layout: TerminalLayout): readonly Lin
     ...groupBlocks(report, layout, true),
     warningLines(report, layout),
     checks.length === 0 ? [] : ['Built-in checks of the lock:', ...checks],
-    ...matrixBlocks(report, paint, wrap),
-    ...faultTables(report).map((table) => pointTable(table, report, paint, columns)),
+    ...matrixBlocks(report, layout),
+    ...faultTables(report).map((table) => pointTable(table, report, layout)),
     listed('Not covered:', gapLines(report), layout),
     listed('Also not covered:', gapDetails(report), layout),
     [report.locationHint ?? [], report.speedHints ?? []].flat().map((hint) => wrap(hint)),
@@ -144,33 +144,21 @@ function listed(title: string, lines: Lines, { wrap }: TerminalLayout): Lines {
   return lines.length === 0 ? [] : [title, ...lines.map((line) => wrap(`  - ${line}`, 4))];
 }
 
-function groupBlocks(
-  report: AppReport,
-  layout: TerminalLayout,
-  verbose: boolean,
-): readonly (readonly string[])[] {
+function groupBlocks(report: AppReport, layout: TerminalLayout, inFull: boolean): readonly Lines[] {
   const groups = needGroups(report);
   const all = groups.flatMap(({ exhibits }) => exhibits);
   const shown = all.find((exhibit) => !isAccepted(exhibit));
-  const linesOf = (exhibit: Exhibit): readonly string[] =>
-    verbose || exhibit === shown
-      ? exhibitLines(exhibit, layout)
-      : briefExhibitLines(exhibit, all.slice(0, all.indexOf(exhibit)), layout);
-  const headingOf = ({ title, text, tone }: (typeof groups)[number]): string =>
-    layout.paint[tone](layout.wrap(`${title}: ${text}`));
-  return groups.flatMap((group) =>
-    group.exhibits.map((exhibit, index) => [
-      ...(index === 0 ? [headingOf(group)] : []),
-      ...linesOf(exhibit),
+  return groups.flatMap(({ text, tone, exhibits }) =>
+    exhibits.map((exhibit, index) => [
+      ...(index === 0 ? [layout.paint[tone](layout.wrap(text))] : []),
+      ...(inFull || exhibit === shown
+        ? exhibitLines(exhibit, layout)
+        : briefExhibitLines(exhibit, all.slice(0, all.indexOf(exhibit)), layout)),
     ]),
   );
 }
 
-function matrixBlocks(
-  report: AppReport,
-  paint: Paint,
-  wrap: (line: string) => string,
-): readonly (readonly string[])[] {
+function matrixBlocks(report: AppReport, { paint, wrap }: TerminalLayout): readonly Lines[] {
   const blocks = operationMatrices(report).map(({ title, table }) => [
     `${title}:`,
     ...tableLines(table, paint),
@@ -182,9 +170,8 @@ function matrixBlocks(
 function pointTable(
   { fault, heading, operations, rows }: FaultTable,
   report: AppReport,
-  paint: Paint,
-  columns: number,
-): readonly string[] {
+  { paint, columns }: TerminalLayout,
+): Lines {
   const widest = (texts: readonly string[]): number => Math.max(...texts.map(displayWidth));
   const channelCells = widest(rows.map(({ channel }) => channel)) + 2;
   const requestCells = channelCells + widest(rows.map(({ request }) => request));

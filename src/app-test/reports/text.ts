@@ -1,6 +1,7 @@
 /** The wording that all formats of an application report share. */
 import { operationsSummary } from './operations.ts';
 import { pairName, type OperationPair } from '../../chaos/model/operation-pairs.ts';
+import { groupBy } from '../../base/domain/group-by.ts';
 import { amount } from '../../base/domain/amount.ts';
 import type { AppReport, TrialReport, TrialSpec } from '../../chaos/model/app-report.ts';
 import {
@@ -129,33 +130,28 @@ export interface FaultTable {
 
 /** One table per pair of operations and fault, and one row per point, with the worst result of its trials. */
 export function faultTables(report: AppReport): readonly FaultTable[] {
-  const keyOf = ({ operations }: TrialSpec): string => (operations ? pairName(operations) : '');
-  const pairs = [...new Set(report.planned.map(keyOf))].map((key) =>
-    report.planned.filter((spec) => keyOf(spec) === key),
+  const pairs = groupBy(report.planned, ({ operations }) =>
+    operations ? pairName(operations) : '',
   );
-  return pairs.flatMap((planned) => tablesOfPair(report, planned));
+  return [...pairs.values()].flatMap((planned) =>
+    report.faults.flatMap((fault) => {
+      const { operations } = planned[0] ?? {};
+      const rows = planned.flatMap((spec) => (spec.fault === fault ? pointRow(spec, report) : []));
+      const { heading } = testTraitsOf(fault);
+      return rows.length === 0 ? [] : { fault, heading, operations, rows };
+    }),
+  );
 }
 
-function tablesOfPair(report: AppReport, planned: readonly TrialSpec[]): readonly FaultTable[] {
-  const { operations } = planned[0] ?? {};
-  return report.faults.flatMap((fault) => {
-    const rows = planned
-      .filter((spec) => spec.fault === fault)
-      .map((spec): PointRow => {
-        const id = trialId(spec);
-        const row = { channel: channelText(spec.point), request: placeText(spec) };
-        if (report.outcome === 'listed') return { ...row, result: { text: id, tone: 'faint' } };
-        const trials = report.trials.filter((trial) => plannedId(trial.id) === id);
-        const isSkipped = report.equivalent?.points.includes(id) === true;
-        return { ...row, result: isSkipped ? skippedResult : resultOf(trials, report) };
-      });
-    return rows.length === 0
-      ? []
-      : { fault, heading: testTraitsOf(fault).heading, operations, rows };
-  });
+function pointRow(spec: TrialSpec, report: AppReport): PointRow {
+  const id = trialId(spec);
+  const row = { channel: channelText(spec.point), request: placeText(spec) };
+  if (report.outcome === 'listed') return { ...row, result: { text: id, tone: 'faint' } };
+  if (report.equivalent?.points.includes(id) === true)
+    return { ...row, result: { text: 'same as another', tone: 'faint' } };
+  const trials = report.trials.filter((trial) => plannedId(trial.id) === id);
+  return { ...row, result: resultOf(trials, report) };
 }
-
-const skippedResult: TonedText = { text: 'same as another', tone: 'faint' };
 
 export function resultOf(trials: readonly TrialReport[], { findings }: AppReport): TonedText {
   const violations = trials.flatMap((trial) => trial.violations);

@@ -18,23 +18,16 @@ import type { Schedule, ScheduleLine } from '../../chaos/reports/timeline/schedu
 
 const actors = ['A', 'B'];
 
-function scheduleLineOf(step: ScheduleStep): ScheduleLine {
-  const { instance, text, conflict, folded, isOnServers } = step;
-  return {
-    actor: isOnServers === true ? undefined : instance,
-    text: folded === undefined ? text : `… ${text}`,
-    conflict,
-    isFolded: folded !== undefined,
-  };
-}
-
 /** @param detailsOf the lines below a step */
 export function findingSchedule(
   steps: readonly ScheduleStep[],
   detailsOf: (step: ScheduleStep, index: number) => readonly string[],
 ): Schedule {
-  const lines = steps.map((step, at) => ({
-    ...scheduleLineOf(step),
+  const lines = steps.map((step, at): ScheduleLine => ({
+    actor: step.isOnServers === true ? undefined : step.instance,
+    text: step.folded === undefined ? step.text : `… ${step.text}`,
+    conflict: step.conflict,
+    isFolded: step.folded !== undefined,
     details: detailsOf(step, at),
   }));
   return { noun: 'instance', actors, lines };
