@@ -5,15 +5,15 @@
 import type { WireRequest } from '../../chaos/proxy/wire.ts';
 import { stringToText } from '../../base/domain/text.ts';
 import { hasLockWord } from '../../locks/conventions/lock-names.ts';
+import { namesOf } from './trace.ts';
 
 /** The commands of a Redis transaction, and the digest of a script. */
 const notKey = /^(?:[A-Z]+|[\da-f]{8})$/;
 
-export function isApparentLock({ text, sql, access }: WireRequest): boolean {
-  if (sql !== undefined) {
-    const tables = [...(access?.reads ?? []), ...(access?.writes ?? []).map(({ name }) => name)];
-    return !sql.changesSchema && [...sql.calls, ...tables].some(isLockName);
-  }
+export function isApparentLock(request: WireRequest): boolean {
+  const { text, sql } = request;
+  if (sql !== undefined)
+    return !sql.changesSchema && [...sql.calls, ...namesOf(request)].some(isLockName);
   // A script may check the lock and write data in one step.
   const keys = text
     .split(/[ (),]+/)

@@ -41,6 +41,7 @@ type Sides<T> = Readonly<Record<'a' | 'b', T>>;
 export interface SavedInterleaving {
   readonly steps: Sides<readonly Step[]>;
   readonly cuts: Sides<readonly (readonly [id: string, Range])[]>;
+  /** The positions of the requests of A that conflict with a request of B. Equal footprints share a list. */
   readonly rivalLists: readonly (readonly number[])[];
   /** For each request of B, the position of its list in `rivalLists`. */
   readonly rivals: readonly number[];
@@ -54,38 +55,25 @@ type Observed = readonly [
 ];
 
 export class Interleaving {
-  readonly #steps: Sides<readonly Step[]>;
+  readonly #saved: SavedInterleaving;
   readonly #cuts: Sides<Cuts>;
   /** The results of the reads in its two prefixes, by ID. */
   readonly #witnessed: Sides<ReadonlyMap<string | undefined, string | undefined>>;
-  /** For each request of B, the positions of those of A that conflict with it. Equal footprints share a list. */
-  readonly #rivals: readonly (readonly number[])[];
-  readonly #switches: Switches;
 
   constructor(...from: Observed | readonly [SavedInterleaving]) {
-    const { steps, cuts, rivalLists, rivals, switches } =
-      from.length === 1 ? from[0] : summaryOf(...from);
-    const resultsIn = (prefix: readonly Step[]): Map<string | undefined, string | undefined> =>
-      new Map(prefix.map(({ id, result }) => [id, id && result]));
-    this.#steps = steps;
+    this.#saved = from.length === 1 ? from[0] : summaryOf(...from);
+    const { steps, cuts, switches } = this.#saved;
+    const resultsIn = (side: 'a' | 'b'): Map<string | undefined, string | undefined> =>
+      new Map(steps[side].slice(0, switches[side]).map(({ id, result }) => [id, id && result]));
     this.#cuts = { a: new Map(cuts.a), b: new Map(cuts.b) };
-    this.#witnessed = {
-      a: resultsIn(steps.a.slice(0, switches.a)),
-      b: resultsIn(steps.b.slice(0, switches.b)),
-    };
-    this.#rivals = rivals.map((at) => rivalLists[at] ?? []);
-    this.#switches = switches;
+    this.#witnessed = { a: resultsIn('a'), b: resultsIn('b') };
   }
 
   /** @param mask replaces the result of a read, and keeps equal results equal */
   toSaved(mask: (result: string) => string): SavedInterleaving {
+    const { a, b } = this.#saved.steps;
     const masked = ({ id, result }: Step): Step => ({ id, result: result && mask(result) });
-    return {
-      steps: { a: this.#steps.a.map(masked), b: this.#steps.b.map(masked) },
-      cuts: { a: [...this.#cuts.a], b: [...this.#cuts.b] },
-      ...sharedLists(this.#rivals),
-      switches: this.#switches,
-    };
+    return { ...this.#saved, steps: { a: a.map(masked), b: b.map(masked) } };
   }
 
   /**
@@ -95,7 +83,7 @@ export class Interleaving {
    */
   coverageAt(pointOfA: string, witness?: Interleaving): (pointOfB?: string) => boolean {
     const cutsOfA = this.#cuts.a.get(pointOfA);
-    const { b, blocked = Infinity } = this.#switches;
+    const { b, blocked = Infinity } = this.#saved.switches;
     if (cutsOfA === undefined || cutsOfA[1] >= blocked) return () => false;
     const ranges = [...new Set(cutsOfA)].map((sentByA) => this.#rangeOfB(sentByA, witness));
     return (pointOfB) => {
@@ -106,9 +94,9 @@ export class Interleaving {
 
   /** The lengths of the prefix of B that give an equivalent schedule after this prefix of A. */
   #rangeOfB(sentByA: number, witness: Interleaving | undefined): Range {
-    const own = this.#switches;
+    const { steps, rivalLists, rivals, switches: own } = this.#saved;
     const isWitnessed = (side: 'a' | 'b', at: number): boolean => {
-      const { id, result } = this.#steps[side][at] ?? {};
+      const { id, result } = steps[side][at] ?? {};
       return (
         result !== undefined && witness !== undefined && witness.#witnessed[side].get(id) === result
       );
@@ -116,12 +104,12 @@ export class Interleaving {
     // Those of A that only one of the two schedules has in its prefix.
     const changesSides = (at: number): boolean =>
       at < sentByA ? at >= own.a && !isWitnessed('a', at) : at < own.a;
-    const disturbed = new Set([...new Set(this.#rivals)].filter((one) => one.some(changesSides)));
+    const disturbed = rivalLists.map((list) => list.some(changesSides));
     let [fewest, most] = [0, Infinity];
-    this.#rivals.forEach((rivals, at) => {
-      const last = rivals.at(-1) ?? -1;
+    rivals.forEach((list, at) => {
+      const last = rivalLists[list]?.at(-1) ?? -1;
       const isEarly = at < own.b;
-      const isDisturbed = disturbed.has(rivals);
+      const isDisturbed = disturbed[list] === true;
       // Whether it meets A as it does here, if it is in the prefix of B and if it is not.
       const fitsEarly = (isEarly ? !isDisturbed : last < sentByA) || isWitnessed('b', at);
       const fitsLate = !isEarly || last < own.a || (last < sentByA && !isDisturbed);
@@ -137,18 +125,8 @@ function summaryOf(...[a, b, switches]: Observed): SavedInterleaving {
   return {
     steps: { a: a.map(stepOf), b: b.map(stepOf) },
     cuts: { a: [...cutsOf(a)], b: [...cutsOf(b)] },
-    ...sharedLists(rivalsOf(b, a.slice(0, switches.blocked))),
+    ...rivalsOf(b, a.slice(0, switches.blocked)),
     switches,
-  };
-}
-
-function sharedLists(
-  lists: readonly (readonly number[])[],
-): Pick<SavedInterleaving, 'rivalLists' | 'rivals'> {
-  const positions = new Map([...new Set(lists)].map((list, at) => [list, at]));
-  return {
-    rivalLists: [...positions.keys()],
-    rivals: lists.map((list) => positions.get(list) ?? 0),
   };
 }
 
@@ -156,13 +134,16 @@ function sharedLists(
 function rivalsOf(
   steps: readonly InterleavedRequest[],
   others: readonly InterleavedRequest[],
-): readonly (readonly number[])[] {
-  const known = new Map<string, readonly number[]>();
-  return steps.map(({ footprint }) =>
-    getOrInsert(known, [...footprint].join(), () =>
-      others.flatMap((other, at) => (conflicts(footprint, other.footprint) ? at : [])),
-    ),
+): Pick<SavedInterleaving, 'rivalLists' | 'rivals'> {
+  const rivalLists: (readonly number[])[] = [];
+  const positions = new Map<string, number>();
+  const rivals = steps.map(({ footprint }) =>
+    getOrInsert(positions, [...footprint].join(), () => {
+      const list = others.flatMap((other, at) => (conflicts(footprint, other.footprint) ? at : []));
+      return rivalLists.push(list) - 1;
+    }),
   );
+  return { rivalLists, rivals };
 }
 
 /** Requests that overlap in time come from parallel code, where holding one lets the others pass. */
