@@ -6,7 +6,7 @@ import { lockChannel, type TrialSpec } from '../../chaos/model/app-report.ts';
 import { pointText } from '../../chaos/model/trial-names.ts';
 import { neverExpires, noTakeover, pointNotReached, afterTakeover } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
-import { expireBeforeB, finish, runTo, takeOver } from './steps.ts';
+import { expireBeforeB, finish, note, runTo, takeOver } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
 import { cutOffSilenceMs, maxNaturalLeaseMs } from '../testbed/timing.ts';
 
@@ -31,13 +31,12 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   if (taken.unexpired === 'no-expiry') return neverExpires;
   yield { type: 'deliver', instance: 'A' };
   if (point.channel !== lockChannel) {
-    const text = `received the delayed reply to ${pointText(point)}`;
-    yield { type: 'note', instance: 'A', kind: 'fault', text };
+    yield note('A', `received the delayed reply to ${pointText(point)}`);
     const quietMs = cutOffSilenceMs + sectionMs;
     yield { type: 'wait', instance: 'A', until: 'quiet', quietMs, withinMs: program.timeoutMs };
   }
   const end = yield* finish(yield { type: 'heal', instance: 'A' }, program);
   if (!taken.takeover) return noTakeover(taken, end);
   // Each pair waits for a whole lease. One shows what A does to a lock that B holds.
-  return { ...afterTakeover(plan, end, ['B']), pairs: pointsAfterTakeover(taken).slice(0, 1) };
+  return { ...afterTakeover(plan, end, true), pairs: pointsAfterTakeover(taken).slice(0, 1) };
 }

@@ -7,7 +7,7 @@ import { neverExpires, notReached, passed, pointNotReached } from './outcomes.ts
 import { anyPointsOf, pairsOf } from './pairs.ts';
 import {
   before,
-  beginB,
+  turnOfB,
   conclude,
   recover,
   requireProof,
@@ -52,9 +52,7 @@ function* betweenWrites(plan: TrialSpec, program: ProgramFacts): Script<Strategy
   requireProof(yield { type: 'fail', instance: 'A', breakpoint: before(plan.pair) }, plan);
   const again = yield wait('A', 'point');
   if (!again.A.held) return notReached('instance A did not send the later write after the error');
-  yield* beginB(again);
-  yield wait('B', 'turn');
-  const turn = yield { type: 'check', instance: 'B', when: 'during' };
+  const turn = yield* turnOfB(again);
   const end = yield* takeTurns(turn, program);
   const overlapped = { ...passed, evidence: ranMeanwhile(turn) };
   return notInterleaved(turn, end, program) ?? overlapped;

@@ -9,7 +9,7 @@ import {
 import { maxOutwaitedLeaseMs, sessionGraceMs, waiterReactionMs } from '../testbed/timing.ts';
 import { deadlocked, neverExpires, notReached } from './outcomes.ts';
 import type { InstanceState } from './state.ts';
-import { wait } from './steps.ts';
+import { note, wait } from './steps.ts';
 import type { ProgramFacts, Script, StrategyResult } from './strategy.ts';
 
 /** The requests that the program sends only under the lock, and that are not for the lock. */
@@ -86,7 +86,7 @@ export function* vacate(
     return notReached(
       `${name} left a lock without an expiry (the fault "pause" tests its recovery)`,
     );
-  yield { type: 'note', instance: name, kind: 'fault', text: 'left its lock behind' };
+  yield note(name, 'left its lock behind');
   // No client can remove an entry of its session while the server rejects the release.
   const isExcused = lock.inSession && isFailedRelease(plan);
   if (!exited && !isExcused && leaseMs !== undefined && !whyNotOutwait(plan, program))

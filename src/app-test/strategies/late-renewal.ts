@@ -3,17 +3,8 @@ import type { PausePoint, TrialSpec } from '../../chaos/model/app-report.ts';
 import { idleMs } from '../testbed/timing.ts';
 import { guardedPoints } from './handover.ts';
 import { notReached, passed, pointNotReached } from './outcomes.ts';
-import type { LockRequest } from './state.ts';
 import { beginB, expireBeforeB, start, wait } from './steps.ts';
 import type { ProgramFacts, Script, StrategyResult } from './strategy.ts';
-
-/** A keepalive names only the session of its sender, so it cannot affect the lock of B. */
-export function lateRenewalsOf(
-  requests: readonly LockRequest[],
-): NonNullable<StrategyResult['targets']> {
-  const renewal = requests.find(({ control, point }) => !control && point.lockEffect === 'renew');
-  return renewal === undefined ? [] : [{ variant: 'holder-delay', target: renewal.point }];
-}
 
 /** Neither instance finishes its work: `pause` tests the writes after a lost lease. */
 export function* lateRenewal(

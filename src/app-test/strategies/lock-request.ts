@@ -7,7 +7,7 @@ import { reactionMs, waiterReactionMs } from '../testbed/timing.ts';
 import { awaitProgress, lastWrite, vacate } from './handover.ts';
 import { deadlocked, notReached, passed, pointNotReached } from './outcomes.ts';
 import type { TrialState } from './state.ts';
-import { beginB, conclude, start, wait } from './steps.ts';
+import { conclude, start, turnOfB, wait } from './steps.ts';
 import type { Place, ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
 import { lockRequestsOf, targetNotReached, targetsOf, targetTrials, trapOf } from './targets.ts';
 import { notInterleaved, ranMeanwhile, startBoth, takeTurns } from './turns.ts';
@@ -52,10 +52,7 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
 
 /** If A works in spite of the error, B runs before its last write. No lease is ended. */
 function* failAcquire(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
-  const held = yield wait('A', 'point');
-  yield* beginB(held);
-  yield wait('B', 'turn');
-  const turn = yield { type: 'check', instance: 'B', when: 'during' };
+  const turn = yield* turnOfB(yield wait('A', 'point'));
   const end = yield* takeTurns(turn, program);
   return targetNotReached(plan, end) ?? notInterleaved(turn, end, program) ?? passed;
 }

@@ -3,7 +3,7 @@ import { lockChannel, type PausePoint, type TrialSpec } from '../../chaos/model/
 import { noTakeover, notReached, pointNotReached, afterTakeover } from './outcomes.ts';
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { serverOutage } from './server-outage.ts';
-import { finish, requireProof, takeOver, wait } from './steps.ts';
+import { finish, note, requireProof, takeOver, wait } from './steps.ts';
 import type {
   FinishedTrial,
   Place,
@@ -119,11 +119,11 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   if (!held.A.held) return stoppedEarly(plan, program, held);
   requireProof(lost, plan);
   const text = 'the primary died before it replicated the lock of A';
-  yield { type: 'note', instance: 'A', kind: 'fault', text, isOnServers: true };
+  yield { ...note('A', text), isOnServers: true };
   const taken = yield* takeOver(lost, pair);
   const end = yield* finish(yield { type: 'deliver', instance: 'A' }, program);
   if (!taken.takeover) return noTakeover(taken, end);
   // The loss of a request to the dead primary is part of the fault.
-  const outcome = afterTakeover(plan, end, point.channel === lockChannel ? ['B'] : ['A', 'B']);
+  const outcome = afterTakeover(plan, end, point.channel === lockChannel);
   return { ...outcome, pairs: pointsAfterTakeover(taken) };
 }

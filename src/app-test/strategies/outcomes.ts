@@ -70,13 +70,13 @@ export function noTakeover({ unexpired, B }: TrialState, end: TrialState): Strat
   );
 }
 
-/** The outcome of a trial in which B took over. @param held those whose held requests must have been answered */
+/** The outcome of a trial in which B took over. @param mayBeLost the fault itself may have lost the held request of A */
 export function afterTakeover(
   plan: TrialSpec,
   end: TrialState,
-  held: readonly InstanceName[],
+  mayBeLost: boolean,
 ): StrategyResult {
-  return pairNotReached(plan, end) ?? undelivered(end, held) ?? passed;
+  return pairNotReached(plan, end) ?? undelivered(end, mayBeLost ? ['B'] : ['A', 'B']) ?? passed;
 }
 
 export function pairNotReached({ pair }: TrialSpec, { B }: TrialState): StrategyResult | undefined {

@@ -20,18 +20,12 @@ export function pointsAfterTakeover({
 /** Renewals are not held, and retries of a busy lock are all alike. */
 export function anyPointsOf(requests: readonly RecordedRequest[]): readonly PausePoint[] {
   const candidates = inOrder(requests).filter(({ role, idle }) => !idle && role !== 'timer');
-  const isUseful = ({ id }: PausePoint): boolean =>
-    candidates.some(
-      ({ role, lockEffect, busyLock, anyPoint }) =>
-        anyPoint?.id === id &&
-        role !== 'setup' &&
-        lockEffect !== 'renew' &&
-        anyPoint.begins !== true &&
-        (busyLock === undefined || anyPoint.occurrence === 1),
-    );
-  return selectPoints([candidates.flatMap(({ anyPoint }) => anyPoint ?? [])]).points.filter(
-    isUseful,
-  );
+  const useful = candidates
+    .filter(({ role, lockEffect }) => role !== 'setup' && lockEffect !== 'renew')
+    .filter(({ busyLock, anyPoint }) => busyLock === undefined || anyPoint?.occurrence === 1)
+    .flatMap(({ anyPoint }) => (anyPoint && anyPoint.begins !== true ? anyPoint.id : []));
+  const { points } = selectPoints([candidates.flatMap(({ anyPoint }) => anyPoint ?? [])]);
+  return points.filter(({ id }) => useful.includes(id));
 }
 
 function inOrder(requests: readonly RecordedRequest[]): readonly RecordedRequest[] {

@@ -4,7 +4,7 @@ import { cutOffSilenceMs } from '../testbed/timing.ts';
 import { failoverPairs, runUnreplicated, stoppedEarly } from './lose-primary.ts';
 import { afterTakeover, neverExpires, noTakeover } from './outcomes.ts';
 import { pointsAfterTakeover } from './pairs.ts';
-import { conclude, expireBeforeB, requireProof, runTo, takeOver, wait } from './steps.ts';
+import { conclude, expireBeforeB, note, requireProof, runTo, takeOver, wait } from './steps.ts';
 import type { ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { TrialState } from './state.ts';
@@ -25,14 +25,11 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
     ? runTo({ point, at: 'request' })
     : runUnreplicated('partition', plan, program);
   if (!held.A.held) return stoppedEarly(plan, program, held);
-  const divided = yield {
-    type: 'server',
-    instance: 'A',
-    fault: needsQuorum ? 'partition' : 'await-election',
-  };
+  const fault = needsQuorum ? 'partition' : 'await-election';
+  const divided = yield { type: 'server', instance: 'A', fault };
   requireProof(divided, plan);
   const text = 'the server of A was isolated, and the others went on without it';
-  yield { type: 'note', instance: 'A', kind: 'fault', text, isOnServers: true };
+  yield { ...note('A', text), isOnServers: true };
   if (needsQuorum) yield expireBeforeB('was cut off');
   const taken = yield* takeOver(divided, pair);
   if (taken.unexpired === 'no-expiry') return neverExpires;
@@ -48,7 +45,7 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   if (!taken.takeover) return noTakeover(taken, end);
   if (!needsQuorum) requirePatience(plan, end);
   // The loss of a request to the isolated server is part of the fault.
-  const outcome = afterTakeover(plan, end, point.channel === lockChannel ? ['B'] : ['A', 'B']);
+  const outcome = afterTakeover(plan, end, point.channel === lockChannel);
   return { ...outcome, pairs: pointsAfterTakeover(taken) };
 }
 

@@ -61,8 +61,7 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   if (!taken.takeover) return noTakeover(taken, end);
   requireProvenPause(end);
   // An outage closes connections to the lock service, so a request lost there is part of the fault.
-  const mayBeLost = hasOutage && point.channel === lockChannel;
-  const outcome = afterTakeover(plan, end, mayBeLost ? ['B'] : ['A', 'B']);
+  const outcome = afterTakeover(plan, end, hasOutage && point.channel === lockChannel);
   const pairs = isIdle ? [] : pointsAfterTakeover(taken);
   return { ...outcome, ...(hasOutage && { need: 'lost-lease' }), pairs };
 }

@@ -38,9 +38,12 @@ export function selectPoints(
   const skipped = new Map<string, string>();
   const mayBeTimer = (point: PausePoint): boolean =>
     !point.writes && !shared.includes(signatureOf(point));
+  // A renewal may have had no effect in one run, so `renewals` has the signatures from all runs.
+  const isRenewal = (point: PausePoint): boolean =>
+    point.lockEffect ? point.lockEffect === 'renew' : renewals.has(signatureOf(point));
   // A timer can fire equally often in every run, by chance.
   const dependsOnTime = (point: PausePoint): boolean =>
-    isRenewal(point, renewals) || (point.occurrence > 1 && shared.includes(signatureOf(point)));
+    isRenewal(point) || (point.occurrence > 1 && shared.includes(signatureOf(point)));
   for (const point of sections.flat()) {
     const { occurrence, request, lockEffect } = point;
     const signature = signatureOf(point);
@@ -68,12 +71,6 @@ export function selectPoints(
 
 export function isSamePoint(a: PausePoint, b: PausePoint): boolean {
   return a.id === b.id && a.anywhere === b.anywhere;
-}
-
-/** A renewal may have had no effect in one run, so `renewals` has the signatures from all runs. */
-function isRenewal(point: PausePoint, renewals: ReadonlySet<string>): boolean {
-  if (point.lockEffect !== undefined) return point.lockEffect === 'renew';
-  return renewals.has(signatureOf(point));
 }
 
 /** Lower is more likely to expose a bug: writes before reads, first occurrences before later ones, and the work before the release. */

@@ -12,10 +12,10 @@ import {
   waiterReactionMs,
 } from '../testbed/timing.ts';
 import { guardedPoints, lastWrite, vacate, whyNotOutwait } from './handover.ts';
-import { lateRenewal, lateRenewalsOf } from './late-renewal.ts';
+import { lateRenewal } from './late-renewal.ts';
 import { notReached, passed, pointNotReached } from './outcomes.ts';
 import type { InstanceState, LockRequest, TrialState } from './state.ts';
-import { beginB, conclude, start, wait } from './steps.ts';
+import { conclude, start, turnOfB, wait } from './steps.ts';
 import type { ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
 import { lockRequestsOf, targetNotReached, targetsOf, targetTrials, trapOf } from './targets.ts';
 import { signatureOf } from '../traffic/trace.ts';
@@ -68,9 +68,7 @@ function* outlastLease(plan: TrialSpec, program: ProgramFacts): Script<StrategyR
   if (hasGivenUp(settled)) return afterTimeout(settled);
   if (slow.A.locks.length === 0 && !hasReleased)
     yield { type: 'expire', instance: 'A', situation: 'was slow', only: 'wait' };
-  yield* beginB(slow);
-  yield wait('B', 'turn');
-  yield { type: 'check', instance: 'B', when: 'during' };
+  yield* turnOfB(slow);
   yield { type: 'deliver', instance: 'A' };
   const leftBehind = yield* vacate('A', plan, program);
   if (leftBehind !== undefined) return leftBehind;
@@ -89,9 +87,14 @@ function* outlastLease(plan: TrialSpec, program: ProgramFacts): Script<StrategyR
   return { ...passed, renewal, observation, targets };
 }
 
-/** A late renewal needs a schedule of its own, in which B has the lock when it arrives. */
+/**
+ * A late renewal needs a schedule of its own, in which B has the lock when it arrives. A keepalive
+ * names only the session of its sender, so it cannot affect the lock of B.
+ */
 function faultsAt(requests: readonly LockRequest[]): NonNullable<StrategyResult['targets']> {
-  return [...lateRenewalsOf(requests), ...targetsOf('A', requests)];
+  const renewal = requests.find(({ control, point }) => !control && point.lockEffect === 'renew');
+  const late = renewal ? [{ variant: 'holder-delay', target: renewal.point } as const] : [];
+  return [...late, ...targetsOf('A', requests)];
 }
 
 /** The refused renewal that kept A from its write. An error in its place must do that too. */

@@ -10,6 +10,11 @@ export function wait(instance: InstanceName, until: Condition, withinMs?: number
   return { type: 'wait', instance, until, ...(withinMs !== undefined && { withinMs }) };
 }
 
+/** Adds what a fault did to an instance to the record. */
+export function note(instance: InstanceName, text: string): Action<'note'> {
+  return { type: 'note', instance, kind: 'fault', text };
+}
+
 /** @param situation completes "the lock had no expiry when A" */
 export function expireBeforeB(situation: string): Action<'expire'> {
   return { type: 'expire', instance: 'A', situation, beforeB: true };
@@ -33,6 +38,13 @@ export function* runTo(breakpoint: Breakpoint): Script {
 /** Lets B begin its work. */
 export function* beginB({ B }: TrialState, holdAt?: PausePoint): Script {
   return yield { type: B.started ? 'deliver' : 'start', instance: 'B', breakpoint: before(holdAt) };
+}
+
+/** Gives B a turn while A is held, and checks the `during` invariants. */
+export function* turnOfB(state: TrialState): Script {
+  yield* beginB(state);
+  yield wait('B', 'turn');
+  return yield { type: 'check', instance: 'B', when: 'during' };
 }
 
 /**
@@ -93,7 +105,7 @@ export function stillLeads({ A }: TrialState, { unit, profile }: ProgramFacts): 
 /** Ends the lease of a lock that A left behind, and runs B. */
 export function* succeed(state: TrialState): Script {
   if (state.A.locks.length > 0) {
-    yield { type: 'note', instance: 'A', kind: 'fault', text: 'left its lock behind' };
+    yield note('A', 'left its lock behind');
     yield expireBeforeB('had finished');
   }
   return yield* takeOver(state);
@@ -104,7 +116,7 @@ export function* injectOnServers(plan: TrialSpec): Script {
   const injected = yield { type: 'server', instance: 'A', fault: plan.fault };
   requireProof(injected, plan);
   const text = `${plan.fault} was injected`;
-  return yield { type: 'note', instance: 'A', kind: 'fault', text, isOnServers: true };
+  return yield { ...note('A', text), isOnServers: true };
 }
 
 /** @throws {Inconclusive} some evidence does not hold */

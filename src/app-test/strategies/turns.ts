@@ -3,7 +3,7 @@ import { amount } from '../../base/domain/amount.ts';
 import type { Breakpoint, Trap } from '../record/action.ts';
 import type { InstanceState, TrialState } from './state.ts';
 import { deadlocked, notReached, undelivered } from './outcomes.ts';
-import { conclude, wait, start } from './steps.ts';
+import { conclude, note, wait, start } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script } from './strategy.ts';
 import { maxStandbyMs } from '../testbed/timing.ts';
 import type { TrialVariant } from '../../chaos/model/app-faults.ts';
@@ -41,7 +41,7 @@ export function* takeTurns({ B }: TrialState, program: ProgramFacts): Script {
     yield wait('B', 'turn');
     yield { type: 'deliver', instance: 'A' };
   } else if (A.finished && A.locks.length > 0 && !B.finished && !program.profile.keepsLock) {
-    yield { type: 'note', instance: 'A', kind: 'fault', text: 'left its lock behind' };
+    yield note('A', 'left its lock behind');
     yield { type: 'expire', instance: 'A', situation: 'had finished' };
   }
   yield { type: 'deliver', instance: 'B' };

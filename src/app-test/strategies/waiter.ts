@@ -1,11 +1,12 @@
 /** `waiter`: something happens to B while it waits for the lock that A holds. Then A releases it. */
 import { didNotWait } from '../../chaos/result/untested.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
+import type { TrialVariant } from '../../chaos/model/app-faults.ts';
 import type { TrialSpec, PausePoint } from '../../chaos/model/app-report.ts';
 import { idleMs, reactionMs, waiterReactionMs } from '../testbed/timing.ts';
 import { notReached, passed, pointNotReached } from './outcomes.ts';
 import type { TrialState } from './state.ts';
-import { beginB, conclude, wait } from './steps.ts';
+import { beginB, conclude, note, wait } from './steps.ts';
 import type { Place, ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
 import { ranMeanwhile, runBothTo, takeTurns } from './turns.ts';
 import { awaitProgress, hasWaited, lastWrite, vacate, whyNotOutwait } from './handover.ts';
@@ -18,34 +19,31 @@ export const waiter: Strategy = {
 };
 
 function places(program: ProgramFacts): readonly Place[] {
-  const { points, profile, canEnqueue = false } = program;
-  const { inSession = false, outlivesLease } = profile;
+  const { points, profile, canEnqueue = false, waitTimeoutMs } = program;
+  const { inSession = false, outlivesLease, leaseMs } = profile;
   const release = points.find(({ lockEffect }) => lockEffect === 'release');
   const point = lastWrite(program) ?? release;
   if (point === undefined || outlivesLease) return [];
-  const whileHeld: readonly Place[] = [
-    ...(inSession ? [{ point, variant: 'session-ends' } as const] : []),
-    ...(canEnqueue ? [{ point, variant: 'rival-leaves' } as const] : []),
-    { point, variant: 'disconnected' },
+  const whileHeld = [
+    ...placeIf(inSession, point, 'session-ends'),
+    ...placeIf(canEnqueue, point, 'rival-leaves'),
+    { point, variant: 'disconnected' } as const,
   ];
   // A leader never releases its lock, but the candidates in its queue must go on waiting.
   if (release === undefined) return canEnqueue ? whileHeld : [];
-  return [...whileHeld, ...aroundRelease(point, release, program)];
-}
-
-function aroundRelease(
-  point: PausePoint,
-  release: PausePoint,
-  { profile: { inSession = false, leaseMs }, canEnqueue = false, waitTimeoutMs }: ProgramFacts,
-): readonly Place[] {
   // At its release, the clock of A no longer matters. But a held release would stop the pings of a session.
   const last = inSession ? point : release;
   return [
+    ...whileHeld,
     // In a queue, the pairs of `overlap` have this schedule.
-    ...(canEnqueue || leaseMs === undefined ? [] : [{ point, variant: 'early-release' } as const]),
-    ...(leaseMs === undefined ? [] : [{ point: last, variant: 'long-wait' } as const]),
-    ...(waitTimeoutMs === undefined ? [] : [{ point: last, variant: 'wait-timeout' } as const]),
+    ...placeIf(!canEnqueue && leaseMs !== undefined, point, 'early-release'),
+    ...placeIf(leaseMs !== undefined, last, 'long-wait'),
+    ...placeIf(waitTimeoutMs !== undefined, last, 'wait-timeout'),
   ];
+}
+
+function placeIf(applies: boolean, point: PausePoint, variant: TrialVariant): readonly Place[] {
+  return applies ? [{ point, variant }] : [];
 }
 
 function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
@@ -60,10 +58,7 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
 
 function whyNotRun(plan: TrialSpec, program: ProgramFacts): string | undefined {
   if (plan.variant === 'long-wait') return whyNotOutwait(plan, program);
-  return plan.variant === 'wait-timeout' ? whyNotTimeWait(program) : undefined;
-}
-
-function whyNotTimeWait(program: ProgramFacts): string | undefined {
+  if (plan.variant !== 'wait-timeout') return undefined;
   if (!program.unit.showsEnd) return 'the program does not show when it gives up a wait';
   const neededMs = longestWaitMs(program.waitTimeoutMs) + idleMs;
   return program.unit.hasCaller && neededMs > program.timeoutMs
@@ -85,7 +80,7 @@ function* outlastWaiter(
   const text = state.timedOut
     ? "still waited, while fencepost kept A's lease alive"
     : 'stopped waiting';
-  yield { type: 'note', instance: 'B', kind: 'fault', text };
+  yield note('B', text);
   if (!state.timedOut) yield wait('B', 'turn');
   yield* release(false, program);
   const hang = (yield* awaitProgress('B', program)) ?? (yield* vacate('B', plan, program));
@@ -122,12 +117,7 @@ function* releaseEarly(held: TrialState, program: ProgramFacts): Script<Strategy
   if (!B.held || A.locks.length === 0 || B.locks.length > 0)
     return yield* withoutFault('the server did not refuse the acquire of B', program);
   yield* release(false, program);
-  yield {
-    type: 'note',
-    instance: 'B',
-    kind: 'fault',
-    text: 'was told only after the release that the lock was busy',
-  };
+  yield note('B', 'was told only after the release that the lock was busy');
   yield { type: 'deliver', instance: 'B' };
   const hang = yield* awaitProgress('B', program);
   if (hang !== undefined) return hang;
@@ -154,18 +144,18 @@ function* disturbWaiter(
   const state = yield* disturb(plan, program);
   const lostHold = holdEnded(state, plan, program);
   if (lostHold !== undefined) return lostHold;
-  return yield* (program.profile.keepsLock ? leadOn : handOver)(state, plan, program);
+  return yield* program.profile.keepsLock ? leadOn(state, program) : handOver(state, plan, program);
 }
 
 /** The fault was not injected, but the instances have overlapped, and that is judged. */
-function* withoutFault(note: string, program: ProgramFacts): Script<StrategyResult> {
+function* withoutFault(reason: string, program: ProgramFacts): Script<StrategyResult> {
   yield { type: 'deliver', instance: 'B' };
   const { disturbance } = yield* takeTurns(yield wait('B', 'turn'), program);
-  return { ...notReached(note), countsAs: 'overlap', disturbed: disturbance !== undefined };
+  return { ...notReached(reason), countsAs: 'overlap', disturbed: disturbance !== undefined };
 }
 
 /** A keeps its lock, so all that B does from now on is without a grant. @param state after the fault */
-function* leadOn(state: TrialState, _: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
+function* leadOn(state: TrialState, program: ProgramFacts): Script<StrategyResult> {
   if (!state.timedOut) yield { ...wait('B', 'quiet'), quietMs: reactionMs };
   yield { type: 'deliver', instance: 'A' };
   const { evidence } = yield* conclude(program);
@@ -225,7 +215,7 @@ function* handOver(
   const isLong = plan.variant === 'long-wait';
   const fact = `had waited for more than its lease of ${formatDuration(program.profile.leaseMs ?? 0)}`;
   if (!stillWaits) yield wait('B', 'turn');
-  else if (isLong) yield { type: 'note', instance: 'B', kind: 'fault', text: fact };
+  else if (isLong) yield note('B', fact);
   yield* release(stillWaits && plan.variant === 'disconnected', program);
   const hang = yield* awaitProgress('B', program);
   if (hang !== undefined) return hang;

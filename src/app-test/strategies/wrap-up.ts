@@ -1,7 +1,7 @@
 /** What follows a strategy that has returned before the `after` check, so that every trial has its data checked. */
 import type { Action } from '../record/action.ts';
 import type { InstanceState, TrialState } from './state.ts';
-import { beginB, conclude, stillLeads, wait } from './steps.ts';
+import { beginB, conclude, note, stillLeads, wait } from './steps.ts';
 import type { ProgramFacts, Script, StrategyResult } from './strategy.ts';
 
 /**
@@ -34,7 +34,7 @@ function* finishWork(state: TrialState, program: ProgramFacts): Script<TrialStat
   const leads = stillLeads(afterA, program);
   if (!leads && [A, B].some(leftLockForever)) return undefined;
   if (!leads && A.finished && A.locks.length > 0) {
-    yield { type: 'note', instance: 'A', kind: 'fault', text: 'left its lock behind' };
+    yield note('A', 'left its lock behind');
     yield { type: 'expire', instance: 'A', situation: 'had finished' };
   }
   if (!leads || B.started) yield* beginB(afterA);
