@@ -74,12 +74,12 @@ export async function noteStuckQueue(trial: TrialExecutor): Promise<void> {
   if (!hasQueue || !live.every((name) => waits(name) || name === owner)) return;
   const lock = trial.testbed.store.nameOf(record);
   const queue = queueText(trial, record);
-  trial.evidence.push({
-    source: 'lock service',
-    fact: `the queue of ${lock} is ${queue}`,
-    proves: 'no waiter can proceed',
-    holds: true,
-  });
+  trial.addEvidence(
+    'no waiter can proceed',
+    true,
+    `the queue of ${lock} is ${queue}`,
+    'lock service',
+  );
   const forMs = performance.now() - grant.fromMs;
   trial.deadlock ??= { kind: 'stuck-queue', owner, lock, queue, forMs, ownerWaits: waits(owner) };
 }

@@ -152,27 +152,19 @@ export class Executor {
       if (!isScheduled && this.#pool?.has(name) !== true) continue;
       const [earlier] = this.#waiting.values();
       if (earlier && this.#profile?.writesAtStartup === true) await this.untilReady(earlier);
-      const arm = (valve: InstanceValve): void => {
-        valve.suspend(this.#standbySuspends);
-      };
-      this.#waiting.set(name, await this.#launch(name, arm));
+      await this.#launchWaiting(name, this.#standbySuspends);
     }
   }
 
   /** Starts the processes of a service side by side. Each waits for `start`. @throws {Inconclusive} */
   async launchAll(names: readonly InstanceName[]): Promise<void> {
-    for (const name of names)
-      if (!this.#waiting.has(name)) this.#waiting.set(name, await this.#launch(name));
+    for (const name of names) if (!this.#waiting.has(name)) await this.#launchWaiting(name);
     for (const instance of this.#waiting.values()) await this.untilReady(instance);
   }
 
   /** Lets a process load its code. Its requests wait for `start`, so that must follow soon. */
   async preload(name: InstanceName): Promise<void> {
-    if (this.#waiting.has(name)) return;
-    const arm = (valve: InstanceValve): void => {
-      valve.suspend('requests');
-    };
-    this.#waiting.set(name, await this.#launch(name, arm));
+    if (!this.#waiting.has(name)) await this.#launchWaiting(name, 'requests');
   }
 
   /** Sends `after`. What it changes is not part of the data of the run. @throws {Inconclusive} */
@@ -205,23 +197,20 @@ export class Executor {
 
   /** With `replicas: 1`, a second instance is a further trigger to the process of the first. */
   async start(name: InstanceName, options: InstanceOptions = {}): Promise<Instance> {
-    const { breakpoint, standby = false, untriggered = false, delayMs } = options;
+    const { breakpoint, trap, standby, untriggered, delayMs } = options;
     const isFirst = this.instances.length === this.#stopped.length;
     if (this.testbed.file.app.replicas === 1 && !isFirst) return this.triggerAgain(name);
     await this.#logInForRerun(name);
-    const arm = (valve: InstanceValve): void => {
-      valve.breakpoint = breakpoint;
-      valve.trap = options.trap && new RequestTrap(options.trap);
-      valve.suspend(standby ? this.#standbySuspends : undefined);
-    };
     const waiting = this.#waiting.get(name);
-    if (waiting?.valve.hasSuspendedRequests === true)
-      waiting.valve.activeMs = waiting.valve.trace.progressMs = performance.now();
-    if (waiting !== undefined) arm(waiting.valve);
-    const instance = waiting ?? (await this.#launch(name, arm));
-    instance.valve.on('admitted', (exchange) => {
+    const valve = waiting?.valve ?? this.#openValve(name);
+    if (valve.hasSuspendedRequests) valve.activeMs = valve.trace.progressMs = performance.now();
+    valve.breakpoint = breakpoint;
+    valve.trap = trap && new RequestTrap(trap);
+    valve.suspend(standby ? this.#standbySuspends : undefined);
+    const instance = waiting ?? (await this.#launch(name, valve));
+    valve.on('admitted', (exchange) => {
       const ms = delayMs?.(exchange, instance) ?? 0;
-      if (ms > 0) instance.valve.delay(exchange, sleep(ms));
+      if (ms > 0) valve.delay(exchange, sleep(ms));
     });
     this.#waiting.delete(name);
     if (!standby && !untriggered) instance.allowTrigger();
@@ -259,15 +248,20 @@ export class Executor {
   }
 
   async #launchEarly(name: InstanceName): Promise<Instance> {
-    const instance = await this.#launch(name);
-    this.#waiting.set(name, instance);
+    const instance = await this.#launchWaiting(name);
     await this.untilReady(instance);
     return instance;
   }
 
-  async #launch(name: InstanceName, arm?: (valve: InstanceValve) => void): Promise<Instance> {
+  async #launchWaiting(name: InstanceName, suspends?: Suspension): Promise<Instance> {
     const valve = this.#openValve(name);
-    arm?.(valve);
+    valve.suspend(suspends);
+    const instance = await this.#launch(name, valve);
+    this.#waiting.set(name, instance);
+    return instance;
+  }
+
+  async #launch(name: InstanceName, valve: InstanceValve): Promise<Instance> {
     const kept = this.#pool?.take(name);
     const process = kept ?? (await startProcess(this.testbed, name, valve, this.#profile));
     process.divide(this.#sideOf);

@@ -116,14 +116,9 @@ function otherSections(
         request.effect === 'write' &&
         request.records?.includes(record),
     );
-    return to === -1
-      ? []
-      : [
-          [
-            record,
-            later.slice(0, to).filter(({ request }) => !request.records?.includes(record)),
-          ] as const,
-        ];
+    if (to === -1) return [];
+    const section = later.slice(0, to).filter(({ request }) => !request.records?.includes(record));
+    return [[record, section] as const];
   });
 }
 

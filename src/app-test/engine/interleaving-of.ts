@@ -15,8 +15,6 @@ export function interleavingOf(
   const resumedMs = hold?.toMs;
   if (hold === undefined || resumedMs === undefined) return undefined;
   const [a, b] = [sentBy(trial, 'A'), sentBy(trial, 'B')];
-  const sentBefore = (run: readonly Exchange[], atMs: number): readonly Exchange[] =>
-    run.filter(({ sentMs = 0 }) => sentMs < atMs);
   const [prefixOfA, prefixOfB] = [sentBefore(a, resumedMs), sentBefore(b, resumedMs)];
   // Parallel code goes on beside a held request, and may then run during the turn of the other instance.
   const beganMs = b.find(({ ordinal }) => ordinal > 0)?.sentMs ?? 0;
@@ -37,9 +35,13 @@ function spans({ sentMs = 0, repliedMs = Infinity }: Exchange, atMs: number): bo
   return sentMs < atMs && atMs < repliedMs;
 }
 
+function sentBefore(run: readonly Exchange[], atMs: number): readonly Exchange[] {
+  return run.filter(({ sentMs = 0 }) => sentMs < atMs);
+}
+
 /** Undefined unless its last request before that time was still waiting. */
 function sentUntilBlocked(run: readonly Exchange[], atMs = 0): number | undefined {
-  const sent = run.filter(({ sentMs = 0 }) => sentMs < atMs);
+  const sent = sentBefore(run, atMs);
   return sent.slice(-1).some((last) => spans(last, atMs)) ? sent.length : undefined;
 }
 

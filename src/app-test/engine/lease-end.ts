@@ -5,14 +5,15 @@ import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { LockTracker } from '../lock/tracker.ts';
 import { lateTimerMs, lockPollMs } from '../testbed/timing.ts';
 
-interface Run {
+/** What a wait for the lock needs of an executor. */
+export interface PollingRun {
   readonly tracker: LockTracker;
-  waitFor(condition: () => Promise<boolean>, timeoutMs: number, everyMs?: number): Promise<boolean>;
+  waitFor(test: () => boolean | Promise<boolean>, ms?: number, everyMs?: number): Promise<boolean>;
 }
 
 /** Waits until a read shows that `owner` no longer holds these records. @throws {Inconclusive} */
 export async function awaitLeaseEnd(
-  run: Run,
+  run: PollingRun,
   owner: InstanceName,
   records: readonly string[],
 ): Promise<void> {

@@ -202,15 +202,12 @@ function wasRefusedLock(exchanges: readonly Exchange[]): boolean {
   );
 }
 
-function delayMsOf({ arrivedMs, sentMs = Infinity }: Exchange): number {
-  return sentMs - arrivedMs;
-}
-
 /** It never worked under the lock, which was busy or whose acquire fencepost had delayed. An error is then ordinary. */
 function wasKeptFromWork(exchanges: readonly Exchange[], model: LockModel): boolean {
+  const wasDelayed = ({ wasHeld, arrivedMs, sentMs = Infinity }: Exchange): boolean =>
+    wasHeld === true && sentMs - arrivedMs > promptReplyMs;
   const isObstacle = (one: Exchange): boolean =>
-    one.busyRecord !== undefined ||
-    (one.wasHeld === true && asksForLock(one, model) && delayMsOf(one) > promptReplyMs);
+    one.busyRecord !== undefined || (wasDelayed(one) && asksForLock(one, model));
   const first = exchanges.findIndex(isObstacle);
   return (
     first !== -1 && !exchanges.slice(first).some((one) => one.occurrence > 0 && isData(one, model))

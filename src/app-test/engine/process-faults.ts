@@ -109,5 +109,5 @@ export function stop(trial: TrialExecutor, { instance: name }: Action<'stop'>): 
   trial.addFault(name, 'fault', 'received SIGTERM');
   valve.trace.progressMs = performance.now();
   const fact = holds ? 'SIGTERM was sent to the running program' : 'the program had already ended';
-  trial.evidence.push({ source: 'process', fact, proves: `${name} was asked to stop`, holds });
+  trial.addEvidence(`${name} was asked to stop`, holds, fact, 'process');
 }

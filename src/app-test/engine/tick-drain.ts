@@ -7,21 +7,15 @@ import { ignoreMatcher } from '../verdict/tables.ts';
 import { changedFields } from './data-fields.ts';
 import type { DataState } from './data-state.ts';
 import type { Completion } from './completion.ts';
-import type { LockTracker } from '../lock/tracker.ts';
+import type { PollingRun } from './lease-end.ts';
 import { incidentalNames, tickCyclesOf } from './incidental-writes.ts';
 
 /** What the drain needs of an executor. */
-interface Run {
+interface Run extends PollingRun {
   readonly instances: readonly Instance[];
   readonly completion: Completion;
-  readonly tracker: LockTracker;
   readData(isRequired: boolean): Promise<DataState | undefined>;
   until(condition: () => boolean): Promise<boolean>;
-  waitFor(
-    condition: () => boolean | Promise<boolean>,
-    ms?: number,
-    everyMs?: number,
-  ): Promise<boolean>;
   timeoutOf(instance: Instance): Inconclusive;
 }
 
@@ -91,15 +85,13 @@ async function nextToTick(
   lastFailed: Instance | undefined,
 ): Promise<Instance | undefined> {
   const { tracker, instances } = executor;
-  const held = (): ReturnType<typeof tracker.heldBy> => [
-    ...tracker.heldBy('A'),
-    ...tracker.heldBy('B'),
-  ];
   const isFree = async (): Promise<boolean> => {
-    if (held().length > 0) await tracker.refresh();
-    return held().length === 0;
+    if (tracker.held.length > 0) await tracker.refresh();
+    return tracker.held.length === 0;
   };
-  const endsSoon = held().every(({ leaseMs = Infinity }) => leaseMs <= maxOutwaitedLeaseMs.implied);
+  const endsSoon = tracker.held.every(
+    ({ leaseMs = Infinity }) => leaseMs <= maxOutwaitedLeaseMs.implied,
+  );
   if (!(await executor.waitFor(isFree, endsSoon ? lateTimerMs : 0, lockPollMs))) return undefined;
   const candidates = (): readonly Instance[] => {
     const running = instances.filter(

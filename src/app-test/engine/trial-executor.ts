@@ -219,9 +219,9 @@ export class TrialExecutor extends Executor {
     return this.tracker.grantsOf('B').find(({ record }) => this.contested.includes(record));
   }
 
-  /** Records what the proxies have seen of a fault. */
-  addEvidence(proves: string, holds: boolean, fact: string): void {
-    this.evidence.push({ source: 'proxies', fact, proves, holds });
+  /** Records what has been seen of a fault. */
+  addEvidence(proves: string, holds: boolean, fact: string, source = 'proxies'): void {
+    this.evidence.push({ source, fact, proves, holds });
   }
 
   addEvent(instance: InstanceName, kind: TrialEvent['kind'], text: string): void {

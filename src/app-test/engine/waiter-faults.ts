@@ -92,6 +92,6 @@ export function queueText({ tracker }: TrialExecutor, record: string): string {
   return `[${places.join(', ')}]`;
 }
 
-function addServerEvidence({ evidence }: TrialExecutor, fact: string): void {
-  evidence.push({ source: 'lock service', fact, proves: 'the wait was disturbed', holds: true });
+function addServerEvidence(trial: TrialExecutor, fact: string): void {
+  trial.addEvidence('the wait was disturbed', true, fact, 'lock service');
 }

@@ -82,6 +82,11 @@ export class LockTracker {
     return this.#grants.heldBy(owner);
   }
 
+  /** The open grants of A, and then those of B. */
+  get held(): readonly InstanceGrant[] {
+    return [...this.heldBy('A'), ...this.heldBy('B')];
+  }
+
   /** The records that `owner` holds. */
   recordsOf(owner: InstanceName): readonly string[] {
     return this.heldBy(owner).map(({ record }) => record);
@@ -256,7 +261,7 @@ export class LockTracker {
   }
 
   #markBusy(exchange: Exchange, addresses: (record: string) => boolean): void {
-    const held = [...this.heldBy('A'), ...this.heldBy('B')];
+    const { held } = this;
     const own = held.filter((one) => actorOf(one) === exchange.actor).map(({ record }) => record);
     exchange.busyRecord = held.find(
       ({ record }) => addresses(record) && !own.includes(record),
@@ -346,15 +351,11 @@ export class LockTracker {
       if (own !== undefined) own.lockEffect = 'release';
       else if (effectOn(owner, change) === 'release') grant.taken = true;
     } else {
-      this.#updateLease(grant, entry);
+      grant.leaseMs ??= this.leaseMs(entry);
+      grant.renewedMs = Math.max(grant.renewedMs ?? 0, entry.ttlMs ?? 0);
+      this.#grants.classify(grant);
       if (own !== undefined) markRenewal(own, effectOn(owner, change));
     }
-  }
-
-  #updateLease(grant: InstanceGrant, entry: OwnedEntry): void {
-    grant.leaseMs ??= this.leaseMs(entry);
-    grant.renewedMs = Math.max(grant.renewedMs ?? 0, entry.ttlMs ?? 0);
-    this.#grants.classify(grant);
   }
 
   #beginGrant(owner: InstanceName, record: string, entry: OwnedEntry): void {
