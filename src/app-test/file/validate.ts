@@ -88,29 +88,21 @@ function* renewalProblems({ lock, faults = [allFaults] }: AppSpec): Iterable<Fil
 }
 
 function* stepProblems(spec: AppSpec, databases: readonly string[]): Iterable<FileProblem> {
+  const { app, dependencies } = spec;
   for (const section of ['prepare', 'setup'] as const) {
     for (const [index, { sql, start }] of spec[section].entries()) {
-      yield* referenceProblems(spec, sql?.on, databases, [section, index, 'sql', 'on']);
-      if (start !== undefined) yield* startProblems(spec, [section, index]);
+      const path = [section, index];
+      yield* referenceProblems(spec, sql?.on, databases, [...path, 'sql', 'on']);
+      if (section === 'prepare' && sql && dependencies[sql.on]?.url !== undefined) {
+        const message = `"prepare" cannot use "${sql.on}", because no snapshot of your own server is taken`;
+        yield { path: [...path, 'sql', 'on'], message, hint: 'move the step to "setup"' };
+      }
+      if (start !== undefined && (app.ready ?? firstRequest(app)) === undefined) {
+        const message = '"start" requires app.ready or an HTTP trigger';
+        yield { path, message, hint: 'add app.ready, or create the tables with another step' };
+      }
     }
   }
-  for (const [index, { sql }] of spec.prepare.entries()) {
-    if (spec.dependencies[sql?.on ?? '']?.url === undefined) continue;
-    yield {
-      path: ['prepare', index, 'sql', 'on'],
-      message: `"prepare" cannot use "${sql?.on ?? ''}", because no snapshot of your own server is taken`,
-      hint: 'move the step to "setup"',
-    };
-  }
-}
-
-function* startProblems({ app }: AppSpec, path: Path): Iterable<FileProblem> {
-  if ((app.ready ?? firstRequest(app)) !== undefined) return;
-  yield {
-    path,
-    message: '"start" requires app.ready or an HTTP trigger',
-    hint: 'add app.ready, or create the tables with another step',
-  };
 }
 
 /** The template variables, apart from `env.*`. `perInstance` includes `shared`. */
