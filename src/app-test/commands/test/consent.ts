@@ -29,12 +29,9 @@ export async function chooseLockService(
   options: TestOptions,
   io: Io,
 ): Promise<ChosenServers> {
-  const { lockSystem } = options;
-  const choices = `Use one of: ${supported.join(', ')}.`;
-  if (lockSystem !== undefined && !supported.includes(lockSystem))
-    throw usage('unknown-system', `application tests do not support ${lockSystem}`, choices);
-  const system = file.lock.system ?? (usesLockService(file) ? lockSystem : undefined);
+  const system = lockSystemOf(file, supported, options);
   const named = namesServers(options);
+  const choices = `Use one of: ${supported.join(', ')}.`;
   const hasTarget = named || urlsOfEnvironment(io) !== undefined;
   if (options.lab ?? (!hasTarget && options.dryRun)) {
     if (!named && system === undefined && usesLockService(file))
@@ -63,6 +60,21 @@ export async function chooseLockService(
   }
   const permissions = await permissionsOf({ faultNames: appFaultNames }, chosen, options, io);
   return { lockSystem: kind, target: chosen.target, permissions };
+}
+
+/** @throws {UsageError} `unknown-system` */
+function lockSystemOf(
+  file: AppFile,
+  supported: readonly string[],
+  { lockSystem }: TestOptions,
+): string | undefined {
+  if (lockSystem !== undefined && !supported.includes(lockSystem))
+    throw usage(
+      'unknown-system',
+      `application tests do not support ${lockSystem}`,
+      `Use one of: ${supported.join(', ')}.`,
+    );
+  return file.lock.system ?? (usesLockService(file) ? lockSystem : undefined);
 }
 
 /** Without one, the test observes only the dependencies. */
