@@ -1,20 +1,25 @@
 /** Schema and parser of `fencepost.checklist.yaml`. */
 import { z } from 'zod';
 import type { CheckDescription } from '../../locks/model/audit/audit-report.ts';
-import type { Checklist, PointSources, GatedService } from '../model/checklist.ts';
+import type { Answer, Checklist, PointSources, GatedService } from '../model/checklist.ts';
 import { dayStartMs, normalDay } from '../../base/domain/day.ts';
-import { checkShape, durationShape, unknownWord } from '../../base/platform/files/shapes.ts';
+import {
+  checkShape,
+  durationShape,
+  reject,
+  unknownWord,
+} from '../../base/platform/files/shapes.ts';
 import {
   readYaml,
   throwProblems,
   type FileKind,
-  type Path,
   type FileProblem,
 } from '../../base/platform/files/yaml-source.ts';
+import { mapShape, wordShape } from './shapes.ts';
 import { errorMessage } from '../../base/domain/errors.ts';
 import { targetUrl } from '../../base/domain/target.ts';
 import { parseStoredTarget, targetKinds } from '../../systems/registry.ts';
-import { pointIds, type PointId } from '../../locks/model/audit/point-ids.ts';
+import { pointIds } from '../../locks/model/audit/point-ids.ts';
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { CodeScope } from '../../base/domain/provenance.ts';
@@ -44,12 +49,44 @@ const answerShape = z.strictObject({
   acceptsRisks: z.boolean().optional().meta({ deprecated: true }),
 });
 
-const pointShape = z.strictObject({
-  checks: z.array(z.string()).max(100).optional(),
-  scenarios: z.array(z.string().min(1)).max(100).optional(),
-  maxAge: durationShape.optional(),
-  answer: answerShape.optional(),
-});
+interface PointEntry {
+  readonly checks?: readonly string[] | undefined;
+  readonly scenarios?: readonly string[] | undefined;
+  readonly maxAge?: number | undefined;
+  readonly answer?: Answer | undefined;
+}
+
+function pointShape(checks: readonly CheckDescription[], nowMs: number): z.ZodType<PointEntry> {
+  const ids = checks.map(({ id }) => id);
+  const answer = answerShape.superRefine(
+    ({ when, expires }, context) => {
+      if ((dayStartMs(when) ?? 0) > nowMs)
+        reject(
+          context,
+          { message: `"${when}" is in the future`, hint: 'use the date of the sign-off' },
+          ['when'],
+        );
+      const message = `the expiry date "${expires}" is not after the signing date "${when}"`;
+      if (expires <= when) reject(context, { message }, ['expires']);
+    },
+    { when: ({ issues }) => issues.length === 0 },
+  );
+  return z.strictObject({
+    checks: z.array(wordShape(ids, 'unknown check')).max(100).optional(),
+    scenarios: z.array(z.string().min(1)).max(100).optional(),
+    maxAge: durationShape.optional(),
+    answer: answer.optional(),
+  });
+}
+
+function pointsShape(
+  point: z.ZodType<PointEntry>,
+): z.ZodType<Record<string, PointEntry | undefined>> {
+  return mapShape(
+    pointIds.map((id) => [id, point]),
+    'unknown checklist question',
+  );
+}
 
 const fileShape = z.strictObject({
   version: z.literal(1),
@@ -80,27 +117,15 @@ export function parseChecklist(
   const source = readYaml(text, file, checklistFile);
   const problems: FileProblem[] = [];
   const parsed = checkShape(fileShape, source.value, [], problems);
-  const maxAgeMs = parsed?.maxAge ?? usualMaxAgeMs;
-  const points = new Map<PointId, PointSources>(
-    pointIds.map((id) => [id, toSources({}, maxAgeMs)]),
+  const entries = checkShape(
+    pointsShape(pointShape(checks, nowMs)),
+    parsed?.points ?? {},
+    ['points'],
+    problems,
   );
-  for (const [name, value] of Object.entries(parsed?.points ?? {})) {
-    const path = ['points', name];
-    const id = pointIds.find((one) => one === name);
-    if (id === undefined) {
-      problems.push({
-        path,
-        atKey: true,
-        ...unknownWord(name, pointIds, 'unknown checklist question'),
-      });
-      continue;
-    }
-    const point = checkShape(pointShape, value, path, problems);
-    if (point === undefined) continue;
-    checkIds(point.checks ?? [], checks, path, problems);
-    checkDays(point.answer, path, nowMs, problems);
-    points.set(id, toSources(point, maxAgeMs));
-  }
+  const points = new Map(
+    pointIds.map((id) => [id, toSources(entries?.[id] ?? {}, parsed?.maxAge)]),
+  );
   const lock = lockServiceOf(parsed, problems);
   const code = codeScopeOf(parsed, file, problems);
   throwProblems(problems, source, checklistFile);
@@ -149,57 +174,18 @@ function lockServiceOf(
   }
 }
 
-function toSources(point: z.output<typeof pointShape>, maxAgeMs: number): PointSources {
+function toSources(point: PointEntry, maxAgeMs = usualMaxAgeMs): PointSources {
   const { checks = [], scenarios = [], maxAge = maxAgeMs, answer } = point;
   return { checks, scenarios, maxAgeMs: maxAge, answer };
 }
 
-function checkIds(
-  named: readonly string[],
-  checks: readonly CheckDescription[],
-  base: Path,
-  problems: FileProblem[],
-): void {
-  const ids = checks.map(({ id }) => id);
-  for (const [at, id] of named.entries()) {
-    if (ids.includes(id)) continue;
-    problems.push({ path: [...base, 'checks', at], ...unknownWord(id, ids, 'unknown check') });
-  }
-}
-
-function checkDays(
-  answer: z.output<typeof answerShape> | undefined,
-  base: Path,
-  nowMs: number,
-  problems: FileProblem[],
-): void {
-  if (answer === undefined) return;
-  const { when, expires } = answer;
-  if ((dayStartMs(when) ?? 0) > nowMs) {
-    const path = [...base, 'answer', 'when'];
-    problems.push({
-      path,
-      message: `"${when}" is in the future`,
-      hint: 'use the date of the sign-off',
-    });
-  }
-  if (expires <= when) {
-    const path = [...base, 'answer', 'expires'];
-    problems.push({
-      path,
-      message: `the expiry date "${expires}" is not after the signing date "${when}"`,
-    });
-  }
-}
-
 export function checklistJsonSchema(): object {
-  const point = pointShape.meta({ id: 'point' }).optional();
   const shape = fileShape.extend({
     lock: fileShape.shape.lock
       .unwrap()
       .extend({ system: z.enum(targetKinds()) })
       .optional(),
-    points: z.strictObject(Object.fromEntries(pointIds.map((id) => [id, point]))),
+    points: pointsShape(pointShape([], 0).meta({ id: 'point' })),
   });
   return jsonSchemaOf('fencepost checklist', shape);
 }

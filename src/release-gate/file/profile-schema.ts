@@ -4,43 +4,40 @@ import type { CheckDescription } from '../../locks/model/audit/audit-report.ts';
 import {
   purposes,
   versionNumber,
-  type IssuedFence,
   type LockGroup,
   type AuditProfile,
   type Threshold,
 } from '../../locks/model/audit/profile.ts';
 import { jsonSchemaOf } from '../../base/platform/files/json-schema.ts';
-import {
-  checkShape,
-  durationShape,
-  unknownWord,
-  reject,
-} from '../../base/platform/files/shapes.ts';
+import { checkShape, durationShape, reject } from '../../base/platform/files/shapes.ts';
 import {
   readYaml,
   throwProblems,
   type FileKind,
-  type Path,
   type FileProblem,
 } from '../../base/platform/files/yaml-source.ts';
+import { mapShape } from './shapes.ts';
 import { combineChecks } from '../audit/registry.ts';
 import type { AuditSuite } from '../../locks/audit/suite.ts';
 
 const profileFile: FileKind = { code: 'bad-profile', consequence: 'no server was contacted' };
 
-const groupShape = (sources: readonly IssuedFence[]): z.ZodType<LockGroup> =>
-  z
+function groupsShape(suites: readonly AuditSuite[]): z.ZodType<readonly LockGroup[]> {
+  const sources = suites.flatMap(({ fenceSource }) => fenceSource ?? []);
+  const group = z
     .strictObject({
       names: z.array(z.string().min(1).max(500)).min(1).max(100),
       purpose: z.enum(purposes),
       fenceSource: z.enum([...sources.map(({ name }) => name), 'sql-column', 'none']),
       checkedBy: z.string().min(1).max(500).optional(),
     })
-    .transform(({ checkedBy, ...group }) => ({
-      ...group,
+    .transform(({ checkedBy, ...rest }) => ({
+      ...rest,
       checkedBy,
-      fenceIsOptional: sources.find(({ name }) => name === group.fenceSource)?.optional,
+      fenceIsOptional: sources.find(({ name }) => name === rest.fenceSource)?.optional,
     }));
+  return z.array(group);
+}
 
 const fileShape = z.strictObject({
   version: z.literal(1),
@@ -82,75 +79,41 @@ export function parseProfile(
   file: string,
   suites: readonly AuditSuite[],
 ): AuditProfile {
-  const shape = groupShape(suites.flatMap(({ fenceSource }) => fenceSource ?? []));
+  const checks = combineChecks(suites);
   const source = readYaml(text, file, profileFile);
   const problems: FileProblem[] = [];
-  const parsed = checkShape(fileShape, source.value, [], problems);
-  const groups = (parsed?.locks ?? []).flatMap((value, at) => {
-    const group = checkShape(shape, value, ['locks', at], problems);
-    return group === undefined ? [] : [group];
-  });
-  const overrides = readThresholds(parsed?.thresholds ?? {}, combineChecks(suites), problems);
+  const {
+    lease,
+    locks = [],
+    thresholds = {},
+  } = checkShape(fileShape, source.value, [], problems) ?? {};
+  const groups = checkShape(groupsShape(suites), locks, ['locks'], problems) ?? [];
+  const values = checkShape(thresholdsShape(checks), thresholds, ['thresholds'], problems);
   throwProblems(problems, source, profileFile);
-  return { file, leaseMs: parsed?.lease, overrides, groups };
+  const overrides = checks.flatMap((check) =>
+    (check.thresholds ?? []).flatMap((threshold) => {
+      const value = values?.[check.id]?.[threshold.name];
+      return value === undefined ? [] : [[threshold, value] as const];
+    }),
+  );
+  return { file, leaseMs: lease, overrides: new Map(overrides), groups };
 }
 
-function readThresholds(
-  given: Readonly<Record<string, Readonly<Record<string, unknown>>>>,
-  checks: readonly CheckDescription[],
-  problems: FileProblem[],
-): ReadonlyMap<Threshold, number> {
-  const overrides = new Map<Threshold, number>();
-  const movable = checks.filter(({ thresholds = [] }) => thresholds.length > 0);
-  for (const [id, values] of Object.entries(given)) {
-    const path = ['thresholds', id];
-    const check = movable.find((one) => one.id === id);
-    if (check === undefined) {
-      const known = movable.map((one) => one.id);
-      problems.push({
-        path,
-        atKey: true,
-        ...unknownWord(id, known, 'no configurable thresholds exist for'),
-      });
-    } else readValues(values, check.thresholds ?? [], path, problems, overrides);
-  }
-  return overrides;
-}
+type Values<Value> = Readonly<Record<string, Value | undefined>>;
 
-function readValues(
-  values: Readonly<Record<string, unknown>>,
-  known: readonly Threshold[],
-  base: Path,
-  problems: FileProblem[],
-  overrides: Map<Threshold, number>,
-): void {
-  for (const [name, value] of Object.entries(values)) {
-    const path = [...base, name];
-    const threshold = known.find((one) => one.name === name);
-    if (threshold === undefined) {
-      const names = known.map((one) => one.name);
-      problems.push({ path, atKey: true, ...unknownWord(name, names, 'unknown threshold') });
-      continue;
-    }
-    const parsed = checkShape(valueShapes[threshold.unit], value, path, problems);
-    if (parsed !== undefined) overrides.set(threshold, parsed);
-  }
+/** By the ID of a check, and then by the name of its threshold. */
+function thresholdsShape(checks: readonly CheckDescription[]): z.ZodType<Values<Values<number>>> {
+  const byCheck = checks.flatMap(({ id, thresholds = [] }) => {
+    const byName = thresholds.map(({ name, unit }) => [name, valueShapes[unit]] as const);
+    return byName.length === 0 ? [] : [[id, mapShape(byName, 'unknown threshold')] as const];
+  });
+  return mapShape(byCheck, 'no configurable thresholds exist for');
 }
 
 export function profileJsonSchema(suites: readonly AuditSuite[]): object {
-  const ofCheck = (thresholds: readonly Threshold[]): z.ZodType =>
-    z.strictObject(
-      Object.fromEntries(thresholds.map(({ name, unit }) => [name, valueShapes[unit].optional()])),
-    );
-  const byCheck = combineChecks(suites).flatMap(({ id, thresholds = [] }) =>
-    thresholds.length === 0 ? [] : [[id, ofCheck(thresholds).optional()] as const],
-  );
-  const group = groupShape(suites.flatMap(({ fenceSource }) => fenceSource ?? []));
-  return jsonSchemaOf(
-    'fencepost audit profile',
-    fileShape.extend({
-      thresholds: z.strictObject(Object.fromEntries(byCheck)).optional(),
-      locks: z.array(group).optional(),
-    }),
-  );
+  const shape = fileShape.extend({
+    thresholds: thresholdsShape(combineChecks(suites)).optional(),
+    locks: groupsShape(suites).optional(),
+  });
+  return jsonSchemaOf('fencepost audit profile', shape);
 }

@@ -4,8 +4,9 @@ import type { CheckDescription } from '../../locks/model/audit/audit-report.ts';
 import { dayStartMs, normalDay, daysUntil } from '../../base/domain/day.ts';
 import type { Waiver } from '../../locks/model/audit/waiver.ts';
 import { riskIds } from '../model/checklist.ts';
+import { wordShape } from './shapes.ts';
 import { jsonSchemaOf } from '../../base/platform/files/json-schema.ts';
-import { checkShape, unknownWord } from '../../base/platform/files/shapes.ts';
+import { checkShape, reject } from '../../base/platform/files/shapes.ts';
 import {
   readYaml,
   throwProblems,
@@ -18,18 +19,26 @@ const waiverFile: FileKind = { code: 'bad-waivers', consequence: 'no server was 
 /** Keeps a waiver from becoming permanent. */
 const maxDays = 180;
 
-const waiverShape = z.strictObject({
-  id: z.string().min(1),
-  scope: z.string().min(1).max(500),
-  reason: z.string().min(3).max(2000),
-  owner: z.string().min(2).max(200),
-  expires: z.string().overwrite(normalDay),
-});
-
-const fileShape = z.strictObject({
-  version: z.literal(1),
-  waivers: z.array(z.unknown()).max(1000),
-});
+function fileShape(
+  checks: readonly CheckDescription[],
+  nowMs: number,
+): z.ZodType<{ readonly waivers: readonly Omit<Waiver, 'place'>[] }> {
+  const ids = [...checks.map(({ id }) => id), ...riskIds];
+  const waiver = z.strictObject({
+    id: wordShape(ids, 'unknown check').meta({ enum: ids }),
+    scope: z.string().min(1).max(500),
+    reason: z.string().min(3).max(2000),
+    owner: z.string().min(2).max(200),
+    expires: z
+      .string()
+      .overwrite(normalDay)
+      .superRefine((day, context) => {
+        const wrong = wrongExpiry(day, nowMs);
+        if (wrong !== undefined) reject(context, wrong);
+      }),
+  });
+  return z.strictObject({ version: z.literal(1), waivers: z.array(waiver).max(1000) });
+}
 
 /**
  * Parses and validates a waiver file.
@@ -45,28 +54,12 @@ export function parseWaivers(
 ): readonly Waiver[] {
   const source = readYaml(text, file, waiverFile);
   const problems: FileProblem[] = [];
-  const parsed = checkShape(fileShape, source.value, [], problems);
-  const ids = waivableIds(checks);
-  const waivers = (parsed?.waivers ?? []).flatMap((value, at) => {
-    const path = ['waivers', at];
-    const waiver = checkShape(waiverShape, value, path, problems);
-    if (waiver === undefined) return [];
-    if (!ids.includes(waiver.id)) {
-      problems.push({
-        path: [...path, 'id'],
-        ...unknownWord(waiver.id, ids, 'unknown check'),
-      });
-    }
-    const wrong = wrongExpiry(waiver.expires, nowMs);
-    if (wrong !== undefined) problems.push({ path: [...path, 'expires'], ...wrong });
-    return [{ ...waiver, place: `${file}:${source.positionOf(path).line}` }];
-  });
+  const parsed = checkShape(fileShape(checks, nowMs), source.value, [], problems);
   throwProblems(problems, source, waiverFile);
-  return waivers;
-}
-
-function waivableIds(checks: readonly CheckDescription[]): readonly string[] {
-  return [...checks.map(({ id }) => id), ...riskIds];
+  return (parsed?.waivers ?? []).map((waiver, at) => ({
+    ...waiver,
+    place: `${file}:${source.positionOf(['waivers', at]).line}`,
+  }));
 }
 
 function wrongExpiry(expires: string, nowMs: number): Omit<FileProblem, 'path'> | undefined {
@@ -82,6 +75,5 @@ function wrongExpiry(expires: string, nowMs: number): Omit<FileProblem, 'path'> 
 }
 
 export function waiversJsonSchema(checks: readonly CheckDescription[]): object {
-  const waiver = waiverShape.extend({ id: z.enum(waivableIds(checks)) });
-  return jsonSchemaOf('fencepost waivers', fileShape.extend({ waivers: z.array(waiver) }));
+  return jsonSchemaOf('fencepost waivers', fileShape(checks, 0));
 }

@@ -16,10 +16,12 @@ export function describeIssue(
   const path = [...base, ...issue.path];
   if (issue.code === 'unrecognized_keys') {
     const known = keysAt(shape, issue.path);
+    // A shape can name its keys, as in `unknown threshold`.
+    const what = issue.message.startsWith('Unrecognized key') ? 'unknown key' : issue.message;
     return issue.keys.map((key) => ({
       path: [...path, key],
       atKey: true,
-      message: `unknown key "${key}"`,
+      message: `${what} "${key}"`,
       hint: known.length === 0 ? 'correct or remove it' : suggest(key, known),
     }));
   }

@@ -95,9 +95,13 @@ async function serverFlags(
   const allow = flag('--allow', [...new Set([...(options.allow ?? []), ...faults])].join());
   if (namesServers(options))
     return [...targetFlag(options), ...allow, ...flag('--override', options.override)];
-  const lab = needsCode && report.lockServices.length > 0 ? ['--lab'] : undefined;
+  const lab = labFlags(report, needsCode);
   if (faults.length === 0 && !needs.includes('audit')) return lab;
   return (await lockServiceFlags(report, allow, options, io)) ?? lab;
+}
+
+function labFlags(report: ChecklistReport, needsCode: boolean): readonly string[] | undefined {
+  return needsCode && report.lockServices.length > 0 ? ['--lab'] : undefined;
 }
 
 /** The checklist has the address of the lock service, but only a context or the environment has its account. */

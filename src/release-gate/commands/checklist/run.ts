@@ -18,7 +18,7 @@ import { paintFor } from '../../../cli/output.ts';
 import { readText, maxYamlBytes } from '../../../base/platform/files/bounded-text.ts';
 import { readEvidence, saveInRuns, violationPictures } from './saved-runs.ts';
 import { auditSuites } from '../../../systems/registry.ts';
-import { loadWaivers } from '../../file/waivers-file.ts';
+import { loadWaivers } from '../../file/audit-files.ts';
 import { dirname, join } from 'node:path';
 import { folderFiles, withFilesBeside } from './folder.ts';
 import type { ChecklistOptions } from './options.ts';
