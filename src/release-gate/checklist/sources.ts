@@ -1,5 +1,5 @@
 /** Evaluates the audit checks and the signed answer of a point. */
-import { severities } from '../../locks/model/audit/audit-report.ts';
+import { countsFrom, severities } from '../../locks/model/audit/audit-report.ts';
 import type {
   Answer,
   Checklist,
@@ -100,9 +100,8 @@ function checkResult(
   const next = `fencepost audit explain ${id}`;
   const found = { source, title, text: `${text}; severity ${severity}`, next, findings };
   const isWaived = areWaived(findings, evidence);
-  const counts = severities.indexOf(severity) >= severities.indexOf(audit.failOn);
   const tooOld = staleText(audit.at, maxAgeMs, evidence.nowMs);
-  if (state === 'fail' && counts && !isWaived)
+  if (state === 'fail' && countsFrom(audit.failOn, audit.check) && !isWaived)
     return { ...found, state: 'contradicted', assumesLease };
   if (tooOld !== undefined) return { source, title, state: 'stale', text: tooOld, need: 'audit' };
   if (state === 'pass') return { source, title, state: 'ok', text };

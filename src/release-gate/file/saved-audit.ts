@@ -8,19 +8,13 @@ import { systemReason, UsageError } from '../../base/domain/errors.ts';
 import { readText, writtenByPrograms } from '../../base/platform/files/bounded-text.ts';
 import { serverPlaces } from '../../base/domain/provenance.ts';
 
-const source = z.object({
-  paths: z.array(z.string()),
-  files: z.record(z.string(), z.string()),
-  commit: z.string().optional(),
-  tree: z.string().optional(),
-  named: z.array(z.string()).optional(),
-});
-
 const provenanceShape = z.object({
   place: z.enum(serverPlaces),
   target: z.string().optional(),
   versions: z.record(z.string(), z.string()).optional(),
-  source: source.optional(),
+  source: z
+    .object({ paths: z.array(z.string()), files: z.record(z.string(), z.string()) })
+    .optional(),
 });
 
 const checkShape = z.object({

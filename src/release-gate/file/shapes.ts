@@ -1,5 +1,6 @@
 /** The shapes that the files of the gate share. */
 import { z } from 'zod';
+import { unknownKeyErrors } from '../../base/platform/files/schema-errors.ts';
 import { reject, unknownWord } from '../../base/platform/files/shapes.ts';
 
 /** A map with any of these keys. @param what begins the error for another key */
@@ -7,12 +8,8 @@ export function mapShape<Value extends z.ZodType>(
   entries: readonly (readonly [string, Value])[],
   what: string,
 ): z.ZodObject<Record<string, z.ZodOptional<Value>>, z.core.$strict> {
-  return z.strictObject(
-    Object.fromEntries(entries.map(([key, value]) => [key, value.optional()])),
-    {
-      error: ({ code }) => (code === 'unrecognized_keys' ? what : undefined),
-    },
-  );
+  const shapes = Object.fromEntries(entries.map(([key, value]) => [key, value.optional()]));
+  return z.strictObject(shapes).register(unknownKeyErrors, { what });
 }
 
 /** One of these words. @param what begins the error for another word */

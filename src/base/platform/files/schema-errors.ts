@@ -6,6 +6,9 @@ import type { Path, FileProblem } from './yaml-source.ts';
 
 type Issue = z.core.$ZodIssue;
 
+/** Maps whose error for an unknown key has its own words, such as `unknown threshold`. */
+export const unknownKeyErrors = z.registry<{ readonly what: string }>();
+
 /** @param base the path of `value` in the file */
 export function describeIssue(
   issue: Issue,
@@ -15,9 +18,9 @@ export function describeIssue(
 ): readonly FileProblem[] {
   const path = [...base, ...issue.path];
   if (issue.code === 'unrecognized_keys') {
-    const known = keysAt(shape, issue.path);
-    // A shape can name its keys, as in `unknown threshold`.
-    const what = issue.message.startsWith('Unrecognized key') ? 'unknown key' : issue.message;
+    const map = objectAt(shape, issue.path);
+    const known = Object.keys(map?.shape ?? {});
+    const what = (map && unknownKeyErrors.get(map)?.what) ?? 'unknown key';
     return issue.keys.map((key) => ({
       path: [...path, key],
       atKey: true,
@@ -185,16 +188,16 @@ export function valueAt(value: unknown, path: Path): unknown {
   return at;
 }
 
-/** Keys that the schema allows at `path`. */
-function keysAt(shape: z.ZodType, path: Path): readonly string[] {
+/** The map with fixed keys that the schema has at `path`. */
+function objectAt(shape: z.ZodType, path: Path): z.ZodObject | undefined {
   let at: unknown = unwrap(shape);
   for (const part of path) {
     if (at instanceof z.ZodObject) at = unwrap(at.shape[String(part)]);
     else if (at instanceof z.ZodArray) at = unwrap(at.element);
     else if (at instanceof z.ZodRecord) at = unwrap(at.valueType);
-    else return [];
+    else return undefined;
   }
-  return at instanceof z.ZodObject ? Object.keys(at.shape) : [];
+  return at instanceof z.ZodObject ? at : undefined;
 }
 
 function unwrap(shape: unknown): unknown {

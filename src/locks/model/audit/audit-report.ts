@@ -89,7 +89,7 @@ export function stateOf({ judgement, waiver }: AuditResult): ResultState {
 }
 
 /** Whether a result is severe enough to count for the exit code. */
-export function countsFrom(failOn: Severity, { severity }: AuditResult): boolean {
+export function countsFrom(failOn: Severity, { severity }: Pick<AuditResult, 'severity'>): boolean {
   return severities.indexOf(severity) >= severities.indexOf(failOn);
 }
 
