@@ -123,7 +123,8 @@ export function untestedRisks(
     const missing = (file.faults ?? []).filter(
       (fault) => fault !== allFaults && !own.some((one) => one.fault === fault),
     );
-    if (own.length === 0 || missing.length === 0) return [];
+    // Without a current result, the file must be tested, and that may run these faults.
+    if (own.every(({ outdated }) => outdated !== undefined) || missing.length === 0) return [];
     const text = `it lists ${missing.join(', ')}, which did not run`;
     const findings = missing.map((fault) => finding('untested-fault', file.name, fault));
     return [{ source: file.file, state: 'risk', text, findings }];

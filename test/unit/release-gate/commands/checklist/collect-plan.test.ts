@@ -271,3 +271,11 @@ describe('after a failure, and a partial test of a file that tolerates it', () =
     expect(judge(runs).verdict).toBe('failed');
   });
 });
+
+test('a listed fault that did not run needs no waiver while the test of its file is stale', () => {
+  const judge = (own: Partial<Case>) => judgeChecklist(checklist, saved([{ 'lose-primary': own }]));
+  const risk = expect.objectContaining({ id: 'untested-fault', scope: 'pay/pause' }) as unknown;
+  expect(judge({}).findings).toContainEqual(risk);
+  expect(judge(changed).findings).not.toContainEqual(risk);
+  expect(judge(changed).points.at(-1)?.state).toBe('unanswered');
+});
