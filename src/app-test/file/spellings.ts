@@ -11,8 +11,13 @@ const systemAliases = new Map([
   ['valkey', 'redis'],
   ['zk', 'zookeeper'],
 ]);
-/** The keys of a Compose service that have another name under `app`. */
-const composeKeys = new Map([
+const fileAliases = new Map([
+  ['prepare_inputs', 'prepareInputs'],
+  ['prepare-inputs', 'prepareInputs'],
+]);
+const appAliases = new Map([
+  ['envFile', 'env_file'],
+  ['env-file', 'env_file'],
   ['environment', 'env'],
   ['working_dir', 'cwd'],
 ]);
@@ -23,8 +28,8 @@ const actionList = String.raw`app\.(?:before|after|(?:b\.)?trigger|operations\.[
 export function withUsualSpellings(file: unknown, env: Variables): unknown {
   const database = onlyDatabase(file);
   const rules: readonly (readonly [RegExp, (value: unknown) => unknown])[] = [
-    [/^$/, (value) => sectionOf(value)],
-    [/^app$/, (value) => sectionOf(value, composeKeys)],
+    [/^$/, (value) => sectionOf(value, fileAliases)],
+    [/^app$/, (value) => sectionOf(value, appAliases)],
     [/^(?:lock\.system|dependencies\.[^.]+\.type)$/, systemOf],
     [/^app\.(?:b\.)?env$/, (value) => variablesOf(value, env)],
     [
@@ -59,11 +64,11 @@ export function rewritten(
 }
 
 /** A section whose lines are all commented out is null. `x-` keys hold anchors, as in Compose. */
-function sectionOf(value: unknown, aliases?: ReadonlyMap<string, string>): unknown {
+function sectionOf(value: unknown, aliases: ReadonlyMap<string, string>): unknown {
   const entries = entriesOf(value)
     ?.filter(([key, item]) => item !== null && !key.startsWith('x-'))
     .map(([typed, item]) => {
-      const alias = aliases?.get(typed) ?? typed;
+      const alias = aliases.get(typed) ?? typed;
       return [alias in Object(value) ? typed : alias, item] as const;
     });
   return entries && Object.fromEntries(entries);
