@@ -126,7 +126,7 @@ export function exhibitAdvice({ main, findings, others }: Exhibit): readonly str
   // A repeated cause is shown once, so all of its advice must follow it.
   const byCause = groupBy([main, ...findings], ({ cause }) => cause?.text ?? '');
   return [
-    ...new Set([...byCause.values()].flatMap(adviceLines)),
+    ...new Set([...byCause.values()].flatMap((group) => adviceLines(group, others))),
     ...(findings.every(({ isFixGeneral }) => isFixGeneral) ? [noCauseText()] : []),
     ...(places === '' ? [] : [`The same cause also violates ${places}.`]),
     ...(columns === '' ? [] : [`In other orderings, it also leaves wrong data in ${columns}.`]),
@@ -159,8 +159,13 @@ export function fixLine({ fix }: Finding): string {
   return `Fix: ${withInstalledPages(fix)}`;
 }
 
-export function adviceLines(findings: readonly Finding[]): readonly string[] {
-  return [...findings.flatMap(ownAdvice), ...tolerateAdvice(findings)];
+/** @param others the line that tolerates these findings also has those with the same cause */
+export function adviceLines(
+  findings: readonly Finding[],
+  others: readonly Finding[] = [],
+): readonly string[] {
+  const alike = others.filter(({ cause }) => cause?.code === findings[0]?.cause?.code);
+  return [...findings.flatMap(ownAdvice), ...tolerateAdvice([...findings, ...alike])];
 }
 
 function ownAdvice(finding: Finding): readonly string[] {

@@ -66,3 +66,15 @@ test('violations with the same cause and no anomaly are one finding', () => {
   expect(text.match(/Cause: /g)).toHaveLength(1);
   expect(text).toContain('The same cause also violates count.');
 });
+
+test('one line tolerates a cause under every fault that shows it', () => {
+  const findings = ['pause', 'cut'].map((fault) =>
+    finding('sum', 'write-after-lease', { trial: `${fault}:db:1`, fault }),
+  );
+  const lines = exhibitsOf(findings)
+    .flatMap(exhibitAdvice)
+    .flatMap((line) => /tolerate: .*/.exec(line) ?? []);
+  expect(lines.map((line): unknown => parse(line))).toMatchObject([
+    { tolerate: [{ fault: 'pause' }, { fault: 'cut' }] },
+  ]);
+});
