@@ -39,7 +39,9 @@ export function tokenCopies({ rule, trial, reference }: SerialCheck): readonly s
 
 function fieldsOf({ changes = [] }: RunResult): readonly Field[] {
   return changes.flatMap((table) =>
-    table.added.flatMap(Object.entries).map(([column, cell]) => ({ table, column, cell })),
+    table.added
+      .flatMap((row) => Object.entries(row))
+      .map(([column, cell]) => ({ table, column, cell })),
   );
 }
 
