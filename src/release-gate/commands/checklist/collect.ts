@@ -104,6 +104,18 @@ function* allSteps(
     }
     if (isCurrent) io.err(`fencepost: ${printable(subject.file)}: its saved result is current\n`);
   }
+  if (!keepGoing && leftFaultsOut(collection))
+    io.err('fencepost: stopped at a violation; add --keep-going to test the other faults\n');
+}
+
+/** Whether a violation has ended a test before all its faults had a result. */
+function leftFaultsOut(collection: Collection): boolean {
+  const { checklist, evidence, options } = collection;
+  const whole = { ...collection, options: { ...options, keepGoing: true as const } };
+  return (
+    isDecided(judgeChecklist(checklist, evidence, options.testsOnly)) &&
+    subjectsOf(whole).some((subject) => [...stepsOf(subject, whole)].length > 0)
+  );
 }
 
 function hasNewLease(before: ServiceEvidence, { options, evidence }: Collection): boolean {
