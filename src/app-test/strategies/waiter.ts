@@ -73,10 +73,11 @@ function* outlastWaiter(
   plan: TrialSpec,
 ): Script<StrategyResult> {
   yield* beginB(held);
-  yield wait('B', 'turn');
+  // On a busy machine, the turn of B alone can outlast a short lease.
+  yield* keepWaiting(program.timeoutMs, program, 'turn');
   const state = yield* keepWaiting(longestWaitMs(program.waitTimeoutMs), program);
   const lostHold = holdEnded(state, plan, program);
-  if (lostHold !== undefined) return lostHold;
+  if (lostHold !== undefined) return lostHold.disturbed === true ? lostHold : untimedWait;
   const text = state.timedOut
     ? "still waited, while fencepost kept A's lease alive"
     : 'stopped waiting';
@@ -89,6 +90,16 @@ function* outlastWaiter(
   const observation = { kind: 'timed-wait', isOverdue: state.timedOut } as const;
   return { ...passed, evidence: ranMeanwhile(state), observation };
 }
+
+/** No other trial checks the timeout that the file declares. */
+const untimedWait: StrategyResult = {
+  outcome: 'inconclusive',
+  problem: {
+    code: 'fault-not-proven',
+    message: 'lock.waitTimeout was not checked, because the lease of A ended while B was waiting',
+    hint: 'Run the test again on a less busy machine, or give the program a longer lease.',
+  },
+};
 
 /** @returns the outcome, if A did not remain the holder while B waited */
 function holdEnded(
@@ -180,11 +191,15 @@ function isOverdue(
 }
 
 /** Keeps the lease of A alive meanwhile. @returns a state with `timedOut` if B is still waiting */
-function* keepWaiting(forMs: number, { profile: { leaseMs = Infinity } }: ProgramFacts): Script {
+function* keepWaiting(
+  forMs: number,
+  { profile: { leaseMs = Infinity } }: ProgramFacts,
+  until: 'stops-waiting' | 'turn' = 'stops-waiting',
+): Script {
   const steps = Math.max(1, Math.ceil(forMs / (leaseMs / 3)));
   for (let step = 1; ; step += 1) {
     yield { type: 'prolong', instance: 'A' };
-    const state = yield wait('B', 'stops-waiting', forMs / steps);
+    const state = yield wait('B', until, forMs / steps);
     if (!state.timedOut || step === steps) return state;
   }
 }

@@ -161,3 +161,23 @@ test.each([
     expect(errors.judge({}, failed, usual, facts).outcome).toBe(outcome);
   },
 );
+
+describe('the trial of lock.waitTimeout', () => {
+  const plan = { fault: 'waiter', point: point('UPDATE'), variant: 'wait-timeout' } as const;
+  const facts = program({ waitTimeoutMs: 10_000, profile: { inSession: true } });
+
+  test('keeps the lease of A alive during a long first turn of B', () => {
+    const slowTurn = { 'wait B turn': [{ timedOut: true }, { timedOut: true }] };
+    const { schedule, observation } = play(plan, facts, slowTurn);
+    const beforeTurns = schedule.filter((_, at) => schedule[at + 1] === 'wait B turn');
+    expect(beforeTurns.slice(0, 3)).toEqual(['prolong A', 'prolong A', 'prolong A']);
+    expect(observation?.kind).toBe('timed-wait');
+  });
+
+  test('is inconclusive if that lease still ends', () => {
+    const { outcome, problem } = play(plan, facts, {
+      'wait B stops-waiting': { A: { locks: [] } },
+    });
+    expect([outcome, problem?.code]).toEqual(['inconclusive', 'fault-not-proven']);
+  });
+});
