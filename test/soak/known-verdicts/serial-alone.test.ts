@@ -41,8 +41,8 @@ it.each([
   expect(verdicts[0]).toMatchObject({ invariant: 'same-as-serial', verdict: 'held' });
 });
 
-it('passes a program with a fencing token once the file lists it', async () => {
-  const listed = [{ serial: { name: 'same-as-serial', ignore: ['account.fence'] } }];
+it('passes a program with a fencing token once the file lists it and its counter', async () => {
+  const listed = [{ serial: { name: 'same-as-serial', ignore: ['account.fence', 'fence'] } }];
   await expectExit(0, withSerial('key-too-narrow/fixed', listed), '--fault', 'overlap');
 });
 
