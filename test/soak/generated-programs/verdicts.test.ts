@@ -8,13 +8,11 @@ import pLimit from 'p-limit';
 import { expect, it } from 'vitest';
 import { useComparer, type Score } from '../../programs/generated/compare.ts';
 import type { Naming } from '../../programs/generated/names.ts';
+import { seedsIn } from '../../programs/generated/seeds.ts';
 import { isFullSoak } from '../size.ts';
 
 const usualSeeds = `${isFullSoak ? '1-20,10001-10020' : '1-5,10001-10005'},10053,10092`;
-const seeds = (process.env.GENERATED_SEEDS ?? usualSeeds).split(',').flatMap((range) => {
-  const [first = 0, last = first] = range.split('-').map(Number);
-  return Array.from({ length: last - first + 1 }, (_, index) => first + index);
-});
+const seeds = seedsIn(process.env.GENERATED_SEEDS ?? usualSeeds);
 const namings = process.env.GENERATED_NAMES?.split(',') as Naming[] | undefined;
 const cases = seeds.flatMap((seed) =>
   (namings ?? ([seed % 2 === 0 ? 'suggestive' : 'plain'] as const)).map((naming) => ({
