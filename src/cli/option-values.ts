@@ -103,3 +103,8 @@ export function parallelismValue(text: string): number {
   if (/^[1-9]\d?$/.test(text) && Number(text) <= maxParallelism) return Number(text);
   throw new InvalidArgumentError(`write a whole number from 1 to ${maxParallelism}`);
 }
+
+export function limitValue(text: string): number {
+  if (/^(?:0|[1-9]\d{0,14})$/.test(text)) return Number(text);
+  throw new InvalidArgumentError('write a whole number, 0 or more');
+}

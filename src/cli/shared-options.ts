@@ -1,6 +1,14 @@
 /** Options that several commands have with the same meaning. */
 import { Option, type Command } from 'commander';
-import { commandValue, durationValue, listValue, shardValue, wordsValue } from './option-values.ts';
+import {
+  countValue,
+  limitValue,
+  commandValue,
+  durationValue,
+  listValue,
+  shardValue,
+  wordsValue,
+} from './option-values.ts';
 import { shellQuote } from '../base/platform/terminal/escape.ts';
 
 export function patternOption(): Option {
@@ -90,4 +98,19 @@ export function addComposeOptions(command: Command, conflicts: readonly string[]
 /** The options that select the same temporary servers again. */
 export function temporaryFlags({ compose }: ComposeOptions): readonly string[] {
   return compose?.flatMap((value) => ['--compose', shellQuote(value)]) ?? ['--lab'];
+}
+
+/** A test that they cut short reports `held so far`. */
+export function addTrialLimits(command: Command): Command {
+  return command
+    .option(
+      '--max-points <n>',
+      "maximum number of the program's requests at which to inject each fault (default: all)",
+      countValue,
+    )
+    .option(
+      '--max-pairs <n>',
+      'maximum number of pairs per fault: extra trials in which the second program instance is also delayed at a request; 0 runs none (default: all)',
+      limitValue,
+    );
 }

@@ -65,8 +65,6 @@ export interface Baseline
   readonly furtherRuns: FurtherRuns;
   /** Set if equivalent `overlap` schedules can be recognized. */
   readonly channels: ChannelFacts | undefined;
-  /** It is a service with a trigger, whose process cannot do the work of A twice. */
-  readonly restartsService: boolean;
   /** A process has been shown to do the work of A twice. */
   readonly keepsProcesses: boolean;
   /** The columns and fields in which `serial` accepts other generated values. */
@@ -182,7 +180,6 @@ export class BaselineRuns {
       lastingCauses: new Set(),
       ...this.#runs.cold,
       channels: await readChannelFacts(this.#testbed, model.profile),
-      restartsService: this.#restartsService(warm),
       keepsProcesses: warm !== undefined,
       renamed: renamedNames(reference).map(redact),
       notCovered: [
@@ -280,12 +277,6 @@ export class BaselineRuns {
     this.#pool.evidence.forgetDifferencesOfB();
     await this.#pool.prepare();
     return this.#pool.evidence.warmRuns.get('A');
-  }
-
-  /** Adopted processes have no warm run yet. If they fail their probe, these baselines are discarded. */
-  #restartsService(warm: readonly Exchange[] | undefined): boolean {
-    const isReused = warm !== undefined || this.#pool.isOnProbation;
-    return this.#testbed.file.app.trigger !== undefined && !isReused;
   }
 
   #shareEvidence(cold: Omit<ColdBehavior, keyof PlainRuns['cold']>): void {

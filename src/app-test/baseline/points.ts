@@ -16,6 +16,8 @@ export const maxSimilarNotes = 3;
 export interface Points extends Pick<ProgramFacts, 'points' | 'anyPoints' | 'stable'> {
   /** Reads that follow a timer: their descriptions, by signature. */
   readonly backgroundReads: ReadonlyMap<string, string>;
+  /** A request that the work repeats too often for every round to be a point. */
+  readonly longLoop: string | undefined;
 }
 
 /**
@@ -61,6 +63,7 @@ export function pointsOf(
     selectPoints(
       runs.map((run) => run.map(toPoint)),
       shared,
+      (point) => recurring.includes(signatureOf(point)),
     );
   const [underLock, anywhere] = [select(pointOf), select(anyPointOf)];
   const work = new Set(
@@ -81,6 +84,7 @@ export function pointsOf(
       (point) => point.occurrence <= 2 || !recurring.includes(signatureOf(point)),
     ),
     backgroundReads,
+    longLoop: [...anywhere.longLoops].find(([signature]) => work.has(signature))?.[1],
     notCovered:
       repeated.length > maxSimilarNotes
         ? [

@@ -10,7 +10,7 @@ import type { SerialModel } from './serial-sequences.ts';
 
 type RunFacts = ReturnType<typeof replyPoints> &
   Pick<ProgramFacts, 'replicaWaits' | 'needsReplicatedFailover' | 'guarded' | 'canEnqueue'> &
-  Pick<ProgramFacts, 'unit' | 'recoveryMs' | 'takeoverMs'> & {
+  Pick<ProgramFacts, 'unit' | 'recoveryMs' | 'takeoverMs' | 'maxPauseMs'> & {
     readonly work: ReturnType<typeof workOf>;
   };
 
@@ -35,6 +35,7 @@ export function factsOfRun(
     unit: unitTraitsOf(file, model.profile),
     recoveryMs: file.app.takeover ?? file.app.timeout,
     takeoverMs: file.app.takeover,
+    maxPauseMs: file.app.maxPause,
     work: workOf(first),
   };
 }

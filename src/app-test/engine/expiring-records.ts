@@ -2,18 +2,26 @@
  * Shortening a lease ages nothing else. A fencing counter or an idempotency key with a shorter TTL
  * would survive it, and protect the program as it cannot after a real pause.
  */
+import pLimit from 'p-limit';
 import type { InstanceName } from '../../chaos/model/app-report.ts';
-import type { LockStore } from '../../chaos/services/services.ts';
+import type { LockStore, RecordKind } from '../../chaos/services/services.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import { ignoreExpected } from '../../base/domain/errors.ts';
 import { includesAll } from '../verdict/expired-keys.ts';
 import type { TableName } from '../verdict/tables.ts';
+import type { Exchange } from '../traffic/trace.ts';
 import { readExpired } from './data-state.ts';
 import type { Executor } from './executor.ts';
 
 export interface ExpiryWait {
   readonly keys: readonly TableName[];
   readonly timeoutMs: number;
+}
+
+interface ExpiringEntry {
+  readonly ttlMs: number;
+  readonly sessionId: bigint | undefined;
+  readonly kind: RecordKind;
 }
 
 const expiryPollMs = 250;
@@ -31,41 +39,39 @@ export async function hasExpiringRecord(
   const exchanges = trial.exchangesOf(instance);
   const acquireAt = exchanges.findLastIndex(({ lockEffect }) => lockEffect === 'acquire');
   if (acquireAt === -1) return false;
-  const writes = exchanges.slice(acquireAt).filter(({ request }) => request.effect === 'write');
+  const entries = await expiringEntries(trial, instance, exchanges.slice(acquireAt));
+  // The records of a session end with it, also when it is shortened.
+  return entries.some(
+    ({ ttlMs, sessionId, kind }) =>
+      sessionId === undefined && ttlMs <= leftMs * leaseFactor && kind !== 'auxiliary',
+  );
+}
+
+/** What these requests of an instance wrote with a TTL, other than its locks. */
+export async function expiringEntries(
+  trial: TrialExecutor,
+  instance: InstanceName,
+  exchanges: readonly Exchange[],
+): Promise<readonly ExpiringEntry[]> {
+  const writes = exchanges.filter(({ request }) => request.effect === 'write');
   const locks = trial.tracker.recordsOf(instance);
-  for (const [channel, { store }] of trial.testbed.services) {
-    if (store === undefined) continue;
+  const limit = pLimit(readsAtOnce);
+  const reads = [...trial.testbed.services].flatMap(([channel, { store }]) => {
     const written = writes
       .flatMap((one) => (one.channel === channel ? (one.request.records ?? []) : []))
       .filter((record) => !locks.includes(record));
-    if (await anyExpiresWithin(store, [...new Set(written)], leftMs * leaseFactor)) return true;
-  }
-  return false;
+    return store ? [...new Set(written)].map((record) => limit(readExpiring, store, record)) : [];
+  });
+  return (await Promise.all(reads)).flat();
 }
 
-async function anyExpiresWithin(
-  store: LockStore,
-  records: readonly string[],
-  timeMs: number,
-): Promise<boolean> {
-  for (let at = 0; at < records.length; at += readsAtOnce) {
-    const batch = records.slice(at, at + readsAtOnce);
-    const results = await Promise.all(batch.map((one) => expiresWithin(store, one, timeMs)));
-    if (results.includes(true)) return true;
-  }
-  return false;
-}
-
-/** The records of a session end with it, also when it is shortened. */
-async function expiresWithin(store: LockStore, record: string, timeMs: number): Promise<boolean> {
+async function readExpiring(store: LockStore, record: string): Promise<readonly ExpiringEntry[]> {
   // The account of the user's own dependency may not be allowed to read it.
   const entries = (await store.read(record).catch(ignoreExpected)) ?? [];
-  return entries.some(
-    (entry) =>
-      entry.sessionId === undefined &&
-      (entry.ttlMs ?? Infinity) <= timeMs &&
-      store.kindOf?.(record, entry) !== 'auxiliary',
-  );
+  return entries.flatMap((entry) => {
+    const { ttlMs, sessionId } = entry;
+    return ttlMs === undefined ? [] : { ttlMs, sessionId, kind: store.kindOf?.(record, entry) };
+  });
 }
 
 /** @returns all keys that have expired by the end of the wait */

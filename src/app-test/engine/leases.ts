@@ -37,7 +37,8 @@ async function mayShorten(
   leftMs: number,
 ): Promise<boolean> {
   const { naturalExpiry, isLeaseTooLong = false } = trial.settings;
-  if (naturalExpiry || only === 'wait') return false;
+  const isOutlasted = (trial.pausedMs ?? 0) >= (trial.baseline.profile.leaseMs ?? Infinity);
+  if (naturalExpiry || isOutlasted || only === 'wait') return false;
   if (isLeaseTooLong || only === 'shorten') return true;
   return !(await hasExpiringRecord(trial, instance, leftMs));
 }

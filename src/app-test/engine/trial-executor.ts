@@ -55,6 +55,8 @@ export interface TrialSettings {
   readonly waitsInFull?: boolean;
   /** No trial can wait for it. The invariants are then also checked between the delivery of A's request and A's next step. */
   readonly isLeaseTooLong?: boolean;
+  /** Is called when a real pause begins, during which the trial needs no processor. */
+  readonly onPause?: (() => void) | undefined;
 }
 
 export class TrialExecutor extends Executor {
@@ -88,6 +90,8 @@ export class TrialExecutor extends Executor {
   contested: readonly string[] = [];
   isTrapped = false;
   expiry: Expiry = 'none';
+  /** The length of a real pause. */
+  pausedMs: number | undefined;
   /** Set once A has lost them, or has stopped while they had no expiry. */
   vacancy: Vacancy | undefined;
   unexpired: TrialState['unexpired'];

@@ -250,6 +250,11 @@ const baseShape = z.strictObject({
     timeout: waitShape
       .prefault('30s')
       .describe('The longest wait for the program to start and do its work.'),
+    maxPause: waitShape
+      .optional()
+      .describe(
+        'How long a real pause of A lasts. Default: until its lease, and all else that it wrote with a TTL under 2m, has ended.',
+      ),
     takeover: waitShape
       .optional()
       .describe(

@@ -94,6 +94,8 @@ interface InstanceActions {
     /** After the pause, the instance's timers run before it receives what the lock service sent meanwhile. */
     readonly timersFirst?: boolean;
   };
+  /** Keeps the instance paused in real time: for `app.maxPause`, or until its lease and its other short-lived records have ended. */
+  readonly outlast: unknown;
   /** SIGCONT. A held request is delivered first; a held reply is not. */
   readonly resume: unknown;
   /** SIGKILL. */

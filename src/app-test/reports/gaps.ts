@@ -66,9 +66,6 @@ function selectionGaps({ progress, origin }: AppReport): readonly string[] {
 export function gapDetails(report: AppReport): readonly string[] {
   return [
     ...report.gaps.flatMap(({ kind, text }) => (kind === 'limit' ? [] : text)),
-    ...report.faults
-      .filter((fault) => report.progress.scriptOnly?.includes(fault))
-      .map((fault) => `${fault} ran only its script. For every point, use test --fault ${fault}.`),
     ...report.skippedFaults.flatMap(({ fault, reason, isInapplicable }) =>
       isInapplicable === true ? `${fault} does not apply: ${reason}.` : [],
     ),

@@ -19,7 +19,7 @@ import { faultsLegend, invariantLines } from '../../chaos/reports/invariant-tabl
 import { needGroups } from './findings.ts';
 import { gapDetails, gapLines } from './gaps.ts';
 import { recapLines } from './recap.ts';
-import { coreLines } from './script.ts';
+import { coreLines } from './core.ts';
 import { testInvariants } from './results.ts';
 import {
   clusterLines,

@@ -212,5 +212,16 @@ export function clusterLines({ trials, cluster }: AppReport): readonly string[] 
   return [
     ...isolationLines(trials.flatMap(({ isolation }) => isolation ?? [])),
     ...(cluster ? [clusterText(cluster)] : []),
+    ...placeLines(trials),
   ];
+}
+
+/** For each fault that ran partly on temporary lock servers. */
+function placeLines(trials: AppReport['trials']): readonly string[] {
+  return [...groupBy(trials, ({ fault }) => fault)].flatMap(([fault, own]) => {
+    const { length: inLab } = own.filter(({ isInLab }) => isInLab === true);
+    return inLab === 0
+      ? []
+      : `${fault}: ${amount(own.length - inLab, 'trial')} ran on your servers, and ${inLab} on temporary ones.`;
+  });
 }

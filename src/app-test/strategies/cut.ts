@@ -38,5 +38,8 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const end = yield* finish(yield { type: 'heal', instance: 'A' }, program);
   if (!taken.takeover) return noTakeover(taken, end);
   // Each pair waits for a whole lease. One shows what A does to a lock that B holds.
-  return { ...afterTakeover(plan, end, true), pairs: pointsAfterTakeover(taken).slice(0, 1) };
+  return {
+    ...afterTakeover(plan, end, true),
+    pairs: pointsAfterTakeover(taken, program).slice(0, 1),
+  };
 }

@@ -37,7 +37,7 @@ function* thenB(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> 
   const isUnknown = state.A.locks.some(({ unknownLease }) => unknownLease === true);
   const exercised = mustRelease && !isUnknown ? ['lock-released'] : [];
   const observation = left && skippedRelease(left, plan, state, program);
-  const found = { exercised, observation, pairs: anyPointsOf(laterWrites(state.A)) };
+  const found = { exercised, observation, pairs: anyPointsOf(laterWrites(state.A), program) };
   if (left !== undefined && (state.timedOut || outlastsLimit(left, program)))
     return { ...found, ...notReached('the trial ended early, because A left its lock behind') };
   if (!stillLeads(state, program) && (yield* succeed(state)).unexpired === 'no-expiry')

@@ -4,20 +4,13 @@ import { noTakeover, notReached, pointNotReached, afterTakeover } from './outcom
 import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { serverOutage } from './server-outage.ts';
 import { finish, note, requireProof, takeOver, wait } from './steps.ts';
-import type {
-  FinishedTrial,
-  Place,
-  StrategyResult,
-  ProgramFacts,
-  Script,
-  Strategy,
-} from './strategy.ts';
+import type { Place, StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
 import type { TrialState } from './state.ts';
 import { signatureOf } from '../traffic/trace.ts';
 
 export const losePrimary: Strategy = {
   plan: (program) => [...replicatedPlaces(program), ...program.points.map((point) => ({ point }))],
-  followUps: failoverPairs,
+  followUps: pairsOf,
   pairsAtEveryPoint: true,
   run,
   fix: 'A failover loses the latest writes to the lock service: locks, counters and any other data. Take the fencing token from the database that checks it, or make the write conditional on the state that was read. For data in Redis itself, also require a replica to confirm the write (WAIT)',
@@ -38,25 +31,6 @@ function replicatedPlaces(program: ProgramFacts): readonly Place[] {
   return program.needsReplicatedFailover === true && point
     ? [{ point, variant: 'replicated' }]
     : [];
-}
-
-/**
- * Each pair costs a failover, so those that only repeat an order of the work are left out. If B is
- * held at its release, its work precedes the rest of A's, as in the single trial. If A is held at its
- * release, all of its work comes first. The first pair of a point stays, to test A's late release.
- */
-export function failoverPairs(finished: readonly FinishedTrial[]): readonly TrialSpec[] {
-  const releases = finished
-    .flatMap(({ outcome }) => outcome.pairs ?? [])
-    .filter(({ lockEffect }) => lockEffect === 'release');
-  // With several locks or critical sections, work can follow a release.
-  if (new Set(releases.map(({ id }) => id)).size > 1) return pairsOf(finished);
-  const repeatsOrder = ({ point, pair }: TrialSpec): boolean =>
-    point.lockEffect === 'release' ||
-    (pair?.lockEffect === 'release' && point.channel !== lockChannel);
-  return finished.flatMap((trial) =>
-    pairsOf([trial]).filter((plan, at) => at === 0 || !repeatsOrder(plan)),
-  );
 }
 
 /** Cuts the primary from its replicas, and then runs A to the point of the trial. */
@@ -120,10 +94,16 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   requireProof(lost, plan);
   const text = 'the primary died before it replicated the lock of A';
   yield { ...note('A', text), isOnServers: true };
+  const isPaused = plan.variant === 'real-pause';
+  if (isPaused) {
+    yield { type: 'pause', instance: 'A' };
+    yield { type: 'outlast', instance: 'A' };
+  }
   const taken = yield* takeOver(lost, pair);
+  if (isPaused) yield { type: 'resume', instance: 'A' };
   const end = yield* finish(yield { type: 'deliver', instance: 'A' }, program);
   if (!taken.takeover) return noTakeover(taken, end);
   // The loss of a request to the dead primary is part of the fault.
   const outcome = afterTakeover(plan, end, point.channel === lockChannel);
-  return { ...outcome, pairs: pointsAfterTakeover(taken) };
+  return { ...outcome, pairs: pointsAfterTakeover(taken, program) };
 }

@@ -57,7 +57,7 @@ function* afterRelease(
   const end = yield* finish(lost, program);
   return {
     ...(pairNotReached(plan, end) ?? passed),
-    pairs: pointsAfterTakeover(taken).slice(0, 1),
+    pairs: pointsAfterTakeover(taken, program).slice(0, 1),
   };
 }
 

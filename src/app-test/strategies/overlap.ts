@@ -92,7 +92,7 @@ function* inTwoProcesses(plan: TrialSpec, program: ProgramFacts): Script<Strateg
     : wait('B', 'turn');
   const turn = yield { type: 'check', instance: 'B', when: 'during' };
   const end = yield* takeTurns(turn, program);
-  const pairs = hasPairs(plan, program) ? anyPointsOf(turn.B.requests).slice(1) : [];
+  const pairs = hasPairs(plan, program) ? anyPointsOf(turn.B.requests, program).slice(1) : [];
   const impatient = `B had not given up waiting after ${formatDuration(patienceMs)} (half of app.timeout), so its code for a busy lock did not run`;
   if (hasOutlastedLease(plan, held, turn))
     return { outcome: 'passed', need: 'lost-lease', evidence: ranMeanwhile(turn) };

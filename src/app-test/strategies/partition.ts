@@ -1,9 +1,9 @@
 /** `partition`: A holds the lock on an isolated primary or leader, and B takes it from the other servers. */
 import { lockChannel, type TrialSpec } from '../../chaos/model/app-report.ts';
 import { cutOffSilenceMs } from '../testbed/timing.ts';
-import { failoverPairs, runUnreplicated, stoppedEarly } from './lose-primary.ts';
+import { runUnreplicated, stoppedEarly } from './lose-primary.ts';
 import { afterTakeover, neverExpires, noTakeover } from './outcomes.ts';
-import { pointsAfterTakeover } from './pairs.ts';
+import { pairsOf, pointsAfterTakeover } from './pairs.ts';
 import { conclude, expireBeforeB, note, requireProof, runTo, takeOver, wait } from './steps.ts';
 import type { ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
@@ -11,7 +11,7 @@ import type { TrialState } from './state.ts';
 
 export const partition: Strategy = {
   plan: ({ points }) => points.map((point) => ({ point })),
-  followUps: failoverPairs,
+  followUps: pairsOf,
   pairsAtEveryPoint: true,
   run,
   fix: 'In a partition, each side can have a holder, and Redis can give both the same token. Take the fencing token from the database that checks it, or make the write conditional on the state that was read',
@@ -46,7 +46,7 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   if (!needsQuorum) requirePatience(plan, end);
   // The loss of a request to the isolated server is part of the fault.
   const outcome = afterTakeover(plan, end, point.channel === lockChannel);
-  return { ...outcome, pairs: pointsAfterTakeover(taken) };
+  return { ...outcome, pairs: pointsAfterTakeover(taken, program) };
 }
 
 /** An isolated primary answers at once, so a timeout here is caused by the test. @throws {Inconclusive} */

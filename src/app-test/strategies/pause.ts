@@ -54,6 +54,7 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   else yield { type: 'pause', instance: 'A' };
   const hasOutage = isServerFault(plan.fault);
   if (hasOutage) yield* injectOnServers(plan);
+  if (plan.variant === 'real-pause') yield { type: 'outlast', instance: 'A' };
   const taken = yield* takeOver(yield expireBeforeB('was paused'), pair);
   if (taken.unexpired === 'no-expiry') return neverExpires;
   const end = yield* finish(yield { type: 'resume', instance: 'A' }, program);
@@ -62,7 +63,7 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   requireProvenPause(end);
   // An outage closes connections to the lock service, so a request lost there is part of the fault.
   const outcome = afterTakeover(plan, end, hasOutage && point.channel === lockChannel);
-  const pairs = isIdle ? [] : pointsAfterTakeover(taken);
+  const pairs = isIdle ? [] : pointsAfterTakeover(taken, program);
   return { ...outcome, ...(hasOutage && { need: 'lost-lease' }), pairs };
 }
 

@@ -12,18 +12,25 @@ export interface PointSelection {
   readonly backgroundReads: ReadonlyMap<string, string>;
   /** A note for each request of which some occurrences are left out, by signature. */
   readonly skipped: ReadonlyMap<string, string>;
+  /** The requests that the work repeats more than `maxLoopRounds` times: their descriptions, by signature. */
+  readonly longLoops: ReadonlyMap<string, string>;
 }
+
+/** The pairs of a longer loop would take days. */
+export const maxLoopRounds = 50;
 
 /**
  * The work sends the same requests in every run, whereas a timer sends more of them in a slower run.
- * So a repeated read whose count varies is background traffic. A write is always kept. Of a loop,
- * the first two occurrences and the last are kept.
+ * So a repeated read whose count varies is background traffic. A write is always kept, and so is every
+ * round of a loop.
  * @param runs each request as a point. Those with occurrence 0 are not candidates.
  * @param shared the signatures that a handler sends as well as a timer. They are kept too.
+ * @param isTimed whether time decides how often a request is repeated. Its first two occurrences and the last are kept.
  */
 export function selectPoints(
   runs: readonly (readonly PausePoint[])[],
   shared: readonly string[] = [],
+  isTimed: (point: PausePoint) => boolean = () => false,
 ): PointSelection {
   const sections = runs.map((run) => run.filter(({ occurrence }) => occurrence > 0));
   const counts = sections.map(
@@ -36,6 +43,7 @@ export function selectPoints(
   const stable: PausePoint[] = [];
   const backgroundReads = new Map<string, string>();
   const skipped = new Map<string, string>();
+  const longLoops = new Map<string, string>();
   const mayBeTimer = (point: PausePoint): boolean =>
     !point.writes && !shared.includes(signatureOf(point));
   // A renewal may have had no effect in one run, so `renewals` has the signatures from all runs.
@@ -50,23 +58,22 @@ export function selectPoints(
     const perRun = counts.map((run) => run.get(signature) ?? 0);
     const [min, max] = [Math.min(...perRun), Math.max(...perRun)];
     const kept = lockEffect === 'renew' ? [1] : [1, Math.min(2, min), min];
+    const isLoop = !dependsOnTime(point) && !isTimed(point) && occurrence <= min;
     if (min < max && max > 1 && mayBeTimer(point))
       backgroundReads.set(signature, `${point.channel} ${request}`);
-    else if (!kept.includes(occurrence)) {
-      const tested = [...new Set(kept)]
-        .filter(Boolean)
-        .map((number) => `#${number}`)
-        .join(', ');
+    else if (!kept.includes(occurrence) && !(isLoop && min <= maxLoopRounds)) {
+      const text = `${channelText(point)} ${shortRequest(request)}`;
+      if (isLoop) longLoops.set(signature, text);
       skipped.set(
         signature,
-        `${channelText(point)} ${shortRequest(request)} occurs as many as ${max} times in one run. A fault is injected only at ${tested}.`,
+        `${text} occurs as many as ${max} times in one run. A fault is not injected at every one.`,
       );
     } else if (!points.has(point.id)) {
       points.set(point.id, point);
       if (min === max && !dependsOnTime(point)) stable.push(point);
     }
   }
-  return { points: [...points.values()], stable, backgroundReads, skipped };
+  return { points: [...points.values()], stable, backgroundReads, skipped, longLoops };
 }
 
 export function isSamePoint(a: PausePoint, b: PausePoint): boolean {

@@ -1,7 +1,7 @@
 /**
- * The script: the few trials of a fault that answer whether a stale holder can damage the data. A stops before its
+ * The script: the trials of a situation that are likeliest to show damage, and so run first. A stops before its
  * first write, its last write, each write that follows a read, and its release. B then runs to its end, or stops
- * before its own first write.
+ * before its own first write. A script that passes shows nothing about the other trials.
  */
 import type { PausePoint, TrialSpec } from '../../chaos/model/app-report.ts';
 import { replacesPrimary } from '../../chaos/fault-table/table.ts';

@@ -56,6 +56,8 @@ export interface ProgramFacts {
   readonly timeoutMs: number;
   /** `app.takeover`. */
   readonly takeoverMs?: number | undefined;
+  /** `app.maxPause`. */
+  readonly maxPauseMs?: number | undefined;
   /** `lock.waitTimeout`. */
   readonly waitTimeoutMs?: number | undefined;
   /** `lock.releaseWithin`, or else `lock.maxLease`. */
@@ -100,6 +102,8 @@ export interface FinishedTrial {
   readonly skippedWait?: boolean;
   /** It showed requests after an answer, for which no earlier run waited. */
   readonly foundLateWork?: boolean;
+  /** Equal for two trials of a situation in which the instances did the same. */
+  readonly course?: string | undefined;
   /** Set if other schedules may be skipped because they are equivalent to it. */
   readonly interleaving?: Interleaving | undefined;
 }
@@ -111,7 +115,7 @@ export interface Strategy {
   followUps?(finished: readonly FinishedTrial[]): readonly TrialSpec[];
   /** Another follow-up that sends the work in the same order. If that one is judged, this one need not run. */
   readonly standInFor?: (plan: TrialSpec, program: ProgramFacts) => TrialSpec | undefined;
-  /** After a takeover, B is expected at every point under the lock. The report counts those that it missed. */
+  /** After a takeover, B is expected at every point under the lock. */
   readonly pairsAtEveryPoint?: true;
   /** @throws {Inconclusive} */
   run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult>;

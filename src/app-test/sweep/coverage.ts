@@ -7,27 +7,28 @@ import { gapsOfKind, type TestGap } from '../../chaos/model/test-gaps.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { maxSimilarNotes } from '../baseline/points.ts';
 import { untestedLockNotes } from '../engine/incidental-writes.ts';
-import { plannedTrials } from './selection.ts';
+import { planTrials } from '../strategies/registry.ts';
 import { isTransactionControl } from '../traffic/transactions.ts';
 import { busyProcess, heldConnection } from '../record/trial.ts';
 import { labelOf, signatureOf } from '../traffic/trace.ts';
 import type { SchedulerOptions } from './scheduler.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
 import { testTraitsOf } from '../../chaos/fault-table/table.ts';
+import { isCoreFault } from '../../chaos/model/core.ts';
 import { variantTexts } from '../../chaos/model/app-faults.ts';
 
 export function coverageGaps(
   baseline: Baseline,
   trials: readonly TrialReport[],
-  { only, shard, scriptOnly }: SchedulerOptions,
+  { only, shard }: SchedulerOptions,
   skipped: readonly string[] = [],
 ): readonly TestGap[] {
-  const planned = plannedTrials(baseline.faults, baseline, { scriptOnly });
+  const planned = planTrials(baseline.faults, baseline);
   const isPartial =
     (only ?? shard) !== undefined ||
     trials.length === 0 ||
     baseline.failsInSequence === true ||
-    baseline.faults.every((fault) => scriptOnly.includes(fault));
+    baseline.faults.every(isCoreFault);
   return [
     ...gapsOfKind('limit', baseline.notCovered),
     ...gapsOfKind('limit', untestedLockNotes(baseline.profile)),

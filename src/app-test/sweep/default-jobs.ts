@@ -1,19 +1,27 @@
 /** Decides whether a test is long enough to gain from further sets of servers. */
 import { idleParallelism } from '../../base/platform/processes/idle-cores.ts';
+import { freemem } from 'node:os';
 import { replacesPrimary } from '../../chaos/fault-table/table.ts';
+import { isCoreFault } from '../../chaos/model/core.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import type { Testbed } from '../testbed/testbed.ts';
-import { cronPeriodMs } from '../testbed/timing.ts';
-import { limitsFor, plannedTrials, type TrialLimits } from './selection.ts';
+import { usualPauseMs } from '../strategies/real-pause.ts';
+import { cronPeriodMs, rowPrecisionMs } from '../testbed/timing.ts';
+import { selectTrials, type TrialLimits } from './selection.ts';
 
 /** Further servers take seconds to start, and did not speed up tests of less than this. */
 const minLongTestMs = 30_000;
 /** A program that takes longer to start, such as a JVM, loses more by further starts than it gains. */
 const maxStartMs = 5000;
 /** One for each situation of `run core`. */
-const scriptSets = 3;
+const situationSets = 3;
 /** The reset and the checks of a trial. */
 const trialOverheadMs = 500;
+/** The start of a further set of servers, with its data. */
+const setStartMs = 3000;
+/** An estimate for a set of servers with two instances of the program. */
+const setBytes = 2 ** 30;
+const maxPauseSets = 12;
 
 export async function defaultParallelism(
   { prepared, logins }: Testbed,
@@ -24,14 +32,13 @@ export async function defaultParallelism(
   if (limits.only !== undefined || (prepared.callers ?? logins) !== undefined) return 1;
   const { faults, profile, unit, keepsProcesses } = baseline;
   if (profile.startupMs > maxStartMs && !unit.isScheduled) return 1;
-  if (mostlyWaits(baseline, limits)) {
+  if (mostlyWaits(baseline)) {
     const idle = await idleParallelism();
-    return idle > 1 ? Math.max(idle, scriptSets) : 1;
+    return idle > 1 ? Math.max(idle, situationSets) : 1;
   }
   const trials = faults.map((fault) => {
-    const { maxPoints, maxPairs } = limitsFor(fault, limits, baseline);
-    const singles = Math.min(maxPoints, plannedTrials([fault], baseline, limits).length);
-    return singles + Math.min(maxPairs, (singles * singles) / 4);
+    const singles = selectTrials(fault, baseline, limits).selected.length;
+    return singles + Math.min(limits.maxPairs ?? Infinity, (singles * singles) / 4);
   });
   const startMs = unit.isScheduled ? cronPeriodMs : 2 * profile.startupMs;
   const trialMs = trialOverheadMs + 2 * profile.workMs + (keepsProcesses ? 0 : startMs);
@@ -39,8 +46,23 @@ export async function defaultParallelism(
   return totalMs > minLongTestMs + 2 * startMs ? idleParallelism() : 1;
 }
 
-/** The script of several situations waits for ticks or for a failover, so each situation can have a set of servers. */
-function mostlyWaits({ faults, unit }: Baseline, { scriptOnly }: TrialLimits): boolean {
-  const isScript = faults.length > 1 && faults.every((fault) => scriptOnly.includes(fault));
-  return isScript && (unit.isUnprompted || faults.some(replacesPrimary));
+/** The situations wait for ticks or for a failover, so each can have a set of servers. */
+function mostlyWaits({ faults, unit }: Baseline): boolean {
+  const isCore = faults.length > 1 && faults.every(isCoreFault);
+  return isCore && (unit.isUnprompted || faults.some(replacesPrimary));
+}
+
+/**
+ * How many further sets of servers the real pauses get. Each costs a start, and takes its share of the waiting.
+ * The sum of both is least at the square root.
+ */
+export function pauseSets(baseline: Baseline, limits: TrialLimits): number {
+  const pauses = baseline.faults
+    .filter(isCoreFault)
+    .flatMap((fault) => selectTrials(fault, baseline, limits).selected);
+  const pauseMs = usualPauseMs(baseline);
+  const waitsMs = pauseMs === 0 ? 0 : pauses.length * (pauseMs + rowPrecisionMs);
+  const best = Math.sqrt(waitsMs / (setStartMs + 2 * baseline.profile.startupMs));
+  const sets = Math.floor(Math.min(best, pauses.length, maxPauseSets, freemem() / setBytes));
+  return sets > 1 ? sets : 0;
 }

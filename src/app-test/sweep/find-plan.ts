@@ -4,6 +4,8 @@ import type { PausePoint, TrialSpec } from '../../chaos/model/app-report.ts';
 import { plannedId, trialId } from '../../chaos/model/trial-names.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Baseline } from '../baseline/baseline.ts';
+import { isCoreFault } from '../../chaos/model/core.ts';
+import { withRealPauses } from '../strategies/real-pause.ts';
 import { planTrials, strategyOf } from '../strategies/registry.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 
@@ -23,7 +25,9 @@ export async function findPlan(
     .map((one) => ({ ...one, delayMs: delayIn(id) }))
     .find((one) => trialId(one) === plannedId(id));
   if (plan === undefined) throw unknown;
-  const found = trialId(plan) === id ? plan : await followUpOf(plan, id, runSingle, baseline);
+  const single = id.includes(':real-pause') ? withRealPauses([plan])[0] : plan;
+  if (single === undefined || (single !== plan && !isCoreFault(fault))) throw unknown;
+  const found = trialId(single) === id ? single : await followUpOf(single, id, runSingle, baseline);
   if (found === undefined) throw unknown;
   return found;
 }
@@ -37,7 +41,8 @@ async function followUpOf(
   const { fault } = plan;
   if (fault === 'overlap' && !id.includes('+') && plan.variant === undefined)
     return { ...plan, variant: 'gives-up' };
-  if (strategyOf(fault).followUps === undefined || plan.variant !== undefined) return undefined;
+  const hasPairs = plan.variant === undefined || plan.variant === 'real-pause';
+  if (strategyOf(fault).followUps === undefined || !hasPairs) return undefined;
   const isPair = (pair: PausePoint): boolean => trialId({ ...plan, pair }) === id;
   // The instance that runs second may send requests that no baseline sends.
   const known = (plan.point.anywhere === true ? anyPoints : points).find(isPair);

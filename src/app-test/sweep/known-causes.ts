@@ -15,11 +15,12 @@ export class KnownCauses {
       : `an invariant is violated, and ${maxFruitlessPairs} pairs showed no other cause; --max-pairs runs more`;
   }
 
-  note(trial: TrialReport): void {
+  /** @param mayEnd false for a trial of the script, which every situation gets */
+  note(trial: TrialReport, mayEnd = true): void {
     const known = this.#causes.size;
     for (const { invariant, anomaly, cause } of failures([trial]))
       this.#causes.add([invariant, anomaly?.code, cause?.code].join());
     if (this.#causes.size > known) this.#fruitlessPairs = 0;
-    else if (known > 0 && trial.pair !== undefined) this.#fruitlessPairs += 1;
+    else if (mayEnd && known > 0 && trial.pair !== undefined) this.#fruitlessPairs += 1;
   }
 }

@@ -110,6 +110,7 @@ async function replay(
     naturalExpiry: trial.expiry === 'natural',
     takeovers: new TakeoverTimes(),
     isReplay: true,
+    isInLab: trial.isInLab,
     isFresh: true,
     observer: collector.observer,
   })

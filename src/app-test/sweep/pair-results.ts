@@ -42,9 +42,11 @@ export function combinationOf({ part }: PartResult, plan: TestState['plan']): st
 
 /** What went wrong outside its trials. */
 export function problemsOfPart(run: PartResult): readonly AppProblem[] {
-  const { baseline, failure, maskedWork, part } = run;
+  const { baseline, failure, maskedWork, part, scheduler } = run;
   const blind = part.surveyed === undefined ? run.blindness : undefined;
-  return [failure, maskedWork, baseline?.problems, blind].flat().filter((one) => one !== undefined);
+  return [failure, maskedWork, baseline?.problems, blind, scheduler?.gaps.problems]
+    .flat()
+    .filter((one) => one !== undefined);
 }
 
 /** `judgeCombinations` adds what their trials show. */

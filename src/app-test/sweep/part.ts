@@ -8,7 +8,7 @@ import { KeptProcesses } from '../reuse/kept-processes.ts';
 import { ignoreInconclusive, Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { maskedWorkProblem } from '../verdict/masked-work.ts';
 import { serialProblem } from '../verdict/serial-coverage.ts';
-import { defaultParallelism } from './default-jobs.ts';
+import { defaultParallelism, pauseSets } from './default-jobs.ts';
 import { sharingOf } from './speed-hints.ts';
 import { Scheduler, type SchedulerOptions } from './scheduler.ts';
 import { endOutage } from './server-trials.ts';
@@ -106,11 +106,16 @@ export async function runPart(
       result.speedHints.push(...hints);
       const facts = servers.renewalWait.offerTo(baseline);
       result.scheduler = new Scheduler(testbed, facts, { ...options, ...servers, only });
+      const isOneAtATime = wanted.parallelism === 1 && wanted.isParallelismOptional !== true;
+      const spares = {
+        open: (index: number) => openPool(parallelism + index),
+        forPauses: isOneAtATime ? 0 : pauseSets(baseline, options),
+      };
       await result.scheduler.run(
         Array.from({ length: parallelism }, async (_, index) =>
           index === 0 ? pool : openPool(index),
         ),
-        hasSpare ? () => openPool(parallelism) : undefined,
+        hasSpare ? spares : undefined,
       );
     }
     await keepForNextPart(carryOver, part, pool);
@@ -120,7 +125,7 @@ export async function runPart(
     result.failure = error.problem;
   } finally {
     checkComparison(result);
-    for (const { testbed } of pools) await endOutage(testbed).catch(ignoreInconclusive);
+    await Promise.all(pools.map(({ testbed }) => endOutage(testbed).catch(ignoreInconclusive)));
   }
   result.isFinished = true;
   await Promise.all(pools.filter((one) => one !== carryOver.pool).map((one) => one.clear()));

@@ -14,7 +14,6 @@ interface FaultCounts {
   done: number;
   /** The pairs that the finished trials call for. Undefined once they are part of `planned`. */
   pairs: number | undefined;
-  readonly maxPairs: number;
 }
 
 interface TrialTimes {
@@ -41,12 +40,17 @@ export function roughDuration(ms: number): string {
   return formatDuration(Math.ceil(ms / 1000 || 1) * 1000);
 }
 
+/** The real pauses of a fault run beside its other trials, and take longer, so they are counted apart. */
+export function seriesOf({ fault, variant }: Pick<TrialReport, 'fault' | 'variant'>): string {
+  return variant === 'real-pause' ? `${fault}:${variant}` : fault;
+}
+
 export class TrialProgress {
   /** What is happening now. */
   activity = '';
   readonly #counts = new Map<AppFaultName, FaultCounts>();
   readonly #violated = new Set<string>();
-  readonly #maxPairsOf: (fault: AppFaultName) => number;
+  readonly #maxPairs: number;
   /** The time of the finished trials of each fault, with their repetitions. */
   readonly #times = new Map<AppFaultName, TrialTimes>();
   #hasTimedTrial = false;
@@ -55,25 +59,25 @@ export class TrialProgress {
   /** The trials of earlier runs, which took no time. */
   #savedCount = 0;
 
-  constructor(maxPairsOf: (fault: AppFaultName) => number, nowMs: number, costs = noCosts) {
+  constructor(maxPairs: number, nowMs: number, costs = noCosts) {
     this.#costs = costs;
-    this.#maxPairsOf = maxPairsOf;
+    this.#maxPairs = maxPairs;
     this.#finishedMs = nowMs;
   }
 
   /** @param expectsPairs the results of these trials may call for pairs */
   plan(fault: AppFaultName, trials: number, expectsPairs: boolean): void {
     const { done = 0, pairs: known = 0 } = this.#counts.get(fault) ?? {};
-    const maxPairs = this.#maxPairsOf(fault);
-    const pairs = expectsPairs && maxPairs > 0 ? known : undefined;
-    this.#counts.set(fault, { planned: done + trials, done, pairs, maxPairs });
+    const pairs = expectsPairs && this.#maxPairs > 0 ? known : undefined;
+    this.#counts.set(fault, { planned: done + trials, done, pairs });
   }
 
   /** @param left the trials of its batch that are still expected to run */
   finish({ report, outcome }: FinishedTrial, nowMs: number, left: number): void {
-    if (report.savedBy === undefined) this.#addTime(report.fault, nowMs);
+    const series = seriesOf(report);
+    if (report.savedBy === undefined) this.#addTime(series, nowMs);
     else this.#savedCount += 1;
-    const counts = this.#counts.get(report.fault);
+    const counts = this.#counts.get(series);
     if (counts === undefined) return;
     counts.done += 1;
     counts.planned = counts.done + left;
@@ -91,9 +95,7 @@ export class TrialProgress {
       trialMs: this.#trialMsOf(fault),
     }));
     const total = left.reduce((sum, { trials }) => sum + trials, done);
-    const isExact = counts.every(
-      ({ pairs, maxPairs }) => pairs === undefined && maxPairs < Infinity,
-    );
+    const isExact = this.#maxPairs < Infinity && counts.every(({ pairs }) => pairs === undefined);
     const leftMs = left.reduce((sum, one) => sum + one.trials * one.trialMs, this.#costs.laterMs);
     const timed = done - this.#savedCount;
     const parts = [
@@ -128,11 +130,11 @@ export class TrialProgress {
     return sumOf('ms') / Math.max(1, sumOf('trials')) + this.#costs.outageMs(fault);
   }
 
-  #expectedPairs(fault: AppFaultName, { planned, done, pairs, maxPairs }: FaultCounts): number {
+  #expectedPairs(fault: AppFaultName, { planned, done, pairs }: FaultCounts): number {
+    const maxPairs = this.#maxPairs;
     if (pairs === undefined) return 0;
     if (done === 0 && this.#costs.hasAllPairs(fault)) return Math.min(maxPairs, planned ** 2);
-    // Only distinct schedules run without a limit.
-    const limit = maxPairs === Infinity ? distinctPairs(planned) : maxPairs;
+    const limit = Math.min(maxPairs, fault === 'overlap' ? distinctPairs(planned) : Infinity);
     return Math.min(limit, Math.round((planned * pairs) / Math.max(1, done)));
   }
 }

@@ -136,15 +136,7 @@ async function runParts(
       const { pair } = run.part.file;
       const place = placeText(index, runs.length, performance.now() - startedMs);
       const label = `${pair ? pairName(pair) : 'one caller'} (${place}): `;
-      const onScriptEnd = (): void => {
-        if (state.runs.length === 1) request.onScriptReport?.(reportOf(request, state));
-      };
-      await runPart(
-        run,
-        { ...request, onScriptEnd },
-        servers,
-        state.runs.length === 1 ? '' : label,
-      );
+      await runPart(run, request, servers, state.runs.length === 1 ? '' : label);
       addresses.signal.throwIfAborted();
       if (request.failFast && run.scheduler?.results.some(isExplainedFailure) === true) return;
       // Every further run could change the data of a server that the user did not choose.
@@ -173,8 +165,8 @@ function problemOf(
     const cause = earlyEnd.outcome === 'interrupted' ? 'was interrupted' : 'reached its --deadline';
     const hint =
       earlyEnd.outcome === 'interrupted'
-        ? 'Run it again. "fencepost test" can also run less, with --max-pairs 0.'
-        : 'Raise --deadline. "fencepost test" can also run less, with --max-pairs, --max-points or --shard.';
+        ? 'Run it again. To run less, add --max-pairs 0.'
+        : 'Raise --deadline, or run less, with --max-pairs, --max-points or --shard.';
     return { code: 'not-finished', message: `the test ${cause}`, hint };
   }
   if (error instanceof Inconclusive) return error.problem;

@@ -1,15 +1,9 @@
 /** Plans the trials of one part of a test: for each fault, its points, follow-ups and confirmations. */
 import { DistinctTrials } from './distinct-trials.ts';
-import {
-  limitsFor,
-  mostPairs,
-  ranking,
-  selectTrials,
-  type Depth,
-  type TrialLimits,
-} from './selection.ts';
+import { ranking, selectTrials } from './selection.ts';
 import pLimit from 'p-limit';
 import { isInShard } from '../../chaos/shards/share.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { amount } from '../../base/domain/amount.ts';
 import type { AppFaultName } from '../../chaos/model/app-faults.ts';
 import type { TrialReport, TrialSpec } from '../../chaos/model/app-report.ts';
@@ -21,33 +15,35 @@ import { Confirmer } from './confirmer.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { isSamePoint } from '../strategies/points.ts';
 import { strategyOf } from '../strategies/registry.ts';
+import { pauseProblem, realPausePairs, withRealPauses } from '../strategies/real-pause.ts';
 import { isScriptedPair } from '../strategies/script.ts';
 import { isCoreFault } from '../../chaos/model/core.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
-import { TrialProgress, LiveNotes } from './progress.ts';
-import { TrialQueue, type Ticket } from './trial-queue.ts';
+import { TrialProgress, LiveNotes, seriesOf } from './progress.ts';
+import { TrialQueue, type Spares, type Ticket } from './trial-queue.ts';
 import { KnownCauses } from './known-causes.ts';
-import { announceServerTrials, expectedCosts } from './server-trials.ts';
+import {
+  announceServerTrials,
+  expectedCosts,
+  movesToLab,
+  type ServerTrialOptions,
+} from './server-trials.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { mayWait } from './implied-waiter.ts';
 import { findPlan } from './find-plan.ts';
 import { failsOnBreach, failures } from '../../chaos/result/trial.ts';
-import { testTraitsOf } from '../../chaos/fault-table/table.ts';
+import { isServerFault, testTraitsOf } from '../../chaos/fault-table/table.ts';
 import { SweepGaps } from './sweep-gaps.ts';
 import type { SavedTrials } from './saved-trials.ts';
 import { PartTrials } from './part-trials.ts';
 import { TrialOrder } from './trial-order.ts';
 import { TrialRunner, type TrialRunnerOptions, type SharedState } from './trial-runner.ts';
 
-export interface SchedulerOptions extends TrialLimits, TrialRunnerOptions {
+export interface SchedulerOptions extends ServerTrialOptions, TrialRunnerOptions {
   readonly shard: Shard | undefined;
-  /** For the estimate: how many trials on the team's servers follow this test. */
-  readonly laterTrials?: number | undefined;
   /** See `TrialOrder`. */
   readonly likeliestFirst?: boolean | undefined;
   readonly savedTrials?: SavedTrials | undefined;
-  /** Is called when the situations have run their script, if further trials follow. */
-  readonly onScriptEnd?: (() => void) | undefined;
 }
 
 /** The same problem is likely to recur, and each timeout is expensive. */
@@ -81,8 +77,11 @@ export class Scheduler {
   readonly #saved: PartTrials;
   /** The single trials of `overlap`. They show whether the program waits for its lock. */
   #overlaps: Trials = Promise.resolve([]);
-  /** The results of the script by ID, so that the deeper search does not repeat them. */
-  readonly #scripted = new Map<string, FinishedTrial>();
+  /** The trials of the script by ID, each with its result once it has one. They do not run twice. */
+  readonly #scripted = new Map<string, FinishedTrial | undefined>();
+  /** By fault: its trials without a real pause, and the single ones with it. */
+  readonly #orderings = new Map<AppFaultName, Trials>();
+  readonly #realPauses = new Map<AppFaultName, Trials>();
   #parallelism = 1;
 
   constructor(testbed: Testbed, baseline: Baseline, options: SchedulerOptions & SharedState) {
@@ -93,9 +92,9 @@ export class Scheduler {
     // The trials of a worker or a leader are slow, and its bugs usually need a lost lease.
     this.#queue = new TrialQueue(baseline.faults, options.failFast && baseline.unit.isUnprompted);
     this.#progress = new TrialProgress(
-      (fault) => mostPairs(fault, baseline, options),
+      options.maxPairs ?? Infinity,
       performance.now(),
-      expectedCosts(testbed, options.scriptOnly, options.laterTrials),
+      expectedCosts(testbed, options),
     );
     this.#order = new TrialOrder(baseline, ranking(baseline), options);
     this.#saved = new PartTrials(options.savedTrials, testbed, baseline);
@@ -107,6 +106,8 @@ export class Scheduler {
       notes: this.#notes,
       finished: () => this.trials,
       hasStopped: (fault) => this.#reasonToStop(fault) !== undefined,
+      runsInLab: (plan) =>
+        movesToLab(testbed, plan.fault, options) && !this.#scripted.has(trialId(plan)),
       show: (activity) => {
         this.#show(activity);
       },
@@ -137,14 +138,14 @@ export class Scheduler {
 
   /**
    * @param pools each runs trials as soon as it is ready
-   * @param openSpare opens one more, for a trial that mostly waits
+   * @param spares for the trials that mostly wait
    */
   async run(
     pools: readonly Promise<KeptProcesses>[],
-    openSpare: (() => Promise<KeptProcesses>) | undefined,
+    spares: Spares<KeptProcesses> | undefined,
   ): Promise<void> {
     const { faults } = this.#baseline;
-    this.#queue.openSpare = openSpare;
+    this.#queue.spares = spares;
     this.#parallelism = pools.length;
     this.#notes.add('no work', this.#baseline.lacksWork);
     const ticker = setInterval(() => {
@@ -180,41 +181,100 @@ export class Scheduler {
   }
 
   async #runFaults(): Promise<void> {
-    const { faults } = this.#baseline;
-    const { scriptOnly, only, failFast, onScriptEnd } = this.#options;
+    const { faults, longLoop } = this.#baseline;
+    const { only, failFast, maxPoints } = this.#options;
     await announceServerTrials(this.#testbed, this.#baseline, this.#options);
+    if (longLoop !== undefined && only === undefined)
+      this.gaps.noteLongLoop(longLoop, faults, maxPoints);
+    const situations: readonly AppFaultName[] =
+      only === undefined ? faults.filter(isCoreFault) : [];
+    const waitsAside = (this.#queue.spares?.forPauses ?? 0) > 0;
     // With `--fail-fast`, a violation that needs no fault is reported first.
-    const isPlain = only === undefined && (!failFast || faults.every(isCoreFault));
-    const situations: readonly AppFaultName[] = isPlain ? faults.filter(isCoreFault) : [];
-    // With one set of servers, the situations run in turn, so that a replica is killed only once.
+    const isScriptFirst = !failFast || faults.every(isCoreFault);
+    // With one set of servers, the situations run in turn, so that a replica stays down for all its trials.
     const inTurn = pLimit(this.#parallelism > 1 ? Infinity : 1);
-    await this.#settle(situations.map((fault) => inTurn(() => this.#runFault(fault, 'script'))));
-    const rest = faults.filter((one) => !(situations.includes(one) && scriptOnly.includes(one)));
-    if (situations.length > 0 && rest.length > 0) onScriptEnd?.();
-    await this.#settle(
-      rest.map((fault) => this.#runFault(fault, scriptOnly.includes(fault) ? 'script' : 'all')),
-    );
+    if (isScriptFirst)
+      await this.#settle(situations.map((fault) => inTurn(() => this.#runScript(fault))));
+    const runQuickTrials = async (fault: AppFaultName): Promise<void> => {
+      if (!situations.includes(fault)) await this.#complete(fault);
+      else if (!isServerFault(fault)) await this.#orderingsOf(fault);
+      else if (!isScriptFirst) await this.#runScript(fault);
+    };
+    const runRest = async (): Promise<void> => {
+      await this.#settle(faults.map(runQuickTrials));
+      if (waitsAside) inTurn.concurrency = Infinity;
+      await this.#settle(situations.map((fault) => inTurn(() => this.#complete(fault))));
+    };
+    // The waits overlap the other trials. But a violation could only be confirmed after them.
+    const early = waitsAside && !failFast ? situations : [];
+    await this.#settle<unknown>([...early.map((fault) => this.#realPausesOf(fault)), runRest()]);
   }
 
-  async #runFault(fault: AppFaultName, depth: Depth): Promise<void> {
+  /** Runs every trial of the fault that has not run yet, and confirms its violations. */
+  async #complete(fault: AppFaultName): Promise<void> {
     const { only } = this.#options;
     if (fault !== 'waiter' || mayWait(this.#baseline, await this.#overlaps)) {
-      await (only === undefined ? this.#runSelected(fault, depth) : this.#runNamed(fault, only));
+      await (only === undefined ? this.#runAll(fault) : this.#runNamed(fault, only));
       this.#progress.plan(fault, 0, false);
       await this.#confirming(() => this.#confirmer.confirm(fault));
     }
     const hasEndedEarly = this.#stoppedFaults.has(fault) || this.#testbed.signal.aborted;
-    if (this.#isLastPass(fault, depth) && !hasEndedEarly) this.finishedFaults.add(fault);
+    if (!hasEndedEarly) this.finishedFaults.add(fault);
   }
 
-  #isLastPass(fault: AppFaultName, depth: Depth): boolean {
-    return depth === 'all' || this.#options.scriptOnly.includes(fault);
+  async #runAll(fault: AppFaultName): Promise<void> {
+    const shortened = await this.#orderingsOf(fault);
+    if (!isCoreFault(fault)) return;
+    const pairs = realPausePairs(await this.#realPausesOf(fault), shortened);
+    if (pairs.length > 0) await this.#runFollowUps(fault, pairs, []);
   }
 
-  async #runSelected(fault: AppFaultName, depth: Depth): Promise<void> {
-    const singles = this.#runPlanned(fault, depth);
-    if (fault === 'overlap') this.#overlaps = singles;
-    await this.#followUp(fault, depth, await singles);
+  async #runScript(fault: AppFaultName): Promise<void> {
+    const { script } = selectTrials(fault, this.#baseline, this.#options);
+    const run = (plans: readonly TrialSpec[], noun: string, limit?: number): Trials => {
+      const batch = new DistinctTrials(plans, []);
+      batch.limit(limit ?? Infinity);
+      for (const plan of batch.pending) this.#scripted.set(trialId(plan), undefined);
+      return this.#runEach(fault, noun, batch, true);
+    };
+    const singles = await run(this.#ownOf(script), 'point');
+    const pairs = (strategyOf(fault).followUps?.(singles) ?? []).filter((plan) =>
+      isScriptedPair(plan, singles, this.#baseline),
+    );
+    await run(pairs, 'pair', this.#options.maxPairs);
+  }
+
+  #orderingsOf(fault: AppFaultName): Trials {
+    return getOrInsert(this.#orderings, fault, async () => {
+      const singles = this.#runSingles(fault);
+      if (fault === 'overlap') this.#overlaps = singles;
+      const finished = [...(await singles)];
+      const seen = new Set<string>();
+      const duePlans = (): readonly TrialSpec[] =>
+        (strategyOf(fault).followUps?.(finished) ?? []).filter((plan) => !seen.has(trialId(plan)));
+      for (let plans = duePlans(); plans.length > 0; plans = duePlans()) {
+        for (const plan of plans) seen.add(trialId(plan));
+        finished.push(...(await this.#runFollowUps(fault, plans, finished)));
+        if (this.#stoppedFaults.has(fault)) break;
+      }
+      return finished;
+    });
+  }
+
+  #realPausesOf(fault: AppFaultName): Trials {
+    return getOrInsert(this.#realPauses, fault, async () => {
+      const { selected } = selectTrials(fault, this.#baseline, this.#options);
+      const plans = withRealPauses(this.#ownOf(selected));
+      const problem = plans.length > 0 ? pauseProblem(this.#baseline) : undefined;
+      if (problem === undefined)
+        return this.#runEach(fault, 'real pause', new DistinctTrials(plans, []));
+      this.gaps.problems.push({ ...problem, faults: [fault] });
+      return [];
+    });
+  }
+
+  #ownOf(plans: readonly TrialSpec[]): readonly TrialSpec[] {
+    return plans.filter((plan) => isInShard(plan, this.#options.shard));
   }
 
   async #runNamed(fault: AppFaultName, only: string): Promise<void> {
@@ -224,7 +284,7 @@ export class Scheduler {
       if (id.startsWith(`${fault}:`))
         plans.push(await findPlan(this.#baseline, fault, id, runSingle));
     }
-    await this.#runEach(fault, 'trial', new DistinctTrials(plans, [], false), 'all');
+    await this.#runEach(fault, 'trial', new DistinctTrials(plans, [], false));
   }
 
   /** A breach was only a warning, but a later trial has shown that the data depends on the lock. */
@@ -239,87 +299,76 @@ export class Scheduler {
     await this.#confirmer.confirm(fault);
   }
 
-  #runPlanned(fault: AppFaultName, depth: Depth): Trials {
+  #runSingles(fault: AppFaultName): Trials {
     const { stable, namedFaults } = this.#baseline;
-    const { selected, script, plannedCount } = selectTrials(fault, this.#baseline, this.#options);
-    if (this.#isLastPass(fault, depth)) {
-      const leftOut = plannedCount - selected.length;
-      this.gaps.noteLimit(leftOut, plannedCount, `${fault} point`, '--max-points');
-      const isStable = ({ point }: TrialSpec): boolean =>
-        stable.some((one) => isSamePoint(one, point));
-      if (!testTraitsOf(fault).fitsOnlySome || namedFaults.includes(fault))
-        this.expected.push(...selected.filter(isStable).map(trialId));
-    }
-    const specs = depth === 'script' ? script : selected;
-    const own = specs.filter((spec) => isInShard(spec, this.#options.shard));
-    return this.#runEach(fault, 'point', new DistinctTrials(own, []), depth);
+    const { selected, plannedCount } = selectTrials(fault, this.#baseline, this.#options);
+    this.gaps.noteLimit(fault, plannedCount - selected.length, plannedCount, 'point');
+    const isStable = ({ point }: TrialSpec): boolean =>
+      stable.some((one) => isSamePoint(one, point));
+    if (!testTraitsOf(fault).fitsOnlySome || namedFaults.includes(fault))
+      this.expected.push(...selected.filter(isStable).map(trialId));
+    return this.#runEach(fault, 'point', new DistinctTrials(this.#ownOf(selected), []));
   }
 
-  async #followUp(
+  /** @param earlier the finished trials, which may be equivalent to some of these */
+  async #runFollowUps(
     fault: AppFaultName,
-    depth: Depth,
-    singles: readonly FinishedTrial[],
-  ): Promise<void> {
-    const finished = [...singles];
-    const seen = new Set<string>();
-    const { maxPairs } = limitsFor(fault, this.#options, this.#baseline);
-    const gaps = this.#isLastPass(fault, depth) ? this.gaps : undefined;
-    if (strategyOf(fault).pairsAtEveryPoint && depth === 'all')
-      this.gaps.noteUnreached(fault, singles, this.#baseline.points);
-    const duePlans = (): readonly TrialSpec[] =>
-      (strategyOf(fault).followUps?.(finished) ?? [])
-        .filter((plan) => !seen.has(trialId(plan)))
-        .filter((plan) => depth === 'all' || isScriptedPair(plan, singles, this.#baseline));
-    for (let plans = duePlans(); plans.length > 0; plans = duePlans()) {
-      for (const plan of plans) seen.add(trialId(plan));
-      const arePairs = plans.some(({ pair }) => pair !== undefined);
-      const noun = arePairs ? 'pair' : 'follow-up';
-      const batch = new DistinctTrials(plans, finished);
-      batch.defer((plan) => strategyOf(fault).standInFor?.(plan, this.#baseline));
-      if (arePairs) batch.limit(maxPairs, (plan) => this.#scripted.has(trialId(plan)));
-      finished.push(...(await this.#runEach(fault, noun, batch, depth)));
-      if (arePairs) gaps?.noteUntestedPairs(fault, batch.untested);
-      if (batch.pending.length > 0) return;
-      gaps?.noteLimit(batch.excluded, plans.length, `${fault} ${noun}`, '--max-pairs');
-    }
+    plans: readonly TrialSpec[],
+    earlier: readonly FinishedTrial[],
+  ): Trials {
+    const batch = new DistinctTrials(plans, earlier);
+    batch.defer((plan) => strategyOf(fault).standInFor?.(plan, this.#baseline));
+    if (plans.every(({ pair }) => pair === undefined))
+      return this.#runEach(fault, 'follow-up', batch);
+    batch.limit(this.#options.maxPairs ?? Infinity, (plan) => this.#scripted.has(trialId(plan)));
+    const finished = await this.#runEach(fault, 'pair', batch);
+    this.gaps.noteUntestedPairs(fault, batch.untested);
+    if (batch.pending.length === 0)
+      this.gaps.noteLimit(fault, batch.excluded, plans.length, 'pair');
+    return finished;
   }
 
   /** @returns those that ran, in the order in which they were planned */
-  async #runEach(fault: AppFaultName, noun: string, batch: DistinctTrials, depth: Depth): Trials {
+  async #runEach(
+    fault: AppFaultName,
+    noun: string,
+    batch: DistinctTrials,
+    isScript = false,
+  ): Trials {
     const reports = this.#reports.get(fault) ?? [];
-    const earlier = [...reports];
+    const { variant } = batch.pending[0] ?? {};
     const expectsPairs =
       strategyOf(fault).followUps !== undefined && ['point', 'follow-up'].includes(noun);
-    this.#progress.plan(fault, batch.estimate, expectsPairs);
+    this.#progress.plan(seriesOf({ fault, variant }), batch.estimate, expectsPairs);
     const isKnown = (plan: TrialSpec): boolean =>
-      this.#scripted.has(trialId(plan)) || this.#saved.has(plan);
+      this.#scripted.get(trialId(plan)) !== undefined || this.#saved.has(plan);
     const next = (): TrialSpec | undefined => batch.next(this.#order.rankOf, isKnown);
     const work = async (): Promise<void> => {
       for (let plan = next(); plan; plan = next()) {
-        const ticket = this.#order.ticketFor(plan, depth);
+        const ticket = this.#order.ticketFor(plan, isScript);
         const scripted = this.#scripted.get(trialId(plan));
         const result = scripted ?? (await this.#resultOf(plan, ticket));
         if (result === undefined) return;
         batch.finish(plan, result);
-        const own = new Map(batch.finished.map(({ report }) => [report.id, report]));
-        reports.splice(0, Infinity, ...earlier.filter(({ id }) => !own.has(id)), ...own.values());
+        moveToEnd(reports, batch.finished);
         if (scripted !== undefined) continue;
-        if (depth === 'script') this.#scripted.set(trialId(plan), result);
-        this.#causes.note(result.report);
+        if (isScript) this.#scripted.set(trialId(plan), result);
+        this.#causes.note(result.report, !isScript);
         this.#notes.addFindings(result.report);
         this.#progress.finish(result, performance.now(), batch.estimate);
         if (this.#options.failFast) await this.#confirming(() => this.#confirmer.confirm(fault));
       }
     };
+    const forPauses = variant === 'real-pause' ? this.#queue.spares?.forPauses : undefined;
     try {
-      await this.#settle(Array.from({ length: this.#parallelism }, work));
+      await this.#settle(Array.from({ length: Math.max(this.#parallelism, forPauses ?? 0) }, work));
       return batch.finished;
     } finally {
       const { pending, skipped } = batch;
       this.equivalent.count += skipped.length;
       this.equivalent.points.push(...skipped.filter(({ pair }) => !pair).map(trialId));
       const reason = this.#reasonToStop(fault) ?? 'the test ended early';
-      if (pending.length > 0 && this.#isLastPass(fault, depth)) {
+      if (pending.length > 0 && !isScript) {
         this.#stoppedFaults.add(fault);
         this.gaps.notCovered.push(
           `${amount(pending.length, `${fault} ${noun}`)} not run (${reason}).`,
@@ -344,12 +393,20 @@ export class Scheduler {
     if (this.trials.filter(({ problem }) => problem?.code === 'timeout').length >= maxTimeouts)
       return `${maxTimeouts} trials timed out`;
 
-    const { failFast, maxPairs, only, scriptOnly } = this.#options;
+    const { failFast, maxPairs, only } = this.#options;
     if (failFast && this.results.some(isExplainedFailure)) return '--fail-fast';
     // Operations have many combinations, and each trial of a worker or a leader waits for its timers.
     const isOneOfMany = this.#testbed.file.pair !== undefined && fault === 'overlap';
     const isSlow = isOneOfMany || this.#baseline.unit.isUnprompted;
-    const mayEnd = isSlow && (maxPairs ?? only) === undefined && !scriptOnly.includes(fault);
+    const mayEnd = isSlow && (maxPairs ?? only) === undefined;
     return mayEnd ? this.#causes.reasonToStop : undefined;
   }
+}
+
+/** Gives the reports the order of their plans. One that is listed already keeps what a confirmation has added. */
+function moveToEnd(reports: TrialReport[], finished: readonly FinishedTrial[]): void {
+  const byId = new Map(reports.map((report) => [report.id, report]));
+  const own = finished.map(({ report }) => byId.get(report.id) ?? report);
+  for (const { id } of own) byId.delete(id);
+  reports.splice(0, Infinity, ...byId.values(), ...own);
 }

@@ -9,10 +9,11 @@ import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { serverFaultsFor } from '../../chaos/services/server-faults.ts';
 import { strategyOf } from '../strategies/registry.ts';
 import { roughDuration, type ExpectedCosts } from './progress.ts';
-import { limitsFor, plannedTrials, type TrialLimits } from './selection.ts';
+import { selectTrials, type TrialLimits } from './selection.ts';
 import type { FaultOn } from '../../chaos/server-faults/fault.ts';
 import type { ServerSource } from '../../chaos/drivers/server-source.ts';
 import { isServerFault, replacesPrimary } from '../../chaos/fault-table/table.ts';
+import { isCoreFault } from '../../chaos/model/core.ts';
 import { packageFile } from '../../base/platform/package-files.ts';
 
 /** A typical election and rejoin, with the trial itself. Sentinel alone takes 10 s to demote a server. */
@@ -23,18 +24,33 @@ const typicalLabFailoverMs = 5000;
 /** One injection serves all its trials. */
 const lastingFault = 'lose-replica';
 
+export interface ServerTrialOptions extends TrialLimits {
+  /** The user's primary or leader is lost only in the script. Its other trials run on temporary servers. */
+  readonly sparesPrimary?: boolean | undefined;
+  /** For the estimate: how many trials on the team's servers follow this test. */
+  readonly laterTrials?: number | undefined;
+}
+
+/** Whether the trials of this fault that are not in its script run on temporary servers in place of the user's. */
+export function movesToLab(
+  { live }: Testbed,
+  fault: AppFaultName,
+  { sparesPrimary = false }: ServerTrialOptions,
+): boolean {
+  return live && sparesPrimary && isServerFault(fault) && fault !== lastingFault;
+}
+
 export function expectedCosts(
   { live }: Testbed,
-  scriptOnly: readonly AppFaultName[],
-  laterTrials = 0,
+  { laterTrials = 0, sparesPrimary = false }: ServerTrialOptions,
 ): ExpectedCosts {
   return {
     outageMs(fault) {
-      if (live) return isServerFault(fault) ? typicalTrialMs : 0;
+      if (live && !sparesPrimary && fault !== lastingFault)
+        return isServerFault(fault) ? typicalTrialMs : 0;
       return replacesPrimary(fault) ? typicalLabFailoverMs : 0;
     },
-    hasAllPairs: (fault) =>
-      strategyOf(fault).pairsAtEveryPoint === true && !scriptOnly.includes(fault),
+    hasAllPairs: (fault) => strategyOf(fault).pairsAtEveryPoint === true,
     laterMs: laterTrials * typicalTrialMs,
   };
 }
@@ -69,6 +85,16 @@ export async function onServers<T>(
   } finally {
     if (outage.active === undefined) await restore(testbed);
   }
+}
+
+/** Runs a trial on temporary lock servers of the same kind as the user's. @throws {Inconclusive} */
+export async function onLabServers<T>(
+  testbed: Testbed,
+  trial: (testbed: Testbed) => Promise<T>,
+): Promise<T> {
+  await endOutage(testbed);
+  const inLab = { target: undefined, permissions: undefined };
+  return testbed.withLabLockService((fresh) => trial({ ...testbed, ...inLab, ...fresh }));
 }
 
 /** @throws {Inconclusive} the cluster is not whole again */
@@ -109,10 +135,11 @@ export function clusterFailure(failure: string): Inconclusive {
 
 /** Says how often the user's servers will go down, and for about how long, before the first trial. */
 export async function announceServerTrials(
-  { servers, live, systems, permissions, onNote }: Testbed,
+  testbed: Testbed,
   baseline: Baseline,
-  limits: TrialLimits,
+  options: ServerTrialOptions,
 ): Promise<void> {
+  const { servers, live, systems, permissions, onNote } = testbed;
   if (!live || servers === undefined) return;
   const { source } = servers;
   const known = await serverFaultsFor(systems, source.target.kind, permissions?.faults);
@@ -123,11 +150,14 @@ export async function announceServerTrials(
     const noun = killsServer(known.get(fault), source) ? 'kill' : 'injection';
     const cost = (outages: number, trials = outages): string =>
       `${amount(outages, noun)} (about ${roughDuration(outages * outageMs + trials * programMs)})`;
-    const { singles, pairs } = countTrials(fault, baseline, limits);
+    const isMoved = movesToLab(testbed, fault, options);
+    const { singles, pairs } = countTrials(fault, baseline, options, isMoved);
     const more = pairs === 0 ? '' : `, then up to ${cost(pairs)} for pairs`;
-    const plan =
-      fault === lastingFault ? `${cost(1, singles + pairs)} for its trials` : cost(singles) + more;
-    onNote?.(`${fault}: ${plan}. A trial that shows a violation can be repeated.`);
+    // The script runs before the other faults, and the remaining trials after them.
+    const lasting = cost(options.only === undefined ? 2 : 1, singles + pairs);
+    const plan = fault === lastingFault ? `${lasting} for its trials` : cost(singles) + more;
+    const rest = isMoved ? ' Its other trials run on temporary servers.' : '';
+    onNote?.(`${fault}: ${plan}.${rest} A trial that shows a violation can be repeated.`);
   }
 }
 
@@ -136,16 +166,19 @@ function killsServer(fault: FaultOn<never> | undefined, source: ServerSource): b
   return source.can('kill') && actions.some(([action]) => action === 'kill');
 }
 
+/** @param isScript only the script counts, which has at most one pair for each of its trials */
 function countTrials(
   fault: AppFaultName,
   baseline: Baseline,
   limits: TrialLimits,
+  isScript: boolean,
 ): Readonly<Record<'singles' | 'pairs', number>> {
   const named = limits.only?.split(',').filter((id) => id.startsWith(`${fault}:`));
   if (named !== undefined) return { singles: named.length, pairs: 0 };
-  const { maxPoints, maxPairs } = limitsFor(fault, limits, baseline);
-  const singles = Math.min(maxPoints, plannedTrials([fault], baseline, limits).length);
+  const { selected, script } = selectTrials(fault, baseline, limits);
+  const realPauses = isCoreFault(fault) ? selected.length : 0;
+  const singles = isScript ? script.length : selected.length + realPauses;
+  const pairs = isScript ? singles : singles * baseline.points.length;
   const hasPairs = strategyOf(fault).followUps !== undefined;
-  const pairsEach = limits.scriptOnly.includes(fault) ? 1 : baseline.points.length;
-  return { singles, pairs: hasPairs ? Math.min(maxPairs, singles * pairsEach) : 0 };
+  return { singles, pairs: hasPairs ? Math.min(limits.maxPairs ?? Infinity, pairs) : 0 };
 }

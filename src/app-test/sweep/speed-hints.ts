@@ -16,7 +16,7 @@ interface TrialSharing {
 }
 
 export function sharingOf(
-  { file, live, direct, prepared }: Testbed,
+  { file, live, direct, prepared, copied }: Testbed,
   { profile }: Baseline,
   {
     parallelism = 1,
@@ -34,7 +34,7 @@ export function sharingOf(
   return {
     parallelism: waits === undefined ? parallelism : 1,
     // Other servers would lack the sessions that the serial runs had.
-    hasSpare: obstacle === undefined && prepared.callers === undefined,
+    hasSpare: (obstacle ?? prepared.callers ?? copied) === undefined,
     hints: hints.filter((hint) => hint !== undefined),
   };
 }

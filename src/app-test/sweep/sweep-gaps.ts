@@ -1,40 +1,38 @@
 /** The trials that a sweep has left out. */
 import { amount } from '../../base/domain/amount.ts';
 import type { AppFaultName } from '../../chaos/model/app-faults.ts';
-import type { PausePoint } from '../../chaos/model/app-report.ts';
+import type { AppProblem } from '../../chaos/model/app-report.ts';
 import type { TestProgress } from '../../chaos/model/test-progress.ts';
-import { isSamePoint } from '../strategies/points.ts';
-import type { FinishedTrial } from '../strategies/strategy.ts';
+import { maxLoopRounds } from '../strategies/points.ts';
 
 export class SweepGaps {
   readonly notCovered: string[] = [];
-  /** The user can change nothing about these. */
-  readonly unreached: string[] = [];
   readonly untestedPairs: TestProgress['untestedPairs'][number][] = [];
+  /** The faults of which a limit of the user's has left out orderings. */
+  readonly limited = new Set<AppFaultName>();
+  /** The orderings that did not run, although the user has set no limit. */
+  readonly problems: AppProblem[] = [];
 
   noteUntestedPairs(fault: AppFaultName, count: number): void {
     if (count > 0) this.untestedPairs.push({ fault, count });
   }
 
-  noteLimit(left: number, total: number, noun: string, flag: string): void {
-    const note = `${left} of ${amount(total, noun)} not run. Raise ${flag} to include them.`;
-    if (left > 0) this.notCovered.push(note);
+  noteLimit(fault: AppFaultName, left: number, total: number, noun: 'point' | 'pair'): void {
+    if (left === 0) return;
+    this.limited.add(fault);
+    this.notCovered.push(
+      `${left} of ${amount(total, `${fault} ${noun}`)} not run. Raise --max-${noun}s to include them.`,
+    );
   }
 
-  noteUnreached(
-    fault: AppFaultName,
-    singles: readonly FinishedTrial[],
-    points: readonly PausePoint[],
-  ): void {
-    const unreached = singles
-      .filter(({ report }) => report.takeover && (report.timing ?? report.variant) === undefined)
-      .flatMap(({ outcome: { pairs = [] } }) =>
-        points.filter((point) => !pairs.some((one) => isSamePoint(one, point))),
-      );
-    this.noteUntestedPairs(fault, unreached.length);
-    if (unreached.length > 0)
-      this.unreached.push(
-        `${amount(unreached.length, `${fault} pair`)} not reached: instance B did not send the expected request, or was blocked.`,
-      );
+  /** @param loop a request of which only some rounds are points */
+  noteLongLoop(loop: string, faults: readonly AppFaultName[], maxPoints: number | undefined): void {
+    if (maxPoints !== undefined) for (const fault of faults) this.limited.add(fault);
+    else
+      this.problems.push({
+        code: 'too-many-orderings',
+        message: `only some orderings ran, because ${loop} occurs more than ${maxLoopRounds} times in one run`,
+        hint: 'Give the program less data in "prepare" or "setup". To accept a sample of the orderings, add --max-points 40.',
+      });
   }
 }

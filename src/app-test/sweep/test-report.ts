@@ -6,7 +6,7 @@ import { gapsOfKind, type TestGap } from '../../chaos/model/test-gaps.ts';
 import { amount, listOf } from '../../base/domain/amount.ts';
 import { findingsOf } from '../explain/findings.ts';
 import { invariantsOf, serialRules, hasOnlySerial } from '../file/schema.ts';
-import { plannedTrials } from './selection.ts';
+import { planTrials } from '../strategies/registry.ts';
 import {
   acrossPairs,
   pairReports,
@@ -126,11 +126,10 @@ function gapsOfPart(
   { part, blindness, baseline, trials, scheduler }: PartResult,
   request: TestRequest,
 ): readonly TestGap[] {
-  const { notCovered = [], unreached = [] } = scheduler?.gaps ?? {};
+  const { notCovered = [] } = scheduler?.gaps ?? {};
   return [
     ...(baseline ? coverageGaps(baseline, trials, request, scheduler?.equivalent.points) : []),
     ...gapsOfKind('limit', notCovered),
-    ...gapsOfKind('method', unreached),
     ...gapsOfKind('limit', part.surveyed && blindness ? [`${blindness.message}.`] : []),
   ];
 }
@@ -165,7 +164,7 @@ function scopeOf(
     points: [
       ...new Map(baselines.flatMap(({ points }) => points).map((one) => [one.id, one])).values(),
     ],
-    planned: baselines.flatMap((baseline) => plannedTrials(baseline.faults, baseline, request)),
+    planned: baselines.flatMap((baseline) => planTrials(baseline.faults, baseline)),
     background: [
       ...new Set(baselines.flatMap(({ backgroundReads }) => [...backgroundReads.values()])),
     ],
@@ -173,14 +172,14 @@ function scopeOf(
 }
 
 function testProgress(request: TestRequest, state: TestState): TestProgress {
-  const { file, namedFaults, isDefault = false, scriptOnly } = request;
+  const { file, namedFaults, isDefault = false } = request;
   const schedulers = state.runs.flatMap(({ scheduler }) => scheduler ?? []);
   const selected = [...request.faults, ...request.skippedFaults.map(({ fault }) => fault)];
   return {
     ...(file.lock.mustRenew === true && selected.includes('slow-holder') && { mustRenew: true }),
     namedFaults,
     isDefault,
-    ...(scriptOnly.length > 0 && { scriptOnly }),
+    limitedFaults: [...new Set(schedulers.flatMap(({ gaps }) => [...gaps.limited]))],
     serialOnly: hasOnlySerial(file)
       ? serialRules(file).map(({ name, under }) => ({ name, under }))
       : [],

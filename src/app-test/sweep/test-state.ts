@@ -1,5 +1,5 @@
 /** What a test was asked to do, and how far it got. */
-import type { AppProblem, AppReport } from '../../chaos/model/app-report.ts';
+import type { AppProblem } from '../../chaos/model/app-report.ts';
 import type { Shard } from '../../chaos/model/shard.ts';
 import type { FaultSelection } from '../baseline/fault-selection.ts';
 import type { Testbed } from '../testbed/testbed.ts';
@@ -14,12 +14,10 @@ import type { TestOrigin } from '../../base/domain/provenance.ts';
 export interface TestRequest
   extends
     Omit<ServersRequest, 'minServers'>,
-    Omit<PartOptions, 'onScriptEnd'>,
+    PartOptions,
     FaultSelection,
     Pick<Testbed, 'runId' | 'folder' | 'signal'> {
   readonly deadlineMs: number | undefined;
-  /** Gets the report so far when the situations have run their script, if further trials follow. */
-  readonly onScriptReport?: ((report: AppReport) => void) | undefined;
   /** The command line that repeats this test. */
   readonly command: string;
   readonly tool: string;

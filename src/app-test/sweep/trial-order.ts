@@ -4,7 +4,6 @@ import type { TrialSpec } from '../../chaos/model/app-report.ts';
 import { isReplicaWait } from '../strategies/lose-primary.ts';
 import { waitsOutLongLease } from '../strategies/slow-holder.ts';
 import type { ProgramFacts } from '../strategies/strategy.ts';
-import type { Depth } from './selection.ts';
 import type { Ticket } from './trial-queue.ts';
 
 const stages = { first: 0, firstOfFault: 1, rest: 2, last: 3 } as const;
@@ -46,13 +45,18 @@ export class TrialOrder {
   };
 
   /** Call it once for each trial, also for one with a saved result. */
-  ticketFor(plan: TrialSpec, depth: Depth = 'all'): Ticket {
+  ticketFor(plan: TrialSpec, isScripted = false): Ticket {
     const { fault, pair } = plan;
-    const isIdle = waitsOutLongLease(plan, this.#program);
-    const stage = isIdle ? this.#idleStage : this.#stageOf(plan);
+    const waits = this.#waitOf(plan);
+    const stage = waits === 'delay' ? this.#idleStage : this.#stageOf(plan);
     this.#begun.add(fault);
-    const isPair = pair !== undefined && depth === 'all';
-    return { fault, rank: this.rankOf(plan), stage, isPair, isIdle };
+    const isPair = pair !== undefined && !isScripted;
+    return { fault, rank: this.rankOf(plan), stage, isPair, waits };
+  }
+
+  #waitOf(plan: TrialSpec): Ticket['waits'] {
+    if (plan.variant === 'real-pause') return 'pause';
+    return waitsOutLongLease(plan, this.#program) ? 'delay' : undefined;
   }
 
   #stageOf(plan: TrialSpec): number {

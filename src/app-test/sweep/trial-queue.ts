@@ -11,8 +11,26 @@ export interface Ticket {
   readonly isPair?: boolean;
   /** Nothing else may run meanwhile. */
   readonly alone?: boolean;
-  /** It mostly waits, so it takes the spare slot if there is one. Only one ticket may have this. */
-  readonly isIdle?: boolean;
+  /**
+   * It mostly waits, so it takes a spare slot if there are any.
+   * - `delay`: it waits from its start. Only one ticket may have this.
+   * - `pause`: it needs a processor until it calls `onPause`
+   */
+  readonly waits?: 'delay' | 'pause' | undefined;
+}
+
+/** Slots that have no processor core of their own. They are opened on demand. */
+export interface Spares<Slot> {
+  readonly open: (index: number) => Promise<Slot>;
+  /** How many of them real pauses may use. */
+  readonly forPauses: number;
+}
+
+/** What a running trial can learn from the queue, and report to it. */
+export interface Turn {
+  /** Whether another trial has run at the same time. */
+  readonly hadCompany: () => boolean;
+  readonly onPause: () => void;
 }
 
 interface Entry<Slot> extends Ticket {
@@ -20,6 +38,7 @@ interface Entry<Slot> extends Ticket {
   readonly cancel: (error: unknown) => void;
   /** Another trial has run at the same time. */
   hadCompany: boolean;
+  hasPaused: boolean;
 }
 
 /** A turn lasts at least this long and this many trials, whose first may have to start the program. */
@@ -27,8 +46,9 @@ const turnMs = 60_000;
 const turnTrials = 3;
 
 export class TrialQueue<Slot> {
-  /** Opens a slot that has no processor core of its own. */
-  openSpare: (() => Promise<Slot>) | undefined;
+  spares: Spares<Slot> | undefined;
+  readonly #freeSpares: Slot[] = [];
+  #spareCount = 0;
   readonly #faults: readonly AppFaultName[];
   readonly #free: Slot[] = [];
   readonly #waiting: Entry<Slot>[] = [];
@@ -49,16 +69,21 @@ export class TrialQueue<Slot> {
   }
 
   /** Once any `work` has failed, nothing more starts, and everything that waits rejects with its error. */
-  submit<T>(
-    ticket: Ticket,
-    work: (slot: Slot, hadCompany: () => boolean) => Promise<T>,
-  ): Promise<T> {
+  submit<T>(ticket: Ticket, work: (slot: Slot, turn: Turn) => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
+      const turn: Turn = {
+        hadCompany: () => entry.hadCompany,
+        onPause: () => {
+          entry.hasPaused = true;
+          this.#dispatchSoon();
+        },
+      };
       const entry: Entry<Slot> = {
         ...ticket,
-        run: (slot) => work(slot, () => entry.hadCompany).then(resolve),
+        run: (slot) => work(slot, turn).then(resolve),
         cancel: reject,
         hadCompany: false,
+        hasPaused: false,
       };
       this.#waiting.push(entry);
       this.#dispatchSoon();
@@ -81,7 +106,6 @@ export class TrialQueue<Slot> {
     const { aborted } = this.#failure.signal;
     if (aborted)
       for (const { cancel } of this.#waiting.splice(0)) cancel(this.#failure.signal.reason);
-    if (this.#free.length === 0) return;
     this.#waiting.sort(
       (a, b) =>
         Number(a.isPair ?? false) - Number(b.isPair ?? false) ||
@@ -89,26 +113,48 @@ export class TrialQueue<Slot> {
         this.#turnOf(a) - this.#turnOf(b) ||
         a.rank - b.rank,
     );
+    let isAloneDue = false;
     for (const entry of [...this.#waiting]) {
       const running = [...this.#running];
-      const mustWait = running.length > 0 && [entry, ...running].some(({ alone }) => alone);
-      // The others go on until the idle trial ends, because it may last for a minute.
-      if (mustWait && running.some(({ isIdle }) => isIdle)) continue;
-      if (mustWait || !this.#start(entry)) return;
-      this.#waiting.splice(this.#waiting.indexOf(entry), 1);
+      if (running.some(({ alone }) => alone)) return;
+      if (entry.alone === true && running.length > 0) {
+        // The others go on until the waiting trials have ended, because those may last for minutes.
+        if (!running.some((one) => this.#usesSpare(one))) return;
+        isAloneDue = true;
+        continue;
+      }
+      const hasStarted = this.#usesSpare(entry)
+        ? !isAloneDue && this.#startOnSpare(entry)
+        : this.#start(entry);
+      if (hasStarted) this.#waiting.splice(this.#waiting.indexOf(entry), 1);
     }
+  }
+
+  #usesSpare({ waits }: Ticket): boolean {
+    if (this.spares === undefined) return false;
+    return waits === 'delay' || (waits === 'pause' && this.spares.forPauses > 0);
   }
 
   /** @returns false if no slot is free */
   #start(entry: Entry<Slot>): boolean {
-    const { openSpare } = this;
-    if (entry.isIdle === true && openSpare !== undefined) {
-      void this.#run(entry, async () => entry.run(await openSpare()));
-      return true;
-    }
     const slot = this.#free.pop();
     if (slot === undefined) return false;
     void this.#run(entry, () => entry.run(slot)).then(() => this.#free.push(slot));
+    return true;
+  }
+
+  /** Pauses begin one after the other, so that their starts do not disturb the trials that must keep a lease. */
+  #startOnSpare(entry: Entry<Slot>): boolean {
+    if (this.spares === undefined) return false;
+    const { open, forPauses } = this.spares;
+    const pauses = [...this.#running].filter(({ waits }) => waits === 'pause');
+    const isFull = pauses.length >= forPauses || pauses.some(({ hasPaused }) => !hasPaused);
+    if (entry.waits === 'pause' && isFull) return false;
+    void this.#run(entry, async () => {
+      const slot = this.#freeSpares.pop() ?? (await open(this.#spareCount++));
+      await entry.run(slot);
+      this.#freeSpares.push(slot);
+    });
     return true;
   }
 

@@ -22,7 +22,7 @@ import {
   afterMoreVariation,
 } from './repeats.ts';
 import { restartNote } from './speed-hints.ts';
-import type { Ticket, TrialQueue } from './trial-queue.ts';
+import type { Ticket, TrialQueue, Turn } from './trial-queue.ts';
 import { runTrial, type ExecutedTrial } from './trial.ts';
 
 /** What the trials of all parts share. */
@@ -47,12 +47,14 @@ interface RunnerContext {
   readonly notes: LiveNotes;
   readonly finished: () => readonly TrialReport[];
   readonly hasStopped: (fault: AppFaultName) => boolean;
+  /** Whether temporary lock servers stand in for the user's in this trial. */
+  readonly runsInLab: (plan: TrialSpec) => boolean;
   readonly show: (activity: string) => void;
 }
 
 interface RunSettings {
   /** Unless it is set, the trial has new processes, the user's own JVM options and the full wait, and counts as evidence. */
-  readonly sharing?: { readonly hadCompany: () => boolean };
+  readonly sharing?: Turn;
   readonly naturalExpiry?: boolean;
   /** It runs alone and with the full wait, like evidence, but may reuse processes. */
   readonly isRepeat?: boolean;
@@ -85,12 +87,11 @@ export class TrialRunner {
   /** @returns undefined if its fault has stopped */
   async run(plan: TrialSpec, ticket: Ticket): Promise<FinishedTrial | undefined> {
     const { queue, options, notes, hasStopped, show } = this.#context;
-    const result = await queue.submit(ticket, async (pool, hadCompany) => {
+    const result = await queue.submit(ticket, async (pool, sharing) => {
       if (hasStopped(plan.fault)) return undefined;
       show(`${plan.fault} ${plan.pair === undefined ? '' : 'pair '}${placeText(plan)}`);
       notes.add('restarts', restartNote(pool.evidence));
-      const attempt = (): Promise<FinishedTrial> =>
-        this.#execute(pool, plan, { sharing: { hadCompany } });
+      const attempt = (): Promise<FinishedTrial> => this.#execute(pool, plan, { sharing });
       return untilProven(attempt, options.maxAttempts ?? 1, (note) => {
         notes.add(note, note);
       });
@@ -169,6 +170,8 @@ export class TrialRunner {
       naturalExpiry,
       maxLeaseMs: isReported ? undefined : file.lock.maxLease,
       takeovers: this.#takeovers,
+      onPause: sharing?.onPause,
+      isInLab: this.#context.runsInLab(plan),
       isLeaseTooLong: whyNotRepeat(baseline.profile.leaseMs, leftMs) !== undefined,
     };
     const run = (): Promise<ExecutedTrial> => runTrial(pool, baseline, plan, settings);

@@ -1,6 +1,8 @@
 /** Runs one trial: applies the actions of a strategy, and saves the record. */
 import type { Exchange } from '../traffic/trace.ts';
 import { mirroredPoint } from '../strategies/overlap.ts';
+import { courseOf } from '../strategies/real-pause.ts';
+import { isCoreFault } from '../../chaos/model/core.ts';
 import { interleavingOf } from '../engine/interleaving-of.ts';
 import { judgeAgainst, type TrialJudgement } from './judged-trial.ts';
 import type { Basis } from '../engine/serial-runs.ts';
@@ -18,7 +20,7 @@ import { hasOnlySerial, serialRules } from '../file/schema.ts';
 import type { RequestObserver } from '../instance/instance.ts';
 import { hasKeptState } from '../reuse/kept-state.ts';
 import type { FinishedTrial, StrategyResult } from '../strategies/strategy.ts';
-import { keepsAddresses, onServers } from './server-trials.ts';
+import { keepsAddresses, onLabServers, onServers } from './server-trials.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { refusedRenewals } from '../verdict/renewals.ts';
 import { withSerialInDoubt } from '../verdict/revisions.ts';
@@ -39,6 +41,8 @@ export interface TrialOptions extends TrialSettings, Pick<TrialFacts, 'isStrict'
   readonly observer?: RequestObserver;
   /** It repeats a trial to read stacks, and must not replace the files of that trial. */
   readonly isReplay?: boolean;
+  /** Temporary lock servers stand in for the user's. */
+  readonly isInLab?: boolean | undefined;
 }
 
 /** It refers to all the traffic of the trial, so the scheduler keeps only the `FinishedTrial`. */
@@ -65,6 +69,8 @@ export async function runTrial(
 ): Promise<ExecutedTrial> {
   const keepsProcesses = keepsAddresses(pool.testbed, plan.fault);
   if (!keepsProcesses) await pool.clear();
+  if (options.isInLab === true)
+    return onLabServers(pool.testbed, (ready) => execute(ready, baseline, plan, options));
   return onServers(pool.testbed, plan.fault, async (ready) => {
     if (!keepsProcesses) return execute(ready, baseline, plan, options);
     const needsNewProcesses = pool.beginsFault(plan.fault) || options.isFresh === true;
@@ -94,6 +100,8 @@ function execute(
       ...lockIntervals(judged.record),
       dropped: (outcome.dropped ?? outcome.disturbed) ? true : undefined,
       renewal: outcome.renewal,
+      pausedMs: trial.pausedMs,
+      isInLab: options.isInLab === true || undefined,
       unwritten: trial.unwritten.length > 0 ? trial.unwritten : undefined,
       record: runPath(testbed, `${folder}/record.json`),
       evidence: facts.evidence.map(({ source, fact, holds }) => ({ source, fact, holds })),
@@ -118,6 +126,7 @@ function execute(
       keptState: hasKeptState(trial, baseline),
       skippedWait: trial.completion.hasSkippedWait,
       foundLateWork: trial.completion.hasFoundLateWork,
+      course: isCoreFault(fault) ? courseOf(facts.requests, baseline) : undefined,
       interleaving,
       result: facts.result,
       judgeAgain(basis, doubt) {

@@ -37,6 +37,7 @@ import type { ActiveFault } from '../../chaos/server-faults/fault.ts';
 import type { ServerSource } from '../../chaos/drivers/server-source.ts';
 import {
   describedMembers,
+  labPrimaryName,
   startLabFor,
   startLabs,
   temporaryServersFor,
@@ -130,6 +131,8 @@ export interface Servers {
    * servers are discovered again instead, because a restart can change their addresses.
    */
   readonly withNewLockService: <T>(work: (servers: Servers) => Promise<T>) => Promise<T>;
+  /** The same, but the lab starts the lock servers, whatever the test uses otherwise. */
+  readonly withLabLockService: Servers['withNewLockService'];
 }
 
 /** What the tracker follows if a test has no lock service. */
@@ -214,18 +217,23 @@ async function connect(
     temporary,
     prepared: {},
     variables,
-    withNewLockService: (work) =>
+    withNewLockService(work) {
+      if ((target ?? copiedLock) === undefined) return servers.withLabLockService(work);
+      return undoing.scoped('lock service of a trial', async (scope) => {
+        if (copiedLock === undefined) return work(await reconnected(request, servers, scope));
+        scope.push('the servers of the copy', async () => {
+          servers.prepared.restore = undefined;
+          if (!request.signal.aborted) await copiedLock.renew();
+        });
+        return work(await connect(request, labs, scope));
+      });
+    },
+    withLabLockService: (work) =>
       undoing.scoped('lock service of a trial', async (scope) => {
-        if (target !== undefined) return work(await reconnected(request, servers, scope));
-        if (copiedLock !== undefined) {
-          scope.push('the servers of the copy', async () => {
-            servers.prepared.restore = undefined;
-            if (!request.signal.aborted) await copiedLock.renew();
-          });
-          return work(await connect(request, labs, scope));
-        }
-        const lab = await startLabFor(request, [lockChannel, lockSystem], scope);
-        const fresh = await connect(request, new Map(labs).set(lockChannel, lab), scope, servers);
+        const targetPath = target ? labPrimaryName(target) : request.targetPath;
+        const inLab = { ...request, target: undefined, targetPath };
+        const lab = await startLabFor(inLab, [lockChannel, lockSystem], scope);
+        const fresh = await connect(inLab, new Map(labs).set(lockChannel, lab), scope, servers);
         return work({ ...fresh, prepared: preparedAfter(servers, fresh) });
       }),
   };

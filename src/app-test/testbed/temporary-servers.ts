@@ -5,7 +5,7 @@ import { UsageError } from '../../base/domain/errors.ts';
 import type { Target } from '../../base/domain/target.ts';
 import { installServers } from '../../chaos/lab/install/install.ts';
 import type { Lab, LabSpec } from '../../chaos/lab/lab.ts';
-import { testLabSpec, topologyOf } from '../../chaos/lab/lab-spec.ts';
+import { isPlainName, testLabSpec, topologyOf } from '../../chaos/lab/lab-spec.ts';
 import { startLab } from '../../chaos/lab/start-lab.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { AppFile } from '../file/read.ts';
@@ -55,6 +55,12 @@ export async function labSpecOf(
     code: 'bad-members',
     hint: `Set lock.members to ${possible.join(' or ')}.`,
   });
+}
+
+/** Programs often have the name of their Sentinel primary in their code, so the lab uses it too. */
+export function labPrimaryName(target: Target | undefined): string | undefined {
+  const name = target?.scheme.primaryNameOf?.(target) ?? '';
+  return isPlainName(name) ? name : undefined;
 }
 
 /** The number of lock servers that the file describes. */

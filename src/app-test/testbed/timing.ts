@@ -68,7 +68,7 @@ export const jitterMs = 5;
 export const lateRequestMs = 1000;
 /** Bytes from before its pause leave a container. Later ones show that the pause failed. */
 export const lateBytesMs = 100;
-/** A program may compare the expiry of a lease row in whole seconds, so B starts this much later. */
+/** A program may compare the expiry of a lease row in whole seconds, so B starts this much later. The same goes for any other time that a real pause outlasts. */
 export const rowPrecisionMs = 1000;
 /** The shortest timeout of a client. One that moves on later has stopped waiting, and the trial does not count. */
 export const minClientTimeoutMs = 400;
@@ -81,7 +81,7 @@ export const maxSlowdownMs = 400;
 
 // The times of single faults.
 
-/** `pause`: a lease of this length or more is not awaited to confirm a violation. */
+/** `pause`: a lease or another TTL of this length or more is not awaited, in a real pause or to confirm a violation. */
 export const unawaitedLeaseMs = 120_000;
 /** `overlap`, `error`: the longest work of A during which B may stand by. A longer wait could trigger B's timeouts, so B then starts late. */
 export const maxStandbyMs = 3000;

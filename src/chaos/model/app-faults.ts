@@ -53,10 +53,8 @@ export interface SkippedFault {
   readonly isInapplicable?: true | undefined;
 }
 
-/** For each fault, unless an option sets another. */
-export const defaultTrialLimits = { maxPoints: 40, maxPairs: 100 } as const;
-
 export const trialVariants = [
+  'real-pause',
   'same-process',
   'gives-up',
   'in-sequence',
@@ -78,6 +76,7 @@ export const trialVariants = [
 export type TrialVariant = (typeof trialVariants)[number];
 
 export const variantTexts: Readonly<Record<TrialVariant, string>> = {
+  'real-pause': 'in real time',
   'same-process': 'in one process',
   'gives-up': 'until B gives up',
   'in-sequence': 'B begins after A has finished',

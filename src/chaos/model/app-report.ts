@@ -58,6 +58,8 @@ export type ProblemCode =
   | 'invariant-unchecked'
   | 'point-not-reached'
   | 'pause-not-proven'
+  | 'pause-not-timed'
+  | 'too-many-orderings'
   | 'fault-not-proven'
   | 'lease-not-ended'
   | 'no-takeover'
@@ -187,6 +189,7 @@ export interface TrialSpec {
   /** Set by a fault that can be injected on either side of a request. */
   readonly timing?: 'before' | 'after' | undefined;
   /**
+   * - `real-pause`: A stays paused in real time
    * - `same-process`: B is a second trigger to the process of A
    * - `gives-up`: A is held until B gives up waiting
    * - `expired`: A has lost its lease to B
@@ -240,6 +243,10 @@ export interface TrialReport extends TrialSpec {
   readonly renewalIntervals?: TimeRange | undefined;
   /** For how long A was held, if the schedule has a long delay. */
   readonly heldMs?: number | undefined;
+  /** The length of its real pause. */
+  readonly pausedMs?: number | undefined;
+  /** It ran on temporary lock servers, in a test of the user's own. */
+  readonly isInLab?: true | undefined;
   /** Set if there are violations: what they needed, and the schedule that led to them. */
   readonly need?: FaultNeed | undefined;
   readonly steps?: readonly ScheduleStep[] | undefined;

@@ -17,8 +17,8 @@ export interface TestProgress {
   readonly namedFaults: readonly AppFaultName[];
   /** The user selected no faults. */
   readonly isDefault: boolean;
-  /** The faults that ran only their script. */
-  readonly scriptOnly?: readonly AppFaultName[] | undefined;
+  /** The faults of which a limit has left out orderings. */
+  readonly limitedFaults: readonly AppFaultName[];
   /** The file has `lock.mustRenew`, and the selected faults include the one that checks it. */
   readonly mustRenew?: true | undefined;
   /** The `serial` invariants, if no other kind checks the data. */
@@ -29,7 +29,7 @@ export interface TestProgress {
   readonly parts: readonly PartProgress[];
   /** The IDs of the selected trials, of any shard, whose points do not depend on timing. */
   readonly expectedTrials: readonly string[];
-  /** Pairs that were over the limit, did not run or were not reached. A fault can have several entries. */
+  /** Pairs that were over the limit, or did not run. A fault can have several entries. */
   readonly untestedPairs: readonly { readonly fault: AppFaultName; readonly count: number }[];
 }
 

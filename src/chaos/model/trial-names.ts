@@ -24,7 +24,9 @@ export function trialId({
 
 /** The ID of the planned trial whose result led to this one, or else its own. */
 export function plannedId(id: string): string {
-  return id.replace(/:gives-up(?=@|$)|(?::(?:holder|waiter)-[\w-]+)?\+[^@]*/, '');
+  return id
+    .replace(/(?::(?:holder|waiter)-[\w-]+)?\+[^@]*/, '')
+    .replace(/:(?:gives-up|real-pause)(?=@|$)/, '');
 }
 
 /** Describes where a fault is injected. */

@@ -1,5 +1,6 @@
 /** The table with which a report begins, in every format: a row for each invariant, and a column for each fault. */
 import { amount } from '../../base/domain/amount.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
 import { isCustomFault, traitsOf } from '../fault-table/table.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
 import { coreFaults, faultTitle, isCoreFault } from '../model/core.ts';
@@ -92,13 +93,24 @@ function resultRows(
   }));
 }
 
-function signsLegend(rows: readonly ResultRow[]): string | undefined {
+function tableLegend(
+  results: readonly InvariantResult[],
+  rows: readonly ResultRow[],
+): string | undefined {
+  const pausesMs = results.flatMap(({ pausedMs }) => pausedMs ?? []);
   const has = (span: TonedText): boolean => rows.some(({ cells }) => cells.includes(span));
   const sentences = [
+    ...(pausesMs.length > 0 ? [pauseText(Math.max(...pausesMs))] : []),
     ...(has(markSpans.accepted) ? ['"*" is expected or tolerated.'] : []),
     ...(has(emptyCell) ? ['"-" cannot apply.'] : []),
   ];
   return sentences.length === 0 ? undefined : sentences.join(' ');
+}
+
+function pauseText(longestMs: number): string {
+  return longestMs === 0
+    ? 'The lock has no lease, so pauses took no time. app.maxPause sets their length.'
+    : `Pauses lasted up to ${formatDuration(longestMs)}.`;
 }
 
 /** The table of one subject for a page, and the legend of its signs. */
@@ -106,7 +118,7 @@ export function invariantTable(results: readonly InvariantResult[]): Content {
   const faults = faultsOf(results);
   const rows = resultRows(results, faults);
   const hasMeanings = rows.some(({ meaning }) => meaning !== '');
-  const legend = signsLegend(rows);
+  const legend = tableLegend(results, rows);
   return [
     table(
       ['invariant', ...(hasMeanings ? ['meaning'] : []), ...faults.map(faultTitle)],
@@ -130,7 +142,10 @@ export function invariantLines(
     faults,
     rows: resultRows(results, faults),
   }));
-  const legend = signsLegend(blocks.flatMap(({ rows }) => rows));
+  const legend = tableLegend(
+    results,
+    blocks.flatMap(({ rows }) => rows),
+  );
   return [
     ...blocks.flatMap(({ faults, rows }) => ['', ...blockLines(faults, rows, paint, columns)]),
     ...(legend === undefined ? [] : hang(legend, 2, columns)).map((line) => paint.faint(line)),

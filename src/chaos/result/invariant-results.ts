@@ -29,6 +29,8 @@ export interface InvariantResult {
   readonly unit: 'trial' | 'ordering' | 'run';
   /** A limit or an early end left out some trials of the fault. */
   readonly isPartial: boolean;
+  /** The length of the longest real pause under the fault. */
+  readonly pausedMs?: number | undefined;
   /** Why there is no verdict, such as `not permitted`. The table shows this instead of the result. */
   readonly obstacle?: string | undefined;
 }
@@ -133,19 +135,21 @@ function faultOf({ fault, circumstances }: Case): string {
 function evidenceOf(
   invariant: string,
   cases: readonly CountedCase[],
-): Pick<InvariantResult, 'result' | 'count' | 'unit' | 'isPartial'> {
+): Pick<InvariantResult, 'result' | 'count' | 'unit' | 'isPartial' | 'pausedMs'> {
   const marksOf = (one: Case): readonly InvariantMark[] =>
     one.verdicts
       .filter((verdict) => verdict.invariant === invariant)
       .map((verdict) => markOf(verdict, one));
   const found = cases.flatMap(marksOf);
   const unit = cases.find((one) => one.unit !== undefined)?.unit;
+  const pausesMs = cases.flatMap(({ pausedMs }) => pausedMs ?? []);
   const held = cases.filter((one) => one.unit === unit && marksOf(one).includes('held'));
   return {
     result: marks.find((mark) => found.includes(mark)) ?? 'not-tested',
     count: held.reduce((sum, { counts }) => sum + (counts?.get(invariant) ?? 1), 0),
     unit: unit ?? 'run',
     isPartial: cases.some(({ isPartial }) => isPartial),
+    ...(pausesMs.length > 0 && { pausedMs: Math.max(...pausesMs) }),
   };
 }
 

@@ -12,7 +12,7 @@ import {
   findingText,
 } from './result.ts';
 import type { Circumstance } from '../fault-table/traits.ts';
-import { isServerFault, traitsOf } from '../fault-table/table.ts';
+import { traitsOf } from '../fault-table/table.ts';
 import { isAcceptable, upholds } from './trial.ts';
 import { amount } from '../../base/domain/amount.ts';
 import type { RunOutcome } from '../model/run-report.ts';
@@ -122,16 +122,14 @@ function resultOf(
 }
 
 function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
-  const { example, source, isCore, isSample } = test.origin ?? {};
+  const { example, source, only, isSample } = test.origin ?? {};
   const trials = test.trials.filter((trial) => trial.fault === fault);
   const findings = test.findings.filter((finding) => finding.fault === fault);
   const untestedPairs = test.progress.untestedPairs
     .filter((one) => one.fault === fault)
     .reduce((sum, { count }) => sum + count, 0);
-  const circumstances = circumstancesOf(test, fault, trials);
-  const lacksPairs =
-    (isCore === true && !isServerFault(fault)) ||
-    (untestedPairs > 0 && couldShowMore(test, fault, circumstances));
+  const isLimited = test.progress.limitedFaults.includes(fault) && isSample !== true;
+  const pausesMs = trials.flatMap(({ pausedMs }) => pausedMs ?? []);
   return {
     subject: test.name,
     title: titleOf(trials, untestedPairs),
@@ -139,10 +137,11 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
     source,
     servers: serversOf(test),
     fault,
-    circumstances,
-    ...(lacksPairs && { lacksPairs }),
+    circumstances: circumstancesOf(test, fault, trials),
+    ...(isLimited && only === undefined && !isUnfinished(test, fault) && { isLimited }),
+    ...(pausesMs.length > 0 && { pausedMs: Math.max(...pausesMs) }),
     verdicts: [...findings.map(findingVerdict), ...heldVerdicts(test, trials, findings)],
-    isPartial: !isComplete(test, fault),
+    isPartial: isLimited || !isComplete(test, fault),
     isSample,
     keyTrial: findings.find(isFailure)?.trial ?? lastWriteTrial(trials)?.id,
     hasUnconfirmedViolation:
@@ -156,20 +155,8 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
 
 function titleOf(trials: TestFacts['trials'], untestedPairs: number): string {
   const passed = trials.filter(({ outcome }) => outcome === 'passed').length;
-  const limit =
-    untestedPairs === 0
-      ? ''
-      : ` (${amount(untestedPairs, 'more ordering')} not run or not reached)`;
+  const limit = untestedPairs === 0 ? '' : ` (${amount(untestedPairs, 'more ordering')} not run)`;
   return `${passed} of ${trials.length} trials passed${limit}${repeatText(trials)}`;
-}
-
-/** Whether a higher `--max-pairs` could have shown more circumstances. */
-function couldShowMore(
-  { origin }: TestFacts,
-  fault: string,
-  shown: readonly Circumstance[],
-): boolean {
-  return origin?.maxPairs !== undefined && shown.length < traitsOf(fault).standsFor.length;
 }
 
 function repeatText(trials: readonly TrialReport[]): string {

@@ -52,8 +52,10 @@ export interface Case {
   readonly problems: readonly string[];
   /** The user limited its trials. The case can fail, but its pass does not cover the whole fault. */
   readonly isPartial: boolean;
-  /** `--max-pairs` left out pairs that could show more circumstances. */
-  readonly lacksPairs?: boolean;
+  /** It is partial only because of a limit on its orderings, and ran to its end. */
+  readonly isLimited?: boolean;
+  /** The length of its longest real pause. */
+  readonly pausedMs?: number | undefined;
   /** The case is one trial on the team's servers. It adds to the full test of its fault, and does not replace it. */
   readonly isSample?: boolean | undefined;
   /** The ID of the trial that is most worth repeating on other servers. */

@@ -82,6 +82,7 @@ function combinedProgress(first: TrialShard, shards: readonly TrialShard[]): Tes
     namedFaults: unique(all.flatMap(({ namedFaults }) => namedFaults)),
     parts: [...parts.values()].map((shares) => combinedPart(shares, shards.length)),
     expectedTrials: unique(shards.flatMap(({ shard }) => shard.planned)),
+    limitedFaults: unique(all.flatMap(({ limitedFaults }) => limitedFaults)),
     untestedPairs: all.flatMap(({ untestedPairs }) => untestedPairs),
   };
 }

@@ -8,6 +8,7 @@ import {
   type TrialReport,
 } from '../model/app-report.ts';
 import { invariantVerdicts } from '../model/app-verdicts.ts';
+import { isCoreFault } from '../model/core.ts';
 import { gapsOfKind } from '../model/test-gaps.ts';
 import type { TestProgress } from '../model/test-progress.ts';
 import { isAcceptable } from '../result/trial.ts';
@@ -15,10 +16,15 @@ import { isAcceptable } from '../result/trial.ts';
 type Lacking<T, Key extends keyof T> = Omit<T, Key> & Partial<Pick<T, Key>>;
 type StoredFinding = Lacking<Finding, 'steps'> & { readonly interleaving?: readonly string[] };
 
+type StoredProgress = Lacking<TestProgress, 'limitedFaults'> & {
+  readonly scriptOnly?: readonly string[];
+};
+
 export interface StoredTestReport extends Lacking<
-  Omit<AppReport, 'findings' | 'problems'>,
-  'gaps' | 'progress' | 'verdicts'
+  Omit<AppReport, 'findings' | 'problems' | 'progress'>,
+  'gaps' | 'verdicts'
 > {
+  readonly progress?: StoredProgress;
   readonly findings: readonly StoredFinding[];
   readonly problems: readonly Lacking<AppProblem, 'hint'>[];
   readonly notCovered?: readonly string[];
@@ -37,7 +43,7 @@ export function migrateTestReport({ notCovered = [], ...stored }: StoredTestRepo
     trials,
     problems: stored.problems.map(withHint),
     verdicts: stored.verdicts ?? invariantVerdicts(invariants, { trials, findings }),
-    progress: stored.progress ?? assumedProgress(stored),
+    progress: withLimits(stored.progress ?? assumedProgress(stored), stored.faults),
     gaps: stored.gaps ?? gapsOfKind('limit', notCovered),
   };
 }
@@ -65,8 +71,18 @@ function migrateFinding({ interleaving = [], ...finding }: StoredFinding): Findi
   return { ...finding, steps: finding.steps ?? interleaving.flatMap(stepsOf) };
 }
 
+/** Before 0.12.0, no pause ran in real time, and default limits could leave out pairs. */
+function withLimits(
+  { scriptOnly = [], ...progress }: StoredProgress,
+  faults: readonly string[],
+): TestProgress {
+  const partial = [...scriptOnly, ...progress.untestedPairs.map(({ fault }) => fault)];
+  const limited = faults.filter((fault) => isCoreFault(fault) || partial.includes(fault));
+  return { ...progress, limitedFaults: progress.limitedFaults ?? limited };
+}
+
 /** Before 0.7.0, a report had no progress. This one requires the evidence that those releases did. */
-function assumedProgress({ faults, shard }: Pick<AppReport, 'faults' | 'shard'>): TestProgress {
+function assumedProgress({ faults, shard }: Pick<AppReport, 'faults' | 'shard'>): StoredProgress {
   return {
     // The merge of shards required every fault.
     namedFaults: shard === undefined ? [] : faults,

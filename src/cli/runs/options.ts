@@ -12,6 +12,8 @@ export interface ChaosOptions extends TargetOptions, ComposeOptions {
   readonly list?: true;
   readonly shard?: Shard;
   readonly failFast?: true;
+  readonly maxPoints?: number;
+  readonly maxPairs?: number;
   /** Milliseconds. */
   readonly deadline?: number;
   /** Faults that may act on the servers of a target. */

@@ -1,7 +1,7 @@
 /** Evaluates the saved runs and tests for a point. */
 import type { PointSources, SourceResult } from '../model/checklist.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
-import { type ServiceEvidence, gatedFiles } from './evidence.ts';
+import { type ServiceEvidence, type SubjectFile, gatedFiles } from './evidence.ts';
 import { ruleOf, type PointRule, faultsToShow } from './rules.ts';
 import { needFor, stoppedAtViolation, trackResult } from './track-result.ts';
 import {
@@ -9,6 +9,7 @@ import {
   endedAtViolation,
   gatedTracks,
   isOnOwnServers,
+  isResultOf,
   trackName,
   type CaseTrack,
 } from './tracks.ts';
@@ -17,6 +18,7 @@ import type { Circumstance } from '../../chaos/fault-table/traits.ts';
 import { fileGap, noResult, untestedRisks } from './tested-faults.ts';
 import { finding } from './waivers.ts';
 import { runsInLab } from '../../chaos/fault-table/table.ts';
+import { allFaults } from '../../chaos/model/app-faults.ts';
 import type { Omission } from '../../chaos/result/result.ts';
 
 export interface CaseEvidence {
@@ -160,8 +162,7 @@ function gapOf(track: CaseTrack, lacking: readonly Circumstance[]): SourceResult
   const faultOf = ({ name }: Omission): string => name.replace(`${track.subject}.`, '');
   const skipped = omissions.filter((one) => faults.includes(faultOf(one)));
   const ran = cases.find(
-    ({ fault = '', lacksPairs, isPartial }) =>
-      faults.includes(fault) && lacksPairs !== true && !isPartial,
+    ({ fault = '', isPartial, isLimited }) => faults.includes(fault) && (!isPartial || isLimited),
   );
   if (ran?.verdicts.some(({ isDeclared }) => isDeclared) === false) {
     const text = `no invariant checks the data under ${ran.fault ?? ''}; add one, or add that fault to "under" of serial`;
@@ -216,11 +217,20 @@ function fileGaps({ maxAgeMs }: PointSources, evidence: ServiceEvidence): readon
   return evidence.files.flatMap((one): readonly SourceResult[] => {
     const { file, isApplication } = one;
     const text = fileGap(one, tracks, evidence);
-    if (text === undefined) return [];
+    if (text === undefined) return missingRaces(one, tracks);
     if (text !== noResult) return [{ source: file, state: 'missing', text }];
     const need = isApplication ? 'test' : 'scenario';
     return [{ source: `a run of ${file}`, state: 'missing', text, absent: true, need }];
   });
+}
+
+/** `run core` tests no race without a fault, so it is not the whole test of a program. */
+function missingRaces(file: SubjectFile, tracks: readonly CaseTrack[]): readonly SourceResult[] {
+  const fault = 'overlap';
+  const isDue = file.isApplication && (file.faults?.includes(allFaults) ?? true);
+  if (!isDue || tracks.some((one) => isResultOf(file, one) && one.fault === fault)) return [];
+  const source = trackName({ subject: file.name, code: 'program', fault });
+  return [{ source, state: 'missing', text: 'no saved result', absent: true, need: 'test' }];
 }
 
 function collectionGap({ collectFailure }: ServiceEvidence): readonly SourceResult[] {

@@ -7,7 +7,8 @@ import {
   type Risk,
   type SourceResult,
 } from '../model/checklist.ts';
-import { mergeBy } from '../../base/domain/group-by.ts';
+import { listOf } from '../../base/domain/amount.ts';
+import { groupBy, mergeBy } from '../../base/domain/group-by.ts';
 import type { ServiceEvidence } from './evidence.ts';
 import { unlistedFindings } from './sources.ts';
 import { toleratedResult, trackResult } from './track-result.ts';
@@ -82,7 +83,18 @@ function runRisks(
       findings: [finding('unsettled-run', track.subject)],
     }))
     .filter(({ text }) => !shown.has(text));
-  return [...unsettled, ...tracks.flatMap(blindSpots)];
+  return [...unsettled, ...tracks.flatMap(blindSpots), ...limitRisks(tracks)];
+}
+
+/** One for each program, so that one waiver covers all faults that a limit has cut short. */
+function limitRisks(tracks: readonly CaseTrack[]): readonly SourceResult[] {
+  const limited = tracks.filter(({ isLimited, outcome }) => isLimited && outcome === 'passed');
+  return [...groupBy(limited, ({ subject }) => subject)].map(([subject, own]) => ({
+    source: `test ${subject}`,
+    state: 'risk',
+    text: `a limit left out orderings of ${listOf(own.map(({ fault = '' }) => fault))}`,
+    findings: [finding('untested-orderings', subject)],
+  }));
 }
 
 function blindSpots({ subject, code, source, result }: CaseTrack): readonly SourceResult[] {

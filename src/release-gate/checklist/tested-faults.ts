@@ -11,11 +11,10 @@ import {
   type SubjectFile,
 } from './evidence.ts';
 import { finding } from './waivers.ts';
-import { isLimitedPass, isResultOf, type CaseTrack } from './tracks.ts';
+import { isResultOf, type CaseTrack } from './tracks.ts';
 
 function isConclusive(track: CaseTrack): boolean {
   const { outcome, outdated, fault } = track;
-  if (isLimitedPass(track)) return false;
   return fault !== undefined && outdated === undefined && ['passed', 'failed'].includes(outcome);
 }
 

@@ -75,14 +75,14 @@ function failureOf(track: CaseTrack, { failsOn = () => true }: PointRule): State
 
 /** Why a result leaves its point open. */
 function whyOpen(track: CaseTrack): Statement | undefined {
-  const { result, problems, outcome, isPartial, outdated } = track;
+  const { result, problems, outcome, isPartial, isLimited, outdated } = track;
   if (outdated !== undefined) return { ...outdated, text: `${outdated.text}, so repeat it` };
   if (outcome !== 'passed' && outcome !== 'failed') {
     const general =
       result.cleanup === 'done' ? 'an invariant is undecided' : 'a fault was not undone';
     return { state: 'missing', text: `${outcome} ${whereText(track)}: ${problems[0] ?? general}` };
   }
-  if (!isPartial) return undefined;
+  if (!isPartial || isLimited === true) return undefined;
   return endedAtViolation(result)
     ? stoppedAtViolation
     : { state: 'missing', text: `only some trials ran ${whereText(track)}` };

@@ -82,12 +82,16 @@ export function endedAtViolation({ cases }: ChaosResult): boolean {
   );
 }
 
-/** Some trials of the fault did not run, and the others did not fail. That answers nothing. */
-export function isLimitedPass({ isPartial, outcome }: CaseTrack): boolean {
+/** Some trials of the fault did not run, and the others did not fail. */
+function isPartialPass({ isPartial, outcome }: CaseTrack): boolean {
   return isPartial && outcome === 'passed';
 }
 
-/** The current results that decide nothing: limited tests, and those on the team's servers that the lab replaces. */
+function isCurrentLimitedPass({ isLimited, outcome, outdated }: CaseTrack): boolean {
+  return isLimited === true && outcome === 'passed' && outdated === undefined;
+}
+
+/** The current results that decide nothing: partial tests, and those on the team's servers that the lab replaces. */
 export function uncountedTracks(
   deciding: readonly CaseTrack[],
   evidence: ServiceEvidence,
@@ -96,8 +100,9 @@ export function uncountedTracks(
   return allTracks(evidence, maxAgeMs).filter((track) => {
     const same = deciding.filter(({ key }) => key === track.key);
     if (track.outdated !== undefined || endedAtViolation(track.result)) return false;
-    if (isOnOwnServers(track)) return !same.some(isOnOwnServers) || isLimitedPass(track);
-    return isLimitedPass(track) && same.length === 0;
+    if (same.includes(track)) return false;
+    if (isOnOwnServers(track)) return !same.some(isOnOwnServers) || isPartialPass(track);
+    return isPartialPass(track) && same.length === 0;
   });
 }
 
@@ -129,15 +134,18 @@ function isLater(one: CaseTrack, other: CaseTrack): boolean {
 /**
  * The newest result decides, with three exceptions:
  * - A partial test that did not fail replaces no result, except a failure that it shows to be tolerated now.
+ *   If only a limit made it partial, it stands in for a missing or outdated pass.
  * - After a revert, the result of the restored code counts again.
  * - A pass on less relevant servers does not replace the result of the same code on the team's servers.
  */
 function decide(tracks: readonly CaseTrack[]): CaseTrack | undefined {
-  const conclusive = tracks.filter((track) => !isLimitedPass(track));
+  const conclusive = tracks.filter((track) => !isPartialPass(track));
   const [latest] = conclusive;
   const restored = conclusive.find(({ source, hasChanged }) => source !== undefined && !hasChanged);
   const newest = latest?.hasChanged === true ? (restored ?? latest) : latest;
-  if (newest === undefined) return undefined;
+  const limited = tracks.find(isCurrentLimitedPass);
+  if (newest === undefined) return limited;
+  if (limited && newest.outdated && newest.outcome !== 'failed') return limited;
   if (newest.outcome !== 'passed') return tracks.find((one) => tolerates(one, newest)) ?? newest;
   const closer = standings
     .slice(standings.indexOf(newest.standing) + 1)

@@ -55,11 +55,11 @@ function isNewest(track: CaseTrack, tracks: readonly CaseTrack[]): boolean {
 }
 
 /** A violation is final, because a repetition could only hide it. */
-function isDecided(fault: string, current: readonly CaseTrack[]): boolean {
+function isDecided(fault: string, current: readonly CaseTrack[], hasLimit = false): boolean {
   const newest = current.find(
     (one) =>
       one.fault === fault &&
-      !((one.isPartial || one.lacksPairs === true) && one.outcome === 'passed'),
+      (!one.isPartial || one.outcome !== 'passed' || (hasLimit && one.isLimited === true)),
   );
   return (
     newest !== undefined &&
@@ -71,12 +71,13 @@ function isDecided(fault: string, current: readonly CaseTrack[]): boolean {
  * The faults of the next test on servers of this standing: none if all are decided, or after a violation.
  * The test itself skips the trials that have a saved result.
  * @param keepGoing after a violation, the other faults are still tested
+ * @param hasLimit the next test would leave out orderings too
  */
 export function faultsToTest(
   wanted: readonly string[],
   tracks: readonly CaseTrack[],
   standing: Standing,
-  keepGoing = false,
+  { keepGoing = false, hasLimit = false }: Partial<Record<'keepGoing' | 'hasLimit', boolean>> = {},
 ): readonly string[] {
   const current = currentTracks(tracks, standing).filter(({ isSample }) => isSample !== true);
   const newest = current.filter((one) => isNewest(one, current));
@@ -88,7 +89,7 @@ export function faultsToTest(
       .some(({ result }) =>
         result.omissions.some((one) => one.name === fault && one.lacksPermission !== true),
       );
-  if (wanted.every((fault) => isDecided(fault, current) || isSkipped(fault))) return [];
+  if (wanted.every((fault) => isDecided(fault, current, hasLimit) || isSkipped(fault))) return [];
   // The trial of a violation may not be saved, if its test had other settings. Skip its whole fault.
   const violated = newest.filter((one) => one.outcome === 'failed' || hasDoubtfulViolation(one));
   return wanted.filter((fault) => !violated.some((one) => one.fault === fault));

@@ -92,6 +92,7 @@ export type SourceState =
 export const riskIds = [
   'tolerated-violation',
   'untested-fault',
+  'untested-orderings',
   'untested-program',
   'untested-deployment',
   'unaudited-deployment',

@@ -1,13 +1,8 @@
 /** `fencepost test`: options and wiring. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
-import { addCiOptions, addComposeOptions } from '../../../cli/shared-options.ts';
+import { addCiOptions, addComposeOptions, addTrialLimits } from '../../../cli/shared-options.ts';
 import { trialVariants, allFaults } from '../../../chaos/model/app-faults.ts';
-import {
-  countValue,
-  parallelismValue,
-  wordsValue,
-  durationValue,
-} from '../../../cli/option-values.ts';
+import { parallelismValue, wordsValue, durationValue } from '../../../cli/option-values.ts';
 import { addOutputOption, runFormats } from '../../../cli/output.ts';
 import { addTargetOptions } from '../../../cli/target-options.ts';
 import type { RegisterCommand } from '../../../cli/command.ts';
@@ -62,11 +57,6 @@ function trialValue(text: string): string {
 function primaryNameValue(text: string): string {
   if (isPlainName(text)) return text;
   throw new InvalidArgumentError('use only letters, digits and the characters _ . : -');
-}
-
-function limitValue(text: string): number {
-  if (/^(?:0|[1-9]\d{0,14})$/.test(text)) return Number(text);
-  throw new InvalidArgumentError('write a whole number, 0 or more');
 }
 
 /** A context can define more faults, so the names are checked once the config file is read. */
@@ -177,17 +167,7 @@ function addTestOptions(command: Command): void {
 }
 
 function addRunOptions(command: Command): void {
-  command
-    .option(
-      '--max-points <n>',
-      "maximum number of the program's requests at which to inject each fault (default: 40, and all distinct ones for overlap)",
-      countValue,
-    )
-    .option(
-      '--max-pairs <n>',
-      'maximum number of pairs per fault: extra trials in which the second program instance is also delayed at a request; 0 runs none (default: 100, and all distinct ones for overlap)',
-      limitValue,
-    )
+  addTrialLimits(command)
     .option(
       '--jobs <n>',
       'run this many trials side by side, each with its own temporary servers (default: for a long test, one for each idle core, up to 4)',

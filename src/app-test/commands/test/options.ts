@@ -15,10 +15,8 @@ export interface TestOptions extends ChaosOptions {
   readonly naturalExpiry?: true;
   readonly verbose?: true;
   readonly refreshData?: true;
-  readonly maxPoints?: number;
-  readonly maxPairs?: number;
   readonly jobs?: number;
-  /** Set by `run core`, which runs only the script of each situation. */
+  /** Set by `run core`, which runs only the situations. */
   readonly isCore?: true;
   /** Set by `checklist --collect`. A selected fault that does not apply is then skipped. */
   readonly collecting?: Pick<

@@ -14,7 +14,7 @@ import { invariantsOf } from '../../file/schema.ts';
 import { runAppTest } from '../../sweep/runner.ts';
 import type { TestRequest } from '../../sweep/test-state.ts';
 import { makeRunFolder, newRunId, writeRunFile } from '../../../chaos/store/run-folder.ts';
-import { defaultTrialLimits } from '../../../chaos/model/app-faults.ts';
+import { amount } from '../../../base/domain/amount.ts';
 import type { ExitCode } from '../../../base/domain/errors.ts';
 import { displayTarget } from '../../../base/domain/target.ts';
 import { shellQuote, printable } from '../../../base/platform/terminal/escape.ts';
@@ -45,7 +45,6 @@ import { temporaryFlags } from '../../../cli/shared-options.ts';
 import { provenanceOf } from '../../../cli/runs/provenance.ts';
 import { isServerFault } from '../../../chaos/fault-table/table.ts';
 import { faultsInOptions, knownFaults, requireKnownFaults } from './fault-names.ts';
-import { scriptText } from '../../reports/script.ts';
 import { testPublication } from './report.ts';
 
 export async function runTest(path: string, options: TestOptions, io: Io): Promise<ExitCode> {
@@ -112,11 +111,8 @@ async function runRequest(
       tool: version(),
       command: replayCommand(path, request, options),
       ...sweepOptionsOf(options),
-      scriptOnly: scriptOnlyFaults(request, options),
-      onScriptReport(soFar) {
-        progress.clear();
-        io.err(scriptText(soFar));
-      },
+      // A fault that the user names runs wholly on the user's servers.
+      sparesPrimary: request.isDefault === true,
       parallelism: compose === undefined ? options.jobs : 1,
     });
     progress.clear();
@@ -175,16 +171,6 @@ function selectionOf(request: ServersRequest, options: TestOptions): Promise<Fau
     : selectFaults(wanted, request);
 }
 
-/** A server fault is slow, so it runs at every point only if the user selects it. */
-function scriptOnlyFaults(
-  { faults, isDefault }: FaultSelection,
-  options: TestOptions,
-): readonly string[] {
-  if (options.isCore) return faults;
-  const isImplied = isDefault === true || options.collecting !== undefined;
-  return isImplied && options.only === undefined ? faults.filter(isServerFault) : [];
-}
-
 /** Checks that the servers may be written to, that the lab can start them, and that the target permits their faults. */
 async function checkServers(
   request: ServersRequest & FaultSelection,
@@ -227,13 +213,17 @@ function planOf(
     invariants: invariantsOf(file).map(({ invariant }) => invariant),
     steps: [
       `Run the ${file.app.mode} without faults to find the requests at which it can be delayed.`,
-      `Test up to ${maxPoints ?? defaultTrialLimits.maxPoints} points and ${maxPairs ?? defaultTrialLimits.maxPairs} pairs per fault${(maxPoints ?? maxPairs) === undefined ? ', or every distinct overlap ordering' : ''}, with ${naturalExpiry === true ? 'natural expiry' : 'shortened leases'}.`,
+      `Test ${countText(maxPoints, 'point')} and ${countText(maxPairs, 'pair')} of each fault, with ${naturalExpiry === true ? 'natural expiry' : 'shortened leases and real pauses'}.`,
     ],
     cleanup: [
       'Kill the instances, end their leases, and remove the temporary servers.',
       'Data on your own servers is not restored.',
     ],
   };
+}
+
+function countText(limit: number | undefined, noun: string): string {
+  return limit === undefined ? `every ${noun}` : `up to ${amount(limit, noun)}`;
 }
 
 function serverText(name: string, { type, url, reset }: Dependency): string {

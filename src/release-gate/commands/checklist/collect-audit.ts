@@ -6,7 +6,7 @@ import type { CaseServers } from '../../../chaos/result/result.ts';
 import { lockChannel } from '../../../chaos/model/app-report.ts';
 import { ignoreExpected } from '../../../base/domain/errors.ts';
 import { displayTarget, type Target } from '../../../base/domain/target.ts';
-import { isPlainName } from '../../../chaos/lab/lab-spec.ts';
+import { labPrimaryName } from '../../../app-test/testbed/temporary-servers.ts';
 import { parseTarget, targetKinds } from '../../../systems/registry.ts';
 import { planCompose, withCopy } from '../../../cli/runs/compose.ts';
 import type { Io } from '../../../cli/io.ts';
@@ -24,12 +24,6 @@ import { permissionsOf } from '../../../cli/runs/permission.ts';
 export type CollectingServers = Pick<CaseServers, 'kind' | 'place' | 'target'> & {
   readonly primaryName?: string | undefined;
 };
-
-/** Programs often have the name of their Sentinel primary in their code, so the lab uses it too. */
-function labPrimaryName(target: Target | undefined): string | undefined {
-  const name = target?.scheme.primaryNameOf?.(target) ?? '';
-  return isPlainName(name) ? name : undefined;
-}
 
 /** A saved audit can have a URL that this version does not accept. */
 function targetOf({ target }: GatedService): Target | undefined {

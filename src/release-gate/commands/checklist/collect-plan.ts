@@ -137,12 +137,10 @@ function* testSteps(
   const wanted = [...new Set([...explored, ...blocking])].filter((fault) =>
     isInLab ? runsInLab(fault) : !(isLimited && isServerFault(fault)),
   );
-  const faults = faultsToTest(
-    wanted,
-    tracksOf(subject, collection),
-    isInLab ? 'lab' : standing,
-    options.keepGoing,
-  );
+  const faults = faultsToTest(wanted, tracksOf(subject, collection), isInLab ? 'lab' : standing, {
+    keepGoing: options.keepGoing === true,
+    hasLimit: (options.maxPoints ?? options.maxPairs) !== undefined,
+  });
   if (faults.length > 0) yield { isInLab, faults, laterTrials: isLimited ? allowed.length : 0 };
   const trials = isLimited ? sampleTrials(allowed, tracksOf(subject, collection), standing) : [];
   if (trials.length > 0) yield { isInLab: false, trials };

@@ -144,6 +144,7 @@ function stepText({ isInLab, faults, trials }: CollectStep): string {
 /** Without the options that name the team's servers, or permit faults on them. */
 function inLab(options: ChecklistOptions): ChecklistOptions {
   const { runs, output, connectTimeout, timeout, config, conventions, allowWrites } = options;
+  const { maxPoints, maxPairs } = options;
   return {
     lab: true,
     runs,
@@ -153,6 +154,8 @@ function inLab(options: ChecklistOptions): ChecklistOptions {
     ...(config !== undefined && { config }),
     ...(conventions !== undefined && { conventions }),
     ...(allowWrites && { allowWrites }),
+    ...(maxPoints !== undefined && { maxPoints }),
+    ...(maxPairs !== undefined && { maxPairs }),
   };
 }
 

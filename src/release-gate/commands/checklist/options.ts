@@ -9,7 +9,10 @@ export interface ChecklistOptions
   extends
     TargetOptions,
     ComposeOptions,
-    Pick<TestOptions, 'lab' | 'allow' | 'allowWrites' | 'override' | 'deadline'> {
+    Pick<
+      TestOptions,
+      'lab' | 'allow' | 'allowWrites' | 'override' | 'deadline' | 'maxPoints' | 'maxPairs'
+    > {
   readonly audit?: readonly string[];
   readonly runs: string;
   readonly output: string;

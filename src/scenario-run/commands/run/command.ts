@@ -1,6 +1,6 @@
 /** `fencepost run`: options and wiring of chaos scenarios. */
 import { Option, type Command } from 'commander';
-import { addCiOptions, addComposeOptions } from '../../../cli/shared-options.ts';
+import { addCiOptions, addComposeOptions, addTrialLimits } from '../../../cli/shared-options.ts';
 import { countValue, wordsValue } from '../../../cli/option-values.ts';
 import { addOutputOption, runFormats } from '../../../cli/output.ts';
 import { addTargetOptions } from '../../../cli/target-options.ts';
@@ -54,6 +54,7 @@ export const runCommandWith =
       )
       .argument('[scenario...]', 'scenario files (YAML), folders, names from --list, or core');
     addRunOptions(command);
+    addTrialLimits(command);
     addComposeOptions(command, ['lab']);
     addCiOptions(command, 'scenarios', 'plan');
     addOutputOption(command, runFormats);

@@ -16,12 +16,24 @@ export function isCoreArgument(path: string): boolean {
 export function programOf(paths: readonly string[], options: RunOptions): string | undefined {
   const files = paths.filter((path) => !isCoreArgument(path));
   const file = files.length < paths.length ? files.find(isApplicationFile) : undefined;
-  if (file === undefined) return undefined;
+  if (file === undefined) {
+    refuseTrialLimits(options);
+    return undefined;
+  }
   const [extra] = [...files.filter((one) => one !== file), ...scenarioFlags(options)];
   if (extra === undefined) return file;
   throw new UsageError(`"${extra}" cannot be combined with the application file "${file}"`, {
     code: 'bad-option',
     hint: `Remove it, as in: fencepost run core ${shellQuote(file)} --lab\nThe file selects the lock system and the databases.`,
+  });
+}
+
+function refuseTrialLimits({ maxPoints, maxPairs }: RunOptions): void {
+  if ((maxPoints ?? maxPairs) === undefined) return;
+  const flag = maxPoints === undefined ? '--max-pairs' : '--max-points';
+  throw new UsageError(`${flag} applies only to a program`, {
+    code: 'bad-option',
+    hint: 'Remove it, or name an application file: fencepost run core fencepost.app.yaml --lab',
   });
 }
 
