@@ -5,7 +5,16 @@ import type { PausePoint } from '../../chaos/model/app-report.ts';
 import { channelText } from '../../chaos/model/trial-names.ts';
 import { reachedLockServer } from '../lock/grant.ts';
 import type { Instance } from '../instance/instance.ts';
-import { anyPointOf, pointOf, signatureOf, type Exchange, signaturesOf } from '../traffic/trace.ts';
+import { withCommits } from '../traffic/commit-points.ts';
+import {
+  anyPointOf,
+  hasCommitPoint,
+  hasOwnCommit,
+  pointOf,
+  signatureOf,
+  type Exchange,
+  signaturesOf,
+} from '../traffic/trace.ts';
 import { isTransactionControl, workOf } from '../traffic/transactions.ts';
 import { isSamePoint, selectPoints, type PointSelection } from '../strategies/points.ts';
 import type { ProgramFacts } from '../strategies/strategy.ts';
@@ -80,18 +89,34 @@ export function pointsOf(
   return {
     points: underLock.points.filter(isWork),
     anyPoints: anywhere.points.filter((point) => workIds.has(point.id) && isTested(point)),
-    stable: [...underLock.stable, ...anywhere.stable].filter(
+    stable: withCommits([...underLock.stable, ...anywhere.stable]).filter(
       (point) => point.occurrence <= 2 || !recurring.includes(signatureOf(point)),
     ),
     backgroundReads,
     longLoop: [...anywhere.longLoops].find(([signature]) => work.has(signature))?.[1],
-    notCovered:
-      repeated.length > maxSimilarNotes
-        ? [
-            `${amount(repeated.length, 'request')} are sent more often than they are tested. For example, ${repeated[0] ?? ''}`,
-          ]
-        : repeated,
+    notCovered: [...repetitionNotes(repeated), ...unheldCommitNotes(runs.flatMap(workOf))],
   };
+}
+
+function repetitionNotes(repeated: readonly string[]): readonly string[] {
+  if (repeated.length <= maxSimilarNotes) return repeated;
+  return [
+    `${amount(repeated.length, 'request')} are sent more often than they are tested. For example, ${repeated[0] ?? ''}`,
+  ];
+}
+
+function unheldCommitNotes(work: readonly Exchange[]): readonly string[] {
+  const unheld = work.filter((one) => hasOwnCommit(one) && !hasCommitPoint(one));
+  const [example] = unheld;
+  if (example === undefined) return [];
+  const count = amount(signaturesOf(unheld, () => true).length, 'write');
+  const reason =
+    example.isRowCountRead === true
+      ? 'that would reset the ROW_COUNT() which follows it'
+      : 'it changes the lock, and may commit more than once';
+  return [
+    `No trial delayed the commit of ${count} outside a transaction, such as ${shortRequest(example.request.text)}: ${reason}.`,
+  ];
 }
 
 /** @param warm the requests of a process that has run before. Its caches may save it reads, and `optionalWrites`. */

@@ -1,10 +1,16 @@
 /** Describes an `overlap` trial as a schedule of four parts, if its record shows that it was one. */
 import { withoutTimers } from '../traffic/background.ts';
 import type { InstanceName } from '../../chaos/model/app-report.ts';
-import { footprintsOf, isPlainRead, type ChannelFacts } from '../traffic/footprints.ts';
+import { commitIdOf } from '../traffic/commit-points.ts';
+import {
+  beforeCommit,
+  footprintsOf,
+  isPlainRead,
+  type ChannelFacts,
+} from '../traffic/footprints.ts';
 import { Interleaving, type InterleavedRequest } from '../traffic/interleaving.ts';
 import { readResults } from '../traffic/read-results.ts';
-import { anyPointOf, type Exchange } from '../traffic/trace.ts';
+import { anyPointOf, hasCommitPoint, type Exchange } from '../traffic/trace.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 
 export function interleavingOf(
@@ -15,18 +21,18 @@ export function interleavingOf(
   const resumedMs = hold?.toMs;
   if (hold === undefined || resumedMs === undefined) return undefined;
   const [a, b] = [sentBy(trial, 'A'), sentBy(trial, 'B')];
-  const [prefixOfA, prefixOfB] = [sentBefore(a, resumedMs), sentBefore(b, resumedMs)];
+  const prefixOfA = sentBefore(a, resumedMs);
   // Parallel code goes on beside a held request, and may then run during the turn of the other instance.
-  const beganMs = b.find(({ ordinal }) => ordinal > 0)?.sentMs ?? 0;
+  const beganMs = b.filter(({ ordinal }) => ordinal > 0).map(beginMs)[0] ?? 0;
   if (prefixOfA.some(({ repliedMs = Infinity, ordinal }) => ordinal > 0 && repliedMs > beganMs))
     return undefined;
   const lastSwitchMs = holdOfB?.toMs ?? resumedMs;
-  if (sentBefore(b, lastSwitchMs).length > prefixOfB.length) return undefined;
+  if (stepsBefore(b, lastSwitchMs) > stepsBefore(b, resumedMs)) return undefined;
   const results = comparableResults([a, b], trial, [resumedMs, lastSwitchMs]);
   return new Interleaving(stepsOf(a, channels, results), stepsOf(b, channels, results), {
-    a: prefixOfA.length,
-    b: prefixOfB.length,
-    blocked: sentUntilBlocked(a, holdOfB?.toMs),
+    a: stepsBefore(a, resumedMs),
+    b: stepsBefore(b, resumedMs),
+    blocked: stepsUntilBlocked(a, holdOfB?.toMs),
   });
 }
 
@@ -35,14 +41,30 @@ function spans({ sentMs = 0, repliedMs = Infinity }: Exchange, atMs: number): bo
   return sentMs < atMs && atMs < repliedMs;
 }
 
+function beginMs({ executed, sentMs = 0 }: Exchange): number {
+  return executed?.fromMs ?? sentMs;
+}
+
+/** A write outside a transaction is two steps: its execution and its commit. */
+function isTwoSteps(exchange: Exchange): boolean {
+  return exchange.executed !== undefined || hasCommitPoint(exchange);
+}
+
+function stepsBefore(run: readonly Exchange[], atMs: number): number {
+  const timesMs = run.flatMap((one) =>
+    isTwoSteps(one) ? [beginMs(one), one.sentMs ?? 0] : beginMs(one),
+  );
+  return timesMs.filter((stepMs) => stepMs < atMs).length;
+}
+
 function sentBefore(run: readonly Exchange[], atMs: number): readonly Exchange[] {
   return run.filter(({ sentMs = 0 }) => sentMs < atMs);
 }
 
 /** Undefined unless its last request before that time was still waiting. */
-function sentUntilBlocked(run: readonly Exchange[], atMs = 0): number | undefined {
+function stepsUntilBlocked(run: readonly Exchange[], atMs = 0): number | undefined {
   const sent = sentBefore(run, atMs);
-  return sent.slice(-1).some((last) => spans(last, atMs)) ? sent.length : undefined;
+  return sent.slice(-1).some((last) => spans(last, atMs)) ? stepsBefore(run, atMs) : undefined;
 }
 
 /** None if a read may have done more than it shows: wait for a lock, or make a serializable transaction fail. */
@@ -62,7 +84,7 @@ function sentBy(trial: TrialExecutor, name: InstanceName): readonly Exchange[] {
   const sent = trial.exchangesOf(name).filter(({ sentMs }) => sentMs !== undefined);
   return withoutTimers(sent, trial.baseline.timers)
     .filter(({ lockEffect }) => lockEffect !== 'renew')
-    .toSorted((one, other) => (one.sentMs ?? 0) - (other.sentMs ?? 0));
+    .toSorted((one, other) => beginMs(one) - beginMs(other));
 }
 
 function stepsOf(
@@ -71,14 +93,19 @@ function stepsOf(
   results: ReadonlyMap<Exchange, string>,
 ): readonly InterleavedRequest[] {
   const footprints = footprintsOf(run, channels);
-  return run.map((exchange, at) => {
+  return run.flatMap((exchange, at) => {
     const footprint = footprints[at] ?? new Map();
-    return {
+    const step: InterleavedRequest = {
       id: exchange.ordinal > 0 ? anyPointOf(exchange).id : undefined,
       footprint,
       result: isPlainRead(footprint) ? results.get(exchange) : undefined,
       arrivedMs: exchange.arrivedMs,
       repliedMs: exchange.repliedMs ?? Infinity,
     };
+    if (!isTwoSteps(exchange)) return [step];
+    return [
+      { ...step, footprint: beforeCommit(footprint, exchange, channels) },
+      { ...step, id: step.id && commitIdOf(step.id), isCommit: true },
+    ];
   });
 }

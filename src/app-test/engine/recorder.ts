@@ -185,8 +185,8 @@ function recordedGrants(trial: TrialExecutor): readonly RecordedGrant[] {
 }
 
 function recorded(trial: TrialExecutor, exchange: Exchange): RecordedRequest {
-  const { actor, channel, request, signature, reply, arrivedMs, sentMs } = exchange;
-  const { busyRecord, lockEffect } = exchange;
+  const { actor, channel, request, signature, reply, arrivedMs } = exchange;
+  const { busyRecord, lockEffect, executed } = exchange;
   return {
     instance: actor,
     channel,
@@ -198,9 +198,10 @@ function recorded(trial: TrialExecutor, exchange: Exchange): RecordedRequest {
     point: exchange.occurrence > 0 ? pointOf(exchange) : undefined,
     anyPoint: exchange.ordinal > 0 ? anyPointOf(exchange) : undefined,
     arrivedMs,
-    sentMs,
+    sentMs: executed?.fromMs ?? exchange.sentMs,
     repliedMs: exchange.repliedMs,
-    atMs: effectMs(exchange),
+    atMs: executed?.toMs ?? effectMs(exchange),
+    ...(executed && { hadCommitHeld: true }),
     reply: reply && {
       text: reply.text,
       status: reply.status,
@@ -251,7 +252,8 @@ function factsOf(
 /** A request that unblocks the other instance may be answered after that instance is. */
 function effectMs(exchange: Exchange): number {
   const { arrivedMs, sentMs = arrivedMs, repliedMs = sentMs, request } = exchange;
-  return isTransactionControl(exchange) || isApparentRelease(request) ? sentMs : repliedMs;
+  const isCommit = isTransactionControl(exchange) || exchange.executed !== undefined;
+  return isCommit || isApparentRelease(request) ? sentMs : repliedMs;
 }
 
 function roleOf(trial: TrialExecutor, exchange: Exchange): RequestRole {
@@ -305,7 +307,8 @@ function visibilityOf(exchanges: readonly Exchange[]): ReadonlyMap<Exchange, Vis
   for (const statements of transactionsOf(exchanges.filter(({ sentMs }) => sentMs !== undefined))) {
     let snapshotMs: number | undefined;
     for (const exchange of statements) {
-      if (!isTransactionControl(exchange)) snapshotMs ??= exchange.sentMs;
+      if (!isTransactionControl(exchange))
+        snapshotMs ??= exchange.executed?.fromMs ?? exchange.sentMs;
       const commit = durable.get(exchange)?.by;
       result.set(exchange, { snapshotMs, committedMs: commit && effectMs(commit) });
     }

@@ -22,6 +22,7 @@ import { distances, Focus } from './focus.ts';
 import { diagnoseDroppedTask, diagnoseLostClaim, diagnoseRedelivery } from './deliveries.ts';
 import { sectionsOf } from './sections.ts';
 import { contestedFirst, summaryOf } from './summary.ts';
+import { diagnoseStatementRace } from './statement-races.ts';
 import { stepsOf } from './steps.ts';
 
 export interface Explanation {
@@ -186,7 +187,7 @@ function diagnoseConflicts(
     return { ...ofLock, anomaly: ofData?.anomaly };
   }
   const special = diagnoseCache(trial) ?? diagnoseEarlyEffect(trial) ?? deadlock;
-  return special ?? diagnoseRace(trial) ?? diagnoseAnswer(trial);
+  return special ?? diagnoseStatementRace(trial) ?? diagnoseRace(trial) ?? diagnoseAnswer(trial);
 }
 
 /** A wrong answer may come from rows that are named like a lock. */
@@ -198,7 +199,9 @@ function diagnoseAnswer(trial: TrialConflicts): Diagnosis | undefined {
 /** An apparent lock is recognized only by its name, so this searches its rows for the anomaly too. */
 function withoutApparentLocks(trial: TrialConflicts): Diagnosis | undefined {
   const hasOne = trial.record.requests.some(({ apparentLock }) => apparentLock !== undefined);
-  return hasOne ? diagnoseRace(conflictsIn(trial, () => true)) : undefined;
+  if (!hasOne) return undefined;
+  const whole = conflictsIn(trial, () => true);
+  return diagnoseStatementRace(whole) ?? diagnoseRace(whole);
 }
 
 const causesAfterFault: readonly (CauseCode | undefined)[] = [

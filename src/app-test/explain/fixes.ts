@@ -164,6 +164,8 @@ const fixesByForm: Readonly<Record<string, string>> = {
     'Read the keys in one atomic request, and write them in one. In Redis, use MULTI or a script',
   'reread check-then-act': `${lockFirst}. Or answer a failure of the second check as one of the first`,
   'reread inconsistent-read': `${lockFirst}. A snapshot is not enough, because the operation also writes`,
+  'statement check-then-act':
+    'Lock the row where it is selected, as with FOR UPDATE SKIP LOCKED in the subquery. Or repeat the check in the WHERE clause of the write itself',
   'upsert lost-update':
     'The upsert overwrites the row of the other operation. Let it compute the new value from the existing row, and decide from its result instead of an earlier read',
   'upsert check-then-insert':

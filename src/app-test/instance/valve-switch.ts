@@ -1,6 +1,11 @@
 /** Connects the proxies of a process to the valve of its current run. Between runs, its requests wait. */
 import type { Socket } from 'node:net';
-import type { CompleteRequest, RequestValve, WireRequest } from '../../chaos/proxy/wire.ts';
+import type {
+  Arrival,
+  CompleteRequest,
+  RequestValve,
+  WireRequest,
+} from '../../chaos/proxy/wire.ts';
 import { deferred, type Deferred } from '../../base/domain/deferred.ts';
 import type { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { InstanceValve } from './valve.ts';
@@ -23,7 +28,7 @@ export class ValveSwitch {
   forChannel(channel: string): Required<RequestValve> {
     const current = (): RequestValve => this.#valve.forChannel(channel);
     return {
-      admit: (request, ...rest) => this.#admit(channel, request, ...rest),
+      admit: (request, arrival) => this.#admit(channel, request, arrival),
       queueBehind: (request) => current().queueBehind?.(request),
       fails: (request) => current().fails?.(request) === true,
       repeats: (request) => this.#valve.deferrals.recalled.has(request),
@@ -48,21 +53,19 @@ export class ValveSwitch {
   #admit(
     channel: string,
     request: WireRequest,
-    connection?: Socket,
-    isPipelined?: boolean,
+    arrival?: Arrival,
   ): Promise<CompleteRequest | undefined> {
     if (this.#unobserved) return Promise.resolve(this.#unobserved.record('A', channel, request));
     // A session must not expire between two trials.
     if (this.#next !== undefined && request.keepalive === true) return Promise.resolve(ignoreReply);
     const wait = this.#next?.promise ?? this.#valve.deferrals.of(channel, request);
-    if (wait === undefined)
-      return this.#valve.forChannel(channel).admit(request, connection, isPipelined);
+    if (wait === undefined) return this.#valve.forChannel(channel).admit(request, arrival);
     this.#waiting += 1;
     return wait.then(() => {
       this.#waiting -= 1;
       // A blocking read that its client has given up would lose the task that it takes.
-      const isAbandoned = request.blocking === true && connection?.readable === false;
-      return isAbandoned ? undefined : this.#admit(channel, request, connection, isPipelined);
+      const isAbandoned = request.blocking === true && arrival?.connection?.readable === false;
+      return isAbandoned ? undefined : this.#admit(channel, request, arrival);
     });
   }
 

@@ -4,6 +4,7 @@
  */
 import { EventEmitter } from 'node:events';
 import { Deferrals } from './deferrals.ts';
+import { executeEarly, holdsCommit } from './early-execution.ts';
 import { OpenSubscriptions } from './open-subscriptions.ts';
 import { ParkedRequests } from './parked-requests.ts';
 import { ReplyBatches } from './reply-batches.ts';
@@ -11,6 +12,7 @@ import type { Socket } from 'node:net';
 import { lockChannel, type InstanceName } from '../../chaos/model/app-report.ts';
 import { maxMessageBytes } from '../../chaos/proxy/size-limits.ts';
 import type {
+  Arrival,
   CompleteRequest,
   ReplyLoss,
   RequestValve,
@@ -18,14 +20,15 @@ import type {
   WireRequest,
 } from '../../chaos/proxy/wire.ts';
 import { deferred } from '../../base/domain/deferred.ts';
-import { Inconclusive } from '../../chaos/services/inconclusive.ts';
+import type { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { isHeartbeat, mayRenew, type LeaseRules } from './heartbeats.ts';
 import { Partition } from './partition.ts';
-import { isAtPoint, Trace, type Exchange } from '../traffic/trace.ts';
+import { isAtPoint, isRequestOf, Trace, type Exchange } from '../traffic/trace.ts';
 import type { LockTracker } from '../lock/tracker.ts';
 import type { Breakpoint, Suspension } from '../record/action.ts';
 import { isReplyAt, wasDelivered, type HeldMessage } from './held-message.ts';
 import type { RequestTrap } from './request-trap.ts';
+import { exceededLimit, undecodableTraffic } from './traffic-problems.ts';
 import type { Stage, ValveEvents } from './valve-events.ts';
 
 /** Bounds the memory of a trace. */
@@ -86,12 +89,12 @@ export class InstanceValve extends EventEmitter<ValveEvents> {
 
   forChannel(channel: string): RequestValve {
     return {
-      admit: (request, connection, isPipelined) => {
+      admit: (request, arrival = {}) => {
         this.#noteActivity();
         if (request.effect === 'control') return this.#admitControl(channel, request);
         // A blocking read may outlast the aside, and receive a task of the work.
         return this.aside === undefined || request.blocking === true
-          ? this.#admit(channel, request, connection, isPipelined)
+          ? this.#admit(channel, request, arrival)
           : Promise.resolve(this.aside.record(this.#name, channel, request));
       },
       queueBehind: (request) => this.parkedRequests.queueBehind(request),
@@ -118,9 +121,7 @@ export class InstanceValve extends EventEmitter<ValveEvents> {
         return this.trap?.complete(request, undefined);
       },
       undecodable: (reason) => {
-        const message = `cannot decode what program instance ${this.#name} sends to the dependency "${channel}": ${reason}`;
-        const hint = 'Check the dependency type, and connect to the proxy without TLS.';
-        this.emit('failed', new Inconclusive('undecodable-traffic', message, hint));
+        this.emit('failed', undecodableTraffic(this.#name, channel, reason));
       },
       oversized: (what) => {
         this.#exceed(`${maxMessageBytes / 2 ** 20} MiB for one ${what} ("${channel}")`);
@@ -153,9 +154,9 @@ export class InstanceValve extends EventEmitter<ValveEvents> {
     return this.isHolding && (this.#heldConnection?.bytesRead ?? 0) > this.#heldBytes;
   }
 
-  /** Whether the breakpoint is at this request or at its reply. */
+  /** Whether the breakpoint is at this request, its commit or its reply. */
   willHold(exchange: Exchange): boolean {
-    return this.breakpoint !== undefined && isAtPoint(this.breakpoint.point, exchange);
+    return this.breakpoint !== undefined && isRequestOf(this.breakpoint.point, exchange);
   }
 
   /** From now on, the process works for a second trigger. */
@@ -269,8 +270,7 @@ export class InstanceValve extends EventEmitter<ValveEvents> {
   async #admit(
     channel: string,
     request: WireRequest,
-    connection?: Socket,
-    isPipelined?: boolean,
+    { connection, isPipelined, execute }: Arrival,
   ): Promise<CompleteRequest | undefined> {
     if (this.trace.exchanges.length >= maxRequests) {
       this.#exceed(`${maxRequests} requests`);
@@ -284,12 +284,23 @@ export class InstanceValve extends EventEmitter<ValveEvents> {
     while (this.#isSuspended(exchange)) await this.#untilResumed();
     const admitting = this.#announce('admitted', exchange);
     if (admitting !== undefined) await admitting;
+    if (execute && holdsCommit(this.breakpoint, exchange)) {
+      await this.#announce('sending', exchange);
+      await executeEarly(exchange, this.trace, execute, () => this.emit('changed'));
+    }
+    return this.#holdAndForward(exchange, connection);
+  }
+
+  async #holdAndForward(
+    exchange: Exchange,
+    connection?: Socket,
+  ): Promise<CompleteRequest | undefined> {
     const hold = this.#breakAt('request', exchange);
     if (hold !== undefined) this.#watchHeld(connection);
     const delay = hold ?? this.trap?.admit(exchange);
     if (delay !== undefined) exchange.wasHeld = true;
     await delay;
-    await this.partition.holdRequest(channel);
+    await this.partition.holdRequest(exchange.channel);
     return this.#open ? this.#forward(exchange, connection) : undefined;
   }
 
@@ -304,15 +315,13 @@ export class InstanceValve extends EventEmitter<ValveEvents> {
     return exchange;
   }
 
-  async #keepParked(exchange: Exchange, connection: Socket | undefined): Promise<undefined> {
+  async #keepParked(exchange: Exchange, connection?: Socket): Promise<undefined> {
     if (connection === undefined) await this.#closed.promise;
     else this.parkedRequests.add(exchange);
   }
 
   #exceed(limit: string): void {
-    const message = `program instance ${this.#name} exceeded the limit of ${limit}`;
-    const hint = 'Give the program less data in "setup".';
-    this.emit('failed', new Inconclusive('not-finished', message, hint));
+    this.emit('failed', exceededLimit(this.#name, limit));
   }
 
   #watchHeld(connection: Socket | undefined): void {
@@ -354,7 +363,7 @@ export class InstanceValve extends EventEmitter<ValveEvents> {
     const admitted = deferred<boolean>();
     const replied = deferred<WireReply | undefined>();
     const send = async (): Promise<void> => {
-      const sending = this.#announce('sending', exchange);
+      const sending = exchange.executed ? undefined : this.#announce('sending', exchange);
       if (sending !== undefined) await sending;
       admitted.resolve(true);
       exchange.sentMs = performance.now();

@@ -71,6 +71,8 @@ export interface RecordedRequest {
   readonly apparentLock?: 'use' | 'release' | undefined;
   /** When the write became visible. Absent if it had no effect, or was rolled back. */
   readonly committedMs?: number | undefined;
+  /** The request was sent outside a transaction, and a breakpoint held its commit. */
+  readonly hadCommitHeld?: true | undefined;
   /** When the first statement of the request's transaction was sent. */
   readonly snapshotMs?: number | undefined;
   /** The request seems to read under READ COMMITTED, and so not from the snapshot at `snapshotMs`. */

@@ -6,10 +6,14 @@ import { serverOutage } from './server-outage.ts';
 import { finish, note, requireProof, takeOver, wait } from './steps.ts';
 import type { Place, StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
 import type { TrialState } from './state.ts';
+import { withCommits } from '../traffic/commit-points.ts';
 import { signatureOf } from '../traffic/trace.ts';
 
 export const losePrimary: Strategy = {
-  plan: (program) => [...replicatedPlaces(program), ...program.points.map((point) => ({ point }))],
+  plan: (program) => [
+    ...replicatedPlaces(program),
+    ...withCommits(program.points).map((point) => ({ point })),
+  ],
   followUps: pairsOf,
   pairsAtEveryPoint: true,
   run,
@@ -105,5 +109,5 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   if (!taken.takeover) return noTakeover(taken, end);
   // The loss of a request to the dead primary is part of the fault.
   const outcome = afterTakeover(plan, end, point.channel === lockChannel);
-  return { ...outcome, pairs: pointsAfterTakeover(taken, program) };
+  return { ...outcome, pairs: withCommits(pointsAfterTakeover(taken, program)) };
 }

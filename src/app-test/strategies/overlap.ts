@@ -3,6 +3,7 @@ import type { PausePoint, TrialSpec } from '../../chaos/model/app-report.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
 import type { InstanceState, TrialState } from './state.ts';
+import { withCommits } from '../traffic/commit-points.ts';
 import { planBothTasks, runBothTasks } from './both-tasks.ts';
 import { mayRedeliver, planRedelivery, redeliver } from './redelivery.ts';
 import { hasWaited } from './handover.ts';
@@ -26,7 +27,7 @@ export const overlap: Strategy = {
     const replies =
       canShareProcess && checksMemory ? points.filter(({ begins }) => begins !== true) : [];
     return [
-      ...(mustShareProcess ? [] : points).map((point) => ({
+      ...(mustShareProcess ? [] : withCommits(points)).map((point) => ({
         point,
         delayMs: delayAt(point, program),
       })),
@@ -55,9 +56,10 @@ export const overlap: Strategy = {
 
 /** A queue hands out a task again if it stays without a lock. A short delay would meet that timer only by chance. */
 function delayAt(
-  { lockEffect }: PausePoint,
+  { lockEffect, isCommit }: PausePoint,
   { unit, profile, timeoutMs }: ProgramFacts,
 ): number | undefined {
+  if (isCommit === true) return undefined;
   if (lockEffect !== 'acquire' || !unit.isUnprompted || profile.claimsBeforeLock !== true)
     return undefined;
   // In whole seconds, because the lease is measured and the delay is part of the trial's ID.
@@ -92,7 +94,9 @@ function* inTwoProcesses(plan: TrialSpec, program: ProgramFacts): Script<Strateg
     : wait('B', 'turn');
   const turn = yield { type: 'check', instance: 'B', when: 'during' };
   const end = yield* takeTurns(turn, program);
-  const pairs = hasPairs(plan, program) ? anyPointsOf(turn.B.requests, program).slice(1) : [];
+  const pairs = hasPairs(plan, program)
+    ? withCommits(anyPointsOf(turn.B.requests, program)).slice(1)
+    : [];
   const impatient = `B had not given up waiting after ${formatDuration(patienceMs)} (half of app.timeout), so its code for a busy lock did not run`;
   if (hasOutlastedLease(plan, held, turn))
     return { outcome: 'passed', need: 'lost-lease', evidence: ranMeanwhile(turn) };

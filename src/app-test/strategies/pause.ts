@@ -9,11 +9,15 @@ import type { TrialState } from './state.ts';
 import { expireBeforeB, finish, injectOnServers, runTo, takeOver, wait } from './steps.ts';
 import type { StrategyResult, Place, ProgramFacts, Script, Strategy } from './strategy.ts';
 import { leaderIdleMs, reactionMs } from '../testbed/timing.ts';
+import { withCommits } from '../traffic/commit-points.ts';
 import { isServerFault } from '../../chaos/fault-table/table.ts';
 import { lockChannel, type TrialSpec, type PausePoint } from '../../chaos/model/app-report.ts';
 
 export const pause: Strategy = {
-  plan: (program) => [...idlePlaces(program), ...program.points.map((point) => ({ point }))],
+  plan: (program) => [
+    ...idlePlaces(program),
+    ...withCommits(program.points).map((point) => ({ point })),
+  ],
   followUps: pairsOf,
   standInFor,
   pairsAtEveryPoint: true,
@@ -63,7 +67,7 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   requireProvenPause(end);
   // An outage closes connections to the lock service, so a request lost there is part of the fault.
   const outcome = afterTakeover(plan, end, hasOutage && point.channel === lockChannel);
-  const pairs = isIdle ? [] : pointsAfterTakeover(taken, program);
+  const pairs = isIdle ? [] : withCommits(pointsAfterTakeover(taken, program));
   return { ...outcome, ...(hasOutage && { need: 'lost-lease' }), pairs };
 }
 

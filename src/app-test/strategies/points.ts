@@ -80,9 +80,17 @@ export function isSamePoint(a: PausePoint, b: PausePoint): boolean {
   return a.id === b.id && a.anywhere === b.anywhere;
 }
 
-/** Lower is more likely to expose a bug: writes before reads, first occurrences before later ones, and the work before the release. */
-export function priority({ writes, occurrence, lockEffect }: PausePoint): number {
-  return (writes ? 0 : 4) + (occurrence === 1 ? 0 : 2) + (lockEffect === 'release' ? 1 : 0);
+/** It exceeds the priorities of any two requests together. */
+const commitPriority = 16;
+
+/**
+ * Lower is more likely to expose a bug: requests before the commits of single statements, writes before reads,
+ * first occurrences before later ones, and the work before the release.
+ */
+export function priority({ writes, occurrence, lockEffect, isCommit }: PausePoint): number {
+  const ofRequest =
+    (writes ? 0 : 4) + (occurrence === 1 ? 0 : 2) + (lockEffect === 'release' ? 1 : 0);
+  return ofRequest + (isCommit === true ? commitPriority : 0);
 }
 
 /** Keeps at most `limit` items, in their order: by rank, and evenly spaced within the last rank. */

@@ -110,6 +110,18 @@ export function footprintsOf(
   return exchanges.map((exchange) => footprints.get(exchange) ?? new Map(unknown));
 }
 
+/** What a write outside a transaction does before its commit. */
+export function beforeCommit(
+  footprint: Footprint,
+  { channel, request }: Exchange,
+  channels: ChannelFacts,
+): Footprint {
+  const facts = channels.get(channel);
+  const isHidden =
+    typeof facts === 'object' && facts.isolatesWrites && request.ownCommit === 'only';
+  return isHidden ? footprintOf([...footprint].map(uncommitted)) : footprint;
+}
+
 function transactionFootprints(
   transaction: readonly Exchange[],
   facts: ServerFacts,

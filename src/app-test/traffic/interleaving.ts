@@ -15,6 +15,8 @@ export interface InterleavedRequest {
   readonly footprint: Footprint;
   /** Set for a plain read. It is equal where the same query returned the same rows. */
   readonly result?: string | undefined;
+  /** It is the commit of the request before it, and has the same times. */
+  readonly isCommit?: boolean;
   readonly arrivedMs: number;
   readonly repliedMs: number;
 }
@@ -156,8 +158,13 @@ function cutsOf(steps: readonly InterleavedRequest[]): Cuts {
   steps.forEach(({ repliedMs }, at) => {
     busyUntilMs = Math.max(busyUntilMs, repliedMs);
     if ((arrivalsMs[at + 1] ?? Infinity) < busyUntilMs) return;
-    for (const { id } of steps.slice(start, at + 1))
-      if (id !== undefined) cuts.set(id, [start, at > start ? at + 1 : start]);
+    if (steps[at + 1]?.isCommit === true) return;
+    const group = steps.slice(start, at + 1);
+    const isParallel = group.filter(({ isCommit }) => isCommit !== true).length > 1;
+    for (const [offset, { id }] of group.entries()) {
+      const own = start + offset;
+      if (id !== undefined) cuts.set(id, isParallel ? [start, at + 1] : [own, own]);
+    }
     start = at + 1;
   });
   return cuts;

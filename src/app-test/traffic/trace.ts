@@ -5,6 +5,7 @@ import { createHash } from 'node:crypto';
 import type { InstanceName, LockEffect, PausePoint } from '../../chaos/model/app-report.ts';
 import type { WireReply, WireRequest } from '../../chaos/proxy/wire.ts';
 import type { TableUse } from '../../chaos/services/services.ts';
+import { requestIdOf } from './commit-points.ts';
 
 /** A request and its reply. */
 export interface Exchange {
@@ -27,7 +28,11 @@ export interface Exchange {
   ordinal: number;
   /** The service also sends it without a trigger, and its reply shows no work that a trigger made. */
   isBackground?: boolean;
-  sentMs?: number;
+  /** Set if the server executed it before a breakpoint held its commit. `sentMs` is then that of the commit. */
+  executed?: { readonly fromMs: number; readonly toMs: number };
+  /** The next statement of its connection asked how many rows it had changed. */
+  isRowCountRead?: true;
+  sentMs?: number | undefined;
   repliedMs?: number;
   reply?: WireReply | undefined;
   /** What the server showed that it did, where the reply leaves that open. */
@@ -152,15 +157,38 @@ function numberedPoint(exchange: Exchange, occurrence: number): PausePoint {
     }),
     lockEffect,
     ...(request.sql?.control === 'begin' && { begins: true }),
+    ...(hasCommitPoint(exchange) && { commitsItself: true }),
   };
 }
 
-export function isAtPoint({ id, anywhere }: PausePoint, exchange: Exchange): boolean {
-  return (anywhere === true ? anyPointOf : pointOf)(exchange).id === id;
+/** Whether it wrote outside a transaction, and its proxy can separate it from its commit. */
+export function hasOwnCommit({ request, reply, effect }: Exchange): boolean {
+  const isCommitted = reply?.committed?.includes(request) === true && reply.isError !== true;
+  return request.ownCommit !== undefined && isCommitted && effect !== 'wrote-nothing';
 }
 
-export function signatureOf({ id }: PausePoint): string {
-  return id.replace(/\.\d+$/, '');
+/**
+ * In MySQL, the statement that commits would reset ROW_COUNT(). And a change to the lock must not be
+ * visible before the reply that it is attributed to.
+ */
+export function hasCommitPoint(exchange: Exchange): boolean {
+  const { request, isRowCountRead, lockEffect } = exchange;
+  const mayShowLockEarly = request.ownCommit === 'last' && lockEffect !== undefined;
+  return hasOwnCommit(exchange) && isRowCountRead !== true && !mayShowLockEarly;
+}
+
+/** Whether the point is before this request, or before its commit. */
+export function isRequestOf(point: PausePoint, exchange: Exchange): boolean {
+  return (point.anywhere === true ? anyPointOf : pointOf)(exchange).id === requestIdOf(point);
+}
+
+export function isAtPoint(point: PausePoint, exchange: Exchange): boolean {
+  const isDue = point.isCommit !== true || exchange.executed !== undefined;
+  return isDue && isRequestOf(point, exchange);
+}
+
+export function signatureOf(point: PausePoint): string {
+  return requestIdOf(point).replace(/\.\d+$/, '');
 }
 
 export class Trace {
@@ -226,10 +254,17 @@ export class Trace {
       ordinal: isWork ? this.#nextOrdinal(signature) : 0,
       ...(role === 'background' && { isBackground: true }),
     };
+    this.#noteRowCountRead(exchange);
     this.exchanges.push(exchange);
     if (this.background.size > 0) this.#noteBackground(exchange);
     this.#touch(exchange);
     return exchange;
+  }
+
+  #noteRowCountRead(read: Exchange): void {
+    if (read.request.sql?.readsRowCount !== true) return;
+    const previous = this.exchanges.findLast((one) => connectionOf(one) === connectionOf(read));
+    if (previous !== undefined) previous.isRowCountRead = true;
   }
 
   #nextOrdinal(signature: string): number {

@@ -103,7 +103,7 @@ export class Enqueuer {
 
   #valve(channel: string): RequestValve {
     return {
-      admit: async (request, connection) => {
+      admit: async (request, { connection } = {}) => {
         if (request.effect !== 'control') {
           this.wasHeld = true;
           if (connection !== undefined) this.#heldConnections.push(connection);

@@ -89,9 +89,9 @@ export interface AppProblem {
 /** What a request did to the sender's own lock. */
 export type LockEffect = 'acquire' | 'renew' | 'release';
 
-/** A request before which an instance can be stopped. */
+/** A request, or the commit of one, before which an instance can be stopped. */
 export interface PausePoint {
-  /** Such as `db:3fa2`, or `db:3fa2.2` for the second occurrence. */
+  /** Such as `db:3fa2`, or `db:3fa2.2` for the second occurrence, or `db:3fa2:commit` for its commit. */
   readonly id: string;
   readonly channel: string;
   /** Shown in place of `channel`: `database`, if the lock's database gets a statement that is not for the lock. */
@@ -106,6 +106,10 @@ export interface PausePoint {
   readonly dataUse?: 'read' | 'write' | undefined;
   /** It only begins a transaction, so holding an instance there equals holding it at the next request. */
   readonly begins?: true;
+  /** It writes outside a transaction. Its commit is another point. */
+  readonly commitsItself?: true;
+  /** The server has executed the request, and has not yet committed it. */
+  readonly isCommit?: true;
   readonly lockEffect?: LockEffect | undefined;
 }
 

@@ -44,8 +44,9 @@ export function channelText({ channel, label }: Pick<PausePoint, 'channel' | 'la
 }
 
 /** Describes the request of a point. */
-export function pointText({ request, occurrence, lockEffect }: PausePoint): string {
+export function pointText({ request, occurrence, lockEffect, isCommit }: PausePoint): string {
   const short = shortRequest(request);
   const text = lockEffect === undefined ? short : `${lockEffect} (${short})`;
-  return occurrence > 1 ? `#${occurrence} ${text}` : text;
+  const numbered = occurrence > 1 ? `#${occurrence} ${text}` : text;
+  return isCommit === true ? `the commit of ${numbered}` : numbered;
 }

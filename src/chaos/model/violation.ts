@@ -124,10 +124,11 @@ export interface Anomaly {
    * Absent for plain SQL.
    * - `upsert`: the write is an insert that handles a duplicate
    * - `reread`: two reads disagree, in an operation that also writes
+   * - `statement`: one statement both checks and writes
    * - `key`: the data is in a key, as in Redis
    * - `other`: it is behind another service, or in several kinds of store
    */
-  readonly form?: 'upsert' | 'reread' | 'key' | 'other' | undefined;
+  readonly form?: 'upsert' | 'reread' | 'statement' | 'key' | 'other' | undefined;
 }
 
 /**

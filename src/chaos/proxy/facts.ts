@@ -42,6 +42,8 @@ export interface SqlRequestFacts {
   readonly isPrivate?: boolean;
   /** It only fetches from a cursor, or closes it. The DECLARE has named the tables. */
   readonly followsCursor?: boolean;
+  /** It asks how many rows the previous statement changed. */
+  readonly readsRowCount?: boolean;
   readonly changesSchema: boolean;
   /** What it does to rows. */
   readonly verbs: readonly ('insert' | 'update' | 'delete')[];

@@ -1,8 +1,10 @@
 /** Passes the traffic of one proxied connection through a codec and a valve. */
 import type { Socket } from 'node:net';
+import { deferred } from '../../base/domain/deferred.ts';
 import { errorMessage } from '../../base/domain/errors.ts';
 import { injectedReply } from './injected-error.ts';
 import { maxMessageBytes } from './size-limits.ts';
+import type { SplitCommit } from './split-commit.ts';
 import type {
   ClientFrame,
   CompleteRequest,
@@ -39,6 +41,7 @@ export class Tap {
   /** Later requests wait behind one that is admitted again. */
   #repeating: Promise<void> | undefined;
   #serverClosed = false;
+  readonly #serverClosing = deferred<undefined>();
   #dropping = false;
   /** Once it is set, it takes the requests in place of the server. */
   #queue: ((request: WireRequest) => void) | undefined;
@@ -87,30 +90,58 @@ export class Tap {
   /** @param reply the result of the requests in flight, if the server gave one as it closed */
   async serverClosed(reply?: WireReply): Promise<void> {
     this.#serverClosed = true;
+    this.#serverClosing.resolve(undefined);
     for (const request of [...this.#inFlight.keys()]) await this.#complete(request, reply);
     await this.#valve.untilReachable?.();
   }
 
   /** @returns the bytes to forward */
-  async #admit({ bytes, request, fail, subscribes }: ClientFrame): Promise<Buffer | undefined> {
+  async #admit(frame: ClientFrame): Promise<Buffer | undefined> {
+    const { bytes, request, fail, subscribes } = frame;
     if (subscribes !== undefined) await this.#noteSubscription(subscribes);
     if (request === undefined) return bytes;
     const isPipelined = this.#codec.serial && this.#inFlight.size > 0;
-    if (isPipelined) await new Promise<void>((resolve) => (this.#onIdle = resolve));
-    const complete = await this.#valve.admit(
-      request,
-      this.#codec.serial ? this.#output.client : undefined,
+    if (isPipelined) await this.#untilIdle();
+    let split: SplitCommit | undefined;
+    const complete = await this.#valve.admit(request, {
+      connection: this.#codec.serial ? this.#output.client : undefined,
       isPipelined,
-    );
+      execute: async () => {
+        split = await this.#executeUncommitted(frame);
+        return split !== undefined;
+      },
+    });
     if (complete === undefined) {
       this.#drop(request);
       return undefined;
     }
     this.#inFlight.set(request, complete);
+    return (await this.#replacementOf(request, fail)) ?? split?.commit ?? bytes;
+  }
+
+  /** @returns the bytes to forward in place of an admitted request, if the valve fails it */
+  async #replacementOf(
+    request: WireRequest,
+    fail: ClientFrame['fail'],
+  ): Promise<Buffer | undefined> {
     const fails = this.#valve.fails?.(request) === true;
     if (this.#serverClosed) await this.#complete(request, undefined);
-    else if (fails) return (await this.#fail(request, fail)) ?? bytes;
-    return bytes;
+    else if (fails) return this.#fail(request, fail);
+    return undefined;
+  }
+
+  async #untilIdle(): Promise<void> {
+    if (this.#inFlight.size > 0) await new Promise<void>((resolve) => (this.#onIdle = resolve));
+  }
+
+  /** Only the replies to the earlier requests show whether a transaction is open. */
+  async #executeUncommitted({ splitCommit }: ClientFrame): Promise<SplitCommit | undefined> {
+    await this.#untilIdle();
+    const split = this.#serverClosed ? undefined : splitCommit?.();
+    if (split === undefined) return undefined;
+    this.#output.toServer(split.execute);
+    await Promise.race([split.executed, this.#serverClosing.promise]);
+    return split;
   }
 
   async #noteSubscription(subscribes: boolean): Promise<void> {

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { Listener } from './listen.ts';
+import type { SplitCommit } from './split-commit.ts';
 import type { Endpoint } from '../../base/domain/target.ts';
 import type { DataAccess, ReadContent, RowScope, SqlRequestFacts, WriteEffect } from './facts.ts';
 
@@ -29,6 +30,12 @@ export interface WireRequest {
   readonly updatedKey?: ((column: string) => string | undefined) | undefined;
   /** Database: its statements as they were sent, with their comments. Never stored. */
   readonly statements?: readonly string[];
+  /**
+   * Database: set if the proxy can hold the commit with which it ends outside a transaction.
+   * - `only`: none of its writes is visible before that
+   * - `last`: it may also commit earlier, as a procedure can
+   */
+  readonly ownCommit?: 'only' | 'last' | undefined;
   /** Its reply may not show whether it wrote anything. */
   readonly unreported?: boolean;
   /** Lock service: the records that the request names, in the notation of its `LockStore`. */
@@ -138,6 +145,11 @@ export interface ClientFrame {
    * the injected error. Absent if the request cannot fail on a connection that stays usable.
    */
   readonly fail?: (() => Buffer) | undefined;
+  /**
+   * For a request with `ownCommit`, once all earlier ones are answered. The codec then expects the
+   * replies to the result. Undefined if a transaction is open.
+   */
+  readonly splitCommit?: (() => SplitCommit | undefined) | undefined;
 }
 
 /** Bytes from the server, and the requests that they complete. */
@@ -183,18 +195,23 @@ export interface ReplyLoss {
 /** Reports the reply, or `undefined` if the connection closed first. The proxy waits for it. */
 export type CompleteRequest = (reply: WireReply | undefined) => Promise<ReplyLoss | undefined>;
 
+/** Has the server execute a request without committing it. @returns false if nothing was executed */
+export type ExecuteUncommitted = () => Promise<boolean>;
+
+/** What a proxy knows about a request, apart from its content. */
+export interface Arrival {
+  /** Set if the client's later requests on it must wait for this one. */
+  readonly connection?: Socket | undefined;
+  /** The client sent it before an earlier request there was answered. */
+  readonly isPipelined?: boolean;
+  /** If the valve calls it, only the commit is left to forward. */
+  readonly execute?: ExecuteUncommitted | undefined;
+}
+
 /** Decides when the requests of one proxy are forwarded. No method rejects. */
 export interface RequestValve {
-  /**
-   * Resolves when the request may be forwarded, or with `undefined` if it must be dropped.
-   * @param connection set if the client's later requests on it must wait for this one
-   * @param isPipelined the client sent it before an earlier request there was answered
-   */
-  admit(
-    request: WireRequest,
-    connection?: Socket,
-    isPipelined?: boolean,
-  ): Promise<CompleteRequest | undefined>;
+  /** Resolves when the request may be forwarded, or with `undefined` if it must be dropped. */
+  admit(request: WireRequest, arrival?: Arrival): Promise<CompleteRequest | undefined>;
   /**
    * Called after `admit`. If true, the request is not executed, and its reply is an error. Only etcd
    * can fail a control request. The other proxies execute it, and its reply is not `injected`.

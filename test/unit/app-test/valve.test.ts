@@ -67,7 +67,7 @@ it.each([
     if (exchange.request.text === 'SET lock') valve.park(exchange);
   });
   const admit = (text: string) =>
-    valve.forChannel('cache').admit({ text, effect: 'write' }, {} as Socket);
+    valve.forChannel('cache').admit({ text, effect: 'write' }, { connection: {} as Socket });
   if (before) await (await admit(before))?.({ text: 'ok', status: 'accepted' });
   await admit('SET lock');
   const { request } = valve.trace.exchanges.at(-1) ?? expect.unreachable();
@@ -84,9 +84,9 @@ it.each([
   const cache = valve.forChannel('cache');
   const reply = { text: 'ok', status: 'accepted' } as const;
   valve.actAs('B');
-  const first = await cache.admit({ text: 'GET a', effect: 'read' }, connection);
+  const first = await cache.admit({ text: 'GET a', effect: 'read' }, { connection });
   await first?.(reply);
-  const second = await cache.admit({ text: 'GET b', effect: 'read', ...next }, connection);
+  const second = await cache.admit({ text: 'GET b', effect: 'read', ...next }, { connection });
   await setImmediate();
   expect(connection.writableCorked).toBe(corked);
   await second?.(reply);
@@ -98,10 +98,10 @@ it('returns a batch of replies when the next request is held', async () => {
   const [valve, connection] = [openValve(), new Socket()];
   const cache = valve.forChannel('cache');
   valve.actAs('B');
-  const first = await cache.admit({ text: 'GET a', effect: 'read' }, connection);
+  const first = await cache.admit({ text: 'GET a', effect: 'read' }, { connection });
   valve.suspend('all');
   await first?.({ text: 'ok', status: 'accepted' });
-  const second = cache.admit({ text: 'SET a', effect: 'write' }, connection);
+  const second = cache.admit({ text: 'SET a', effect: 'write' }, { connection });
   expect(connection.writableCorked).toBe(1);
   await setImmediate();
   expect(connection.writableCorked).toBe(0);

@@ -42,7 +42,7 @@ given. Without it, nothing is run, and you complete the file yourself.
 --har replays the session on temporary servers, never on the recorded host.`;
 
 function trialValue(text: string): string {
-  const point = String.raw`[\w-]+:[\da-f]{6}(?:\.\d+)?`;
+  const point = String.raw`[\w-]+:[\da-f]{6}(?:\.\d+)?(?::commit)?`;
   const variant = trialVariants.join('|');
   const operations = String.raw`@[\w.-]+/[\w.-]+`;
   const id = new RegExp(

@@ -15,6 +15,8 @@ const lockFunction =
   /^(?:pg_(?:try_)?advisory_(?:xact_)?(?:un)?lock\w*|get_lock|release_lock|release_all_locks)$/;
 /** MySQL answers it from the session. */
 const lastResult = /^select (?:found_rows|row_count|last_insert_id) ?\(\)(?: as [\w`]+)?;?$/i;
+/** As a function, or as an item of GET DIAGNOSTICS. */
+const rowCount = /\brow_count ?\(|^get .*\brow_count\b/i;
 const workKinds: readonly StatementKind[] = ['query', 'write', 'schema', 'program'];
 const privateKinds: readonly StatementKind[] = ['begin', 'savepoint', 'release'];
 
@@ -39,6 +41,7 @@ export function describeStatements(
         (isPure && lastResult.test(text)),
       ...(statements.length === 1 &&
         statements[0]?.followsCursor === true && { followsCursor: true }),
+      ...(rowCount.test(text) && { readsRowCount: true }),
       changesSchema: statements.some(({ kind }) => kind === 'schema'),
       verbs: [...new Set(statements.flatMap(({ verbs }) => verbs))],
       calls,

@@ -1,8 +1,9 @@
-/** A valve that admits everything, records it, and fails the requests that a test selects. */
+/** A valve that admits everything, records it, and fails or splits the requests that a test selects. */
 import { onTestFinished } from 'vitest';
 import type { Endpoint } from '../../../../src/base/domain/target.ts';
 import type { Listener } from '../../../../src/chaos/proxy/listen.ts';
 import type {
+  Arrival,
   OpenWireProxy,
   RequestValve,
   WireReply,
@@ -14,7 +15,19 @@ export class FakeValve implements RequestValve {
   /** Without control requests. */
   readonly exchanges: { request: WireRequest; reply: WireReply | undefined }[] = [];
   readonly problems: string[] = [];
+  /** The requests that the server executed before their commit. */
+  readonly splits: string[] = [];
   #failNext: string | undefined;
+  #beforeCommit: (() => Promise<unknown>) | undefined;
+
+  /** From now on, separates each request from its commit, if the proxy can, and calls `meanwhile` in between. */
+  splitAll(meanwhile: () => Promise<unknown>) {
+    this.#beforeCommit = meanwhile;
+  }
+
+  stopSplitting() {
+    this.#beforeCommit = undefined;
+  }
 
   /** Fails the next request whose text contains `text`. */
   failNext(text: string) {
@@ -27,11 +40,16 @@ export class FakeValve implements RequestValve {
       .map(({ request }) => request.text);
   }
 
-  admit = (request: WireRequest) =>
-    Promise.resolve((reply: WireReply | undefined) => {
+  admit = async (request: WireRequest, { execute }: Arrival = {}) => {
+    if (this.#beforeCommit && (await execute?.())) {
+      this.splits.push(request.text);
+      await this.#beforeCommit();
+    }
+    return (reply: WireReply | undefined) => {
       if (request.effect !== 'control') this.exchanges.push({ request, reply });
       return Promise.resolve(undefined);
-    });
+    };
+  };
 
   fails = ({ text }: WireRequest) => {
     if (this.#failNext === undefined || !text.includes(this.#failNext)) return false;

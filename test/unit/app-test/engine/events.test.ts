@@ -64,7 +64,9 @@ it('a valve leaves no listener on a held connection, which may serve further tri
   await trial.start('A', before(write));
   const { valve } = trial.executor.instance('A');
   const socket = trial.programs.get('A')?.socket;
-  const admitted = valve.forChannel('db').admit({ text: write, effect: 'write' }, socket);
+  const admitted = valve
+    .forChannel('db')
+    .admit({ text: write, effect: 'write' }, { connection: socket });
   expect(socket?.listenerCount('close')).toBe(1);
   valve.close();
   await admitted;

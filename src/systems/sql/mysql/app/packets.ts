@@ -6,6 +6,7 @@ export const headerBytes = 4;
 /** A payload of this length continues in the next packet. */
 export const maxPayloadBytes = 0xffffff;
 export const protocolVersion = 10;
+export const errorMarker = 0xff;
 
 export const capability = {
   deprecateEof: 1 << 24,
@@ -30,6 +31,11 @@ export function packetOf(sequence: number, payload: Buffer): Buffer {
   const header = Buffer.of(0, 0, 0, sequence);
   header.writeUIntLE(payload.length, 0, 3);
   return Buffer.concat([header, payload]);
+}
+
+/** MariaDB sends progress reports as errors with a code of their own. */
+export function isProgressReport(error: Buffer): boolean {
+  return error.readUInt16LE(1) === 0xffff;
 }
 
 /** Positions in a greeting, whose first field is the server's version. */

@@ -13,11 +13,13 @@ export interface StatementResult {
 
 export const serverStatus = {
   inTransaction: 0x1,
+  autocommit: 0x2,
   moreResults: 0x8,
   cursorExists: 0x40,
   noBackslashEscapes: 0x200,
 };
 const marker = { ok: 0x00, localFile: 0xfb, eof: 0xfe };
+const eofStatusOffset = 3;
 
 export class Responses {
   deprecateEof = false;
@@ -26,6 +28,12 @@ export class Responses {
   /** The client is sending a file for LOAD DATA LOCAL. */
   uploading = false;
   #ok: StatementResult = { matchedRows: 0, warnings: 0 };
+  readonly #editStatus: ((status: number) => number) | undefined;
+
+  /** @param editStatus replaces the status flags in each packet that has them */
+  constructor(editStatus?: (status: number) => number) {
+    this.#editStatus = editStatus;
+  }
 
   *login(): ResponseParser {
     for (;;) {
@@ -65,7 +73,7 @@ export class Responses {
       const payload = yield;
       if (payload[0] !== marker.eof || payload.length >= maxPayloadBytes) continue;
       if (this.deprecateEof) this.#readOk(payload);
-      else this.status = payload.readUInt16LE(3);
+      else this.#readStatus(payload, eofStatusOffset);
       return rows;
     }
   }
@@ -79,16 +87,21 @@ export class Responses {
     }
     for (let columns = readLength(first, 0).value; columns > 0; columns -= 1) yield;
     if (!this.deprecateEof) {
-      this.status = (yield).readUInt16LE(3);
+      this.#readStatus(yield, eofStatusOffset);
       if (this.status & serverStatus.cursorExists) return 0;
     }
     return yield* this.rows();
   }
 
+  #readStatus(payload: Buffer, offset: number): void {
+    this.status = payload.readUInt16LE(offset);
+    if (this.#editStatus) payload.writeUInt16LE(this.#editStatus(this.status), offset);
+  }
+
   #readOk(payload: Buffer): number {
     const affectedRows = readLength(payload, 1);
     const statusOffset = readLength(payload, affectedRows.end).end;
-    this.status = payload.readUInt16LE(statusOffset);
+    this.#readStatus(payload, statusOffset);
     // Without the found-rows flag, only the summary of an UPDATE counts a row that kept its values.
     const [, matched = 0] =
       /: (\d+) +\D+: \d+ +\D+: \d/.exec(payload.toString('latin1', statusOffset + 4)) ?? [];

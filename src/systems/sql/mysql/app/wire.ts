@@ -5,6 +5,7 @@ import { amount } from '../../../../base/domain/amount.ts';
 import { splitterBy } from '../../../../chaos/proxy/framing.ts';
 import { injectedMessage } from '../../../../chaos/proxy/injected-error.ts';
 import { boundedPayloads, maxKeptBytes } from '../../../../chaos/proxy/size-limits.ts';
+import { SplitCommitFilter, type SplitCommit } from '../../../../chaos/proxy/split-commit.ts';
 import {
   joinFrames,
   type ClientFrame,
@@ -24,7 +25,9 @@ import { TransactionLog } from '../../statements/transaction-log.ts';
 import { normalizeStatement, statementText } from '../../statements/statement.ts';
 import {
   capability,
+  errorMarker,
   headerBytes,
+  isProgressReport,
   maxPayloadBytes,
   packetEnd,
   packetOf,
@@ -35,6 +38,7 @@ import {
 import { mayUnhideWrites, parseStatements } from './parse.ts';
 import { PreparedStatement } from './prepared-statement.ts';
 import { Responses, serverStatus, type ResponseParser, type StatementResult } from './responses.ts';
+import { ownCommitOf, splitCommit } from './split-commit.ts';
 
 const command = {
   quit: 0x01,
@@ -50,7 +54,6 @@ const command = {
   fetch: 0x1c,
   bulkExecute: 0xfa,
 };
-const errorMarker = 0xff;
 /** It rolls back the transaction. */
 const deadlock = { code: 1213, sqlState: '40001' };
 /** It rolls back only the statement. */
@@ -62,8 +65,6 @@ const refusals: Readonly<Record<number, WireReply['refusal']>> = {
   3058: 'deadlock',
   3572: 'lock',
 };
-/** MariaDB sends progress reports as errors with this code. */
-const progressReport = 0xffff;
 /** In MariaDB, the ID of the statement that was prepared last. */
 const lastPrepared = 0xffffffff;
 
@@ -82,6 +83,7 @@ export class MysqlCodec implements WireCodec {
   readonly #clientPackets = splitterBy(packetEnd);
   readonly #serverPackets = splitterBy(packetEnd);
   readonly #responses = new Responses();
+  readonly #splits = new SplitCommitFilter();
   readonly #statements = new Map<number, PreparedStatement>();
   readonly #pending: Pending[] = [];
   #greeting: ReturnType<typeof parseGreeting> | undefined;
@@ -107,16 +109,24 @@ export class MysqlCodec implements WireCodec {
       if (pending === undefined) yield { bytes: packet };
       else {
         const bytes = this.#executedBy(payload)?.withTypes(packet) ?? packet;
-        yield { bytes, request: pending.request, fail: () => this.#fail(pending, bytes) };
+        yield {
+          bytes,
+          request: pending.request,
+          fail: () => this.#fail(pending, bytes),
+          splitCommit: () => this.#split(pending, bytes),
+        };
       }
     }
   }
 
   fromServer(chunk: Buffer): readonly ServerFrame[] {
-    const frames = this.#serverPackets.push(chunk).map((packet) => ({
-      bytes: this.#pending[0]?.injectedError ?? packet,
-      completed: this.#serverPacket(packet.subarray(headerBytes)),
-    }));
+    const frames = this.#serverPackets
+      .push(chunk)
+      .flatMap((packet) => this.#splits.pass(packet))
+      .map((packet) => ({
+        bytes: this.#pending[0]?.injectedError ?? packet,
+        completed: this.#serverPacket(packet.subarray(headerBytes)),
+      }));
     return [joinFrames(frames)];
   }
 
@@ -128,6 +138,18 @@ export class MysqlCodec implements WireCodec {
     return payload[0] === command.execute
       ? this.#statements.get(payload.readUInt32LE(1))
       : undefined;
+  }
+
+  #queryPacket(sql: string): Buffer {
+    const noAttributes = this.#hasAttributes ? [0, 1] : [];
+    return packetOf(0, Buffer.of(command.query, ...noAttributes, ...Buffer.from(sql)));
+  }
+
+  #split({ request }: Pending, packet: Buffer): SplitCommit | undefined {
+    const { status, deprecateEof } = this.#responses;
+    const autocommits = (status & serverStatus.autocommit) !== 0 && !this.#inTransaction;
+    if (request.ownCommit === undefined || !autocommits) return undefined;
+    return this.#splits.begin(splitCommit(packet, (sql) => this.#queryPacket(sql), deprecateEof));
   }
 
   /** @returns a command that the server answers with one packet */
@@ -144,10 +166,7 @@ export class MysqlCodec implements WireCodec {
         Buffer.from(`#${sqlState}${injectedMessage}`),
       ]),
     );
-    if (rollsBack) {
-      const noAttributes = this.#hasAttributes ? [0, 1] : [];
-      return packetOf(0, Buffer.of(command.query, ...noAttributes, ...Buffer.from('ROLLBACK')));
-    }
+    if (rollsBack) return this.#queryPacket('ROLLBACK');
     if (payload[0] === command.query) return packetOf(0, Buffer.of(command.ping));
     this.#executedBy(payload)?.keepTypes(packet);
     // Like a failed execution, this discards the long data that was sent for it.
@@ -220,8 +239,10 @@ export class MysqlCodec implements WireCodec {
     const text = normalizeStatement(sql, syntax);
     this.#keepsSnapshot = keepsSnapshotAfter(statements, this.#keepsSnapshot);
     this.#meetsUncommitted ||= mayUnhideWrites(statements);
+    const ownCommit = ownCommitOf(statements);
     const request: WireRequest = {
       ...describeStatements([text], statements),
+      ...(ownCommit && { ownCommit }),
       readsLatest: !this.#keepsSnapshot,
       meetsUncommitted: this.#meetsUncommitted,
       backendId: this.#greeting?.id,
@@ -276,9 +297,7 @@ export class MysqlCodec implements WireCodec {
     if (current === undefined) return [];
     const { request, parser, digest } = current;
     digest?.add(payload);
-    const reply = failed
-      ? this.#error(current, payload.readUInt16LE(1))
-      : replyOf(request, parser.next(payload));
+    const reply = failed ? this.#error(current, payload) : replyOf(request, parser.next(payload));
     if (reply === undefined) return [];
     const hasAllRows = !failed && (this.#responses.status & serverStatus.cursorExists) === 0;
     const content = hasAllRows ? digest?.content() : undefined;
@@ -300,8 +319,9 @@ export class MysqlCodec implements WireCodec {
     };
   }
 
-  #error({ request, statements: [statement] }: Pending, code: number): WireReply | undefined {
-    if (code === progressReport) return undefined;
+  #error({ request, statements: [statement] }: Pending, payload: Buffer): WireReply | undefined {
+    if (isProgressReport(payload)) return undefined;
+    const code = payload.readUInt16LE(1);
     if (code === deadlock.code) this.#responses.status &= ~serverStatus.inTransaction;
     this.#log.failed(request, statement);
     return { text: `error ${code}`, status: 'rejected', isError: true, refusal: refusals[code] };

@@ -41,6 +41,13 @@ export class Replies {
   #tag = '';
   /** An earlier request has written in the current transaction. */
   #hasWritten = false;
+  /** The status in the latest ReadyForQuery. */
+  #isIdle = true;
+
+  /** Whether the next statement would begin a transaction, once all earlier ones are answered. */
+  get isIdle(): boolean {
+    return this.#isIdle && !this.#skipping;
+  }
 
   expect(
     request: WireRequest,
@@ -128,6 +135,7 @@ export class Replies {
         pending.reply = { text: 'skipped', status: 'rejected' };
     }
     const isIdle = message.toString('latin1', headerBytes) === 'I';
+    this.#isIdle = isIdle;
     if (isIdle && this.#skipping) this.#log.rollBack();
     else if (isIdle && this.#tag !== 'ROLLBACK') this.#log.commit();
     const completed = this.#complete(count, !isIdle);

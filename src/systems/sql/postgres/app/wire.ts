@@ -9,6 +9,7 @@ import { serialize } from 'pg-protocol';
 import { splitterBy } from '../../../../chaos/proxy/framing.ts';
 import { injectedMessage } from '../../../../chaos/proxy/injected-error.ts';
 import { boundedPayloads, maxKeptBytes } from '../../../../chaos/proxy/size-limits.ts';
+import { SplitCommitFilter } from '../../../../chaos/proxy/split-commit.ts';
 import {
   joinBytes,
   joinFrames,
@@ -37,6 +38,7 @@ import {
 } from './messages.ts';
 import { parseStatements } from './parse.ts';
 import { Replies, type PendingReply } from './replies.ts';
+import { ownCommitOf, splitCommit } from './split-commit.ts';
 
 interface Query {
   /** Normalized. */
@@ -94,12 +96,15 @@ export class PostgresCodec implements WireCodec {
   readonly #clientMessages = splitterBy(clientMessageEnd);
   readonly #serverMessages = splitterBy(serverMessageEnd);
   readonly #replies = new Replies();
+  readonly #splits = new SplitCommitFilter();
   readonly #statements = new Map<string, Query>();
   readonly #portals = new Map<string, Query>();
   readonly #batch: Message[] = [];
   #previousType = '';
   /** A write was sent with a Flush. The next Sync commits it, unless a transaction is open. */
   #syncCommits = false;
+  /** Messages of the extended protocol were sent since the last Sync. */
+  #awaitsSync = false;
   /** A COMMIT was failed, and the server accepts the ROLLBACK only after the next Sync. */
   #owesRollback = false;
   #keepsSnapshot = false;
@@ -119,7 +124,10 @@ export class PostgresCodec implements WireCodec {
   }
 
   fromServer(chunk: Buffer): readonly ServerFrame[] {
-    const frames = this.#serverMessages.push(chunk).map((message) => this.#replies.take(message));
+    const frames = this.#serverMessages
+      .push(chunk)
+      .flatMap((message) => this.#splits.pass(message))
+      .map((message) => this.#replies.take(message));
     return [joinFrames(frames)];
   }
 
@@ -160,14 +168,19 @@ export class PostgresCodec implements WireCodec {
   }
 
   #frame(batch: readonly Message[], syncs: boolean): ClientFrame {
-    const bytes = joinBytes(batch.map((message) => message.bytes));
+    const messages = batch.map((message) => message.bytes);
+    const bytes = joinBytes(messages);
+    const isSplittable = this.#isSplittable(messages, syncs);
     const queries = batch.flatMap(({ query }) => query ?? []);
     if (!syncs && queries.length === 0) return { bytes };
     const statements = queries.flatMap((query) => query.statements);
     const texts = queries.map(({ text }) => text);
     this.#keepsSnapshot = keepsSnapshotAfter(statements, this.#keepsSnapshot);
     const only = queries.length === 1 ? queries[0] : undefined;
+    const synced = { messages, texts, statements };
+    const ownCommit = isSplittable ? ownCommitOf(synced) : undefined;
     const request: WireRequest = Object.assign(this.#describe(texts, statements, syncs), {
+      ...(ownCommit && { ownCommit }),
       backendId: this.#replies.backendId,
       payloads: boundedPayloads(batch.flatMap(valuesIn)),
       readsLatest: !this.#keepsSnapshot,
@@ -182,7 +195,17 @@ export class PostgresCodec implements WireCodec {
       bytes: this.#withRollback(bytes, pending),
       request,
       fail: () => this.#fail(batch, pending),
+      splitCommit: () =>
+        ownCommit && this.#replies.isIdle ? this.#splits.begin(splitCommit(synced)) : undefined,
     };
+  }
+
+  /** Call it for every frame. A simple query is not split if it also ends an extended one. */
+  #isSplittable(messages: readonly Buffer[], syncs: boolean): boolean {
+    const isAlone = messages.length === 1 && !this.#awaitsSync;
+    const type = this.#previousType;
+    this.#awaitsSync = type === 'H' || (this.#awaitsSync && !syncs);
+    return syncs && !this.#owesRollback && (type === 'S' || (type === 'Q' && isAlone));
   }
 
   #describe(
