@@ -1,5 +1,6 @@
 /** Plans the trials of one part of a test: for each fault, its points, follow-ups and confirmations. */
 import { DistinctTrials } from './distinct-trials.ts';
+import { commitsLast } from './commit-order.ts';
 import { ranking, selectTrials } from './selection.ts';
 import pLimit from 'p-limit';
 import { isInShard } from '../../chaos/shards/share.ts';
@@ -246,12 +247,18 @@ export class Scheduler {
 
   #orderingsOf(fault: AppFaultName): Trials {
     return getOrInsert(this.#orderings, fault, async () => {
-      const singles = this.#runSingles(fault);
+      const batchOf = this.#options.failFast ? commitsLast : (due: readonly TrialSpec[]) => due;
+      const planned = this.#planSingles(fault);
+      const singles = this.#runEach(fault, 'point', new DistinctTrials(batchOf(planned), []));
       if (fault === 'overlap') this.#overlaps = singles;
       const finished = [...(await singles)];
-      const seen = new Set<string>();
+      const seen = new Set(batchOf(planned).map(trialId));
       const duePlans = (): readonly TrialSpec[] =>
-        (strategyOf(fault).followUps?.(finished) ?? []).filter((plan) => !seen.has(trialId(plan)));
+        batchOf(
+          [...planned, ...(strategyOf(fault).followUps?.(finished) ?? [])].filter(
+            (plan) => !seen.has(trialId(plan)),
+          ),
+        );
       for (let plans = duePlans(); plans.length > 0; plans = duePlans()) {
         for (const plan of plans) seen.add(trialId(plan));
         finished.push(...(await this.#runFollowUps(fault, plans, finished)));
@@ -299,7 +306,7 @@ export class Scheduler {
     await this.#confirmer.confirm(fault);
   }
 
-  #runSingles(fault: AppFaultName): Trials {
+  #planSingles(fault: AppFaultName): readonly TrialSpec[] {
     const { stable, namedFaults } = this.#baseline;
     const { selected, plannedCount } = selectTrials(fault, this.#baseline, this.#options);
     this.gaps.noteLimit(fault, plannedCount - selected.length, plannedCount, 'point');
@@ -307,7 +314,7 @@ export class Scheduler {
       stable.some((one) => isSamePoint(one, point));
     if (!testTraitsOf(fault).fitsOnlySome || namedFaults.includes(fault))
       this.expected.push(...selected.filter(isStable).map(trialId));
-    return this.#runEach(fault, 'point', new DistinctTrials(this.#ownOf(selected), []));
+    return this.#ownOf(selected);
   }
 
   /** @param earlier the finished trials, which may be equivalent to some of these */
@@ -320,7 +327,9 @@ export class Scheduler {
     batch.defer((plan) => strategyOf(fault).standInFor?.(plan, this.#baseline));
     if (plans.every(({ pair }) => pair === undefined))
       return this.#runEach(fault, 'follow-up', batch);
-    batch.limit(this.#options.maxPairs ?? Infinity, (plan) => this.#scripted.has(trialId(plan)));
+    const pairsLeft =
+      (this.#options.maxPairs ?? Infinity) - earlier.filter(({ report }) => report.pair).length;
+    batch.limit(pairsLeft, (plan) => this.#scripted.has(trialId(plan)));
     const finished = await this.#runEach(fault, 'pair', batch);
     this.gaps.noteUntestedPairs(fault, batch.untested);
     if (batch.pending.length === 0)

@@ -4,6 +4,7 @@ import type { TrialSpec } from '../../chaos/model/app-report.ts';
 import { isReplicaWait } from '../strategies/lose-primary.ts';
 import { waitsOutLongLease } from '../strategies/slow-holder.ts';
 import type { ProgramFacts } from '../strategies/strategy.ts';
+import { isAtCommit } from './commit-order.ts';
 import type { Ticket } from './trial-queue.ts';
 
 const stages = { first: 0, firstOfFault: 1, rest: 2, last: 3 } as const;
@@ -50,7 +51,7 @@ export class TrialOrder {
     const waits = this.#waitOf(plan);
     const stage = waits === 'delay' ? this.#idleStage : this.#stageOf(plan);
     this.#begun.add(fault);
-    const isPair = pair !== undefined && !isScripted;
+    const isPair = (pair !== undefined && !isScripted) || isAtCommit(plan);
     return { fault, rank: this.rankOf(plan), stage, isPair, waits };
   }
 
@@ -60,6 +61,7 @@ export class TrialOrder {
   }
 
   #stageOf(plan: TrialSpec): number {
+    if (isAtCommit(plan)) return stages.last;
     if (!this.#likeliestFirst) return stages.rest;
     if (this.#isPausedWrite(plan)) return stages.first;
     return this.#begun.has(plan.fault) ? stages.rest : stages.firstOfFault;
@@ -68,6 +70,6 @@ export class TrialOrder {
   /** The classic bug of a lock: the holder has passed its checks, and writes after its lease has ended. */
   #isPausedWrite({ fault, point, pair }: TrialSpec): boolean {
     const isWork = point.lockEffect === undefined && !isReplicaWait(point, this.#program);
-    return fault === 'pause' && pair === undefined && point.writes && isWork;
+    return fault === 'pause' && pair === undefined && point.writes && isWork && !point.isCommit;
   }
 }

@@ -7,7 +7,7 @@ export interface Ticket {
   readonly rank: number;
   /** A trial of a lower stage runs first, whatever its fault. Default: 0. */
   readonly stage?: number;
-  /** It waits until no fault has a single trial left. */
+  /** It waits until no fault has a single trial at a request left. */
   readonly isPair?: boolean;
   /** Nothing else may run meanwhile. */
   readonly alone?: boolean;

@@ -8,7 +8,11 @@ const invariants = [
   { sql: { name: 'paid-once', query: 'SELECT 1 FROM payout HAVING count(*) > 1', rows: 0 } },
 ];
 
-export function program(resource: StatementScenario['resource'], protocol = 'none', leaseTable?: object) {
+export function program(
+  resource: StatementScenario['resource'],
+  protocol = 'none',
+  leaseTable?: object,
+) {
   return asPrograms({ name: 'claim', protocol, resource, invariants }, setup, leaseTable)[0] ?? {};
 }
 
@@ -20,4 +24,3 @@ export const claim = (rowLock = '', set = '') => ({
 });
 export const outcomesAtCommits = ({ trials }: AppReport) =>
   trials.filter(({ point, pair }) => point.isCommit && !pair).map(({ outcome }) => outcome);
-

@@ -11,4 +11,3 @@ it('finds a claim that two statements make at once, and replays it by its ID', a
   expect(violations[0]?.anomaly).toMatchObject({ code: 'check-then-act', form: 'statement' });
   expect((await expectExit(1, program(claim()), '--only', id)).trials).toMatchObject([{ id }]);
 });
-
