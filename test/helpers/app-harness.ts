@@ -71,10 +71,22 @@ export function startTest(spec: object | string, ...args: string[]) {
   return start(['test', '--verbose'], spec, args);
 }
 
+/**
+ * Switches off the `serial` that fencepost adds beside other invariants, whose serial runs would slow down every
+ * test. A test that passes the path of a file keeps it.
+ */
+export function withOwnInvariantsOnly(spec: object): object {
+  const { invariants = [] } = spec as { invariants?: readonly object[] };
+  const isAdded =
+    invariants.some((one) => !('no-errors' in one)) && !invariants.some((one) => 'serial' in one);
+  const off = { serial: { name: 'no-serial', ignore: ['*'] } };
+  return isAdded ? { ...spec, invariants: [...invariants, off] } : spec;
+}
+
 function start(command: readonly string[], spec: object | string, args: readonly string[]) {
   const folder = scratchFolder();
   const file = typeof spec === 'string' ? spec : join(folder, 'app.yaml');
-  if (typeof spec !== 'string') writeFileSync(file, stringify(spec));
+  if (typeof spec !== 'string') writeFileSync(file, stringify(withOwnInvariantsOnly(spec)));
   const out = join(folder, 'runs');
   const lab = args.includes('--target') || args.includes('--context') ? [] : ['--lab'];
   const env = { XDG_STATE_HOME: join(folder, 'state') };

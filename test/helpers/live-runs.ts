@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect } from 'vitest';
 import { parse, stringify } from 'yaml';
 import type { AppReport } from '../../src/chaos/model/app-report.ts';
 import type { RunReport } from '../../src/chaos/model/run-report.ts';
+import { withOwnInvariantsOnly } from './app-harness.ts';
 import { startFencepost } from './fencepost.ts';
 import { scenarioFile } from './shipped-scenarios.ts';
 import { startStaging, type Staging, type StagingKind, type StagingOptions } from './staging.ts';
@@ -99,7 +100,8 @@ export function payoutJob(
   const env = { LOCK_URL: '${lock.url}', LOCK_HOSTS: '${lock.hosts}', DATABASE_URL: '${db.url}' };
   const command = [process.execPath, pathOf('test/programs/apps/payout.js'), version];
   const setup = [{ sql: { on: 'db', file: pathOf('scenarios/apps/payout-job/setup.sql') } }];
-  return appFile(folder, { ...example, lock: {}, app: { command, env }, setup, ...more });
+  const spec = { ...example, lock: {}, app: { command, env }, setup, ...more };
+  return appFile(folder, withOwnInvariantsOnly(spec));
 }
 
 /** The same job as a worker, whose queue is a list on the lock's servers. */

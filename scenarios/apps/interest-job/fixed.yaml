@@ -16,3 +16,4 @@ invariants:
       on: db
       query: SELECT balance, sum FROM account, (SELECT sum(amount) FROM ledger) l WHERE balance <> sum
       rows: 0
+  - serial: { name: same-as-serial, ignore: [account.fence] }

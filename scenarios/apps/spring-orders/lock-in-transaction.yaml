@@ -16,3 +16,4 @@ setup:
   - sql: { on: db, file: setup.sql }
 invariants:
   - sql: { name: stock-returned-once, on: db, file: stock.sql, rows: 0 }
+  - serial: { name: no-serial, ignore: ['*'] }

@@ -17,3 +17,4 @@ prepare:
   - sql: { on: db, file: setup.sql }
 invariants:
   - sql: { name: stock-returned-once, on: db, file: stock.sql, rows: 0 }
+  - serial: { name: no-serial, ignore: ['*'] }

@@ -12,6 +12,7 @@ import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Instance } from '../instance/instance.ts';
 import { labelOf, type Exchange, signaturesOf } from '../traffic/trace.ts';
 import type { LockScope } from '../lock/grant.ts';
+import { reliesOnSerial } from '../file/invariants.ts';
 import { isLooping } from '../file/schema.ts';
 import { lockOnlyHint } from '../verdict/serial-coverage.ts';
 import { noTickHint } from './schedule-advice.ts';
@@ -125,11 +126,12 @@ export function requireRepeatable(
 
 /** Trials of a program that always fails would test only its error path. @param instance it ran first, alone */
 export function failsAlone(instance: Instance): AppProblem | undefined {
-  const { invariants, dependencies } = instance.process.testbed.file;
+  const { file } = instance.process.testbed;
+  const { dependencies } = file;
   const { triggered, name, valve } = instance;
   const isServerError = (triggered?.response?.status ?? 0) >= 500;
   // Other invariants say for themselves what the program must have done.
-  const exitsBadly = Boolean(instance.program.exitCode) && invariants.some(({ serial }) => serial);
+  const exitsBadly = Boolean(instance.program.exitCode) && reliesOnSerial(file);
   if (!isServerError && !exitsBadly) return undefined;
   const stub = valve.trace.exchanges.findLast(
     ({ channel, request }) =>

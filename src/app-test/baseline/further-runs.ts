@@ -50,6 +50,7 @@ export function serialSettings(
       ...rule,
       ignore: [...rule.ignore, ...queueColumns],
       queueColumns,
+      ...(rule.name === file.addedSerial && { isAdded: true }),
     })),
     noErrors: invariants.flatMap((one) => one['no-errors']?.name ?? []),
     // A sends `after` before B does, whichever of them ran first.

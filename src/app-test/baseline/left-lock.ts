@@ -1,7 +1,7 @@
 /** A job that exits with its lock may mean to run once per lease, or may have failed to release it. */
 import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { Executor } from '../engine/executor.ts';
-import { serialRules } from '../file/schema.ts';
+import { reliesOnSerial } from '../file/invariants.ts';
 import type { TimingProfile } from '../instance/profile.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { baselineRun } from './serial-sequences.ts';
@@ -13,8 +13,7 @@ export async function withLeftLock(testbed: Testbed, first: WarmUp): Promise<War
   const { scope, profile } = first;
   const { keepsLock, leaseMs = Infinity } = profile;
   const isOneJob = file.app.mode === 'job' && file.app.b === undefined;
-  if (!keepsLock || !isOneJob || leaseMs >= file.app.timeout || serialRules(file).length === 0)
-    return first;
+  if (!keepsLock || !isOneJob || leaseMs >= file.app.timeout || !reliesOnSerial(file)) return first;
   const executor = baselineRun(testbed, { scope, profile }, 'left-lock');
   if (!(await executor.run(['A', 'B'], secondOutwaits))) return first;
   return { ...first, profile: { ...profile, keepsLock: false, outwaitsLock: true } };

@@ -1,7 +1,7 @@
 /** The runs without a fault in which an instance begins alone. */
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { afterExchanges, type ColdRun } from '../reuse/kept-state.ts';
-import { serialRules } from '../file/schema.ts';
+import { reliesOnSerial } from '../file/invariants.ts';
 import {
   orderFrom,
   repeatsWork,
@@ -96,7 +96,7 @@ export class PlainRuns {
     const { file } = this.#testbed;
     const failure = (this.failure ??= failsAlone(instance));
     // Trials can still violate another invariant, but `serial` would compare two failures.
-    if (failure !== undefined && serialRules(file).length > 0)
+    if (failure !== undefined && reliesOnSerial(file))
       throw new Inconclusive(failure.code, failure.message, failure.hint);
     if (instance.isReused) return;
     for (const name of this.#alike(instance.name))

@@ -15,6 +15,7 @@ import type { DataRow, DataTable } from '../../chaos/services/server-data.ts';
 import type { LockStore } from '../../chaos/services/services.ts';
 import { without } from '../../base/domain/multiset.ts';
 import { readMarks, type Backlog } from '../testbed/backlog.ts';
+import { switchOffHint } from '../verdict/serial-advice.ts';
 import { endedColumn, ignoreMatcher, tasksSuffix, type TableName } from '../verdict/tables.ts';
 
 /** Keys and paths that differ only in their IDs are rows of one table. */
@@ -51,6 +52,16 @@ interface RunSoFar {
 
 /** @throws {Inconclusive} too much data has changed */
 export async function readDataState(run: RunSoFar): Promise<DataState> {
+  try {
+    return await readTables(run);
+  } catch (error) {
+    if (!(error instanceof Inconclusive) || run.testbed.file.addedSerial === undefined) throw error;
+    const { code, message, hint } = error.problem;
+    throw new Inconclusive(code, message, `${hint} ${switchOffHint}`);
+  }
+}
+
+async function readTables(run: RunSoFar): Promise<DataState> {
   const { testbed, exchanges, isLock, leftOut = [] } = run;
   const isLeftOut = ignoreMatcher(leftOut);
   const { services, temporary, store, leaseChannel = lockChannel } = testbed;
@@ -125,7 +136,7 @@ function requireBounded(tables: readonly ReadTable[]): void {
   throw new Inconclusive(
     'invariant-unchecked',
     `cannot compare the data with a serial run: more than ${maxStateRows} rows were added or removed after prepare`,
-    `Load seed data in prepare, or add to the serial invariant: ignore: ['${maskName(largest.name)}']`,
+    `Load seed data in prepare, or give the serial invariant ignore: ['${maskName(largest.name)}'].`,
   );
 }
 

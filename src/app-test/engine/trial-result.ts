@@ -8,6 +8,7 @@ import { drainTicks } from './tick-drain.ts';
 import { judgeVacancy } from './leases.ts';
 import { recordOperation } from './operations.ts';
 import { instanceEnds } from './recorder.ts';
+import { unnamedData } from './unnamed-data.ts';
 import { separateActors } from './same-process.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 import { unwrittenInvariants } from './unwritten-invariants.ts';
@@ -88,7 +89,9 @@ async function recordData(trial: TrialExecutor, told: RunResult): Promise<void> 
   if (!isCompared(trial) && !mayRerun) return;
   const state = await trial.readData(isCompared(trial));
   const changes = state && basis.changesOf(state, trial.encoder);
-  const result = { ...told, changes, expired: state?.expired };
+  const violated = violations.after.map(({ invariant }) => invariant);
+  const unnamed = mayRerun ? unnamedData(trial.testbed.file, violated, basis.reference) : undefined;
+  const result = { ...told, changes, expired: state?.expired, unnamed };
   trial.result = result;
   trial.gaveUp = [...(mayRerun ? actors.keys() : [])].filter(
     (name) => mayRunAgain(basis.reference, { result, oneProcess: sharesProcess }, name) !== 'no',

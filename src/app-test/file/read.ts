@@ -3,7 +3,6 @@ import type { OperationPair } from '../../chaos/model/operation-pairs.ts';
 import { existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { InternalError, systemReason, UsageError } from '../../base/domain/errors.ts';
-import { allFaults } from '../../chaos/model/app-faults.ts';
 import { kindOfTestFile } from '../../chaos/model/file-kinds.ts';
 import {
   maxYamlBytes,
@@ -22,6 +21,7 @@ import {
 } from '../../base/platform/files/yaml-source.ts';
 import { shellQuote } from '../../base/platform/terminal/escape.ts';
 import { valuesAsTyped } from './as-typed.ts';
+import { withDefaultSerial, type SpecWithSerial } from './invariants.ts';
 import { findInputs } from './prepare-inputs.ts';
 import { fileProblems, templateFileProblems } from './rendered-files.ts';
 import { appShape, type AppSpec } from './schema.ts';
@@ -32,7 +32,7 @@ import { validate, type FileContext } from './validate.ts';
 export type EnvFileEntry = NonNullable<AppSpec['app']['env_file']>[number];
 
 /** Every `sql` step and invariant has its `query`, and every entry of `app.files` its `content`. */
-export interface AppFile extends AppSpec {
+export interface AppFile extends SpecWithSerial {
   /** The working directory of every command. */
   readonly folder: string;
   /** The variables in `app.env_file`. */
@@ -90,17 +90,9 @@ export function parseAppFile(text: string, file: string, given: FileContext): Ap
   throwProblems(problems, source, kind);
   const inTemplates = [...templateFileProblems(spec, context, dirname(file))];
   if (inTemplates.length > 0) throw joinErrors(inTemplates, kind);
-  // A `serial` that ignores everything only states that the file checks no data.
+  // A `serial` that ignores everything switches the comparison off.
   const invariants = spec.invariants.filter(({ serial }) => serial?.ignore.includes('*') !== true);
   return { ...spec, invariants, folder: cwd, envFromFiles, inputFiles };
-}
-
-/** A file without an invariant on the data gets `serial`. */
-function withDefaultSerial(spec: AppSpec): AppSpec {
-  const { invariants } = spec;
-  if (invariants.some((one) => one['no-errors'] === undefined)) return spec;
-  const serial = { name: 'same-as-serial', ignore: [], under: [allFaults] };
-  return { ...spec, invariants: [...invariants, { serial }] };
 }
 
 function readText(file: string): string {

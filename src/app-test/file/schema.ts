@@ -6,11 +6,6 @@ import type { SerialRule } from '../record/result.ts';
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { allFaults } from '../../chaos/model/app-faults.ts';
-import {
-  builtInInvariants,
-  renewalInvariant,
-  type InvariantVerdict,
-} from '../../chaos/model/app-report.ts';
 import { stringToText } from '../../base/domain/text.ts';
 import { jsonSchemaOf, subschemaOf } from '../../base/platform/files/json-schema.ts';
 import { addressesShape, durationShape, waitShape } from '../../base/platform/files/shapes.ts';
@@ -116,7 +111,7 @@ const invariant = z.strictObject({
         .array(text)
         .default([])
         .describe(
-          'Tables, columns (TABLE.COLUMN), Redis keys, HTTP paths, response, response.FIELD or after.FIELD. Globs are allowed.',
+          'Tables, columns (TABLE.COLUMN), Redis keys, HTTP paths, response, response.FIELD or after.FIELD. Globs are allowed. "*" switches serial off.',
         ),
       bodies: z
         .boolean()
@@ -375,19 +370,6 @@ export function serialRules({ invariants }: Pick<AppSpec, 'invariants'>): readon
 /** Whether no other kind of invariant checks the data. */
 export function hasOnlySerial({ invariants }: Pick<AppSpec, 'invariants'>): boolean {
   return invariants.every((one) => (one.serial ?? one['no-errors']) !== undefined);
-}
-
-/** The declared invariants, then the built-in ones. */
-export function invariantsOf({
-  invariants,
-  lock,
-}: AppSpec): readonly Pick<InvariantVerdict, 'invariant' | 'builtIn'>[] {
-  const declared = invariants.map(appInvariantName);
-  const requested = lock.mustRenew === true ? [renewalInvariant] : [];
-  return [...new Set([...declared, ...requested, ...builtInInvariants])].map((invariant) => ({
-    invariant,
-    builtIn: !declared.includes(invariant),
-  }));
 }
 
 export function appJsonSchema(systems: AppSystems): object {

@@ -7,18 +7,13 @@ import {
   processProblems,
   misplacedKey,
 } from './dependencies.ts';
+import { invariantsOf } from './invariants.ts';
 import { templateProblems } from './template-problems.ts';
 import { lockChannel, reservedInvariants } from '../../chaos/model/app-report.ts';
 import { FileEntry } from '../../locks/conventions/custom/entry.ts';
 import { unknownWord } from '../../base/platform/files/shapes.ts';
 import type { Path, FileProblem } from '../../base/platform/files/yaml-source.ts';
-import {
-  appInvariantName,
-  invariantsOf,
-  serialRules,
-  type AppSpec,
-  type Invariant,
-} from './schema.ts';
+import { appInvariantName, type AppSpec, type Invariant } from './schema.ts';
 import { isNamedPort, variablesUnder, type Variables } from './templates.ts';
 import { type AppSystems, loginFields, systemsFor } from '../../chaos/services/services.ts';
 import { allFaults } from '../../chaos/model/app-faults.ts';
@@ -62,15 +57,6 @@ export function* validate(
     const urlPattern = systems.get(dependency.type)?.dependency?.urlPattern;
     yield* dependencyProblems(name, dependency, env, urlPattern);
     yield* processProblems(name, dependency, addresses, env);
-  }
-  if (spec.app.after !== undefined && serialRules(spec).length === 0) {
-    const message = 'nothing compares the responses to "after"';
-    yield {
-      path: ['app', 'after'],
-      atKey: true,
-      message,
-      hint: 'add the invariant: - serial: { name: same-as-serial }',
-    };
   }
   yield* stepProblems(spec, databases);
   yield* invariantProblems(spec, databases);

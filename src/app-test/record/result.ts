@@ -90,6 +90,15 @@ export interface RunResult {
   readonly changes?: readonly TableChange[] | undefined;
   /** The Redis keys, other than locks, whose expiry the server reported during the run. */
   readonly expired?: readonly Pick<TableChange, 'channel' | 'name'>[] | undefined;
+  /** Only for a trial that violated one of the user's own invariants. */
+  readonly unnamed?: UnnamedData | undefined;
+}
+
+/** The entries of `ignore` whose data none of the violated invariants names. */
+export interface UnnamedData {
+  readonly ignore: readonly string[];
+  /** Each of those invariants names the data that it reads. A script or a view does not. */
+  readonly isUnread: boolean;
 }
 
 /** The instances that ran, one after the other. */
@@ -117,6 +126,8 @@ export interface SerialRule {
   readonly incidental?: readonly string[];
   /** The keys whose expiry is meant to let the work happen again. */
   readonly cooldowns?: readonly string[] | undefined;
+  /** fencepost added it beside the file's own invariants. A difference is then inconclusive. */
+  readonly isAdded?: boolean | undefined;
   readonly under: readonly AppFaultName[];
   readonly bodies: boolean;
 }

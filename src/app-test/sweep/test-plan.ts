@@ -21,7 +21,8 @@ import {
 import { isSentBy } from '../engine/at-most-once.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { AppFile } from '../file/read.ts';
-import { isOtherProgram, serialRules } from '../file/schema.ts';
+import { reliesOnSerial } from '../file/invariants.ts';
+import { isOtherProgram } from '../file/schema.ts';
 import { Inconclusive, ignoreInconclusive } from '../../chaos/services/inconclusive.ts';
 import { contestedObjects, type ChannelFacts } from '../traffic/footprints.ts';
 import type { SchedulerOptions } from './scheduler.ts';
@@ -186,6 +187,6 @@ function appliesTo(fault: AppFaultName, a: SurveyedOperation, b: SurveyedOperati
 
 /** Two different requests may each make the call that `at-most-once` limits. `serial` counts those calls. */
 function invariantsFor(file: AppFile, isDouble: boolean): AppFile['invariants'] {
-  if (isDouble || serialRules(file).length === 0) return file.invariants;
+  if (isDouble || !reliesOnSerial(file)) return file.invariants;
   return file.invariants.filter((one) => one['at-most-once'] === undefined);
 }

@@ -5,8 +5,9 @@ import { invariantVerdicts } from '../../chaos/model/app-verdicts.ts';
 import { gapsOfKind, type TestGap } from '../../chaos/model/test-gaps.ts';
 import { amount, listOf } from '../../base/domain/amount.ts';
 import { findingsOf } from '../explain/findings.ts';
-import { invariantsOf, serialRules, hasOnlySerial } from '../file/schema.ts';
 import { planTrials } from '../strategies/registry.ts';
+import { invariantsOf } from '../file/invariants.ts';
+import { serialRules, hasOnlySerial } from '../file/schema.ts';
 import {
   acrossPairs,
   pairReports,

@@ -9,7 +9,7 @@ import {
   clientInvariants,
 } from '../../chaos/model/app-report.ts';
 import type { AcceptedRisk, RecordedViolation, TrialFacts } from '../record/trial.ts';
-import type { SerialRule } from '../record/result.ts';
+import { guessedNames, type SerialRule } from '../record/result.ts';
 import { endedWritingSession, isLedAgain } from './interruptions.ts';
 import {
   exercisedInvariants,
@@ -28,10 +28,11 @@ import { acceptedRisk, undecidedBy, type Guess } from './guess.ts';
 import type { InvariantJudgement } from './invariant-judgement.ts';
 import { judgeRenewal } from './required-renewal.ts';
 import { judgeTimedWait } from './wait-timeout.ts';
+import { addToRule } from './serial-advice.ts';
 import { judgeRule } from './serial-rule.ts';
 import { breachesOf, worksWithoutLock } from './contract.ts';
 import { asItHappened } from './actual-fault.ts';
-import { isUnder } from '../../chaos/model/app-faults.ts';
+import { ignoreLine, isUnder } from '../../chaos/model/app-faults.ts';
 import { testTraitsOf } from '../../chaos/fault-table/table.ts';
 
 export interface TrialVerdict extends Pick<
@@ -208,9 +209,13 @@ function judgementsOf(
       ? { ...rule, under: [facts.fault] }
       : rule,
   );
+  const ofOwnRules = observed.filter(({ violation }) => violation?.kind !== 'lock');
+  // The added `serial` looks for damage that the file's own invariants miss.
+  const isNoticed = ofOwnRules.some(({ violation }) => violation !== undefined);
+  const due = rules.filter(({ isAdded }) => isAdded !== true || !isNoticed);
   const ofData: readonly InvariantJudgement[] = [
-    ...observed.filter(({ violation }) => violation?.kind !== 'lock'),
-    ...rules.map((rule) => judgeRule(rule, facts, reference, reveal)),
+    ...ofOwnRules,
+    ...due.map((rule) => judgeRule(rule, facts, reference, reveal)),
   ].map((one) => (facts.ending.unfinished === true ? despiteMissingWork(one, facts) : one));
   if (facts.ending.disturbed === true)
     return [
@@ -284,8 +289,15 @@ function judgeReruns(facts: TrialFacts, reference: Reference): InvariantJudgemen
   return {
     problem: {
       code: 'invariant-unchecked',
-      message: `cannot decide invariant ${repaired}: it was satisfied only after an instance was run again, and the server does not show whether that instance had written anything`,
-      hint: 'This is a lost update unless the instance had skipped its work. Use temporary servers, or an invariant that allows for skipped work.',
+      message: `cannot decide invariant ${repaired}: it was satisfied only after an instance was run again, and the server does not show whether that instance had written anything that the invariant reads`,
+      hint: `This is a lost update unless the instance had skipped its work. ${rerunRemedy(reference)}`,
     },
   };
+}
+
+function rerunRemedy({ baseline }: Reference): string {
+  const rule = baseline.serial.find((one) => guessedNames(one).length > 0);
+  return rule === undefined
+    ? 'Use temporary servers and an invariant that names its table or key, or one that allows for skipped work.'
+    : `If it may write a token or a counter before it gives up, ${addToRule(rule, ignoreLine(guessedNames(rule)))}`;
 }

@@ -12,6 +12,7 @@ import {
   withoutGuesses,
 } from '../record/result.ts';
 import type { Reference } from './reference.ts';
+import { addToRule } from './serial-advice.ts';
 import { columnsOf, idOf, notIgnored, tablesOf } from './tables.ts';
 import { ignoreLine } from '../../chaos/model/app-faults.ts';
 import { remainders } from './variation.ts';
@@ -40,7 +41,7 @@ export function maskedWorkProblem(
     return {
       code: 'invariant-unchecked',
       message: `cannot check invariant ${rule.name}: even without concurrency, the program leaves different results in ${listOf(found)}`,
-      hint: `That may be a counter of ticks, a timer that races with the work, or a binary value with a time. If it may differ, add to ${rule.name}: ${ignoreLine(found)}`,
+      hint: `That may be a counter of ticks, a timer that races with the work, or a binary value with a time. If it may differ, ${addToRule(rule, ignoreLine(found))}`,
     };
   }
   return undefined;

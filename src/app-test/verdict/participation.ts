@@ -1,11 +1,16 @@
 /** Decides whether an operation took no part in a trial, so that its work may be missing. */
 import type { InstanceName } from '../../chaos/model/app-report.ts';
 import { maskName } from '../../chaos/proxy/mask.ts';
-import type { OperationRecord, RecordedWrite, RunResult } from '../record/result.ts';
+import {
+  guessedNames,
+  type OperationRecord,
+  type RecordedWrite,
+  type RunResult,
+} from '../record/result.ts';
 import { announcesSkip, hasFailed, type Proof } from './outcomes.ts';
 import type { Reference } from './reference.ts';
 import { notIgnored, responseName, type Covers } from './tables.ts';
-import { WriteKinds, writtenBy } from './writes.ts';
+import { WriteKinds, writtenBy, type WriteKind } from './writes.ts';
 
 export interface JudgedTrial {
   readonly result: RunResult;
@@ -124,12 +129,25 @@ function count(writes: readonly RecordedWrite[], signature: string): number {
   return writes.reduce((sum, one) => sum + (one.signature === signature ? one.count : 0), 0);
 }
 
-/** Whether the caller of an instance would run it again. The user's own invariants may read anything. */
+/**
+ * Whether the caller of an instance would run it again, and that run cannot repair a lost update. The user's own
+ * invariants may read anything. So a write to ignored data is excused only if the instance failed, left out work that
+ * is compared, and the violated invariants do not name that data.
+ */
 export function mayRunAgain(reference: Reference, trial: JudgedTrial, name: InstanceName): Proof {
-  const unread = reference.baseline.serial.flatMap(({ ignore }) => [
-    ...ignore,
-    ...ignore.map(maskName),
-  ]);
-  const kinds = new WriteKinds(reference, trial.result, notIgnored(unread), 'work');
-  return new Participation(reference, trial, () => true, kinds).gaveUp(name);
+  const ignoring = (patterns: readonly string[], kind: WriteKind): Participation => {
+    const covers = notIgnored([...patterns, ...patterns.map(maskName)]);
+    const kinds = new WriteKinds(reference, trial.result, covers, kind);
+    return new Participation(reference, trial, kind === 'work' ? () => true : covers, kinds);
+  };
+  const ignored = reference.baseline.serial.flatMap(({ ignore }) => ignore);
+  const proof = ignoring(ignored, 'work').gaveUp(name);
+  const { unnamed } = trial.result;
+  if (proof === 'yes' || unnamed === undefined) return proof;
+  const compared = ignoring(ignored, 'nothing');
+  if (!compared.hasFailed(name) || !compared.writes(name)) return proof;
+  const guessed = reference.baseline.serial.flatMap(guessedNames);
+  const listed = unnamed.ignore.filter((one) => !guessed.includes(one));
+  if (unnamed.isUnread && ignoring(listed, 'nothing').gaveUp(name) === 'yes') return 'yes';
+  return ignoring(unnamed.ignore, 'nothing').gaveUp(name) === 'no' ? proof : 'maybe';
 }

@@ -53,13 +53,18 @@ function ignoredText(reference: Reference, rule: SerialRule): string {
 export const lockOnlyHint =
   'To check only the lock, and no data, write under "invariants": - serial: { name: lock-only, ignore: ["*"] }';
 
-/** An invariant that compares nothing that the program changes would hold under any fault. */
+/**
+ * An invariant that compares nothing that the program changes would hold under any fault. If fencepost
+ * added it, the file's own invariants check the data.
+ */
 export function serialProblem(
   reference: Reference,
   faults: readonly string[],
 ): AppProblem | undefined {
   const rules = rulesUnder(reference.baseline.serial, faults);
-  const blind = rules.find(({ ignore }) => !reference.seesWork(ignore));
+  const blind = rules.find(
+    ({ ignore, isAdded }) => isAdded !== true && !reference.seesWork(ignore),
+  );
   if (blind === undefined) return undefined;
   const ignored = ignoredText(reference, blind);
   return {
@@ -98,6 +103,9 @@ export function serialGaps(
     );
     const ignored = ignoredText(reference, rule);
     return [
+      rule.isAdded === true &&
+        !reference.seesWork(rule.ignore) &&
+        `${rule.name} was not tested: the program changes no data that it compares.`,
       ignored && `${rule.name} ignores ${ignored}.`,
       hasKeys &&
         `${rule.name} counts requests with the same idempotency key once. It assumes that their server does too.`,

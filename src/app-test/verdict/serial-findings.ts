@@ -12,6 +12,7 @@ import type { SerialRule } from '../record/result.ts';
 import { wholeRows } from '../record/rows.ts';
 import type { DifferentRow } from './comparison.ts';
 import { keyNames } from './expired-keys.ts';
+import { addToRule, switchOffHint } from './serial-advice.ts';
 import { closestOf, judgeSerial, type OrderComparison, SerialCheck } from './serial.ts';
 import { afterName, callerColumn, columnsOf, isResponse, responseName } from './tables.ts';
 import { writtenBy } from './writes.ts';
@@ -51,8 +52,42 @@ export function serialViolation(
     detail: `${intro} ${stringToText(listOf(changes))}${more}`,
     differences,
     values: valueDifferences(closest, check.trial.result, reveal),
-    ignore: isFields ? fields : left?.options.find(isEnough),
+    ignore: isFields ? fields : ignoreOptions(check.rule, closestOrder, left).find(isEnough),
   };
+}
+
+/** A declared rule gets no advice to ignore what may be a lost update. */
+function ignoreOptions(
+  { isAdded }: SerialRule,
+  comparison: OrderComparison,
+  left: Leftover | undefined,
+): readonly (readonly string[])[] {
+  return [...(left?.options ?? []), ...(isAdded === true ? differingNames(comparison) : [])];
+}
+
+/** The lists that `ignore` could take: the columns that differ, or else their tables. */
+function differingNames(comparison: OrderComparison): readonly (readonly string[])[] {
+  const ofData = comparison.rows.filter(({ table }) => !isResponse(table));
+  const tables = [...groupBy(ofData, ({ table }) => table)];
+  const columns = tables.flatMap(([table, rows]) => {
+    const all = columnsOf(rows.map(({ row }) => row));
+    const differing = all.filter((column) => differsIn(rows, ({ row }) => row[column]));
+    const areNamed = differing.length > 0 && differing.every((column) => /^\w+$/.test(column));
+    const isPart = areNamed && differing.length < all.length;
+    return isPart ? differing.map((column) => `${table.name}.${column}`) : table.name;
+  });
+  const responses = comparison.codes.length > 0 ? [responseName] : responseFields(comparison);
+  return [columns, tables.map(([table]) => table.name)].flatMap((names) => [
+    names.map(stringToText),
+    [...names.map(stringToText), ...responses],
+  ]);
+}
+
+function differsIn(rows: readonly DifferentRow[], cellOf: (row: DifferentRow) => unknown): boolean {
+  const [serial = [], concurrent = []] = (['serial', 'concurrent'] as const).map((run) =>
+    rows.filter((one) => one.run === run).map(cellOf),
+  );
+  return without(serial, concurrent).length > 0 || without(concurrent, serial).length > 0;
 }
 
 /** Sorts changed rows, such as a stock count, before the rows that only one run has. */
@@ -72,11 +107,8 @@ export function responseFields({ rows }: OrderComparison): readonly string[] {
 
 function fieldsOf(name: string, rows: readonly DifferentRow[]): readonly string[] {
   const own = rows.filter(({ table }) => isResponse(table) && table.name === name);
-  const cells = (run: DifferentRow['run'], column: string): readonly unknown[] =>
-    own.filter((one) => one.run === run).map(({ row }) => [row[callerColumn], row[column]]);
   const differs = (column: string): boolean =>
-    without(cells('serial', column), cells('concurrent', column)).length > 0 ||
-    without(cells('concurrent', column), cells('serial', column)).length > 0;
+    differsIn(own, ({ row }) => [row[callerColumn], row[column]]);
   const columns = columnsOf(own.map(({ row }) => row)).filter(
     (one) => one !== callerColumn && differs(one),
   );
@@ -122,7 +154,10 @@ function holdsWithout(names: readonly string[], { rule, trial, reference }: Seri
   return result === 'held' || result === 'only-bodies';
 }
 
-export function undecidedProblem({ name }: SerialRule, { doubt }: OrderComparison): AppProblem {
+export function undecidedProblem(
+  { name, isAdded }: SerialRule,
+  { doubt }: OrderComparison,
+): AppProblem {
   const [reason, hint] = {
     'failed-after-work': [
       'an instance made all its writes and then reported a failure',
@@ -142,7 +177,9 @@ export function undecidedProblem({ name }: SerialRule, { doubt }: OrderCompariso
     ],
   }[doubt ?? 'too-similar'] as [string, string];
   const message = `cannot decide invariant ${name}: ${reason}`;
-  return { code: 'invariant-unchecked', message, hint };
+  // The other hints propose an invariant of the user's own, which this file has.
+  const ofAdded = `No invariant of the file noticed any damage. Check that one would. ${switchOffHint}`;
+  return { code: 'invariant-unchecked', message, hint: isAdded === true ? ofAdded : hint };
 }
 
 /** @param names the likely tokens, copies, counters and logs in which alone a trial differs from a serial run */
@@ -163,7 +200,7 @@ export function unlistedProblem(
   return {
     code: 'invariant-unchecked',
     message: `cannot decide invariant ${rule.name}: the data differs from a serial run only in ${listOf(roles)}`,
-    hint: `If that is business data, this is a violation. If it may differ, add to ${rule.name}: ${ignoreLine(names)}`,
+    hint: `If that is business data, this is a violation. If it may differ, ${addToRule(rule, ignoreLine(names))}`,
   };
 }
 

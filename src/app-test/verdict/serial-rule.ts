@@ -7,6 +7,8 @@ import type { TrialFacts } from '../record/trial.ts';
 import { hasFault, staleWorkers } from './actual-fault.ts';
 import type { Reveal } from './differences.ts';
 import { incomparableKeys, keyNames, spacedRunsFor } from './expired-keys.ts';
+import { asAdded } from './added-serial.ts';
+import { addToRule } from './serial-advice.ts';
 import { runLogs } from './run-logs.ts';
 import type { InvariantJudgement } from './invariant-judgement.ts';
 import { notIgnored } from './tables.ts';
@@ -36,6 +38,7 @@ export function judgeRule(
   const trial = { result, oneProcess, hasFault: hasFault(facts), stale, lockKeys };
   const compare = (): InvariantJudgement =>
     compareAsListed(new SerialCheck(rule, trial, reference), facts, reveal);
+  if (rule.isAdded === true) return asAdded(rule, compare());
   if (isUnder(rule, endedWritingSession(facts) ? 'crash' : fault)) return compare();
   if (facts.needsSerialData !== true) return {};
   const compared = compare();
@@ -127,7 +130,7 @@ function compareWithSpaced(
   const isUndeclared = notIgnored(rule.cooldowns ?? []);
   if (expired.every((key) => isUndeclared(key))) {
     const claim = `the work may happen again once ${listOf(keys)} has expired`;
-    const hint = `If it may, add to ${rule.name}: cooldowns: ${JSON.stringify(keys)}. If not, the key expires too soon.`;
+    const hint = `If it may not, the key expires too soon. If it may, ${addToRule(rule, `cooldowns: ${JSON.stringify(keys)}`)}`;
     return { violation: violated.violation, guess: { claim, hint } };
   }
   const warning = `${rule.name} matched only a serial run whose second operation began after ${listOf(keys)} had expired. It does not check the time between the writes`;
@@ -147,7 +150,7 @@ function compareWithSerial(
   if (verdict.result === 'undecided')
     return { problem: undecidedProblem(rule, closest), undecided: rule.name };
   if (verdict.result === 'only-bodies') {
-    const warning = `${listOf(responseFields(closest))} differed from every serial run. To make that a violation, add "bodies: true" to ${rule.name}`;
+    const warning = `${listOf(responseFields(closest))} differed from every serial run. To make that a violation, ${addToRule(rule, 'bodies: true')}`;
     return { checked, warning };
   }
   const violation = serialViolation(check, closest, reveal);

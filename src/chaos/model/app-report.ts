@@ -157,6 +157,8 @@ export interface ScheduleStep extends Pick<TrialEvent, 'instance' | 'text' | 'is
 export interface InvariantVerdict {
   readonly invariant: string;
   readonly builtIn: boolean;
+  /** The `serial` that fencepost added. It judges only the trials that satisfy the file's own invariants. */
+  readonly isAdded?: boolean | undefined;
   readonly verdict: 'held' | 'violated' | 'not-exercised';
   /** The number of trials that exercised it. */
   readonly trials: number;

@@ -80,18 +80,26 @@ export function declaredInvariants({ verdicts }: Pick<AppReport, 'verdicts'>): r
 }
 
 export function invariantVerdicts(
-  invariants: readonly Pick<InvariantVerdict, 'invariant' | 'builtIn'>[],
+  invariants: readonly Pick<InvariantVerdict, 'invariant' | 'builtIn' | 'isAdded'>[],
   { trials, findings }: Pick<AppReport, 'trials' | 'findings'>,
 ): readonly InvariantVerdict[] {
-  return invariants.map(({ invariant, builtIn }) => {
+  return invariants.map(({ invariant, builtIn, isAdded }) => {
     const count = trials.filter(({ exercised }) => exercised?.includes(invariant)).length;
     const own = findings.filter((finding) => finding.invariant === invariant);
     const violated = own.some(({ confirmed, tolerated }) => confirmed || tolerated !== undefined);
     // An unconfirmed violation is no evidence either way.
-    const held = count > 0 && own.length === 0;
+    const held = count > 0 && own.length === 0 && isJudgedThroughout({ isAdded }, findings);
     const verdict = violated ? 'violated' : held ? 'held' : 'not-exercised';
-    return { invariant, builtIn, verdict, trials: count };
+    return { invariant, builtIn, ...(isAdded && { isAdded }), verdict, trials: count };
   });
+}
+
+/** The `serial` that fencepost added skips the trials in which another invariant found damage. */
+export function isJudgedThroughout(
+  { isAdded }: Pick<InvariantVerdict, 'isAdded'>,
+  findings: readonly Finding[],
+): boolean {
+  return isAdded !== true || findings.every(({ kind }) => kind === 'lock');
 }
 
 /** The warnings of the trials, each with the number of trials that have it. */

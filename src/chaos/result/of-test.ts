@@ -21,7 +21,7 @@ import { withoutUnusedFaults } from './left-out.ts';
 import { isUnfinished, type TestFacts } from './test-facts.ts';
 import { coveredTrials, problemsOfTest } from './test-problems.ts';
 import { lockUseOf } from './lock-use.ts';
-import { isFailure } from '../model/app-verdicts.ts';
+import { isFailure, isJudgedThroughout } from '../model/app-verdicts.ts';
 
 export interface TestEnding {
   readonly isInterrupted: boolean;
@@ -203,6 +203,7 @@ function heldVerdicts(
 ): readonly CaseVerdict[] {
   return verdicts
     .filter(({ invariant }) => !findings.some((one) => one.invariant === invariant))
+    .filter((verdict) => isJudgedThroughout(verdict, findings))
     .filter(({ invariant }) => trials.some((trial) => upholds(trial, invariant)))
     .map(({ invariant, builtIn }) => ({
       invariant,

@@ -78,9 +78,15 @@ function operation(
 export function tester(
   program: Program,
   usual: Operation,
-  settings: { ignore?: string[]; bodies?: boolean; noErrors?: string[]; keyByte?: number } = {},
+  settings: {
+    ignore?: string[];
+    bodies?: boolean;
+    noErrors?: string[];
+    keyByte?: number;
+    isAdded?: boolean;
+  } = {},
 ) {
-  const { ignore = [], bodies = false, noErrors = [], keyByte = 0 } = settings;
+  const { ignore = [], bodies = false, noErrors = [], keyByte = 0, isAdded } = settings;
   const encoder = new CellEncoder(Buffer.from([keyByte]));
   const initial = stateOf(program(0, 1, startMs).tables);
   const resultOf = (tables: Tables, operations: Operation[], atMs: number) => ({
@@ -99,7 +105,7 @@ export function tester(
     }),
   );
   const reference = new Reference({
-    serial: [{ name: 'serial', ignore, bodies, under: ['overlap', 'crash'] }],
+    serial: [{ name: 'serial', ignore, bodies, isAdded, under: ['overlap', 'crash'] }],
     ...{ noErrors, symmetric: true, lock: 'recognized', renewals: [], leaderWork: [], runs },
     compared: { db: Object.keys(program(2, 1, startMs).tables) },
   });

@@ -10,7 +10,7 @@ import {
 import { noteSchedule } from '../../baseline/schedule-advice.ts';
 import type { Dependency } from '../../file/dependencies.ts';
 import { readAppFile } from '../../file/read.ts';
-import { invariantsOf } from '../../file/schema.ts';
+import { invariantsOf } from '../../file/invariants.ts';
 import { runAppTest } from '../../sweep/runner.ts';
 import type { TestRequest } from '../../sweep/test-state.ts';
 import { makeRunFolder, newRunId, writeRunFile } from '../../../chaos/store/run-folder.ts';

@@ -35,3 +35,4 @@ invariants:
       on: db
       query: SELECT string_agg(id::text, ' ') AS orders FROM "order" WHERE NOT active AND "couponCodes" = 'ONCE' HAVING count(*) > 1
       rows: 0
+  - serial: { name: no-serial, ignore: ['*'] }

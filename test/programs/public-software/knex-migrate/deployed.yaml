@@ -10,3 +10,4 @@ setup:
   - sql: { on: lock, query: 'CREATE TABLE price (amount int); INSERT INTO price VALUES (5)' }
 invariants:
   - sql: { name: migrated-once, on: lock, query: SELECT amount FROM price, value: 500 }
+  - serial: { name: no-serial, ignore: ['*'] }
