@@ -1,10 +1,11 @@
 /** The model that judges `run core`, on generated jobs whose truth is well known. */
 import { expect, it } from 'vitest';
 import { generateJob } from '../programs/generated/takeover/generate.ts';
-import { everyOutcome, type Situation } from '../programs/generated/takeover/model.ts';
+import { Model, type Situation } from '../programs/generated/takeover/model.ts';
 
 function faultyOutcomes(seed: number, situation: Situation) {
-  return everyOutcome(generateJob(seed), situation).filter(({ violated }) => violated.length > 0);
+  const outcomes = new Model(generateJob(seed)).everyOutcome(situation);
+  return outcomes.filter(({ violated }) => violated.length > 0);
 }
 
 it.each([
@@ -20,7 +21,7 @@ it.each([
 });
 
 it('gives a second run to an instance that the fence has rejected', () => {
-  const outcomes = everyOutcome(generateJob(31), 'pause');
+  const outcomes = new Model(generateJob(31)).everyOutcome('pause');
   expect(outcomes.some(({ hadSecondRun }) => hadSecondRun)).toBe(true);
   expect(outcomes.flatMap(({ violated }) => violated)).toEqual([]);
 });

@@ -1,5 +1,5 @@
 /** One run of a job in the model. It has acquired the lock when it is created. */
-import type { Job, Step, Tables } from './job.ts';
+import type { Job, Request, Step, Tables } from './job.ts';
 import type { ModelServers } from './model-servers.ts';
 
 /** The tables without the ignored columns, as a text that is equal for equal data. */
@@ -12,7 +12,14 @@ export function comparedData(tables: Tables, ignored: readonly string[]): string
   return JSON.stringify(cells);
 }
 
+export interface SentRequest {
+  readonly request: Request | 'release';
+  readonly hasResult: boolean;
+}
+
 export class ModelInstance {
+  /** Its requests under the lock. */
+  readonly sent: SentRequest[] = [];
   /** Set once it has released the lock. */
   exitCode: number | undefined;
   /** It has changed data that is not ignored. */
@@ -42,6 +49,7 @@ export class ModelInstance {
     const exitCode = yield* this.#perform(this.#job.steps);
     // The release checks the owner, so it changes nothing that the other instance depends on.
     yield;
+    this.sent.push({ request: 'release', hasResult: true });
     this.exitCode = exitCode ?? 0;
   }
 
@@ -51,7 +59,9 @@ export class ModelInstance {
       let exitCode: number | undefined;
       if ('send' in step) {
         yield;
-        if (this.#execute(step) === undefined) exitCode = step.orExit;
+        const hasResult = this.#execute(step) !== undefined;
+        this.sent.push({ request: step.send, hasResult });
+        if (!hasResult) exitCode = step.orExit;
       } else if ((this.#variables.get(step.ifPositive) ?? 0) > 0) {
         exitCode = yield* this.#perform(step.steps);
       }
@@ -61,10 +71,12 @@ export class ModelInstance {
   }
 
   #execute({ send, as }: Extract<Step, { send: unknown }>): number | undefined {
-    const data = (): string => comparedData(this.#servers.tables, this.#job.ignored);
-    const before = data();
+    const { ignored } = this.#job;
+    const before = this.#servers.tables;
     const result = this.#servers.execute(send, this.#variables);
-    this.hasWorked ||= data() !== before;
+    const after = this.#servers.tables;
+    this.hasWorked ||=
+      after !== before && comparedData(after, ignored) !== comparedData(before, ignored);
     if (as !== undefined && result !== undefined) this.#variables.set(as, result);
     return result;
   }

@@ -2,7 +2,7 @@
 import type { AppReport } from '../../../../src/chaos/model/app-report.ts';
 import { countedTest, invariantResults } from '../../../../src/chaos/result/invariant-results.ts';
 import type { Job } from './job.ts';
-import { everyOutcome, invariantsOf, type Ordering, type Situation } from './model.ts';
+import { Model, type Ordering, type Situation } from './model.ts';
 
 /** The worst comes first. `undecided`: no cell is wrong, but a cell has no verdict, or the exit code is 3. */
 export const scores = ['false pass', 'false violation', 'undecided', 'agreed'] as const;
@@ -41,9 +41,10 @@ export function scoreReport(job: Job, columns: readonly Situation[], report: App
 
 function cellsOf(job: Job, columns: readonly Situation[], report: AppReport): readonly Cell[] {
   const table = invariantResults([countedTest(report)]);
+  const model = new Model(job);
   return columns.flatMap((situation) => {
-    const outcomes = everyOutcome(job, situation);
-    return invariantsOf(job).map((invariant) => {
+    const outcomes = model.everyOutcome(situation);
+    return model.invariants.map((invariant) => {
       const cell = table.find((one) => one.invariant === invariant && one.fault === situation);
       const isHeldSoFar = cell?.result === 'held' && cell.isPartial;
       return {
