@@ -9,6 +9,8 @@ import { blockedStatement, lockAwaitedBy, obstacleOf } from './waiting.ts';
 import { idleMs, lockPollMs, maxLeaseReserveMs, lateTimerMs } from '../testbed/timing.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
 import { noteHold } from './proxy-faults.ts';
+import { prolong } from './waiter-faults.ts';
+import { processTable } from '../../base/platform/processes/system-table.ts';
 import { isApparentLock } from '../traffic/apparent-locks.ts';
 import { profileFor } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
@@ -83,8 +85,17 @@ export async function settle(trial: TrialExecutor, wait: Action<'wait'>): Promis
   if (blockedBy !== undefined && until !== 'ready') {
     trial.addEvent(name, 'blocked', blockedBy.text);
     trial.hasUnexplainedWait ||= !['lock', 'database'].includes(blockedBy.kind);
+    if (blockedBy.kind === 'silence' && isStarved(trial, name)) trial.starved = name;
   }
   noteHold(trial, name);
+}
+
+/** A process that has not been seen asleep since its last request was not waiting, but short of a processor. */
+function isStarved(trial: TrialExecutor, name: InstanceName): boolean {
+  const instance = trial.instance(name);
+  const silenceMs = trial.completion.silenceMs(instance) ?? Infinity;
+  const isRestless = performance.now() > instance.valve.trace.progressMs + silenceMs + idleMs;
+  return isRestless && processTable().isRunnable(instance.program.family()) === true;
 }
 
 export async function awaitTakeover(trial: TrialExecutor, action: Action<'wait'>): Promise<void> {
@@ -154,23 +165,32 @@ async function hasGivenUp(trial: TrialExecutor, name: InstanceName): Promise<Blo
   return statement && isApparentLock(statement.request) ? leaseEnd(trial, name) : obstacle;
 }
 
-/** Whether the other actor must go on now to keep its lease. */
+/** Whether the other actor must go on now to keep its lease. Under `overlap`, fencepost first tries to renew it. */
 async function leaseEnd(trial: TrialExecutor, name: InstanceName): Promise<BlockedBy | false> {
   const other = otherInstance(name);
-  const { baseline } = trial;
-  if (baseline.profile.outlivesLease || trial.heldBy(other).length === 0) return false;
+  if (trial.baseline.profile.outlivesLease || trial.heldBy(other).length === 0) return false;
   await refresh(trial);
-  const isEnding = trial.heldBy(other).some(({ owner, record, leaseMs = 0 }) => {
+  if (!isLeaseEnding(trial, other)) return false;
+  if (trial.fault === 'overlap') {
+    await prolong(trial, { type: 'prolong', instance: other });
+    await trial.tracker.refresh();
+    trial.wakeups.poll();
+    const isRenewed = !isLeaseEnding(trial, other);
+    trial.isProlonged ||= isRenewed;
+    if (isRenewed) return false;
+  }
+  return { kind: 'lease', text: `the end of ${other}'s turn, before its lease expired` };
+}
+
+function isLeaseEnding(trial: TrialExecutor, name: InstanceName): boolean {
+  return trial.heldBy(name).some(({ owner, record, leaseMs = 0 }) => {
     const reserveMs = Math.min(maxLeaseReserveMs, leaseMs * leaseReserve);
-    const neededMs = Math.min(leaseMs / 2, reserveMs + baseline.profile.sectionMs);
+    const neededMs = Math.min(leaseMs / 2, reserveMs + trial.baseline.profile.sectionMs);
     // A session is renewed by keepalives, which are never held.
     return trial.tracker
       .entriesOf(owner, record)
       .some(({ ttlMs = Infinity, sessionId }) => sessionId === undefined && ttlMs < neededMs);
   });
-  return (
-    isEnding && { kind: 'lease', text: `the end of ${other}'s turn, before its lease expired` }
-  );
 }
 
 async function isUnlocked(trial: TrialExecutor, name: InstanceName): Promise<boolean> {

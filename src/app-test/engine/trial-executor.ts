@@ -104,6 +104,10 @@ export class TrialExecutor extends Executor {
   lockReadMs = 0;
   /** An instance has waited for something that no server reports, or its turn was cut short. */
   hasUnexplainedWait = false;
+  /** fencepost has renewed a lease, of which its holder knows nothing. */
+  isProlonged = false;
+  /** The turn of this instance ended while it was still running. */
+  starved: InstanceName | undefined;
   /** Both instances wait for each other. If that lasts, it is a deadlock. */
   mutualWait:
     | { readonly awaited: Record<InstanceName, string>; readonly sinceMs: number }

@@ -20,6 +20,8 @@ export function stateOf(trial: TrialExecutor): TrialState {
     recovering: isRecovering(trial, trial.obstacles.get('B')),
     unexpired: trial.unexpired,
     disturbance: trial.disturbance?.note,
+    disturbedAs: trial.disturbance?.fault,
+    prolonged: trial.isProlonged,
     deadlocked: trial.deadlock !== undefined,
     trapped: trial.isTrapped,
     hasSessions: trial.tracker.sessions.some(({ timeoutMs }) => timeoutMs !== undefined),

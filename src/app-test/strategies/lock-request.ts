@@ -5,7 +5,7 @@
 import type { InstanceName, TrialSpec } from '../../chaos/model/app-report.ts';
 import { reactionMs, waiterReactionMs } from '../testbed/timing.ts';
 import { awaitProgress, lastWrite, vacate } from './handover.ts';
-import { deadlocked, notReached, passed, pointNotReached } from './outcomes.ts';
+import { deadlocked, unplanned, passed, pointNotReached } from './outcomes.ts';
 import type { TrialState } from './state.ts';
 import { conclude, start, turnOfB, wait } from './steps.ts';
 import type { Place, ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
@@ -98,7 +98,7 @@ function* untilWork(name: InstanceName, program: ProgramFacts): Obstacle {
 function outcomeOf(turn: TrialState, end: TrialState, plan: TrialSpec): StrategyResult {
   if (end.deadlocked) return deadlocked;
   if (end.A.lastHeld?.timedOut === true && trapOf(plan)?.instance !== 'A')
-    return { ...notReached('A stopped waiting for its delayed request'), disturbed: true };
+    return { ...unplanned('A stopped waiting for its delayed request'), disturbed: true };
   const isPlain = plan.target === undefined;
   // A client may time out on a delayed acquire, and then has to wait for its own lock.
   const losesNothing = isPlain || (plan.variant === 'waiter-delay' && !plan.target.writes);

@@ -15,8 +15,14 @@ export const neverExpires: StrategyResult = {
   note: 'the trial ended early, because the lock never expires',
 };
 
+/** The program has shown that it cannot have this ordering, or the fault does not apply to it. */
 export function notReached(note: string): StrategyResult {
   return { outcome: 'not-reached', note };
+}
+
+/** The ordering can occur, but a timeout, a busy machine or chance has prevented it. */
+export function unplanned(note: string): StrategyResult {
+  return { ...notReached(note), unplanned: true };
 }
 
 /** @throws {Inconclusive} every baseline sent the request, or a leader may still send it */
@@ -42,7 +48,7 @@ export function pointNotReached(
       'Run the test again on a less busy machine, or raise app.timeout.',
     );
   }
-  return notReached(
+  return (isStable ? unplanned : notReached)(
     'the fault was planned for a request that instance A did not send in this trial',
   );
 }
@@ -81,7 +87,10 @@ export function afterTakeover(
 
 export function pairNotReached({ pair }: TrialSpec, { B }: TrialState): StrategyResult | undefined {
   if (pair === undefined || B.lastHeld !== undefined) return undefined;
-  return notReached('instance B never sent the request at which this trial pauses it');
+  // B sent it in the single trial. A timer may be the reason for a renewal, a read or a repetition.
+  const isDue = pair.dataUse === 'write' && pair.occurrence === 1 && pair.lockEffect !== 'renew';
+  const note = 'instance B never sent the request at which this trial pauses it';
+  return isDue ? unplanned(note) : notReached(note);
 }
 
 /** Checks that the servers answered the held requests of these instances. @throws {Inconclusive} */

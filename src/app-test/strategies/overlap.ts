@@ -9,7 +9,7 @@ import { mayRedeliver, planRedelivery, redeliver } from './redelivery.ts';
 import { hasWaited } from './handover.ts';
 import { planInSequence, runInSequence } from './in-sequence.ts';
 import { priority } from './points.ts';
-import { notReached, pairNotReached, pointNotReached } from './outcomes.ts';
+import { notReached, pairNotReached, passed, pointNotReached } from './outcomes.ts';
 import { anyPointsOf, pairsOf } from './pairs.ts';
 import { beginB, conclude, runTo, wait } from './steps.ts';
 import type { FinishedTrial, StrategyResult, ProgramFacts, Script, Strategy } from './strategy.ts';
@@ -98,24 +98,25 @@ function* inTwoProcesses(plan: TrialSpec, program: ProgramFacts): Script<Strateg
     ? withCommits(anyPointsOf(turn.B.requests, program)).slice(1)
     : [];
   const impatient = `B had not given up waiting after ${formatDuration(patienceMs)} (half of app.timeout), so its code for a busy lock did not run`;
-  if (hasOutlastedLease(plan, held, turn))
+  const hasLostLock = held.A.locks.length > turn.A.locks.length;
+  // The trial's ID has asked for a delay that may outlast the lease.
+  if (hasLostLock && plan.delayMs !== undefined)
     return { outcome: 'passed', need: 'lost-lease', evidence: ranMeanwhile(turn) };
+  // B knows nothing of the renewals by fencepost, and may rightly remove a lock whose time is up.
+  if (hasLostLock && turn.prolonged === true && end.disturbance === undefined)
+    return { ...passed, countsAs: 'pause', need: 'lost-lease', evidence: ranMeanwhile(turn) };
   const outcome: StrategyResult = notInterleaved(turn, end, program, variant) ??
     (timedOut ? notReached(impatient) : pairNotReached(plan, end)) ?? {
       outcome: 'passed',
       evidence: [...ranMeanwhile(turn), ...leaseKept(held)],
     };
   return {
+    ...(end.prolonged === true && { need: 'wait' }),
     ...outcome,
     pairs,
     busy: timedOut || (variant && outcome.disturbed) ? 'waited' : busyOutcome(turn.B),
     waits: waitsForLock(turn, end),
   };
-}
-
-/** Only a delay that the trial's ID asks for may do that. */
-function hasOutlastedLease({ delayMs }: TrialSpec, held: TrialState, turn: TrialState): boolean {
-  return delayMs !== undefined && held.A.locks.length > turn.A.locks.length;
 }
 
 function waitsForLock({ A, B }: TrialState, end: TrialState): boolean | undefined {

@@ -3,7 +3,7 @@ import type { Evidence } from '../../base/domain/evidence.ts';
 import type { InstanceName, PausePoint } from '../../chaos/model/app-report.ts';
 import type { Violation } from '../../chaos/model/violation.ts';
 import type { LockEntry } from '../../chaos/services/services.ts';
-import type { RecordedRequest } from '../record/trial.ts';
+import type { Disturbance, RecordedRequest } from '../record/trial.ts';
 
 /** What an instance is waiting for. */
 export interface BlockedBy {
@@ -83,6 +83,9 @@ export interface TrialState extends Readonly<Record<InstanceName, InstanceState>
   readonly unexpired?: 'no-expiry' | 'row-locked' | undefined;
   /** Why a lease may have ended, or a request timed out, although no action caused it. */
   readonly disturbance?: string | undefined;
+  readonly disturbedAs?: Disturbance['fault'] | undefined;
+  /** fencepost has renewed a lease during a turn, so its holder may think that it has ended. */
+  readonly prolonged?: boolean;
   readonly deadlocked: boolean;
   /** The trap has sprung. */
   readonly trapped?: boolean;

@@ -83,8 +83,10 @@ export interface StrategyResult extends ScheduleEnding {
   /** The faults at the requests of the lock client that this trial has shown. */
   readonly targets?: readonly Pick<TrialSpec, 'variant' | 'target'>[];
   readonly renewal?: TrialReport['renewal'];
-  /** It ended with a problem that does not prevent a pass. */
+  /** It ended with a problem that does not prevent a pass by itself. */
   readonly dropped?: true;
+  /** Its ordering can occur, but did not take place. Without another attempt that works, the test cannot pass. */
+  readonly unplanned?: boolean;
   /** B met a busy lock. It was still waiting, or gave up and then did or did not use any data. */
   readonly busy?: 'waited' | 'used-data' | 'left' | undefined;
   /** Whether B waited for the recognized lock. Undefined if the trial does not show that. */

@@ -2,7 +2,7 @@
 import { amount } from '../../base/domain/amount.ts';
 import type { Breakpoint, Trap } from '../record/action.ts';
 import type { InstanceState, TrialState } from './state.ts';
-import { deadlocked, notReached, undelivered } from './outcomes.ts';
+import { deadlocked, notReached, undelivered, unplanned } from './outcomes.ts';
 import { conclude, note, wait, start } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script } from './strategy.ts';
 import { maxStandbyMs } from '../testbed/timing.ts';
@@ -60,14 +60,17 @@ export function notInterleaved(
 ): StrategyResult | undefined {
   if (end.deadlocked) return deadlocked;
   if (end.disturbance !== undefined) {
-    if (!profile.outlivesLease) return { ...notReached(end.disturbance), disturbed: true };
-    return { outcome: 'passed', need: 'lost-lease', evidence: ranMeanwhile(turn) };
+    if (profile.outlivesLease)
+      return { outcome: 'passed', need: 'lost-lease', evidence: ranMeanwhile(turn) };
+    // No request can be delayed for longer than its client's timeout, so B has waited for as long as it ever must.
+    const isTimeout = variant === 'gives-up' && end.disturbedAs === 'lose-reply';
+    return { ...(isTimeout ? notReached : unplanned)(end.disturbance), disturbed: true };
   }
   if (turn.B.blockedBy?.kind === 'lease')
-    return notReached(
+    return unplanned(
       variant === 'gives-up'
-        ? 'instance B never gave up waiting for the lock within the lease of A, so this trial did not test what it does after giving up'
-        : 'B was still running when the lease of A was about to end (try a longer lease)',
+        ? 'B was still waiting for the lock when the lease of A was about to end, so its code for a busy lock did not run'
+        : 'B was still running when the lease of A was about to end',
     );
   const onlyPolled = turn.B.requests.length > 0 && requestsOfWork(turn.B) === 0;
   if (unit.isUnprompted && variant !== 'same-process' && onlyPolled)

@@ -4,7 +4,7 @@ import { formatDuration } from '../../base/domain/duration.ts';
 import type { TrialVariant } from '../../chaos/model/app-faults.ts';
 import type { TrialSpec, PausePoint } from '../../chaos/model/app-report.ts';
 import { idleMs, reactionMs, waiterReactionMs } from '../testbed/timing.ts';
-import { notReached, passed, pointNotReached } from './outcomes.ts';
+import { notReached, passed, pointNotReached, unplanned } from './outcomes.ts';
 import type { TrialState } from './state.ts';
 import { beginB, conclude, note, wait } from './steps.ts';
 import type { Place, ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
@@ -107,13 +107,15 @@ function holdEnded(
   plan: TrialSpec,
   program: ProgramFacts,
 ): StrategyResult | undefined {
+  // A wait cannot be longer than the timeouts of the clients allow.
+  const isLong = plan.variant === 'long-wait' || plan.variant === 'wait-timeout';
+  const timeout = 'A stopped waiting for its delayed request';
   if (state.A.lastHeld?.timedOut === true && plan.point.lockEffect !== 'release')
-    return { ...notReached('A stopped waiting for its delayed request'), disturbed: true };
+    return { ...(isLong ? notReached : unplanned)(timeout), disturbed: true };
   if (state.A.locks.length > 0) return undefined;
-  return {
-    ...notReached('the lease of A ended while B was waiting'),
-    disturbed: isOverdue(state, program),
-  };
+  const disturbed = isOverdue(state, program);
+  const outcome = isLong && disturbed ? notReached : unplanned;
+  return { ...outcome('the lease of A ended while B was waiting'), disturbed };
 }
 
 /** The lock becomes free after the attempt of B, but before B can ask for a notification. */
@@ -133,7 +135,7 @@ function* releaseEarly(held: TrialState, program: ProgramFacts): Script<Strategy
   const hang = yield* awaitProgress('B', program);
   if (hang !== undefined) return hang;
   const end = yield* conclude(program);
-  if (end.disturbance !== undefined) return { ...notReached(end.disturbance), disturbed: true };
+  if (end.disturbance !== undefined) return { ...unplanned(end.disturbance), disturbed: true };
   const result = end.B.requests.some(({ lockEffect }) => lockEffect === 'acquire')
     ? { ...passed, exercised: ['progress'] }
     : notReached(didNotWait);

@@ -7,13 +7,14 @@ import { apply } from '../engine/apply.ts';
 import type { TrialExecutor } from '../engine/trial-executor.ts';
 import { checkUnfinished } from '../engine/trial-result.ts';
 import { stateOf } from '../engine/trial-state.ts';
-import { notReached } from '../strategies/outcomes.ts';
+import { notReached, unplanned } from '../strategies/outcomes.ts';
 import { strategyOf } from '../strategies/registry.ts';
 import { requireProof } from '../strategies/steps.ts';
 import type { Script, StrategyResult } from '../strategies/strategy.ts';
 import { wrapUp } from '../strategies/wrap-up.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { isLedAgain } from '../verdict/interruptions.ts';
+import { testTraitsOf } from '../../chaos/fault-table/table.ts';
 import { runOn } from './run-on.ts';
 
 export async function play(
@@ -26,9 +27,12 @@ export async function play(
     const { problem } = error;
     const isNamed = namedFaults.includes(plan.fault);
     const hasLockService = trial.testbed.lock !== undefined;
-    return showsNotApplicable(problem, plan.fault, { isNamed, hasLockService })
-      ? { ...notReached(problem.message), dropped: true }
-      : { outcome: 'inconclusive', problem };
+    if (!showsNotApplicable(problem, plan.fault, { isNamed, hasLockService }))
+      return { outcome: 'inconclusive', problem };
+    // The milder form of another fault adds no risk to the data.
+    const { fitsOnlySome, formOf } = testTraitsOf(plan.fault);
+    const isDue = fitsOnlySome && formOf === undefined;
+    return { ...(isDue ? unplanned : notReached)(problem.message), dropped: true };
   });
   if (!trial.hasFinalCheck) checkUnfinished(trial);
   return result;
@@ -49,6 +53,8 @@ async function followPlan(trial: TrialExecutor, plan: TrialSpec): Promise<Strate
   const interference = interferenceIn(trial, result);
   // B has still sent those requests, and a pair may end before the interference.
   if (interference !== undefined) return { ...interference, pairs };
+  if (trial.starved !== undefined)
+    return { ...result, ...unplanned(`${trial.starved} was still running when its turn ended`) };
   if (outcome === 'passed') requireProof({ evidence: [...trial.evidence, ...evidence] }, plan);
   return result;
 }
@@ -80,13 +86,13 @@ function interferenceIn(
   );
   if (stopped !== undefined) {
     const note = `fencepost stopped the loop of ${stopped.name} on a connection that its other work was using`;
-    return { ...notReached(note), disturbed: true, unfinished: true };
+    return { ...unplanned(note), disturbed: true, unfinished: true };
   }
   const isParked = ({ signature, ordinal, sentMs }: Exchange): boolean =>
     leaderWork.includes(signature) && ordinal === 0 && sentMs === undefined;
   return outcome === 'passed' &&
     !isLedAgain(events, requests, leaderWork) &&
     requests.some(isParked)
-    ? notReached('fencepost had stopped the loop of the leader before the fault')
+    ? unplanned('fencepost had stopped the loop of the leader before the fault')
     : undefined;
 }

@@ -1,5 +1,6 @@
 /** Decides which results need a second run of their trial, alone, with new processes and the full wait. */
-import type { TrialReport } from '../../chaos/model/app-report.ts';
+import type { AppProblem, TrialReport } from '../../chaos/model/app-report.ts';
+import { preventsPass } from '../../chaos/result/trial.ts';
 import { findingsOf } from '../explain/findings.ts';
 import { showsSameCause } from './confirmations.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
@@ -12,6 +13,8 @@ export function needsRepeat(
   // A repetition would wait just as long for the same result.
   if (report.fault === 'waiter' && report.outcome === 'not-reached') return false;
   if (keptState === true) return true;
+  // It has had its attempts.
+  if (isUnplanned({ report, outcome })) return false;
   if (outcome.disturbed === true) return isWorthRepeating(report);
   // The schedule may have ended an instance's turn before its late work.
   if (report.outcome === 'passed') return foundLateWork === true;
@@ -95,4 +98,22 @@ function isUnproven({ problem, violations }: TrialReport): boolean {
     violations.length === 0 &&
     ['fault-not-proven', 'point-not-reached'].includes(problem?.code ?? '')
   );
+}
+
+/** Whether the trial is no evidence, and shows nothing else that prevents a pass. */
+export function isUnplanned({ report, outcome }: FinishedTrial): boolean {
+  return outcome.unplanned === true && !preventsPass(report);
+}
+
+/** Call it after the last attempt. */
+export function requirePlanned(trial: FinishedTrial): FinishedTrial {
+  if (!isUnplanned(trial)) return trial;
+  const { report } = trial;
+  const problem: AppProblem = {
+    code: 'not-as-planned',
+    message: `a trial of ${report.fault} did not go as planned: ${report.note ?? trial.outcome.note ?? ''}`,
+    hint: 'Run the test again on a less busy machine. If this recurs, give the program a longer lease and longer timeouts for the test.',
+  };
+  const outcome = report.outcome === 'violated' ? report.outcome : 'inconclusive';
+  return { ...trial, report: { ...report, outcome, problem }, interleaving: undefined };
 }

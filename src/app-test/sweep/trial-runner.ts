@@ -17,7 +17,9 @@ import type { LiveNotes } from './progress.ts';
 import {
   afterRepeat,
   isBestEvidence,
+  isUnplanned,
   needsRepeat,
+  requirePlanned,
   untilProven,
   afterMoreVariation,
 } from './repeats.ts';
@@ -75,6 +77,7 @@ function withSharing(report: TrialReport, mayDiffer = false): TrialReport {
 
 /** The rank of a repetition or a confirmation. */
 const urgent = -1;
+const maxUnplannedAttempts = 3;
 
 export class TrialRunner {
   readonly #context: RunnerContext;
@@ -96,7 +99,27 @@ export class TrialRunner {
         notes.add(note, note);
       });
     });
-    return result && this.#repeatIfDoubtful(plan, result);
+    if (result === undefined) return undefined;
+    return requirePlanned(
+      await this.#repeatIfDoubtful(plan, await this.#untilPlanned(plan, result)),
+    );
+  }
+
+  /** Once one trial has failed in every attempt, the fault cannot pass, so no other is repeated. */
+  async #untilPlanned(plan: TrialSpec, first: FinishedTrial): Promise<FinishedTrial> {
+    const { queue, finished, show } = this.#context;
+    const isSettled = ({ fault, problem }: TrialReport): boolean =>
+      fault === plan.fault && problem?.code === 'not-as-planned';
+    let result = first;
+    for (let done = 1; done < maxUnplannedAttempts; done += 1) {
+      if (!isUnplanned(result) || finished().some(isSettled)) break;
+      const again = await queue.submit({ fault: plan.fault, rank: urgent, alone: true }, (pool) => {
+        show(`repeating ${first.report.id}`);
+        return this.#execute(pool, plan);
+      });
+      result = afterRepeat(result, again);
+    }
+    return result;
   }
 
   /** Runs it once, before any planned trial. */

@@ -57,6 +57,7 @@ export type ProblemCode =
   | 'baseline-violation'
   | 'invariant-unchecked'
   | 'point-not-reached'
+  | 'not-as-planned'
   | 'pause-not-proven'
   | 'pause-not-timed'
   | 'too-many-orderings'

@@ -36,6 +36,11 @@ interface HeldLock {
   readonly name: string;
   readonly entry: LockEntry;
   end(): Promise<unknown>;
+  prolong?(leaseMs: number): Promise<void>;
+}
+
+function isRowLocked(error: unknown): boolean {
+  return error instanceof Rejected && lockTimeoutCodes.includes(error.serverCode);
 }
 
 export class LeaseStore implements LockStore, LeaseTables {
@@ -79,11 +84,18 @@ export class LeaseStore implements LockStore, LeaseTables {
   }
 
   async end(record: string, entries: readonly LockEntry[]): Promise<void> {
-    for (const lock of await this.#held()) {
-      if (lock.name !== record || !entries.some(({ id }) => id === lock.entry.id)) continue;
+    for (const lock of await this.#locksOf(record, entries)) {
       await lock.end().catch((error: unknown) => {
-        const isLocked = error instanceof Rejected && lockTimeoutCodes.includes(error.serverCode);
-        throw isLocked ? new RowLocked(record) : error;
+        throw isRowLocked(error) ? new RowLocked(record) : error;
+      });
+    }
+  }
+
+  async prolong(record: string, entries: readonly LockEntry[], leaseMs: number): Promise<void> {
+    for (const lock of await this.#locksOf(record, entries)) {
+      // No other client can take a row that the holder's transaction has locked.
+      await lock.prolong?.(leaseMs).catch((error: unknown) => {
+        if (!isRowLocked(error)) throw error;
       });
     }
   }
@@ -167,6 +179,13 @@ export class LeaseStore implements LockStore, LeaseTables {
     return (tables.some(isUsable) ? tables : lookalikes).filter(isUsable);
   }
 
+  async #locksOf(record: string, entries: readonly LockEntry[]): Promise<readonly HeldLock[]> {
+    const ids = entries.map(({ id }) => id);
+    return (await this.#held()).filter(
+      ({ name, entry }) => name === record && ids.includes(entry.id),
+    );
+  }
+
   async #held(): Promise<readonly HeldLock[]> {
     const reader = this.#reader;
     if (reader === undefined) return [];
@@ -193,7 +212,11 @@ export class LeaseStore implements LockStore, LeaseTables {
       const entry = this.#rows.entryOf(table, row);
       const end = (): Promise<unknown> =>
         this.#writer.write(this.#rows.endStatement(table, row), signal);
-      return entry === undefined ? [] : { name: rowLockName(table, row), entry, end };
+      const prolong = async (leaseMs: number): Promise<void> => {
+        const statement = this.#rows.prolongStatement(table, row, leaseMs);
+        if (statement !== undefined) await this.#writer.write(statement, signal);
+      };
+      return entry === undefined ? [] : { name: rowLockName(table, row), entry, end, prolong };
     });
   }
 

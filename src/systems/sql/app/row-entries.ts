@@ -8,6 +8,7 @@ import {
   hasKnownZone,
   leaseStart,
   minEpochMs,
+  postponeStatement,
   type LeaseRow,
 } from '../backend/row-statements.ts';
 import type { LeaseTable } from '../backend/tables.ts';
@@ -55,6 +56,14 @@ export class RowEntries {
     return table.columns.expiry === undefined && leftMs < neverMs
       ? backdateStatement(table, row, Math.ceil(leftMs / 1000) * 1000 + marginMs)
       : expireStatement(table, row);
+  }
+
+  /** Gives a lease its whole length again. Undefined if its holder may recognize its grant by the time in the row. */
+  prolongStatement(table: LeaseTable, row: LeaseRow, leaseMs: number): string | undefined {
+    const { expiry } = table.columns;
+    const byMs = Math.ceil((leaseMs - this.#leftMs(table, row)) / 1000) * 1000;
+    if (expiry === undefined || row.owner === null || byMs <= 0) return undefined;
+    return postponeStatement(table, row, expiry, byMs);
   }
 
   #leftMs(table: LeaseTable, row: LeaseRow): number {

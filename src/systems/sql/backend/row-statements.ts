@@ -298,14 +298,28 @@ export function expireStatement(table: LeaseTable, row: LeaseRow): string {
 /** Moves the start of a lease into the past, which needs no time zone. */
 export function backdateStatement(table: LeaseTable, row: LeaseRow, byMs: number): string {
   const { owners, syntax, columns } = table;
-  const earlier = ({ sql, kind }: SqlColumn): string =>
-    kind === 'number'
-      ? `${sql} = ${sql} - (CASE WHEN ${sql} >= ${minEpochMs} THEN ${byMs} ELSE ${Math.ceil(byMs / 1000)} END)`
-      : `${sql} = ${sql}${plusInterval(-byMs)}`;
+  const earlier = (column: SqlColumn): string => shifted(column, -byMs);
   if (owners !== undefined)
     return `UPDATE ${owners.sql} SET ${earlier(owners.heartbeat)} WHERE ${syntax.equals(owners.owner, row.owner ?? '')}`;
   const times = [columns.acquired ?? [], columns.heartbeat ?? []].flat();
   return `UPDATE ${table.sql} SET ${times.map(earlier).join(', ')} WHERE ${hasGrant(table, row)}`;
+}
+
+/** Moves the expiry of a lease into the future, which needs no time zone. */
+export function postponeStatement(
+  table: LeaseTable,
+  row: LeaseRow,
+  expiry: SqlColumn,
+  byMs: number,
+): string {
+  return `UPDATE ${table.sql} SET ${shifted(expiry, byMs)} WHERE ${hasGrant(table, row)}`;
+}
+
+/** A number is a time in milliseconds, or else in seconds. */
+function shifted({ sql, kind }: SqlColumn, byMs: number): string {
+  if (kind !== 'number') return `${sql} = ${sql}${plusInterval(byMs)}`;
+  const [sign, sizeMs] = [byMs < 0 ? '-' : '+', Math.abs(byMs)];
+  return `${sql} = ${sql} ${sign} (CASE WHEN ${sql} >= ${minEpochMs} THEN ${sizeMs} ELSE ${Math.ceil(sizeMs / 1000)} END)`;
 }
 
 /** Changes the row only if it still has the grant that was seen. */
