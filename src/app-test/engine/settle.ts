@@ -171,7 +171,7 @@ async function leaseEnd(trial: TrialExecutor, name: InstanceName): Promise<Block
   if (trial.baseline.profile.outlivesLease || trial.heldBy(other).length === 0) return false;
   await refresh(trial);
   if (!isLeaseEnding(trial, other)) return false;
-  if (trial.fault === 'overlap') {
+  if (trial.fault === 'overlap' && trial.testbed.store.prolong !== undefined) {
     await prolong(trial, { type: 'prolong', instance: other });
     await trial.tracker.refresh();
     trial.wakeups.poll();

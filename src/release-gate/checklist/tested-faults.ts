@@ -13,8 +13,8 @@ import {
 import { finding } from './waivers.ts';
 import { isResultOf, type CaseTrack } from './tracks.ts';
 
-function isConclusive(track: CaseTrack): boolean {
-  const { outcome, outdated, fault } = track;
+function isConclusive({ outcome, outdated, fault, isPartial, isLimited }: CaseTrack): boolean {
+  if (outcome === 'passed' && isPartial && isLimited !== true) return false;
   return fault !== undefined && outdated === undefined && ['passed', 'failed'].includes(outcome);
 }
 

@@ -1,13 +1,12 @@
-/** The script of `run core` convicts each faulty program of the corpora that any `pause` trial convicts. */
+/** The script, which runs first, convicts each faulty program of the corpora that any `pause` trial convicts. */
 import { expect, it } from 'vitest';
-import { fixture, startTest } from '../../helpers/app-harness.ts';
+import { fixture, runTest } from '../../helpers/app-harness.ts';
 import { fileOf } from '../background/run.ts';
 
-/** With only this fault, `--fail-fast` begins with the script, and then prints its table. */
 async function expectScriptConvicts(file: string) {
-  const { code, stdout, stderr } = await startTest(file, '--fault', 'pause', '--fail-fast').ended;
-  const [, table = ''] = /the script has ended.*\n((?:(?!fencepost:).*\n)*)/.exec(stderr) ?? [];
-  expect([code, table], stderr + stdout).toEqual([1, expect.stringContaining('VIOLATED')]);
+  const { code, report } = await runTest(file, '--fault', 'pause', '--fail-fast');
+  const isLate = report.trials.some(({ variant }) => variant === 'real-pause');
+  expect({ code, isLate }).toEqual({ code: 1, isLate: false });
 }
 
 it.each([

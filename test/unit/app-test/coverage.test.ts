@@ -39,7 +39,7 @@ function gapsOf(unlocked: readonly string[], maxTrials = Infinity) {
   const trials = planTrials(['crash'], baseline)
     .slice(0, maxTrials)
     .map((spec) => ({ ...spec, id: trialId(spec) }) as TrialReport);
-  return coverageGaps(baseline, trials, { scriptOnly: [] } as unknown as SchedulerOptions, []).map(
+  return coverageGaps(baseline, trials, {} as unknown as SchedulerOptions, []).map(
     ({ text }) => text,
   );
 }

@@ -61,14 +61,29 @@ test('a read that is background traffic is no point', () => {
   expect(pointsOf([run('GET flags'), slow], new Set()).points).toEqual([]);
 });
 
-test('more than three repeated requests have one note', () => {
+const loopOf = (rounds: number, ...keys: readonly string[]) =>
+  run(...keys.flatMap((key) => Array<string>(rounds).fill(`SET ${key}`)));
+
+test.each([5, 50])('each of the %i rounds of a loop is a point', (rounds) => {
+  const { points, notCovered, longLoop } = pointsOf([loopOf(rounds, 'a')], new Set());
+  expect([points.length, notCovered, longLoop]).toEqual([rounds, [], undefined]);
+});
+
+test('a longer loop is named, and only its first two rounds and its last are points', () => {
+  const { points, longLoop } = pointsOf([loopOf(51, 'a')], new Set());
+  expect(points.map(({ occurrence }) => occurrence)).toEqual([1, 2, 51]);
+  expect(longLoop).toBe('lock server SET a');
+});
+
+test('more than three requests that a timer repeats have one note', () => {
   const notesOf = (...keys: readonly string[]) => {
-    const loops = run(...keys.flatMap((key) => Array<string>(5).fill(`SET ${key}`)));
-    return pointsOf([loops], new Set()).notCovered;
+    const loops = loopOf(5, ...keys);
+    const recurring = loops.map(({ signature }) => signature);
+    return pointsOf([loops], new Set(), recurring).notCovered;
   };
   expect(notesOf('a', 'b', 'c')).toHaveLength(3);
   expect(notesOf('a', 'b', 'c', 'd')).toEqual([
-    '4 requests are sent more often than they are tested. For example, lock server SET a occurs as many as 5 times in one run. A fault is injected only at #1, #2, #5.',
+    '4 requests are sent more often than they are tested. For example, lock server SET a occurs as many as 5 times in one run. A fault is not injected at every one.',
   ]);
 });
 

@@ -73,17 +73,17 @@ it('runs nothing beside a trial that must be alone', async () => {
 it('runs an idle trial in the spare slot, and only a trial that must be alone waits for it', async () => {
   const queue = new TrialQueue<string>(['overlap']);
   queue.add('first');
-  queue.openSpare = () => Promise.resolve('spare');
+  queue.spares = { open: () => Promise.resolve('spare'), forPauses: 0 };
   const lastHasRun = deferred<undefined>();
   const ends: string[] = [];
   const submit = (name: string, rank: number, more: Partial<Ticket> = {}) =>
-    queue.submit({ fault: 'overlap', rank, ...more }, async (slot, hadCompany) => {
+    queue.submit({ fault: 'overlap', rank, ...more }, async (slot, { hadCompany }) => {
       if (name === 'idle') await lastHasRun.promise;
       ends.push(`${name} in ${slot}${hadCompany() ? ', with company' : ''}`);
       if (name === 'last') lastHasRun.resolve(undefined);
     });
   await Promise.all([
-    submit('idle', 0, { isIdle: true }),
+    submit('idle', 0, { waits: 'delay' }),
     submit('alone', 1, { alone: true }),
     submit('last', 2),
   ]);
@@ -92,6 +92,31 @@ it('runs an idle trial in the spare slot, and only a trial that must be alone wa
     'idle in spare, with company',
     'alone in first',
   ]);
+});
+
+it('lets real pauses wait side by side, and begins each when the last has begun to wait', async () => {
+  const queue = new TrialQueue<string>(['pause']);
+  queue.add('first');
+  queue.spares = { open: (index) => Promise.resolve(`spare ${index}`), forPauses: 2 };
+  const bothWait = deferred<undefined>();
+  const events: string[] = [];
+  const submit = (name: string, rank: number) =>
+    queue.submit({ fault: 'pause', rank, waits: 'pause' }, async (slot, { onPause }) => {
+      events.push(`${name} begins in ${slot}`);
+      await new Promise(setImmediate);
+      events.push(`${name} waits`);
+      onPause();
+      if (name === 'b') bothWait.resolve(undefined);
+      await bothWait.promise;
+    });
+  await Promise.all(['a', 'b', 'c'].map(submit));
+  expect(events.slice(0, 4)).toEqual([
+    'a begins in spare 0',
+    'a waits',
+    'b begins in spare 1',
+    'b waits',
+  ]);
+  expect(events[4]).toMatch(/^c begins in spare [01]$/);
 });
 
 it.each([
@@ -120,7 +145,7 @@ it('starts nothing after a failure', async () => {
 });
 
 it('counts the trials of all faults, with the pairs that are likely to follow', () => {
-  const progress = new TrialProgress(() => 100, 0);
+  const progress = new TrialProgress(100, 0);
   const trial = (violations: object[]) =>
     partial<FinishedTrial>({
       report: { fault: 'overlap', violations },
@@ -139,7 +164,7 @@ it('counts the trials of all faults, with the pairs that are likely to follow', 
 });
 
 it('estimates the time left from the trials of each fault, however slow they are', () => {
-  const progress = new TrialProgress(() => 0, 0);
+  const progress = new TrialProgress(0, 0);
   const trial = (fault: string) =>
     partial<FinishedTrial>({ report: { fault, violations: [] }, outcome: {} });
   progress.plan('overlap', 5, false);

@@ -125,6 +125,7 @@ function factsOf(sketch: TestSketch, trials: readonly TrialReport[]): TestFacts 
       mustRenew: sketch.mustRenew,
       parts,
       expectedTrials: planned.map(({ id }) => id),
+      limitedFaults: [],
       untestedPairs: [],
     },
   };

@@ -33,6 +33,7 @@ const fileOf = (name: string, file = name, kinds: string[] = []) => ({
   kinds,
   isApplication: name !== 'wallet',
   isSource: () => file === name,
+  faults: name === 'wallet' ? undefined : ['pause', 'lose-primary'],
 });
 const original = {
   audits: await readSavedAudits(pathOf('audit.json')),
@@ -61,6 +62,7 @@ function judge(
   { audits, runs, tests, changedFile, files: folder }: Saved,
   waivers: readonly Waiver[] = [],
   listed = checks,
+  fileChanges = {},
 ) {
   const points = new Map(
     pointIds.map((id) => [
@@ -79,7 +81,7 @@ function judge(
       audits,
       waivers,
       results: [...runs.map((one) => resultOfRun(one)), ...tests.map(resultOfTest)],
-      files: folder.map((one) => fileOf(...one)),
+      files: folder.map((one) => ({ ...fileOf(...one), ...fileChanges })),
       changeSince: (source) =>
         source && changedFile in source.files ? { known: true, text: 'changed' } : undefined,
       nowMs: Date.parse(daysLater(1)),
@@ -105,6 +107,9 @@ const elsewhere = 'redis+sentinel://other.example.com:26379/main';
 // A result without a fingerprint is a risk of its own.
 set(original.runs[0]?.sources?.['wallet'], { tree: 'digest' });
 set(original.tests[0]?.origin?.source, { tree: 'digest' });
+// The fixture is from a release without real pauses.
+const storedLimits = original.tests[0]?.progress.limitedFaults ?? [];
+set(original.tests[0]?.progress, { limitedFaults: [] });
 
 const damages: Record<string, (saved: Saved, seed: number) => unknown> = {
   'remove a kind of result': (saved, seed) =>
@@ -290,6 +295,37 @@ test('a limited test on the cluster is named, and its tolerated violation is a r
     verdict: 'unanswered',
     findings: [{ id: 'tolerated-violation' }],
   });
+});
+
+test('the pass of a release without real pauses is a risk, as is any pass under a limit', () => {
+  const saved = structuredClone(original);
+  set(saved.tests[0]?.progress, { limitedFaults: storedLimits });
+  const report = judge(saved);
+  expect(report).toMatchObject({
+    verdict: 'unanswered',
+    findings: [{ id: 'untested-orderings', scope: 'payout-job' }],
+  });
+  const results = report.invariantResults.filter(({ subject }) => subject === 'payout-job');
+  expect(new Set(results.map(({ isPartial }) => isPartial))).toEqual(new Set([true]));
+  expect(judgeWaived(saved).verdict).toBe('passed');
+});
+
+test('a pass under a limit replaces neither a whole pass nor a failure', () => {
+  const limited = structuredClone(original.tests);
+  set(limited[0], { runId: 'limited', startedAt: daysLater(0.5) });
+  set(limited[0]?.progress, { limitedFaults: ['pause'] });
+  const saved = structuredClone({ ...original, tests: [...original.tests, ...limited] });
+  expect(judge(saved).verdict).toBe('passed');
+  set(saved.tests[0], { findings: [{ ...tolerated, tolerated: undefined }] });
+  expect(judgeWaived(saved).verdict).toBe('failed');
+});
+
+test('the situations alone are not the whole test of a file without "faults"', () => {
+  const report = judge(original, [], checks, { faults: undefined });
+  expect(report.verdict).toBe('unanswered');
+  expect(report.points.at(-1)?.sources).toContainEqual(
+    expect.objectContaining({ source: 'test payout-job (overlap)', state: 'missing' }),
+  );
 });
 
 test('a signature does not excuse two files with one name', () => {
