@@ -103,7 +103,7 @@ it('lets real pauses wait side by side, and begins each when the last has begun 
   const submit = (name: string, rank: number) =>
     queue.submit({ fault: 'pause', rank, waits: 'pause' }, async (slot, { onPause }) => {
       events.push(`${name} begins in ${slot}`);
-      await new Promise(setImmediate);
+      await setImmediate();
       events.push(`${name} waits`);
       onPause();
       if (name === 'b') bothWait.resolve(undefined);
