@@ -21,6 +21,8 @@ type Check = (trial: TrialExecutor, name: InstanceName, forMs: number) => Ending
 
 /** A held instance resumes when this share of its lease is left, plus the time that its work takes. */
 const leaseReserve = 1 / 4;
+/** fencepost renews a lease when less than this share of it is left. Most clients that renew do so sooner. */
+const prolongedShare = 0.55;
 
 const checks: Readonly<Record<Condition, Check>> = {
   ready: (trial, name) => canBegin(trial, name) || blocked(trial, name),
@@ -165,32 +167,44 @@ async function hasGivenUp(trial: TrialExecutor, name: InstanceName): Promise<Blo
   return statement && isApparentLock(statement.request) ? leaseEnd(trial, name) : obstacle;
 }
 
-/** Whether the other actor must go on now to keep its lease. Under `overlap`, fencepost first tries to renew it. */
+/** Whether the other actor must go on now to keep its lease. Under `overlap`, fencepost renews that in good time. */
 async function leaseEnd(trial: TrialExecutor, name: InstanceName): Promise<BlockedBy | false> {
   const other = otherInstance(name);
   if (trial.baseline.profile.outlivesLease || trial.heldBy(other).length === 0) return false;
   await refresh(trial);
-  if (!isLeaseEnding(trial, other)) return false;
-  if (trial.fault === 'overlap' && trial.testbed.store.prolong !== undefined) {
+  const mayProlong = trial.fault === 'overlap' && trial.testbed.store.prolong !== undefined;
+  if (mayProlong && timeAboveMs(trial, other, (leaseMs) => leaseMs * prolongedShare) < 0) {
+    const dueMs = performance.now() + timeToResumeMs(trial, other);
     await prolong(trial, { type: 'prolong', instance: other });
     await trial.tracker.refresh();
     trial.wakeups.poll();
-    const isRenewed = !isLeaseEnding(trial, other);
-    trial.isProlonged ||= isRenewed;
-    if (isRenewed) return false;
+    trial.overdueMs ??= dueMs;
   }
-  return { kind: 'lease', text: `the end of ${other}'s turn, before its lease expired` };
+  const text = `the end of ${other}'s turn, before its lease expired`;
+  return timeToResumeMs(trial, other) < 0 && { kind: 'lease', text };
 }
 
-function isLeaseEnding(trial: TrialExecutor, name: InstanceName): boolean {
-  return trial.heldBy(name).some(({ owner, record, leaseMs = 0 }) => {
+function timeToResumeMs(trial: TrialExecutor, name: InstanceName): number {
+  return timeAboveMs(trial, name, (leaseMs) => {
     const reserveMs = Math.min(maxLeaseReserveMs, leaseMs * leaseReserve);
-    const neededMs = Math.min(leaseMs / 2, reserveMs + trial.baseline.profile.sectionMs);
-    // A session is renewed by keepalives, which are never held.
-    return trial.tracker
-      .entriesOf(owner, record)
-      .some(({ ttlMs = Infinity, sessionId }) => sessionId === undefined && ttlMs < neededMs);
+    return Math.min(leaseMs / 2, reserveMs + trial.baseline.profile.sectionMs);
   });
+}
+
+/** By how much the time left of its shortest lease exceeds a part of that lease. */
+function timeAboveMs(
+  trial: TrialExecutor,
+  name: InstanceName,
+  partOf: (leaseMs: number) => number,
+): number {
+  const timesMs = trial.heldBy(name).flatMap(({ owner, record, leaseMs = 0 }) =>
+    trial.tracker
+      .entriesOf(owner, record)
+      // A session is renewed by keepalives, which are never held.
+      .filter(({ sessionId }) => sessionId === undefined)
+      .map(({ ttlMs = Infinity }) => ttlMs - partOf(leaseMs)),
+  );
+  return Math.min(...timesMs);
 }
 
 async function isUnlocked(trial: TrialExecutor, name: InstanceName): Promise<boolean> {

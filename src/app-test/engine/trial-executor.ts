@@ -104,8 +104,8 @@ export class TrialExecutor extends Executor {
   lockReadMs = 0;
   /** An instance has waited for something that no server reports, or its turn was cut short. */
   hasUnexplainedWait = false;
-  /** fencepost has renewed a lease, of which its holder knows nothing. */
-  isProlonged = false;
+  /** Set once fencepost has renewed a lease. Its holder does not know that, and may think that it is too late after this time. */
+  overdueMs: number | undefined;
   /** The turn of this instance ended while it was still running. */
   starved: InstanceName | undefined;
   /** Both instances wait for each other. If that lasts, it is a deadlock. */

@@ -21,7 +21,7 @@ export function stateOf(trial: TrialExecutor): TrialState {
     unexpired: trial.unexpired,
     disturbance: trial.disturbance?.note,
     disturbedAs: trial.disturbance?.fault,
-    prolonged: trial.isProlonged,
+    prolonged: performance.now() > (trial.overdueMs ?? Infinity),
     deadlocked: trial.deadlock !== undefined,
     trapped: trial.isTrapped,
     hasSessions: trial.tracker.sessions.some(({ timeoutMs }) => timeoutMs !== undefined),

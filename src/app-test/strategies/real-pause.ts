@@ -2,16 +2,12 @@
  * A shortened lease ages nothing else, so a claim that lapses with the lease would never lapse. Each stop of A therefore
  * also runs with a pause in real time. Its pairs do so too if that time has changed what the instances did.
  */
-import { formatDuration } from '../../base/domain/duration.ts';
-import type { AppProblem, TrialSpec } from '../../chaos/model/app-report.ts';
+import type { TrialSpec } from '../../chaos/model/app-report.ts';
 import { trialId } from '../../chaos/model/trial-names.ts';
 import { sha256 } from '../../chaos/store/run-seal.ts';
 import type { RecordedRequest } from '../record/trial.ts';
 import { unawaitedLeaseMs } from '../testbed/timing.ts';
 import type { FinishedTrial, ProgramFacts } from './strategy.ts';
-
-/** What the line of a lease that cannot be awaited suggests. */
-const suggestedPause = '30s';
 
 export function withRealPauses(plans: readonly TrialSpec[]): readonly TrialSpec[] {
   return plans
@@ -24,20 +20,10 @@ export function usualPauseMs({ maxPauseMs, profile }: ProgramFacts): number {
   return maxPauseMs ?? profile.leaseMs ?? 0;
 }
 
-/** Set if the file must say how long a pause lasts. */
-export function pauseProblem({ maxPauseMs, profile }: ProgramFacts): AppProblem | undefined {
+/** Whether the file must say how long a pause lasts. */
+export function needsMaxPause({ maxPauseMs, profile }: ProgramFacts): boolean {
   const { leaseMs = 0, ends } = profile;
-  if (maxPauseMs !== undefined) return undefined;
-  if (ends !== 'unknown-lease' && leaseMs < unawaitedLeaseMs) return undefined;
-  const reason =
-    ends === 'unknown-lease'
-      ? 'the length of the lease is unknown'
-      : `the lease of ${formatDuration(leaseMs)} is too long to wait for`;
-  return {
-    code: 'pause-not-timed',
-    message: `no pause ran in real time, because ${reason}`,
-    hint: `Give the program a lease of a few seconds for the test. Or add the longest pause to test under "app": maxPause: ${suggestedPause}`,
-  };
+  return maxPauseMs === undefined && (ends === 'unknown-lease' || leaseMs >= unawaitedLeaseMs);
 }
 
 /**

@@ -16,7 +16,7 @@ import { Confirmer } from './confirmer.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { isSamePoint } from '../strategies/points.ts';
 import { strategyOf } from '../strategies/registry.ts';
-import { pauseProblem, realPausePairs, withRealPauses } from '../strategies/real-pause.ts';
+import { needsMaxPause, realPausePairs, withRealPauses } from '../strategies/real-pause.ts';
 import { isScriptedPair } from '../strategies/script.ts';
 import { isCoreFault } from '../../chaos/model/core.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
@@ -271,12 +271,12 @@ export class Scheduler {
   #realPausesOf(fault: AppFaultName): Trials {
     return getOrInsert(this.#realPauses, fault, async () => {
       const { selected } = selectTrials(fault, this.#baseline, this.#options);
-      const plans = withRealPauses(this.#ownOf(selected));
-      const problem = plans.length > 0 ? pauseProblem(this.#baseline) : undefined;
-      if (problem === undefined)
-        return this.#runEach(fault, 'real pause', new DistinctTrials(plans, []));
-      this.gaps.problems.push({ ...problem, faults: [fault] });
-      return [];
+      const isUntimed = selected.length > 0 && needsMaxPause(this.#baseline);
+      if (isUntimed) this.gaps.untimed.add(fault);
+      const plans = isUntimed ? [] : withRealPauses(this.#ownOf(selected));
+      return plans.length > 0
+        ? this.#runEach(fault, 'real pause', new DistinctTrials(plans, []))
+        : [];
     });
   }
 

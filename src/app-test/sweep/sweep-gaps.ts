@@ -10,6 +10,8 @@ export class SweepGaps {
   readonly untestedPairs: TestProgress['untestedPairs'][number][] = [];
   /** The faults of which a limit of the user's has left out orderings. */
   readonly limited = new Set<AppFaultName>();
+  /** The situations whose lease no pause could outlast. */
+  readonly untimed = new Set<AppFaultName>();
   /** The orderings that did not run, although the user has set no limit. */
   readonly problems: AppProblem[] = [];
 

@@ -175,11 +175,13 @@ function scopeOf(
 function testProgress(request: TestRequest, state: TestState): TestProgress {
   const { file, namedFaults, isDefault = false } = request;
   const schedulers = state.runs.flatMap(({ scheduler }) => scheduler ?? []);
+  const untimedFaults = [...new Set(schedulers.flatMap(({ gaps }) => [...gaps.untimed]))];
   const selected = [...request.faults, ...request.skippedFaults.map(({ fault }) => fault)];
   return {
     ...(file.lock.mustRenew === true && selected.includes('slow-holder') && { mustRenew: true }),
     namedFaults,
     isDefault,
+    ...(untimedFaults.length > 0 && { untimedFaults }),
     limitedFaults: [...new Set(schedulers.flatMap(({ gaps }) => [...gaps.limited]))],
     serialOnly: hasOnlySerial(file)
       ? serialRules(file).map(({ name, under }) => ({ name, under }))

@@ -19,6 +19,8 @@ export interface TestProgress {
   readonly isDefault: boolean;
   /** The faults of which a limit has left out orderings. */
   readonly limitedFaults: readonly AppFaultName[];
+  /** The situations that had no real pause, because the lease is long or unknown, and the file has no `app.maxPause`. */
+  readonly untimedFaults?: readonly AppFaultName[] | undefined;
   /** The file has `lock.mustRenew`, and the selected faults include the one that checks it. */
   readonly mustRenew?: true | undefined;
   /** The `serial` invariants, if no other kind checks the data. */

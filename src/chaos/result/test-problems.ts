@@ -1,5 +1,6 @@
 /** Everything but a violation that keeps a test, or one of its faults, from passing. */
 import { listOf } from '../../base/domain/amount.ts';
+import { formatDuration } from '../../base/domain/duration.ts';
 import { testTraitsOf } from '../fault-table/table.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
 import { renewalInvariant, type AppProblem, type ProblemCode } from '../model/app-report.ts';
@@ -39,6 +40,7 @@ export function problemsOfTest(test: TestFacts, isListing: boolean): TestProblem
     ...acrossParts(test, (part) => trialProblems(test, part)),
     ...acrossParts(test, (part) => unjudgedBreaches(test, part)),
     ...unconfirmedFindings(test),
+    ...untimedPauses(test),
   ];
   const unexplained = acrossParts(test, (part) =>
     reported.length > 0 || trialsOf(part, test.trials).some(preventsPass)
@@ -115,6 +117,18 @@ function unconfirmedFindings({ findings }: TestFacts): readonly AppProblem[] {
       hint: `This can be a false alarm if the program correctly stops at its own lease deadline. To find out, ${unrepeated === 'unknown-lease' ? 'set lock.convention.lease' : 'give the program a lease of a few seconds, or run "fencepost test --natural-expiry"'}.`,
       faults: [fault],
     }));
+}
+
+function untimedPauses({ progress: { untimedFaults }, lock }: TestFacts): readonly AppProblem[] {
+  if (untimedFaults === undefined) return [];
+  const reason =
+    lock.leaseMs === undefined
+      ? unrepeatedTexts['unknown-lease']
+      : `the lease of ${formatDuration(lock.leaseMs)} is too long to wait for`;
+  const message = `no pause ran in real time, because ${reason}`;
+  const hint =
+    'Give the program a lease of a few seconds for the test. Or add the longest pause to test under "app": maxPause: 30s';
+  return [{ code: 'pause-not-timed', message, hint, faults: untimedFaults }];
 }
 
 /** The IDs of the trials that ran, or that equal one that did. */

@@ -77,11 +77,13 @@ function combinedProgress(first: TrialShard, shards: readonly TrialShard[]): Tes
     all.flatMap((one) => one.parts),
     ({ combination }) => combination ?? '',
   );
+  const untimedFaults = unique(all.flatMap((one) => one.untimedFaults ?? []));
   return {
     ...first.progress,
     namedFaults: unique(all.flatMap(({ namedFaults }) => namedFaults)),
     parts: [...parts.values()].map((shares) => combinedPart(shares, shards.length)),
     expectedTrials: unique(shards.flatMap(({ shard }) => shard.planned)),
+    ...(untimedFaults.length > 0 && { untimedFaults }),
     limitedFaults: unique(all.flatMap(({ limitedFaults }) => limitedFaults)),
     untestedPairs: all.flatMap(({ untestedPairs }) => untestedPairs),
   };

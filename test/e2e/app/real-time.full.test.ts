@@ -27,7 +27,7 @@ it('exits 3 for a lease that is too long to wait for, until the file has the pri
 });
 
 it('keeps the lease of A until B has given up, even if B waits for longer than a lease', async () => {
-  const job = redisJob('impatient', 1500);
+  const job = redisJob('impatient', 2000);
   const { trials } = await expectExit(1, job, '--fault', 'overlap', '--fail-fast');
   expect(trials.filter(({ outcome }) => outcome === 'violated')).toMatchObject([
     { variant: 'gives-up', takeover: false },
