@@ -1,33 +1,48 @@
-# The leader fails while A holds the lock without renewing it. Another member is elected.
-# Proves that the lock survives the election and still expires, although etcd resets its lease.
+# A is paused just before its write, and the leader fails. Another member is elected, B takes over, and A resumes.
+# Proves that the lock still expires after an election, although etcd resets its lease.
 name: leader-changed
 title: The cluster leader fails while a lock is held
 version: 1
 protocol: fenced
-lock: { name: sync/o-3, lease: 4s, renew: off }
+lock: { name: expire-order/o-42, lease: 4s, renew: off }
 resource: { kind: orders }
 workers: [A, B]
 limits: { run: 120s, fault: 60s }
 
 steps:
   - A: acquire
-  - A: { close-order: o-3, park: before-send }
+  - A: { close-order: o-42, park: before-send }
+  - pause: { worker: A, lifetime: 120s }
   - change-leader: A
-  - pause: { worker: A, lifetime: 10x lease } # a session that is kept open never ends
   - wait: { lock: absent, within: 6x lease, cause: any }
   - B: { do: acquire, wait: 2x lease }
-  - B: { close-order: o-3 }
+  - B: { close-order: o-42 }
   - resume: A
   - A: go
     expect: { accepted: false, code: stale-token }
+  - A: renew
+    expect: {} # any reply: A may also have lost its connection
+  - A: release
+    expect: {}
+  - B: { write: note }
+  - B: release
+  - B: { do: acquire, wait: 2x lease } # the lock works after the last fault
   - B: release
 
 invariants:
+  - order-closed-once
   - mutual-exclusion: service
+  - mutual-exclusion: effect
   - fence-strictly-grows
   - no-stale-write-accepted
-  - order-closed-once
+  - no-foreign-release
+  - no-foreign-renewal
+  - progress: { after: last-fault, within: 3x lease }
+
+report-only:
+  - mutual-exclusion: belief
+  - takeover: { within: lease + 2s, from: pause } # the server fault can take longer
 
 controls:
   - mutate: resource-accepts-any
-    expect: { no-stale-write-accepted: violated }
+    expect: { order-closed-once: violated, no-stale-write-accepted: violated }

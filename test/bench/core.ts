@@ -28,7 +28,9 @@ export const core: Bench = {
 };
 
 function scenariosOn(kind: string): readonly string[] {
-  const names = coreSituationsOn(kind).map(({ scenario }) => scenario);
+  const names = coreSituationsOn(kind === 'etcd' ? 'leader' : 'primary').map(
+    ({ scenario }) => scenario,
+  );
   return kind === 'etcd' ? names : [...names, databaseTokenScenario];
 }
 
@@ -61,7 +63,9 @@ async function inLab(runs: readonly string[], build: Build): Promise<Sample> {
 async function compareOnCluster(kind: StagingKind, options: BenchOptions): Promise<readonly Row[]> {
   const rows = await compareLive(kind, `run core on ${kind}`, ['core'], options);
   if (options.against === undefined) return rows;
-  const builtIn = coreSituationsOn(kind).map(({ scenario }) => scenario);
+  const builtIn = coreSituationsOn(kind === 'etcd' ? 'leader' : 'primary').map(
+    ({ scenario }) => scenario,
+  );
   return [...rows, ...(await compareLive(kind, `its scenarios on ${kind}`, builtIn, options))];
 }
 

@@ -16,4 +16,5 @@ invariants:
       on: db
       query: SELECT balance, sum FROM account, (SELECT sum(amount) FROM ledger) l WHERE balance <> sum
       rows: 0
-  - serial: { name: same-as-serial, ignore: [account.fence] }
+  # A stale holder credits nothing, and exits 0. A serial run would credit twice.
+  - serial: { name: no-serial, ignore: ['*'] }

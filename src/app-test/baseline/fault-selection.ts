@@ -10,7 +10,8 @@ import {
 import type { ServersRequest } from '../testbed/servers.ts';
 import { impossibleFaults, serverFaultsFor } from '../../chaos/services/server-faults.ts';
 import { describedMembers } from '../testbed/temporary-servers.ts';
-import { coreFaults } from '../../chaos/model/core.ts';
+import { coreSituationsOn } from '../../chaos/model/core.ts';
+import { serverLayoutOf } from '../../chaos/protocol/system-traits.ts';
 import { isLooping } from '../file/schema.ts';
 import { defaultAppFaults, testTraitsOf, isServerFault } from '../../chaos/fault-table/table.ts';
 import { minServers } from '../../chaos/fault-table/server-faults.ts';
@@ -34,10 +35,7 @@ export async function selectFaults(
   wanted: readonly string[] | undefined,
   request: ServersRequest,
 ): Promise<FaultSelection> {
-  if (wanted === undefined) {
-    const situations = (await hasSeveralServers(request)) ? coreFaults : [];
-    return selectImplied([...new Set([...defaultAppFaults, ...situations])], [], request);
-  }
+  if (wanted === undefined) return selectDefault(request);
   const known = appFaultsWith(request.permissions?.faults);
   const namedFaults = namedIn(wanted, known);
   return select(wanted.includes(allFaults) ? known : namedFaults, namedFaults, request);
@@ -45,10 +43,37 @@ export async function selectFaults(
 
 /** The situations of `run core`. @throws {UsageError} the file declares no lock */
 export function selectCore(request: ServersRequest): Promise<FaultSelection> {
-  return selectImplied(coreFaults, ['pause'], request);
+  return selectImplied(situationFaults(request), ['pause'], request);
 }
 
-/** Does not list a fault that the lock system or most programs cannot have. */
+/** A test starts several lock servers only if it is told to. The situations that need them keep their columns. */
+async function selectDefault(request: ServersRequest): Promise<FaultSelection> {
+  const losses = situationFaults(request).filter(isServerFault);
+  if (await hasSeveralServers(request))
+    return selectImplied([...defaultAppFaults, ...losses], [], request);
+  const selection = await selectImplied(defaultAppFaults, [], request);
+  const { skippedFaults: impossible } = await select(losses, [], request);
+  const skipped = losses.map((fault): SkippedFault => {
+    const known = impossible.find((one) => one.fault === fault && one.lacksPermission !== true);
+    return known ?? { fault, reason: singleServerReason(request), lacksPermission: false };
+  });
+  return { ...selection, skippedFaults: [...selection.skippedFaults, ...skipped] };
+}
+
+function singleServerReason({ target }: ServersRequest): string {
+  return target === undefined
+    ? `the test has one lock server. Set lock.members: ${minServers}, or use "fencepost run core"`
+    : 'the target has one server. List the others under "servers" in its context, or use --lab';
+}
+
+/** The faults of the three columns that fit the lock system. */
+function situationFaults({ lockSystem, chaos }: ServersRequest): readonly AppFaultName[] {
+  if (lockSystem === undefined) return ['pause'];
+  const layout = serverLayoutOf(chaos.supportOf(lockSystem), lockSystem);
+  return coreSituationsOn(layout).map(({ fault }) => fault);
+}
+
+/** Does not list a fault that most programs cannot have. */
 async function selectImplied(
   implied: readonly AppFaultName[],
   namedFaults: readonly AppFaultName[],
@@ -56,7 +81,7 @@ async function selectImplied(
 ): Promise<FaultSelection> {
   const selection = await select(implied, namedFaults, request);
   const skippedFaults = selection.skippedFaults.filter(
-    ({ fault, isInapplicable }) => isInapplicable !== true && !testTraitsOf(fault).fitsOnlySome,
+    ({ fault }) => !testTraitsOf(fault).fitsOnlySome,
   );
   return { ...selection, skippedFaults, isDefault: true };
 }
@@ -131,6 +156,7 @@ async function skipOf(
   const { lockSystem, systems, chaos } = request;
   const isInapplicable =
     lockSystem !== undefined &&
+    !situationFaults(request).includes(fault) &&
     (await impossibleFaults(systems, chaos, lockSystem)).includes(fault);
   return { fault, reason, lacksPermission, ...(isInapplicable && { isInapplicable }) };
 }

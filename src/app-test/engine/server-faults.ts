@@ -30,6 +30,13 @@ export async function applyServerFault(
   if (name !== 'hold-replication') await trial.tracker.refresh();
 }
 
+/** The data of independent servers is on all of them, so a lost one must be back before that is read. */
+export async function restoreLostServer(trial: TrialExecutor): Promise<void> {
+  if (trial.fault !== 'lose-server' || trial.serverFault === undefined) return;
+  await applyServerFault(trial, { type: 'server', instance: 'A', fault: 'restore-replication' });
+  trial.serverFault = undefined;
+}
+
 async function begin(trial: TrialExecutor, name: string): Promise<void> {
   const { evidence, testbed } = trial;
   const target = testbed.lock?.target;
@@ -67,7 +74,8 @@ function faultContext(trial: TrialExecutor, target: Target): ServerFaultContext 
       async state(lock) {
         const { contested } = trial;
         const record = contested.find((one) => store.nameOf(one) === lock) ?? contested[0];
-        const [entry] = record === undefined ? [] : await store.read(record);
+        const entries = record === undefined ? [] : await store.read(record);
+        const entry = entries.find(({ minority }) => minority !== true);
         if (entry === undefined) return { kind: 'absent' };
         // B has not started, and the program's own token must not be stored.
         const owner = stringToText('A');

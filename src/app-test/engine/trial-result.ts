@@ -8,6 +8,7 @@ import { drainTicks } from './tick-drain.ts';
 import { judgeVacancy } from './leases.ts';
 import { recordOperation } from './operations.ts';
 import { instanceEnds } from './recorder.ts';
+import { restoreLostServer } from './server-faults.ts';
 import { unnamedData } from './unnamed-data.ts';
 import { separateActors } from './same-process.ts';
 import type { TrialExecutor } from './trial-executor.ts';
@@ -87,6 +88,7 @@ async function recordData(trial: TrialExecutor, told: RunResult): Promise<void> 
   const { actors, sharesProcess, basis, violations } = trial;
   const mayRerun = violations.after.length > 0 && !trial.completion.traits.isQueued;
   if (!isCompared(trial) && !mayRerun) return;
+  await restoreLostServer(trial);
   const state = await trial.readData(isCompared(trial));
   const changes = state && basis.changesOf(state, trial.encoder);
   const violated = violations.after.map(({ invariant }) => invariant);

@@ -1,5 +1,7 @@
 /** The results of a test by invariant and fault. */
 import type { AppReport } from '../../chaos/model/app-report.ts';
+import { isServerFault } from '../../chaos/fault-table/table.ts';
+import { isCoreFault } from '../../chaos/model/core.ts';
 import {
   countedTest,
   invariantResults,
@@ -29,7 +31,10 @@ export function testInvariants(
     const omission = skipped.find(({ fault }) => fault === one.fault);
     if (omission === undefined || one.result !== 'not-tested') return one;
     if (omission.lacksPermission === true) return { ...one, obstacle: notPermitted };
-    return omission.isInapplicable === true ? { ...one, obstacle: inapplicable } : one;
+    const isSituation = isCoreFault(one.fault) && isServerFault(one.fault);
+    return omission.isInapplicable === true || isSituation
+      ? { ...one, obstacle: inapplicable }
+      : one;
   });
   const leading = leadingResults(all);
   return { leading, builtIn: all.filter((one) => !leading.includes(one)) };

@@ -6,6 +6,7 @@ import { cut } from './cut.ts';
 import { error } from './error.ts';
 import { losePrimary } from './lose-primary.ts';
 import { loseReply } from './lose-reply.ts';
+import { loseVote } from './lose-vote.ts';
 import { overlap } from './overlap.ts';
 import { pause } from './pause.ts';
 import { stop } from './stop.ts';
@@ -32,8 +33,10 @@ const strategies: Readonly<Record<ClientFault, Strategy> & Record<string, Strate
   'lock-request': lockRequest,
   'slow-holder': slowHolder,
   'lose-replica': pause,
+  'lose-server': pause,
   'change-leader': pause,
   'lose-primary': losePrimary,
+  'lose-vote': loseVote,
   partition,
 };
 

@@ -83,6 +83,37 @@ export const serverFaultRows = {
     standsFor: ['failover'],
     points: ['failover'],
   },
+  'lose-server': {
+    servers: {
+      ...byRequest,
+      kind: 'lasting',
+      // A server that restarts without its latest writes can give another client's lock a second holder.
+      live: () => ['destructive', 'kill', 'start'],
+      needsServers: minServers,
+    },
+    isStep: true,
+    mayEndLock: true,
+    statements: { event: 'a server is lost', position: 22, isDefault: true },
+    test: { ...serverTrials('Server lost, and A paused before'), formOf: 'pause' },
+    standsFor: ['replica loss'],
+    points: [],
+  },
+  'lose-vote': {
+    servers: {
+      ...labOnly("on live servers, this fault would also delete other clients' data"),
+      needsServers: minServers,
+    },
+    isStep: true,
+    mayEndLock: true,
+    statements: {
+      event: 'a server of a bare majority restarts empty',
+      position: 23,
+      isDefault: true,
+    },
+    test: serverTrials('Server of a bare majority restarted empty before'),
+    standsFor: ['failover'],
+    points: ['failover'],
+  },
   // The next three keep a lock that was replicated, so a pass does not stand for a failover.
   'crash-primary': {
     servers: {

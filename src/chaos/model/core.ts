@@ -3,13 +3,20 @@ import type { CellReport, RunReport } from './run-report.ts';
 
 export const coreName = 'core';
 
-export const coreFaults = ['pause', 'lose-replica', 'lose-primary', 'change-leader'] as const;
+export const coreFaults = [
+  'pause',
+  'lose-replica',
+  'lose-server',
+  'lose-primary',
+  'change-leader',
+  'lose-vote',
+] as const;
 export type CoreFault = (typeof coreFaults)[number];
 
 export interface CoreSituation {
   readonly fault: CoreFault;
   readonly title: string;
-  /** Its name with the default work. It has the faults of the built-in scenario of that name. */
+  /** The built-in scenario that has this situation with the default work. */
   readonly scenario: string;
 }
 
@@ -22,10 +29,27 @@ export const coreSituations: Readonly<Record<CoreFault, CoreSituation>> = {
     scenario: 'primary-lost-unreplicated',
   },
   'change-leader': { fault: 'change-leader', title: 'leader loss', scenario: 'leader-changed' },
+  'lose-server': { fault: 'lose-server', title: 'server loss', scenario: 'redlock-server-lost' },
+  'lose-vote': { fault: 'lose-vote', title: 'empty restart', scenario: 'redlock-vote-lost' },
+};
+
+/** How the servers of a lock depend on each other. A single server counts as a primary. */
+export type ServerLayout = 'primary' | 'leader' | 'independent';
+
+const faultsByLayout: Readonly<Record<ServerLayout, readonly CoreFault[]>> = {
+  primary: ['pause', 'lose-replica', 'lose-primary'],
+  leader: ['pause', 'lose-replica', 'change-leader'],
+  independent: ['pause', 'lose-server', 'lose-vote'],
 };
 
 /** The default work loses the primary once more, with tokens from the database, to test the advice. */
 export const databaseTokenScenario = 'fence-survives-primary';
+
+/** The built-in scenarios that `run core` runs without a file. */
+export const defaultWorkScenarios: readonly string[] = [
+  ...Object.values(coreSituations).map(({ scenario }) => scenario),
+  databaseTokenScenario,
+];
 
 export function isCoreFault(fault: string | undefined): fault is CoreFault {
   return coreFaults.some((one) => one === fault);
@@ -36,10 +60,16 @@ export function faultTitle(fault: string): string {
   return isCoreFault(fault) ? coreSituations[fault].title : fault;
 }
 
-/** A system has either a primary or an elected leader. */
-export function coreSituationsOn(hasLeader: boolean): readonly CoreSituation[] {
-  const counterpart = hasLeader ? 'lose-primary' : 'change-leader';
-  return Object.values(coreSituations).filter(({ fault }) => fault !== counterpart);
+/** The three columns of the table. */
+export function coreSituationsOn(layout: ServerLayout): readonly CoreSituation[] {
+  return faultsByLayout[layout].map((fault) => coreSituations[fault]);
+}
+
+/** The fault that has the column of this one in the table of another layout. Undefined if it fits that layout itself. */
+export function counterpartOf(fault: CoreFault, layout: ServerLayout): CoreFault | undefined {
+  const column = Math.max(...Object.values(faultsByLayout).map((faults) => faults.indexOf(fault)));
+  const fitting = faultsByLayout[layout][column];
+  return fitting === fault ? undefined : fitting;
 }
 
 /** A single shard has only a part of the table. */
@@ -57,7 +87,7 @@ export function isCoreRun({
 export function withoutCounterparts(report: RunReport): RunReport {
   if (!isCoreRun(report)) return report;
   const notApplicable = report.notApplicable.filter(({ scenario, column }) => {
-    const fitting = coreSituationsOn(columnHasLeader(report.cells, column));
+    const fitting = coreSituationsOn(columnLayout(report.cells, column));
     const situation = Object.values(coreSituations).find((one) => one.scenario === scenario);
     return situation === undefined
       ? scenario !== databaseTokenScenario
@@ -66,6 +96,8 @@ export function withoutCounterparts(report: RunReport): RunReport {
   return { ...report, notApplicable };
 }
 
-export function columnHasLeader(cells: readonly CellReport[], column: string): boolean {
-  return cells.some((cell) => cell.column === column && cell.hasLeader === true);
+export function columnLayout(cells: readonly CellReport[], column: string): ServerLayout {
+  const own = cells.filter((cell) => cell.column === column);
+  if (own.some(({ hasLeader }) => hasLeader === true)) return 'leader';
+  return own.some(({ isIndependent }) => isIndependent === true) ? 'independent' : 'primary';
 }

@@ -164,6 +164,8 @@ export interface CellReport {
   readonly kind?: string | undefined;
   /** Its servers elect a leader, and have no primary. */
   readonly hasLeader?: boolean | undefined;
+  /** Its servers do not replicate, and a majority of them grants the lock. */
+  readonly isIndependent?: boolean | undefined;
   /** Without password. */
   readonly target: string;
   /** From 1; above 1 with `--repeat`. */

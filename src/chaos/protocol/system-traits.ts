@@ -1,3 +1,4 @@
+import type { ServerLayout } from '../model/core.ts';
 import type { Endpoint, Target, UrlScheme, TargetKind } from '../../base/domain/target.ts';
 import type { ClusterAccess } from './cluster-access.ts';
 
@@ -22,4 +23,9 @@ export interface MemberAccess {
   role(target: Target, member: Endpoint, timeoutMs: number): Promise<MemberRole>;
   /** Transfers leadership without stopping a server. */
   moveLeader?(target: Target, from: Endpoint, to: Endpoint, timeoutMs: number): Promise<void>;
+}
+
+export function serverLayoutOf(support: SystemTraits, kind: TargetKind): ServerLayout {
+  if (support.members !== undefined) return 'leader';
+  return support.independentKinds?.includes(kind) === true ? 'independent' : 'primary';
 }

@@ -11,7 +11,7 @@ import { permittingStep, type LivePermissions, hasAbility } from '../drivers/liv
 import type { LockObserver, LockProtocol } from '../protocol/protocol.ts';
 import type { ClusterHealth, ReplicaSet } from '../protocol/cluster-access.ts';
 import { hazardsWithout, replicaSetsOf, type Hazard } from '../protocol/survival.ts';
-import type { SystemTraits } from '../protocol/system-traits.ts';
+import { serverLayoutOf, type SystemTraits } from '../protocol/system-traits.ts';
 import type { Undo } from '../recovery/undo-journal.ts';
 import type { ServerDriver } from '../drivers/server-driver.ts';
 import type { CopyShape } from '../drivers/compose.ts';
@@ -22,7 +22,7 @@ import { serverFaultRows } from '../fault-table/server-faults.ts';
 export type FaultOptions = Readonly<Record<string, string | number | boolean>>;
 
 /** `primary` is also a leader, and `replica` a follower. */
-export type ServerRole = 'primary' | 'replica' | 'replicas' | 'all-but-first';
+export type ServerRole = 'primary' | 'replica' | 'replicas' | 'all-but-first' | 'last';
 
 export type FaultAction = readonly [ServerAbility, ServerRole?];
 
@@ -146,6 +146,12 @@ export function declaredFault(
   return { name, ...serverFaultRows[name].servers };
 }
 
+export function withoutIndependentServers({ support, kind }: FaultPlace): string | undefined {
+  return serverLayoutOf(support, kind) === 'independent'
+    ? undefined
+    : 'this fault requires the independent servers of Redlock';
+}
+
 function livePlace({ kind, support, live }: FaultPlace): LivePlace {
   return {
     ...support.schemes?.find((scheme) => scheme.kind === kind)?.failover,
@@ -260,5 +266,6 @@ export function serversInRole(
     replica: replicas.slice(0, 1),
     replicas,
     'all-but-first': members.slice(1),
+    last: members.slice(-1),
   }[role];
 }

@@ -3,6 +3,7 @@ import type { Deployment } from '../../chaos/drivers/driver.ts';
 import { redactUrl } from '../../base/domain/redact.ts';
 import type { CellReport } from '../../chaos/model/run-report.ts';
 import { displayTarget } from '../../base/domain/target.ts';
+import { serverLayoutOf } from '../../chaos/protocol/system-traits.ts';
 import { isRunDatabase } from '../../chaos/services/resource/run-database.ts';
 import type { Cell } from '../plan/cells.ts';
 import { seedOfRound } from '../plan/plan.ts';
@@ -13,6 +14,7 @@ export function cellHead(
   { scenario, column, protocol, round }: Cell,
   deployment: Deployment | undefined,
 ): Omit<CellReport, 'outcome' | 'problems' | 'controls'> {
+  const layout = serverLayoutOf(request.catalog.supportOf(column.kind), column.kind);
   return {
     scenario: scenario.name,
     title: scenario.title,
@@ -20,7 +22,8 @@ export function cellHead(
     column: column.name,
     protocol: protocol.id,
     kind: column.kind,
-    hasLeader: request.catalog.supportOf(column.kind).members !== undefined,
+    hasLeader: layout === 'leader',
+    ...(layout === 'independent' && { isIndependent: true }),
     target: deployment === undefined ? '' : shownTarget(request, deployment),
     round,
     ...(request.varySeed === true ? { seed: seedOfRound(request, round) } : {}),

@@ -15,7 +15,13 @@ import { scenariosOf } from './generated-scenarios.ts';
 import { allPermissions } from '../../chaos/drivers/live-permissions.ts';
 import { inTurnSituation, situationsOf } from './situation-steps.ts';
 import { withLockInvariants } from './lock-invariants.ts';
-import { coreSituationsOn } from '../../chaos/model/core.ts';
+import {
+  coreSituationsOn,
+  counterpartOf,
+  isCoreFault,
+  type ServerLayout,
+} from '../../chaos/model/core.ts';
+import { serverLayoutOf } from '../../chaos/protocol/system-traits.ts';
 import {
   statementFaults,
   runsInLab,
@@ -81,16 +87,16 @@ async function situationsOn(
   const situations = [inTurnSituation];
   const leftOut: NotApplicable[] = [];
   const faults = [...statementFaults, ...(catalog.customFaultNames ?? [])];
-  const hasLeader = place.support.members !== undefined;
-  const named = namedFaults(scenario, work, hasLeader);
+  const layout = serverLayoutOf(place.support, kind);
+  const named = namedFaults(scenario, work, layout);
   const isDefault = (fault: string): boolean =>
     work.faults === undefined && statementTraitsOf(fault).isDefault;
   for (const fault of faults.filter((one) => named.includes(one) || isDefault(one))) {
     const reason = whyNot(fault, place, catalog);
-    if (reason === undefined) situations.push(...situationsOf(fault, hasLeader));
+    if (reason === undefined) situations.push(...situationsOf(fault, layout === 'leader'));
     // Unless the user asks for it, a fault that this kind of target never has is not worth a line.
     else if (
-      (named.includes(fault) && !hasCounterpart(fault, named, hasLeader)) ||
+      (named.includes(fault) && !hasCounterpart(fault, named, layout)) ||
       couldApply(fault, place, catalog)
     )
       leftOut.push({
@@ -125,19 +131,14 @@ async function situationsOn(
 function namedFaults(
   { isCore }: Scenario,
   { faults = [] }: CompiledWork,
-  hasLeader: boolean,
+  layout: ServerLayout,
 ): readonly string[] {
-  return [...faults, ...(isCore ? coreSituationsOn(hasLeader).map(({ fault }) => fault) : [])];
+  return [...faults, ...(isCore ? coreSituationsOn(layout).map(({ fault }) => fault) : [])];
 }
 
-/** A file for any system lists the loss of both the primary and the leader, and one of them fits. */
-function hasCounterpart(fault: string, named: readonly string[], hasLeader: boolean): boolean {
-  const pair = ['lose-primary', 'change-leader'];
-  return (
-    pair.includes(fault) &&
-    pair.every((one) => named.includes(one)) &&
-    coreSituationsOn(hasLeader).every((one) => one.fault !== fault)
-  );
+/** A file for any system lists the losses of several systems, and those of its own system fit. */
+function hasCounterpart(fault: string, named: readonly string[], layout: ServerLayout): boolean {
+  return isCoreFault(fault) && named.includes(counterpartOf(fault, layout) ?? '');
 }
 
 /** If an opt-in or a command would let the fault run, the run cannot pass without it, also if it is only a default. */

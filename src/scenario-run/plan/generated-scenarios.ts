@@ -93,18 +93,15 @@ export function isBareInjection({ generated, steps }: Scenario): boolean {
 type Timing = Pick<Scenario, 'lock' | 'limits'>;
 
 function timingOf(
-  { lock, limits, worker }: Scenario,
-  { fault, awaitsExpiry, stopsRenewal, renewsUntilPaused }: Situation,
+  { lock, limits }: Scenario,
+  { fault, awaitsExpiry, stopsRenewal, pausesForServers }: Situation,
   { findFault }: ChaosCatalog,
 ): Timing {
   const serverLeaseMs = awaitsExpiry ? awaitedLeaseMs : serverFaultLeaseMs;
   const actsOnServers = findFault(fault ?? '')?.needsServers !== undefined;
   const leaseMs = actsOnServers ? Math.max(lock.leaseMs, serverLeaseMs) : lock.leaseMs;
-  // A custom worker may have no timer.
-  const addedRenewalMs =
-    renewsUntilPaused && worker === undefined ? Math.round(leaseMs / 4) : undefined;
-  const renewEveryMs = stopsRenewal ? undefined : (lock.renewEveryMs ?? addedRenewalMs);
-  const longestMs = renewsUntilPaused ? Math.max(leaseMs, serverFaultLeaseMs) : leaseMs;
+  const renewEveryMs = stopsRenewal ? undefined : lock.renewEveryMs;
+  const longestMs = pausesForServers ? Math.max(leaseMs, serverFaultLeaseMs) : leaseMs;
   return {
     lock: { ...lock, leaseMs, renewEveryMs },
     limits: {

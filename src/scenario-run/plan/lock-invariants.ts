@@ -5,12 +5,15 @@ import { invariantId, type Scenario } from '../../chaos/model/scenario.ts';
 import type { InvariantSpec } from '../../locks/model/invariant-spec.ts';
 import { parseSpan } from '../../base/domain/span.ts';
 
-/** Why a lock on Redis is expected to violate these when the primary is lost. */
-export const primaryLossReasons = {
-  'mutual-exclusion:service':
-    'the promoted replica never received the grant, and grants the lock again',
-  'fence-strictly-grows': 'the token counter goes back, so a token repeats',
-} as const;
+/** The situations that give the lock a second holder, with the reason for each expected violation. */
+const expectedViolations: Readonly<Partial<Record<CoreFault, Readonly<Record<string, string>>>>> = {
+  'lose-primary': {
+    'mutual-exclusion:service':
+      'the promoted replica never received the grant, and grants the lock again',
+    'fence-strictly-grows': 'the token counter goes back, so a token repeats',
+  },
+  'lose-vote': { 'mutual-exclusion:service': 'a server that lost the grant voted again' },
+};
 
 /** Adds the properties of the lock to the user's invariants. One that the file names stays as it is written. */
 export function withLockInvariants(
@@ -29,9 +32,8 @@ export function withLockInvariants(
   // Nothing is known about the lock of a custom worker, so nothing is expected of it.
   const isReportOnly = ({ name }: InvariantSpec): boolean =>
     scenario.worker !== undefined || isReportedOnly(name, fault);
-  const reasons = Object.entries(primaryLossReasons).filter(
+  const reasons = Object.entries(expectedViolations[fault] ?? {}).filter(
     ([id]) =>
-      fault === 'lose-primary' &&
       added.some((spec) => invariantId(spec) === id) &&
       (id !== 'fence-strictly-grows' || protocol.fenced),
   );
@@ -44,22 +46,19 @@ export function withLockInvariants(
   };
 }
 
-/** A slow election can outlast the lease that A knows of. The pause then stops no holder. */
-export function isReportedOnly(invariant: string, fault: CoreFault): boolean {
-  return invariant === 'takeover' && fault === 'change-leader';
+/** The time of a takeover counts from the pause, and a kill or an election during that pause can be slow. */
+function isReportedOnly(invariant: string, fault: CoreFault): boolean {
+  return invariant === 'takeover' && fault !== 'pause';
 }
 
-export const takeoverOptions = { within: 'lease + 2s', from: 'pause' } as const;
-
 function lockInvariants(fault: CoreFault, hasToken: boolean): readonly InvariantSpec[] {
-  const { within, from } = takeoverOptions;
   return [
     { name: 'mutual-exclusion', level: 'service', options: {} },
     ...(hasToken ? [{ name: 'fence-strictly-grows', options: {} }] : []),
     { name: 'no-foreign-release', options: {} },
-    // B does not wait for A after the loss of the primary.
-    ...(fault === 'lose-primary'
+    // B does not wait for an A whose lock the servers have lost.
+    ...(fault in expectedViolations
       ? []
-      : [{ name: 'takeover', within: parseSpan(within), options: { from } }]),
+      : [{ name: 'takeover', within: parseSpan('lease + 2s'), options: { from: 'pause' } }]),
   ];
 }

@@ -33,10 +33,12 @@ const wordingShape = z.object({
 });
 type CellWording = z.output<typeof wordingShape>;
 
+const currentSteps = 2;
+
 const fileShape = z.object({
   schemaVersion: z.literal(1),
-  /** Absent up to 0.10.0, in which three faults had other steps without `core`. */
-  hasCoreSteps: z.literal(true).optional(),
+  /** Absent up to 0.11.0, in which some faults had other steps around the user's statements. */
+  stepsRevision: z.int().optional(),
   hash: z.string(),
   seed: z.string(),
   repeat: z.int().positive(),
@@ -89,7 +91,7 @@ export function planFileText(
     // Its setup files are read again.
     ...(scenario.resource.work && { file: scenario.resource.work.file }),
   }));
-  return `${JSON.stringify({ ...printablePlan(plan), hasCoreSteps: true, columns, sources: stored }, undefined, 2)}\n`;
+  return `${JSON.stringify({ ...printablePlan(plan), stepsRevision: currentSteps, columns, sources: stored }, undefined, 2)}\n`;
 }
 
 /** Without the secrets in its statements and commands. Its hash is that of the whole plan. */
@@ -150,7 +152,7 @@ export function readPlanFile(
   const parsed = fileShape.safeParse(readJson(file));
   if (!parsed.success || parsed.data.columns.some(({ kind }) => !kinds.includes(kind)))
     throw badPlan(`"${file}" is not a fencepost run plan`);
-  const { hasCoreSteps, hash, seed, repeat, varySeed, shard, columns, sources, cells } =
+  const { stepsRevision, hash, seed, repeat, varySeed, shard, columns, sources, cells } =
     parsed.data;
   const scenarios = sources
     .map(wholeSource)
@@ -164,7 +166,7 @@ export function readPlanFile(
       },
     }));
   return {
-    hasFormerSteps: hasCoreSteps !== true && scenarios.some(hadOtherSteps),
+    hasFormerSteps: stepsRevision !== currentSteps && scenarios.some(hadOtherSteps),
     hash,
     seed,
     repeat,
@@ -234,7 +236,8 @@ export function requireSamePlan(
 const redefinedFaults = ['pause', 'lose-replica', 'change-leader'];
 
 function hadOtherSteps({ scenario: { isCore, steps, resource } }: ScenarioSource): boolean {
-  if (isCore || steps.length > 0) return false;
+  if (steps.length > 0) return false;
+  if (isCore) return true;
   return resource.work?.faults?.some((fault) => redefinedFaults.includes(fault)) ?? true;
 }
 

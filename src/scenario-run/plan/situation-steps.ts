@@ -2,7 +2,12 @@
 import type { AimedRole } from '../../chaos/fault-table/server-command.ts';
 import type { CoreFault } from '../../chaos/model/core.ts';
 import type { HolderRelation } from '../../chaos/model/sql-work.ts';
-import { isCustomFault, statementTraitsOf, type FaultWith } from '../../chaos/fault-table/table.ts';
+import {
+  isCustomFault,
+  statementTraitsOf,
+  traitsOf,
+  type FaultWith,
+} from '../../chaos/fault-table/table.ts';
 
 export type WrittenSteps = readonly Readonly<Record<string, unknown>>[];
 
@@ -14,8 +19,6 @@ export interface WorkSteps {
   readonly C?: string | undefined;
   /** Of A, before the fault. */
   readonly first: WrittenSteps;
-  /** Of A, after a server fault that it survives as the holder. */
-  readonly beforePause?: WrittenSteps;
   /** Of B, before A goes on. */
   readonly second: WrittenSteps;
   readonly rest: WrittenSteps;
@@ -36,8 +39,8 @@ export interface Situation {
   /** It waits for A's lease, which therefore need not outlast a server fault. */
   readonly awaitsExpiry?: true;
   readonly stopsRenewal?: true;
-  /** A keeps its short lease through a server fault, and loses it by a pause. */
-  readonly renewsUntilPaused?: true;
+  /** A stays paused throughout a server fault, which can take much longer than its lease. */
+  readonly pausesForServers?: true;
   /** Without a lock service, it ends the database session in which A holds an advisory lock. */
   readonly endsSession?: true;
   readonly steps: (parts: WorkSteps) => WrittenSteps;
@@ -152,11 +155,9 @@ const quorumPartitions: readonly SituationDraft[] = [
   },
 ];
 
-/** A is paused until its lease has ended and B has worked. Then A goes on. */
-function pauseAndTakeover(parts: WorkSteps, cause: 'expired' | 'any'): WrittenSteps {
+/** The lease of the paused A ends, and B works. Then A goes on. */
+function takeoverAndResumption(parts: WorkSteps, cause: 'expired' | 'any'): WrittenSteps {
   return [
-    ...(parts.beforePause ?? []),
-    { pause: { worker: parts.A, lifetime: '10x lease' } },
     { wait: { lock: 'absent', within: '6x lease', cause } },
     ...takeover(parts).slice(1),
     { resume: parts.A },
@@ -164,25 +165,39 @@ function pauseAndTakeover(parts: WorkSteps, cause: 'expired' | 'any'): WrittenSt
   ];
 }
 
-/** While a server is down or after an election, the servers cannot always show why a lease has ended. */
-export const coreDrafts: Readonly<Record<CoreFault, SituationDraft>> = {
+/**
+ * The fault occurs while A is paused, as it does for a program. While a server is down or after an election, the
+ * servers cannot always show why a lease has ended.
+ */
+function duringPause(fault: string): SituationDraft {
+  const lasts = traitsOf(fault).servers?.kind === 'lasting';
+  return {
+    named: 'every',
+    awaitsExpiry: true,
+    pausesForServers: true,
+    steps: (parts) => [
+      ...begin(parts),
+      { pause: { worker: parts.A, lifetime: '120s' } },
+      { [fault]: lasts ? { worker: parts.A, lifetime: '120s' } : parts.A },
+      ...takeoverAndResumption(parts, 'any'),
+      ...(lasts ? [{ end: `${parts.A}-${fault}` }] : []),
+    ],
+  };
+}
+
+const coreDrafts: Readonly<Record<CoreFault, SituationDraft>> = {
   pause: {
     named: 'every',
     awaitsExpiry: true,
-    steps: (parts) => [...begin(parts), ...pauseAndTakeover(parts, 'expired')],
-  },
-  'lose-replica': {
-    named: 'every',
-    awaitsExpiry: true,
-    renewsUntilPaused: true,
     steps: (parts) => [
       ...begin(parts),
-      { 'lose-replica': { worker: parts.A, lifetime: '120s' } },
-      { wait: { lock: 'held-by', worker: parts.A, within: '1x lease' } },
-      ...pauseAndTakeover(parts, 'any'),
-      { end: `${parts.A}-lose-replica` },
+      { pause: { worker: parts.A, lifetime: '10x lease' } },
+      ...takeoverAndResumption(parts, 'expired'),
     ],
   },
+  'lose-replica': duringPause('lose-replica'),
+  'lose-server': duringPause('lose-server'),
+  'change-leader': duringPause('change-leader'),
   'lose-primary': {
     named: 'every',
     steps: (parts) => [
@@ -194,14 +209,14 @@ export const coreDrafts: Readonly<Record<CoreFault, SituationDraft>> = {
       ...finish(parts),
     ],
   },
-  'change-leader': {
+  'lose-vote': {
     named: 'every',
-    awaitsExpiry: true,
-    renewsUntilPaused: true,
     steps: (parts) => [
       ...begin(parts),
-      { 'change-leader': parts.A },
-      ...pauseAndTakeover(parts, 'any'),
+      { 'lose-vote': parts.A },
+      { [parts.B]: 'acquire' },
+      ...parts.second,
+      ...finish(parts),
     ],
   },
 };

@@ -8,7 +8,7 @@ import {
   faultTitle,
   isCoreFault,
   isCoreRun,
-  columnHasLeader,
+  columnLayout,
 } from '../../chaos/model/core.ts';
 import type { CellReport, NotApplicable, RunReport } from '../../chaos/model/run-report.ts';
 import {
@@ -61,7 +61,7 @@ export function coreSections(report: RunReport): Content {
 
 /** @param own has only the cells of one work on one column. @param file undefined for the default work */
 function resultOf(own: RunReport, column: string, file: string | undefined): CoreResult {
-  const faults = coreSituationsOn(columnHasLeader(own.cells, column)).map(({ fault }) => fault);
+  const faults = coreSituationsOn(columnLayout(own.cells, column)).map(({ fault }) => fault);
   const cellsOf = (fault: string): readonly CellReport[] =>
     own.cells.filter((cell) => faultOfCell(cell) === fault);
   const shown = faults.flatMap(cellsOf);
@@ -74,7 +74,7 @@ function resultOf(own: RunReport, column: string, file: string | undefined): Cor
     place: file === undefined ? column : name,
     title: hasServers ? `${name}: ${caseServersText(first.servers)}` : name,
     results: workResults(own, file, faults).filter(
-      // A system has either a primary or a leader.
+      // The other situations are those of other systems.
       ({ fault }) => !isCoreFault(fault) || faults.includes(fault),
     ),
     notes: [

@@ -11,13 +11,15 @@ import { mailerOn } from './topology-apps.ts';
 import { appFaultNames } from '../../../src/chaos/fault-table/table.ts';
 
 const onSentinel = ['crash-primary', 'freeze-primary', 'failover'];
-const notOnRedis = ['waiter', 'change-leader', 'partition', ...onSentinel];
+const onRedlock = ['lose-server', 'lose-vote'];
+const notOnRedis = ['waiter', 'change-leader', 'partition', ...onSentinel, ...onRedlock];
 
 /** The faults of a row share their servers and baselines. */
 const programs: readonly (readonly [readonly AppFaultName[], object | string])[] = [
   [appFaultNames.filter((name) => !notOnRedis.includes(name)), mailer('')],
   [['waiter'], fixture('waiter.yaml')],
   [onSentinel, mailerOn('redis-sentinel')],
+  [onRedlock, mailerOn('redlock')],
   [['change-leader'], mailerOn('etcd')],
 ];
 

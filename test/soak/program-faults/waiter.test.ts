@@ -108,7 +108,7 @@ it('leaves the fault out for a program that never waits, and does not pass it by
   const report = await expectExit(0, spec, ...noPairs);
   expect(report).toMatchObject({
     faults: ['overlap', 'pause', 'lock-request', 'slow-holder'],
-    skippedFaults: [],
+    skippedFaults: [{ fault: 'lose-replica' }, { fault: 'lose-primary' }],
   });
   expect(report.trials.map(({ fault }) => fault)).not.toContain('waiter');
   expect((await expectExit(3, spec, '--fault', 'waiter')).codes).toEqual(['point-not-reached']);

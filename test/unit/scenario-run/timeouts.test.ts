@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
-import { toScenario } from '../../../src/scenario-run/commands/run/scenario-files.ts';
-import { defaultWorkFiles } from '../../../src/scenario-run/plan/core-work.ts';
+import {
+  readScenarios,
+  toScenario,
+} from '../../../src/scenario-run/commands/run/scenario-files.ts';
 import { withTimeoutsFor } from '../../../src/scenario-run/plan/timeouts.ts';
 import { catalog } from '../../helpers/chaos.ts';
 
@@ -38,8 +40,7 @@ it('changes nothing in the lab', () => {
 it.each(['primary-lost-unreplicated', 'fence-survives-primary'])(
   'lets the lease of %s in `run core` outlast a failover',
   (name) => {
-    const core = defaultWorkFiles().map((file) => toScenario(catalog, file, 'core.yaml'));
-    const loss = core.find((one) => one.name === name) ?? expect.unreachable();
+    const loss = readScenarios(catalog, ['core'], name)[0]?.scenario ?? expect.unreachable();
     expect(withTimeoutsFor(loss, 60_000, catalog).lock.leaseMs).toBe(150_000);
   },
 );

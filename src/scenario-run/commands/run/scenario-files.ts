@@ -7,12 +7,11 @@ import { invariantLevels } from '../../invariants/registry.ts';
 import { systemReason, UsageError } from '../../../base/domain/errors.ts';
 import { globMatcher } from '../../../base/domain/glob.ts';
 import { nearestName } from '../../../base/domain/nearest.ts';
-import { coreName } from '../../../chaos/model/core.ts';
+import { coreName, defaultWorkScenarios } from '../../../chaos/model/core.ts';
 import type { Scenario } from '../../../chaos/model/scenario.ts';
 import { stringToText } from '../../../base/domain/text.ts';
 import { readTextSync, maxYamlBytes } from '../../../base/platform/files/bounded-text.ts';
 import { shellQuote } from '../../../base/platform/terminal/escape.ts';
-import { defaultWorkFiles } from '../../plan/core-work.ts';
 import type { ChaosCatalog } from '../../faults/catalog.ts';
 import { isCoreArgument } from './core-program.ts';
 import { shippedScenarios } from '../../../base/platform/package-files.ts';
@@ -59,10 +58,8 @@ function withCore(
     scenario: { ...source.scenario, isCore: true },
   });
   if (named.some(isWork)) return named.map((source) => (isWork(source) ? asCore(source) : source));
-  const defaults = defaultWorkFiles().map((text) =>
-    asCore({ text, scenario: toScenario(catalog, text, coreName), isNamed: true }),
-  );
-  const covered = defaults.map(({ scenario }) => shippedFile(scenario.name));
+  const covered = defaultWorkScenarios.map((name) => join(shippedScenarios, `${name}.yaml`));
+  const defaults = covered.map((file) => asCore({ ...readScenario(catalog, file), isNamed: true }));
   return [...defaults, ...named.filter(({ file = '' }) => !covered.includes(resolve(file)))];
 }
 

@@ -1,12 +1,24 @@
 /** Reads a Redlock: its holder is the owner that a majority of the servers have. */
+import { TargetError } from '../../../base/domain/errors.ts';
 import type { LockEntry, LockStore } from '../../../chaos/services/services.ts';
 import { majorityOf } from '../backend/topologies/redlock-votes.ts';
 
 /** @param stores one for each server */
 export function majorityStore(stores: readonly [LockStore, ...LockStore[]]): LockStore {
   const quorum = majorityOf(stores.length);
+  // As for a client, a minority of the servers may be down.
+  const onMajority = async <T>(send: (store: LockStore) => Promise<T>): Promise<T[]> => {
+    const results = await Promise.allSettled(stores.map(send));
+    const replies = results.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+    const errors = results.flatMap((one): unknown[] =>
+      one.status === 'rejected' ? [one.reason] : [],
+    );
+    const isOutage = replies.length >= quorum && errors.every((one) => one instanceof TargetError);
+    if (!isOutage) throw errors[0];
+    return replies;
+  };
   const fromAll = async <T>(read: (store: LockStore) => Promise<readonly T[]>): Promise<T[]> =>
-    (await Promise.all(stores.map(read))).flat();
+    (await onMajority(read)).flat();
   return {
     nameOf: (record) => stores[0].nameOf(record),
     kindOf: (record, entry) => stores[0].kindOf?.(record, entry),
@@ -23,10 +35,10 @@ export function majorityStore(stores: readonly [LockStore, ...LockStore[]]): Loc
       });
     },
     async prolong(...args) {
-      await Promise.all(stores.map(async (store) => store.prolong?.(...args)));
+      await onMajority(async (store) => store.prolong?.(...args));
     },
     async end(...args) {
-      await Promise.all(stores.map((store) => store.end(...args)));
+      await onMajority((store) => store.end(...args));
     },
   };
 }

@@ -6,6 +6,7 @@ import { fillMemory } from './fill-memory.ts';
 import { holdReplication } from './hold-replication.ts';
 import { killConnections } from './kill-connections.ts';
 import { losePrimary } from './lose-primary.ts';
+import { loseVote } from './lose-vote.ts';
 import { keepDataFault } from './keep-data.ts';
 import { migrateSlot } from './migrate-slot.ts';
 import { pauseWrites } from './pause-writes.ts';
@@ -21,6 +22,7 @@ import { redisPartition } from './partition.ts';
 export const redisServerFaults: readonly ServerFault[] = [
   holdReplication,
   losePrimary,
+  loseVote,
   failover,
   crashPrimary,
   freezePrimary,

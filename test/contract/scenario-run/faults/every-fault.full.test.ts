@@ -34,6 +34,8 @@ const settings: Readonly<Record<string, ProofSetting>> = {
   'hold-replication': { members: 3 },
   'lose-primary': { members: 3, after: 'hold-replication' },
   'lose-replica': { members: 3 },
+  'lose-server': { system: 'redlock', members: 3 },
+  'lose-vote': { system: 'redlock', members: 3 },
   failover: { system: 'redis-sentinel' },
   'freeze-primary': { system: 'redis-sentinel' },
   'migrate-slot': { system: 'redis-cluster', meetsAcquire: true },
