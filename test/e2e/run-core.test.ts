@@ -40,7 +40,11 @@ test('each system gets the scenarios that fit it, once each', async () => {
 test('without permission, only the paused holder is planned', async () => {
   const { cells, notApplicable } = await planIn(root, 'core', '--target', redis.target);
   expect(cells.map(({ scenario }) => scenario)).toEqual(['paused-holder-resumes']);
-  expect(notApplicable.map(({ requested }) => requested)).toEqual([true, true, undefined, true]);
+  expect(notApplicable.flatMap(({ scenario, requested }) => (requested ? scenario : []))).toEqual([
+    'replica-lost',
+    'primary-lost-unreplicated',
+    'fence-survives-primary',
+  ]);
   expect(notApplicable.slice(0, 2).map(({ reason }) => reason.match(/--allow \S+/g))).toEqual([
     ['--allow lose-replica'],
     ['--allow lose-primary'],

@@ -18,8 +18,8 @@ test('run --list NAME has the requirements', async () => {
   expect((await fencepost(['run', '--list', 'replica-lost'])).stdout).toContain('lose-replica');
 });
 
-test('run without a scenario suggests core, whose five scenarios exist', async () => {
+test('run without a scenario suggests core, whose seven scenarios exist', async () => {
   const { code, stderr } = await fencepost(['run', '--lab']);
   expect(code).toBe(2);
-  expect(await namesIn(...(stderr.match(/(?<=fencepost run )\S+/g) ?? []))).toHaveLength(5);
+  expect(await namesIn(...(stderr.match(/(?<=fencepost run )\S+/g) ?? []))).toHaveLength(7);
 });

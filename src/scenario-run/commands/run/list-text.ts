@@ -19,12 +19,12 @@ const situations: readonly (readonly [heading: string, faults: RegExp])[] = [
   ['A clock jumps', /clock-jump$/],
   [
     'The server ends or forgets the lock',
-    /^(?:remove-record|revoke-lease|expire-session|evict|restart-.*)$/,
+    /^(?:remove-record|revoke-lease|expire-session|evict|lose-vote|restart-.*)$/,
   ],
   ['The server is full, stalled or resharded', /^(?:fill-memory|pause-writes|migrate-slot)$/],
   [
     'A replica, a primary or the quorum is lost',
-    /^(?:.*-primary|lose-replica|lose-quorum|failover|change-leader|partition)$/,
+    /^(?:.*-primary|lose-replica|lose-server|lose-quorum|failover|change-leader|partition)$/,
   ],
 ];
 const otherHeadings = ['Other faults', 'No fault: contention, and mistakes in the code'] as const;
