@@ -29,7 +29,9 @@ const checks: Readonly<Record<Condition, Check>> = {
   point: (trial, name) => hasStopped(trial, name) && !mayTakeTask(trial, name),
   stuck: (trial, name) => hasStopped(trial, name) || blocked(trial, name),
   turn: async (trial, name) =>
-    hasStopped(trial, name) || ((await obstacleOf(trial, name, true)) ?? leaseEnd(trial, name)),
+    hasStopped(trial, name) ||
+    ((await obstacleOf(trial, name, true)) ??
+      (!trial.baseline.profile.outlivesLease && leaseEnd(trial, name))),
   'gives-up': (trial, name) => hasStopped(trial, name) || hasGivenUp(trial, name),
   overtakes: (trial, name) => {
     const isDone = trial.tracker.grantsOf(name).length > 0 && trial.isFinished(name);
@@ -170,7 +172,7 @@ async function hasGivenUp(trial: TrialExecutor, name: InstanceName): Promise<Blo
 /** Whether the other actor must go on now to keep its lease. Under `overlap`, fencepost renews that in good time. */
 async function leaseEnd(trial: TrialExecutor, name: InstanceName): Promise<BlockedBy | false> {
   const other = otherInstance(name);
-  if (trial.baseline.profile.outlivesLease || trial.heldBy(other).length === 0) return false;
+  if (trial.heldBy(other).length === 0) return false;
   await refresh(trial);
   const mayProlong = trial.fault === 'overlap' && trial.testbed.store.prolong !== undefined;
   if (mayProlong && timeAboveMs(trial, other, (leaseMs) => leaseMs * prolongedShare) < 0) {

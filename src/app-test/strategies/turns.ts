@@ -60,7 +60,8 @@ export function notInterleaved(
 ): StrategyResult | undefined {
   if (end.deadlocked) return deadlocked;
   if (end.disturbance !== undefined) {
-    if (profile.outlivesLease)
+    const hasLockedOut = variant !== 'gives-up' || !turn.takeover;
+    if (profile.outlivesLease && hasLockedOut)
       return { outcome: 'passed', need: 'lost-lease', evidence: ranMeanwhile(turn) };
     // No request can be delayed for longer than its client's timeout, so B has waited for as long as it ever must.
     const isTimeout = variant === 'gives-up' && end.disturbedAs === 'lose-reply';

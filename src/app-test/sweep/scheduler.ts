@@ -4,6 +4,7 @@ import { commitsLast } from './commit-order.ts';
 import { ranking, selectTrials } from './selection.ts';
 import pLimit from 'p-limit';
 import { isInShard } from '../../chaos/shards/share.ts';
+import { isOverloaded } from '../../base/platform/processes/idle-cores.ts';
 import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { amount } from '../../base/domain/amount.ts';
 import type { AppFaultName } from '../../chaos/model/app-faults.ts';
@@ -182,11 +183,13 @@ export class Scheduler {
   }
 
   async #runFaults(): Promise<void> {
-    const { faults, longLoop } = this.#baseline;
+    const { faults, longLoop, profile } = this.#baseline;
     const { only, failFast, maxPoints } = this.#options;
     await announceServerTrials(this.#testbed, this.#baseline, this.#options);
     if (longLoop !== undefined && only === undefined)
       this.gaps.noteLongLoop(longLoop, faults, maxPoints);
+    const testsClient = faults.some((fault) => testTraitsOf(fault).testsClient);
+    if (testsClient && profile.outlivesLease && isOverloaded()) this.gaps.noteSlowBaseline();
     const situations: readonly AppFaultName[] =
       only === undefined ? faults.filter(isCoreFault) : [];
     const waitsAside = (this.#queue.spares?.forPauses ?? 0) > 0;

@@ -27,6 +27,15 @@ export class SweepGaps {
     );
   }
 
+  /** A program that outlives its lease gets no trial of its lock client, but the machine may be to blame for that. */
+  noteSlowBaseline(): void {
+    this.problems.push({
+      code: 'not-as-planned',
+      message: 'the work outlasted its lease without a fault, on an overloaded machine, so the lock client was not tested',
+      hint: 'Run the test again on a less busy machine, or give the program a longer lease for the test.',
+    });
+  }
+
   /** @param loop a request of which only some rounds are points */
   noteLongLoop(loop: string, faults: readonly AppFaultName[], maxPoints: number | undefined): void {
     if (maxPoints !== undefined) for (const fault of faults) this.limited.add(fault);

@@ -1,14 +1,20 @@
 /** How many more processes this machine could keep busy. */
-import { availableParallelism, cpus } from 'node:os';
+import { availableParallelism, cpus, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const sampleMs = 200;
 /** Each trial that runs beside another has its own servers, and two instances of the program. */
 const maxParallelism = 4;
+const overloadPerCore = 5;
 
 /** How many trials to run side by side, unless the user says. */
 export async function idleParallelism(): Promise<number> {
   return Math.min(maxParallelism, await idleCores());
+}
+
+/** Whether a process has recently had to wait for several others before it got a processor. */
+export function isOverloaded(): boolean {
+  return (loadavg()[0] ?? 0) > overloadPerCore * availableParallelism();
 }
 
 function idleMs(): number {
