@@ -1,24 +1,19 @@
-/** Plans the trials of one part of a test: for each fault, its points, follow-ups and confirmations. */
+/** Runs the trials of one part of a test: the batches of all faults in their order, and the confirmations. */
 import { DistinctTrials } from './distinct-trials.ts';
-import { commitsLast } from './commit-order.ts';
-import { ranking, selectTrials } from './selection.ts';
+import { FaultSweep, type SweepOptions, type Trials } from './fault-sweep.ts';
+import { ranking } from './selection.ts';
 import pLimit from 'p-limit';
-import { isInShard } from '../../chaos/shards/share.ts';
 import { isOverloaded } from '../../base/platform/processes/idle-cores.ts';
 import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { amount } from '../../base/domain/amount.ts';
 import type { AppFaultName } from '../../chaos/model/app-faults.ts';
 import type { TrialReport, TrialSpec } from '../../chaos/model/app-report.ts';
 import { trialId } from '../../chaos/model/trial-names.ts';
-import type { Shard } from '../../chaos/model/shard.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { isExplainedFailure } from './confirmations.ts';
 import { Confirmer } from './confirmer.ts';
 import type { Testbed } from '../testbed/testbed.ts';
-import { isSamePoint } from '../strategies/points.ts';
 import { strategyOf } from '../strategies/registry.ts';
-import { needsMaxPause, realPausePairs, withRealPauses } from '../strategies/real-pause.ts';
-import { isScriptedPair } from '../strategies/script.ts';
 import { isCoreFault } from '../../chaos/model/core.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import { TrialProgress, LiveNotes, seriesOf } from './progress.ts';
@@ -41,8 +36,7 @@ import { PartTrials } from './part-trials.ts';
 import { TrialOrder } from './trial-order.ts';
 import { TrialRunner, type TrialRunnerOptions, type SharedState } from './trial-runner.ts';
 
-export interface SchedulerOptions extends ServerTrialOptions, TrialRunnerOptions {
-  readonly shard: Shard | undefined;
+export interface SchedulerOptions extends SweepOptions, ServerTrialOptions, TrialRunnerOptions {
   /** See `TrialOrder`. */
   readonly likeliestFirst?: boolean | undefined;
   readonly savedTrials?: SavedTrials | undefined;
@@ -52,13 +46,9 @@ export interface SchedulerOptions extends ServerTrialOptions, TrialRunnerOptions
 const maxTimeouts = 3;
 const progressEveryMs = 500;
 
-type Trials = Promise<readonly FinishedTrial[]>;
-
 /** Its results stay available if `run` is interrupted. */
 export class Scheduler {
   readonly gaps = new SweepGaps();
-  /** IDs of the selected trials, of any shard, whose points do not depend on timing. */
-  readonly expected: string[] = [];
   readonly equivalent = { count: 0, points: [] as string[] };
   /** The faults whose selected trials and confirmations have all run. */
   readonly finishedFaults = new Set<AppFaultName>();
@@ -77,13 +67,9 @@ export class Scheduler {
   readonly #notes: LiveNotes;
   readonly #order: TrialOrder;
   readonly #saved: PartTrials;
-  /** The single trials of `overlap`. They show whether the program waits for its lock. */
-  #overlaps: Trials = Promise.resolve([]);
-  /** The trials of the script by ID, each with its result once it has one. They do not run twice. */
-  readonly #scripted = new Map<string, FinishedTrial | undefined>();
-  /** By fault: its trials without a real pause, and the single ones with it. */
-  readonly #orderings = new Map<AppFaultName, Trials>();
-  readonly #realPauses = new Map<AppFaultName, Trials>();
+  readonly #sweeps = new Map<AppFaultName, FaultSweep>();
+  /** The results of the scripts by ID, so that those trials do not run twice. */
+  readonly #scripted = new Map<string, FinishedTrial>();
   #parallelism = 1;
 
   constructor(testbed: Testbed, baseline: Baseline, options: SchedulerOptions & SharedState) {
@@ -109,7 +95,7 @@ export class Scheduler {
       finished: () => this.trials,
       hasStopped: (fault) => this.#reasonToStop(fault) !== undefined,
       runsInLab: (plan) =>
-        movesToLab(testbed, plan.fault, options) && !this.#scripted.has(trialId(plan)),
+        movesToLab(testbed, plan.fault, options) && !this.#sweepOf(plan.fault).isScripted(plan),
       show: (activity) => {
         this.#show(activity);
       },
@@ -123,6 +109,11 @@ export class Scheduler {
       saved: this.#saved,
       runWithNaturalExpiry: (trial) => this.#runner.runWithNaturalExpiry(trial),
     });
+  }
+
+  /** IDs of the selected trials, of any shard, whose points do not depend on timing. */
+  get expected(): readonly string[] {
+    return [...this.#sweeps.values()].flatMap(({ expected }) => expected);
   }
 
   get confirmations(): readonly TrialReport[] {
@@ -198,11 +189,11 @@ export class Scheduler {
     // With one set of servers, the situations run in turn, so that a replica stays down for all its trials.
     const inTurn = pLimit(this.#parallelism > 1 ? Infinity : 1);
     if (isScriptFirst)
-      await this.#settle(situations.map((fault) => inTurn(() => this.#runScript(fault))));
+      await this.#settle(situations.map((fault) => inTurn(() => this.#sweepOf(fault).runScript())));
     const runQuickTrials = async (fault: AppFaultName): Promise<void> => {
       if (!situations.includes(fault)) await this.#complete(fault);
-      else if (!isServerFault(fault)) await this.#orderingsOf(fault);
-      else if (!isScriptFirst) await this.#runScript(fault);
+      else if (!isServerFault(fault)) await this.#sweepOf(fault).runOrderings();
+      else if (!isScriptFirst) await this.#sweepOf(fault).runScript();
     };
     const runRest = async (): Promise<void> => {
       await this.#settle(faults.map(runQuickTrials));
@@ -211,14 +202,17 @@ export class Scheduler {
     };
     // The waits overlap the other trials. But a violation could only be confirmed after them.
     const early = waitsAside && !failFast ? situations : [];
-    await this.#settle<unknown>([...early.map((fault) => this.#realPausesOf(fault)), runRest()]);
+    await this.#settle<unknown>([
+      ...early.map((fault) => this.#sweepOf(fault).runRealPauses()),
+      runRest(),
+    ]);
   }
 
   /** Runs every trial of the fault that has not run yet, and confirms its violations. */
   async #complete(fault: AppFaultName): Promise<void> {
     const { only } = this.#options;
-    if (fault !== 'waiter' || mayWait(this.#baseline, await this.#overlaps)) {
-      await (only === undefined ? this.#runAll(fault) : this.#runNamed(fault, only));
+    if (fault !== 'waiter' || (await this.#mayWait())) {
+      await (only === undefined ? this.#sweepOf(fault).runAll() : this.#runNamed(fault, only));
       this.#progress.plan(fault, 0, false);
       await this.#confirming(() => this.#confirmer.confirm(fault));
     }
@@ -226,65 +220,21 @@ export class Scheduler {
     if (!hasEndedEarly) this.finishedFaults.add(fault);
   }
 
-  async #runAll(fault: AppFaultName): Promise<void> {
-    const shortened = await this.#orderingsOf(fault);
-    if (!isCoreFault(fault)) return;
-    const pairs = realPausePairs(await this.#realPausesOf(fault), shortened);
-    if (pairs.length > 0) await this.#runFollowUps(fault, pairs, []);
-  }
-
-  async #runScript(fault: AppFaultName): Promise<void> {
-    const { script } = selectTrials(fault, this.#baseline, this.#options);
-    const run = (plans: readonly TrialSpec[], noun: string, limit?: number): Trials => {
-      const batch = new DistinctTrials(plans, []);
-      batch.limit(limit ?? Infinity);
-      for (const plan of batch.pending) this.#scripted.set(trialId(plan), undefined);
-      return this.#runEach(fault, noun, batch, true);
+  #sweepOf(fault: AppFaultName): FaultSweep {
+    const context = {
+      baseline: this.#baseline,
+      options: this.#options,
+      gaps: this.gaps,
+      run: this.#runEach.bind(this, fault),
+      hasStopped: () => this.#stoppedFaults.has(fault),
     };
-    const singles = await run(this.#ownOf(script), 'point');
-    const pairs = (strategyOf(fault).followUps?.(singles) ?? []).filter((plan) =>
-      isScriptedPair(plan, singles, this.#baseline),
-    );
-    await run(pairs, 'pair', this.#options.maxPairs);
+    return getOrInsert(this.#sweeps, fault, () => new FaultSweep(fault, context));
   }
 
-  #orderingsOf(fault: AppFaultName): Trials {
-    return getOrInsert(this.#orderings, fault, async () => {
-      const batchOf = this.#options.failFast ? commitsLast : (due: readonly TrialSpec[]) => due;
-      const planned = this.#planSingles(fault);
-      const singles = this.#runEach(fault, 'point', new DistinctTrials(batchOf(planned), []));
-      if (fault === 'overlap') this.#overlaps = singles;
-      const finished = [...(await singles)];
-      const seen = new Set(batchOf(planned).map(trialId));
-      const duePlans = (): readonly TrialSpec[] =>
-        batchOf(
-          [...planned, ...(strategyOf(fault).followUps?.(finished) ?? [])].filter(
-            (plan) => !seen.has(trialId(plan)),
-          ),
-        );
-      for (let plans = duePlans(); plans.length > 0; plans = duePlans()) {
-        for (const plan of plans) seen.add(trialId(plan));
-        finished.push(...(await this.#runFollowUps(fault, plans, finished)));
-        if (this.#stoppedFaults.has(fault)) break;
-      }
-      return finished;
-    });
-  }
-
-  #realPausesOf(fault: AppFaultName): Trials {
-    return getOrInsert(this.#realPauses, fault, async () => {
-      const { selected } = selectTrials(fault, this.#baseline, this.#options);
-      const isUntimed = selected.length > 0 && needsMaxPause(this.#baseline);
-      if (isUntimed) this.gaps.untimed.add(fault);
-      const plans = isUntimed ? [] : withRealPauses(this.#ownOf(selected));
-      return plans.length > 0
-        ? this.#runEach(fault, 'real pause', new DistinctTrials(plans, []))
-        : [];
-    });
-  }
-
-  #ownOf(plans: readonly TrialSpec[]): readonly TrialSpec[] {
-    return plans.filter((plan) => isInShard(plan, this.#options.shard));
+  /** The single trials of `overlap` show whether the program waits for its lock. */
+  async #mayWait(): Promise<boolean> {
+    const hasOverlaps = this.#options.only === undefined && this.#reports.has('overlap');
+    return mayWait(this.#baseline, hasOverlaps ? await this.#sweepOf('overlap').runSingles() : []);
   }
 
   async #runNamed(fault: AppFaultName, only: string): Promise<void> {
@@ -309,37 +259,6 @@ export class Scheduler {
     await this.#confirmer.confirm(fault);
   }
 
-  #planSingles(fault: AppFaultName): readonly TrialSpec[] {
-    const { stable, namedFaults } = this.#baseline;
-    const { selected, plannedCount } = selectTrials(fault, this.#baseline, this.#options);
-    this.gaps.noteLimit(fault, plannedCount - selected.length, plannedCount, 'point');
-    const isStable = ({ point }: TrialSpec): boolean =>
-      stable.some((one) => isSamePoint(one, point));
-    if (!testTraitsOf(fault).fitsOnlySome || namedFaults.includes(fault))
-      this.expected.push(...selected.filter(isStable).map(trialId));
-    return this.#ownOf(selected);
-  }
-
-  /** @param earlier the finished trials, which may be equivalent to some of these */
-  async #runFollowUps(
-    fault: AppFaultName,
-    plans: readonly TrialSpec[],
-    earlier: readonly FinishedTrial[],
-  ): Trials {
-    const batch = new DistinctTrials(plans, earlier);
-    batch.defer((plan) => strategyOf(fault).standInFor?.(plan, this.#baseline));
-    if (plans.every(({ pair }) => pair === undefined))
-      return this.#runEach(fault, 'follow-up', batch);
-    const pairsLeft =
-      (this.#options.maxPairs ?? Infinity) - earlier.filter(({ report }) => report.pair).length;
-    batch.limit(pairsLeft, (plan) => this.#scripted.has(trialId(plan)));
-    const finished = await this.#runEach(fault, 'pair', batch);
-    this.gaps.noteUntestedPairs(fault, batch.untested);
-    if (batch.pending.length === 0)
-      this.gaps.noteLimit(fault, batch.excluded, plans.length, 'pair');
-    return finished;
-  }
-
   /** @returns those that ran, in the order in which they were planned */
   async #runEach(
     fault: AppFaultName,
@@ -353,7 +272,7 @@ export class Scheduler {
       strategyOf(fault).followUps !== undefined && ['point', 'follow-up'].includes(noun);
     this.#progress.plan(seriesOf({ fault, variant }), batch.estimate, expectsPairs);
     const isKnown = (plan: TrialSpec): boolean =>
-      this.#scripted.get(trialId(plan)) !== undefined || this.#saved.has(plan);
+      this.#scripted.has(trialId(plan)) || this.#saved.has(plan);
     const next = (): TrialSpec | undefined => batch.next(this.#order.rankOf, isKnown);
     const work = async (): Promise<void> => {
       for (let plan = next(); plan; plan = next()) {
