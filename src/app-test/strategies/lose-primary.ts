@@ -88,7 +88,6 @@ export function stoppedEarly(
 }
 
 function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
-  const { point, pair } = plan;
   if (plan.variant === 'replicated')
     return yield* serverOutage.run({ ...plan, fault: 'crash-primary' }, program);
   const held = yield* runUnreplicated('hold-replication', plan, program);
@@ -98,6 +97,16 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   requireProof(lost, plan);
   const text = 'the primary died before it replicated the lock of A';
   yield { ...note('A', text), isOnServers: true };
+  return yield* overtake(lost, plan, program);
+}
+
+/** The steps after the servers have lost the lock of the held A: B takes it, and then A goes on. */
+export function* overtake(
+  lost: TrialState,
+  plan: TrialSpec,
+  program: ProgramFacts,
+): Script<StrategyResult> {
+  const { point, pair } = plan;
   const isPaused = plan.variant === 'real-pause';
   if (isPaused) {
     yield { type: 'pause', instance: 'A' };
@@ -107,7 +116,7 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   if (isPaused) yield { type: 'resume', instance: 'A' };
   const end = yield* finish(yield { type: 'deliver', instance: 'A' }, program);
   if (!taken.takeover) return noTakeover(taken, end);
-  // The loss of a request to the dead primary is part of the fault.
+  // The loss of a request to the failed server is part of the fault.
   const outcome = afterTakeover(plan, end, point.channel === lockChannel);
   return { ...outcome, pairs: withCommits(pointsAfterTakeover(taken, program)) };
 }

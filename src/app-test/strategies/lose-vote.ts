@@ -1,9 +1,10 @@
 /** `lose-vote`: a server of A's bare majority restarts empty, and B acquires while A's lease still runs. */
-import { lockChannel, type TrialSpec } from '../../chaos/model/app-report.ts';
+import type { TrialSpec } from '../../chaos/model/app-report.ts';
 import { withCommits } from '../traffic/commit-points.ts';
-import { afterTakeover, noTakeover, pointNotReached } from './outcomes.ts';
-import { pairsOf, pointsAfterTakeover } from './pairs.ts';
-import { finish, injectOnServers, runTo, takeOver } from './steps.ts';
+import { overtake } from './lose-primary.ts';
+import { pointNotReached } from './outcomes.ts';
+import { pairsOf } from './pairs.ts';
+import { injectOnServers, runTo } from './steps.ts';
 import type { ProgramFacts, Script, Strategy, StrategyResult } from './strategy.ts';
 
 export const loseVote: Strategy = {
@@ -15,20 +16,7 @@ export const loseVote: Strategy = {
 };
 
 function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
-  const { point, pair } = plan;
-  const held = yield* runTo({ point, at: 'request', suspends: 'requests' });
+  const held = yield* runTo({ point: plan.point, at: 'request', suspends: 'requests' });
   if (!held.A.held) return pointNotReached(plan, program, held);
-  const lost = yield* injectOnServers(plan);
-  const isPaused = plan.variant === 'real-pause';
-  if (isPaused) {
-    yield { type: 'pause', instance: 'A' };
-    yield { type: 'outlast', instance: 'A' };
-  }
-  const taken = yield* takeOver(lost, pair);
-  if (isPaused) yield { type: 'resume', instance: 'A' };
-  const end = yield* finish(yield { type: 'deliver', instance: 'A' }, program);
-  if (!taken.takeover) return noTakeover(taken, end);
-  // The loss of a request to the restarted server is part of the fault.
-  const outcome = afterTakeover(plan, end, point.channel === lockChannel);
-  return { ...outcome, pairs: withCommits(pointsAfterTakeover(taken, program)) };
+  return yield* overtake(yield* injectOnServers(plan), plan, program);
 }

@@ -22,7 +22,9 @@ const typicalTrialMs = 15_000;
 const typicalLabFailoverMs = 5000;
 
 /** One injection serves all its trials. */
-const lastingFault = 'lose-replica';
+function isLasting(fault: AppFaultName): boolean {
+  return fault === 'lose-replica' || fault === 'lose-server';
+}
 
 export interface ServerTrialOptions extends TrialLimits {
   /** The user's primary or leader is lost only in the script. Its other trials run on temporary servers. */
@@ -37,7 +39,7 @@ export function movesToLab(
   fault: AppFaultName,
   { sparesPrimary = false }: ServerTrialOptions,
 ): boolean {
-  return live && sparesPrimary && isServerFault(fault) && fault !== lastingFault;
+  return live && sparesPrimary && isServerFault(fault) && !isLasting(fault);
 }
 
 export function expectedCosts(
@@ -46,7 +48,7 @@ export function expectedCosts(
 ): ExpectedCosts {
   return {
     outageMs(fault) {
-      if (live && !sparesPrimary && fault !== lastingFault)
+      if (live && !sparesPrimary && !isLasting(fault))
         return isServerFault(fault) ? typicalTrialMs : 0;
       return replacesPrimary(fault) ? typicalLabFailoverMs : 0;
     },
@@ -57,7 +59,7 @@ export function expectedCosts(
 
 /** Whether the servers keep their addresses in a trial of this fault, so that processes can be kept for it. */
 export function keepsAddresses({ live }: Testbed, fault: AppFaultName): boolean {
-  return !isServerFault(fault) || fault === lastingFault || !(live || replacesPrimary(fault));
+  return !isServerFault(fault) || isLasting(fault) || !(live || replacesPrimary(fault));
 }
 
 /**
@@ -71,7 +73,7 @@ export async function onServers<T>(
   trial: (testbed: Testbed) => Promise<T>,
 ): Promise<T> {
   const { withNewLockService, live, outage } = testbed;
-  if (fault !== lastingFault) await endOutage(testbed);
+  if (!isLasting(fault)) await endOutage(testbed);
   if (!isServerFault(fault)) return trial(testbed);
   const run = (): Promise<T> =>
     keepsAddresses(testbed, fault)
@@ -155,7 +157,7 @@ export async function announceServerTrials(
     const more = pairs === 0 ? '' : `, then up to ${cost(pairs)} for pairs`;
     // The script runs before the other faults, and the remaining trials after them.
     const lasting = cost(options.only === undefined ? 2 : 1, singles + pairs);
-    const plan = fault === lastingFault ? `${lasting} for its trials` : cost(singles) + more;
+    const plan = isLasting(fault) ? `${lasting} for its trials` : cost(singles) + more;
     const rest = isMoved ? ' Its other trials run on temporary servers.' : '';
     onNote?.(`${fault}: ${plan}.${rest} A trial that shows a violation can be repeated.`);
   }
