@@ -11,12 +11,12 @@ import {
 } from '../../helpers/app-harness.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
 
-it('finds a stale write in each situation, and waits for the lease only once', async () => {
+it('finds a stale write in each situation, which a real pause confirms', async () => {
   const spec = mailer('flag no-key', { env: { LEASE_MS: 2000 } });
   const { stdout, trials, confirmations } = await expectCoreExit(1, spec);
   expect(tableRow(stdout, 'one-mail')).toEqual(['VIOLATED', 'VIOLATED', 'VIOLATED']);
   expect(trials.filter(({ takeover }) => !takeover)).toEqual([]);
-  expect(confirmations).toHaveLength(1);
+  expect(confirmations).toEqual([]);
 });
 
 it.each([['--matrix', 'etcd'], ['--repeat', '2'], ['replica-lost']])(

@@ -38,7 +38,7 @@ async function runShard(index: number) {
 }
 
 beforeAll(async () => {
-  writeFileSync(join(folder, 'app.yaml'), stringify(mailer('', { env: { LEASE_MS: '10000' } })));
+  writeFileSync(join(folder, 'app.yaml'), stringify(mailer('', { env: { LEASE_MS: '4000' } })));
   shards = await Promise.all([runShard(1), runShard(2), runShard(3)]);
   merged = mergeTrialShards(shards);
 });
@@ -49,11 +49,11 @@ afterAll(() => {
 const states = (id: PointId, ...tests: AppReport[]) =>
   codeSources(id, { results: tests.map(resultOfTest) }).map(({ state }) => state);
 
-test('the two points and four pairs run once each, although a shard is empty', async () => {
+test('the two points, their real pauses and four pairs run once each, although a shard is empty', async () => {
   expect(shards.map(({ outcome }) => outcome)).toContain('empty');
   const { code, stdout } = await fencepost(['report', folder, '-o', 'json']);
   const ids = (JSON.parse(stdout) as AppReport).trials.map(({ id }) => id);
-  expect([code, ids.length, new Set(ids).size]).toEqual([0, 6, 6]);
+  expect([code, ids.length, new Set(ids).size]).toEqual([0, 8, 8]);
 });
 
 test('a missing shard is inconclusive in the report and in the checklist', async () => {

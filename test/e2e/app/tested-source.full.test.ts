@@ -34,7 +34,7 @@ it('is stale once the application file or any tracked code has changed', async (
     };
     return points.find(({ id }) => id === 'fence-checked')?.sources[0]?.state;
   };
-  expect((await run('fencepost test --lab --max-pairs 1')).code).toBe(0);
+  expect((await run('fencepost test --lab')).code).toBe(0);
   expect(await stateAfterChanging('fencepost.checklist.yaml')).toBe('ok');
   expect(await stateAfterChanging('fencepost.app.yaml')).toBe('stale');
   expect(await stateAfterChanging('clients.js')).toBe('stale');
