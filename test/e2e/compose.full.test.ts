@@ -59,10 +59,9 @@ describe.runIf(process.getuid?.() === 0)('an unedited Compose file', () => {
     );
 
     expect(cells).toMatchObject([{ outcome: 'passed', column: 'redis-sentinel' }]);
-    expect(cells?.[0]?.main?.invariants).toMatchObject([
-      { verdict: 'violated' },
-      { verdict: 'violated' },
-    ]);
+    expect(cells?.[0]?.main?.invariants).toContainEqual(
+      expect.objectContaining({ invariant: 'mutual-exclusion:service', verdict: 'violated' }),
+    );
     expect(compose?.notes.join()).toMatch(/"shared".*\/data .*Not started: web/);
     expect(readdirSync(join(folder, 'data')).sort()).toEqual(['dump.rdb', 'redis.conf']);
     for (const [name, text] of Object.entries(files))

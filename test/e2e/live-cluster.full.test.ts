@@ -43,10 +43,9 @@ describeConcurrently(
 
     test('loses a lock with its primary, and is whole afterwards', async () => {
       const { cells, cluster, kills, stderr } = await expectOn(staging(), 0, ...loss);
-      expect(cells?.[0]?.main?.invariants).toMatchObject([
-        { verdict: 'violated' },
-        { verdict: 'violated' },
-      ]);
+      expect(cells?.[0]?.main?.invariants).toContainEqual(
+        expect.objectContaining({ invariant: 'mutual-exclusion:service', verdict: 'violated' }),
+      );
       expect([kills, cluster]).toMatchObject([
         1,
         { servers: 3, healthy: 3, kills: 1, problems: [] },

@@ -36,7 +36,7 @@ const faultScenarios: Readonly<Record<string, Readonly<Record<string, readonly s
     'record-removed': ['remove-record'],
     'renewals-late': ['delay'],
     'renewals-starve': ['starve'],
-    'replica-lost': ['lose-replica'],
+    'replica-lost': ['pause', 'lose-replica'],
     'restarted-empty': ['restart-empty'],
     'restored-from-snapshot': ['keep-data', 'restart-older'],
     'retry-jitter': ['retry-herd'],
@@ -50,7 +50,7 @@ const faultScenarios: Readonly<Record<string, Readonly<Record<string, readonly s
   },
   'redis-cluster': { 'slot-migrates': ['migrate-slot'] },
   etcd: {
-    'leader-changed': ['change-leader', 'pause'],
+    'leader-changed': ['pause', 'change-leader'],
     'lease-revoked': ['revoke-lease'],
     'quorum-lost': ['lose-quorum'],
   },

@@ -155,7 +155,10 @@ describeConcurrently("a context's own fault", () => {
     staging().writeConfig({ recovery: '2s', faults: { slow: { ...slow, ...changes } } });
   };
   const run = (step = 'A') => {
-    const changes = { 'lose-replica: A': `slow: ${step}`, 'A-lose-replica': 'A-slow' };
+    const changes = {
+      'lose-replica: { worker: A, lifetime: 120s }': `slow: ${step}`,
+      'A-lose-replica': 'A-slow',
+    };
     return [
       'run',
       editedScenario(staging(), 'replica-lost', changes),

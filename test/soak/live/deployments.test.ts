@@ -141,7 +141,9 @@ describeConcurrently('one address that moves', () => {
   });
 
   test('a second fault while a server is down is refused', async () => {
-    const file = editedScenario(staging(), 'replica-lost', { '- A: renew': '- crash-primary: A' });
+    const file = editedScenario(staging(), 'replica-lost', {
+      '- resume: A': '- resume: A\n  - crash-primary: A',
+    });
     const { actions } = await expectOn(
       staging(),
       2,

@@ -25,7 +25,7 @@ function run(...args: readonly string[]): Promise<Ran> {
 
 test('lose-primary is not proven if the promoted replica has the lock', async () => {
   const file = join(folder, 'replicated.yaml');
-  writeFileSync(file, readFileSync(shipped, 'utf8').replace(/^ {2}- hold-replication.*$/m, ''));
+  writeFileSync(file, readFileSync(shipped, 'utf8').replace(/^ {2}- .*hold-replication.*$/gm, ''));
   const ran = await run(file, '--lab');
   expect(ran.code, ran.stdout).toBe(3);
   expect(ran.stdout).toMatch(/fault lose-primary \(A-lose-primary\) is not proven/);
