@@ -3,6 +3,7 @@ import { lockChannel, type InstanceName, type TrialSpec } from '../../chaos/mode
 import { pointText } from '../../chaos/model/trial-names.ts';
 import type { TrialState } from './state.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
+import { locksLeaseRow } from './open-writes.ts';
 import { isSamePoint } from './points.ts';
 import type { StrategyResult, ProgramFacts } from './strategy.ts';
 
@@ -58,9 +59,9 @@ export function pointNotReached(
  * @param state at the `during` check
  * @throws {Inconclusive}
  */
-export function noTakeover({ unexpired, B }: TrialState, end: TrialState): StrategyResult {
+export function noTakeover({ unexpired, A, B }: TrialState, end: TrialState): StrategyResult {
   const { requests, summary } = end.B;
-  if (unexpired === 'row-locked') {
+  if (unexpired === 'row-locked' || locksLeaseRow(A)) {
     return notReached(
       'the second instance could not take over the lock, because an open transaction locked the lease row',
     );
