@@ -13,7 +13,9 @@ export function program(
   protocol = 'none',
   leaseTable?: object,
 ) {
-  return asPrograms({ name: 'claim', protocol, resource, invariants }, setup, leaseTable)[0] ?? {};
+  return (
+    asPrograms({ name: 'claim', protocol, resource, invariants }, setup, { leaseTable })[0] ?? {}
+  );
 }
 
 export const claim = (rowLock = '', set = '') => ({

@@ -1,0 +1,13 @@
+/** Each case of statements gives the same table from `run core` as a program that sends those statements. */
+import { expect, test } from 'vitest';
+import {
+  compareWithProgram,
+  statementCases,
+} from '../../programs/statements/compare-with-program.ts';
+
+const situations = process.env['STATEMENT_SITUATIONS'] === 'pause' ? 'pause' : 'all';
+
+test.each(statementCases())('%s', async (name) => {
+  const { ofStatements, ofProgram, folder } = await compareWithProgram(name, situations);
+  expect(ofProgram, folder).toEqual(ofStatements);
+});
