@@ -73,7 +73,7 @@ export class FurtherRuns {
   readonly #counters = new Map<string, Counter>();
   /** What the first run in each order did, by its first instance. */
   readonly #paths = new Map<InstanceName, string>();
-  /** By the keys that they wait for. */
+  /** By what they wait for. */
   readonly #spacedRuns = new Map<string, Promise<void>>();
 
   /** Call it before a serial run in two processes. */
@@ -116,11 +116,12 @@ export class FurtherRuns {
   }
 
   /**
-   * Adds a run in each order, in which the second operation waits until these keys have expired.
+   * Adds a run in each order, in which the second operation waits until these keys have expired, or a pause has passed.
    * @throws {Inconclusive}
    */
   addSpaced(pool: KeptProcesses, model: SerialModel, gap: ExpiryWait): Promise<void> {
-    return getOrInsert(this.#spacedRuns, JSON.stringify(gap.keys.map(idOf).sort()), async () => {
+    const id = JSON.stringify([gap.pausedMs, gap.keys.map(idOf).sort()]);
+    return getOrInsert(this.#spacedRuns, id, async () => {
       for (const first of this.#paths.keys())
         model.serialRuns.add(...(await this.#sequence(pool, model, first, 'spaced', gap)));
     });
@@ -169,7 +170,8 @@ export class FurtherRuns {
       await executor.sendAfter();
       const order = kind === 'alone' ? first : orderFrom(first);
       runs.push(await recordRun(executor, model, order, () => executor.stop(true)));
-      return runs.map((run) => ({ ...run, afterExpiryOf, advanced: this.#counters.size > 0 }));
+      const facts = { afterExpiryOf, pausedMs: gap?.pausedMs, advanced: this.#counters.size > 0 };
+      return runs.map((run) => ({ ...run, ...facts }));
     });
   }
 }

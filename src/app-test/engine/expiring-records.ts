@@ -2,6 +2,7 @@
  * Shortening a lease ages nothing else. A fencing counter or an idempotency key with a shorter TTL
  * would survive it, and protect the program as it cannot after a real pause.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
 import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { LockStore, RecordKind } from '../../chaos/services/services.ts';
@@ -10,12 +11,15 @@ import { ignoreExpected } from '../../base/domain/errors.ts';
 import { includesAll } from '../verdict/expired-keys.ts';
 import type { TableName } from '../verdict/tables.ts';
 import type { Exchange } from '../traffic/trace.ts';
+import { rowPrecisionMs } from '../testbed/timing.ts';
 import { readExpired } from './data-state.ts';
 import type { Executor } from './executor.ts';
 
 export interface ExpiryWait {
   readonly keys: readonly TableName[];
   readonly timeoutMs: number;
+  /** The wait lasts as long as a real pause of this length, whatever expires. */
+  readonly pausedMs?: number | undefined;
 }
 
 interface ExpiringEntry {
@@ -77,8 +81,10 @@ async function readExpiring(store: LockStore, record: string): Promise<readonly 
 /** @returns all keys that have expired by the end of the wait */
 export async function awaitExpiry(
   executor: Executor,
-  { keys, timeoutMs }: ExpiryWait,
+  { keys, timeoutMs, pausedMs }: ExpiryWait,
 ): Promise<readonly TableName[]> {
+  const { signal } = executor.testbed;
+  if (pausedMs !== undefined) await sleep(pausedMs + rowPrecisionMs, undefined, { signal });
   const read = async (): Promise<readonly TableName[]> => (await readExpired(executor)) ?? [];
   await executor.waitFor(async () => includesAll(await read(), keys), timeoutMs, expiryPollMs);
   return read();

@@ -79,7 +79,8 @@ async function recordOperations(trial: TrialExecutor): Promise<RunResult> {
   const operations = [...actors].map(
     ([name, instance]) => [name, recordOperation(name, instance, baseline, trial.encoder)] as const,
   );
-  trial.result = { fromEpochMs, toEpochMs: Date.now(), operations: Object.fromEntries(operations) };
+  const times = { fromEpochMs, toEpochMs: Date.now(), pausedMs: trial.pausedMs };
+  trial.result = { ...times, operations: Object.fromEntries(operations) };
   return trial.result;
 }
 

@@ -90,6 +90,8 @@ export interface RunResult {
   readonly changes?: readonly TableChange[] | undefined;
   /** The Redis keys, other than locks, whose expiry the server reported during the run. */
   readonly expired?: readonly Pick<TableChange, 'channel' | 'name'>[] | undefined;
+  /** The length of a trial's real pause, or of the wait between the operations of a serial run. */
+  readonly pausedMs?: number | undefined;
   /** Only for a trial that violated one of the user's own invariants. */
   readonly unnamed?: UnnamedData | undefined;
 }
@@ -110,7 +112,7 @@ export interface SerialRun extends RunResult {
   readonly oneProcess?: boolean | undefined;
   /** The counters had been advanced, so that each generated ID is a number that occurs nowhere else. */
   readonly advanced?: boolean | undefined;
-  /** The second operation began only when these keys had expired. */
+  /** The second operation began only when these keys had expired, and `pausedMs` had passed. */
   readonly afterExpiryOf?: RunResult['expired'];
 }
 

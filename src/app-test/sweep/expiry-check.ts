@@ -1,4 +1,4 @@
-/** A key that expired during a trial may be the only cause of a difference from the serial runs. */
+/** The time that passed in a trial, or a key that expired in it, may be the only cause of a difference from the serial runs. */
 import type { TrialReport } from '../../chaos/model/app-report.ts';
 import { listOf } from '../../base/domain/amount.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
@@ -8,26 +8,38 @@ import type { FinishedTrial } from '../strategies/strategy.ts';
 import { keyNames, keysExpiredIn } from '../verdict/expired-keys.ts';
 import type { ExecutedTrial } from './trial.ts';
 
-/** Makes a serial run with the same expiries, and judges the trial against that too. */
+/**
+ * Makes a serial run with the same expiries or the same wait, and judges the trial against that too.
+ * @param earlier the finished trials
+ */
 export async function allowingForExpiry(
   pool: KeptProcesses,
   baseline: Baseline,
   { result, judgeAgain, ...trial }: ExecutedTrial,
+  earlier: readonly TrialReport[],
 ): Promise<FinishedTrial> {
   const { serialRuns, furtherRuns } = baseline;
   if (result === undefined || !mayDifferFromSerial(trial.report)) return trial;
   const keys = keysExpiredIn(result, serialRuns.basis.reference);
-  if (keys.length === 0) return trial;
+  const isTimed = keys.length === 0 && (result.pausedMs ?? 0) > 0 && !earlier.some(differsAtOnce);
+  if (keys.length === 0 && !isTimed) return trial;
+  const pausedMs = isTimed ? result.pausedMs : undefined;
   try {
-    await furtherRuns.addSpaced(pool, baseline, { keys, timeoutMs: trial.report.tookMs });
+    await furtherRuns.addSpaced(pool, baseline, { keys, pausedMs, timeoutMs: trial.report.tookMs });
   } catch (error) {
     if (!(error instanceof Inconclusive)) throw error;
-    const message = `the data differs from the serial runs, perhaps only because ${listOf(keyNames(keys))} had expired. A serial run with that expiry failed: ${error.problem.message}`;
+    const cause = isTimed ? 'time had passed' : `${listOf(keyNames(keys))} had expired`;
+    const message = `the data differs from the serial runs, perhaps only because ${cause}. A serial run with that wait failed: ${error.problem.message}`;
     const doubt = { ...error.problem, code: 'invariant-unchecked', message } as const;
     const report = judgeAgain(serialRuns.basis, doubt);
     return { ...trial, report, interleaving: report.problem ? undefined : trial.interleaving };
   }
   return { ...trial, report: judgeAgain(serialRuns.basis) };
+}
+
+/** Whether the trial differs from the serial runs although no time passed in it. */
+function differsAtOnce({ pausedMs, violations }: TrialReport): boolean {
+  return pausedMs === undefined && violations.some(({ kind }) => kind === 'serial');
 }
 
 function mayDifferFromSerial({ violations, problem }: TrialReport): boolean {

@@ -199,7 +199,7 @@ export class TrialRunner {
     };
     const run = (): Promise<ExecutedTrial> => runTrial(pool, baseline, plan, settings);
     const executed = await (sharing && jvm ? jvm.withQuickStart(pool.testbed, run) : run());
-    const result = await allowingForExpiry(pool, baseline, executed);
+    const result = await allowingForExpiry(pool, baseline, executed, finished());
     const report = options.timelines.limit(result.report);
     const mayDiffer = sharing && (sharing.hadCompany() || jvm !== undefined);
     return { ...result, report: withSharing(report, mayDiffer) };

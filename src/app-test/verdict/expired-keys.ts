@@ -19,14 +19,15 @@ export function incomparableKeys(result: RunResult, reference: Reference): reado
   );
 }
 
-/** The serial runs that waited for the expiry of keys which also expired in this run. */
+/** The serial runs that waited no longer than this run: for keys that also expired in it, or for the length of its pause. */
 export function spacedRunsFor(
-  { expired = [] }: RunResult,
+  { expired = [], pausedMs = 0 }: RunResult,
   { baseline }: Reference,
 ): readonly SerialRun[] {
-  return (baseline.spacedRuns ?? []).filter(
-    ({ afterExpiryOf = [] }) => afterExpiryOf.length > 0 && includesAll(expired, afterExpiryOf),
-  );
+  return (baseline.spacedRuns ?? []).filter(({ afterExpiryOf = [], pausedMs: waitedMs }) => {
+    const isAsLong = waitedMs === undefined ? afterExpiryOf.length > 0 : waitedMs <= pausedMs;
+    return isAsLong && includesAll(expired, afterExpiryOf);
+  });
 }
 
 export function includesAll(keys: readonly TableName[], wanted: readonly TableName[]): boolean {

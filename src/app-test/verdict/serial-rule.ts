@@ -98,7 +98,8 @@ function compareLikeWithLike(
   const { rule, trial, reference } = check;
   const whole = compareWithSerial(check, facts, reveal);
   const expired = differs(whole) ? incomparableKeys(trial.result, reference) : [];
-  if (expired.length === 0) return whole;
+  if (expired.length === 0)
+    return whole.violation === undefined ? whole : compareWithSpaced(check, whole, facts, reveal);
   const rest = new SerialCheck(rule, { ...trial, leftOut: expired }, reference);
   const compared = compareWithSerial(rest, facts, reveal);
   if (compared.violation !== undefined) return compareWithSpaced(rest, compared, facts, reveal);
@@ -110,7 +111,7 @@ function compareLikeWithLike(
 
 /**
  * After a cooldown, a program rightly does its work again. A "done" marker that expires too soon
- * looks the same, so only the file can say which it is.
+ * looks the same, so only the file can say which a key is.
  * @param violated the result without the serial runs that waited for the expiry
  */
 function compareWithSpaced(
@@ -128,12 +129,13 @@ function compareWithSpaced(
   const expired = spacedRuns.flatMap(({ afterExpiryOf = [] }) => afterExpiryOf);
   const keys = keyNames(expired);
   const isUndeclared = notIgnored(rule.cooldowns ?? []);
-  if (expired.every((key) => isUndeclared(key))) {
+  if (keys.length > 0 && expired.every((key) => isUndeclared(key))) {
     const claim = `the work may happen again once ${listOf(keys)} has expired`;
     const hint = `If it may not, the key expires too soon. If it may, ${addToRule(rule, `cooldowns: ${JSON.stringify(keys)}`)}`;
     return { violation: violated.violation, guess: { claim, hint } };
   }
-  const warning = `${rule.name} matched only a serial run whose second operation began after ${listOf(keys)} had expired. It does not check the time between the writes`;
+  const wait = keys.length > 0 ? `${listOf(keys)} had expired` : 'the length of a pause';
+  const warning = `${rule.name} matched only a serial run whose second operation began after ${wait}. It does not check the time between the writes`;
   return { ...compared, warning: [compared.warning ?? [], warning].flat() };
 }
 

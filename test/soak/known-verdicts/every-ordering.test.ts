@@ -25,6 +25,15 @@ it('gives the pairs of a stop real pauses, if time has changed what B does', asy
   expect(violated).toMatchObject({ variant: 'real-pause', pair: { writes: true } });
 });
 
+it('passes a job that rightly works again once a real pause has outlasted its cooldown', async () => {
+  const job = sqlJob('cooldown-row', 6000);
+  const spec = { ...job, invariants: job.invariants.slice(1) };
+  const { trials } = await expectExit(0, spec, '--fault', 'pause', '--max-pairs', '0');
+  expect(trials.flatMap(({ warnings = [] }) => warnings)).toContainEqual(
+    expect.stringContaining('after the length of a pause'),
+  );
+});
+
 it('keeps a lease in a row until B has given up', async () => {
   const job = sqlJob('impatient-row', 2000);
   const inDatabase = {
