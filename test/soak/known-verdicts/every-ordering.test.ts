@@ -25,6 +25,13 @@ it('gives the pairs of a stop real pauses, if time has changed what B does', asy
   expect(violated).toMatchObject({ variant: 'real-pause', pair: { writes: true } });
 });
 
+it('pauses until the end of a claim in a row, which outlasts the lease', async () => {
+  const job = sqlJob('deadline-row', 2000);
+  const { trials } = await expectExit(1, job, '--fault', 'pause', '--fail-fast');
+  const [violated] = trials.filter(({ outcome }) => outcome === 'violated');
+  expect(violated).toMatchObject({ variant: 'real-pause', pausedMs: 6000 });
+});
+
 it('passes a job that rightly works again once a real pause has outlasted its cooldown', async () => {
   const job = sqlJob('cooldown-row', 6000);
   const spec = { ...job, invariants: job.invariants.slice(1) };
