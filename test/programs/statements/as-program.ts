@@ -23,6 +23,8 @@ interface Cast {
 const program = fileURLToPath(new URL('send-statements.js', import.meta.url));
 const lockName = 'lock:work';
 const leaseS = 3;
+/** The statements are judged only by their own invariants, so the program must be too. */
+const noSerial = { serial: { name: 'no-serial', ignore: ['*'] } };
 
 /** `run` moves the database's clock, whereas a program must really wait. Its claims end with its lock. */
 function withShortClaims(sql: string): string {
@@ -78,6 +80,6 @@ export function asPrograms(
     lock,
     dependencies: on === 'db' ? { db: { type: database } } : {},
     prepare: [{ sql: { on, query: withShortClaims(setup) } }],
-    invariants: invariants.map(({ sql }) => ({ sql: { ...sql, on } })),
+    invariants: [...invariants.map(({ sql }) => ({ sql: { ...sql, on } })), noSerial],
   }));
 }
