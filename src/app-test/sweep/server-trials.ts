@@ -23,7 +23,7 @@ const typicalLabFailoverMs = 5000;
 
 /** One injection serves all its trials. */
 function isLasting(fault: AppFaultName): boolean {
-  return fault === 'lose-replica' || fault === 'lose-server';
+  return fault === 'lose-replica';
 }
 
 export interface ServerTrialOptions extends TrialLimits {

@@ -32,7 +32,7 @@ it('leaves other data alone, and saves no credential', async () => {
   const env = { API_TOKEN: 'mail-credential', LEASE_MS: 600_000 };
   const { out, stdout, stderr } = await expectExit(
     0,
-    mailer('log-secrets', { env }),
+    mailer('log-secrets', { env, app: { maxPause: '100ms' } }),
     '--target',
     target,
     '--allow-writes',
