@@ -36,7 +36,7 @@ it('is inconclusive if the server gives no reply that could be lost', async () =
   );
   onTestFinished(() => server.close());
   const mail = { type: 'http', url: `http://127.0.0.1:${server.endpoint.port}` };
-  const spec = mailer('', { dependencies: { mail }, invariants: [] });
+  const spec = mailer('', { env: { LEASE_MS: 10_000 }, dependencies: { mail }, invariants: [] });
   const report = await expectExit(
     3,
     spec,
