@@ -86,12 +86,14 @@ export async function settle(trial: TrialExecutor, wait: Action<'wait'>): Promis
     throw trial.timeoutOf(trial.instance(running ?? name));
   }
   const blockedBy = trial.obstacles.get(name);
-  if (blockedBy !== undefined && until !== 'ready') {
-    trial.addEvent(name, 'blocked', blockedBy.text);
-    trial.hasUnexplainedWait ||= !['lock', 'database'].includes(blockedBy.kind);
-    if (blockedBy.kind === 'silence' && isStarved(trial, name)) trial.starved = name;
-  }
+  if (blockedBy !== undefined && until !== 'ready') noteBlocked(trial, name, blockedBy);
   noteHold(trial, name);
+}
+
+function noteBlocked(trial: TrialExecutor, name: InstanceName, blockedBy: BlockedBy): void {
+  trial.addEvent(name, 'blocked', blockedBy.text);
+  trial.hasUnexplainedWait ||= !['lock', 'database'].includes(blockedBy.kind);
+  if (blockedBy.kind === 'silence' && isStarved(trial, name)) trial.starved = name;
 }
 
 /** A process that has not been seen asleep since its last request was not waiting, but short of a processor. */

@@ -98,25 +98,44 @@ function* inTwoProcesses(plan: TrialSpec, program: ProgramFacts): Script<Strateg
     ? withCommits(anyPointsOf(turn.B.requests, program)).slice(1)
     : [];
   const impatient = `B had not given up waiting after ${formatDuration(patienceMs)} (half of app.timeout), so its code for a busy lock did not run`;
-  const hasLostLock = held.A.locks.length > turn.A.locks.length;
-  // The trial's ID has asked for a delay that may outlast the lease.
-  if (hasLostLock && plan.delayMs !== undefined)
-    return { outcome: 'passed', need: 'lost-lease', evidence: ranMeanwhile(turn) };
-  // B knows nothing of the renewals by fencepost, and may rightly remove a lock whose time is up.
-  if (hasLostLock && turn.prolonged === true && end.disturbance === undefined)
-    return { ...passed, countsAs: 'pause', need: 'lost-lease', evidence: ranMeanwhile(turn) };
+  const lost =
+    held.A.locks.length > turn.A.locks.length ? afterLostLock(plan, turn, end) : undefined;
+  if (lost !== undefined) return lost;
   const outcome: StrategyResult = notInterleaved(turn, end, program, variant) ??
     (timedOut ? notReached(impatient) : pairNotReached(plan, end)) ?? {
       outcome: 'passed',
       evidence: [...ranMeanwhile(turn), ...leaseKept(held)],
     };
   return {
-    ...(end.prolonged === true && { need: 'wait' }),
+    need: needAfter(end),
     ...outcome,
     pairs,
-    busy: timedOut || (variant && outcome.disturbed) ? 'waited' : busyOutcome(turn.B),
+    busy: timedOut || isCutShort(plan, outcome) ? 'waited' : busyOutcome(turn.B),
     waits: waitsForLock(turn, end),
   };
+}
+
+/** The outcome, if A has lost its lock during B's turn, and that is no mishap. */
+function afterLostLock(
+  { delayMs }: TrialSpec,
+  turn: TrialState,
+  end: TrialState,
+): StrategyResult | undefined {
+  const lost = { ...passed, need: 'lost-lease', evidence: ranMeanwhile(turn) } as const;
+  // The trial's ID has asked for a delay that may outlast the lease.
+  if (delayMs !== undefined) return lost;
+  // B knows nothing of the renewals by fencepost, and may rightly remove a lock whose time is up.
+  const isOverdue = turn.prolonged === true && end.disturbance === undefined;
+  return isOverdue ? { ...lost, countsAs: 'pause' } : undefined;
+}
+
+/** A holder that thinks its lease has ended may rightly fail. */
+function needAfter({ prolonged }: TrialState): StrategyResult['need'] {
+  return prolonged === true ? 'wait' : undefined;
+}
+
+function isCutShort({ variant }: TrialSpec, { disturbed }: StrategyResult): boolean {
+  return variant !== undefined && disturbed === true;
 }
 
 function waitsForLock({ A, B }: TrialState, end: TrialState): boolean | undefined {

@@ -52,16 +52,19 @@ export function selectPoints(
   // A timer can fire equally often in every run, by chance.
   const dependsOnTime = (point: PausePoint): boolean =>
     isRenewal(point) || (point.occurrence > 1 && shared.includes(signatureOf(point)));
+  const isRound = (point: PausePoint, min: number): boolean =>
+    !dependsOnTime(point) && !isTimed(point) && point.occurrence <= min;
+  const isBackground = (point: PausePoint, min: number, max: number): boolean =>
+    min < max && max > 1 && mayBeTimer(point);
   for (const point of sections.flat()) {
-    const { occurrence, request, lockEffect } = point;
+    const { request } = point;
     const signature = signatureOf(point);
     const perRun = counts.map((run) => run.get(signature) ?? 0);
     const [min, max] = [Math.min(...perRun), Math.max(...perRun)];
-    const kept = lockEffect === 'renew' ? [1] : [1, Math.min(2, min), min];
-    const isLoop = !dependsOnTime(point) && !isTimed(point) && occurrence <= min;
-    if (min < max && max > 1 && mayBeTimer(point))
+    const isLoop = isRound(point, min);
+    if (isBackground(point, min, max))
       backgroundReads.set(signature, `${point.channel} ${request}`);
-    else if (!kept.includes(occurrence) && !(isLoop && min <= maxLoopRounds)) {
+    else if (!isKept(point, min, isLoop)) {
       const text = `${channelText(point)} ${shortRequest(request)}`;
       if (isLoop) longLoops.set(signature, text);
       skipped.set(
@@ -74,6 +77,12 @@ export function selectPoints(
     }
   }
   return { points: [...points.values()], stable, backgroundReads, skipped, longLoops };
+}
+
+/** @param min how often every run sent the request */
+function isKept({ occurrence, lockEffect }: PausePoint, min: number, isLoop: boolean): boolean {
+  const sample = lockEffect === 'renew' ? [1] : [1, Math.min(2, min), min];
+  return sample.includes(occurrence) || (isLoop && min <= maxLoopRounds);
 }
 
 export function isSamePoint(a: PausePoint, b: PausePoint): boolean {

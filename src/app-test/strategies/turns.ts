@@ -59,14 +59,8 @@ export function notInterleaved(
   variant?: TrialVariant,
 ): StrategyResult | undefined {
   if (end.deadlocked) return deadlocked;
-  if (end.disturbance !== undefined) {
-    const hasLockedOut = variant !== 'gives-up' || !turn.takeover;
-    if (profile.outlivesLease && hasLockedOut)
-      return { outcome: 'passed', need: 'lost-lease', evidence: ranMeanwhile(turn) };
-    // No request can be delayed for longer than its client's timeout, so B has waited for as long as it ever must.
-    const isTimeout = variant === 'gives-up' && end.disturbedAs === 'lose-reply';
-    return { ...(isTimeout ? notReached : unplanned)(end.disturbance), disturbed: true };
-  }
+  if (end.disturbance !== undefined)
+    return afterDisturbance(turn, end, profile.outlivesLease, variant === 'gives-up');
   if (turn.B.blockedBy?.kind === 'lease')
     return unplanned(
       variant === 'gives-up'
@@ -77,6 +71,19 @@ export function notInterleaved(
   if (unit.isUnprompted && variant !== 'same-process' && onlyPolled)
     return notReached('B had no work while A was delayed, and only polled');
   return undelivered(end, ['A', 'B']);
+}
+
+function afterDisturbance(
+  turn: TrialState,
+  { disturbance = '', disturbedAs }: TrialState,
+  outlivesLease: boolean,
+  awaitsGivingUp: boolean,
+): StrategyResult {
+  if (outlivesLease && !(awaitsGivingUp && turn.takeover))
+    return { outcome: 'passed', need: 'lost-lease', evidence: ranMeanwhile(turn) };
+  // No request can be delayed for longer than its client's timeout, so B has waited for as long as it ever must.
+  const isTimeout = awaitsGivingUp && disturbedAs === 'lose-reply';
+  return { ...(isTimeout ? notReached : unplanned)(disturbance), disturbed: true };
 }
 
 /** A poll counts only if it competes for the lock of the other instance. */

@@ -21,7 +21,7 @@ export async function allowingForExpiry(
   const { serialRuns, furtherRuns } = baseline;
   if (result === undefined || !mayDifferFromSerial(trial.report)) return trial;
   const keys = keysExpiredIn(result, serialRuns.basis.reference);
-  const isTimed = keys.length === 0 && (result.pausedMs ?? 0) > 0 && !earlier.some(differsAtOnce);
+  const isTimed = keys.length === 0 && mayBeDueToPause(trial.report, earlier);
   if (keys.length === 0 && !isTimed) return trial;
   const pausedMs = isTimed ? result.pausedMs : undefined;
   try {
@@ -35,6 +35,10 @@ export async function allowingForExpiry(
     return { ...trial, report, interleaving: report.problem ? undefined : trial.interleaving };
   }
   return { ...trial, report: judgeAgain(serialRuns.basis) };
+}
+
+function mayBeDueToPause({ pausedMs = 0 }: TrialReport, earlier: readonly TrialReport[]): boolean {
+  return pausedMs > 0 && !earlier.some(differsAtOnce);
 }
 
 /** Whether the trial differs from the serial runs although no time passed in it. */

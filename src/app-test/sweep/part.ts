@@ -106,16 +106,12 @@ export async function runPart(
       result.speedHints.push(...hints);
       const facts = servers.renewalWait.offerTo(baseline);
       result.scheduler = new Scheduler(testbed, facts, { ...options, ...servers, only });
-      const isOneAtATime = wanted.parallelism === 1 && wanted.isParallelismOptional !== true;
-      const spares = {
-        open: (index: number) => openPool(parallelism + index),
-        forPauses: isOneAtATime ? 0 : pauseSets(baseline, options),
-      };
+      const open = (index: number): Promise<KeptProcesses> => openPool(parallelism + index);
       await result.scheduler.run(
         Array.from({ length: parallelism }, async (_, index) =>
           index === 0 ? pool : openPool(index),
         ),
-        hasSpare ? spares : undefined,
+        hasSpare ? { open, forPauses: pauseSetsFor(baseline, options) } : undefined,
       );
     }
     await keepForNextPart(carryOver, part, pool);
@@ -129,6 +125,12 @@ export async function runPart(
   }
   result.isFinished = true;
   await Promise.all(pools.filter((one) => one !== carryOver.pool).map((one) => one.clear()));
+}
+
+/** `--jobs 1` keeps the real pauses apart too. */
+function pauseSetsFor(baseline: Baseline, options: PartOptions): number {
+  const isOneAtATime = options.parallelism === 1 && options.isParallelismOptional !== true;
+  return isOneAtATime ? 0 : pauseSets(baseline, options);
 }
 
 /**

@@ -174,13 +174,10 @@ export class Scheduler {
   }
 
   async #runFaults(): Promise<void> {
-    const { faults, longLoop, profile } = this.#baseline;
-    const { only, failFast, maxPoints } = this.#options;
+    const { faults } = this.#baseline;
+    const { only, failFast } = this.#options;
     await announceServerTrials(this.#testbed, this.#baseline, this.#options);
-    if (longLoop !== undefined && only === undefined)
-      this.gaps.noteLongLoop(longLoop, faults, maxPoints);
-    const testsClient = faults.some((fault) => testTraitsOf(fault).testsClient);
-    if (testsClient && profile.outlivesLease && isOverloaded()) this.gaps.noteSlowBaseline();
+    this.#noteBaselineGaps();
     const situations: readonly AppFaultName[] =
       only === undefined ? faults.filter(isCoreFault) : [];
     const waitsAside = (this.#queue.spares?.forPauses ?? 0) > 0;
@@ -206,6 +203,15 @@ export class Scheduler {
       ...early.map((fault) => this.#sweepOf(fault).runRealPauses()),
       runRest(),
     ]);
+  }
+
+  #noteBaselineGaps(): void {
+    const { faults, longLoop, profile } = this.#baseline;
+    const { only, maxPoints } = this.#options;
+    if (longLoop !== undefined && only === undefined)
+      this.gaps.noteLongLoop(longLoop, faults, maxPoints);
+    const testsClient = faults.some((fault) => testTraitsOf(fault).testsClient);
+    if (testsClient && profile.outlivesLease && isOverloaded()) this.gaps.noteSlowBaseline();
   }
 
   /** Runs every trial of the fault that has not run yet, and confirms its violations. */

@@ -153,14 +153,22 @@ export async function announceServerTrials(
     const cost = (outages: number, trials = outages): string =>
       `${amount(outages, noun)} (about ${roughDuration(outages * outageMs + trials * programMs)})`;
     const isMoved = movesToLab(testbed, fault, options);
-    const { singles, pairs } = countTrials(fault, baseline, options, isMoved);
-    const more = pairs === 0 ? '' : `, then up to ${cost(pairs)} for pairs`;
-    // The script runs before the other faults, and the remaining trials after them.
-    const lasting = cost(options.only === undefined ? 2 : 1, singles + pairs);
-    const plan = isLasting(fault) ? `${lasting} for its trials` : cost(singles) + more;
+    const plan = costText(fault, countTrials(fault, baseline, options, isMoved), cost, options);
     const rest = isMoved ? ' Its other trials run on temporary servers.' : '';
     onNote?.(`${fault}: ${plan}.${rest} A trial that shows a violation can be repeated.`);
   }
+}
+
+function costText(
+  fault: AppFaultName,
+  { singles, pairs }: ReturnType<typeof countTrials>,
+  cost: (outages: number, trials?: number) => string,
+  { only }: TrialLimits,
+): string {
+  // The script runs before the other faults, and the remaining trials after them.
+  if (isLasting(fault))
+    return `${cost(only === undefined ? 2 : 1, singles + pairs)} for its trials`;
+  return cost(singles) + (pairs === 0 ? '' : `, then up to ${cost(pairs)} for pairs`);
 }
 
 function killsServer(fault: FaultOn<never> | undefined, source: ServerSource): boolean {

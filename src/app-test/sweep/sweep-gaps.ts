@@ -31,7 +31,8 @@ export class SweepGaps {
   noteSlowBaseline(): void {
     this.problems.push({
       code: 'not-as-planned',
-      message: 'the work outlasted its lease without a fault, on an overloaded machine, so the lock client was not tested',
+      message:
+        'the work outlasted its lease without a fault, on an overloaded machine, so the lock client was not tested',
       hint: 'Run the test again on a less busy machine, or give the program a longer lease for the test.',
     });
   }

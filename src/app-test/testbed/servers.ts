@@ -203,9 +203,6 @@ async function connect(
     const kept = earlier?.temporary.find((one) => one === earlier.services.get(name));
     add(name, kept ?? (await openDependency(request, [name, dependency], labs, variables)));
   }
-  const temporary = [...temporaryServersFor(request).keys()].flatMap(
-    (name) => services.get(name) ?? [],
-  );
   const servers: Servers = {
     lock,
     store: lock?.store ?? emptyStore,
@@ -214,7 +211,7 @@ async function connect(
     live: target !== undefined,
     services,
     processes,
-    temporary,
+    temporary: [...temporaryServersFor(request).keys()].flatMap((name) => services.get(name) ?? []),
     prepared: {},
     variables,
     withNewLockService(work) {
@@ -230,14 +227,23 @@ async function connect(
     },
     withLabLockService: (work) =>
       undoing.scoped('lock service of a trial', async (scope) => {
-        const targetPath = target ? labPrimaryName(target) : request.targetPath;
-        const inLab = { ...request, target: undefined, targetPath };
+        const inLab = withoutTarget(request);
         const lab = await startLabFor(inLab, [lockChannel, lockSystem], scope);
         const fresh = await connect(inLab, new Map(labs).set(lockChannel, lab), scope, servers);
         return work({ ...fresh, prepared: preparedAfter(servers, fresh) });
       }),
   };
   return servers;
+}
+
+/** The request for lab servers that stand in for the user's. */
+function withoutTarget<Request extends RunRequest>(request: Request): Request {
+  const { target, targetPath } = request;
+  return {
+    ...request,
+    target: undefined,
+    targetPath: target ? labPrimaryName(target) : targetPath,
+  };
 }
 
 /**

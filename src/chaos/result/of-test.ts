@@ -122,7 +122,7 @@ function resultOf(
 }
 
 function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
-  const { example, source, only, isSample } = test.origin ?? {};
+  const { example, source, isSample } = test.origin ?? {};
   const trials = test.trials.filter((trial) => trial.fault === fault);
   const findings = test.findings.filter((finding) => finding.fault === fault);
   const untestedPairs = test.progress.untestedPairs
@@ -138,7 +138,7 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
     servers: serversOf(test),
     fault,
     circumstances: circumstancesOf(test, fault, trials),
-    ...(isLimited && only === undefined && !isUnfinished(test, fault) && { isLimited }),
+    ...(isLimited && hasRunToEnd(test, fault) && { isLimited }),
     ...(pausesMs.length > 0 && { pausedMs: Math.max(...pausesMs) }),
     verdicts: [...findings.map(findingVerdict), ...heldVerdicts(test, trials, findings)],
     isPartial: isLimited || !isComplete(test, fault),
@@ -151,6 +151,10 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
           !confirmed && tolerated === undefined && unrepeated !== 'deadline',
       ),
   };
+}
+
+function hasRunToEnd(test: TestFacts, fault: string): boolean {
+  return test.origin?.only === undefined && !isUnfinished(test, fault);
 }
 
 function titleOf(trials: TestFacts['trials'], untestedPairs: number): string {

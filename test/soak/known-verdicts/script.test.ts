@@ -1,12 +1,11 @@
 /** The script, which runs first, convicts each faulty program of the corpora that any `pause` trial convicts. */
 import { expect, it } from 'vitest';
-import { fixture, runTest } from '../../helpers/app-harness.ts';
+import { expectExit, fixture } from '../../helpers/app-harness.ts';
 import { fileOf } from '../background/run.ts';
 
 async function expectScriptConvicts(file: string) {
-  const { code, report } = await runTest(file, '--fault', 'pause', '--fail-fast');
-  const isLate = report.trials.some(({ variant }) => variant === 'real-pause');
-  expect({ code, isLate }).toEqual({ code: 1, isLate: false });
+  const { trials } = await expectExit(1, file, '--fault', 'pause', '--fail-fast');
+  expect(trials.filter(({ variant }) => variant === 'real-pause')).toEqual([]);
 }
 
 it.each([

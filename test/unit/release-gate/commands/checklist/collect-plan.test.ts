@@ -123,7 +123,11 @@ const wholeTest = 'lab pause,lose-primary,change-leader';
 test.each<[string, Run[], string | undefined]>([
   ['nothing', [], wholeTest],
   ['an interrupted test', [{ pause: {}, 'lose-primary': interrupted }], wholeTest],
-  ['a pass without pairs', [{ ...explored, pause: { isPartial: true, isLimited: true } }], wholeTest],
+  [
+    'a pass without pairs',
+    [{ ...explored, pause: { isPartial: true, isLimited: true } }],
+    wholeTest,
+  ],
   ['a pass of other code', [{ ...explored, pause: changed }], wholeTest],
   [
     'a pass of another file',
