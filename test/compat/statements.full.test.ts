@@ -32,7 +32,7 @@ test('a plan in which the loss of a replica had no takeover runs with one', asyn
   expect(stderr).toContain('under a new hash');
   const { seed, cells } = JSON.parse(stdout) as { seed: string; cells: { yaml: string[] }[] };
   expect(seed).toBe('1');
-  expect(cells.at(-1)?.yaml.join()).toMatch(/A: acquire.*lose-replica.*pause.*B: .*resume/);
+  expect(cells.at(-1)?.yaml.join()).toMatch(/A: acquire.*pause.*lose-replica.*B: .*resume/);
 
   // A plan of this version must still match its hash.
   const plan = JSON.parse(
@@ -40,7 +40,7 @@ test('a plan in which the loss of a replica had no takeover runs with one', asyn
   ) as object;
   writeFileSync(
     join(workspace.folder, 'edited.json'),
-    JSON.stringify({ ...plan, hasCoreSteps: true }),
+    JSON.stringify({ ...plan, stepsRevision: 2 }),
   );
   expect((await replay('edited.json')).code).toBe(2);
 });

@@ -85,10 +85,10 @@ export const serverFaultRows = {
   },
   'lose-server': {
     servers: {
-      ...byRequest,
+      ...labOnly(
+        "a live server could restart without its latest writes, and give another client's lock a second holder",
+      ),
       kind: 'lasting',
-      // A server that restarts without its latest writes can give another client's lock a second holder.
-      live: () => ['destructive', 'kill', 'start'],
       needsServers: minServers,
     },
     isStep: true,

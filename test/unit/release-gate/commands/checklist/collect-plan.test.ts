@@ -66,7 +66,11 @@ function saved(runs: readonly Run[]) {
       keyTrial: `${fault}:db:1`,
       ...own,
     }));
-    const omissions = [{ name: 'change-leader', reason: '', isRequested: false }];
+    const omissions = ['lose-vote', 'change-leader'].map((name) => ({
+      name,
+      reason: '',
+      isRequested: false,
+    }));
     return {
       runId: `${at}`,
       startedAt,
@@ -118,7 +122,7 @@ function nextStep(runs: readonly Run[], servers = staging, more: Partial<Checkli
 }
 
 /** The test itself skips the trials that have a saved result. */
-const wholeTest = 'lab pause,lose-primary,change-leader';
+const wholeTest = 'lab pause,lose-primary,lose-vote,change-leader';
 
 test.each<[string, Run[], string | undefined]>([
   ['nothing', [], wholeTest],
@@ -164,7 +168,7 @@ test.each<[string, Run[], string | undefined]>([
   [
     'a violation that did not repeat, and an interruption',
     [{ pause: { ...unproven, hasUnconfirmedViolation: true }, 'lose-primary': interrupted }],
-    'lab lose-primary,change-leader',
+    'lab lose-primary,lose-vote,change-leader',
   ],
   [
     'a pass of a client that waits for replicas',
@@ -238,7 +242,9 @@ test('after a violation, the passes of earlier code are not asked for again', ()
 test('with --keep-going, the other faults are tested after a violation, and its own is not repeated', () => {
   const stopped = { pause: { ...violated, isPartial: true }, 'lose-primary': { isPartial: true } };
   expect(nextStep([stopped])).toBeUndefined();
-  expect(nextStep([stopped], staging, { keepGoing: true })).toBe('lab lose-primary,change-leader');
+  expect(nextStep([stopped], staging, { keepGoing: true })).toBe(
+    'lab lose-primary,lose-vote,change-leader',
+  );
   expect(nextStep([stopped, { 'lose-primary': {} }], staging, { keepGoing: true })).toBeUndefined();
 });
 
