@@ -3,7 +3,7 @@
 lock() { redis-cli -u "$LOCK_URL" "$@"; }
 db() { redis-cli -u "$DB_URL" "$@"; }
 
-[ "$(lock SET lock:account $$ NX PX 1500)" = OK ] || exit 1
+[ "$(lock SET lock:account $$ NX PX 5000)" = OK ] || exit 1
 token=$(db INCR fence)
 balance=$(db GET balance)
 if [ "$1" = fenced ]; then
