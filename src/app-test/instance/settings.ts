@@ -3,7 +3,7 @@ import { triggerOf } from '../file/actions.ts';
 import { chmodSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { InstanceName } from '../../chaos/model/app-report.ts';
-import { proxyCertificate } from '../../chaos/proxy/certificate.ts';
+import { proxyAuthority } from '../../chaos/proxy/certificate.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 
@@ -22,7 +22,7 @@ export async function instanceTestbed(shared: Testbed, name: InstanceName): Prom
   const testbed = { ...shared, file: { ...file, app } };
   if (!/caFile|sslmode(?!\W+disable)/i.test(JSON.stringify(app)) && env['PGSSLMODE'] === undefined)
     return testbed;
-  writeRunFile(folder, caFileName, (await proxyCertificate()).ca);
+  writeRunFile(folder, caFileName, (await proxyAuthority()).ca);
   const caFile = resolve(folder, caFileName);
   // It is no secret, and a container with another user may mount it.
   chmodSync(caFile, 0o644);

@@ -1,50 +1,82 @@
-/** A certificate authority for one lab or one run, with one certificate for this machine. */
-import { generate } from 'selfsigned';
+/** A certificate authority for one lab or one command. Its key cannot leave this process. */
+import { KeyObject, webcrypto } from 'node:crypto';
+import { isIP } from 'node:net';
+import * as x509 from '@peculiar/x509';
 
 /** PEM. */
 export interface IssuedCertificate {
   readonly ca: string;
-  /** Valid for 127.0.0.1, ::1 and localhost, as a server or client certificate. */
+  /** Valid as a server or client certificate. */
   readonly cert: string;
   readonly key: string;
 }
 
-const day = 24 * 60 * 60 * 1000;
+export interface Authority {
+  /** PEM. */
+  readonly ca: string;
+  /** @param hosts names and IP addresses, in addition to those of the loopback interface */
+  issue(...hosts: readonly string[]): Promise<IssuedCertificate>;
+}
 
-/**
- * The certificates are valid for 30 days, longer than any lab or run.
- * @param name the authority's name
- */
+const dayMs = 24 * 60 * 60 * 1000;
+const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
+const loopbackHosts = ['localhost', '127.0.0.1', '::1'];
+const { keyCertSign, cRLSign, digitalSignature } = x509.KeyUsageFlags;
+const { serverAuth, clientAuth } = x509.ExtendedKeyUsage;
+
+/** The certificates are valid for 30 days, longer than any lab or run. */
+export async function createAuthority(name: string): Promise<Authority> {
+  const own = await webcrypto.subtle.generateKey(algorithm, false, ['sign', 'verify']);
+  // Python 3.13 requires the identifiers of the keys.
+  const sign = async (
+    subject: string,
+    publicKey: webcrypto.CryptoKey,
+    extensions: readonly x509.Extension[],
+  ): Promise<string> => {
+    const certificate = await x509.X509CertificateGenerator.create({
+      subject: [{ CN: [subject] }],
+      issuer: [{ CN: [`${name} CA`] }],
+      // Backdated to allow for clock skew between containers and hosts.
+      notBefore: new Date(Date.now() - dayMs),
+      notAfter: new Date(Date.now() + 30 * dayMs),
+      publicKey,
+      signingKey: own.privateKey,
+      signingAlgorithm: algorithm,
+      extensions: [
+        ...extensions,
+        await x509.SubjectKeyIdentifierExtension.create(publicKey),
+        await x509.AuthorityKeyIdentifierExtension.create(own.publicKey),
+      ],
+    });
+    return `${certificate.toString('pem')}\n`;
+  };
+  const ca = await sign(`${name} CA`, own.publicKey, [
+    new x509.BasicConstraintsExtension(true, undefined, true),
+    new x509.KeyUsagesExtension(keyCertSign | cRLSign, true),
+  ]);
+  return {
+    ca,
+    async issue(...hosts) {
+      const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
+      const cert = await sign(name, keys.publicKey, leafExtensions([...hosts, ...loopbackHosts]));
+      const key = KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' });
+      return { ca, cert, key: key.toString() };
+    },
+  };
+}
+
+function leafExtensions(hosts: readonly string[]): readonly x509.Extension[] {
+  return [
+    new x509.BasicConstraintsExtension(false),
+    new x509.KeyUsagesExtension(digitalSignature, true),
+    new x509.ExtendedKeyUsageExtension([serverAuth, clientAuth]),
+    new x509.SubjectAlternativeNameExtension(
+      [...new Set(hosts)].map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value })),
+    ),
+  ];
+}
+
+/** One certificate for this machine, from an authority of that name. */
 export async function issueCertificate(name: string): Promise<IssuedCertificate> {
-  const shared = {
-    keyType: 'ec',
-    algorithm: 'sha256',
-    // Backdated to allow for clock skew between containers and hosts.
-    notBeforeDate: new Date(Date.now() - day),
-    notAfterDate: new Date(Date.now() + 30 * day),
-  } as const;
-  const ca = await generate([{ name: 'commonName', value: `${name} CA` }], {
-    ...shared,
-    extensions: [
-      { name: 'basicConstraints', cA: true, critical: true },
-      { name: 'keyUsage', keyCertSign: true, cRLSign: true, critical: true },
-    ],
-  });
-  const leaf = await generate([{ name: 'commonName', value: name }], {
-    ...shared,
-    ca: { key: ca.private, cert: ca.cert },
-    extensions: [
-      { name: 'basicConstraints', cA: false },
-      { name: 'extKeyUsage', serverAuth: true, clientAuth: true },
-      {
-        name: 'subjectAltName',
-        altNames: [
-          { type: 2, value: 'localhost' },
-          { type: 7, ip: '127.0.0.1' },
-          { type: 7, ip: '::1' },
-        ],
-      },
-    ],
-  });
-  return { ca: ca.cert, cert: leaf.cert, key: leaf.private };
+  return (await createAuthority(name)).issue();
 }

@@ -4,23 +4,15 @@
  */
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import {
-  connect,
-  createSecureContext,
-  type SecureContext,
-  TLSSocket,
-  type ConnectionOptions,
-} from 'node:tls';
+import { connect, TLSSocket, type ConnectionOptions } from 'node:tls';
 import { serialize } from 'pg-protocol';
 import sasl from 'pg/lib/crypto/sasl.js';
-import { proxyCertificate } from '../../../../chaos/proxy/certificate.ts';
+import { serverIdentity } from '../../../../chaos/proxy/certificate.ts';
 import { ignoreErrors, readBytes } from '../../../../chaos/proxy/relay.ts';
 
 const sslRequest = 80877103;
 const gssRequest = 80877104;
 
-/** A program may connect for each of its requests. */
-let secureContext: Promise<SecureContext> | undefined;
 const authentication = { sasl: 10, saslContinue: 11, saslFinal: 12 };
 const passwordRequest = Buffer.from('R\0\0\0\x08\0\0\0\x03');
 const maxMessageBytes = 65_536;
@@ -39,9 +31,7 @@ export async function acceptClient(client: Socket): Promise<Socket> {
   }
   // JDBC waits only briefly for this answer, and the first certificate takes a while.
   client.write('S');
-  secureContext ??= proxyCertificate().then(({ cert, key }) => createSecureContext({ cert, key }));
-  const context = await secureContext;
-  return ignoreErrors(new TLSSocket(client, { isServer: true, secureContext: context }));
+  return ignoreErrors(new TLSSocket(client, { isServer: true, ...(await serverIdentity()) }));
 }
 
 /** Starts TLS with the server, and begins the client's login. */
@@ -101,7 +91,7 @@ function payloadOf(message: Buffer, code: number): string | undefined {
 }
 
 /** @param typeBytes 0 for a startup message */
-async function readMessage(socket: Socket, typeBytes = 1): Promise<Buffer> {
+export async function readMessage(socket: Socket, typeBytes = 1): Promise<Buffer> {
   const head = await readBytes(socket, typeBytes + 4);
   const length = head.readInt32BE(typeBytes);
   if (length <= 4 || length > maxMessageBytes) throw new Error('invalid login message');
