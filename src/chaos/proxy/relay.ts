@@ -1,5 +1,6 @@
 /** Copies bytes between two connections, optionally after a handshake on each. */
 import { connect, createServer, type Socket } from 'node:net';
+import { Duplex } from 'node:stream';
 import type { Endpoint } from '../../base/domain/target.ts';
 import { listenOn, listenOnLoopback, type Listener } from './listen.ts';
 
@@ -7,7 +8,7 @@ import { listenOn, listenOnLoopback, type Listener } from './listen.ts';
 type Handshake = (client: Socket, server: Socket) => Promise<readonly [Socket, Socket]>;
 
 /** A socket error is followed by `close`, which the relay acts on. */
-export function ignoreErrors<T extends Socket>(socket: T): T {
+export function ignoreErrors<T extends Duplex>(socket: T): T {
   return socket.on('error', () => undefined);
 }
 
@@ -37,10 +38,48 @@ export function startRelay(
 }
 
 /** Copies bytes both ways. If both sockets allow it, one direction may end before the other. */
-export function joinSockets(client: Socket, server: Socket): void {
+export function joinSockets(client: Duplex, server: Socket): void {
   ignoreErrors(client).pipe(ignoreErrors(server)).pipe(client);
   client.once('close', () => server.end().resume());
   server.once('close', () => client.end().resume());
+}
+
+export interface StreamEdits {
+  /** Returns what the server receives in place of a chunk. A rejection closes the connection. */
+  fromClient(chunk: Buffer): Promise<Buffer>;
+  /** May change the chunk in place. */
+  toClient?(chunk: Buffer): void;
+}
+
+/** A connection that stands in for `client`. */
+export function editedConnection(client: Socket, edits: StreamEdits): Duplex {
+  const edited = new Duplex({
+    read: () => undefined,
+    write(chunk: Buffer, _, done) {
+      edits.toClient?.(chunk);
+      // What the client has sent before it left must still be read.
+      client.write(chunk, () => {
+        done();
+      });
+    },
+    final(done) {
+      client.end();
+      done();
+    },
+    destroy(error, done) {
+      client.destroy();
+      done(error);
+    },
+  });
+  const copy = async (): Promise<void> => {
+    for await (const chunk of ignoreErrors(client).iterator({ destroyOnReturn: false })) {
+      const bytes = await edits.fromClient(chunk as Buffer);
+      if (bytes.length > 0) edited.push(bytes);
+    }
+    edited.push(null);
+  };
+  copy().catch(() => edited.destroy());
+  return edited;
 }
 
 function forward(from: Socket, to: Socket): void {
@@ -57,12 +96,12 @@ export function readBytes(socket: Socket, length: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const attempt = (): void => {
       const bytes = socket.read(length) as Buffer | null;
-      if (bytes === null && !socket.destroyed) return;
-      socket.off('readable', attempt).off('close', attempt);
+      if (bytes === null && !socket.destroyed && !socket.readableEnded) return;
+      socket.off('readable', attempt).off('end', attempt).off('close', attempt);
       if (bytes?.length === length) resolve(bytes);
       else reject(new Error('the connection closed during login'));
     };
-    socket.on('readable', attempt).on('close', attempt);
+    socket.on('readable', attempt).on('end', attempt).on('close', attempt);
     attempt();
   });
 }

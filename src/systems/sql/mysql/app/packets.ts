@@ -2,13 +2,34 @@
  * The packets of the MySQL protocol. mysql2's parser is private, and is tied to its own connection.
  * @see https://dev.mysql.com/doc/dev/mysql-server/latest/page_protocol_basic_packets.html
  */
+import type { Socket } from 'node:net';
+import { readBytes } from '../../../../chaos/proxy/relay.ts';
+
 export const headerBytes = 4;
 /** A payload of this length continues in the next packet. */
 export const maxPayloadBytes = 0xffffff;
 export const protocolVersion = 10;
 export const errorMarker = 0xff;
 
+export const command = {
+  quit: 0x01,
+  selectDatabase: 0x02,
+  query: 0x03,
+  fieldList: 0x04,
+  ping: 0x0e,
+  changeUser: 0x11,
+  prepare: 0x16,
+  execute: 0x17,
+  longData: 0x18,
+  close: 0x19,
+  resetStatement: 0x1a,
+  fetch: 0x1c,
+  bulkExecute: 0xfa,
+};
+
 export const capability = {
+  connectWithDatabase: 1 << 3,
+  tls: 1 << 11,
   deprecateEof: 1 << 24,
   queryAttributes: 1 << 27,
   /** zlib, TLS, optional metadata and zstd. */
@@ -33,6 +54,11 @@ export function packetOf(sequence: number, payload: Buffer): Buffer {
   return Buffer.concat([header, payload]);
 }
 
+export async function readPayload(socket: Socket): Promise<Buffer> {
+  const length = (await readBytes(socket, headerBytes)).readUIntLE(0, 3);
+  return length === 0 ? Buffer.alloc(0) : readBytes(socket, length);
+}
+
 /** MariaDB sends progress reports as errors with a code of their own. */
 export function isProgressReport(error: Buffer): boolean {
   return error.readUInt16LE(1) === 0xffff;
@@ -42,6 +68,13 @@ export function isProgressReport(error: Buffer): boolean {
 function offsetsIn(greeting: Buffer): Record<'id' | 'low' | 'high' | 'mariaDb', number> {
   const id = greeting.indexOf(0) + 1;
   return { id, low: id + 13, high: id + 18, mariaDb: id + 27 };
+}
+
+/** The 20 random bytes of a greeting, which are in two parts. */
+export function nonceOf(greeting: Buffer): Buffer {
+  const { id, mariaDb } = offsetsIn(greeting);
+  const rest = mariaDb + 4;
+  return Buffer.concat([greeting.subarray(id + 4, id + 12), greeting.subarray(rest, rest + 12)]);
 }
 
 export function parseGreeting(greeting: Buffer): { id: number; capabilities: number } {

@@ -5,10 +5,9 @@
 import { once } from 'node:events';
 import { isIP, type Socket } from 'node:net';
 import { connect, type ConnectionOptions } from 'node:tls';
-import { ignoreErrors, readBytes } from '../../../../chaos/proxy/relay.ts';
-import { headerBytes, packetOf, protocolVersion } from './packets.ts';
+import { ignoreErrors } from '../../../../chaos/proxy/relay.ts';
+import { capability, packetOf, protocolVersion, readPayload } from './packets.ts';
 
-const tlsCapability = 1 << 11;
 /** The request for TLS is this much of the login packet. */
 const tlsRequestBytes = 32;
 const marker = { ok: 0x00, error: 0xff };
@@ -26,7 +25,7 @@ export async function logInOverTls(
   client.write(packetOf(0, greeting));
   if (greeting[0] !== protocolVersion) return socket;
   const login = await readPayload(client);
-  login.writeUInt16LE(login.readUInt16LE(0) | tlsCapability, 0);
+  login.writeUInt16LE(login.readUInt16LE(0) | capability.tls, 0);
   socket.write(packetOf(1, login.subarray(0, tlsRequestBytes)));
   const server = ignoreErrors(
     connect({ ...tls, socket, host, ...(isIP(host) === 0 && { servername: host }) }),
@@ -41,9 +40,4 @@ export async function logInOverTls(
     sequence += 1;
     server.write(packetOf(sequence + 1, await readPayload(client)));
   }
-}
-
-async function readPayload(socket: Socket): Promise<Buffer> {
-  const length = (await readBytes(socket, headerBytes)).readUIntLE(0, 3);
-  return length === 0 ? Buffer.alloc(0) : readBytes(socket, length);
 }

@@ -25,6 +25,7 @@ import { TransactionLog } from '../../statements/transaction-log.ts';
 import { normalizeStatement, statementText } from '../../statements/statement.ts';
 import {
   capability,
+  command,
   errorMarker,
   headerBytes,
   isProgressReport,
@@ -40,20 +41,6 @@ import { PreparedStatement } from './prepared-statement.ts';
 import { Responses, serverStatus, type ResponseParser, type StatementResult } from './responses.ts';
 import { ownCommitOf, splitCommit } from './split-commit.ts';
 
-const command = {
-  quit: 0x01,
-  query: 0x03,
-  fieldList: 0x04,
-  ping: 0x0e,
-  changeUser: 0x11,
-  prepare: 0x16,
-  execute: 0x17,
-  longData: 0x18,
-  close: 0x19,
-  resetStatement: 0x1a,
-  fetch: 0x1c,
-  bulkExecute: 0xfa,
-};
 /** It rolls back the transaction. */
 const deadlock = { code: 1213, sqlState: '40001' };
 /** It rolls back only the statement. */

@@ -1,6 +1,5 @@
 /** One MariaDB server, with the database `app` and the account `root`. */
 import { existsSync } from 'node:fs';
-import type { Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import type { LabDeployment, LabPlan } from '../../../../chaos/lab/plan.ts';
 import { programVariable, requireProgram } from '../../../../chaos/lab/programs.ts';
@@ -8,6 +7,7 @@ import type { LabRecipe } from '../../../../chaos/lab/recipe.ts';
 import { shareProgram, unprivilegedAccount } from '../../../../chaos/lab/unprivileged.ts';
 import { querySocket } from '../../../../chaos/lab/wire.ts';
 import { labDatabase } from '../target.ts';
+import { introduce } from './entrance.ts';
 import { findMariaDb, mariaDbProgram } from './program.ts';
 
 export const recipe: LabRecipe = {
@@ -113,12 +113,4 @@ function initScript(password: string | undefined): string {
 PREPARE change_passwords FROM @change;
 EXECUTE change_passwords;
 `;
-}
-
-/** MariaDB takes the client's address from a PROXY header, so an account `@'127.0.0.1'` matches. */
-function introduce(client: Socket, server: Socket): void {
-  server.once('data', (greeting: Buffer) => {
-    if (!greeting.includes('MariaDB')) return;
-    server.write(`PROXY TCP4 127.0.0.1 127.0.0.1 ${client.remotePort} ${client.localPort}\r\n`);
-  });
 }
