@@ -1,6 +1,8 @@
 /** What application tests require of a lock system and of a dependency. `systems/` implements it. */
 import type { TestedServer } from '../model/app-report.ts';
 import type { SchemaLinks } from './schema-links.ts';
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import type { ConnectionOptions } from 'node:tls';
 import type { Feature } from '../../base/domain/feature.ts';
 import type { Endpoint, Target, TargetKind } from '../../base/domain/target.ts';
@@ -50,9 +52,16 @@ export interface DirectConnection {
   readonly watchWrites?: WatchWrites;
   /** Addresses for the commands that have no proxy, if the temporary servers would refuse their login. */
   readonly relays?: Endpoints | undefined;
+  /**
+   * Present on a temporary server that would refuse the account or the database of the program's own configuration.
+   * Returns the connection to join to the server, or to its proxy, in place of `client`.
+   */
+  readonly adaptLogin?: AdaptLogin | undefined;
   close(): Promise<void>;
   readonly sql?: SqlAccess;
 }
+
+export type AdaptLogin = (client: Socket, to: 'server' | 'proxy') => Duplex | Promise<Duplex>;
 
 export interface ServerDescription extends Omit<TestedServer, 'name'> {
   /** A setting that can hide a race. */

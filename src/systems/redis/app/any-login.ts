@@ -1,9 +1,10 @@
 /** Lets a program log in to a temporary Redis server with the credentials of its own server. */
 import { connect, createServer, type Socket } from 'node:net';
-import { pipeline } from 'node:stream/promises';
+import type { Duplex } from 'node:stream';
 import type { Endpoint } from '../../../base/domain/target.ts';
 import { rawFraming, type FrameSplitter } from '../../../chaos/proxy/framing.ts';
 import { listenOnLoopback, type Listener } from '../../../chaos/proxy/listen.ts';
+import { editedConnection, joinSockets } from '../../../chaos/proxy/relay.ts';
 import { respFraming } from '../framing.ts';
 import { parseResp, serializeResp } from './resp-tree.ts';
 
@@ -38,24 +39,23 @@ export function asDefaultAccount(frame: Buffer, accounts: readonly string[]): Bu
 }
 
 /** For commands that have no proxy. It changes logins, and neither decodes nor restricts anything else. */
-export function openLoginRelay(server: Endpoint, readAccounts: ReadAccounts): Promise<Listener> {
-  async function* rewrite(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
-    let splitter: FrameSplitter | undefined;
-    for await (const chunk of chunks) {
+export function withAnyLogin(client: Socket, readAccounts: ReadAccounts): Duplex {
+  let splitter: FrameSplitter | undefined;
+  return editedConnection(client, {
+    async fromClient(chunk) {
       // An inline command may end without a carriage return, so it has no RESP frame.
       splitter ??= (chunk.toString('latin1', 0, 1) === '*' ? respFraming : rawFraming).splitter();
       const frames = splitter.push(chunk);
       const accounts = frames.some(isLogin) ? await readAccounts() : [];
-      yield Buffer.concat(frames.map((frame) => asDefaultAccount(frame, accounts)));
-    }
-  }
+      return Buffer.concat(frames.map((frame) => asDefaultAccount(frame, accounts)));
+    },
+  });
+}
+
+export function openLoginRelay(server: Endpoint, readAccounts: ReadAccounts): Promise<Listener> {
+  const options = { noDelay: true, allowHalfOpen: true };
   const accept = (client: Socket): void => {
-    const upstream = connect({ ...server, noDelay: true });
-    // The client learns of a failure from its closed connection.
-    pipeline(client.iterator({ destroyOnReturn: false }), rewrite, upstream).catch(() =>
-      client.destroy(),
-    );
-    pipeline(upstream, client).catch(() => undefined);
+    joinSockets(withAnyLogin(client, readAccounts), connect({ ...server, ...options }));
   };
-  return listenOnLoopback(createServer({ noDelay: true, allowHalfOpen: true }, accept));
+  return listenOnLoopback(createServer(options, accept));
 }

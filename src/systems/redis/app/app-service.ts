@@ -16,7 +16,7 @@ import { tlsOptions } from '../../../base/platform/tls-options.ts';
 import { serverConnection, type ClientOptions, type RedisSender } from '../client/outcomes.ts';
 import { fieldsOf, items } from '../client/replies.ts';
 import { connectToTarget, sentinelConnection } from '../client/routing.ts';
-import { openLoginRelay, type AnyLogin } from './any-login.ts';
+import { openLoginRelay, withAnyLogin, type AnyLogin } from './any-login.ts';
 import { redisContents } from './contents.ts';
 import { RedisExpiryLog } from './expiry-log.ts';
 import { RedisLockStore } from './lock-store.ts';
@@ -61,7 +61,7 @@ export async function openRedis(
 async function acceptAnyLogin(
   options: ClientOptions,
   servers: Servers,
-): Promise<AnyLogin & Pick<LockConnection, 'relays' | 'close'>> {
+): Promise<AnyLogin & Pick<LockConnection, 'relays' | 'adaptLogin' | 'close'>> {
   const { kind, endpoints } = options.target;
   // Sentinel and Cluster clients would leave a relay for the addresses that the servers announce.
   const relays = await Promise.all(
@@ -70,15 +70,15 @@ async function acceptAnyLogin(
     ),
   );
   const [first, ...rest] = relays.map(({ endpoint }) => endpoint);
+  const readFirst = (): Promise<readonly string[]> =>
+    readAccounts(options, servers.topology?.discovered?.[0]?.reachable ?? endpoints[0]);
   let accounts: Promise<readonly string[]> | undefined;
   return {
     relays: first && [first, ...rest],
+    // A proxy changes logins itself.
+    adaptLogin: (client, to) => (to === 'proxy' ? client : withAnyLogin(client, readFirst)),
     // The first proxy opens after the setup, and a later one perhaps while a server is stopped.
-    readAccounts: () =>
-      (accounts ??= readAccounts(
-        options,
-        servers.topology?.discovered?.[0]?.reachable ?? endpoints[0],
-      )),
+    readAccounts: () => (accounts ??= readFirst()),
     async close() {
       await Promise.all([servers.close(), ...relays.map((relay) => relay.close())]);
     },

@@ -8,7 +8,7 @@ import {
   type TableUse,
 } from '../../../chaos/services/services.ts';
 import { TargetError } from '../../../base/domain/errors.ts';
-import type { Target } from '../../../base/domain/target.ts';
+import type { Endpoint, Target } from '../../../base/domain/target.ts';
 import { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 import type { SessionClaim, Dialect, Gap, Reader } from '../backend/dialect.ts';
 import { rowLockName } from '../backend/row-snapshot.ts';
@@ -20,6 +20,7 @@ import { tableConvention, type SqlConvention } from '../conventions/lease-table.
 import { readShapes } from '../backend/claims/shapes.ts';
 import { serverView } from '../backend/context.ts';
 import { describeJobTable } from './job-tables.ts';
+import { followRenames, renamedDatabase } from './renamed-databases.ts';
 import { RowEntries, whyUnusable } from './row-entries.ts';
 import { suggestConvention } from './suggest-convention.ts';
 import type { WireRequest } from '../../../chaos/proxy/wire.ts';
@@ -49,6 +50,8 @@ export class LeaseStore implements LockStore, LeaseTables {
   #conventions: ConventionSet<SqlConvention>;
   readonly #connection: SqlConnection;
   readonly #writer: SqlConnection;
+  readonly #server: Endpoint;
+  readonly #unfollow: () => void;
   readonly #rows = new RowEntries();
   #reader: Reader | undefined;
   #catalogue: Catalogue = { tables: [], lookalikes: [], gaps: [] };
@@ -68,6 +71,8 @@ export class LeaseStore implements LockStore, LeaseTables {
     this.#conventions = conventions;
     this.#connection = connection(serviceTimeoutMs);
     this.#writer = connection(writeTimeoutMs);
+    this.#server = target.endpoints[0];
+    this.#unfollow = followRenames(this.#server, () => this.discover());
   }
 
   nameOf(record: string): string {
@@ -102,7 +107,7 @@ export class LeaseStore implements LockStore, LeaseTables {
 
   async discover(): Promise<void> {
     const connection = this.#connection;
-    const database = await this.#dialect.describe(connection, signal);
+    const database = await this.#describe();
     this.#reader = { connection, database, signal };
     this.#catalogue = await findTables(this.#dialect, this.#reader, this.#conventions);
   }
@@ -110,7 +115,7 @@ export class LeaseStore implements LockStore, LeaseTables {
   /** From now on, follows only the job tables that have lease columns. @returns whether there are any */
   async followJobTables(): Promise<boolean> {
     const [dialect, connection] = [this.#dialect, this.#connection];
-    const database = await dialect.describe(connection, signal);
+    const database = await this.#describe();
     const shapes = await readShapes({
       dialect,
       connection,
@@ -167,8 +172,16 @@ export class LeaseStore implements LockStore, LeaseTables {
   }
 
   close(): void {
+    this.#unfollow();
     this.#connection.close();
     this.#writer.close();
+  }
+
+  async #describe(): Promise<Reader['database']> {
+    const name = renamedDatabase(this.#server);
+    if (name !== undefined)
+      await this.#connection.readAlone(`USE ${this.#dialect.syntax.quote(name)}`, signal);
+    return this.#dialect.describe(this.#connection, signal);
   }
 
   get #usable(): readonly LeaseTable[] {

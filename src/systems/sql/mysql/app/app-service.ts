@@ -14,10 +14,10 @@ import { displayEndpoint, type Endpoint, type Target } from '../../../../base/do
 import { neverAborted } from '../../../../base/domain/waiting.ts';
 import { mysqlScheme } from '../target.ts';
 import { mysqlContents } from './contents.ts';
-import { eraseMysql } from './erase.ts';
+import { followingTarget } from './main-database.ts';
 import { readTextColumns } from '../../app/text-columns.ts';
 import type { FunctionCatalog } from '../../app/proxy.ts';
-import { mysqlData } from './server-data.ts';
+import { temporaryMysql } from './temporary-server.ts';
 import { runScript } from './run-script.ts';
 import { openSessions } from '../client/sessions.ts';
 
@@ -41,7 +41,8 @@ export async function openMysqlService(
   address: string,
   origin: ServerOrigin = 'user',
 ): Promise<DirectConnection & FunctionCatalog & { readonly sql: SqlAccess }> {
-  const target = parseTargetUrl(address, [mysqlScheme]);
+  const given = parseTargetUrl(address, [mysqlScheme]);
+  const target = followingTarget(given);
   const { withSession, withScriptSession, proxyTls } = await openSessions(target);
   const [endpoint] = target.endpoints;
   const query = (statement: string): Promise<readonly SqlRow[]> =>
@@ -55,7 +56,7 @@ export async function openMysqlService(
   const [server] = await query('SELECT VERSION() AS version');
   const waits = server?.['version']?.includes('MariaDB') === true ? mariaDbWaits : mysqlWaits;
   const functions = new Set<unknown>();
-  const data = mysqlData({ withSession });
+  const temporary = temporaryMysql(given, withSession);
   return {
     endpoint,
     tls: proxyTls,
@@ -71,16 +72,12 @@ export async function openMysqlService(
       // If the server is down, the program's own connection shows that.
       for (const { name } of await query(storedFunctions).catch(() => [])) functions.add(name);
     },
-    erase() {
-      data.forget();
-      return withSession((send) => eraseMysql(send, target));
-    },
-    data,
+    ...temporary,
+    adaptLogin: origin === 'temporary' ? temporary.adaptLogin : undefined,
     readContents: () => mysqlContents({ withSession }, waits === mariaDbWaits),
     describe: () => describeServer(query),
-    close: () => Promise.resolve(),
     sql: {
-      login: (proxy = endpoint) => loginOf(target, proxy),
+      login: (proxy = endpoint) => loginOf(given, proxy),
       execute: (script, signal = neverAborted()) =>
         withScriptSession(signal, (send) =>
           runScript(send, script, {

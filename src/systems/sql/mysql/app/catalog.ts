@@ -1,12 +1,13 @@
 /** Parts of queries on the information schema of a temporary MySQL or MariaDB server. */
 import { systemSchemas } from '../backend/syntax.ts';
 
+export const reservedDatabase = /^(?:mysql|sys|(?:information|performance)_schema)$/i;
 export const isOwn = (schema: string): string => `${schema} NOT IN ${systemSchemas}`;
 export const quoted = (name: string): string =>
   `CONCAT('\`', REPLACE(${name}, '\`', '\`\`'), '\`')`;
-/** The name of a table in a statement. */
+/** The name of a table in a statement. It stays the same if the selected database takes another name. */
 export const sourceOf = (schema: string, table: string): string =>
-  `CONCAT(${quoted(schema)}, '.', ${quoted(table)})`;
+  `CONCAT_WS('.', ${quoted(`NULLIF(${schema}, DATABASE())`)}, ${quoted(table)})`;
 export const source = sourceOf('TABLE_SCHEMA', 'TABLE_NAME');
 export const ownTables = `FROM information_schema.TABLES WHERE ${isOwn('TABLE_SCHEMA')}`;
 export const ownColumns = `FROM information_schema.COLUMNS WHERE ${isOwn('TABLE_SCHEMA')}`;

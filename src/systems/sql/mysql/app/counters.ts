@@ -77,7 +77,7 @@ async function rangeOf(send: SendSql, counter: Counter): Promise<CounterRange> {
   const limits = (await send(countedColumns))
     .filter(({ source, initial }) =>
       counter.isSequence
-        ? initial?.includes(counter.source) === true
+        ? initial?.includes(`${counter.source})`) === true
         : source === counter.source && initial?.includes('nextval(') !== true,
     )
     .map(({ type, declared }) => {

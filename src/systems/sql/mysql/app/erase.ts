@@ -1,5 +1,4 @@
 /** Returns a temporary MySQL or MariaDB server to its initial state. */
-import type { Target } from '../../../../base/domain/target.ts';
 import type { SendSql } from '../../app/read-tables.ts';
 import { syntax } from '../backend/syntax.ts';
 import { labDatabase } from '../target.ts';
@@ -22,11 +21,12 @@ const steps: readonly string[] = [
   `SELECT CONCAT('UNINSTALL PLUGIN ', ${quoted('name')}) FROM mysql.plugin`,
 ];
 
-export async function eraseMysql(send: SendSql, target: Target): Promise<void> {
+/** @param database is created again */
+export async function eraseMysql(send: SendSql, database: string): Promise<void> {
   // A foreign key may refer to another database.
   await send("SET foreign_key_checks = 0, sql_mode = ''");
   for (const step of steps)
     for (const row of await send(step)) await send(Object.values(row).join(''));
-  for (const name of new Set([labDatabase, target.path]))
+  for (const name of new Set([labDatabase, database]))
     await send(`CREATE DATABASE ${syntax.quote(name)}`);
 }

@@ -96,15 +96,18 @@ async function readCascades(
 
 /** InnoDB has the names of files, with one for each partition. It encodes some letters in ways that match no table here. */
 async function readIdentities(send: SendSql): Promise<ReadonlyMap<string, string>> {
-  const [server] = await send('SELECT VERSION() AS version');
+  const [server] = await send('SELECT VERSION() AS version, DATABASE() AS selected');
   const isMariaDb = server?.['version']?.includes('MariaDB') === true;
   const query = isMariaDb ? innodbTables.replace('INNODB_', 'INNODB_SYS_') : innodbTables;
   const decode = (part: string): string =>
     part.replaceAll(/@([\da-f]{4})/g, (_, code: string) => String.fromCharCode(parseInt(code, 16)));
   const identities = new Map<string, string>();
   for (const { name, id } of await send(`${query} ORDER BY 2`)) {
-    const parts = (name ?? '').replace(/#p#.*/i, '').split('/');
-    const table = parts.map((part) => syntax.quote(decode(part))).join('.');
+    const parts = (name ?? '').replace(/#p#.*/i, '').split('/').map(decode);
+    const table = parts
+      .slice(parts[0] === server?.['selected'] ? 1 : 0)
+      .map((part) => syntax.quote(part))
+      .join('.');
     identities.set(table, `${identities.get(table) ?? ''} ${id ?? ''}`);
   }
   return identities;

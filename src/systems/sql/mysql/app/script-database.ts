@@ -4,12 +4,11 @@ import { scriptDatabase } from '../../app/script-database.ts';
 import { syntax } from '../backend/syntax.ts';
 import { openSessions } from '../client/sessions.ts';
 import { mysqlScheme } from '../target.ts';
+import { reservedDatabase } from './catalog.ts';
 import { statementsOf } from './run-script.ts';
 
-const reserved = /^(?:mysql|sys|(?:information|performance)_schema)$/i;
-
 export async function urlForScripts(url: string, scripts: readonly string[]): Promise<string> {
-  const name = scriptDatabase(url, scripts.map(statementsOf), reserved);
+  const name = scriptDatabase(url, scripts.map(statementsOf), reservedDatabase);
   if (name === undefined) return url;
   const { withSession } = await openSessions(parseTargetUrl(url, [mysqlScheme]));
   await withSession((send) => send(`CREATE DATABASE IF NOT EXISTS ${syntax.quote(name)}`));

@@ -20,6 +20,7 @@ import type { Endpoint } from '../../../../base/domain/target.ts';
 import { neverAborted, untilAborted } from '../../../../base/domain/waiting.ts';
 import { cannotConnect, statementFailed } from '../../client/failures.ts';
 import { PostgresPool, type PostgresConnection, type PostgresWork } from '../client/connection.ts';
+import { PostgresLogins } from './any-login.ts';
 import { postgresContents } from './contents.ts';
 import { rowsOf, withDatabase, type UseDatabase } from './databases.ts';
 import { erasePostgres } from './erase.ts';
@@ -68,13 +69,16 @@ export async function openPostgresDatabase(
       proxy ?? endpoint,
     );
   const data = postgresData(useDatabase);
+  const logins = new PostgresLogins(useDatabase, loginOf(url).database);
   return {
     endpoint,
     tls,
     url: (proxy) => urlOf(proxy).href,
-    erase() {
+    ...(origin === 'temporary' && { adaptLogin: (client) => logins.adapt(client) }),
+    async erase() {
       data.forget();
-      return erasePostgres(useDatabase);
+      await erasePostgres(useDatabase);
+      await logins.afterErase();
     },
     data,
     readContents: () => postgresContents(useDatabase),
@@ -103,12 +107,17 @@ export async function openPostgresDatabase(
         return readTextColumns((statement) => this.query(statement), '"', ownSchemas);
       },
       readLinks: () => readPostgresLinks(useDatabase),
-      async blockers(backendIds) {
-        const { rows } = await use((client) => client.query<SqlRow>(blockersQuery, [backendIds]));
-        return rows.map((row) => Number(row['pid']));
-      },
+      blockers: (backendIds) => use((client) => readBlockers(client, backendIds)),
     },
   };
+}
+
+async function readBlockers(
+  client: PostgresConnection,
+  backendIds: readonly number[],
+): Promise<readonly number[]> {
+  const { rows } = await client.query<SqlRow>(blockersQuery, [backendIds]);
+  return rows.map((row) => Number(row['pid']));
 }
 
 /** Obeys or refuses the options that say where data lives. @throws {UsageError} */
