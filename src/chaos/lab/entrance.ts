@@ -11,24 +11,24 @@ import { ignoreErrors, joinSockets } from '../proxy/relay.ts';
 import type { Entrance, ServerPlan } from './plan.ts';
 import { PortTaken } from './server-process.ts';
 
+export function portTaken(port: number, cause: unknown): PortTaken {
+  return new PortTaken(`port ${port} is in use`, { code: 'lab-port-taken', definite: true, cause });
+}
+
 /**
  * It does not keep this process alive.
  * @returns a function that closes the port. The connections still deliver what the server has sent.
  * @throws {PortTaken}
  */
 export async function openEntrance(
-  { port, logFile }: ServerPlan,
+  { port, logFile }: Pick<ServerPlan, 'port' | 'logFile'>,
   { to, introduce }: Entrance,
 ): Promise<() => void> {
   const options = { noDelay: true, allowHalfOpen: true };
   const listener = createServer(options).unref();
   admitOnlyOwnUser(listener);
   await once(listener.listen(port, '127.0.0.1'), 'listening').catch((cause: unknown) => {
-    throw new PortTaken(`port ${port} is in use`, {
-      code: 'lab-port-taken',
-      definite: true,
-      cause,
-    });
+    throw portTaken(port, cause);
   });
   // Socket paths are limited to 107 bytes.
   const home = openSync(dirname(logFile), 'r');

@@ -15,6 +15,8 @@ export interface Entrance {
   readonly to: { readonly socket: string } | { readonly port: number };
   /** Runs before the bytes of a connection are copied. A rejection closes it. */
   readonly introduce?: (client: Socket, server: Socket) => Promise<void> | void;
+  /** Calls `openEntrance` in another thread. */
+  readonly open?: (plan: ServerPlan) => Promise<() => void>;
 }
 
 export interface ServerPlan {

@@ -224,7 +224,8 @@ class RunningLab implements Lab {
 
   async #spawn(plan: ServerPlan, args: readonly string[]): Promise<void> {
     makeFolder(plan.dataDir, 0o700);
-    const closeEntrance = plan.entrance && (await openEntrance(plan, plan.entrance));
+    const { entrance } = plan;
+    const closeEntrance = entrance && (await (entrance.open ?? openEntrance)(plan, entrance));
     const child = spawnServer(plan, args, this.#env);
     if (closeEntrance) child.once('exit', closeEntrance).once('error', closeEntrance);
     const identity = child.pid === undefined ? undefined : await identify(child.pid);

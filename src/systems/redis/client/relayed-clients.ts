@@ -1,6 +1,7 @@
 /** On a Unix socket, all clients have one address. So the entrance of a lab server notes their IDs. */
 import type { Socket } from 'node:net';
 import { readBytes } from '../../../chaos/proxy/relay.ts';
+import { askEntranceThread, hasEntranceThread } from './entrance-thread.ts';
 
 const relayed = new Set<{
   readonly port: unknown;
@@ -22,6 +23,13 @@ export async function noteRelayedClient(client: Socket, server: Socket): Promise
 }
 
 /** The ID of each relayed client of the server at `port`, by the client's own address. */
-export function relayedClients(port: number): ReadonlyMap<string, string> {
-  return new Map([...relayed].flatMap((one) => (one.port === port ? [[one.address, one.id]] : [])));
+export async function relayedClients(port: number): Promise<ReadonlyMap<string, string>> {
+  const other = hasEntranceThread()
+    ? await askEntranceThread({ verb: 'clients', port })
+    : undefined;
+  const own = [...relayed].filter((one) => one.port === port);
+  return new Map([
+    ...own.map(({ address, id }) => [address, id] as const),
+    ...(other?.clients ?? []),
+  ]);
 }

@@ -67,7 +67,7 @@ async function beginKill(
     // The upstream may be a sentinel, which has no databases.
     const connection = connectionTo({ ...target, path: '' }, proxy.upstream);
     try {
-      const ids = relayedClients(proxy.upstream.port);
+      const ids = await relayedClients(proxy.upstream.port);
       const clients = open.map((address) => ids.get(address) ?? address);
       const listed = await listConnections(connection, clients, `${context.prefix}-${worker.id}`);
       const killed = valueOf(listed) ?? clients;

@@ -9,9 +9,7 @@ import { primaryNameOf } from '../target.ts';
 const sentinels = 3;
 const replicas = 2;
 
-export async function planRedisSentinel(wanted: LabDeployment): Promise<LabPlan> {
-  // Sentinel fails over if a reply is a second late, which an entrance can be on a busy machine.
-  const deployment = { ...wanted, spec: { ...wanted.spec, isPrivate: false } };
+export async function planRedisSentinel(deployment: LabDeployment): Promise<LabPlan> {
   const primaryName = primaryNameIn(deployment);
   const data = await planReplicated(deployment, replicas);
   const ports: number[] = [];

@@ -1,10 +1,12 @@
 /** Configuration, readiness checks and queries for a lab's redis-server in any role. */
 import { join } from 'node:path';
 import type { UncopiedState } from '../../../chaos/lab/lab.ts';
-import type { LabDeployment, ServerPlan } from '../../../chaos/lab/plan.ts';
+import { portTaken } from '../../../chaos/lab/entrance.ts';
+import type { Entrance, LabDeployment, ServerPlan } from '../../../chaos/lab/plan.ts';
 import { requireProgram } from '../../../chaos/lab/programs.ts';
 import { findRedis } from './program.ts';
 import { queryRedis } from './query.ts';
+import { askEntranceThread } from '../client/entrance-thread.ts';
 import { noteRelayedClient } from '../client/relayed-clients.ts';
 
 /** One configuration line. Names may repeat. */
@@ -59,10 +61,7 @@ export function planRedisServer(deployment: LabDeployment, part: RedisPart): Ser
     file: program.file,
     args: part.sentinel === true ? [configFile, '--sentinel'] : [configFile],
     env: program.env,
-    entrance:
-      deployment.spec.isPrivate === true
-        ? { to: { socket: 'socket' }, introduce: noteRelayedClient }
-        : undefined,
+    entrance: deployment.spec.isPrivate === true ? entranceFor(deployment) : undefined,
     files: {
       [configFile]: directives
         .map(([name, value]) => `${name} ${value === '' ? '""' : value}\n`)
@@ -72,6 +71,19 @@ export function planRedisServer(deployment: LabDeployment, part: RedisPart): Ser
       /^(\+PONG|-NOAUTH|-NOPERM)/m.test(await request(deployment, part.port, [['PING']])),
     stopSignal: isPortable ? 'SIGTERM' : undefined,
     uncopiedState: () => readUncopied(deployment, part.port, isPortable),
+  };
+}
+
+function entranceFor({ spec }: LabDeployment): Entrance {
+  const to = { socket: 'socket' };
+  if (spec.system !== 'redis-sentinel') return { to, introduce: noteRelayedClient };
+  return {
+    to,
+    async open({ port, logFile }) {
+      const { error } = await askEntranceThread({ verb: 'open', port, logFile, to });
+      if (error !== undefined) throw portTaken(port, error);
+      return () => void askEntranceThread({ verb: 'close', port });
+    },
   };
 }
 
@@ -118,13 +130,14 @@ function portDirectives({ tls, spec }: LabDeployment, part: RedisPart): readonly
 }
 
 /** The server announces the port of its entrance. Its socket is beside the data folder, which faults copy. */
-function socketDirectives({ port, otherPorts }: RedisPart): readonly Directive[] {
+function socketDirectives({ port, sentinel, otherPorts }: RedisPart): readonly Directive[] {
   const bus = otherPorts?.['bus'];
   return Object.entries({
     port: '0',
     unixsocket: '../socket',
-    'replica-announce-ip': '127.0.0.1',
-    'replica-announce-port': String(port),
+    ...(sentinel === true
+      ? { sentinel: `announce-port ${port}` }
+      : { 'replica-announce-ip': '127.0.0.1', 'replica-announce-port': String(port) }),
     ...(bus !== undefined && {
       'cluster-port': String(bus),
       'cluster-announce-port': String(port),

@@ -1,5 +1,5 @@
 /** Who can use the servers of a lab. Only root can start a client as another user. */
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { createServer } from 'node:net';
 import { promisify } from 'node:util';
 import mysql from 'mysql2/promise';
@@ -43,12 +43,27 @@ describe.runIf(process.getuid?.() === 0)('another user', () => {
     expect(await isAnswered(asStranger, port, bytes)).toBe(false);
   });
 
+  it('reaches no server of a private Sentinel lab', async () => {
+    const { servers } = await startLab('redis-sentinel', true);
+    expect(servers).toHaveLength(6);
+    for (const { port } of servers) {
+      expect(await isAnswered(request, port, String.raw`PING\r\n`)).toBe(true);
+      expect(await isAnswered(asStranger, port, String.raw`PING\r\n`)).toBe(false);
+    }
+  });
+
   it('does not reach a proxy', async () => {
     const listener = await listenOnLoopback(createServer((socket) => socket.end('x')));
     onTestFinished(() => listener.close());
     expect(await isAnswered(request, listener.endpoint.port, '')).toBe(true);
     expect(await isAnswered(asStranger, listener.endpoint.port, '')).toBe(false);
   });
+});
+
+it('a private Sentinel lab answers while the main thread is blocked', async () => {
+  const { servers } = await startLab('redis-sentinel', true);
+  const ping = ['-c', request, String(servers[0]?.port), String.raw`PING\r\n`];
+  expect(execFileSync('bash', ping, { encoding: 'utf8', timeout: 60_000 }).trim()).toBe('1');
 });
 
 it('a private MySQL admits an account for 127.0.0.1', async () => {
