@@ -61,6 +61,7 @@ export function addGuardedActOptions(command: Command): Command {
 export function addCiOptions(command: Command, parts: string, selector: string): Command {
   const aboutShard = `split the ${parts} into N parts and run part I; \`report\` merges the results`;
   return command
+    .addOption(isolationOption())
     .addOption(
       new Option('--shard <shard>', aboutShard).argParser(shardValue).conflicts([selector, 'list']),
     )
@@ -73,6 +74,17 @@ export function addCiOptions(command: Command, parts: string, selector: string):
       'override a failed safety check of the target, with a reason',
       listValue,
     );
+}
+
+export interface IsolationOptions {
+  /** False with `--no-isolation`. */
+  readonly isolation: boolean;
+}
+
+export function isolationOption(): Option {
+  const about =
+    'run your programs in the network of this machine, where they can reach every server that you can';
+  return new Option('--no-isolation', about).env('FENCEPOST_NO_ISOLATION');
 }
 
 export interface ComposeOptions {
@@ -93,6 +105,10 @@ export function addComposeOptions(command: Command, conflicts: readonly string[]
       'longest wait for those servers to become ready (default: 2m)',
       durationValue,
     );
+}
+
+export function isolationFlags({ isolation }: IsolationOptions): readonly string[] {
+  return isolation ? [] : ['--no-isolation'];
 }
 
 /** The options that select the same temporary servers again. */

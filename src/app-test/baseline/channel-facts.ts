@@ -25,7 +25,7 @@ export async function readChannelFacts(
   testbed: Testbed,
   profile: TimingProfile,
 ): Promise<ChannelFacts | undefined> {
-  const isShown = testbed.direct.length === 0 && isOrderEnough(testbed.file, profile);
+  const isShown = testbed.direct.size === 0 && isOrderEnough(testbed.file, profile);
   return isShown ? readChannels(testbed) : undefined;
 }
 

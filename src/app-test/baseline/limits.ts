@@ -1,6 +1,6 @@
 /** What the runs without a fault show that a test cannot cover. */
 import { amount, listOf } from '../../base/domain/amount.ts';
-import { displayEndpoint, type Endpoint } from '../../base/domain/target.ts';
+import { stringToText } from '../../base/domain/text.ts';
 import { unobservedNames } from '../file/dependencies.ts';
 import type { AppFile } from '../file/read.ts';
 import { canSetHostName, sharedHostNote } from '../instance/host-name.ts';
@@ -64,8 +64,8 @@ export function missingTask(
   return `B has no task of its own${reason === undefined ? '' : `, because ${reason}`}. After a fault, it waits up to ${wait} (app.takeover) for the queue to deliver the task of A again. If the queue does not do that, ${remedy}.`;
 }
 
-export function* unproxiedLimits(connections: readonly Endpoint[]): Iterable<string> {
-  const direct = [...new Set(connections.map(displayEndpoint))].slice(0, 5);
+export function* unproxiedLimits(addresses: Iterable<string>): Iterable<string> {
+  const direct = [...addresses].slice(0, 5).map(stringToText);
   if (direct.length > 0)
     yield `The program also connects to ${direct.join(', ')}, without a proxy. To inject faults at those requests, declare the server under "dependencies".`;
 }

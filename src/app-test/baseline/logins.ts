@@ -7,7 +7,7 @@ import type { LoginFacts, Testbed } from '../testbed/testbed.ts';
 import { drainMs, firstDrainMs, firstIdleMs } from '../testbed/timing.ts';
 import { actionLists } from '../file/actions.ts';
 import { performAside, type Aside } from '../instance/aside.ts';
-import { directConnections, requireProxies } from '../instance/bypass.ts';
+import { requireProxies } from '../instance/bypass.ts';
 import type { Instance } from '../instance/instance.ts';
 import { LockDiscovery } from '../lock/discovery.ts';
 import { durableWrites, workOf } from '../traffic/transactions.ts';
@@ -38,9 +38,9 @@ export async function prepareLogins(
   const served = { ...testbed, file: { ...file, app } };
   const run = <T>(name: string, work: (own: Executor, host: Instance) => Promise<T>): Promise<T> =>
     baselineRun(served, { scope, profile: undefined }, name).run([], async (executor) => {
-      const host = await startReady(testbed, executor);
+      const host = await startReady(executor);
       await executor.callers.logIn(() => host, file.app.companions ? firstIdleMs : firstDrainMs);
-      await requireProxies(testbed, directConnections(host));
+      await requireProxies(host);
       return work(executor, host);
     });
   const [first, check] = await run('login', async (executor, host) => {
@@ -74,7 +74,7 @@ async function tryElsewhere(
 ): Promise<LoginCheck> {
   await executor.stop();
   const restore = reason === undefined && !isUsedUp ? await takeSnapshot(testbed) : undefined;
-  const elsewhere = await performAll(testbed, executor, await startReady(testbed, executor));
+  const elsewhere = await performAll(testbed, executor, await startReady(executor));
   const isLocal = !usual.every((one, index) => isRepeatedBy(one, elsewhere[index]));
   const logins = { isUsedUp, isLocal };
   const local = 'its effect does not reach another process, as with sessions in memory.';
@@ -110,11 +110,11 @@ function snapshotObstacle(testbed: Testbed): string | undefined {
     : undefined;
 }
 
-async function startReady(testbed: Testbed, executor: Executor): Promise<Instance> {
+async function startReady(executor: Executor): Promise<Instance> {
   const instance = await executor.start('A', { untriggered: true });
   await executor.untilReady(instance);
   await instance.companions.start();
-  await requireProxies(testbed, directConnections(instance));
+  await requireProxies(instance);
   return instance;
 }
 
@@ -131,7 +131,7 @@ async function performAll(
     if (key === 'before' || key === 'after') continue;
     const caller = executor.callers.copyOf(key === 'b' ? 'B' : 'A');
     const { result, exchanges } = await performAside(host, caller, steps, quietMs);
-    await requireProxies(testbed, directConnections(host));
+    await requireProxies(host);
     const work = workOf(exchanges).filter(({ signature }) => !own.includes(signature));
     asides.push({ result, exchanges: work });
   }

@@ -5,7 +5,6 @@ import { lockChannel, type InstanceName } from '../../chaos/model/app-report.ts'
 import { changedFields, type FieldChange } from '../engine/data-fields.ts';
 import { readDataState, type DataState } from '../engine/data-state.ts';
 import type { Executor } from '../engine/executor.ts';
-import { watchDirectConnections } from '../instance/bypass.ts';
 import type { Instance } from '../instance/instance.ts';
 import { expires, type InstanceGrant } from '../lock/grant.ts';
 import { ignoreInconclusive } from '../../chaos/services/inconclusive.ts';
@@ -62,11 +61,7 @@ export async function runAlone(
     if (lockRows !== undefined) await testbed.services.get(lockChannel)?.sql?.execute(lockRows);
     const initial = await readWork(executor);
     const instance = await startWatched(executor, name);
-    // Without a period, an earlier run has looked for direct connections.
-    const mayBeFirst = testbed.file.app.period !== undefined;
-    watched = await watchChanges(executor, instance, initial).finally(
-      mayBeFirst ? watchDirectConnections(instance) : null,
-    );
+    watched = await watchChanges(executor, instance, initial);
     return instance;
   };
   const run = await warmUp(testbed, name, { label: 'ticks', watch, ofEveryJob: true });

@@ -16,17 +16,15 @@ import { crashed, failingAfter, failsAlone } from './checks.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { Executor, InstanceOptions } from '../engine/executor.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
-import { watchDirectConnections, requireProxies } from '../instance/bypass.ts';
+import { requireProxies } from '../instance/bypass.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { checkFinalState, checkInvariants } from '../engine/invariants.ts';
-import { outsideAddresses } from '../testbed/outside-addresses.ts';
 import { startWatched, untilSettled } from './warm-up.ts';
 import { maxSlowdownMs, maxStandbyMs } from '../testbed/timing.ts';
 import { FurtherRuns } from './further-runs.ts';
 import type { ObservedRun } from '../engine/serial-runs.ts';
-import { processTable } from '../../base/platform/processes/system-table.ts';
 import { findTokens } from './find-tokens.ts';
 import { workOf } from '../traffic/transactions.ts';
 import { findEndlessWrites } from './endless-writes.ts';
@@ -182,17 +180,9 @@ export class PlainRuns {
     if (background?.size && triggerWaits && !instance.isReused)
       await untilSettled(executor, instance, [...background.keys()]);
     instance.allowTrigger();
-    const { file, env } = this.#testbed;
-    // The warm-up may have missed a brief connection.
-    const mayStray =
-      outsideAddresses(file, env).some((one) => one.source !== 'the environment') ||
-      processTable().blindSpots().length > 0;
-    const finish = async (): Promise<void> => {
-      if (next !== undefined) await preloadAfterTick(executor, instance, next);
-      await executor.finish();
-    };
-    await finish().finally(mayStray ? watchDirectConnections(instance) : null);
-    await requireProxies(this.#testbed, this.#testbed.direct);
+    if (next !== undefined) await preloadAfterTick(executor, instance, next);
+    await executor.finish();
+    await requireProxies(instance);
     const run = await recordRun(executor, model, name);
     this.#recordAlone(instance, run);
     const hasLocked = executor.tracker.grantsOf(name).length > 0;

@@ -11,7 +11,7 @@ import { lockNotTaken, requireNone } from './checks.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { Executor, InstanceOptions, ProgramModel } from '../engine/executor.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
-import { directConnections, watchDirectConnections, requireProxies } from '../instance/bypass.ts';
+import { noteDirectConnections, requireProxies } from '../instance/bypass.ts';
 import type { Instance } from '../instance/instance.ts';
 import { profileOf, type TimingProfile } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
@@ -96,7 +96,7 @@ export async function warmUp(
     requireNone(await checkInvariants(testbed, 'before'), 'before the program started');
     const watched = await runOnce(executor, name, watch);
     const { instance, startup, startupLeavesData, isInTime, sleptMs } = watched;
-    await requireProxies(testbed, [...testbed.direct, ...directConnections(instance)]);
+    await requireProxies(instance);
     const work = instance.valve.trace.exchanges.filter(({ ordinal }) => ordinal > 0);
     const lockAmong: WarmUp['lockAmong'] = (isCandidate) => {
       const candidates = executor.tracker.grants.filter(isCandidate);
@@ -186,8 +186,7 @@ async function untilFinished(
   };
   const finished = await executor
     .waitFor(isFinished)
-    .then((isInTime) => isInTime || (loops && awaitSchedule(executor, instance, isFinished)))
-    .finally(watchDirectConnections(instance));
+    .then((isInTime) => isInTime || (loops && awaitSchedule(executor, instance, isFinished)));
   // If this run has had the full wait, the next one on its path needs none.
   if (finished && !loops) executor.completion.isOver([instance]);
   return finished || loops || instance.triggered !== undefined;
@@ -271,7 +270,7 @@ export function startWatched(
     untriggered,
     delayMs: (exchange, instance) => {
       if (exchange.ordinal === 1 || exchange.occurrence === 1)
-        executor.testbed.direct.push(...directConnections(instance, sampler));
+        noteDirectConnections(instance, sampler);
       return delayMs?.(exchange, instance) ?? 0;
     },
   });

@@ -2,7 +2,6 @@
 import { mailText } from '../../chaos/model/mail-text.ts';
 import { globMatcher } from '../../base/domain/glob.ts';
 import { lockChannel, type AppProblem } from '../../chaos/model/app-report.ts';
-import type { Endpoint } from '../../base/domain/target.ts';
 import { stringToText } from '../../base/domain/text.ts';
 import { maskName } from '../../chaos/proxy/mask.ts';
 import { countRequests, type AtMostOnce } from '../engine/at-most-once.ts';
@@ -212,7 +211,7 @@ export interface Verified {
   readonly draft: AppFileDraft;
   readonly baseline?: Baseline;
   /** The servers to which the baselines connected without a proxy. */
-  readonly unproxied?: readonly Endpoint[];
+  readonly unproxied?: ReadonlySet<string>;
   /** What would make a test inconclusive. */
   readonly problems: readonly AppProblem[];
 }

@@ -1,7 +1,6 @@
 /** Guesses the files on which the setup of a project depends. */
 import { posix } from 'node:path';
 import { isSqlFile } from '../file/spellings.ts';
-import { expansions } from './commands.ts';
 import type { Project } from './project.ts';
 
 /** If a command matches the first pattern, it reads the paths that the second finds. */
@@ -29,7 +28,7 @@ export function likelyInputs(project: Project, steps: readonly string[]): string
 }
 
 function inputsOf(step: string, project: Project): readonly string[] {
-  const text = [...expansions(step, project).values()].join('\n');
+  const text = withScripts(step, project).join('\n');
   const named = text
     .split(/[\s"'=<;&|]+/)
     .map((word) => posix.normalize(word))
@@ -41,4 +40,17 @@ function inputsOf(step: string, project: Project): readonly string[] {
   // A launcher does not show what its subcommand reads.
   const scripts = named.filter((path) => !/(?:^|\/)(?:manage\.py|artisan|rails|rake)$/.test(path));
   return [...byConvention.flat(), ...scripts];
+}
+
+/** A command, and the text of the npm scripts and shell scripts that it runs. */
+function withScripts(command: string, { scripts, texts }: Project): readonly string[] {
+  const found = new Set([command]);
+  for (const text of found) {
+    for (const [, name = ''] of text.matchAll(/\b(?:npm|yarn|pnpm) +(?:run +)?([\w:-]+)/g))
+      for (const one of [`pre${name}`, name, `post${name}`])
+        if (Object.hasOwn(scripts, one)) found.add(scripts[one] ?? '');
+    for (const [, path = ''] of text.matchAll(/(?:\.\/)?([\w/-]+\.sh)\b/g))
+      found.add(texts.get(path) ?? '');
+  }
+  return [...found];
 }

@@ -1,5 +1,5 @@
 /** Runs a program once, to see which servers it uses, whether it exits, and whether it takes a lock. */
-import { ConnectionSampler, listeningPorts } from '../../base/platform/processes/connections.ts';
+import { listeningPorts } from '../../base/platform/processes/connections.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
 import { findTokens } from '../baseline/find-tokens.ts';
 import { watchSleep } from '../baseline/first-tick.ts';
@@ -172,8 +172,6 @@ class Run {
   readonly instance: Instance;
   readonly #hasTrigger: boolean;
   readonly #usesScheduler: boolean;
-  readonly #sampler = new ConnectionSampler();
-  readonly #remotePorts = new Set<number>();
   #listenedMs: number | undefined;
 
   constructor(instance: Instance, usesScheduler: boolean) {
@@ -196,8 +194,8 @@ class Run {
     const { valve, process, program, triggered, summary } = this.instance;
     return {
       used: [...new Set(valve.trace.exchanges.map(({ channel }) => channel))],
-      connected: [...process.proxyPorts].flatMap(([channel, ports]) =>
-        ports.some((port) => this.#remotePorts.has(port)) ? channel : [],
+      connected: [...process.proxyGroups].flatMap(([channel, { listeners }]) =>
+        listeners.some((proxy) => proxy.wasUsed?.()) ? channel : [],
       ),
       isJob: program.closed && !this.#hasTrigger,
       listens: this.#listenedMs !== undefined,
@@ -265,7 +263,6 @@ class Run {
   }
 
   #readSockets(pids: readonly number[]): void {
-    for (const { port } of this.#sampler.sample(pids) ?? []) this.#remotePorts.add(port);
     if (this.#listenedMs === undefined && listeningPorts(pids)?.[0] !== undefined)
       this.#listenedMs = performance.now();
   }

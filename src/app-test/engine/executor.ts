@@ -381,7 +381,12 @@ export class Executor {
     this.instances.push(...this.#waiting.values());
     this.#waiting.clear();
     await Promise.all([this.stop(), this.completion.unit.close?.()]);
-    if (!this.testbed.live) return;
+    if (this.testbed.live) await this.#removeLocks(scope);
+    // A run in which an attempt was refused is no evidence, so its result must not be saved.
+    this.testbed.addresses.signal.throwIfAborted();
+  }
+
+  async #removeLocks(scope: LockScope): Promise<void> {
     for (const { name } of this.instances) {
       await this.tracker.endLeases(name, (_, record) => scope.includes(record));
     }

@@ -135,7 +135,7 @@ async function commandFailure(
   { run, exit, value }: Spec<'command'>,
 ): Promise<CheckFailure> {
   const { variables } = testbed;
-  const result = await runCommand(testbed, run, variables, testbed.file.app.timeout);
+  const result = await runCommand(testbed, run, { variables, timeoutMs: testbed.file.app.timeout });
   const failure = checkExit(result, exit);
   if (failure !== undefined || value === undefined) return failure;
   return checkOutput(result.stdout, expand(value, variables), testbed.redact);

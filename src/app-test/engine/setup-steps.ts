@@ -52,12 +52,10 @@ async function runStep(
   const { file, variables } = testbed;
   const app = { ...file.app, timeout: timeoutMs };
   if (command === undefined) return startAndStop({ ...testbed, file: { ...file, app } });
-  const { exitCode, summary, output } = await runCommand(
-    testbed,
-    command,
-    { ...variables, task: taskNumbers.A },
+  const { exitCode, summary, output } = await runCommand(testbed, command, {
+    variables: { ...variables, task: taskNumbers.A },
     timeoutMs,
-  );
+  });
   if (exitCode === 0) return undefined;
   if (!output.trim().includes('\n')) return summary;
   const log = 'failed-step.log';

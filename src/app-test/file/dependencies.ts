@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { lockChannel } from '../../chaos/model/app-report.ts';
 import type { FileProblem, Path } from '../../base/platform/files/yaml-source.ts';
 import { type AppSystems, systemsFor } from '../../chaos/services/services.ts';
+import { atShape } from './fixed-addresses.ts';
 import { body, command, headers, scalar, status, text } from './shapes.ts';
 import { addressesOf, templateProblems } from './template-problems.ts';
 import {
@@ -19,6 +20,7 @@ export const dependency = z.strictObject({
   url: text
     .optional()
     .describe('Your own server; requires --allow-writes. By default, a temporary one is started.'),
+  at: atShape,
   respond: z
     .strictObject({ status, headers, body: body.optional() })
     .optional()

@@ -1,6 +1,7 @@
 /** The shape of an application file. Its descriptions become the JSON Schema for editors. */
 import { action, actions, callerKeys, vars } from './actions.ts';
 import { dependency, dependencyTypes } from './dependencies.ts';
+import { atShape } from './fixed-addresses.ts';
 import { command, identifier, name, oneOf, oneOrMore, scalar, status, text } from './shapes.ts';
 import type { SerialRule } from '../record/result.ts';
 import { isIP } from 'node:net';
@@ -182,12 +183,13 @@ const baseShape = z.strictObject({
       )
       .optional()
       .describe('Files such as .env. They provide the variables that are not set otherwise.'),
-    dotenvOverrides: z
-      .literal(false)
+    dotenvOverrides: z.literal(false).optional().describe('Has no effect.'),
+    port: z
+      .int()
+      .min(1)
+      .max(65_535)
       .optional()
-      .describe(
-        'States that the program prefers "env" to .env, although its source suggests otherwise.',
-      ),
+      .describe('The fixed port on which each instance listens. It is the value of ${port}.'),
     cwd: text.optional().describe('The working directory of every command, relative to this file.'),
     files: z
       .record(text, renderedFile)
@@ -263,6 +265,7 @@ const baseShape = z.strictObject({
         .describe(
           'redis, redis-sentinel, redis-cluster, redlock, etcd, zookeeper, postgres or mysql.',
         ),
+      at: atShape,
       members: z.int().min(1).optional().describe('The number of servers that --lab starts.'),
       name: oneOrMore(text, 'write a name, a glob, or a list of them')
         .optional()
@@ -312,8 +315,11 @@ const baseShape = z.strictObject({
   allowAddresses: addressesShape
     .default([])
     .describe(
-      'Servers that the program and the steps may use without a proxy, as HOST:PORT or HOST:*.',
+      'Servers that the program and the steps may use without a proxy, as HOST:PORT, HOST:* or the path of a socket. No database.',
     ),
+  refuseAddresses: addressesShape
+    .optional()
+    .describe('Addresses that the program may try. They refuse it, and the test goes on.'),
   prepare: steps.describe(
     'Runs once. Every trial starts from a snapshot of the temporary servers.',
   ),

@@ -7,7 +7,8 @@ import type { Endpoint } from '../../base/domain/target.ts';
 import { once } from 'node:events';
 import * as http from 'node:http';
 import * as https from 'node:https';
-import { connect } from 'node:net';
+import { connect, isIP, type Socket } from 'node:net';
+import * as tls from 'node:tls';
 import { systemCode } from '../../base/domain/errors.ts';
 import { timeoutSignal, Wakeable } from '../../base/domain/waiting.ts';
 import { untilEvent, untilTrue } from '../../base/platform/until-true.ts';
@@ -19,6 +20,8 @@ import { inheritedEnv } from '../file/read.ts';
 import { Program } from './program.ts';
 import { instanceTestbed } from './settings.ts';
 import { reactionMs, outputEndMs, readyPollMs } from '../testbed/timing.ts';
+import { enterNetwork, type Networked, type NetworkRequest } from '../network/private-network.ts';
+import type { Proxies } from '../network/routes.ts';
 import { Container } from './container.ts';
 import { openWorkspace, type Workspace } from './workspace.ts';
 
@@ -34,15 +37,22 @@ export interface CommandResult {
 
 /** Runs a setup step or an invariant, with its own copy of `app.files`. */
 export function runCommand(
-  testbed: Testbed,
+  shared: Testbed,
   command: CommandLine,
-  variables: Variables,
-  timeoutMs: number,
+  { timeoutMs, variables = shared.variables, proxies }: StepSettings,
 ): Promise<CommandResult> {
-  return withStepWorkspace(testbed, command, variables, (own, container) =>
+  return withStepWorkspace(shared, command, { variables, proxies }, (testbed, own, container) =>
     // The command is not an instance, so `app.env` gives it no name.
     runToEnd(stepTestbed(testbed), command, { ...own, instance: undefined }, timeoutMs, container),
   );
+}
+
+interface StepSettings {
+  readonly timeoutMs: number;
+  /** Default: the direct addresses. */
+  readonly variables?: Variables;
+  /** Those that `variables` name. */
+  readonly proxies?: Proxies | undefined;
 }
 
 /** A migration often validates the service's settings, so a step gets a port unless it inherits one. */
@@ -64,7 +74,6 @@ export async function runToEnd(
   container?: Container,
 ): Promise<CommandResult> {
   const program = new Program(testbed, command, variables, container);
-  program.watchClosely(command);
   const changed = new Wakeable(testbed.signal);
   program.onChange = () => {
     changed.up();
@@ -81,17 +90,17 @@ export async function runToEnd(
 
 /** Runs a service with direct addresses until it is ready. @returns the cause of a failure */
 export async function startAndStop(shared: Testbed): Promise<string | undefined> {
-  const testbed = await instanceTestbed(shared, 'A');
-  const { command, ready, timeout } = testbed.file.app;
-  return withStepWorkspace(testbed, command, testbed.variables, async (variables, container) => {
+  const own = await instanceTestbed(shared, 'A');
+  const { command, ready, timeout } = own.file.app;
+  const request = { variables: own.variables };
+  return withStepWorkspace(own, command, request, async (testbed, variables, container) => {
     const program = new Program(testbed, command, variables, container);
-    program.watchClosely(command);
     const signal = AbortSignal.any([testbed.signal, timeoutSignal(timeout)]);
     const isSettled = async (): Promise<boolean> => program.closed || (await checkReady()).ok;
     const checkReady = (): Promise<ActionResult> =>
       ready
         ? runAction({ ...testbed, signal }, ready, variables)
-        : canConnect(firstRequest(testbed.file.app), variables);
+        : canConnect(testbed, firstRequest(testbed.file.app), variables);
     try {
       const settled = await untilTrue(isSettled, timeout, testbed.signal, readyPollMs);
       return settled && !program.closed ? undefined : program.summary;
@@ -110,8 +119,8 @@ const startsContainer = /\b(?:docker|podman|nerdctl)\b.*\brun\b/s;
 async function withStepWorkspace<T>(
   testbed: Testbed,
   command: CommandLine,
-  variables: Variables,
-  work: (variables: Variables, container: Container | undefined) => Promise<T>,
+  { variables, proxies }: NetworkRequest,
+  work: (testbed: Testbed, variables: Variables, container: Container | undefined) => Promise<T>,
 ): Promise<T> {
   const spec = testbed.file.app.container;
   const isContained = variablesUnder(command).includes('container');
@@ -121,12 +130,15 @@ async function withStepWorkspace<T>(
   const container =
     spec && (isContained || mayUseBridge) ? new Container(testbed, spec) : undefined;
   let workspace: Workspace | undefined;
+  let inside: Networked | undefined;
   try {
     const exposed = await container?.exposeServers();
     workspace = await openWorkspace(testbed, { ...variables, ...exposed, instance: 'setup' });
     if (isContained) await container?.announce(workspace.variables);
-    return await work(workspace.variables, isContained ? container : undefined);
+    inside = await enterNetwork(testbed, { variables: workspace.variables, proxies });
+    return await work(inside.testbed, workspace.variables, isContained ? container : undefined);
   } finally {
+    await inside?.release();
     await container?.hideServers();
     await workspace?.remove();
   }
@@ -157,7 +169,7 @@ export async function runAction(
   testbed: Testbed,
   action: AppAction,
   variables: Variables,
-  exchange = (): Promise<HttpResponse> => send(requestOf(action, variables), testbed.signal),
+  exchange = (): Promise<HttpResponse> => send(testbed, requestOf(action, variables)),
 ): Promise<ActionResult> {
   if (action.command !== undefined) {
     const { exitCode, summary, stdout } = await runToEnd(testbed, action.command, variables);
@@ -173,44 +185,63 @@ export async function runAction(
 
 /** Whether the server of an HTTP action accepts connections. It sends no request. */
 export async function canConnect(
+  testbed: Testbed,
   action: AppAction | undefined,
   variables: Variables,
 ): Promise<ActionResult> {
   const address = expand(action?.http ?? '', variables);
   if (!URL.canParse(address)) return { ok: true, text: 'not checked' };
-  const defaultPort = /^https/i.test(address) ? 443 : 80;
-  const text = await tryConnect(endpointOf(new URL(address), defaultPort));
+  const text = await tryConnect(testbed, serverOf(new URL(address)));
   // The action itself reports any other error.
   return { ok: text !== 'ECONNREFUSED', text };
 }
 
 /** @returns `connected`, `timeout` or the code of an error */
-export async function tryConnect(endpoint: Endpoint): Promise<string> {
-  const socket = connect(endpoint);
+export async function tryConnect({ network }: Testbed, endpoint: Endpoint): Promise<string> {
+  let socket: Socket | undefined;
   try {
+    socket = await network?.connect(endpoint);
+    if (socket !== undefined) return 'connected';
+    socket = connect(endpoint);
     return (await within(once(socket, 'connect'), reactionMs)) ? 'connected' : 'timeout';
   } catch (error) {
     return systemCode(error, 'request failed');
   } finally {
-    socket.destroy();
+    socket?.destroy();
   }
 }
 
-export function send(
+function serverOf(url: URL): Endpoint {
+  return endpointOf(url, url.protocol === 'https:' ? 443 : 80);
+}
+
+/** A request for the loopback address goes to the program's own network. */
+export async function send(
+  { network, signal }: Testbed,
   { url, method, headers, body }: ActionRequest,
-  signal: AbortSignal,
 ): Promise<HttpResponse> {
+  const server = serverOf(url);
+  const socket = await network?.connect(server);
+  const isSecure = url.protocol === 'https:';
+  const servername = isIP(server.host) === 0 ? server.host : '';
+  const createConnection =
+    socket && (() => (isSecure ? tls.connect({ socket, host: server.host, servername }) : socket));
+  const way = createConnection === undefined ? { agent: false } : { createConnection };
   return new Promise((resolve, reject) => {
-    (url.protocol === 'https:' ? https : http)
-      .request(url, { method, headers, agent: false, signal }, (response) => {
-        let start = '';
-        response.setEncoding('utf8').on('data', (text: string) => {
-          if (start.length < maxBodyChars) start = (start + text).slice(0, maxBodyChars);
-        });
-        response.on('close', () => {
-          resolve({ status: response.statusCode ?? 0, headers: response.headers, body: start });
-        });
-      })
+    (isSecure ? https : http)
+      .request(
+        url,
+        { method, headers, signal, defaultPort: isSecure ? 443 : 80, ...way },
+        (response) => {
+          let start = '';
+          response.setEncoding('utf8').on('data', (text: string) => {
+            if (start.length < maxBodyChars) start = (start + text).slice(0, maxBodyChars);
+          });
+          response.on('close', () => {
+            resolve({ status: response.statusCode ?? 0, headers: response.headers, body: start });
+          });
+        },
+      )
       .on('error', reject)
       .end(body);
   });

@@ -2,7 +2,7 @@
 import type { CallerState } from '../testbed/caller-state.ts';
 import { type InstanceName, lockChannel } from '../../chaos/model/app-report.ts';
 import type { Listener } from '../../chaos/proxy/listen.ts';
-import { openProxyGroup } from '../../chaos/proxy/proxy-group.ts';
+import { openProxyGroup, type ProxyGroup } from '../../chaos/proxy/proxy-group.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { addStubClient, type StubClient } from '../testbed/stub-address.ts';
 import { isStub } from '../file/dependencies.ts';
@@ -17,6 +17,8 @@ import { processServers } from './process-server.ts';
 import { hostNameLauncher } from './host-name.ts';
 import { stoppedByUs, Program } from './program.ts';
 import { instanceTestbed } from './settings.ts';
+import { enterNetwork } from '../network/private-network.ts';
+import type { Proxies } from '../network/routes.ts';
 import { openWorkspace } from './workspace.ts';
 import { isAcross, type SideOf } from '../../chaos/server-faults/fault.ts';
 import type { Endpoint } from '../../base/domain/target.ts';
@@ -27,8 +29,7 @@ export interface AppProcess {
   readonly program: Program;
   readonly proxies: readonly Listener[];
   readonly lockProxies: readonly Listener[];
-  /** The ports of its proxies, by channel. */
-  readonly proxyPorts: ReadonlyMap<string, readonly number[]>;
+  readonly proxyGroups: Proxies;
   readonly valves: ValveSwitch;
   /** The sessions and leases that it opened in earlier runs. */
   sessions: readonly OwnedSession[];
@@ -46,18 +47,24 @@ export async function startProcess(
   valve: InstanceValve,
   profile?: { readonly ownerIsHostName?: boolean },
 ): Promise<AppProcess> {
-  const testbed = await instanceTestbed(shared, name);
-  const { app } = testbed.file;
-  const container = app.container && new Container(testbed, app.container);
+  const own = await instanceTestbed(shared, name);
+  const { app } = own.file;
+  const container = app.container && new Container(own, app.container);
   const valves = new ValveSwitch(valve);
-  const { addresses, stubs, ...proxied } = await openProxies(testbed, name, valves, container);
+  const { addresses, stubs, ...proxied } = await openProxies(own, name, valves, container);
   const closeProxies = (): Promise<unknown> =>
     Promise.all(proxied.proxies.map((proxy) => proxy.close()));
-  const workspace = await openWorkspace(testbed, addresses).catch(async (error: unknown) => {
+  const workspace = await openWorkspace(own, addresses).catch(async (error: unknown) => {
     await closeProxies();
     throw error;
   });
   const { variables } = workspace;
+  const inside = { variables, proxies: proxied.proxyGroups, isInstance: true };
+  const { testbed, release } = await enterNetwork(own, inside).catch(async (error: unknown) => {
+    await closeProxies();
+    await workspace.remove();
+    throw error;
+  });
   await container?.announce(variables);
   const command = shared.jvm?.commandFor(app.command) ?? app.command;
   const needsName = profile?.ownerIsHostName === true && container === undefined;
@@ -77,6 +84,7 @@ export async function startProcess(
     valves.attach();
     try {
       await program.kill();
+      await release();
     } finally {
       await closeProxies();
       await workspace.remove();
@@ -89,7 +97,7 @@ type ProxiedStub = Pick<StubClient, 'channel' | 'direct' | 'proxy'>;
 
 interface ProcessProxies extends Pick<
   AppProcess,
-  'proxies' | 'lockProxies' | 'proxyPorts' | 'divide'
+  'proxies' | 'lockProxies' | 'proxyGroups' | 'divide'
 > {
   /** The testbed's variables, with each server's address replaced by that of its proxy. */
   readonly addresses: Variables;
@@ -105,30 +113,27 @@ async function openProxies(
   const addresses = { ...own.variables, instance: name, container: container?.name };
   const proxies: Listener[] = [];
   const lockProxies = new Map<Listener, Endpoint>();
-  const proxyPorts = new Map<string, readonly number[]>();
+  const proxyGroups = new Map<string, ProxyGroup>();
   const stubs: ProxiedStub[] = [];
   for (const [channel, service] of own.services) {
     const dependency = own.file.dependencies[channel];
-    const { seeds, listeners } = await openProxyGroup(
+    const group = await openProxyGroup(
       topologyOfConnection(service),
       valves.forChannel(channel),
       async (channelValve, routes) => {
         const proxy = await service.openProxy(channelValve, routes);
         if (channel === lockChannel) lockProxies.set(proxy, routes.server);
-        if (dependency !== undefined && isStub(dependency))
+        if (dependency !== undefined && isStub(dependency) && !own.isIsolated)
           stubs.push({ channel, direct: service.endpoint, proxy: proxy.endpoint });
         return container?.expose(proxy) ?? proxy;
       },
     );
-    proxies.push(...listeners);
-    proxyPorts.set(
-      channel,
-      listeners.map(({ endpoint }) => endpoint.port),
-    );
-    Object.assign(addresses, addressVariables(channel, service, seeds));
+    proxies.push(...group.listeners);
+    proxyGroups.set(channel, group);
+    Object.assign(addresses, addressVariables(channel, service, group.seeds));
   }
   const divide: AppProcess['divide'] = (sideOf) => {
     for (const [proxy, server] of lockProxies) proxy.refuse(isAcross(sideOf, server, name === 'A'));
   };
-  return { proxies, lockProxies: [...lockProxies.keys()], proxyPorts, addresses, stubs, divide };
+  return { proxies, lockProxies: [...lockProxies.keys()], proxyGroups, addresses, stubs, divide };
 }

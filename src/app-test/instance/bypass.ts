@@ -1,10 +1,10 @@
-/** Finds the connections of an instance that do not go through its proxies. */
+/** Without isolation, finds the connections of an instance that do not go through its proxies. */
 import { lookup } from 'node:dns/promises';
+import { endpointOfPattern } from '../../base/domain/server-addresses.ts';
 import { displayEndpoint, isLoopback, type Endpoint } from '../../base/domain/target.ts';
 import {
   type ConnectionSampler,
   remoteAddresses,
-  watchConnections,
 } from '../../base/platform/processes/connections.ts';
 import { serversOf } from '../../chaos/proxy/proxy-group.ts';
 import type { Testbed } from '../testbed/testbed.ts';
@@ -14,31 +14,15 @@ import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Instance } from './instance.ts';
 import { isAssignedPort } from './workspace.ts';
 
-/** @param sampler leaves out the connections that it has already reported */
-export function directConnections(
-  instance: Instance,
-  sampler?: ConnectionSampler,
-): readonly Endpoint[] {
-  const pids = instance.program.pids();
+/** Adds those that are open now to `testbed.direct`. @param sampler skips the work if no socket is new */
+export function noteDirectConnections(instance: Instance, sampler?: ConnectionSampler): void {
+  const { program, process } = instance;
+  if (process.testbed.isIsolated) return;
+  const pids = program.pids();
   const remotes = sampler === undefined ? remoteAddresses(pids) : sampler.sample(pids);
   // If they cannot be read, the report lists that as not checked.
-  return withoutProxies(remotes ?? [], instance);
-}
-
-/** Adds them to its testbed as they are opened. @returns a function that ends the watch */
-export function watchDirectConnections(instance: Instance): () => void {
-  const {
-    program,
-    process: { testbed },
-  } = instance;
-  return watchConnections(
-    () => program.roots(),
-    (remotes) => {
-      const direct = withoutProxies(remotes, instance);
-      testbed.direct.push(...direct);
-      void testbed.addresses.check(direct);
-    },
-  );
+  for (const remote of withoutProxies(remotes ?? [], instance))
+    process.testbed.direct.add(displayEndpoint(remote));
 }
 
 function withoutProxies(
@@ -55,13 +39,19 @@ function withoutProxies(
   return remotes.filter((remote) => !isLoopback(remote) || !isOwn(remote.port));
 }
 
-/** @throws {Inconclusive} one of `connections` leads to a service that has a proxy, or to an undeclared address */
-export async function requireProxies(
-  testbed: Testbed,
-  connections: readonly Endpoint[],
-): Promise<void> {
-  await testbed.addresses.check(connections);
-  testbed.addresses.signal.throwIfAborted();
+/** @throws {Inconclusive} the instance has tried an undeclared address, or has bypassed a proxy */
+export async function requireProxies(instance: Instance): Promise<void> {
+  const { testbed } = instance.process;
+  const { addresses, network, direct } = testbed;
+  noteDirectConnections(instance);
+  const connections = testbed.isIsolated ? [] : [...direct].map(endpointOfPattern);
+  await network?.check();
+  await addresses.watch?.check(connections);
+  addresses.signal.throwIfAborted();
+  await requireNoServer(testbed, connections);
+}
+
+async function requireNoServer(testbed: Testbed, connections: readonly Endpoint[]): Promise<void> {
   for (const [name, service] of testbed.services) {
     const servers = [...serversOf(topologyOfConnection(service)), ...(service.relays ?? [])];
     for (const endpoint of servers) {

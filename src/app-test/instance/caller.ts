@@ -81,7 +81,7 @@ export class Caller {
     const variables = { ...given, ...Object.fromEntries(own) };
     const result = await runAction(testbed, step, variables, async () => {
       const request = this.#withCookies(requestOf(step, variables, this.#variables));
-      const response = await send(request, testbed.signal);
+      const response = await send(testbed, request);
       this.#storeCookies(request, response);
       return response;
     });

@@ -1,9 +1,9 @@
 /** Finds the cause of a failure in the output of a program. It only words a message. */
 import { stripVTControlCharacters } from 'node:util';
 
-/** As dash and bash report a syntax error or a missing command. */
+/** As dash, bash and env report a syntax error or a missing command. */
 const shellError =
-  /^\S+: (?:-c: )?(?:line )?\d+: (?:syntax error|unexpected EOF|.+: not found$)|^\S+: .+: command not found$/i;
+  /^\S+: (?:-c: )?(?:line )?\d+: (?:syntax error|unexpected EOF|.+: not found$)|^\S+: .+: command not found$|^\S*\benv: .+: (?:no such file or directory|permission denied)$/i;
 
 const exceptionLine = /^(?:Caused by: +\S|Exception in thread|[\w.$]*(?:Exception|Error)\b)/;
 const maxTraceLines = 1000;

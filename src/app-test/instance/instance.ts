@@ -136,7 +136,7 @@ export class Instance {
     this.#stop.abort();
     this.#allowed.resolve(undefined);
     try {
-      if (!keep) await process.end();
+      await (keep ? this.#testbed.network?.check() : process.end());
     } finally {
       await Promise.all(this.#actions);
     }
@@ -162,7 +162,7 @@ export class Instance {
       await this.#until(() => runAction(this.#testbed, ready, this.process.variables));
     if (trigger === undefined) return this.companions.start();
     await this.#until(() =>
-      canConnect(firstRequest({ ...app, b: undefined }), this.process.variables),
+      canConnect(this.#testbed, firstRequest({ ...app, b: undefined }), this.process.variables),
     );
     if (!startsCompanionsLate(this.#testbed.file)) await this.companions.start();
     this.isReady = true;

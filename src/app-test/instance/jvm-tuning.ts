@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { newFolderPath, removeFolder } from '../../chaos/recovery/remove-folder.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { JvmLauncher, Testbed } from '../testbed/testbed.ts';
-import { runToEnd } from './actions.ts';
+import { runCommand } from './actions.ts';
 import { lenientOption, quickStartOptions, tunableJava, type JavaCommand } from './jvm-options.ts';
 
 const maxArchiveMs = 60_000;
@@ -83,7 +83,7 @@ export class JvmTuning {
       '-cp',
       classPath,
     ];
-    const { exitCode } = await runToEnd(testbed, command, testbed.variables, maxArchiveMs);
+    const { exitCode } = await runCommand(testbed, command, { timeoutMs: maxArchiveMs });
     return exitCode === 0 && existsSync(this.#archive);
   }
 }

@@ -1,5 +1,8 @@
 /** The server of a `process` dependency. The user's commands start and reset it, and nothing observes it. */
 import { mkdirSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { listenOn, type Listener } from '../../chaos/proxy/listen.ts';
+import { enterNetwork, joinInto } from '../network/private-network.ts';
 import { removeFolder } from '../../chaos/recovery/remove-folder.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import { exactDuration, formatDuration } from '../../base/domain/duration.ts';
@@ -25,7 +28,9 @@ export function processServers(testbed: Testbed): readonly ProcessServer[] {
 }
 
 export class ProcessServer {
-  readonly #testbed: Testbed;
+  #testbed: Testbed;
+  /** It keeps one private network for the whole test, which its `ready` and `reset` commands share. */
+  #entered: Promise<() => Promise<void>> | undefined;
   readonly #place: ProcessPlace;
   readonly #watchers = new Set<(error: Inconclusive) => void>();
   #program: Program | undefined;
@@ -40,13 +45,20 @@ export class ProcessServer {
     addFileSecrets(own, variables);
     this.#testbed = { ...testbed, file: own };
     this.#place = place;
-    place.stop = () => this.stop();
+    place.stop = async () => {
+      await this.stop();
+      await (
+        await this.#entered
+      )?.();
+    };
   }
 
   /** Brings it into the state in which a run begins. @throws {Inconclusive} */
   async renew(): Promise<void> {
     this.requireIntact();
     const { name, dependency } = this.#place;
+    await (this.#entered ??= this.#enterNetwork());
+    await this.#testbed.network?.check();
     if (dependency.reset === undefined) await this.stop();
     if (this.#program === undefined) await this.#start();
     if (dependency.reset === undefined) return;
@@ -84,6 +96,24 @@ export class ProcessServer {
   /** With `--jobs`, several servers have one name. */
   get #logFile(): string {
     return `dependencies/${this.#place.name}-${this.#place.ports[0]}.log`;
+  }
+
+  /** Its ports are also opened outside, for the other networks. @returns the function that ends both */
+  async #enterNetwork(): Promise<() => Promise<void>> {
+    const { ports } = this.#place;
+    const request = { variables: {}, ownPorts: ports };
+    const { testbed, release } = await enterNetwork(this.#testbed, request);
+    const { network } = (this.#testbed = testbed);
+    const relays: Listener[] = [];
+    for (const port of ports) {
+      if (network === undefined) break;
+      const server = createServer({ allowHalfOpen: true }, joinInto(network, port));
+      relays.push(await listenOn(server, processHost, port));
+    }
+    return async () => {
+      await Promise.all(relays.map((relay) => relay.close()));
+      await release();
+    };
   }
 
   async #start(): Promise<void> {
@@ -137,7 +167,7 @@ export class ProcessServer {
   /** A killed server keeps its ports for a moment, and would be taken for the new one. */
   async #untilPortsAreFree(): Promise<void> {
     for (const port of this.#place.ports) {
-      const isFree = async (): Promise<boolean> => !(await acceptsConnections(port));
+      const isFree = async (): Promise<boolean> => !(await this.#acceptsConnections(port));
       if (await untilTrue(isFree, disconnectMs, this.#testbed.signal)) continue;
       throw this.#fail(
         `cannot be started again, because its port ${port} is still in use`,
@@ -150,7 +180,7 @@ export class ProcessServer {
     const { dependency, ports } = this.#place;
     const [port = 0] = ports;
     if (dependency.ready === undefined) {
-      const isOpen = await acceptsConnections(port);
+      const isOpen = await this.#acceptsConnections(port);
       return isOpen ? undefined : `nothing listens on port ${port}`;
     }
     // The last attempt needs the time to fail with its own message.
@@ -161,8 +191,8 @@ export class ProcessServer {
   #run(command: CommandLine, timeoutMs: number): Promise<CommandResult> {
     return runToEnd(this.#testbed, command, this.#testbed.variables, timeoutMs);
   }
-}
 
-async function acceptsConnections(port: number): Promise<boolean> {
-  return (await tryConnect({ host: processHost, port })) === 'connected';
+  async #acceptsConnections(port: number): Promise<boolean> {
+    return (await tryConnect(this.#testbed, { host: processHost, port })) === 'connected';
+  }
 }

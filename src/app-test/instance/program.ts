@@ -4,7 +4,7 @@ import { processTable } from '../../base/platform/processes/system-table.ts';
 import { pollStepMs } from '../testbed/timing.ts';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { systemReason } from '../../base/domain/errors.ts';
+import { InternalError, systemReason } from '../../base/domain/errors.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
 import { stringToText } from '../../base/domain/text.ts';
 import { identify } from '../../chaos/lab/kill.ts';
@@ -51,7 +51,7 @@ export class Program {
   readonly #journalEntries: Promise<number | undefined>[] = [];
   /** The processes that are older than it, and still running. */
   #older = new Set(processTable().all());
-  readonly #endWatches: (() => void)[] = [];
+  readonly #endWatch: (() => void) | undefined;
   #isTerminated = false;
   #killed: Promise<void> | undefined;
   #output = '';
@@ -67,7 +67,10 @@ export class Program {
     container?: Container,
     launcher: readonly string[] = [],
   ) {
-    this.#launcher = launcher;
+    const { network, isIsolated, file } = testbed;
+    if (isIsolated && network === undefined)
+      throw new InternalError('a command has no private network', { code: 'bug' });
+    this.#launcher = [...(network?.launcher(file.folder) ?? []), ...launcher];
     this.#testbed = testbed;
     this.container = container;
     this.#tag = `${testbed.runId}/${randomUUID()}`;
@@ -80,16 +83,11 @@ export class Program {
     this.#child.stdout?.on('data', (text: string) => {
       if (this.#stdout.length < maxOutputChars) this.#stdout += text;
     });
-    this.#endWatches.push(testbed.addresses.watch(() => this.roots(), testbed, variables));
-  }
-
-  /** For a command that is no instance, and so is not watched by a baseline. */
-  watchClosely(command: CommandLine): void {
-    this.#endWatches.push(this.#testbed.addresses.watchClosely(() => this.roots(), command));
+    this.#endWatch = testbed.addresses.watch?.add(() => this.#roots(), testbed, variables);
   }
 
   /** The processes whose connections, and whose descendants' connections, are the program's. */
-  roots(): readonly number[] {
+  #roots(): readonly number[] {
     // The connections of a launcher are not those of its container.
     if (this.container !== undefined) return [];
     // Without /proc, a search for the tag would start a process at every poll.
@@ -118,7 +116,7 @@ export class Program {
       env: {
         PYTHONUNBUFFERED: '1',
         ...inheritedEnv(file, env),
-        ...addresses.decoys,
+        ...addresses.env,
         ...expandValues(file.app.env, variables),
         [tagVariable]: this.#tag,
       },
@@ -256,7 +254,7 @@ export class Program {
 
   /** Idempotent. @throws {UndoFailed} the container is still running */
   kill(): Promise<void> {
-    for (const endWatch of this.#endWatches) endWatch();
+    this.#endWatch?.();
     this.#killed ??=
       this.container === undefined ? this.#killProcesses() : this.#killContainer(this.container);
     return this.#killed;

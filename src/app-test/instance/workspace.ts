@@ -23,15 +23,16 @@ export function isAssignedPort(port: number): boolean {
 }
 
 /** Adds `port`, `port.NAME`, `dir` and `files.NAME` to the variables. */
-export async function openWorkspace(testbed: Testbed, given: Variables): Promise<Workspace> {
+export async function openWorkspace(testbed: Testbed, addresses: Variables): Promise<Workspace> {
   const { app } = testbed.file;
+  const given = { ...addresses, ...(app.port !== undefined && { port: String(app.port) }) };
   const used = variablesUnder(app);
   // A dependency may be named "port".
   const names = [...new Set(['port', ...used.filter(isNamedPort)])].filter(
     (name) => !(name in given),
   );
   const ports: number[] = [];
-  const variables = { ...given };
+  const variables: Record<string, string | undefined> = { ...given };
   const needsFolder = used.includes('dir') || Object.keys(app.files ?? {}).length > 0;
   let folder: Workspace | undefined;
   const remove = async (): Promise<void> => {

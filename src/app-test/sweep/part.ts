@@ -81,7 +81,7 @@ export async function runPart(
       if (index === 0) shared.onProgress(label + text);
     };
     const jvm = servers.jvm?.newLauncher();
-    const own = { ...shared, file: part.file, direct: [...shared.direct], onProgress, jvm };
+    const own = { ...shared, file: part.file, direct: new Set(shared.direct), onProgress, jvm };
     const pool = new KeptProcesses(own, result.pool?.evidence);
     servers.undoing.push('processes between trials', () => pool.clear());
     // The replay of a finding comes after this part.

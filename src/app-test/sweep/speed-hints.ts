@@ -24,7 +24,7 @@ export function sharingOf(
   }: { parallelism?: number | undefined; isParallelismOptional?: boolean },
 ): TrialSharing {
   const restarts = wantsReuse(file) ? reuseObstacle(file, profile) : undefined;
-  const obstacle = parallelObstacle(file, { live, hasDirectConnections: direct.length > 0 });
+  const obstacle = parallelObstacle(file, { live, hasDirectConnections: direct.size > 0 });
   const waits = parallelism > 1 ? obstacle : undefined;
   const hints = [
     restarts && `The service was started for every trial, because ${restarts}`,

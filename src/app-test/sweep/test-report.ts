@@ -21,6 +21,7 @@ import { coverageGaps } from './coverage.ts';
 import { restartHints } from './speed-hints.ts';
 import { withTestOutcome, type TestEnding } from '../../chaos/result/of-test.ts';
 import { lockAnswers } from '../../chaos/model/app-answers.ts';
+import { withoutIsolation } from '../../chaos/model/isolation.ts';
 import { processTable } from '../../base/platform/processes/system-table.ts';
 import type { TestFacts } from '../../chaos/result/test-facts.ts';
 import type { PartProgress, TestProgress, TestScope } from '../../chaos/model/test-progress.ts';
@@ -42,7 +43,10 @@ export function reportOf(
   const findings = findingsOf([...trials, ...confirmations], request.command, file.app);
   const problems = problemsOf(request, state);
   const invariants = invariantsOf(file);
-  const blindSpots = processTable().blindSpots();
+  const blindSpots = [
+    ...(request.isIsolated ? [] : [withoutIsolation]),
+    ...processTable().blindSpots(),
+  ];
   const equivalent = {
     count: schedulers.reduce((sum, scheduler) => sum + scheduler.equivalent.count, 0),
     points: schedulers.flatMap((scheduler) => scheduler.equivalent.points),

@@ -1,48 +1,56 @@
-/** Stops a test when one of the user's commands connects to an address that is not declared. */
-import { isIP } from 'node:net';
-import { coversEndpoint } from '../../base/domain/server-addresses.ts';
-import { displayEndpoint, isLoopback, type Endpoint } from '../../base/domain/target.ts';
-import { watchConnections } from '../../base/platform/processes/connections.ts';
-import type { Pids } from '../../base/platform/processes/table.ts';
-import { signalTagged, taggedProcesses } from '../../base/platform/processes/tagged-processes.ts';
-import { AddressWatch } from '../../chaos/proxy/address-watch.ts';
+/** Stops a test when one of the user's commands tries an address that is not declared. */
+import { signalTagged } from '../../base/platform/processes/tagged-processes.ts';
+import type { Route } from '../../chaos/network/lease.ts';
+import { NetworkPool } from '../../chaos/network/pool.ts';
+import { proxyVariables } from '../../chaos/network/proxy-variables.ts';
+import type { Refusal } from '../../chaos/network/refusals.ts';
+import { sniffingRoutes } from '../../chaos/network/sniffing.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
-import { Inconclusive } from '../../chaos/services/inconclusive.ts';
-import { topologyOfConnection } from '../../chaos/services/services.ts';
-import { isNamedPort, type Variables } from '../file/templates.ts';
-import { outsideAddresses, type OutsideAddress } from './outside-addresses.ts';
-import type { Servers, TestbedRequest } from './servers.ts';
-import { addressText, remedyText } from './undeclared-text.ts';
+import type { Inconclusive } from '../../chaos/services/inconclusive.ts';
+import { endpointOfPattern } from '../../base/domain/server-addresses.ts';
+import { fixedAddresses } from '../file/fixed-addresses.ts';
+import { inheritedEnv } from '../file/read.ts';
+import { OpenNetworkWatch } from './open-network-watch.ts';
+import { RefusedAttempt } from './refused-attempt.ts';
+import type { TestbedRequest } from './servers.ts';
 
-/** A close watch takes a quarter of a processor, so only the first starts of a command get one. */
-const closelyWatchedStarts = 2;
+/** For both instances, and a step or an invariant beside them. */
+const usualNetworks = 3;
 
 export class AddressGuard {
+  /** Exactly one of these two is set. */
+  readonly networks: NetworkPool | undefined;
+  readonly watch: OpenNetworkWatch | undefined;
+  /** In detection, they find out what the program speaks at an address that no server has yet. */
+  readonly watchRoutes: readonly Route[];
   readonly #request: TestbedRequest;
-  readonly #watch: AddressWatch<OutsideAddress>;
   readonly #stop = new AbortController();
-  readonly #running = new Set<() => Pids>();
-  readonly #starts = new Map<string, number>();
 
   constructor(request: TestbedRequest) {
+    const { env, file, isIsolated, watchedAddresses = [] } = request;
+    const end = (error: Inconclusive): void => {
+      this.#end(error);
+    };
+    const onRefusals = (refusals: readonly [Refusal, ...Refusal[]]): void => {
+      end(new RefusedAttempt(refusals, request));
+    };
+    const rules = { allowed: file.allowAddresses, refused: file.refuseAddresses ?? [], onRefusals };
     this.#request = request;
-    this.#watch = new AddressWatch({
-      allowed: request.file.allowAddresses,
-      pids: () => [...this.#running].flatMap((pidsOf) => pidsOf()),
-      relatives: () => taggedProcesses(`${request.runId}/`) ?? [],
-      onConnection: (remote) => {
-        this.#endAtConnection(remote);
-      },
-      onDecoy: (address) => {
-        const message = `the program or a step uses an undeclared address: ${addressText(address)}. Nothing was sent there`;
-        this.#end(message, remedyText(request, [address.endpoint], [address]));
-      },
+    this.networks = isIsolated ? new NetworkPool(env, rules) : undefined;
+    this.watch = isIsolated ? undefined : new OpenNetworkWatch(request, end);
+    this.watchRoutes = sniffingRoutes(watchedAddresses, (refusal) => {
+      this.networks?.report([refusal]);
     });
   }
 
   /** For the environment of each command. */
-  get decoys(): Readonly<Record<string, string>> {
-    return this.#watch.decoys;
+  get env(): Readonly<Record<string, string>> {
+    const { file, env, isIsolated } = this.#request;
+    const hosts = [...fixedAddresses(file).values()]
+      .flat()
+      .map(({ address }) => endpointOfPattern(address).host);
+    const allowed = isIsolated ? file.allowAddresses : undefined;
+    return { ...proxyVariables(inheritedEnv(file, env), allowed, hosts), ...this.watch?.decoys };
   }
 
   /** Its reason is `error`. */
@@ -54,83 +62,18 @@ export class AddressGuard {
     return this.signal.reason as Inconclusive | undefined;
   }
 
-  /** Call it before the first command starts. */
-  async open(servers: Servers, undoing: Undoing): Promise<void> {
-    this.#declareServers(servers, {});
-    undoing.push('the watch for undeclared addresses', () => this.#watch.close());
-    await this.#watch.open(
-      this.#outside().filter(
-        ({ source, overridden }) => source === 'the environment' && !overridden,
-      ),
-    );
+  /** Call it before the servers start, so that the networks start beside them. */
+  prepare(undoing: Undoing): void {
+    undoing.push('the guard of addresses', async () => {
+      await this.networks?.close();
+      await this.watch?.close();
+    });
+    this.networks?.prepare(usualNetworks);
   }
 
-  /** Watches a command in the background. @returns a function that ends the watch */
-  watch(pids: () => Pids, servers: Servers, variables: Variables): () => void {
-    this.#declareServers(servers, variables);
-    this.#running.add(pids);
-    return () => this.#running.delete(pids);
-  }
-
-  /** Also sees a connection that lasts for one statement. @returns a function that ends the watch */
-  watchClosely(pids: () => Pids, command: unknown): () => void {
-    const key = JSON.stringify(command);
-    const starts = (this.#starts.get(key) ?? 0) + 1;
-    this.#starts.set(key, starts);
-    if (starts > closelyWatchedStarts) return () => undefined;
-    return watchConnections(pids, (remotes) => void this.check(remotes));
-  }
-
-  /** Aborts `signal` if one of them is undeclared. */
-  check(remotes: readonly Endpoint[]): Promise<void> {
-    return this.#watch.check(remotes);
-  }
-
-  #endAtConnection(remote: Endpoint): void {
-    const sources = this.#outside().filter((one) => mayBeSame(one, remote));
-    const [source] = sources;
-    const origin = source === undefined ? '' : ` (${addressText(source)})`;
-    const remedy = sources.some(({ overridden }) => overridden)
-      ? 'app.env replaces that variable, so the program probably prefers its .env file to the environment. Move that line to .env.example, and keep the file with its other lines.\n'
-      : '';
-    this.#end(
-      `the program or a step connected to the undeclared address ${displayEndpoint(remote)}${origin}, and was stopped. It may have changed data there`,
-      remedy +
-        remedyText(
-          this.#request,
-          [remote],
-          sources.filter((one) => !one.overridden),
-        ),
-    );
-  }
-
-  #end(message: string, hint: string): void {
-    this.#stop.abort(new Inconclusive('proxy-bypassed', message, hint));
+  #end(error: Inconclusive): void {
+    if (this.signal.aborted) return;
+    this.#stop.abort(error);
     signalTagged(`${this.#request.runId}/`, 'SIGKILL');
   }
-
-  #outside(): readonly OutsideAddress[] {
-    return outsideAddresses(this.#request.file, this.#request.env);
-  }
-
-  #declareServers({ services, processes }: Servers, variables: Variables): void {
-    for (const service of services.values()) {
-      const { seeds, discovered = [] } = topologyOfConnection(service);
-      const members = discovered.flatMap(({ announced, reachable }) => [announced, reachable]);
-      this.#watch.declare([service.endpoint, ...seeds, ...members, ...(service.relays ?? [])]);
-    }
-    const assigned = Object.entries(variables).flatMap(([name, value]) =>
-      (name === 'port' || isNamedPort(name)) && Number(value) > 0 ? Number(value) : [],
-    );
-    const ports = [...assigned, ...processes.flatMap((place) => place.ports)];
-    this.#watch.declare(ports.map((port) => ({ host: '127.0.0.1', port })));
-  }
-}
-
-/** A lookup would delay the end of the test. Only the port of a database is evidence without one. */
-function mayBeSame({ endpoint, isDatabase }: OutsideAddress, remote: Endpoint): boolean {
-  const isName = isIP(endpoint.host) === 0 && !isLoopback(endpoint);
-  return (
-    coversEndpoint(endpoint, remote) || (isDatabase && isName && endpoint.port === remote.port)
-  );
 }

@@ -64,6 +64,10 @@ export interface ServersRequest extends LabsRequest {
   readonly savedData?: DataKeeper | undefined;
   /** The file is a draft, which the user cannot edit. */
   readonly isDetection?: boolean;
+  /** Each of the user's commands runs in a private network. */
+  readonly isIsolated: boolean;
+  /** Detection listens at these, to recognize the protocol of the program. */
+  readonly watchedAddresses?: readonly string[];
 }
 
 export interface TestbedRequest extends ServersRequest {

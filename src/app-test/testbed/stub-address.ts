@@ -22,13 +22,18 @@ export interface StubClient {
 
 /** Of all sets of servers, because with `--jobs` one may have a copy of the data of another. */
 const clients = new Set<StubClient>();
-const ports = new Set<number>();
+/** The channel of each direct address, by its port. */
+const ports = new Map<number, string>();
 
 export function isStubPort(port: number): boolean {
   return ports.has(port);
 }
 
-/** @returns a function that removes it */
+export function stubAddresses(channel: string): readonly Endpoint[] {
+  return [...ports].flatMap(([port, own]) => (own === channel ? { host: '127.0.0.1', port } : []));
+}
+
+/** A private network needs none, because it leads the direct address to the proxy. @returns a function that removes it */
 export function addStubClient(client: StubClient): () => void {
   clients.add(client);
   return () => clients.delete(client);
@@ -65,7 +70,7 @@ export async function openStubAddress(
     createServer({ noDelay: true, allowHalfOpen: true }, accept),
     { admitsDeparted: true },
   );
-  ports.add(listener.endpoint.port);
+  ports.set(listener.endpoint.port, channel);
   return {
     ...listener,
     close() {

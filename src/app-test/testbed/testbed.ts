@@ -11,7 +11,7 @@ import { KnownEnds } from './known-ends.ts';
 import { NamedRecords } from './named-records.ts';
 import { addFileSecrets, Secrets } from './secrets.ts';
 import { openServers, type Servers, type TestbedRequest } from './servers.ts';
-import type { Endpoint } from '../../base/domain/target.ts';
+import type { NetworkLease } from '../../chaos/network/lease.ts';
 import { tryFreeze } from '../../chaos/drivers/freeze-trial.ts';
 import { ServerDriver } from '../../chaos/drivers/server-driver.ts';
 import { Undoing } from '../../chaos/recovery/undoing.ts';
@@ -42,8 +42,10 @@ export interface Testbed extends Servers, Omit<TestbedRequest, 'servers'> {
   readonly knownEnds: KnownEnds;
   readonly namedRecords: NamedRecords;
   readonly addresses: AddressGuard;
-  /** The connections that have bypassed the proxies in a baseline. */
-  readonly direct: Endpoint[];
+  /** That of the program or step to which this copy belongs. Undefined without isolation. */
+  readonly network?: NetworkLease | undefined;
+  /** The addresses that an instance has reached without a proxy. */
+  readonly direct: Set<string>;
   /** Set once `before` has been tried. */
   readonly logins?: LoginFacts | undefined;
   readonly jvm?: JvmLauncher | undefined;
@@ -68,15 +70,16 @@ export async function openTestbed(
     return {
       ...shared,
       ...servers,
-      direct: [],
+      direct: new Set(),
       namedRecords: new NamedRecords(),
       redact: (text) => redactor.text(text),
       openAnother: open,
     };
   };
+  request.addresses.prepare(undoing);
   await markServers(request, cleanup);
   const testbed = await open();
-  await request.addresses.open(testbed, undoing);
+  await request.addresses.watch?.open(testbed);
   const tag = `${request.runId}/`;
   // Undo runs in reverse, so the program ends before its first servers.
   undoing.announce('processes of the program', { type: 'kill-tagged', tag }, () => {

@@ -6,8 +6,7 @@ import type { Socket } from 'node:net';
 import { deferred } from '../../base/domain/deferred.ts';
 import type { InstanceName } from '../../chaos/model/app-report.ts';
 import { expectedError } from '../../base/domain/errors.ts';
-import type { Listener } from '../../chaos/proxy/listen.ts';
-import { openProxyGroup } from '../../chaos/proxy/proxy-group.ts';
+import { openProxyGroup, type ProxyGroup } from '../../chaos/proxy/proxy-group.ts';
 import type { RequestValve } from '../../chaos/proxy/wire.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { topologyOfConnection } from '../../chaos/services/services.ts';
@@ -15,6 +14,7 @@ import { taskNumbers, type Enqueueing } from '../file/enqueue.ts';
 import { addressVariables, type Variables } from '../file/templates.ts';
 import { runCommand, type CommandResult } from '../instance/actions.ts';
 import { instanceTestbed } from '../instance/settings.ts';
+import type { Proxies } from '../network/routes.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 
 export class Enqueuer {
@@ -69,35 +69,40 @@ export class Enqueuer {
     await this.#early;
   }
 
-  #runWith(testbed: Testbed, addresses: Variables): Promise<CommandResult> {
+  #runWith(testbed: Testbed, addresses: Variables, proxies?: Proxies): Promise<CommandResult> {
     const variables = { ...testbed.variables, ...addresses, task: taskNumbers[this.#name] };
     const command = this.#enqueueing.commands[this.#name];
-    return runCommand(testbed, command, variables, testbed.file.app.timeout);
+    return runCommand(testbed, command, {
+      variables,
+      proxies,
+      timeoutMs: testbed.file.app.timeout,
+    });
   }
 
   /** @returns undefined if it was stopped */
   async #runBehindProxies(): Promise<CommandResult | undefined> {
     const testbed = await instanceTestbed(this.#testbed, 'A');
-    const proxies: Listener[] = [];
+    const proxies = new Map<string, ProxyGroup>();
     const addresses = {};
     try {
       for (const [channel, service] of testbed.services) {
         if (service.data === undefined) continue;
-        const { seeds, listeners } = await openProxyGroup(
+        const group = await openProxyGroup(
           topologyOfConnection(service),
           this.#valve(channel),
           (valve, routes) => service.openProxy(valve, routes),
         );
-        proxies.push(...listeners);
-        Object.assign(addresses, addressVariables(channel, service, seeds));
+        proxies.set(channel, group);
+        Object.assign(addresses, addressVariables(channel, service, group.seeds));
       }
       const signal = AbortSignal.any([testbed.signal, this.#stop.signal]);
-      return await this.#runWith({ ...testbed, signal }, addresses);
+      return await this.#runWith({ ...testbed, signal }, addresses, proxies);
     } catch (error) {
       if (!this.#stop.signal.aborted) throw error;
       return undefined;
     } finally {
-      await Promise.all(proxies.map((proxy) => proxy.close()));
+      const listeners = [...proxies.values()].flatMap((group) => group.listeners);
+      await Promise.all(listeners.map((proxy) => proxy.close()));
     }
   }
 

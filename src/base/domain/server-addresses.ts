@@ -2,6 +2,7 @@
 import { databaseAddresses, type DatabaseAddress } from './database-addresses.ts';
 import type { Environment } from './env.ts';
 import { displayEndpoint, isLoopback, type Endpoint } from './target.ts';
+import { stringToText } from './text.ts';
 
 export interface ServerAddress extends DatabaseAddress {
   /** It may contain credentials. */
@@ -73,8 +74,14 @@ export function patternOf(endpoint: Endpoint): string {
 
 /** The line of a file that allows these addresses too. */
 export function allowAddressesLine(allowed: readonly string[], added: readonly Endpoint[]): string {
-  const patterns = [...new Set([...allowed, ...added.map(patternOf)])];
-  return `allowAddresses: [${patterns.map((one) => `'${one}'`).join(', ')}]`;
+  return addressListLine('allowAddresses', [...allowed, ...added.map(patternOf)]);
+}
+
+export function addressListLine(key: string, patterns: readonly string[]): string {
+  const quoted = [...new Set(patterns)].map(
+    (one) => `'${stringToText(one).replaceAll("'", "''")}'`,
+  );
+  return `${key}: [${quoted.join(', ')}]`;
 }
 
 /** Resolves no name. Port 0 of `declared` matches every port. */

@@ -53,11 +53,7 @@ export class AddressWatch<Address extends ServerAddress> {
   /** Call it before the first process starts. @param inherited the addresses in their environment */
   async open(inherited: readonly Address[]): Promise<void> {
     for (const address of inherited) if (this.#needsDecoy(address)) await this.#openDecoy(address);
-    this.#endWatch = watchConnections(
-      this.#watched.pids,
-      (remotes) => void this.check(remotes),
-      'background',
-    );
+    this.#endWatch = watchConnections(this.#watched.pids, (remotes) => void this.check(remotes));
   }
 
   async close(): Promise<void> {

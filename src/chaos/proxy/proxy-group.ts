@@ -18,6 +18,7 @@ export interface ProxyGroup {
   /** The proxies of the seeds, in their order. */
   readonly seeds: Endpoints;
   readonly listeners: readonly Listener[];
+  readonly proxyAt: (server: Endpoint) => Endpoint | undefined;
 }
 
 export function serversOf({ seeds, discovered = [] }: Topology): readonly Endpoint[] {
@@ -45,7 +46,8 @@ export async function openProxyGroup(
   }
   const [first, ...rest] = topology.seeds;
   const through = (seed: Endpoint): Endpoint => proxyAt(seed) ?? seed;
-  return { seeds: [through(first), ...rest.map(through)], listeners: [...listeners.values()] };
+  const seeds = [through(first), ...rest.map(through)] as const;
+  return { seeds, listeners: [...listeners.values()], proxyAt };
 }
 
 /**

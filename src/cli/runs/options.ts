@@ -1,10 +1,10 @@
 /** The parsed options that `run` and `test` share. */
 import type { Shard } from '../../chaos/model/shard.ts';
 import type { RunFormat } from '../output.ts';
-import type { ComposeOptions } from '../shared-options.ts';
+import type { ComposeOptions, IsolationOptions } from '../shared-options.ts';
 import type { TargetOptions } from '../target-options.ts';
 
-export interface ChaosOptions extends TargetOptions, ComposeOptions {
+export interface ChaosOptions extends TargetOptions, ComposeOptions, IsolationOptions {
   readonly lab?: true;
   readonly out: string;
   readonly junit?: string;

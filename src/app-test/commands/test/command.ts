@@ -1,6 +1,11 @@
 /** `fencepost test`: options and wiring. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
-import { addCiOptions, addComposeOptions, addTrialLimits } from '../../../cli/shared-options.ts';
+import {
+  addCiOptions,
+  addComposeOptions,
+  addTrialLimits,
+  isolationOption,
+} from '../../../cli/shared-options.ts';
 import { trialVariants, allFaults } from '../../../chaos/model/app-faults.ts';
 import { parallelismValue, wordsValue, durationValue } from '../../../cli/option-values.ts';
 import { addOutputOption, runFormats } from '../../../cli/output.ts';
@@ -121,6 +126,7 @@ function addInitOptions(command: Command): Command {
     )
     .option('--har-host <host>', 'host of your program in the HAR file (default: detected)')
     .option('--allow-address <host:port>', 'let the program use this server of yours', wordsValue)
+    .addOption(isolationOption())
     .option('--deadline <duration>', 'stop the detection after this time (exit 3)', durationValue)
     .option('--file <file>', 'file to write', defaultAppFile)
     .option('--force', 'overwrite the application file (--file) if it exists')

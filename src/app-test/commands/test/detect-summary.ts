@@ -9,7 +9,7 @@ import type { TimingProfile } from '../../instance/profile.ts';
 import { formatDuration } from '../../../base/domain/duration.ts';
 
 export function summaryLines(
-  { draft, baseline, unproxied = [] }: Verified,
+  { draft, baseline, unproxied = new Set() }: Verified,
   seen: ProbeResult,
 ): readonly string[] {
   const channels = channelsOf(draft);

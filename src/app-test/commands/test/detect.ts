@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { findAddresses } from '../../detect/addresses.ts';
 import { databases } from '../../detect/server-traits.ts';
-import { requireRedirectable, suggestedSteps, withOwnPort } from '../../detect/commands.ts';
+import { suggestedSteps, withOwnPort } from '../../detect/commands.ts';
 import {
   firstServers,
   observeProgram,
@@ -46,6 +46,8 @@ import { commandLineOf, nameOf, nextTestCommand, requireWritable, writeAppFile }
 import type { InitOptions } from './options.ts';
 import { temporaryFlags } from '../../../cli/shared-options.ts';
 import { notePrinter, timedProgress } from '../../../cli/runs/progress.ts';
+import { requireNetworkSupport } from '../../../chaos/network/tools.ts';
+import { requireNoAllowedDatabase } from './isolation.ts';
 import { requireDeclaredAddresses } from './stray-addresses.ts';
 import type { ComposeCopy } from '../../../chaos/lab/compose/start-copy.ts';
 import { temporaryServersFor } from '../../testbed/temporary-servers.ts';
@@ -62,6 +64,7 @@ export async function detectAppFile(
   io: Io,
 ): Promise<ExitCode> {
   requireWritable(options);
+  if (options.isolation) await requireNetworkSupport(io.env);
   const project = readProject(process.cwd(), io.env);
   const suggestions = suggestedSteps(project, words);
   const input = await askForInput(options, suggestions, project, io);
@@ -97,6 +100,7 @@ async function detect(
     onNote: notePrinter(progress, io),
     copy,
     signal,
+    isIsolated: options.isolation,
   });
   const letExit = io.holdExit();
   let problems: readonly AppProblem[] = [];
@@ -217,7 +221,6 @@ function firstDraft(
     commands.join('\n'),
     scripts.join('\n'),
   );
-  requireRedirectable(project, commands, addresses.addresses, io.env);
   const fromFile = (path: string): string => relative(dirname(resolve(file)), resolve(path));
   const { steps, enqueue } = splitEnqueue(input.steps);
   const needsDatabase =
@@ -287,7 +290,7 @@ async function requester(
   {
     copy,
     ...shared
-  }: Pick<TestbedRequest, 'onProgress' | 'onNote' | 'savedData' | 'signal'> &
+  }: Pick<TestbedRequest, 'onProgress' | 'onNote' | 'savedData' | 'signal' | 'isIsolated'> &
     Pick<Detection, 'copy'>,
 ): Promise<RequestFor> {
   const [systems, chaos] = [await appSystems(), await chaosSystems()];
@@ -295,7 +298,9 @@ async function requester(
     const env = { ...io.env, ...draft.secretEnv };
     const file = parseAppFile(draftText(draft), path, { env, systems });
     const { lockSystem } = draft;
-    requireDeclaredAddresses({ file, systems, lockSystem, env, isDetection: true }, []);
+    const checked = { file, systems, lockSystem, env, isDetection: true };
+    requireNoAllowedDatabase(checked);
+    if (!shared.isIsolated) requireDeclaredAddresses(checked, []);
     const copied = [...temporaryServersFor({ file, lockSystem, target: undefined })].flatMap(
       ([channel, system]) => {
         const deployment = copy?.deployments.get(system);

@@ -13,7 +13,7 @@ import {
 import { overridesOf } from '../../../cli/runs/permission.ts';
 import type { TestOptions } from './options.ts';
 import { findOtherLocks, hasStepOnLockService } from './other-locks.ts';
-import { requireDeclaredAddresses, requireReplacedAddresses } from './stray-addresses.ts';
+import { requireIsolation } from './isolation.ts';
 import { dependencyUrls, writesOfTest } from './written-servers.ts';
 
 /** @throws {UsageError | GuardRefused} */
@@ -30,11 +30,10 @@ export async function confirmLiveServers(
     role: `dependency "${name}"`,
     address: serverAddress(url),
   }));
-  requireDeclaredAddresses(request, [
-    ...(target ? [urlWithoutPassword(target)] : []),
-    ...Object.values(urls),
-  ]);
-  requireReplacedAddresses(request);
+  await requireIsolation(request, {
+    chosenUrls: [...(target ? [urlWithoutPassword(target)] : []), ...Object.values(urls)],
+    isDryRun: options.dryRun === true,
+  });
   const servers = [...(lockService ? [lockService] : []), ...dependencies];
   await confirmServers(servers, writesOfTest(request), options, io);
   if (options.dryRun !== true) await confirmOtherLocks(request, options, io);

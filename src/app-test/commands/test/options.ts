@@ -1,7 +1,7 @@
 /** The parsed options of `test`. */
 import type { TestRequest } from '../../sweep/test-state.ts';
 import type { TrialLogHeader } from '../../../chaos/store/trial-log.ts';
-import type { ComposeOptions } from '../../../cli/shared-options.ts';
+import type { ComposeOptions, IsolationOptions } from '../../../cli/shared-options.ts';
 import type { ChaosOptions } from '../../../cli/runs/options.ts';
 
 export const defaultAppFile = 'fencepost.app.yaml';
@@ -28,7 +28,7 @@ export interface TestOptions extends ChaosOptions {
   };
 }
 
-export interface InitOptions extends ComposeOptions {
+export interface InitOptions extends ComposeOptions, IsolationOptions {
   readonly file: string;
   readonly force?: true;
   readonly detect?: true;

@@ -51,8 +51,8 @@ export function openSavedTrials(
 /** The faults and the limits only select trials, so they are left out. */
 function settingsDigest(
   { file, lockSystem, deployment: { place, target, source } }: Run,
-  { primaryName, naturalExpiry }: TestOptions,
+  { primaryName, naturalExpiry, isolation }: TestOptions,
 ): string {
-  const servers = [lockSystem, primaryName, place, target, source?.files];
+  const servers = [lockSystem, primaryName, place, target, source?.files, isolation];
   return sha256(JSON.stringify([version(), portableSpec(file), servers, naturalExpiry]));
 }

@@ -41,7 +41,7 @@ import type { ProgressLine } from '../../../cli/output.ts';
 import { faultsIn } from '../../../chaos/server-faults/outage-plan.ts';
 import { labServersFor, labSpecOf, temporaryServersFor } from '../../testbed/temporary-servers.ts';
 import { composePlanText } from '../../../chaos/model/compose-report.ts';
-import { temporaryFlags } from '../../../cli/shared-options.ts';
+import { isolationFlags, temporaryFlags } from '../../../cli/shared-options.ts';
 import { provenanceOf } from '../../../cli/runs/provenance.ts';
 import { isServerFault } from '../../../chaos/fault-table/table.ts';
 import { faultsInOptions, knownFaults, requireKnownFaults } from './fault-names.ts';
@@ -157,6 +157,7 @@ async function readRequest(
     parseTarget,
     labRecipe,
     env: io.env,
+    isIsolated: options.isolation,
     onProgress: progress.show,
     onNote: notePrinter(progress, io),
   };
@@ -261,5 +262,6 @@ function replayCommand(path: string, request: Request, options: TestOptions): st
     ...(options.allow === undefined ? [] : ['--allow', options.allow.join(',')]),
     ...(options.override ?? []).flatMap((override) => ['--override', shellQuote(override)]),
     ...(options.naturalExpiry === true ? ['--natural-expiry'] : []),
+    ...isolationFlags(options),
   ].join(' ');
 }

@@ -1,10 +1,5 @@
-/** Refuses a test whose program could read an address that the application file does not declare. */
-import { dirname, resolve } from 'node:path';
+/** Without isolation, refuses a test whose program could read an address that the application file does not declare. */
 import { namesServer } from '../../detect/addresses.ts';
-import { expansions } from '../../detect/commands.ts';
-import { requireNoEnvOverride } from '../../detect/env-override.ts';
-import { readProject } from '../../detect/project.ts';
-import { allSteps } from '../../file/schema.ts';
 import type { ServersRequest } from '../../testbed/servers.ts';
 import { variablesUnder } from '../../file/templates.ts';
 import { outsideAddresses, type OutsideAddress } from '../../testbed/outside-addresses.ts';
@@ -47,26 +42,6 @@ export function requireDeclaredAddresses(request: Request, chosenUrls: readonly 
   );
 }
 
-/** `app.env` replaces an address in `.env` only if the program lets it. @throws {UsageError} `fixed-address` */
-export function requireReplacedAddresses(request: Request): void {
-  const { file, env } = request;
-  if (file.app.dotenvOverrides === false) return;
-  const replaced = forbiddenAddresses(request).filter(
-    ({ overridden, source }) =>
-      overridden && !/^(?:the environment|app\.env_file)$|\.example$/.test(source),
-  );
-  if (replaced.length === 0) return;
-  const commands = [file.app, file.app.b, ...allSteps(file)].map((one) =>
-    [one?.command ?? []].flat().join(' '),
-  );
-  const folders = replaced.map(({ source }) => dirname(resolve(file.folder, source)));
-  for (const folder of new Set([file.folder, ...folders])) {
-    const project = readProject(folder, env);
-    const scripts = commands.flatMap((command) => [...expansions(command, project)]);
-    requireNoEnvOverride(replaced, project.texts, scripts);
-  }
-}
-
 function forbiddenAddresses({ file, env }: Request): readonly OutsideAddress[] {
   const allowed = file.allowAddresses.map(endpointOfPattern);
   return outsideAddresses(file, env).filter(
@@ -74,7 +49,7 @@ function forbiddenAddresses({ file, env }: Request): readonly OutsideAddress[] {
   );
 }
 
-/** Outside `.env`, most other URLs belong to tools, or are only text. `AddressGuard` notices their use. */
+/** Outside `.env`, most other URLs belong to tools, or are only text. `OpenNetworkWatch` notices their use. */
 function isForProgram({ variable, value, source, endpoint, isDatabase }: OutsideAddress): boolean {
   if (/^(?:FENCEPOST|npm)_/.test(variable)) return false;
   if (isDatabase) return true;

@@ -93,5 +93,8 @@ export function memberOf(map: unknown, key: string): unknown {
 export const addressesShape = z.array(
   z
     .string()
-    .refine((one) => addressPattern.test(one), 'write HOST:PORT, such as sentry.example.com:443'),
+    .refine(
+      (one) => addressPattern.test(one) || one.startsWith('/'),
+      'write HOST:PORT, such as sentry.example.com:443, or the absolute path of a Unix socket',
+    ),
 );

@@ -3,7 +3,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Environment } from '../../domain/env.ts';
 import type { Endpoint } from '../../domain/target.ts';
-import type { Pids, ProcessTable, SocketReader, TcpSocket, WatchPace } from './table.ts';
+import type { Pids, ProcessTable, SocketReader, TcpSocket } from './table.ts';
 
 type ToolCall = readonly [tool: 'ps' | 'lsof', ...args: string[]];
 
@@ -14,7 +14,7 @@ interface ProcessRow {
   readonly state: string;
 }
 
-const restMs = { close: 5, background: 500 } as const;
+const restMs = 500;
 const limits = { encoding: 'latin1', maxBuffer: 256 * 1024 ** 2, timeout: 20_000 } as const;
 const listProcesses: ToolCall = ['ps', '-A', '-o', 'pid=,ppid=,pgid=,stat='];
 const listEnvironments: ToolCall = ['ps', 'xeww', '-o', 'pid=,command='];
@@ -76,11 +76,7 @@ export class CommandTable implements ProcessTable {
    * A poll takes tens of milliseconds, during which the proxies must keep working. It selects process
    * groups, because a short process can end between `ps` and `lsof`.
    */
-  watchSockets(
-    roots: () => Pids,
-    onSockets: (sockets: readonly TcpSocket[]) => void,
-    pace: WatchPace = 'close',
-  ): () => void {
+  watchSockets(roots: () => Pids, onSockets: (sockets: readonly TcpSocket[]) => void): () => void {
     let listener: typeof onSockets | undefined = onSockets;
     let rows: readonly ProcessRow[] | undefined = [];
     const poll = async (): Promise<void> => {
@@ -94,7 +90,7 @@ export class CommandTable implements ProcessTable {
       const sockets = parseSockets(files);
       if (sockets === undefined) return;
       listener?.(sockets);
-      await delay(restMs[pace]);
+      await delay(restMs);
       if (listener !== undefined) void poll();
     };
     void poll();

@@ -1,7 +1,7 @@
 /** The TCP connections of processes. Undefined means that they cannot be read; see `ProcessTable.blindSpots`. */
 import { isLoopback, type Endpoint } from '../../domain/target.ts';
 import { processTable } from './system-table.ts';
-import type { Pids, TcpSocket, WatchPace } from './table.ts';
+import type { Pids, TcpSocket } from './table.ts';
 
 /**
  * @param accepted a connection on the loopback address
@@ -21,7 +21,7 @@ export function connectionOwnerTest(
 /** Whether the process is connected to the port, from any network namespace. */
 export function isClientOf(port: number, pid: number): boolean | undefined {
   return processTable()
-    .sockets([pid], pid)
+    .sockets([pid])
     ?.some(({ remote }) => remote?.port === port);
 }
 
@@ -68,7 +68,6 @@ export class ConnectionSampler {
 export function watchConnections(
   pids: () => Pids,
   onConnections: (remotes: readonly Endpoint[]) => void,
-  pace?: WatchPace,
 ): () => void {
   // A service that shuts down closes its listener before the connections that it has accepted.
   const listened = new Set<number>();
@@ -76,7 +75,7 @@ export function watchConnections(
     for (const port of portsOf(sockets)) listened.add(port);
     onConnections(remotesOf(sockets, listened));
   };
-  return processTable().watchSockets(pids, onSockets, pace);
+  return processTable().watchSockets(pids, onSockets);
 }
 
 function portsOf(sockets: readonly TcpSocket[]): readonly number[] {

@@ -15,14 +15,15 @@ const lookupsPerSocket = 3;
 type SocketRows = ReadonlyMap<string, readonly string[]>;
 
 export const procTable: ProcessTable = {
-  all,
+  all: processIds,
   childrenOf,
   withDescendants,
   isRunnable: (pids) => withDescendants(pids).some(hasRunnableThread),
-  withVariable: (text, pids = all()) => pids.filter((pid) => read(`${pid}/environ`).includes(text)),
-  sockets(pids, namespaceOf) {
-    const links = socketLinks(pids);
-    return links.length === 0 ? [] : socketsAt(links, socketRows(namespaceOf));
+  withVariable: (text, pids = processIds()) =>
+    pids.filter((pid) => read(`${pid}/environ`).includes(text)),
+  sockets(pids) {
+    const member = pids.find((pid) => socketLinks([pid]).length > 0);
+    return member === undefined ? [] : socketsAt(socketLinks(pids), socketRows(member));
   },
   socketSnapshot() {
     const rows = socketRows();
@@ -32,35 +33,17 @@ export const procTable: ProcessTable = {
     const lookups = new Map<string, number>();
     return (pids) => sample(socketLinks(pids), lookups);
   },
-  watchSockets: (roots, onSockets, pace = 'close') =>
-    (pace === 'close' ? watchClosely : watchInBackground)(roots, onSockets),
+  watchSockets,
   blindSpots: () => [],
 };
 
 type SocketListener = (sockets: readonly TcpSocket[]) => void;
 
-/** Every few milliseconds, but for at most a quarter of the time. */
-function watchClosely(roots: () => Pids, onSockets: SocketListener): () => void {
-  const lookups = new Map<string, number>();
-  const poll = (): void => {
-    const pids = withDescendants(roots());
-    const startedMs = performance.now();
-    const links = socketLinks(pids);
-    const tookMs = performance.now() - startedMs;
-    timer = setTimeout(poll, Math.max(2, 3 * tookMs));
-    onSockets(sample(links, lookups));
-  };
-  let timer = setTimeout(poll);
-  return () => {
-    clearTimeout(timer);
-  };
-}
-
 /**
  * Looks up only the sockets that last from one poll to the next. Another thread reads the kernel's
  * table, so that no proxy stalls.
  */
-function watchInBackground(roots: () => Pids, onSockets: SocketListener): () => void {
+function watchSockets(roots: () => Pids, onSockets: SocketListener): () => void {
   const lookups = new Map<string, number>();
   const ended = new AbortController();
   let earlier = new Set<string>();
@@ -92,6 +75,13 @@ export function hasProc(): boolean {
 /** An emulation of Linux, such as WSL 1, may have an empty table. It then counts no sockets either. */
 export function hasSocketTable(): boolean {
   return /^sockets: used [1-9]|^TCP: .*alloc [1-9]/m.test(read('self/net/sockstat'));
+}
+
+/** Of all processes in the network namespace of fencepost. */
+export function listeningPortsOfNetwork(): readonly number[] {
+  const rows = socketRows();
+  const listeners = socketsAt([...rows.keys()], rows).filter(({ remote }) => remote === undefined);
+  return [...new Set(listeners.map(({ localPort }) => localPort))];
 }
 
 export interface SocketOwner {
@@ -146,7 +136,7 @@ export function isInProcessTree({ uid, link }: SocketOwner, root: number): boole
 /** Whether this user has a process in a PID namespace below ours. */
 export function hasContainedProcess(uid: number): boolean {
   const depth = statusOf(process.pid, 'NSpid').length;
-  return all().some(
+  return processIds().some(
     (pid) => statusOf(pid, 'NSpid').length > depth && statusOf(pid, 'Uid')[1] === uid,
   );
 }
@@ -156,7 +146,7 @@ function statusOf(pid: number, field: string): readonly number[] {
   return line?.match(/\d+/g)?.map(Number) ?? [];
 }
 
-function all(): Pids {
+export function processIds(): Pids {
   return readdirSync('/proc').map(Number).filter(Number.isInteger);
 }
 
@@ -192,7 +182,7 @@ function socketRows(namespaceOf: number | 'self' = 'self'): SocketRows {
 function rowsIn(tables: readonly string[]): SocketRows {
   return new Map(
     tables
-      .flatMap((table) => table.split('\n'))
+      .flatMap((table) => table.split('\n').slice(1, -1))
       .map((line) => line.trim().split(/\s+/))
       .map((fields) => [`socket:[${fields[9] ?? ''}]`, fields]),
   );
@@ -270,7 +260,7 @@ function list(path: string): readonly string[] {
   return unlessGone(() => readdirSync(`/proc/${path}`), []);
 }
 
-function unlessGone<T>(request: () => T, nothing: T): T {
+export function unlessGone<T>(request: () => T, nothing: T): T {
   try {
     return request();
   } catch {

@@ -10,9 +10,6 @@ export interface TcpSocket {
   readonly hasUnread: boolean;
 }
 
-/** `close` sees connections that last for one statement. `background` costs little, and never blocks for long. */
-export type WatchPace = 'close' | 'background';
-
 export type Pids = readonly number[];
 export type SocketReader = (pids: Pids) => readonly TcpSocket[] | undefined;
 
@@ -25,18 +22,14 @@ export interface ProcessTable {
   isRunnable(pids: Pids): boolean | undefined;
   /** Those whose environment contains the text. Default: of all processes. */
   withVariable(text: string, pids?: Pids): Pids | undefined;
-  /** @param namespaceOf a process in their network namespace, if that is not ours */
-  sockets(pids: Pids, namespaceOf?: number): readonly TcpSocket[] | undefined;
+  /** The processes must share one network namespace. It need not be ours. */
+  sockets(pids: Pids): readonly TcpSocket[] | undefined;
   /** The returned reader answers several questions about one moment. */
   socketSnapshot(): SocketReader;
   /** The returned reader may list nothing if no socket is new since its last call. */
   socketSampler(): SocketReader;
   /** Polls the processes and their descendants. @returns a function that ends the watch */
-  watchSockets(
-    roots: () => Pids,
-    onSockets: (sockets: readonly TcpSocket[]) => void,
-    pace?: WatchPace,
-  ): () => void;
+  watchSockets(roots: () => Pids, onSockets: (sockets: readonly TcpSocket[]) => void): () => void;
   /** What it may have missed so far. Each completes "Not checked:". */
   blindSpots(): readonly string[];
 }

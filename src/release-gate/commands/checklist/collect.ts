@@ -144,9 +144,10 @@ function stepText({ isInLab, faults, trials }: CollectStep): string {
 /** Without the options that name the team's servers, or permit faults on them. */
 function inLab(options: ChecklistOptions): ChecklistOptions {
   const { runs, output, connectTimeout, timeout, config, conventions, allowWrites } = options;
-  const { maxPoints, maxPairs } = options;
+  const { maxPoints, maxPairs, isolation } = options;
   return {
     lab: true,
+    isolation,
     runs,
     output,
     connectTimeout,

@@ -12,7 +12,7 @@ import type { ChecklistInitOptions } from './init.ts';
 import { defaultChecklistFile, type ChecklistOptions } from './options.ts';
 import type { RegisterCommand } from '../../../cli/command.ts';
 import { systems } from '../../../systems/registry.ts';
-import { addComposeOptions, addTrialLimits } from '../../../cli/shared-options.ts';
+import { addComposeOptions, addTrialLimits, isolationOption } from '../../../cli/shared-options.ts';
 import { UsageError } from '../../../base/domain/errors.ts';
 
 const details = `
@@ -128,7 +128,7 @@ function addCollectOptions(command: Command): readonly Option[] {
       'override a failed safety check, with a reason',
       listValue,
     );
-  addTrialLimits(command);
+  addTrialLimits(command).addOption(isolationOption());
   addComposeOptions(command, ['lab']);
   addConventionsOption(command);
   return addTargetOptions(command).options.slice(before);

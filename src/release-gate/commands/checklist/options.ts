@@ -11,7 +11,14 @@ export interface ChecklistOptions
     ComposeOptions,
     Pick<
       TestOptions,
-      'lab' | 'allow' | 'allowWrites' | 'override' | 'deadline' | 'maxPoints' | 'maxPairs'
+      | 'lab'
+      | 'allow'
+      | 'allowWrites'
+      | 'override'
+      | 'deadline'
+      | 'maxPoints'
+      | 'maxPairs'
+      | 'isolation'
     > {
   readonly audit?: readonly string[];
   readonly runs: string;

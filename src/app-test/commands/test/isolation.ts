@@ -1,0 +1,58 @@
+/** Refuses a test that could not keep the program away from the servers that its file does not declare. */
+import { GuardRefused } from '../../../base/domain/errors.ts';
+import { coversEndpoint, endpointOfPattern } from '../../../base/domain/server-addresses.ts';
+import { noIsolation, requireNetworkSupport } from '../../../chaos/network/tools.ts';
+import { outsideAddresses } from '../../testbed/outside-addresses.ts';
+import { databaseLines, usualDatabaseAt } from '../../testbed/refused-attempt.ts';
+import type { ServersRequest } from '../../testbed/servers.ts';
+import { requireDeclaredAddresses } from './stray-addresses.ts';
+
+type Request = Pick<ServersRequest, 'file' | 'systems' | 'lockSystem' | 'env'>;
+
+interface Settings {
+  /** The user's servers that this test uses. */
+  readonly chosenUrls: readonly string[];
+  readonly isDryRun: boolean;
+}
+
+/** @throws {GuardRefused | UsageError} */
+export async function requireIsolation(
+  request: Request & Pick<ServersRequest, 'isIsolated'>,
+  { chosenUrls, isDryRun }: Settings,
+): Promise<void> {
+  requireNoAllowedDatabase(request);
+  if (!request.isIsolated) {
+    requireDeclaredAddresses(request, chosenUrls);
+    return;
+  }
+  if (isDryRun) return;
+  if (request.file.app.container !== undefined) {
+    throw noIsolation(
+      'the engine of app.container gives the program its network',
+      'To isolate it, run its command without a container.',
+    );
+  }
+  await requireNetworkSupport(request.env);
+}
+
+/** A private network also recognizes a database by its protocol. @throws {GuardRefused} `allowed-database` */
+export function requireNoAllowedDatabase(request: Request): void {
+  const databases = outsideAddresses(request.file, request.env).filter((one) => one.isDatabase);
+  for (const address of request.file.allowAddresses) {
+    const allowed = endpointOfPattern(address);
+    const type =
+      databases.find(({ endpoint }) => allowed.port !== 0 && coversEndpoint(allowed, endpoint))
+        ?.type ?? usualDatabaseAt(address);
+    if (type === undefined) continue;
+    throw new GuardRefused(
+      `${address} is allowed, but it is the address of a ${type} database, whose data the test could change; nothing was started`,
+      {
+        code: 'allowed-database',
+        hint: [
+          'Remove it from the allowed addresses.',
+          ...databaseLines(address, type, request),
+        ].join('\n'),
+      },
+    );
+  }
+}
