@@ -23,7 +23,7 @@ import { lacksTable } from '../../base/domain/missing-table.ts';
 import { caches, databases, lockServers, onlyLock } from './server-traits.ts';
 import { channelsOf, type AppFileDraft, serversAt } from './draft.ts';
 import { lockGlobs, observeRefusedTick, withProbedKeys, withStudiedKeys } from './guesses.ts';
-import { probe, type ProbeResult } from './probe.ts';
+import { ListensElsewhere, probe, type ProbeResult } from './probe.ts';
 import { withTestbed } from './session.ts';
 import type { TestbedRequest } from '../testbed/servers.ts';
 import type { Testbed } from '../testbed/testbed.ts';
@@ -104,10 +104,11 @@ export async function observeProgram(
   // Only the first run shows how long the setup takes. The others load its saved data.
   const seen = { ...probed, setupMs: Math.max(probed.setupMs, earlierSetupMs) };
   // The user can correct the response of a stub only in the file, so that must be written.
-  if (seen.failure !== undefined && stubsUsed(draft, seen).length === 0) throw seen.failure;
+  const isOfStub = stubsUsed(draft, seen).length > 0 && !(seen.failure instanceof ListensElsewhere);
+  if (seen.failure !== undefined && !isOfStub) throw seen.failure;
   const next = possibleLockServers(draft, seen.work).find((one) => !tried.includes(one));
   if (seen.lockNames.length === 0 && next !== undefined) {
-    const servers = draft.servers.filter((one) => !onlyLock.includes(one));
+    const servers = draft.servers.filter((one) => one !== 'redlock' && !onlyLock.includes(one));
     const nextDraft = { ...draft, servers, lockSystem: next };
     // The program may need the server that this attempt leaves out.
     const found = await observeProgram(nextDraft, requestFor, [...tried, next], seen.setupMs).catch(
@@ -158,7 +159,7 @@ function requireWork(seen: ProbeResult): void {
     `the program took no lock and changed no data (${summary.replace(answer ?? '', () => fullAnswer ?? '')})`,
     answer?.startsWith('status 3') === true
       ? 'The request was redirected. Check the trailing slash of its path, and its credentials.'
-      : `${isWaiting ? noTickHint : ''}Give it one item of work with --setup. If it takes an address from a variable that was not found, name that variable in .env.example.`,
+      : `${isWaiting ? noTickHint : ''}Give it one item of work with --setup.`,
   );
 }
 
@@ -183,12 +184,13 @@ function finalDraft(draft: AppFileDraft, seen: ProbeResult): AppFileDraft {
   const needed = [
     serversAt(draft, [...seen.connected, ...seen.filled]),
     draft.usedBefore ?? [],
+    [...draft.at.keys()],
     steps.some((step) => isSqlFile(step) || step.includes('migrat')) ? databases : [],
   ].flat();
   const servers = draft.servers.filter((one) => used.includes(one) || needed.includes(one));
   const idle = servers.filter((one) => !used.includes(one));
-  const hasLock =
-    seen.lockNames.length > 0 || (onlyLock.includes(lockSystem) && servers.includes(lockSystem));
+  const isOnlyLock = !['', ...caches, ...databases].includes(lockSystem);
+  const hasLock = seen.lockNames.length > 0 || (isOnlyLock && servers.includes(lockSystem));
   // Two instances start at once, perhaps on a busy machine.
   const timeoutS = Math.ceil((5 * seen.startMs + 2 * (seen.periodMs ?? 0)) / 30_000) * 30;
   return {

@@ -3,6 +3,7 @@ import { Document, isMap, isScalar, isSeq, Scalar, visit, type YAMLMap } from 'y
 import { lockChannel } from '../../chaos/model/app-report.ts';
 import type { AtMostOnce } from '../engine/at-most-once.ts';
 import type { CaptureRule } from '../file/actions.ts';
+import { fixedAddressOf } from '../file/fixed-addresses.ts';
 import type { AppFile, EnvFileEntry } from '../file/read.ts';
 import type { CommandLine } from '../file/shapes.ts';
 import { isSqlFile } from '../file/spellings.ts';
@@ -31,6 +32,14 @@ export interface AppFileDraft extends Omit<Addresses, 'candidates'> {
   /** Other variables that the program needs. */
   readonly defaults: Readonly<Record<string, string>>;
   readonly allowAddresses?: readonly string[] | undefined;
+  /** Where the program has looked for each server, as in `Address.server`. */
+  readonly at: ReadonlyMap<string, readonly string[]>;
+  /** What it has tried, and fencepost has no server for. */
+  readonly refused: readonly string[];
+  /** Detection listens at these, to recognize a protocol. They are not written. */
+  readonly watched: readonly string[];
+  /** The port on which it listens, whichever it is given. */
+  readonly port?: number | undefined;
   readonly steps: readonly string[];
   /** The command that enqueues one task. It was the last of the steps. */
   readonly enqueue?: string | undefined;
@@ -93,9 +102,8 @@ export function namedOperations(
 export function channelsOf({ servers, lockSystem }: AppFileDraft): ReadonlyMap<string, string> {
   const channels = new Map<string, string>();
   for (const server of servers) {
-    const word = databases.includes(server)
-      ? 'db'
-      : server.replace(/^http:[^a-z]*/, '').slice(0, 25);
+    const isFirstDatabase = databases.includes(server) && ![...channels.values()].includes('db');
+    const word = isFirstDatabase ? 'db' : server.replace(/^http:[^a-z]*/, '').slice(0, 25);
     const taken = ['', lockChannel, 'env', 'port', 'files', ...channels.values()];
     const name = taken.includes(word) ? `api${channels.size}` : word;
     channels.set(server, server === lockSystem ? lockChannel : name);
@@ -133,19 +141,13 @@ function callerContent({ vars, before, operations }: AppFileDraft): object {
 }
 
 function contentOf(draft: AppFileDraft): object {
-  const { name, command, cwd, envFile, mode, timeout, lockSystem } = draft;
-  const channels = [...channelsOf(draft)];
+  const { name, command, cwd, envFile, mode, timeout, port } = draft;
   const on = databaseChannel(draft);
   const env = {
     ...draft.defaults,
     ...Object.fromEntries(redirected(draft).map(({ variable, value }) => [variable, value])),
     ...Object.fromEntries(draft.ownPorts.map((variable) => [variable, ownPortOf(variable)])),
   };
-  const dependencies = channels.flatMap(([server, channel]) => {
-    const optional = draft.idle.includes(server) || undefined;
-    const own = { type: server.replace(/:.*/, ''), optional };
-    return channel === lockChannel ? [] : [[channel, own] as const];
-  });
   const steps = draft.steps.map((step) =>
     isSqlFile(step) ? { sql: { on, file: step } } : { command: literal(step) },
   );
@@ -156,6 +158,7 @@ function contentOf(draft: AppFileDraft): object {
       command,
       cwd: cwd || undefined,
       mode,
+      port,
       env_file: envFile && [envFile],
       env,
       ...callerContent(draft),
@@ -164,9 +167,7 @@ function contentOf(draft: AppFileDraft): object {
       period: draft.periodMs && `${draft.periodMs / 1000}s`,
       timeout,
     },
-    lock: lockSystem && { system: lockSystem, name: lockNameOf(draft) },
-    dependencies: dependencies.length === 0 ? undefined : Object.fromEntries(dependencies),
-    allowAddresses: draft.allowAddresses,
+    ...serversContent(draft),
     prepare:
       steps.length === 0 ? undefined : [...(draft.startsFirst ? [{ start: 'app' }] : []), ...steps],
     prepareInputs:
@@ -175,8 +176,27 @@ function contentOf(draft: AppFileDraft): object {
   };
 }
 
-function lockNameOf({ lockNames = [] }: AppFileDraft): string | readonly string[] | undefined {
-  return lockNames.length > 1 ? lockNames : lockNames[0];
+function serversContent(draft: AppFileDraft): object {
+  const { at, servers, idle, lockSystem, lockNames } = draft;
+  const dependencies = [...channelsOf(draft)].flatMap(([server, channel]) => {
+    const optional = idle.includes(server) || undefined;
+    const own = { type: server.replace(/:.*/, ''), at: oneOrList(at.get(server)), optional };
+    return channel === lockChannel ? [] : [[channel, own] as const];
+  });
+  const ofLock = at.get(lockSystem ?? '');
+  const members = lockSystem === 'redlock' ? ofLock?.length : undefined;
+  const leftOut = [...at].flatMap(([server, own]) => (servers.includes(server) ? [] : own));
+  const refused = [...draft.refused, ...leftOut.map((one) => fixedAddressOf(one).address)];
+  return {
+    lock: lockSystem && { system: lockSystem, at: oneOrList(ofLock), members, name: oneOrList(lockNames) },
+    dependencies: dependencies.length === 0 ? undefined : Object.fromEntries(dependencies),
+    allowAddresses: draft.allowAddresses,
+    refuseAddresses: refused.length === 0 ? undefined : refused,
+  };
+}
+
+function oneOrList(texts: readonly string[] = []): string | readonly string[] | undefined {
+  return texts.length > 1 ? texts : texts[0];
 }
 
 function invariantsOf({ ignore = new Map<string, string>(), atMostOnce }: AppFileDraft): object {
@@ -194,6 +214,7 @@ function invariantsOf({ ignore = new Map<string, string>(), atMostOnce }: AppFil
 const comments: Readonly<Record<string, string>> = {
   env_file: 'Provides the variables that are not set below or in your environment.',
   env: 'Each instance gets its own proxies to the temporary servers.\n Nothing listens on ${port.unused}: the program did not use those servers.',
+  port: 'Each instance listens on it, in a network of its own.',
   trigger: 'Sent once to each instance. To give the second another request, set b.trigger.',
   before:
     'What each caller does before the race. It keeps its cookies and the values of "capture".',
@@ -205,6 +226,8 @@ const comments: Readonly<Record<string, string>> = {
   timeout: 'The longest wait for a start or a request.',
   lock: 'The server of the lock. If it has a "name", no other lock is tested.',
   dependencies: 'Temporary servers. An HTTP stub answers 200 and {}; change that with "respond".',
+  refuseAddresses:
+    'The program tried these, and fencepost has no such server. If it needs one, declare a dependency of type "process".',
   prepare: 'Runs once. Every trial starts from the data that it leaves.',
   prepareInputs:
     'Later tests reuse that data until one of these files changes. Add any other file that the steps read.',
@@ -265,7 +288,7 @@ export function draftText(draft: AppFileDraft): string {
       if (comment !== undefined)
         key.commentBefore = ` ${name === 'env' && !JSON.stringify(value).includes('port.unused') ? comment.replace(/\n.*/, '') : comment}`;
       key.spaceBefore = parents.length === 2 && comment !== undefined;
-      if (isSeq(value)) value.flow = /^(?:command|env_file|name)$/.test(name);
+      if (isSeq(value)) value.flow = /^(?:command|env_file|name|at|refuseAddresses)$/.test(name);
       if (isMap(value)) value.flow = isOneLine(name, value);
     },
   });

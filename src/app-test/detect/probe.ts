@@ -293,6 +293,16 @@ class Run {
   }
 }
 
+/** In a private network, a service may keep a fixed port. */
+export class ListensElsewhere extends Inconclusive {
+  readonly ports: readonly number[];
+
+  constructor({ problem }: Inconclusive, ports: readonly number[]) {
+    super(problem.code, problem.message, problem.hint);
+    this.ports = ports;
+  }
+}
+
 /** Why a program crashed, or why a service gave no answer. */
 export function startFailure(instance: Instance): Inconclusive {
   const { summary, program, isReady } = instance;
@@ -317,9 +327,10 @@ export function startFailure(instance: Instance): Inconclusive {
     );
   const ownPort =
     "Each instance needs its own port. Make the program read PORT, or put '${port}' in its command.";
-  return ports === undefined
-    ? noAnswer(`did not listen on the port that it was given`, `${ownPort} ${moreTime}`)
-    : noAnswer(`listens on port ${ports.join(', ')}, not on the port that it was given`, ownPort);
+  if (ports === undefined)
+    return noAnswer(`did not listen on the port that it was given`, `${ownPort} ${moreTime}`);
+  const error = noAnswer(`listens on port ${ports.join(', ')}, not on the port that it was given`, ownPort);
+  return instance.process.testbed.isIsolated ? new ListensElsewhere(error, ports) : error;
 }
 
 function hintForStatus(text: string): string {

@@ -115,6 +115,8 @@ export class Program {
       // Python would lose buffered output when a service is killed.
       env: {
         PYTHONUNBUFFERED: '1',
+        // Once a week, `npm start` would try to reach its registry.
+        npm_config_update_notifier: 'false',
         ...inheritedEnv(file, env),
         ...addresses.env,
         ...expandValues(file.app.env, variables),

@@ -37,8 +37,11 @@ export function summaryLines(
     ['Candidates', candidatesText(draft)],
     ...[...channels].map(([server, channel]) => {
       const what = server.startsWith('http:') ? `HTTP stub "${channel}"` : `temporary ${server}`;
-      return ['Server', `${what}, through ${variablesOf((one) => one === server)}`] as const;
+      const at = draft.at.get(server)?.join(', ');
+      const way = at === undefined ? `through ${variablesOf((one) => one === server)}` : `at ${at}`;
+      return ['Server', `${what}, ${way}`] as const;
     }),
+    ['Refused', draft.refused.join(', ')],
     [
       'Unused',
       variablesOf((server) => !channels.has(server)).replace(/.$/, '$& (pointed at nothing)'),

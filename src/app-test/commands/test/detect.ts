@@ -1,12 +1,11 @@
 /** `fencepost test init --detect`: runs a program on temporary servers, and writes its application file. */
-import { mkdtempSync, rmSync, readFileSync, existsSync } from 'node:fs';
+import { mkdtempSync, rmSync, existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, relative, resolve } from 'node:path';
-import { findAddresses } from '../../detect/addresses.ts';
-import { databases } from '../../detect/server-traits.ts';
-import { suggestedSteps, withOwnPort } from '../../detect/commands.ts';
+import { join } from 'node:path';
+import { withAttemptsDeclared } from '../../detect/attempts.ts';
+import type { ProbeResult } from '../../detect/probe.ts';
+import { suggestedSteps } from '../../detect/commands.ts';
 import {
-  firstServers,
   observeProgram,
   verify,
   withFoundEnqueue,
@@ -14,15 +13,10 @@ import {
   type Verified,
   observeRecorded,
 } from '../../detect/detect.ts';
-import { draftText, namedOperations, type AppFileDraft } from '../../detect/draft.ts';
-import { envFileEntry } from '../../detect/env-file.ts';
+import { draftText, type AppFileDraft } from '../../detect/draft.ts';
 import { learnSession, type LearnedSession } from '../../detect/har/learn.ts';
-import { likelyInputs } from '../../detect/inputs.ts';
-import { readProject, type Project } from '../../detect/project.ts';
-import { usesScheduler } from '../../detect/timer.ts';
+import { readProject } from '../../detect/project.ts';
 import { parseAppFile } from '../../file/read.ts';
-import { isSqlFile } from '../../file/spellings.ts';
-import { isSecretName } from '../../../base/domain/secret-values.ts';
 import { SavedData } from '../../testbed/saved-data.ts';
 import type { TestbedRequest } from '../../testbed/servers.ts';
 import { Inconclusive } from '../../../chaos/services/inconclusive.ts';
@@ -40,11 +34,13 @@ import {
   parseTarget,
 } from '../../../systems/registry.ts';
 import type { Io } from '../../../cli/io.ts';
+import { fixedAddressOf } from '../../file/fixed-addresses.ts';
+import { firstDraft } from './first-draft.ts';
 import { askForInput, type DetectInput } from './detect-input.ts';
 import { summaryLines } from './detect-summary.ts';
-import { commandLineOf, nameOf, nextTestCommand, requireWritable, writeAppFile } from './init.ts';
+import { nextTestCommand, requireWritable, writeAppFile } from './init.ts';
 import type { InitOptions } from './options.ts';
-import { temporaryFlags } from '../../../cli/shared-options.ts';
+import { isolationFlags, temporaryFlags } from '../../../cli/shared-options.ts';
 import { notePrinter, timedProgress } from '../../../cli/runs/progress.ts';
 import { requireNetworkSupport } from '../../../chaos/network/tools.ts';
 import { requireNoAllowedDatabase } from './isolation.ts';
@@ -53,10 +49,6 @@ import type { ComposeCopy } from '../../../chaos/lab/compose/start-copy.ts';
 import { temporaryServersFor } from '../../testbed/temporary-servers.ts';
 import { timeoutSignal } from '../../../base/domain/waiting.ts';
 import type { ProgressLine } from '../../../cli/output.ts';
-
-const sampledScriptBytes = 64 * 1024;
-/** A longer `--deadline` replaces it. */
-const minStartWaitMs = 3 * 60_000;
 
 export async function detectAppFile(
   words: readonly string[],
@@ -104,14 +96,11 @@ async function detect(
   });
   const letExit = io.holdExit();
   let problems: readonly AppProblem[] = [];
+  let latest = first;
   try {
-    const learned =
-      input.recorded && (await learnSession(first, input.recorded, requestFor, file.writeEarly));
-    const { draft, seen } = await (learned
-      ? observeRecorded(learned.draft, requestFor)
-      : observeProgram(first, requestFor));
-    const enqueuing = await withFoundEnqueue(draft, seen, requestFor);
-    const verified = await verify(enqueuing, seen, requestFor);
+    const { learned, seen, verified } = await withAttemptsDeclared(first, (draft) =>
+      study((latest = draft), input, requestFor, file),
+    );
     ({ problems } = verified);
     progress.clear();
     file.write(verified.draft);
@@ -131,7 +120,7 @@ async function detect(
         { code: 'not-finished', message: 'detection reached its --deadline', hint: file.remedy() },
       ];
     else if (error instanceof Inconclusive)
-      problems = [error.problem, ...portlessHosts(first), ...unusedSuggestions(input, suggestions)];
+      problems = [error.problem, ...addressProblems(latest), ...unusedSuggestions(input, suggestions)];
     else throw error;
   } finally {
     progress.clear();
@@ -141,6 +130,20 @@ async function detect(
     else hideLateSecrets(folder);
   }
   return reportProblems(problems, folder, io);
+}
+
+async function study(
+  first: AppFileDraft,
+  { recorded }: DetectInput,
+  requestFor: RequestFor,
+  file: DraftWriter,
+): Promise<{ learned: LearnedSession | undefined; seen: ProbeResult; verified: Verified }> {
+  const learned = recorded && (await learnSession(first, recorded, requestFor, file.writeEarly));
+  const { draft, seen } = await (learned
+    ? observeRecorded(learned.draft, requestFor)
+    : observeProgram(first, requestFor));
+  const enqueuing = await withFoundEnqueue(draft, seen, requestFor);
+  return { learned, seen, verified: await verify(enqueuing, seen, requestFor) };
 }
 
 function withDeadline(signal: AbortSignal, deadlineMs: number | undefined): AbortSignal {
@@ -193,7 +196,7 @@ function nextSteps(
   options: InitOptions,
 ): readonly string[] {
   const next = problems.length === 0 ? 'Run' : 'Correct the problem below, and then run';
-  const core = `  fencepost run core ${shellQuote(options.file)} ${temporaryFlags(options).join(' ')}`;
+  const core = `  fencepost run core ${shellQuote(options.file)} ${[...temporaryFlags(options), ...isolationFlags(options)].join(' ')}`;
   return [
     `Wrote ${options.file}. ${next}:`,
     ...[...(learned?.exports ?? [])].map(
@@ -202,84 +205,6 @@ function nextSteps(
     ...(draft.final && draft.lockSystem !== undefined ? [core] : []),
     `  ${nextTestCommand(options)}`,
   ];
-}
-
-function firstDraft(
-  words: readonly string[],
-  input: DetectInput,
-  project: Project,
-  { file, deadline = 0, allowAddress }: InitOptions,
-  io: Io,
-): AppFileDraft {
-  const commands = [words.join(' '), ...input.steps.filter((step) => !isSqlFile(step))];
-  const scripts = input.steps
-    .filter(isSqlFile)
-    .map((path) => readFileSync(path).toString('latin1', 0, sampledScriptBytes));
-  const { candidates, ...addresses } = findAddresses(
-    project,
-    io.env,
-    commands.join('\n'),
-    scripts.join('\n'),
-  );
-  const fromFile = (path: string): string => relative(dirname(resolve(file)), resolve(path));
-  const { steps, enqueue } = splitEnqueue(input.steps);
-  const needsDatabase =
-    input.steps.some(isSqlFile) && !candidates.some((one) => databases.includes(one));
-  const sql = addresses.addresses.find(({ server }) => databases.includes(server))?.server ?? [];
-  return {
-    ...addresses,
-    ...firstServers(needsDatabase ? candidates.concat(sql) : candidates),
-    name: nameOf(process.cwd()),
-    command: commandLineOf(withOwnPort(words)),
-    cwd: fromFile('.'),
-    envFile: envFileEntry(project, process.cwd(), fromFile),
-    defaults: {
-      ...defaultsOf(project, io),
-      // Spring Boot would prefer the servers in the Compose file to all settings.
-      ...([...project.texts.values()].some((text) =>
-        text.includes('spring-boot-docker-compose'),
-      ) && { SPRING_DOCKER_COMPOSE_ENABLED: 'false' }),
-      // Flyway refuses a schema in which its migrations were run without it.
-      ...(input.steps.some((step) => /\/migration\/V\d/.test(step)) && {
-        SPRING_FLYWAY_ENABLED: 'false',
-      }),
-    },
-    allowAddresses: allowAddress,
-    steps: steps.map((step) => (isSqlFile(step) ? fromFile(step) : step)),
-    enqueue,
-    prepareInputs: likelyInputs(project, input.steps)?.map(fromFile),
-    vars: {},
-    before: [],
-    operations: namedOperations(input.triggers.map((step) => [step])),
-    mode:
-      input.triggers.length === 0 && (input.recorded ?? enqueue) === undefined ? 'job' : 'service',
-    usesScheduler: usesScheduler(project),
-    timeout: `${Math.ceil(Math.max(deadline, minStartWaitMs) / 1000)}s`,
-    atMostOnce: [],
-    idle: [],
-    final: false,
-  };
-}
-
-/** A last step with `${task}` is the enqueue command. */
-function splitEnqueue(steps: readonly string[]): { steps: readonly string[]; enqueue?: string } {
-  const last = steps.at(-1) ?? '';
-  return last.includes('${task}') ? { steps: steps.slice(0, -1), enqueue: last } : { steps };
-}
-
-/** The settings that the program reads and only the Compose file provides, and Django's host check. */
-function defaultsOf({ settings, envFile }: Project, { env }: Io): AppFileDraft['defaults'] {
-  const isOnlyInCompose = (name: string): boolean =>
-    env[name] === undefined &&
-    settings.some((one) => one.name === name && one.kind === 'code' && one.value === '') &&
-    !settings.some((one) => one.name === name && one.source === envFile);
-  return Object.fromEntries(
-    settings.flatMap(({ name, value, kind }) => {
-      if (name.endsWith('ALLOWED_HOSTS')) return [[name, '127.0.0.1']];
-      const isPlain = /^[\w.-]+$/.test(value) && !isSecretName(name);
-      return kind === 'compose' && isPlain && isOnlyInCompose(name) ? [[name, value]] : [];
-    }),
-  );
 }
 
 /** Every draft passes the checks of a file that the user wrote. */
@@ -309,6 +234,7 @@ async function requester(
     );
     return {
       isDetection: true,
+      watchedAddresses: draft.watched,
       copied: copy && new Map(copied),
       file,
       lockSystem,
@@ -326,14 +252,28 @@ async function requester(
   };
 }
 
-function portlessHosts({ addresses }: AppFileDraft): readonly AppProblem[] {
-  return addresses
-    .filter(({ lacksPort, source }) => lacksPort === true && source !== 'the environment')
-    .map(({ variable }) => ({
-      code: 'proxy-bypassed',
-      message: `${variable} has no variable for its port, so it was set to unused.invalid`,
-      hint: `On the default port, the program would reach your own server. Make it read ${variable.replace(/[A-Z]*$/, 'PORT')}.`,
-    }));
+/** What the program could not reach, as a possible cause of its failure. */
+function addressProblems({ addresses, at, refused }: AppFileDraft): readonly AppProblem[] {
+  const problem = (message: string, hint: string): AppProblem => ({ code: 'proxy-bypassed', message, hint });
+  const portless = addresses.filter(
+    ({ lacksPort, source }) => lacksPort === true && source !== 'the environment',
+  );
+  const stubbed = [...at].flatMap(([server, own]) => (server.startsWith('http:') ? own : []));
+  const unanswered = [...stubbed.map((one) => fixedAddressOf(one).address), ...refused];
+  return [
+    ...portless.map(({ variable }) =>
+      problem(
+        `${variable} has no variable for its port, so it was set to unused.invalid`,
+        `On the default port, the program would reach your own server. Make it read ${variable.replace(/[A-Z]*$/, 'PORT')}.`,
+      ),
+    ),
+    ...unanswered.map((address) =>
+      problem(
+        `the program or a step tried ${address}, and got ${refused.includes(address) ? 'a refusal' : 'the answer of a stub'}`,
+        `If it needs that server, and that is no database, add --allow-address ${shellQuote(address)}.`,
+      ),
+    ),
+  ];
 }
 
 function unusedSuggestions(

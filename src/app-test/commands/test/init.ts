@@ -5,7 +5,7 @@ import { systemCode, systemReason, UsageError } from '../../../base/domain/error
 import { printable, shellQuote } from '../../../base/platform/terminal/escape.ts';
 import type { Io } from '../../../cli/io.ts';
 import { defaultAppFile, type InitOptions } from './options.ts';
-import { temporaryFlags } from '../../../cli/shared-options.ts';
+import { isolationFlags, temporaryFlags } from '../../../cli/shared-options.ts';
 import { packageFileFrom, schemaComment } from '../../../base/platform/package-files.ts';
 
 export async function writeStarterFile(
@@ -31,7 +31,7 @@ export async function writeStarterFile(
 
 export function nextTestCommand(options: InitOptions): string {
   const { file } = options;
-  return `fencepost test${file === defaultAppFile ? '' : ` ${shellQuote(file)}`} ${temporaryFlags(options).join(' ')}`;
+  return `fencepost test${file === defaultAppFile ? '' : ` ${shellQuote(file)}`} ${[...temporaryFlags(options), ...isolationFlags(options)].join(' ')}`;
 }
 
 /** Fails before any work is done. @throws {UsageError} */
