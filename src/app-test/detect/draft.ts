@@ -188,7 +188,12 @@ function serversContent(draft: AppFileDraft): object {
   const leftOut = [...at].flatMap(([server, own]) => (servers.includes(server) ? [] : own));
   const refused = [...draft.refused, ...leftOut.map((one) => fixedAddressOf(one).address)];
   return {
-    lock: lockSystem && { system: lockSystem, at: oneOrList(ofLock), members, name: oneOrList(lockNames) },
+    lock: lockSystem && {
+      system: lockSystem,
+      at: oneOrList(ofLock),
+      members,
+      name: oneOrList(lockNames),
+    },
     dependencies: dependencies.length === 0 ? undefined : Object.fromEntries(dependencies),
     allowAddresses: draft.allowAddresses,
     refuseAddresses: refused.length === 0 ? undefined : refused,

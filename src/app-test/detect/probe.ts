@@ -329,7 +329,10 @@ export function startFailure(instance: Instance): Inconclusive {
     "Each instance needs its own port. Make the program read PORT, or put '${port}' in its command.";
   if (ports === undefined)
     return noAnswer(`did not listen on the port that it was given`, `${ownPort} ${moreTime}`);
-  const error = noAnswer(`listens on port ${ports.join(', ')}, not on the port that it was given`, ownPort);
+  const error = noAnswer(
+    `listens on port ${ports.join(', ')}, not on the port that it was given`,
+    ownPort,
+  );
   return instance.process.testbed.isIsolated ? new ListensElsewhere(error, ports) : error;
 }
 

@@ -21,8 +21,6 @@ export const databases = kindsIn('database');
 export const caches = kindsIn('cache');
 /** These cannot be dependencies. */
 export const onlyLock = kindsIn('lock-service');
-/** The topologies whose clients ask monitors for the primary, by its name. */
-export const monitored = servers.filter(({ primaryNameOf }) => primaryNameOf !== undefined);
 
 /** Empty for a server that fencepost cannot start. */
 export function serverTraits(server: string): Partial<ServerTraits> {

@@ -52,10 +52,3 @@ function parseEntries(value: string): AddressList | undefined {
   if (entries.length === 0 || !entries.every((one) => entryPattern.test(one))) return undefined;
   return { entries, format: quote === undefined ? '<address>' : `[${quote}<address>${quote}]` };
 }
-
-/** Every port that follows a host or a `port` key anywhere in a text, such as a line of code. */
-export function portsIn(text: string): readonly number[] {
-  const pattern =
-    /(?:[a-z.\]][\d-]*:|port["']?\s*[=:]\s*["']?|[[(]["'][\w.-]+["'],\s*)(\d{4,5})\b/gi;
-  return [...text.matchAll(pattern)].map(([, port]) => Number(port));
-}

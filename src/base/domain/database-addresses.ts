@@ -110,15 +110,6 @@ function isNamedAddress(variable: string, value: string): boolean {
   return addressName.test(variable) && !/^(?:true|false|yes|no|on|off|\d+)$/i.test(value);
 }
 
-/** Whether a value seems to contain the address of a database or a cluster, in any spelling. */
-export function mayContainServer(variable: string, value: string): boolean {
-  if (otherSetting.test(variable)) return false;
-  if (productNamed(variable) === undefined)
-    return [...value.matchAll(/\b(?!0\.|127\.)\d+(?:\.\d+){3}:\d/g)].length > 1;
-  const isList = isNamedAddress(variable, value) && /\w["' ]/.test(value);
-  return isList || /\b\d+(?:\.\d+){3}\b|\/\/[\w.-]+:\d|\bhost["']?\s*[=:]/i.test(value);
-}
-
 /** Whether a value lists servers as `HOST:PORT`, unlike `12:30`, `redis:7` and `order:1001`. */
 export function isServerList(variable: string, value: string): boolean {
   const entries = parseAddressList(value)?.entries ?? [];

@@ -21,6 +21,8 @@ function maskWord(word: string): string {
   // A and B are the values of ${instance}.
   if (/^(?:A|B|[a-f]{7,})$/.test(word)) return '*';
   if (!/\d/.test(word) || /^v\d{1,2}$/.test(word)) return word;
+  // An escaped separator, as in `dir\x00lock`, is no part of the word after it.
+  if (/^x[01][\da-f][a-z]{4,}$/.test(word)) return word;
   const [, stem = ''] = /^([a-z]{3,15})\d+$/i.exec(word) ?? [];
   return /[g-z]/i.test(stem) ? `${stem}*` : '*';
 }

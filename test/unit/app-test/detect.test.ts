@@ -4,11 +4,7 @@ import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { templateFor } from '../../../src/app-test/detect/values.ts';
 import { findAddresses } from '../../../src/app-test/detect/addresses.ts';
-import {
-  requireRedirectable,
-  suggestedSteps,
-  withOwnPort,
-} from '../../../src/app-test/detect/commands.ts';
+import { suggestedSteps, withOwnPort } from '../../../src/app-test/detect/commands.ts';
 import { likelyInputs } from '../../../src/app-test/detect/inputs.ts';
 import { readProject } from '../../../src/app-test/detect/project.ts';
 import { scratchFolder } from '../../helpers/app-harness.ts';
@@ -241,61 +237,6 @@ it.each([
   expect(withOwnPort([command])).toEqual([expected]);
 });
 
-const dotEnv = { '.env': 'DATABASE_URL=postgres://db/shop' };
-
-function check(command: string, files: Texts) {
-  const project = projectOf(files);
-  requireRedirectable(project, [command], findAddresses(project, {}, command).addresses);
-}
-
-it.each<[string, Texts]>([
-  ['psql postgres://localhost/shop -f seed.sql', {}],
-  ['psql -h localhost shop', {}],
-  ['redis-cli FLUSHALL', {}],
-  ['node a.js', { '.env': 'REDIS_SENTINELS=["a","b"]' }],
-  ['node a.js', { '.env': 'REDIS_SENTINELS=[{"host":"a","port":5000,"family":4}]' }],
-  ['node a.js', { '.env': 'LOCKS=10.0.0.1:5000,10.0.0.2:5000,serviceName=main' }],
-  ['node a.js', { '.env': 'REDIS_MASTER=10.0.0.1' }],
-  ['node a.js --sentinels 10.0.0.1:26379,10.0.0.2:26379', {}],
-  ['python a.py', { 'a.py': 'Sentinel([("10.0.0.1", 26379)])' }],
-  ['python a.py', { 'a.py': 'KazooClient("a:2181,b:2181")' }],
-  ['java -jar a.jar', { '.env.example': 'JAVA_OPTS="-Xmx1g -Dzk=a:2181,b:2181"' }],
-  ['node a.js', { '.env': 'NODE_CONFIG={"sentinels":[{"host":"a","port":26379}],"name":"m"}' }],
-  ['docker compose run web seed', {}],
-  [
-    'npm run seed',
-    { 'package.json': '{"scripts":{"preseed":"DATABASE_URL=postgres://db/shop knex"}}' },
-  ],
-  ['./start.sh', { ...dotEnv, 'start.sh': 'set -a; . ./.env; node a.js' }],
-  ['python a.py', { ...dotEnv, 'a.py': 'load_dotenv(override=True)' }],
-  ['python a.py', { ...dotEnv, 'a.py': 'redis.Redis(host="localhost", port=6379)' }],
-  ['python a.py', { ...dotEnv, 'a.py': 'redis.Redis()' }],
-  ['node a.js', { 'knexfile.js': "connection: 'postgres://localhost/shop'" }],
-])('refuses %s with %j', (command, files) => {
-  expect(() => {
-    check(command, files);
-  }).toThrow(expect.objectContaining({ code: 'fixed-address' }));
-});
-
-it.each<[string, Texts]>([
-  ['redis-cli -u "$REDIS_URL" SET a 1', {}],
-  ['node a.js', { '.env': 'REDIS_PORT_MAP=6379:6379\nMYSQL_VERSION=8.0.1.2\nREDIS_SENTINELS=' }],
-  ['psql "$DATABASE_URL" -f seed.sql', {}],
-  ['php a.php', { 'a.php': '$redis = new Redis(); $redis->connect($host, $port);' }],
-  [
-    'sh a.sh',
-    {
-      'a.sh': 'redis-cli -u "${REDIS_URL:-redis://localhost:6379}" PING',
-      'deploy.sh': 'source .env',
-    },
-  ],
-  ['node a.js', { 'a.js': "process.env.DB ?? 'postgres://localhost/shop'\n// redis://localhost" }],
-])('accepts %s with %j', (command, files) => {
-  expect(() => {
-    check(command, files);
-  }).not.toThrow();
-});
-
 it('offers migrations before seeds', () => {
   const files = { 'manage.py': '', 'shop/management/commands/seed_demo.py': '', 'db/seed.sql': '' };
   expect(suggestedSteps(projectOf(files), ['.venv/bin/gunicorn'])).toEqual([
@@ -339,12 +280,6 @@ it.each(['${PGHOST:?} ${PGPORT:?unset}', '${PGHOST:+-h} ${PGPORT%/}', '${PGHOST?
     });
   },
 );
-
-it('names the line of a fixed address', () => {
-  expect(() => {
-    check('python a.py', { 'a.py': '# Cache\nimport redis\ncache = redis.Redis()' });
-  }).toThrow(/^a\.py:3 /);
-});
 
 it.each([
   ['mysql', 'CREATE TABLE `t` (`n` int) ENGINE=InnoDB;'],

@@ -117,6 +117,8 @@ it.each([
   ['lock:order:42', 'lock:order:*'],
   ['/v1/jobs/7ad81cb1-94c7-4371-9fe1-05849cad3f8e/done', '/v1/jobs/*/done'],
   ['/hooks/Xk_aQzLpWvBnMdTgRsUa', '/hooks/*'],
+  ['/invoices\\x00lock', '/invoices\\x00lock'],
+  ['/invoices\\x00788489215m', '/invoices\\*'],
   ['orderProcessingLock:shard12', 'orderProcessingLock:shard*'],
 ])('masks %s', (name, masked) => {
   expect(maskName(name)).toBe(masked);

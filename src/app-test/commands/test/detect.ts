@@ -120,7 +120,11 @@ async function detect(
         { code: 'not-finished', message: 'detection reached its --deadline', hint: file.remedy() },
       ];
     else if (error instanceof Inconclusive)
-      problems = [error.problem, ...addressProblems(latest), ...unusedSuggestions(input, suggestions)];
+      problems = [
+        error.problem,
+        ...addressProblems(latest),
+        ...unusedSuggestions(input, suggestions),
+      ];
     else throw error;
   } finally {
     progress.clear();
@@ -254,7 +258,11 @@ async function requester(
 
 /** What the program could not reach, as a possible cause of its failure. */
 function addressProblems({ addresses, at, refused }: AppFileDraft): readonly AppProblem[] {
-  const problem = (message: string, hint: string): AppProblem => ({ code: 'proxy-bypassed', message, hint });
+  const problem = (message: string, hint: string): AppProblem => ({
+    code: 'proxy-bypassed',
+    message,
+    hint,
+  });
   const portless = addresses.filter(
     ({ lacksPort, source }) => lacksPort === true && source !== 'the environment',
   );

@@ -104,4 +104,3 @@ function defaultsOf({ settings, envFile }: Project, { env }: Io): AppFileDraft['
     }),
   );
 }
-

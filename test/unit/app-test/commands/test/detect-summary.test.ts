@@ -5,7 +5,10 @@ import { summaryLines } from '../../../../../src/app-test/commands/test/detect-s
 import { partial } from '../../../../helpers/partial.ts';
 
 function rows(label: string, verified: object, seen: object = {}, draft: object = {}) {
-  const whole = { draft: { servers: [], addresses: [], atMostOnce: [], ...draft }, ...verified };
+  const whole = {
+    draft: { servers: [], addresses: [], atMostOnce: [], refused: [], ...draft },
+    ...verified,
+  };
   return summaryLines(
     partial<Verified>(whole),
     partial<ProbeResult>({ lockNames: [], ...seen }),
@@ -15,7 +18,7 @@ function rows(label: string, verified: object, seen: object = {}, draft: object 
 it('warns of the connections without a proxy, whatever the notes of the baselines say', () => {
   const baseline = { profile: {}, notCovered: ['It could be without a proxy.'] };
   expect(rows('Warning', { baseline })).toEqual([]);
-  expect(rows('Warning', { unproxied: [{ host: '127.0.0.1', port: 9200 }] })).toEqual([
+  expect(rows('Warning', { unproxied: new Set(['127.0.0.1:9200']) })).toEqual([
     expect.stringContaining('127.0.0.1:9200'),
   ]);
 });
