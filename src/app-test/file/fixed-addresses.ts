@@ -36,7 +36,9 @@ export function fixedAddressOf(text: string): FixedAddress {
   return { address: displayEndpoint(endpointOf(new URL(text), isTls ? 443 : 80)), isTls };
 }
 
-type Placed = { readonly at?: readonly string[] | undefined };
+interface Placed {
+  readonly at?: readonly string[] | undefined;
+}
 
 /** By channel, for the lock service and each dependency. */
 export function fixedAddresses(file: {

@@ -116,19 +116,28 @@ export async function startAndStop(shared: Testbed): Promise<string | undefined>
 const startsContainer = /\b(?:docker|podman|nerdctl)\b.*\brun\b/s;
 
 /** A command that names `${container}` runs in one, which is stopped like that of an instance. */
+function containerFor(testbed: Testbed, command: CommandLine): Container | undefined {
+  const spec = testbed.file.app.container;
+  // Such a command may also use the host's network, where `proxyHost` may not resolve.
+  const mayUseBridge =
+    spec?.proxyHost === undefined && startsContainer.test([command].flat().join(' '));
+  return spec && (namesContainer(command) || mayUseBridge)
+    ? new Container(testbed, spec)
+    : undefined;
+}
+
+function namesContainer(command: CommandLine): boolean {
+  return variablesUnder(command).includes('container');
+}
+
 async function withStepWorkspace<T>(
   testbed: Testbed,
   command: CommandLine,
   { variables, proxies }: NetworkRequest,
   work: (testbed: Testbed, variables: Variables, container: Container | undefined) => Promise<T>,
 ): Promise<T> {
-  const spec = testbed.file.app.container;
-  const isContained = variablesUnder(command).includes('container');
-  // Such a command may also use the host's network, where `proxyHost` may not resolve.
-  const mayUseBridge =
-    spec?.proxyHost === undefined && startsContainer.test([command].flat().join(' '));
-  const container =
-    spec && (isContained || mayUseBridge) ? new Container(testbed, spec) : undefined;
+  const container = containerFor(testbed, command);
+  const isContained = namesContainer(command);
   let workspace: Workspace | undefined;
   let inside: Networked | undefined;
   try {

@@ -1,5 +1,5 @@
 /** Finds the Unix sockets of the machine. They are files, so a network namespace does not cut them off. */
-import * as fs from 'node:fs';
+import { readdirSync, readFileSync, realpathSync, statSync, type Stats } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { processIds, unlessGone } from '../../base/platform/processes/proc-table.ts';
@@ -19,13 +19,13 @@ const connectedState = '03';
 const runDepth = 3;
 
 /** Undefined if it is missing, or this user may not see it. */
-export function statOf(path: string): fs.Stats | undefined {
-  return unlessGone(() => fs.statSync(path, { throwIfNoEntry: false }), undefined);
+export function statOf(path: string): Stats | undefined {
+  return unlessGone(() => statSync(path, { throwIfNoEntry: false }), undefined);
 }
 
 /** Resolves the symbolic links in the part that exists, such as /var/run. */
 export function realPath(path: string): string {
-  if (statOf(path) !== undefined) return unlessGone(() => fs.realpathSync.native(path), path);
+  if (statOf(path) !== undefined) return unlessGone(() => realpathSync.native(path), path);
   return join(realPath(dirname(path)), basename(path));
 }
 
@@ -52,7 +52,7 @@ export function allSockets(keepers: readonly number[]): readonly HostSocket[] {
 const resolved = new Map<string, readonly HostSocket[]>();
 
 function socketsInTable(pid: number | 'self'): readonly HostSocket[] {
-  const table = unlessGone(() => fs.readFileSync(`/proc/${pid}/net/unix`, 'utf8'), '');
+  const table = unlessGone(() => readFileSync(`/proc/${pid}/net/unix`, 'utf8'), '');
   return [...table.matchAll(/^\w+: \w+ \w+ \w+ (\w+) (\w+) +(\d+) ([^@\n].*)$/gm)]
     .filter(([, type, state]) => type === datagramType || state !== connectedState)
     .flatMap(([, type, , inode = '', name = '']) =>
@@ -77,7 +77,7 @@ function socketAt(path: string, isForDatagrams: boolean): readonly HostSocket[] 
 }
 
 function socketsBelow(folder: string, depth: number): readonly string[] {
-  const entries = unlessGone(() => fs.readdirSync(folder, { withFileTypes: true }), []);
+  const entries = unlessGone(() => readdirSync(folder, { withFileTypes: true }), []);
   return entries.flatMap((entry) => {
     const path = join(folder, entry.name);
     if (entry.isDirectory() && depth > 0) return socketsBelow(path, depth - 1);
