@@ -132,7 +132,7 @@ export class PlainRuns {
         violations.push(...(await checkInvariants(this.#testbed, 'during')));
       });
       model.serialRuns.add(...initial, alone, result);
-      await noteRun(result);
+      await noteRun(result, { work: workOf(first), tables: [...(alone.state?.values() ?? [])] });
       const second = faultFree.filter((one) => one.actor === other);
       for (const one of executor.instances[1]?.isReused === false ? this.#alike(other) : [])
         this.cold.coldSeconds[one].push({ exchanges: second, result });

@@ -46,7 +46,8 @@ export function withStudiedKeys(
   );
   const ofStartup = (profile.startupData ?? []).map((name) => [name, startupReason] as const);
   const [rule] = serialRuns?.basis.reference.baseline.serial ?? [];
-  const found = rule === undefined ? seen.tokens : (rule.tokens ?? []);
+  const found =
+    rule === undefined ? seen.tokens : [rule.tokens ?? [], rule.provenTokens ?? []].flat();
   const tokens = lockNames.length === 0 ? [] : found.map((name) => [name, tokenReason] as const);
   return {
     ...draft,
