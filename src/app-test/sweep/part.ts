@@ -94,24 +94,26 @@ export async function runPart(
     Object.assign(result, { baseline, pool });
     if (!options.listOnly) {
       const { testbed } = pool;
+      const only = options.only && idsOf(options.only, part.file.pair).join();
+      const facts = servers.renewalWait.offerTo(baseline);
+      result.scheduler = new Scheduler(testbed, facts, { ...options, ...servers, only });
+      const { selections } = result.scheduler;
       const wanted =
         options.parallelism === undefined
           ? {
-              parallelism: await defaultParallelism(testbed, baseline, options),
+              parallelism: await defaultParallelism(testbed, baseline, selections, options),
               isParallelismOptional: true,
             }
           : options;
       const { parallelism, hasSpare, hints } = sharingOf(testbed, baseline, wanted);
-      const only = options.only && idsOf(options.only, part.file.pair).join();
       result.speedHints.push(...hints);
-      const facts = servers.renewalWait.offerTo(baseline);
-      result.scheduler = new Scheduler(testbed, facts, { ...options, ...servers, only });
+      const forPauses = isOneAtATime(options) ? 0 : pauseSets(baseline, selections);
       const open = (index: number): Promise<KeptProcesses> => openPool(parallelism + index);
       await result.scheduler.run(
         Array.from({ length: parallelism }, async (_, index) =>
           index === 0 ? pool : openPool(index),
         ),
-        hasSpare ? { open, forPauses: pauseSetsFor(baseline, options) } : undefined,
+        hasSpare ? { open, forPauses } : undefined,
       );
     }
     await keepForNextPart(carryOver, part, pool);
@@ -128,9 +130,8 @@ export async function runPart(
 }
 
 /** `--jobs 1` keeps the real pauses apart too. */
-function pauseSetsFor(baseline: Baseline, options: PartOptions): number {
-  const isOneAtATime = options.parallelism === 1 && options.isParallelismOptional !== true;
-  return isOneAtATime ? 0 : pauseSets(baseline, options);
+function isOneAtATime({ parallelism, isParallelismOptional }: PartOptions): boolean {
+  return parallelism === 1 && isParallelismOptional !== true;
 }
 
 /**
