@@ -1,5 +1,6 @@
 /** Collects the runs without concurrency, and encodes them and the trials alike. */
 import { randomBytes } from 'node:crypto';
+import { lockChannel } from '../../chaos/model/app-report.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import { toJsonText } from '../../base/platform/terminal/json.ts';
 import { runPath, type Testbed } from '../testbed/testbed.ts';
@@ -106,10 +107,13 @@ export class SerialRuns {
     const file = runPath(this.#testbed, `baselines/serial-${(this.#saved += 1)}.json`);
     const saved = { schemaVersion: 1, ...this.#testbed.secrets.hideInNames(baseline) };
     writeRunFile(this.#testbed.folder, file, `${toJsonText(saved)}\n`);
+    const isUnread = (channel: string): boolean => this.#testbed.live && channel === lockChannel;
     return {
       reference: new Reference(baseline),
       file,
-      changesOf: (state, encoder) => changesOf(state, initial, encoder),
+      // Temporary lock servers can stand in for the user's, whose data no serial run has read.
+      changesOf: (state, encoder) =>
+        changesOf(state, initial, encoder).filter(({ channel }) => !isUnread(channel)),
     };
   }
 
