@@ -22,6 +22,7 @@ import { readChannels } from './channel-facts.ts';
 import { admitsSecond } from './left-lock.ts';
 import {
   counterKeysIn,
+  loneWork,
   provenTokens,
   stampsIn,
   type AdvancedCounter,
@@ -170,8 +171,7 @@ export class FurtherRuns {
         await raiseKeys(pool.testbed, counters);
         const { valve } = await executor.start('A');
         await executor.finish();
-        const work = workOf([...valve.trace.exchanges]);
-        const tables = [...((await executor.readData(true))?.values() ?? [])];
+        const advanced = loneWork(valve.trace.exchanges, await executor.readData(true));
         if (admitsSecond(executor, model.profile, 'A')) {
           await executor.start('B');
           await executor.finish();
@@ -179,7 +179,7 @@ export class FurtherRuns {
         await executor.sendAfter();
         const run = await recordRun(executor, model, 'AB', () => executor.stop(true));
         const isAlike = pathOf(run) === this.#paths.get('A');
-        return isAlike ? provenTokens(usual, { work, tables }, counters) : [];
+        return isAlike ? provenTokens(usual, advanced, counters) : [];
       })
       .catch(ignoreInconclusive);
     serialRuns.acceptTokens(proven ?? []);

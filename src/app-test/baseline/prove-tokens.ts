@@ -2,9 +2,10 @@
  * Proves by experiment that a column holds a fencing token. A serial run is repeated with each counter advanced by a
  * distance of its own. The column then shows which counter it follows, and a stock with a limit shows its limit.
  */
-import type { StateTable } from '../engine/data-state.ts';
+import type { DataState, StateTable } from '../engine/data-state.ts';
 import { keyColumn } from '../record/rows.ts';
 import type { Exchange } from '../traffic/trace.ts';
+import { workOf } from '../traffic/transactions.ts';
 import { objectOf } from '../verdict/tables.ts';
 import { columnWrites, type ColumnWrite } from './token-statements.ts';
 
@@ -25,6 +26,10 @@ export interface AdvancedCounter {
   readonly distance: number;
   /** Absent for an SQL sequence. */
   readonly key?: CounterKey | undefined;
+}
+
+export function loneWork(exchanges: readonly Exchange[], state: DataState | undefined): LoneWork {
+  return { work: workOf(exchanges), tables: [...(state?.values() ?? [])] };
 }
 
 /** The writes that store a value only if the column has no higher one. */

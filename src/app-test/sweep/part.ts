@@ -11,6 +11,7 @@ import { serialProblem } from '../verdict/serial-coverage.ts';
 import { defaultParallelism, pauseSets } from './default-jobs.ts';
 import { sharingOf } from './speed-hints.ts';
 import { Scheduler, type SchedulerOptions } from './scheduler.ts';
+import type { TrialSelections } from './selection.ts';
 import { endOutage } from './server-trials.ts';
 import type { RenewalWait } from './renewal-wait.ts';
 import type { SharedState } from './trial-runner.ts';
@@ -98,13 +99,7 @@ export async function runPart(
       const facts = servers.renewalWait.offerTo(baseline);
       result.scheduler = new Scheduler(testbed, facts, { ...options, ...servers, only });
       const { selections } = result.scheduler;
-      const wanted =
-        options.parallelism === undefined
-          ? {
-              parallelism: await defaultParallelism(testbed, baseline, selections, options),
-              isParallelismOptional: true,
-            }
-          : options;
+      const wanted = await withParallelism(testbed, baseline, selections, options);
       const { parallelism, hasSpare, hints } = sharingOf(testbed, baseline, wanted);
       result.speedHints.push(...hints);
       const forPauses = isOneAtATime(options) ? 0 : pauseSets(baseline, selections);
@@ -127,6 +122,17 @@ export async function runPart(
   }
   result.isFinished = true;
   await Promise.all(pools.filter((one) => one !== carryOver.pool).map((one) => one.clear()));
+}
+
+async function withParallelism(
+  testbed: Testbed,
+  baseline: Baseline,
+  selections: TrialSelections,
+  options: PartOptions,
+): Promise<PartOptions> {
+  if (options.parallelism !== undefined) return options;
+  const parallelism = await defaultParallelism(testbed, baseline, selections, options);
+  return { ...options, parallelism, isParallelismOptional: true };
 }
 
 /** `--jobs 1` keeps the real pauses apart too. */

@@ -74,7 +74,7 @@ it('keeps a lease in a row until B has given up', async () => {
 });
 
 it('does not pass an undeclared claim in a row, and convicts it with the printed convention', async () => {
-  const { lock: _lock, ...job } = sqlJob('claimed-row', 2000);
+  const job = { ...sqlJob('claimed-row', 2000), lock: undefined };
   const env = { PSP_URL: '${psp.url}', LEASE_MS: 2000 };
   const undeclared = { ...job, app: { ...job.app, env: { ...env, DB_URL: '${db.url}' } } };
   const { problems } = await expectExit(3, undeclared, '--max-points', '1', '--max-pairs', '0');

@@ -117,7 +117,7 @@ test.each([
   const plan = { fault: 'waiter', point: point('UPDATE'), variant: 'long-wait' } as const;
   const reactions = {
     'wait B turn': { B: { requests: [attempt(0)] } },
-    'wait B stops-waiting': { timedOut: true },
+    'wait B stops-waiting': [{ timedOut: true }, { timedOut: true }],
     'wait A end': {
       A: { requests: [release(5000)] },
       B: { failed: true, requests: [request('SET', { lockEffect: 'acquire', atMs })] },
