@@ -19,7 +19,13 @@ import { checkLocation, checkServerOptions } from '../../../../base/domain/postg
 import type { Endpoint } from '../../../../base/domain/target.ts';
 import { neverAborted, untilAborted } from '../../../../base/domain/waiting.ts';
 import { cannotConnect, statementFailed } from '../../client/failures.ts';
-import { PostgresPool, type PostgresConnection, type PostgresWork } from '../client/connection.ts';
+import {
+  ClearPasswordRefused,
+  PostgresPool,
+  type PostgresConfig,
+  type PostgresConnection,
+  type PostgresWork,
+} from '../client/connection.ts';
 import { PostgresLogins } from './any-login.ts';
 import { postgresContents } from './contents.ts';
 import { rowsOf, withDatabase, type UseDatabase } from './databases.ts';
@@ -155,7 +161,7 @@ function scriptSessions(
   };
 }
 
-/** Uses TLS if the URL requires it, or if the server refuses a login without it. */
+/** Uses TLS if the URL requires it, or if a login without it is refused or would expose the password. */
 async function connect(
   url: URL,
   endpoint: Endpoint,
@@ -171,8 +177,9 @@ async function connect(
   try {
     return await attempt();
   } catch (error) {
+    const cause = error instanceof TargetError ? error.cause : undefined;
     const refused =
-      error instanceof TargetError && systemCode(error.cause, '') === invalidAuthorization;
+      cause instanceof ClearPasswordRefused || systemCode(cause, '') === invalidAuthorization;
     if (!refused || sslModeOf(url) === 'disable') throw error;
     return attempt(tlsOptionsOf(url, endpoint)).catch((second: unknown) => {
       // A server without TLS gave its reason the first time.
@@ -197,11 +204,12 @@ export function clientConfig(
   url: URL,
   tls: ConnectionOptions | undefined,
   queryTimeoutMs: number,
-): ClientConfig {
+): PostgresConfig {
   return {
     connectionString: withoutTls(url).href,
     // A copy, because pg makes the key non-enumerable.
     ssl: tls === undefined ? false : { ...tls },
+    isTlsOff: sslModeOf(url) === 'disable',
     enableChannelBinding: true,
     application_name: 'fencepost test',
     connectionTimeoutMillis: serviceTimeoutMs,

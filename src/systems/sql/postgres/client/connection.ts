@@ -1,5 +1,6 @@
 /** Every PostgreSQL connection that fencepost opens, alone or in a pool. */
 import pg from 'pg';
+import { isLoopback } from '../../../../base/domain/target.ts';
 import type { SqlRow } from '../../../../chaos/services/services.ts';
 
 export const { DatabaseError, escapeIdentifier, escapeLiteral } = pg;
@@ -10,12 +11,34 @@ interface CopyConnection {
   endCopyFrom(): void;
 }
 
+export interface PostgresConfig extends pg.ClientConfig {
+  /** The user has turned TLS off. Default: whether `connectionString` does. */
+  readonly isTlsOff?: boolean;
+}
+
+/** Whoever can decline TLS on the way can also ask for the password itself. */
+export class ClearPasswordRefused extends Error {
+  constructor() {
+    super('the server asks for the password in clear text, which requires TLS or sslmode=disable');
+  }
+}
+
+function turnsTlsOff({ connectionString = '' }: pg.ClientConfig): boolean {
+  return /[?&](?:sslmode=disable|ssl=(?:0|false))(?:&|$)/.test(connectionString);
+}
+
 /** By default, values arrive as the server's own text. */
 export class PostgresConnection extends pg.Client {
-  constructor(config?: pg.ClientConfig) {
+  constructor(config: PostgresConfig = {}) {
     super({ types: { getTypeParser: () => String }, ...config });
     // The active query reports a broken connection. An unhandled event would crash the process.
     this.on('error', () => undefined);
+    const isLocal = this.host.startsWith('/') || isLoopback(this);
+    if (this.ssl || isLocal || (config.isTlsOff ?? turnsTlsOff(config))) return;
+    // This listener runs before the one with which pg sends the password.
+    this.connection.on('authenticationCleartextPassword', () => {
+      this.connection.stream.destroy(new ClearPasswordRefused());
+    });
   }
 
   /** The extended protocol accepts one statement, which cannot leave a read-only transaction. */
@@ -84,7 +107,7 @@ export class PostgresConnection extends pg.Client {
 export type PostgresWork<T> = (connection: PostgresConnection) => Promise<T>;
 
 export class PostgresPool extends pg.Pool {
-  constructor(config: pg.PoolConfig) {
+  constructor(config: pg.PoolConfig & PostgresConfig) {
     super({ ...config, Client: PostgresConnection });
     // The pool discards a broken connection.
     this.on('error', () => undefined);

@@ -1,5 +1,6 @@
 import type { SqlDriver, RejectionKind } from '../../client/connection.ts';
-import { DatabaseError, PostgresConnection } from './connection.ts';
+import { sslModeOf } from '../../client/tls.ts';
+import { ClearPasswordRefused, DatabaseError, PostgresConnection } from './connection.ts';
 
 const rejectionKinds: Readonly<Record<string, RejectionKind>> = {
   '42501': 'denied',
@@ -9,7 +10,9 @@ const rejectionKinds: Readonly<Record<string, RejectionKind>> = {
 };
 
 export const driver: SqlDriver = {
-  create({ endpoints: [{ host, port }], username, password, path }, options, tls, onLost) {
+  create(target, options, tls, onLost) {
+    const { endpoints, username, password, path } = target;
+    const [{ host, port }] = endpoints;
     const client = new PostgresConnection({
       host,
       port,
@@ -18,6 +21,7 @@ export const driver: SqlDriver = {
       // A function keeps the library from reading another password from the environment.
       password: () => password?.reveal() ?? '',
       ssl: tls === undefined ? false : { ...tls, host },
+      isTlsOff: sslModeOf(target.options) === 'disable',
       application_name: options.clientName,
     });
     client.on('error', onLost);
@@ -62,6 +66,7 @@ export const driver: SqlDriver = {
     };
   },
   connectFailure(error) {
+    if (error instanceof ClearPasswordRefused) return 'no-tls';
     const code = error instanceof DatabaseError ? (error.code ?? '') : '';
     if (code === '3D000') return 'database';
     if (/^(?:28|42501)/.test(code) || /SASL|authentication/.test(String(error))) return 'login';

@@ -60,6 +60,7 @@ async function ask({
     user: username,
     database: path,
     ssl: false,
+    isTlsOff: true,
     // Without any, the driver would send PGPASSWORD, which belongs to another server.
     password: password?.reveal() ?? '-',
     connectionTimeoutMillis: requestTimeoutMs,
