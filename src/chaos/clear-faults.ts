@@ -5,7 +5,7 @@ import { displayTarget, type Target } from '../base/domain/target.ts';
 import { toJsonText } from '../base/platform/terminal/json.ts';
 import type { LivePermissions } from './drivers/live-permissions.ts';
 import { contextSource, withEveryEntryPoint } from './drivers/live.ts';
-import type { FreezeTrial, ServerSource } from './drivers/server-source.ts';
+import type { ServerSource } from './drivers/server-source.ts';
 import { overridden, queryPermission, type LiveFinding } from './live/permission.ts';
 import { refuseIfMarked, requireHeld, takeMarker } from './live/run-marker.ts';
 import type { ChaosSystems } from './protocol/systems.ts';
@@ -85,21 +85,14 @@ export async function clearFaults(
     ...found,
     target: await withEveryEntryPoint(found),
     mostDown: outages.mostDown,
-    freezeTrial: overrides.has('way-back') ? undefined : await freezeTrialOf(found, outages),
+    mayLoseAllData: outages.mayLoseAllData,
+    trialReplica: overrides.has('way-back')
+      ? undefined
+      : found.members.find(({ name }) => name === outages.trialReplica),
   };
   if (!isDryRun && recoveryActions(outages).length > 0)
     pass(overridden(await checkWayBack(systems, servers, outages, host.signal), overrides));
   return { permitted, servers, outages };
-}
-
-async function freezeTrialOf(
-  { access, target, members, recoveryMs }: ServerSource,
-  { trialReplica }: OutagePlan,
-): Promise<FreezeTrial | undefined> {
-  const replica = members.find(({ name }) => name === trialReplica);
-  if (replica === undefined) return undefined;
-  const electedWithinMs = (await access.failoverMs?.(target, members)) ?? Infinity;
-  return { replica, failoverMs: Math.min(electedWithinMs, recoveryMs) };
 }
 
 /** Holds the marker meanwhile, because the recovery commands would undo the fault of another run. */
@@ -138,7 +131,10 @@ async function checkCluster(
   pass(overridden(membershipFinding(health, plan), overrides), ...quorumFindings(plan));
   const detectionMs = await source.access.detectionMs?.(source.target);
   requireSuitable(source, permissions, { faults: faultsIn(sequences), plan, health, detectionMs });
-  pass(...dataFindings(plan).map((finding) => overridden(finding, overrides)));
+  // No override replaces `chaos: destructive`.
+  pass(
+    ...dataFindings(plan).map((one) => (source.protectsData ? one : overridden(one, overrides))),
+  );
   return plan;
 }
 

@@ -1,11 +1,11 @@
 /** Checks and repairs the cluster of a context. The journal of the run that broke it may be on another machine. */
 import { stateBefore, type RecoveryAction } from './fault-table/server-command.ts';
-import { restoreCluster, type RestoreRequest } from './drivers/restore.ts';
+import { restoreCluster, type RestoreRequest, type Suspect } from './drivers/restore.ts';
 import type { ServerSource } from './drivers/server-source.ts';
-import { isAffected } from './drivers/server-state.ts';
-import { checkAnyWitness, dataLoss } from './drivers/witness.ts';
+import { isAffected, isAnswering } from './drivers/server-state.ts';
+import { checkAnyWitness, dataLoss, readStopped, recordStopped } from './drivers/witness.ts';
 import { MarkerClaim } from './live/marker-claim.ts';
-import { problemTexts, type HealthProblem } from './protocol/cluster-access.ts';
+import { problemTexts, type HealthProblem, type Member } from './protocol/cluster-access.ts';
 import type { ChaosSystems } from './protocol/systems.ts';
 
 export interface ClusterRepair {
@@ -63,19 +63,53 @@ function endOf(fault: string): RecoveryAction {
   return `end ${fault}`;
 }
 
+interface ClusterHealing {
+  /** The names of the context's own faults. */
+  readonly faults: readonly string[];
+  /** The servers that the user wants started, whoever has stopped them. */
+  readonly starts: readonly string[];
+  readonly signal: AbortSignal;
+  readonly onNote: (note: string) => void;
+}
+
+/** Without a journal, any fault may be acting on any server. One that is down may be under maintenance. */
+function suspectsOn(source: ServerSource, { faults, starts }: ClusterHealing): readonly Suspect[] {
+  const undos = [...faults.map(endOf), 'rejoin', 'thaw', 'start'] as const;
+  const whyNotOurs = async (member: Member): Promise<string | undefined> => {
+    if (starts.includes(member.name)) return undefined;
+    const stopped = await readStopped(source, [member]);
+    if (stopped?.length === 1) return undefined;
+    const reason = stopped ? 'no run has stopped it' : 'the cluster cannot say who stopped it';
+    return `${reason}; to start it, add --start ${member.name}`;
+  };
+  return source.members.flatMap((member) =>
+    undos
+      .filter((undo) => source.can(undo))
+      .map((undo) => ({ member, undo, isGuess: true, whyNotOurs: () => whyNotOurs(member) })),
+  );
+}
+
+/** A server that is back may later be stopped on purpose. */
+async function forgetStarted(source: ServerSource): Promise<void> {
+  const stopped = (await readStopped(source, source.members)) ?? [];
+  const areBack = await Promise.all(stopped.map((member) => isAnswering(source, member)));
+  if (!areBack.includes(true)) return;
+  const names = stopped.filter((_, at) => areBack[at] === false).map(({ name }) => name);
+  await recordStopped(source, names);
+}
+
 /**
- * Without a journal, any fault may be acting on any server.
+ * Restores a cluster without a journal.
  * @throws {TargetError} `target-in-use`
  */
 export async function healCluster(
   systems: ChaosSystems,
   source: ServerSource,
-  faults: readonly string[],
-  { signal, onNote }: { readonly signal: AbortSignal; readonly onNote: (note: string) => void },
+  healing: ClusterHealing,
 ): Promise<ClusterRepair> {
-  const { target, members, recoveryMs } = source;
+  const { target, recoveryMs } = source;
+  const { faults, signal, onNote } = healing;
   const claim = new MarkerClaim(systems, target, { recoveryMs, signal, onNote });
-  const undos = [...faults.map(endOf), 'rejoin', 'thaw', 'start'] as const;
   const commandFailures: string[] = [];
   const request: Omit<RestoreRequest, 'suspects'> = {
     takeMarker: claim.take,
@@ -96,13 +130,12 @@ export async function healCluster(
   try {
     await claim.take();
     const isWhole = (await clusterProblems(source, faults)).length === 0;
-    const suspects = (isWhole ? [] : members).flatMap((member) =>
-      undos.filter((undo) => source.can(undo)).map((undo) => ({ member, undo, isGuess: true })),
-    );
+    const suspects = isWhole ? [] : suspectsOn(source, healing);
     const { failures, problems, safeSteps } = await restoreCluster(
       { ...source, isGuessing: true },
       { ...request, suspects },
     );
+    if (await claim.take()) await forgetStarted(source);
     const texts = [...failures.map(({ message }) => message), ...problemTexts({ problems })];
     // A thaw of a dead server may fail without harm.
     if (texts.length > 0) for (const failure of commandFailures) onNote(failure);

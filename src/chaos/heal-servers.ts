@@ -1,11 +1,12 @@
 /** Restores the cluster on which an interrupted run left a fault. Its journal says where to look. */
-import { UndoFailed, type FencepostError } from '../base/domain/errors.ts';
+import { errorMessage, UndoFailed, type FencepostError } from '../base/domain/errors.ts';
 import { safeStepsText } from './model/cluster-report.ts';
 import type { RecoveryAction, ServerAction } from './fault-table/server-command.ts';
 import { displayTarget } from '../base/domain/target.ts';
 import { stringToText } from '../base/domain/text.ts';
 import { untilTrue } from '../base/platform/until-true.ts';
 import { serverCommand, type LivePermissions } from './drivers/live-permissions.ts';
+import { lateProblem, type LateCommand } from './drivers/late-commands.ts';
 import type { RepairSource } from './drivers/repairer.ts';
 import {
   restoreCluster,
@@ -16,7 +17,7 @@ import {
 import { runServerCommand } from './drivers/run-command.ts';
 import { commandLimitMs } from './drivers/server-command.ts';
 import { intervalFor, isAffected, isAnswering, type ServerReach } from './drivers/server-state.ts';
-import { isWitnessKept, removeWitness } from './drivers/witness.ts';
+import { isLatestWitness, isWitnessKept, removeWitness } from './drivers/witness.ts';
 import { MarkerClaim } from './live/marker-claim.ts';
 import { problemTexts, type Member } from './protocol/cluster-access.ts';
 import type { ChaosSystems } from './protocol/systems.ts';
@@ -31,7 +32,7 @@ type UndoOf<Type> = Extract<Undo, { type: Type }>;
 type Entry<Kind extends Undo> = PendingUndo & { readonly undo: Kind };
 
 /** The entries that `healServers` deals with. */
-export type ClusterUndo = ServerUndo | UndoOf<'restore-cluster' | 'check-witness'>;
+export type ClusterUndo = ServerUndo | UndoOf<'restore-cluster' | 'check-witness' | 'late-command'>;
 
 export interface ServersHealing {
   /** The caller is the run's watchdog. */
@@ -49,7 +50,9 @@ export function isServerUndo(undo: Undo): undo is ServerUndo {
 }
 
 export function isClusterUndo(undo: Undo): undo is ClusterUndo {
-  return isServerUndo(undo) || undo.type === 'restore-cluster' || undo.type === 'check-witness';
+  return (
+    isServerUndo(undo) || ['restore-cluster', 'check-witness', 'late-command'].includes(undo.type)
+  );
 }
 
 function entryOfType<Type extends Undo['type']>(
@@ -93,19 +96,51 @@ export async function healServers(
       isHeir: healing.isWatchdog,
       onNote: healing.onNote,
     });
+  const late = lateCommandsIn(pending, source, healing);
   try {
     const restoration = await restoreCluster(source, {
+      lateCommands: () => [...late.values()],
       suspects: serverEntries(pending).map((entry) => suspectOf(entry, pending, source, healing)),
-      takeMarker: claim?.take ?? (() => Promise.resolve(false)),
+      takeMarker: async () => (await claim?.take()) === true || isLatestRun(source, pending),
       whole: wholeCheck(source, pending, healing.opened),
       onRepair: ({ text }) => healing.onNote?.(`asked the cluster to ${text}`),
       onNote: healing.onNote,
     });
     if (restoration.safeSteps.length > 0) healing.onNote?.(safeStepsText(restoration.safeSteps));
+    for (const [entry, command] of late) healing.onLeft(entry, `it ${lateProblem(command).text}`);
     await closeEntries(source, pending, restoration, healing);
   } finally {
     await claim?.release();
   }
+}
+
+/** The marker cannot be read while the cluster waits for the promotion that this run owes it. */
+async function isLatestRun(
+  { access, target, members }: RepairSource,
+  pending: readonly PendingUndo[],
+): Promise<boolean> {
+  const keys = entryOfType(pending, 'check-witness')?.undo.keys;
+  if (access === undefined || target === undefined || keys === undefined) return false;
+  return isLatestWitness({ access, target }, members, keys);
+}
+
+/** Each command leaves the result once its effect is seen. */
+function lateCommandsIn(
+  pending: readonly PendingUndo[],
+  { members }: RepairSource,
+  healing: ServersHealing,
+): ReadonlyMap<PendingUndo, LateCommand> {
+  const late = new Map<PendingUndo, LateCommand>();
+  for (const entry of pending) {
+    const { undo } = entry;
+    if (undo.type !== 'late-command') continue;
+    const onSeen = (): void => {
+      late.delete(entry);
+      healing.onDone(entry, true);
+    };
+    late.set(entry, { ...undo, member: members.find(({ name }) => name === undo.server), onSeen });
+  }
+  return late;
 }
 
 /** The witness leaves the journal before the cluster, or a crash in between would look like a loss. */
@@ -119,7 +154,8 @@ async function closeEntries(
   const witness = entryOfType(pending, 'check-witness');
   if (cluster === undefined || access === undefined || target === undefined) return;
   if (failures.length + problems.length > 0) {
-    healing.onLeft(cluster, `it is not whole: ${problemTexts({ problems }).join('; ')}`);
+    const reasons = problems.length > 0 ? problemTexts({ problems }) : failures.map(errorMessage);
+    healing.onLeft(cluster, `it is not whole: ${reasons.join('; ')}`);
     if (witness !== undefined) healing.onLeft(witness, 'it has not passed');
     return;
   }
@@ -221,7 +257,7 @@ function suspectOf(
   source: RepairSource,
   healing: ServersHealing,
 ): Suspect {
-  const { name, host, port, isDurable } = entry.undo;
+  const { name, host, port, restartsFromLog } = entry.undo;
   const member = source.members.find((one) => one.name === name) ?? {
     name,
     endpoint: { host, port },
@@ -229,7 +265,7 @@ function suspectOf(
   return {
     member,
     undo: actionOf(entry.undo),
-    isDurable,
+    restartsFromLog,
     injection: untilCommandsEnd(entry.undo, pending, source),
     onBack() {
       healing.onDone(entry, false);

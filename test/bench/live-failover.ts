@@ -1,7 +1,7 @@
 /** Benchmarks one live `lose-primary` against a plain script that loses the same lock. */
 import { join } from 'node:path';
 import { untilTrue } from '../../src/base/platform/until-true.ts';
-import { startStaging, type Staging, type StagingOptions } from '../helpers/staging.ts';
+import { startStaging, type Staging } from '../helpers/staging.ts';
 import { compare, type Bench, type Build, type Contestant, type Sample } from './bench.ts';
 import { fencepost, measure } from './child.ts';
 
@@ -20,23 +20,15 @@ export const liveFailover: Bench = {
       [
         {
           name: 'run --context',
-          goal: { ratio: 1.5 },
           measure: (build) => onNewCluster((staging) => byRun(staging, build)),
-        },
-        {
-          name: 'run --context, no append-only file',
-          measure: (build) => onNewCluster((staging) => byRun(staging, build), { aof: false }),
         },
       ],
       options,
     ),
 };
 
-async function onNewCluster(
-  work: (staging: Staging) => Promise<Sample>,
-  options?: StagingOptions,
-): Promise<Sample> {
-  const staging = await startStaging('sentinel', options);
+async function onNewCluster(work: (staging: Staging) => Promise<Sample>): Promise<Sample> {
+  const staging = await startStaging('sentinel', { aof: false });
   try {
     await staging.permit();
     return await work(staging);

@@ -32,6 +32,16 @@ export const endings = [
 ] as const;
 export type Ending = (typeof endings)[number] | 'none';
 
+/**
+ * What can happen to one command of the context. It takes effect just before its time limit, or after
+ * it. It fails until the run has ended. Or from then on, a server that reports a log restarts empty.
+ */
+export const mishaps = ['late', 'after-limit', 'keeps-failing', 'comes-back-empty'] as const;
+export type Mishap = (typeof mishaps)[number];
+
+/** A command has 60 s. */
+export const mishapDelaysMs = { late: 50_000, 'after-limit': 85_000 } as const;
+
 /** @returns the same action for each ending that starts a supervisor */
 export function supervisorEndings<T>(start: (delayMs: number) => T) {
   const entries = Object.entries(supervisorDelaysMs).map(([name, ms]) => [name, start(ms)]);

@@ -5,6 +5,7 @@ import {
   problemTexts,
   type ClusterHealth,
   type HealthProblem,
+  type ReplicaSet,
 } from '../protocol/cluster-access.ts';
 import { notApplied } from '../../base/domain/errors.ts';
 import { hazardsWithout, replicaSetsOf, type AbsentServer } from '../protocol/survival.ts';
@@ -29,16 +30,17 @@ export class ClusterWatch {
     if (missing > 0)
       problems.push({ subject: 'the primary', text: `has lost ${amount(missing, 'replica')}` });
     if (problems.every(({ isOpenSlot }) => isOpenSlot)) {
-      this.#hiddenReplicas = health.hiddenReplicas ?? 0;
+      // One that appears after a fault may be the old link of a replica that has restarted.
+      if (this.#lastWhole === undefined) this.#hiddenReplicas = health.hiddenReplicas ?? 0;
       this.#lastWhole = health;
     }
     return (this.#last = { ...health, problems });
   }
 
   /** Undefined unless this server was a primary with asynchronous replicas when the cluster was last whole. */
-  isDurable(name: string): boolean | undefined {
+  replicationOf(name: string): ReplicaSet['asynchronous'] {
     const sets = this.#lastWhole === undefined ? [] : replicaSetsOf(this.#lastWhole);
-    return sets.find((set) => set.primary === name)?.asynchronous?.isDurable;
+    return sets.find((set) => set.primary === name)?.asynchronous;
   }
 
   /**
@@ -61,7 +63,7 @@ export class ClusterWatch {
     );
     return {
       servers: members.length + this.#hiddenReplicas,
-      healthy: healthy.length + (health.hiddenReplicas ?? 0),
+      healthy: healthy.length + Math.min(health.hiddenReplicas ?? 0, this.#hiddenReplicas),
       problems: problemTexts(health),
     };
   }

@@ -52,7 +52,8 @@ export async function contextSource(
         member,
       }),
     failover: () => runServerCommand(failover, { ...options, action: 'failover' }),
-    undoOf: (action, member, isDurable) => undoEntry(action, member, permissions, isDurable),
+    undoOf: (action, member, restartsFromLog) =>
+      undoEntry(action, member, permissions, restartsFromLog),
     clusterUndo: (entered) => ({
       type: 'restore-cluster',
       target: urlWithoutPassword(entered),
@@ -71,11 +72,11 @@ function undoEntry(
   action: RecoveryAction,
   { name, endpoint }: Member,
   permissions: LivePermissions,
-  isDurable: boolean,
+  restartsFromLog: boolean,
 ): Undo {
   const command = serverCommand(permissions, action, name) ?? '';
   const entry = { name, command, folder: process.cwd(), ...endpoint };
-  if (action === 'start') return { type: 'start-server', ...entry, isDurable };
+  if (action === 'start') return { type: 'start-server', ...entry, restartsFromLog };
   if (action === 'thaw' || action === 'rejoin') return { type: `${action}-server`, ...entry };
   const fault = permissions.faults.find((one) => one.name === customFaultOf(action));
   return { type: 'end-fault', fault: fault?.name, proof: fault?.proof, ...entry };

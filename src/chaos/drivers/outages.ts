@@ -15,7 +15,7 @@ export type DriverJournal = Pick<UndoJournal, 'will' | 'did' | 'flush' | 'done' 
 export interface Outage {
   readonly member: Member;
   readonly undo: RecoveryAction;
-  readonly isDurable: boolean;
+  readonly restartsFromLog: boolean;
   /** When its command began, by `performance.now()`. */
   readonly sinceMs: number;
   readonly journalId: number | undefined;
@@ -62,15 +62,15 @@ export class Outages {
   }
 
   /** Call it before the command runs, or once a server has gone down unasked. Never throws. */
-  begin(action: Injection, member: Member, isDurable = false): Outage {
+  begin(action: Injection, member: Member, restartsFromLog = false): Outage {
     const undo = recoveryOf(action);
-    const entry = this.#source.undoOf?.(undo, member, isDurable);
+    const entry = this.#source.undoOf?.(undo, member, restartsFromLog);
     const what = `server ${member.name} ${stateBefore(undo)}`;
     const freeze = this.#byName.get(member.name);
     const outage = {
       member,
       undo,
-      isDurable,
+      restartsFromLog,
       freeze,
       sinceMs: freeze?.sinceMs ?? performance.now(),
       journalId: entry && this.#journal?.did(what, entry),

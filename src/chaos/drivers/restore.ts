@@ -10,9 +10,10 @@ import {
   UndoFailed,
 } from '../../base/domain/errors.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
-import type { RecoveryAction } from '../fault-table/server-command.ts';
+import { isInjection, recoveryOf, type RecoveryAction } from '../fault-table/server-command.ts';
 import { displayEndpoint } from '../../base/domain/target.ts';
 import type { HealthProblem, Member, Repair, Replication } from '../protocol/cluster-access.ts';
+import { awaitLateEffect, lateProblem, lateStep, type LateCommand } from './late-commands.ts';
 import { Repairer, type RepairSource } from './repairer.ts';
 import { canPromote, healthIntervalMs, type CommandFailure } from './server-source.ts';
 import { isAnswering, isThawed, requireBack } from './server-state.ts';
@@ -24,8 +25,10 @@ export interface Suspect {
   readonly undo: RecoveryAction;
   /** No run is known to have injected this fault. */
   readonly isGuess?: boolean;
-  /** Before it was killed, the server was seen to log each write to disk. */
-  readonly isDurable?: boolean | undefined;
+  /** For a guessed `start`: why the server may be down on purpose. Undefined if a run has stopped it. */
+  whyNotOurs?(): Promise<string | undefined>;
+  /** It was killed as a primary that reported a log on disk, and the plan said that all data can be lost. */
+  readonly restartsFromLog?: boolean | undefined;
   /** The server belongs to a lab or a copy, whose faults may lose all its data on purpose. */
   readonly isDisposable?: boolean;
   /** The command that injects the fault. An undo that overtook it would do nothing. */
@@ -43,6 +46,8 @@ export interface WholeCheck {
 
 export interface RestoreRequest {
   readonly suspects: readonly Suspect[];
+  /** The commands that timed out, and whose effect has not been seen. */
+  readonly lateCommands?: () => readonly LateCommand[];
   /**
    * Takes the run marker. Without it, another run may be active, so only steps that can lose nothing are taken.
    * @returns whether it is held @throws {TargetError} `target-in-use`
@@ -79,6 +84,7 @@ export async function restoreCluster(
   // All servers at once, because an etcd member answers only when it has a quorum.
   const byServer = [...groupBy(request.suspects, ({ member }) => member.name).values()];
   const failures = (await Promise.all(byServer.map((own) => restorer.bringBack(own)))).flat();
+  if (request.whole) failures.push(...(await restorer.awaitLatePromotions()));
   const problems = request.whole ? await restorer.settle(request.whole, failures.length === 0) : [];
   const isRestored = failures.length + problems.length === 0;
   return { failures, problems, safeSteps: isRestored ? [] : await restorer.safeSteps() };
@@ -92,7 +98,7 @@ function startsLast(a: Suspect, b: Suspect): number {
 /** Some hazards do not apply if enough is known about the server from before its fault. */
 function hazardOfStart(suspect: Suspect, seen: Replication): string | undefined {
   const hazard = seen.startHazards.get(suspect.member.name);
-  if (hazard !== undefined || suspect.isDurable === true || suspect.isDisposable === true)
+  if (hazard !== undefined || suspect.restartsFromLog === true || suspect.isDisposable === true)
     return hazard;
   return seen.diskHazard ?? (suspect.isGuess === true ? seen.unlistedHazard : undefined);
 }
@@ -119,6 +125,7 @@ class Restorer {
     for (const suspect of suspects.toSorted(startsLast)) {
       await Promise.allSettled([suspect.injection]);
       try {
+        await this.#awaitLateInjection(suspect, failures.length === 0);
         if (suspect.undo === 'start') await this.#start(suspect);
         else await this.#undo(suspect, mayBeDead);
         suspect.onBack?.();
@@ -128,6 +135,14 @@ class Restorer {
         suspect.onFailure?.(error);
       }
     }
+    return failures;
+  }
+
+  /** @returns one failure for each `promote` or `failover` command that may still take effect */
+  async awaitLatePromotions(): Promise<readonly FencepostError[]> {
+    const failures: FencepostError[] = [];
+    for (const command of this.#lateCommands().filter(({ action }) => !isInjection(action)))
+      if (!(await awaitLateEffect(this.#source, command))) failures.push(stillRunning(command));
     return failures;
   }
 
@@ -147,6 +162,7 @@ class Restorer {
     const { repairs, diskHazard, unlistedHazard } = await this.#repairer.observe();
     const needsStart = repairs.length === 0 && (diskHazard ?? unlistedHazard) !== undefined;
     return [
+      ...this.#lateCommands().map(lateStep),
       ...this.#leftDown.map(
         (name) =>
           `Do not start ${name} while a replica follows it, and do not restart a replica before it has saved its data`,
@@ -154,6 +170,21 @@ class Restorer {
       ...new Set(repairs.map((repair) => this.#repairer.byHand(repair))),
       ...(needsStart ? [startByHand] : []),
     ];
+  }
+
+  #lateCommands(): readonly LateCommand[] {
+    return this.#request.lateCommands?.() ?? [];
+  }
+
+  /** @param isObservable no other fault keeps the server silent */
+  async #awaitLateInjection({ member, undo }: Suspect, isObservable: boolean): Promise<void> {
+    const command = this.#lateCommands().find(
+      ({ action, member: hit }) =>
+        hit?.name === member.name && isInjection(action) && recoveryOf(action) === undo,
+    );
+    if (command === undefined) return;
+    if (!isObservable || !(await awaitLateEffect(this.#source, command)))
+      throw stillRunning(command);
   }
 
   /** No failure at one server may cut short the work on the others. */
@@ -176,29 +207,37 @@ class Restorer {
   }
 
   async #start(suspect: Suspect): Promise<void> {
-    const { member, isGuess = false } = suspect;
+    const { member, isGuess } = suspect;
     const sinceMs = performance.now();
     let isAnnounced = false;
     for (;;) {
       // The order matters: a server that answers by now may have been silent when it was observed.
       const seen = await this.#observe();
       const hazard = hazardOfStart(suspect, seen);
-      const isOptional = isGuess || hazard !== undefined;
+      const obstacle = hazard ?? (await suspect.whyNotOurs?.());
+      const isOptional = isGuess === true || obstacle !== undefined;
       if (isOptional && (await isAnswering(this.#source, member))) return;
-      if (hazard === undefined || this.#mustTrustDisk(suspect, seen)) return this.#undo(suspect);
-      if (this.#isOverdue(sinceMs)) throw this.#leaveDown(member, hazard);
-      if (!isAnnounced && performance.now() - sinceMs > quietWaitMs) {
-        isAnnounced = true;
-        this.#request.onNote?.(`${member.name} stays down for now: ${hazard}`);
-      }
+      if (obstacle === undefined || this.#mustTrustDisk(suspect, seen)) return this.#undo(suspect);
+      isAnnounced ||= this.#announceWait(member, obstacle, sinceMs);
+      // A repair that was first seen just now extends the limit.
       await this.#repair(seen);
+      if (this.#isOverdue(sinceMs)) throw this.#leaveDown(member, obstacle, hazard !== undefined);
     }
   }
 
+  /** @returns whether the wait has been long enough for a note */
+  #announceWait({ name }: Member, reason: string, sinceMs: number): boolean {
+    if (performance.now() - sinceMs <= quietWaitMs) return false;
+    this.#request.onNote?.(`${name} stays down for now: ${reason}`);
+    return true;
+  }
+
   /** Nothing can replace this primary, so its own log is the only way back. */
-  #mustTrustDisk({ isDurable }: Suspect, { repairs }: Replication): boolean {
+  #mustTrustDisk({ restartsFromLog }: Suspect, { repairs }: Replication): boolean {
     const hasFixedPrimary = !canPromote(this.#source);
-    return isDurable === true && hasFixedPrimary && repairs.some(({ kind }) => kind === 'promote');
+    return (
+      restartsFromLog === true && hasFixedPrimary && repairs.some(({ kind }) => kind === 'promote')
+    );
   }
 
   /** The marker comes first, because taking it can outlast an observation. */
@@ -219,13 +258,21 @@ class Restorer {
     return performance.now() >= limitMs;
   }
 
-  #leaveDown({ name, endpoint }: Member, hazard: string): UndoFailed {
-    this.#leftDown.push(name);
+  #leaveDown({ name, endpoint }: Member, reason: string, risksData: boolean): UndoFailed {
+    if (risksData) this.#leftDown.push(name);
     return new UndoFailed(
-      `server ${name} at ${displayEndpoint(endpoint)} was left down: ${hazard}`,
+      `server ${name} at ${displayEndpoint(endpoint)} was left down: ${reason}`,
       { code: 'server-not-back', hint: 'take the safe steps, then run: fencepost heal' },
     );
   }
+}
+
+function stillRunning(command: LateCommand): UndoFailed {
+  const { subject, text } = lateProblem(command);
+  return new UndoFailed(`${subject} ${text}`, {
+    code: 'server-not-back',
+    hint: 'take the safe steps, then run: fencepost heal',
+  });
 }
 
 async function dataProblems(whole: WholeCheck): Promise<readonly HealthProblem[]> {

@@ -9,7 +9,7 @@ import { stringToText } from '../../base/domain/text.ts';
 import { killChildGroup } from '../../base/platform/processes/process-evidence.ts';
 import type { Member } from '../protocol/cluster-access.ts';
 import { openCommandOutput, type CommandOutput } from './command-output.ts';
-import { commandLimitMs, redactCommand } from './server-command.ts';
+import { commandLimitMs, redactCommand, timeoutText } from './server-command.ts';
 import type { CommandFailure } from './server-source.ts';
 import { redactor } from '../../base/domain/redactor.ts';
 
@@ -75,7 +75,7 @@ async function spawnCommand(
       // The process group of `start` may contain the server.
       if (action !== 'start') killChildGroup(child.pid);
       child.unref();
-      resolve(`it took longer than ${formatDuration(limitMs)}`);
+      resolve(`${timeoutText} ${formatDuration(limitMs)}`);
     }, limitMs);
   }).finally(() => {
     clearTimeout(timer);

@@ -9,6 +9,13 @@ export function commandLimitMs(recoveryMs: number): number {
   return Math.max(defaultRecoveryMs, recoveryMs);
 }
 
+/** The start of the failure of a command that reached its time limit. */
+export const timeoutText = 'it took longer than';
+
+export function hasTimedOut(failure: CommandFailure): boolean {
+  return failure?.startsWith(timeoutText) === true;
+}
+
 /** Whether a command ran and said no. A timeout, a missing program or a failure of SSH says nothing. */
 export function isDenial(failure: CommandFailure): boolean {
   return Number(/^exit code (\d+)/.exec(failure ?? '')?.[1]) < 126;

@@ -4,11 +4,19 @@
  */
 import { formatDuration } from '../../base/domain/duration.ts';
 import { expectedError, notApplied } from '../../base/domain/errors.ts';
-import { longestHoldMs, type ClusterReport } from '../model/cluster-report.ts';
+import type { ClusterReport } from '../model/cluster-report.ts';
 import type { ClusterHealth, Member } from '../protocol/cluster-access.ts';
-import { commandLimitMs } from './server-command.ts';
+import { hasTimedOut } from './server-command.ts';
 import { pollHealth, type ServerSource } from './server-source.ts';
-import { commandFailed, watchEffect } from './command-effect.ts';
+import {
+  commandFailed,
+  commandText,
+  describeCommand,
+  hasTakenEffect,
+  watchEffect,
+  type Command,
+} from './command-effect.ts';
+import { FreezeLimits } from './freeze-limits.ts';
 import {
   recoveryOf,
   stateBefore,
@@ -23,8 +31,6 @@ import {
   requireBack,
   silenceMsOf,
   silentMembers,
-  watchProcess,
-  watchAddress,
 } from './server-state.ts';
 import { neverAborted } from '../../base/domain/waiting.ts';
 import type { Outages } from './outages.ts';
@@ -36,6 +42,7 @@ const frozenWithinMs = 15_000;
 
 export class ServerDriver {
   readonly source: ServerSource;
+  readonly freezeLimits: FreezeLimits;
   readonly #owner: DriverOwner | undefined;
   readonly #wayBack: WayBack;
   readonly #outages: Outages;
@@ -51,6 +58,7 @@ export class ServerDriver {
     this.#owner = owner;
     this.#wayBack = new WayBack(source, owner);
     this.#outages = this.#wayBack.outages;
+    this.freezeLimits = new FreezeLimits(this.#wayBack);
     owner?.signal.addEventListener('abort', () => void this.#stop(), { once: true });
   }
 
@@ -99,20 +107,21 @@ export class ServerDriver {
   async disturb(action: Injection, name: string, onExit?: () => void): Promise<boolean> {
     this.#requireSurvival(action, [name]);
     const hasEffect = async (): Promise<boolean> => (await this.shows(action, name)) === true;
-    return this.#takeDown(action, this.#member(name), hasEffect, this.source.recoveryMs, onExit);
+    const command = { action, member: this.#member(name) };
+    return this.#takeDown(command, hasEffect, this.source.recoveryMs, onExit);
   }
 
-  /** Whether this is a live primary that would restart without its data, and so empty its replicas. */
-  isVolatilePrimary(name: string): boolean {
-    return this.#owner !== undefined && this.#wayBack.watch.isDurable(name) === false;
+  /** Whether this is a live primary whose replicas would copy whatever it has after a restart. */
+  isCopiedPrimary(name: string): boolean {
+    return this.#owner !== undefined && this.#wayBack.watch.replicationOf(name) !== undefined;
   }
 
   /** For how long this primary may be left without a successor: in all, and from now on. */
   failoverTime(name: string): { readonly limitMs: number; readonly leftMs: number } {
-    const { freezeTrial, recoveryMs } = this.source;
-    const isLimited = freezeTrial && this.frozen.includes(name) && this.isVolatilePrimary(name);
-    const limitMs = isLimited ? freezeTrial.failoverMs : recoveryMs;
-    return { limitMs, leftMs: isLimited ? limitMs - this.#outages.longestFrozenMs : limitMs };
+    const { recoveryMs } = this.source;
+    const limitMs = this.frozen.includes(name) ? this.freezeLimits.provenMs : undefined;
+    if (limitMs === undefined) return { limitMs: recoveryMs, leftMs: recoveryMs };
+    return { limitMs, leftMs: limitMs - this.#outages.longestFrozenMs };
   }
 
   /** For a command that may have hit other servers without silencing them. All of them are undone. */
@@ -128,11 +137,14 @@ export class ServerDriver {
    */
   async kill(name: string, { losesQuorum } = { losesQuorum: false }): Promise<void> {
     if (!losesQuorum) this.#requireSurvival('kill', [name]);
-    const { recoveryMs } = this.source;
+    const { recoveryMs, mayLoseAllData } = this.source;
+    if (this.isCopiedPrimary(name) && mayLoseAllData !== true)
+      throw notApplied(`${name} was not killed, because it could restart without its data`);
     const member = this.#member(name);
-    const hasEnded = await watchProcess(this.source, member);
-    this.#requireAffordable(name);
-    if (!(await this.#takeDown('kill', member, hasEnded, recoveryMs)))
+    await this.#wayBack.announceKill(member);
+    const command = await describeCommand(this.source, 'kill', member);
+    const hasEnded = (): Promise<boolean> => hasTakenEffect(this.source, command);
+    if (!(await this.#takeDown({ ...command, action: 'kill', member }, hasEnded, recoveryMs)))
       throw notApplied(
         `${name} still answers ${formatDuration(recoveryMs)} after its "kill" command`,
       );
@@ -146,19 +158,23 @@ export class ServerDriver {
    */
   async killWhenReplaced(name: string, failOver: () => Promise<unknown>): Promise<void> {
     const member = this.#member(name);
-    const hasEnded = await watchProcess(this.source, member);
-    this.#requireAffordable(name);
-    await this.silence(name);
-    await failOver();
+    const command = await describeCommand(this.source, 'kill', member);
+    await this.freezeLimits.withinFailover(member, async () => {
+      await this.freezeLimits.withinHold(member, () => this.silence(name));
+      await failOver();
+    });
+    await this.#wayBack.announceKill(member);
     this.#requireSafe();
-    const what = `"kill" command for server ${name}`;
+    const what = commandText(command);
     const outage = this.#outages.begin('kill', member);
-    const injection = this.#journaled(what, member, async () => {
+    const injection = this.#wayBack.commands.track(command, async () => {
       const failure = await this.#wayBack.act('kill', member);
       // A frozen server is silent whether or not the kill has worked.
       if (await isThawed(member, await this.source.act('thaw', member)))
         this.#outages.endFreeze(outage);
+      else if (failure !== undefined && hasTimedOut(failure)) throw commandFailed(what, failure);
       await this.#requireOthersUp('kill', what);
+      const hasEnded = (): Promise<boolean> => hasTakenEffect(this.source, command);
       return watchEffect(what, Promise.resolve(failure), hasEnded, this.source.recoveryMs);
     });
     outage.injection = injection;
@@ -183,7 +199,7 @@ export class ServerDriver {
     const freezing = names.map((name) => {
       const isSilent = async (): Promise<boolean> =>
         !(await this.answers(name, silenceMsOf(this.source))) || (await areCutOff?.()) === true;
-      return this.#takeDown('freeze', this.#member(name), isSilent, withinMs);
+      return this.#takeDown({ action: 'freeze', member: this.#member(name) }, isSilent, withinMs);
     });
     await Promise.allSettled(freezing);
     return (await Promise.all(freezing)).every(Boolean);
@@ -212,16 +228,15 @@ export class ServerDriver {
 
   /** Makes a replica the primary at the target's address. @throws {FaultNotApplied} */
   async promote(name: string): Promise<void> {
-    const { recoveryMs } = this.source;
     const member = this.#member(name);
-    const what = `"promote" command for server ${name}`;
-    const hasMoved = await watchAddress(this.source, member);
+    const command = await describeCommand(this.source, 'promote', member);
+    const hasMoved = (): Promise<boolean> => hasTakenEffect(this.source, command);
     this.#requireSafe();
-    const promotion = this.#journaled(what, undefined, () =>
-      watchEffect(what, this.#wayBack.act('promote', member), hasMoved, recoveryMs),
-    );
-    this.#wayBack.promotion = promotion;
-    if (!(await promotion))
+    const promotion = this.#wayBack.commands.track(command, () => {
+      const exit = this.#wayBack.act('promote', member);
+      return watchEffect(commandText(command), exit, hasMoved, this.source.recoveryMs);
+    });
+    if (!(await (this.#wayBack.promotion = promotion)))
       throw notApplied(`the target's address does not lead to ${name} after its "promote" command`);
     this.#repointer = new Repairer(this.source);
     await this.#repoint();
@@ -229,9 +244,13 @@ export class ServerDriver {
 
   /** @throws {FaultNotApplied} */
   async failover(): Promise<void> {
+    const command = await describeCommand(this.source, 'failover');
     this.#requireSafe();
-    const failure = await this.source.failover?.();
-    if (failure !== undefined) throw commandFailed('"failover" command', failure);
+    const request = this.#wayBack.commands.track(command, async () => {
+      const failure = await this.source.failover?.();
+      if (failure !== undefined) throw commandFailed(commandText(command), failure);
+    });
+    await (this.#wayBack.promotion = request);
   }
 
   /** Waits up to `recovery` for the cluster to be whole, unless a fault keeps a server down. */
@@ -265,7 +284,9 @@ export class ServerDriver {
   /** Undefined if the servers were never checked. */
   report(): ClusterReport | undefined {
     const state = this.#wayBack.report();
-    return state && { ...state, kills: this.#kills, mostKilledAtOnce: this.#mostKilledAtOnce };
+    const { lateKills } = this.#wayBack.commands;
+    const mostKilledAtOnce = Math.max(this.#mostKilledAtOnce, lateKills);
+    return state && { ...state, kills: this.#kills + lateKills, mostKilledAtOnce };
   }
 
   /** A slot may be open for an active fault. `restore` closes it. */
@@ -314,38 +335,30 @@ export class ServerDriver {
     ]);
   }
 
-  /** The kill of a live primary may cost no more than the plan has said. */
-  #requireAffordable(name: string): void {
-    if (this.#owner === undefined || this.#wayBack.watch.isDurable(name) === undefined) return;
-    // What it has accepted since its replicas were frozen dies with it.
-    if (this.#outages.longestFrozenMs <= longestHoldMs) return;
-    throw notApplied(
-      `${name} was not killed, because other clients would lose over ${formatDuration(longestHoldMs)} of writes`,
-      'shorten the steps between hold-replication and the loss of the primary, or use --lab',
-    );
-  }
-
   async #takeDown(
-    action: Injection,
-    member: Member,
+    command: Command & { readonly action: Injection; readonly member: Member },
     isDown: () => Promise<boolean>,
     withinMs: number,
     onExit?: () => void,
   ): Promise<boolean> {
+    const { action, member } = command;
     const { name } = member;
-    const { source } = this;
     this.#requireSafe();
     if (this.#outages.has(name)) throw notApplied(`${name} is already down`);
-    if (this.#outages.all.length >= (source.mostDown ?? Infinity))
+    if (this.#outages.all.length >= (this.source.mostDown ?? Infinity))
       throw notApplied(`without ${name}, more servers would be down than the plan allows`);
-    const what = `"${action}" command for server ${name}`;
-    const outage = this.#outages.begin(action, member, this.#wayBack.watch.isDurable(name));
-    const injection = this.#journaled(what, member, async () => {
+    const what = commandText(command);
+    const outage = this.#outages.begin(
+      action,
+      member,
+      this.#wayBack.watch.replicationOf(name)?.hasLog,
+    );
+    const injection = this.#wayBack.commands.track(command, async () => {
       const hasEffect = async (): Promise<boolean> =>
         (await isDown()) || (await this.#silentOthers()).length > 0;
       try {
-        const command = this.#wayBack.act(action, member).finally(onExit);
-        return await watchEffect(what, command, hasEffect, withinMs, intervalFor(outage.undo));
+        const exit = this.#wayBack.act(action, member).finally(onExit);
+        return await watchEffect(what, exit, hasEffect, withinMs, intervalFor(outage.undo));
       } finally {
         await this.#requireOthersUp(action, what);
       }
@@ -372,20 +385,6 @@ export class ServerDriver {
   #countKills(count: number): void {
     this.#kills += count;
     this.#mostKilledAtOnce = Math.max(this.#mostKilledAtOnce, this.#awaiting('start').length);
-  }
-
-  /** A command can outlive this process. The journal entry makes the watchdog wait for it. */
-  async #journaled<T>(what: string, down: Member | undefined, work: () => Promise<T>): Promise<T> {
-    const journal = this.#owner?.journal;
-    if (journal === undefined) return work();
-    const endsMs = Date.now() + commandLimitMs(this.source.recoveryMs);
-    const id = journal.will(what, { type: 'await-command', endsMs, down: down?.endpoint });
-    try {
-      await journal.flush(id);
-      return await work();
-    } finally {
-      journal.done(id);
-    }
   }
 
   #awaiting(action: RecoveryAction): readonly string[] {

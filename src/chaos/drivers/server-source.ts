@@ -8,13 +8,6 @@ import type { Undo } from '../recovery/undo-journal.ts';
 /** The cause of a failure, or undefined after a success. */
 export type CommandFailure = string | undefined;
 
-/** The check that a frozen server is not restarted while a failover takes place. */
-export interface FreezeTrial {
-  readonly replica: Member;
-  /** For how long a primary without data on disk may then stay frozen without a successor. */
-  readonly failoverMs: number;
-}
-
 export interface ServerSource {
   readonly target: Target;
   readonly access: ClusterAccess;
@@ -25,14 +18,16 @@ export interface ServerSource {
   readonly protectsData: boolean;
   /** The most servers that the plan has down at once. Absent in the lab. */
   readonly mostDown?: number;
-  /** Present if the plan takes away a primary that may have no data on disk, unless the user overrode that guard. */
-  readonly freezeTrial?: FreezeTrial | undefined;
+  /** The plan says that the restart of a killed primary can lose all data. */
+  readonly mayLoseAllData?: boolean;
+  /** The replica on which `freeze` is tried before a primary is frozen. Absent if the user overrode that guard. */
+  readonly trialReplica?: Member | undefined;
   can(ability: ServerAbility): boolean;
   /** Does nothing if the source lacks the ability. */
   act(action: ServerAction, member: Member): Promise<CommandFailure>;
   failover?(): Promise<CommandFailure>;
   /** How another process brings the server back. Absent if the server ends with the run. */
-  undoOf?(action: RecoveryAction, member: Member, isDurable: boolean): Undo;
+  undoOf?(action: RecoveryAction, member: Member, restartsFromLog: boolean): Undo;
   /** How another process finds the members, and promotes one. Absent like `undoOf`. */
   clusterUndo?(target: Target): Undo;
   /** Only the lab can touch data files and clocks. */
@@ -62,7 +57,7 @@ export function promotesByCommand(source: Abilities): boolean {
   return lacksElection(source) && source.can('promote');
 }
 
-/** Whether a primary without data on disk can stay frozen, and be killed once it has a successor. */
+/** Whether a primary can stay frozen, and be killed once it has a successor. */
 export function canKillAfterFailover(source: Abilities): boolean {
   return canFreeze(source) && canPromote(source);
 }

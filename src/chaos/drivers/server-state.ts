@@ -55,32 +55,9 @@ export async function silentMembers(
   return expected.filter((member, at) => areUp[at] === false && isExpected(member));
 }
 
-/** The result tells whether the server's current process has ended, also if another has replaced it. */
-export async function watchProcess(
-  source: ServerSource,
-  member: Member,
-): Promise<() => Promise<boolean>> {
-  const { access, target } = source;
-  const idBefore = await access.identify?.(target, member.endpoint);
-  return async () =>
-    !(await isAnswering(source, member)) ||
-    (idBefore !== undefined &&
-      ((await access.identify?.(target, member.endpoint)) ?? idBefore) !== idBefore);
-}
-
 /** For a server that was killed while it was frozen. @param failure of its `thaw` command */
 export async function isThawed({ endpoint }: Member, failure: CommandFailure): Promise<boolean> {
   return failure === undefined || refusesConnections(endpoint);
-}
-
-/** The result tells whether the target's address leads to this server. */
-export async function watchAddress(
-  { access, target }: ServerSource,
-  member: Member,
-): Promise<() => Promise<boolean>> {
-  const id = await access.identify?.(target, member.endpoint);
-  return async () =>
-    id !== undefined && id === (await access.identify?.(target, target.endpoints[0]));
 }
 
 /** Whether the server is in the state that `undo` ends. Undefined if neither was seen. */

@@ -11,10 +11,18 @@ import {
   type Member,
 } from '../protocol/cluster-access.ts';
 import { ClusterWatch } from './cluster-watch.ts';
+import { CommandLog, lateProblem } from './late-commands.ts';
 import { Outages, type DriverJournal, type Outage } from './outages.ts';
 import { restoreCluster, type RestoreResult, type WholeCheck } from './restore.ts';
 import type { CommandFailure, ServerSource } from './server-source.ts';
-import { dataLoss, isWitnessKept, removeWitness, writeWitness, type Witness } from './witness.ts';
+import {
+  dataLoss,
+  isWitnessKept,
+  recordStopped,
+  removeWitness,
+  writeWitness,
+  type Witness,
+} from './witness.ts';
 
 /** The run that has to leave these servers whole. */
 export interface DriverOwner {
@@ -41,11 +49,12 @@ interface Guarded {
 export class WayBack {
   readonly outages: Outages;
   readonly watch: ClusterWatch;
+  readonly commands: CommandLog;
   marker: OwnMarker | undefined;
   /** Why no further fault may be injected. */
   failure: string | undefined;
   hasGivenUp = false;
-  /** The latest `promote` command. A server is not brought back while that may still run. */
+  /** The latest `promote` or `failover` command. A server is not brought back while that may still run. */
   promotion: Promise<unknown> = Promise.resolve();
   readonly #source: ServerSource;
   readonly #owner: DriverOwner | undefined;
@@ -64,6 +73,7 @@ export class WayBack {
     this.#owner = owner;
     this.outages = new Outages(source, owner?.journal);
     this.watch = new ClusterWatch(source);
+    this.commands = new CommandLog(source, owner?.journal);
   }
 
   /** Runs a command, and keeps its failure for the report. A `proof` is meant to fail once its fault has ended. */
@@ -81,7 +91,7 @@ export class WayBack {
         subject: member.name,
         text: `may still be ${stateBefore(undo)}`,
       }));
-    return this.watch.read(lock, unseen);
+    return this.watch.read(lock, [...unseen, ...this.commands.late.map(lateProblem)]);
   }
 
   /**
@@ -100,6 +110,13 @@ export class WayBack {
     await this.#guarding;
     this.#isUnchecked = true;
     if (this.#owner !== undefined) this.#onRestored ??= oweRestoration();
+  }
+
+  /** Call it before a kill, while the cluster takes writes. */
+  async announceKill({ name }: Member): Promise<void> {
+    if (this.#source.clusterUndo === undefined) return;
+    const killed = this.outages.awaiting('start').map(({ member }) => member.name);
+    await recordStopped(this.#source, [...killed, name]);
   }
 
   /** Brings these servers back. @throws {UndoFailed} */
@@ -186,6 +203,7 @@ export class WayBack {
       {
         suspects,
         whole,
+        lateCommands: () => this.commands.late,
         takeMarker: () => Promise.resolve(hasFault && this.marker?.isTaken !== true),
         onRepair: ({ kind, text }) => {
           // Every loss of a primary ends with a server that must follow its successor.

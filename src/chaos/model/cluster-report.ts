@@ -23,7 +23,7 @@ export interface ClusterReport {
   readonly safeSteps?: readonly string[] | undefined;
 }
 
-/** A live primary is not killed after its replicas have been frozen for longer. */
+/** The most that other clients can lose of the writes that a live primary accepts while its replicas are frozen. */
 export const longestHoldMs = 30_000;
 
 /** For how long the server that a partition cut off went on serving its clients. */

@@ -21,10 +21,10 @@ export interface ReplicaSet {
   readonly asynchronous?: {
     /** The most that a replica of a whole cluster is behind. */
     readonly lagMs: number;
-    /** The primary logs each write to disk, so it has its data after a restart. */
-    readonly isDurable: boolean;
+    /** The primary reports a log on disk. That does not show that it would load the log after a restart. */
+    readonly hasLog: boolean;
     /** So does each replica, which may be the next primary. */
-    readonly areReplicasDurable: boolean;
+    readonly haveReplicasLogs: boolean;
   };
 }
 
@@ -106,7 +106,7 @@ export interface Repair {
 export interface Replication {
   /** Why each of these members must not be started now, by name. */
   readonly startHazards: ReadonlyMap<string, string>;
-  /** Why only a primary that is known to have its data on disk may be started. */
+  /** Why no primary may be started, unless the user has accepted the loss of all data. */
   readonly diskHazard?: string | undefined;
   /** Why no server may be started, unless a run has checked that the members include every replica. */
   readonly unlistedHazard?: string | undefined;
@@ -120,6 +120,8 @@ export interface WitnessStore {
   write(target: Target, key: string, value: string): Promise<void>;
   /** Undefined if the key does not exist. */
   read(target: Target, key: string): Promise<string | undefined>;
+  /** Reads one server's own copy, and never throws. Undefined also if the server does not show it. */
+  readAt?(target: Target, server: Endpoint, key: string): Promise<string | undefined>;
   remove(target: Target, key: string): Promise<void>;
 }
 

@@ -30,15 +30,8 @@ export function replicaSetsOf({ shards, replicaSet }: ClusterHealth): readonly R
 export interface FailoverMeans {
   readonly canFreeze: boolean;
   readonly canPromote: boolean;
-  /** No fault touches a primary without data on disk. */
+  /** The context does not accept the loss of all data. */
   readonly protectsData: boolean;
-}
-
-/** Whether this primary, or a successor that a later fault takes away, would restart without its data. */
-export function hasVolatileServer({ asynchronous }: ReplicaSet, means: FailoverMeans): boolean {
-  if (asynchronous === undefined) return false;
-  const reachesSuccessor = means.canPromote && !means.protectsData;
-  return !asynchronous.isDurable || (reachesSuccessor && !asynchronous.areReplicasDurable);
 }
 
 /** Empty if the cluster survives. */
@@ -57,25 +50,38 @@ export function hazardsWithout(
   ].filter((hazard) => hazard !== undefined);
 }
 
-/** Why the kill of this primary would lose all its data, and not only its latest writes. */
+/** Why this primary can restart before it is replaced. It may then be empty, whatever it reports now. */
+export function restartRisk(
+  { replicas }: ReplicaSet,
+  { canFreeze, canPromote }: FailoverMeans,
+): Omit<Hazard, 'kind'> | undefined {
+  if (replicas.length === 0)
+    return { reason: 'it has no known replica', remedy: 'add a replica to `servers`' };
+  if (!canPromote)
+    return { reason: 'nothing promotes a replica', remedy: 'give each server a `promote` command' };
+  if (canFreeze) return undefined;
+  return {
+    reason: 'a supervisor may restart it before the failover',
+    remedy: 'give each server `freeze` and `thaw` commands',
+  };
+}
+
+/** A destructive context accepts the risk of a restart, but not a loss that is certain. */
 export function dataHazard(set: ReplicaSet, means: FailoverMeans): Hazard | undefined {
-  if (!hasVolatileServer(set, means)) return undefined;
-  const { primary, replicas, asynchronous } = set;
-  const server = asynchronous?.isDurable === true ? `a successor of ${primary}` : primary;
-  const hazard = (lack: string, remedy: string): Hazard => ({
+  const { primary, asynchronous } = set;
+  const risk = restartRisk(set, means);
+  if (risk === undefined || asynchronous === undefined) return undefined;
+  const reason = `the kill of ${primary} can lose all data, because ${risk.reason}`;
+  if (means.protectsData)
+    return { kind: 'loses-data', reason, remedy: `${risk.remedy}, or set \`chaos: destructive\`` };
+  const { hasLog, haveReplicasLogs } = asynchronous;
+  if (hasLog && (haveReplicasLogs || !means.canPromote)) return undefined;
+  const server = hasLog ? 'its successor' : 'it';
+  return {
+    ...risk,
     kind: 'loses-data',
-    reason: `${server} has no append-only file, and ${lack}, so its kill can lose all its data`,
-    remedy: `${remedy}, or set \`appendonly yes\``,
-  });
-  if (replicas.length === 0) return hazard('no known replica', 'add a replica to `servers`');
-  if (!means.canPromote)
-    return hazard('nothing promotes a replica', 'give each server a `promote` command');
-  return means.canFreeze
-    ? undefined
-    : hazard(
-        'a supervisor may restart it before the failover',
-        'give each server `freeze` and `thaw` commands',
-      );
+    reason: `${reason}, and ${server} has no append-only file`,
+  };
 }
 
 function electionHazard(health: ClusterHealth, absent: readonly string[]): Hazard | undefined {

@@ -38,8 +38,8 @@ const undoShape = z.discriminatedUnion('type', [
     /** For `end-fault`: the name of the custom fault, and its `proof` command. */
     fault: z.string().optional(),
     proof: z.string().optional(),
-    /** For `start-server`: before it was killed, the server logged each write to disk. */
-    isDurable: z.boolean().optional(),
+    /** For `start-server`: a primary that reported a log on disk, and whose plan said that all data can be lost. */
+    restartsFromLog: z.boolean().optional(),
     name: z.string(),
     command: z.string(),
     /** The command's working directory. */
@@ -72,6 +72,19 @@ const undoShape = z.discriminatedUnion('type', [
     endsMs: z.number(),
     /** The command is complete once its effect on this server is seen. */
     down: z.object({ host: z.string(), port: z.int() }).optional(),
+  }),
+  /** A user command that timed out. It may take effect at any time, until that has been seen. */
+  z.object({
+    type: z.literal('late-command'),
+    action: z.union([
+      z.literal(['kill', 'freeze', 'isolate', 'promote', 'failover']),
+      z.templateLiteral(['begin ', z.string()]),
+    ]),
+    server: z.string().optional(),
+    /** What shows its effect: the ID of the server's process, or those of the primaries. */
+    idBefore: z.string().optional(),
+    /** The wall clock time until which its effect is awaited. */
+    awaitedUntilMs: z.number(),
   }),
   /** A change to one server, reverted by an undo handler of its system. `target` has no password. */
   z.object({

@@ -6,17 +6,12 @@ import {
   isRecovery,
   recoveryOf,
 } from '../fault-table/server-command.ts';
-import {
-  canFreeze,
-  canKillAfterFailover,
-  canPromote,
-  type ServerSource,
-} from '../drivers/server-source.ts';
+import { canFreeze, canPromote, type ServerSource } from '../drivers/server-source.ts';
 import type { ClusterHealth, ReplicaSet } from '../protocol/cluster-access.ts';
 import {
   dataHazard,
-  hasVolatileServer,
   replicaSetsOf,
+  restartRisk,
   type FailoverMeans,
   type Hazard,
 } from '../protocol/survival.ts';
@@ -67,9 +62,11 @@ export interface OutagePlan {
   /** All the servers that a fault is acting on. */
   readonly mostDown: number;
   readonly writeLossMs: number;
+  /** A primary is killed that can restart before it is replaced. */
+  readonly mayLoseAllData: boolean;
   /** The current primaries whose replicas copy whatever they have after a restart. */
   readonly copiedPrimaries: readonly string[];
-  /** The replica on which `freeze` is tried first, if a primary without data on disk will be frozen. */
+  /** The replica on which `freeze` is tried first, if a primary with asynchronous replicas will be frozen. */
   readonly trialReplica: string | undefined;
 }
 
@@ -92,15 +89,17 @@ export function planOutages(
     }
     simulation.end(undefined);
     const { name, executions } = sequence;
-    const { actions, mostDown, writeLossMs, hazards, trialReplica } = simulation;
-    return { name, executions, actions, mostDown, writeLossMs, hazards, trialReplica };
+    const { actions, mostDown, writeLossMs, mayLoseAllData, hazards, trialReplica } = simulation;
+    const outage = { name, executions, actions, mostDown, writeLossMs, hazards };
+    return { ...outage, mayLoseAllData, trialReplica };
   });
   return {
     sequences: planned.filter(({ actions }) => actions.length > 0),
     kills: planned.reduce((sum, one) => sum + one.executions * killsOf(one), 0),
     mostDown: Math.max(0, ...planned.map(({ mostDown }) => mostDown)),
     writeLossMs: Math.max(0, ...planned.map(({ writeLossMs }) => writeLossMs)),
-    copiedPrimaries: replicaSetsOf(health).flatMap((set) => (set.asynchronous ? set.primary : [])),
+    mayLoseAllData: planned.some(({ mayLoseAllData }) => mayLoseAllData),
+    copiedPrimaries: copiedSetsOf(health).map(({ primary }) => primary),
     trialReplica: planned.find(({ trialReplica }) => trialReplica !== undefined)?.trialReplica,
   };
 }
@@ -111,6 +110,10 @@ export function faultsIn(sequences: readonly FaultSequence[]): readonly FaultOn<
   return [...new Set(steps.flatMap((step) => ('fault' in step ? step.fault : [])))];
 }
 
+function copiedSetsOf(health: ClusterHealth): readonly ReplicaSet[] {
+  return replicaSetsOf(health).filter(({ asynchronous }) => asynchronous !== undefined);
+}
+
 function killsOf({ actions }: SequenceOutage): number {
   return actions.filter(({ action }) => action === 'kill').length;
 }
@@ -119,6 +122,7 @@ class Simulation {
   readonly actions: PlannedAction[] = [];
   mostDown = 0;
   writeLossMs = 0;
+  mayLoseAllData = false;
   trialReplica: string | undefined;
   readonly hazards: Hazard[] = [];
   readonly #source: Source;
@@ -169,12 +173,12 @@ class Simulation {
     }
   }
 
-  /** A primary without data on disk is frozen where a fault would kill it, and is killed after the failover. */
+  /** A primary with asynchronous replicas is frozen where a fault would kill it, and is killed after the failover. */
   #withLateKill(actions: readonly FaultAction[]): readonly FaultAction[] {
     const isOn = (wanted: ServerAbility): ((action: FaultAction) => boolean) => {
       return ([action, role]) => action === wanted && role === 'primary';
     };
-    const isLate = canKillAfterFailover(this.#source) && this.#volatileSets().length > 0;
+    const isLate = copiedSetsOf(this.#health).some((set) => !restartRisk(set, this.#means));
     if (!isLate || !actions.some(isOn('kill'))) return actions;
     return [
       ['freeze', 'primary'],
@@ -184,20 +188,16 @@ class Simulation {
     ];
   }
 
-  #volatileSets(): readonly ReplicaSet[] {
-    if (this.#means.protectsData) return [];
-    return replicaSetsOf(this.#health).filter((set) => hasVolatileServer(set, this.#means));
-  }
-
   /** @param isHeld the replicas were frozen when the fault began */
   #actOnPrimary(action: ServerAbility, isHeld: boolean): void {
     if (action === 'freeze')
-      this.trialReplica ??= this.#volatileSets().flatMap(({ replicas }) => replicas)[0];
+      this.trialReplica ??= copiedSetsOf(this.#health).flatMap(({ replicas }) => replicas)[0];
     if (action !== 'kill') return;
     for (const set of replicaSetsOf(this.#health)) {
       if (set.asynchronous === undefined) continue;
       const lossMs = isHeld ? longestHoldMs : set.asynchronous.lagMs;
       this.writeLossMs = Math.max(this.writeLossMs, lossMs);
+      this.mayLoseAllData ||= restartRisk(set, this.#means) !== undefined;
       const hazard = dataHazard(set, this.#means);
       if (hazard !== undefined) this.hazards.push(hazard);
     }

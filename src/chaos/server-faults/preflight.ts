@@ -81,7 +81,7 @@ export function recoveryActions({ sequences }: OutagePlan): readonly RecoveryAct
   return [...new Set(planned.filter(isRecovery))].sort();
 }
 
-/** Empty if a restart or a failover brings back the data of every server that is killed. */
+/** Empty unless the kill of a primary risks more data than the context accepts. */
 export function dataFindings(plan: OutagePlan): readonly LiveFinding[] {
   const hazard = hazardIn(plan, 'loses-data');
   if (hazard === undefined) return [];
@@ -180,11 +180,12 @@ function* serverObstacles(
 
 function* failoverObstacles(
   { recoveryMs }: ServerSource,
-  { faults, health, detectionMs = 0 }: PlannedFaults,
+  { faults, plan, health, detectionMs = 0 }: PlannedFaults,
 ): Generator<string> {
   for (const { name, needsReplica, replacesPrimary } of faults) {
-    if (needsReplica !== true) continue;
-    if (health.replicaSet?.replicas[0] === undefined)
+    // A primary that is frozen before its kill has to be replaced too.
+    if (needsReplica !== true && plan.trialReplica === undefined) continue;
+    if (needsReplica === true && health.replicaSet?.replicas[0] === undefined)
       yield `${name} requires a replica under \`servers\``;
     if (replacesPrimary === true && detectionMs >= recoveryMs)
       yield `a failover begins only after ${formatDuration(detectionMs)}, but ${name} waits ${formatDuration(recoveryMs)}: set \`recovery: ${exactDuration(3 * detectionMs)}\``;

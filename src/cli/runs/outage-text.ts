@@ -18,6 +18,8 @@ export interface CommandPlan {
   readonly mostDown: number;
   /** The kill of a primary can lose what it acknowledged in this time before. 0 if no write can be lost. */
   readonly writeLossMs: number;
+  /** A killed primary can restart before it is replaced. If it is then empty, its replicas copy that. */
+  readonly mayLoseAllData: boolean;
   /** These run once against the healthy servers. */
   readonly checks: readonly ShownCommand[];
   readonly scripts: readonly {
@@ -29,7 +31,7 @@ export interface CommandPlan {
 
 export function commandPlan(
   plan: OutagePlan,
-  { members, target, freezeTrial }: ServerSource,
+  { members, target, trialReplica }: ServerSource,
   permissions: LivePermissions,
 ): CommandPlan {
   const shown = (planned: PlannedAction): ShownCommand => {
@@ -42,13 +44,14 @@ export function commandPlan(
     recoveryActions(plan).map((action) => ({ action, server: name })),
   );
   const trial = (['freeze', 'thaw'] as const).flatMap((action) =>
-    freezeTrial ? { action, server: freezeTrial.replica.name } : [],
+    trialReplica ? { action, server: trialReplica.name } : [],
   );
   return {
     servers: members.length,
     kills: plan.kills,
     mostDown: plan.mostDown,
     writeLossMs: plan.writeLossMs,
+    mayLoseAllData: plan.mayLoseAllData,
     checks: [...undoChecks, ...trial].map(shown),
     scripts: plan.sequences.map(({ name, executions, actions }) => ({
       name,
@@ -59,10 +62,8 @@ export function commandPlan(
 }
 
 /** @param unit `trial`: their number is known only after the program has run */
-export function outageSummary(
-  { servers, kills, mostDown, writeLossMs, checks }: CommandPlan,
-  unit: 'execution' | 'trial',
-): string {
+export function outageSummary(plan: CommandPlan, unit: 'execution' | 'trial'): string {
+  const { servers, kills, mostDown, checks } = plan;
   const count =
     unit === 'trial'
       ? `at most ${amount(Math.min(1, kills), 'kill')} for each trial`
@@ -71,11 +72,15 @@ export function outageSummary(
   const warning = isSupervised
     ? '; there is no "start" command, so a killed server must come back by itself'
     : '';
-  const cost =
-    writeLossMs > 0
-      ? `; each kill of a primary can cost other clients up to ${formatDuration(writeLossMs)} of acknowledged writes`
-      : '';
-  return `${count}; at most ${mostDown} of ${amount(servers, 'server')} down or cut off at once${cost}${warning}`;
+  return `${count}; at most ${mostDown} of ${amount(servers, 'server')} down or cut off at once${costText(plan)}${warning}`;
+}
+
+function costText({ writeLossMs, mayLoseAllData }: CommandPlan): string {
+  if (mayLoseAllData)
+    return '; all data can be lost, because a killed primary can restart empty before it is replaced';
+  return writeLossMs > 0
+    ? `; each kill of a primary can cost other clients up to ${formatDuration(writeLossMs)} of acknowledged writes`
+    : '';
 }
 
 /** Ends with a line break, unless it is empty. */

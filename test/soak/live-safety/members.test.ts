@@ -63,7 +63,7 @@ for (const kind of ['etcd', 'zookeeper'] as const) {
       await expectRefusal(staging(), /REFUSED +cluster-whole/);
     });
 
-    test('heal reports that member, and starts it only with --context', async () => {
+    test('heal reports that member, and starts it only if it is named', async () => {
       staging().writeConfig();
       const before = staging().actions();
       const checked = await heal(staging());
@@ -72,7 +72,10 @@ for (const kind of ['etcd', 'zookeeper'] as const) {
         { clusters: [{ state: 'not-whole' }] },
       ]);
       expect(staging().actions()).toEqual(before);
-      const { code, stderr } = await heal(staging(), '--context', 'staging');
+      const names = staging()
+        .servers.map(({ name }) => name)
+        .join();
+      const { code, stderr } = await heal(staging(), '--context', 'staging', '--start', names);
       expect([code, await staging().isWhole()], stderr).toEqual([0, true]);
     });
 

@@ -24,16 +24,20 @@ describeConcurrently('a Sentinel that waits a minute', () => {
     staging().writeConfig({}, (name) => ({
       kill: `${staging().command('kill', name)}; ${staging().command('start', name)}`,
       start: undefined,
+      freeze: undefined,
     }));
-    const { stdout } = await expectOn(staging(), 0, ...crash);
+    const { stdout, stderr } = await expectOn(staging(), 0, ...crash);
+    expect(stderr).toContain('all data can be lost');
     expect(stdout).toMatch(/came back by itself.*the lock survived/);
     expect(await staging().primaries()).toEqual(['r1']);
   });
 
   test('is refused while `recovery` is too short', async () => {
     staging().writeConfig();
-    const { actions, stderr } = await expectOn(staging(), 2, ...loss);
-    expect([actions, stderr]).toEqual([[], expect.stringContaining('recovery: 3m')]);
+    for (const args of [loss, crash]) {
+      const { actions, stderr } = await expectOn(staging(), 2, ...args);
+      expect([actions, stderr]).toEqual([[], expect.stringContaining('recovery: 3m')]);
+    }
   });
 
   test('does not outlast the lease with a longer `recovery`', async () => {
@@ -102,10 +106,16 @@ describeConcurrently('one address that moves', () => {
   });
 
   test('`chaos: allowed` loses no data', async () => {
-    staging().writeConfig({ chaos: 'allowed' });
+    staging().writeConfig({ chaos: 'allowed' }, () => ({ freeze: undefined }));
     expect((await expectOn(staging(), 2, ...loss)).stderr).toContain('chaos: destructive');
-    const { kills, stdout } = await expectOn(staging(), 3, ...crash, '--no-controls');
-    expect([kills, stdout]).toEqual([0, expect.stringContaining('append-only file')]);
+    const { kills, stderr } = await expectOn(
+      staging(),
+      5,
+      ...crash,
+      '--override',
+      'way-back=a test',
+    );
+    expect([kills, stderr]).toEqual([0, expect.stringContaining('can lose all data')]);
   });
 
   test('a managed service fails over by its command alone', async () => {

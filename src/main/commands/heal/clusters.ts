@@ -75,9 +75,8 @@ export function checkClusters(
   );
 }
 
-/** @throws {UsageError} the context has no commands @throws {TargetError} a run is active there */
-export async function repairCluster(name: string, healing: Healing): Promise<ClusterState> {
-  const { systems, file, io } = healing;
+/** @throws {UsageError} unless the context has commands, also for each server that is to be started */
+function usableContext(name: string, starts: readonly string[], file: ContextsFile): Context {
   const context = file.byName.get(name);
   if (context === undefined || !hasCommands(context)) {
     const usable = [...file.byName.values()].filter(hasCommands).map((one) => one.name);
@@ -87,15 +86,35 @@ export async function repairCluster(name: string, healing: Healing): Promise<Clu
     });
   }
   requireCustomCommands(context, file);
+  const startable = context.servers.filter(({ hooks }) => hooks.start).map((one) => one.name);
+  const unknown = starts.find((one) => !startable.includes(one));
+  if (unknown === undefined) return context;
+  throw new UsageError(`context ${name} has no server "${unknown}" with a \`start\` command`, {
+    code: 'unknown-server',
+    hint: `such servers: ${startable.join(', ') || 'none'}`,
+  });
+}
+
+/**
+ * @param starts the servers to start even if no run has stopped them
+ * @throws {UsageError} the context has no commands @throws {TargetError} a run is active there
+ */
+export async function repairCluster(
+  name: string,
+  starts: readonly string[],
+  healing: Healing,
+): Promise<ClusterState> {
+  const { systems, file, io } = healing;
+  const context = usableContext(name, starts, file);
   const found = await openSource(context, healing);
   const source = { ...found, target: await withEveryEntryPoint(found) };
   const faults = context.faults.map((fault) => fault.name);
   const onNote = (note: string): void => {
     io.err(`fencepost: ${printable(note)}\n`);
   };
-  const host = { signal: io.signal, onNote };
+  const request = { faults, starts, signal: io.signal, onNote };
   const onEnd = oweRestoration();
-  const repair = await healCluster(systems, source, faults, host).catch(expectedError);
+  const repair = await healCluster(systems, source, request).catch(expectedError);
   if (!(repair instanceof Error) || repair.code === 'target-in-use') onEnd();
   if (repair instanceof Error) {
     // An active run keeps nothing from being healed if the cluster is whole.

@@ -1,4 +1,5 @@
 /** `fencepost heal`: undoes what interrupted runs left behind. */
+import { wordsValue } from '../../../cli/option-values.ts';
 import { addOutputOption } from '../../../cli/output.ts';
 import type { RegisterCommand } from '../../../cli/command.ts';
 import type { HealOptions } from './run.ts';
@@ -7,6 +8,7 @@ const details = `
 Examples:
   fencepost heal
   fencepost heal --context staging
+  fencepost heal --context staging --start redis-2
   FENCEPOST_PASSWORD=… fencepost heal -o json
   fencepost heal --forget 20261202-031500-k3f9 --reason 'cluster deleted'
 
@@ -24,6 +26,7 @@ export const registerHeal: RegisterCommand = (program, io, setExit) => {
     )
     .option('--config <file>', 'file of contexts (default: the one that the run used)')
     .option('--context <name>', 'restore its cluster, also without the journal of the run')
+    .option('--start <server>', 'with --context: start it, even if no run stopped it', wordsValue)
     .option('--forget <entry>', 'drop an entry, or all entries of a run, without undoing anything')
     .option('--reason <text>', 'why it can be forgotten; required with --forget');
   addOutputOption(command, ['table', 'json']).addHelpText('after', details);

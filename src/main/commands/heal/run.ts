@@ -30,14 +30,14 @@ import {
 export interface HealOptions extends ConfigOption {
   readonly output: string;
   readonly context?: string;
+  readonly start?: readonly string[];
   readonly forget?: string;
   readonly reason?: string;
 }
 
 export async function runHeal(options: HealOptions, io: Io): Promise<ExitCode> {
   if ((options.forget ?? options.reason) !== undefined) return forget(options, io);
-  // A file that the user names must be usable. Any other must not keep a server down.
-  if (options.config !== undefined) await contextsOf(options, io);
+  await checkOptions(options, io);
   const onEnd = oweRestoration();
   const runs = await heal(
     await chaosSystems(),
@@ -66,6 +66,18 @@ export async function runHeal(options: HealOptions, io: Io): Promise<ExitCode> {
   return areWhole && isUndone ? exitCodes.ok : exitCodes.undo;
 }
 
+/** @throws {UsageError} */
+async function checkOptions(options: HealOptions, io: Io): Promise<void> {
+  if (options.start !== undefined && options.context === undefined) {
+    throw new UsageError('--start requires --context', {
+      code: 'unknown-context',
+      hint: 'for example: fencepost heal --context staging --start redis-2',
+    });
+  }
+  // A file that the user names must be usable. Any other must not keep a server down.
+  if (options.config !== undefined) await contextsOf(options, io);
+}
+
 /** Prints the state of each cluster. One that was not checked does not count as whole. */
 async function healClusters(
   hasUndone: boolean,
@@ -83,7 +95,7 @@ async function healClusters(
   const clusters =
     context === undefined
       ? await checkClusters(healing, hasUndone)
-      : [await repairCluster(context, healing)];
+      : [await repairCluster(context, options.start ?? [], healing)];
   for (const one of clusters)
     io.err(`fencepost: ${printable(clusterLine(one, context !== undefined))}\n`);
   return { clusters, areWhole: !clusters.some(needsRepair) };

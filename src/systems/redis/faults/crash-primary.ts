@@ -10,10 +10,7 @@ import {
   type ServerFaultContext,
   declaredFault,
 } from '../../../chaos/server-faults/fault.ts';
-import { notApplied } from '../../../base/domain/errors.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
-import { untilTrue } from '../../../base/platform/until-true.ts';
-import { infoOf } from './one-redis.ts';
 import {
   awaitSuccessor,
   canFailOver,
@@ -24,10 +21,7 @@ import {
   requireSuccessor,
   withoutRejoin,
 } from './primary-change.ts';
-import { factsOf, withReplicated, type DataServer, type Replicated } from './redis-servers.ts';
-
-/** How long a rewrite of the append-only file may delay the fault. */
-const onDiskWithinMs = 5000;
+import { factsOf, withReplicated, type Replicated } from './redis-servers.ts';
 
 export const crashPrimary: ServerFault = {
   ...declaredFault('crash-primary'),
@@ -46,7 +40,6 @@ export const crashPrimary: ServerFault = {
 
 async function beginCrash(nodes: Replicated, context: ServerFaultContext): Promise<ActiveFault> {
   const { primary, replicas, servers } = nodes;
-  if (servers.source.protectsData) await requireOnDisk(primary, context.signal);
   const held = await context.observer.state(context.lock);
   const before = await factsOf(primary.connection);
   await context.willDo(`primary ${primary.name} killed`, { type: 'ends-with-run' });
@@ -76,18 +69,4 @@ async function beginCrash(nodes: Replicated, context: ServerFaultContext): Promi
     };
     return { target: primary.name, evidence: [crashed, whole], end: () => Promise.resolve([]) };
   });
-}
-
-/** A primary that restarts empty also empties its replicas. During a rewrite, the file may lack data. */
-async function requireOnDisk({ name, connection }: DataServer, signal: AbortSignal): Promise<void> {
-  const isOnDisk = async (): Promise<boolean> => {
-    const info = await infoOf(connection);
-    const rewritten =
-      info('aof_rewrite_in_progress') === '0' && info('aof_rewrite_scheduled') === '0';
-    return info('aof_enabled') === '1' && info('aof_last_write_status') === 'ok' && rewritten;
-  };
-  if (await untilTrue(isOnDisk, onDiskWithinMs, signal, 250)) return;
-  throw notApplied(
-    `${name} has no complete append-only file, and could restart without its data; \`chaos: destructive\` accepts that`,
-  );
 }

@@ -3,10 +3,12 @@ import type { Member } from '../../../chaos/protocol/cluster-access.ts';
 import type { Target } from '../../../base/domain/target.ts';
 import { settingOf } from '../client/setting.ts';
 import { withServer, type DataServer } from './redis-servers.ts';
-import { sentinelDetectionMs } from './sentinels.ts';
+import { isAnyTilted, sentinelDetectionMs } from './sentinels.ts';
 
 /** An election takes up to this long once the primary is known to be down. */
 export const electionMs = 8000;
+/** In TILT mode, a sentinel watches the servers, but does not act. */
+const tiltMs = 30_000;
 const defaultNodeTimeoutMs = 15_000;
 
 export async function nodeTimeoutMs(connection: DataServer['connection']): Promise<number> {
@@ -18,8 +20,11 @@ export async function longestFailoverMs(
   target: Target,
   [member]: readonly Member[],
 ): Promise<number | undefined> {
-  // A sentinel that was frozen with its replica first has to reach the others again.
-  if (target.kind === 'redis-sentinel') return (await sentinelDetectionMs(target)) + 2 * electionMs;
+  if (target.kind === 'redis-sentinel') {
+    const idleMs = (await isAnyTilted(target)) ? tiltMs : 0;
+    // A sentinel that was frozen with its replica first has to reach the others again.
+    return Math.max(await sentinelDetectionMs(target), idleMs) + 2 * electionMs;
+  }
   if (target.kind !== 'redis-cluster' || member === undefined) return undefined;
   // Nodes ping each other twice within the timeout: once to begin the wait, and once to spread its result.
   return 2 * (await withServer(target, member.endpoint, nodeTimeoutMs)) + electionMs;

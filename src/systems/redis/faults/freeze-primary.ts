@@ -37,9 +37,11 @@ async function beginFreeze(nodes: Replicated, context: ServerFaultContext): Prom
   await context.willDo(`primary ${primary.name} frozen`, { type: 'ends-with-run' });
   return context.withoutPolling(async () => {
     const sinceMs = performance.now();
-    await servers.freeze([primary.name]);
-    await promoteIfManual(nodes);
-    const successor = await requireSuccessor(nodes, before, context);
+    const successor = await servers.freezeLimits.withinFailover(primary, async () => {
+      await servers.freeze([primary.name]);
+      await promoteIfManual(nodes);
+      return requireSuccessor(nodes, before, context);
+    });
     const elected: Evidence = {
       source: successor.name,
       atNs: context.nowNs(),

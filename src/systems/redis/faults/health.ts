@@ -70,8 +70,8 @@ async function replicaSetOf(
     spareReplicas: await spareReplicasOf(primary),
     asynchronous: {
       lagMs: catchUpMs,
-      isDurable: primary.isDurable,
-      areReplicasDurable: replicas.every(({ isDurable }) => isDurable),
+      hasLog: primary.hasLog,
+      haveReplicasLogs: replicas.every(({ hasLog }) => hasLog),
     },
   };
 }

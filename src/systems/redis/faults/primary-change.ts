@@ -52,7 +52,7 @@ export function withoutRejoin(place: FaultPlace): string | undefined {
 
 /**
  * Stops the primary, and only then thaws its replicas, so that they receive nothing more from it.
- * One that a supervisor could restart empty stays frozen until it has a successor, like a lost host.
+ * A live one could restart empty, so it stays frozen until it has a successor, like a lost host.
  */
 export async function killPrimary(
   nodes: Replicated,
@@ -66,7 +66,7 @@ export async function killPrimary(
     await promoteIfManual(nodes);
   };
   if (
-    servers.isVolatilePrimary(primary.name) &&
+    servers.isCopiedPrimary(primary.name) &&
     replicas.length > 0 &&
     canKillAfterFailover(source)
   ) {
@@ -144,7 +144,7 @@ export async function requireSuccessor(
   if (successor !== undefined) return successor;
   const remedy =
     limitMs < servers.source.recoveryMs
-      ? 'set `appendonly yes`, because a primary without that file is not left frozen for longer'
+      ? 'check the election, because a primary is not left frozen for longer. If `freeze` pauses a sentinel too, grant +info on the sentinels'
       : 'raise `recovery` in the context';
   throw notApplied(
     `clients were not led to a new primary within ${formatDuration(limitMs)}`,

@@ -38,7 +38,7 @@ export interface ReplicationFacts {
   /** It answers, and none of its databases has a key. */
   readonly isEmpty: boolean;
   /** It writes an append-only file, and its last write succeeded. */
-  readonly isDurable: boolean;
+  readonly hasLog: boolean;
   /** A replica is receiving a snapshot. */
   readonly isSyncing: boolean;
   /** The connected replicas. */
@@ -251,13 +251,6 @@ export async function factsOf(
 ): Promise<ReplicationFacts> {
   const reply = await connection.send('INFO');
   const text = reply.outcome === 'ok' ? String(reply.value) : '';
-  const links = [...text.matchAll(/,state=(\w+),offset=(\d+)(?:,lag=(\d+))?/g)].map(
-    ([, state, offset = '0', lag = '0']) => ({
-      isOnline: state === 'online',
-      offset: BigInt(offset),
-      lagS: Number(lag),
-    }),
-  );
   const field = (pattern: RegExp): string | undefined => pattern.exec(text)?.[1];
   const role = field(/role:([a-z]+)/);
   const offset = field(role === 'slave' ? /slave_repl_offset:(\d+)/ : /master_repl_offset:(\d+)/);
@@ -270,9 +263,9 @@ export async function factsOf(
     uptimeMs: role === undefined ? undefined : Number(field(/uptime_in_seconds:(\d+)/)) * 1000,
     isLoading: text.includes('loading:1'),
     isEmpty: text.includes('# Keyspace') && !/loading:1|db\d+:keys=/.test(text),
-    isDurable: text.includes('aof_enabled:1') && text.includes('aof_last_write_status:ok'),
+    hasLog: text.includes('aof_enabled:1') && text.includes('aof_last_write_status:ok'),
     isSyncing: text.includes('master_sync_in_progress:1'),
-    links: role === undefined ? undefined : links,
+    links: role === undefined ? undefined : linksIn(text),
     linkUp: field(/master_link_status:([a-z]+)/) === 'up',
     hearsPrimary: Number(field(/master_last_io_seconds_ago:(\d+)/)) <= 10,
     hasZeroPriority: field(/slave_priority:(\d+)/) === '0',
@@ -282,6 +275,25 @@ export async function factsOf(
       field(/second_repl_offset:(\d+)/),
     ),
   };
+}
+
+/** A replica acknowledges every second, and the primary counts in whole seconds. */
+const staleLagS = 2;
+
+/** After a replica has restarted behind a partition, the primary lists its old link too, until TCP gives up. */
+function linksIn(info: string): readonly ReplicaLink[] {
+  const pattern = /ip=([^,]*(?:,port=\d+)?),state=(\w+),offset=(\d+)(?:,lag=(\d+))?/g;
+  const links = [...info.matchAll(pattern)].map(([, address, state, offset = '0', lag = '0']) => ({
+    address,
+    isOnline: state === 'online',
+    offset: BigInt(offset),
+    lagS: Number(lag),
+  }));
+  // Behind NAT, two working replicas can have the same address.
+  return links.filter(
+    ({ address, lagS }) =>
+      lagS < staleLagS || !links.some((one) => one.address === address && one.lagS < staleLagS),
+  );
 }
 
 /** INFO reports the first unshared offset, or -1 if the server was never promoted. */

@@ -13,7 +13,7 @@ import {
 import { fieldsOf, items } from '../client/replies.ts';
 import { sentinelConnection } from '../client/routing.ts';
 import { primaryNameOf } from '../target.ts';
-import { faultClient } from './redis-servers.ts';
+import { faultClient, replyText } from './redis-servers.ts';
 
 type Fields = ReadonlyMap<string, string>;
 
@@ -37,6 +37,17 @@ export async function sentinelDetectionMs(target: Target): Promise<number> {
   );
   const waitsMs = views.flat().map((view) => Number(view.get('down-after-milliseconds') ?? 0));
   return waitsMs.length === 0 ? 0 : Math.min(...waitsMs);
+}
+
+/** Whether a sentinel says that it is in TILT mode, which it enters after its process was paused. */
+export async function isAnyTilted(target: Target): Promise<boolean> {
+  const reports = target.endpoints.map(async (sentinel) => {
+    const connection = sentinelConnection(faultClient(target), sentinel);
+    const info = await replyText(connection, 'INFO', 'sentinel');
+    connection.close();
+    return info;
+  });
+  return (await Promise.all(reports)).some((info) => info.includes('sentinel_tilt:1'));
 }
 
 export function addressIn(target: Target, fields: Fields): Endpoint {

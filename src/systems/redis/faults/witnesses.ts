@@ -6,7 +6,7 @@ import type { TargetConnection } from '../client/outcomes.ts';
 import type { RedisValue } from '../client/replies.ts';
 import { connectToTarget } from '../client/routing.ts';
 import { probeKey } from './probe-writes.ts';
-import { faultClient } from './redis-servers.ts';
+import { faultClient, withServer } from './redis-servers.ts';
 
 export const redisWitnesses: WitnessStore = {
   async spread(target, prefix) {
@@ -21,6 +21,10 @@ export const redisWitnesses: WitnessStore = {
   async read(target, key) {
     const value = await request(target, 'GET', key);
     return typeof value === 'string' ? value : undefined;
+  },
+  async readAt(target, server, key) {
+    const reply = await withServer(target, server, (connection) => connection.send('GET', key));
+    return reply.outcome === 'ok' && typeof reply.value === 'string' ? reply.value : undefined;
   },
   async remove(target, key) {
     await request(target, 'DEL', key);

@@ -1,6 +1,6 @@
 /**
- * A cluster on a virtual clock. Its Redis servers have no persistence: one that restarts is empty,
- * and its replicas copy that. It catches up with the clock whenever it is used.
+ * A cluster on a virtual clock. A Redis server that restarts is empty, whatever it reports,
+ * and its replicas copy that. Only `fixed` and `ensemble` have disks. It catches up with the clock whenever it is used.
  */
 import { stringToText } from '../../../../src/base/domain/text.ts';
 import { slotOf } from '../../../../src/systems/redis/client/hash-slot.ts';
@@ -39,6 +39,8 @@ export class Server {
   startedMs = -3_600_000;
   pausedUntilMs = 0;
   answeredMs = performance.now();
+  /** When it last had everything that its primary had. */
+  syncedMs = performance.now();
   isDead = false;
   isFrozen = false;
   isIsolated = false;
@@ -85,6 +87,8 @@ export class SimulatedCluster {
   readonly servers: readonly Server[];
   readonly shards: readonly Shard[];
   readonly changedSettings: string[] = [];
+  /** The lines of INFO for links whose replica is gone. */
+  staleLinks: readonly string[] = [];
   readonly movedSlots = new Map<number, Shard>();
   migration:
     | { slot: number; leaving?: Server | undefined; arriving?: Server | undefined }
@@ -94,14 +98,24 @@ export class SimulatedCluster {
   obeysForcedFailover = true;
   sentinelsAnswer = true;
   detectionMs = 1000;
+  /** `freeze` also pauses a sentinel, and none then acts until 30 s after the `thaw`. */
+  pausesSentinels = false;
+  tiltedUntilMs = 0;
   /** A supervisor restarts a server that has been dead for this long. */
   restartsDeadAfterMs = Infinity;
   /** A health check restarts a server that has been frozen for this long. */
   restartsFrozenAfterMs = Infinity;
+  /** A server that restarts has its data. */
+  hasDisks: boolean;
+  /** As after CONFIG SET, which a restart undoes. */
+  reportsLogs: boolean;
+  /** The longest time for which a primary accepted writes that its successor lacks. */
+  lostWritesMs = 0;
   #nowMs = performance.now();
 
   constructor(topology: Topology) {
     this.topology = topology;
+    this.hasDisks = this.reportsLogs = topology === 'fixed' || topology === 'ensemble';
     const [count, size] = topology === 'cluster' ? [3, 2] : [1, 3];
     this.servers = Array.from({ length: count * size }, (_, at) => new Server(at + 1));
     this.shards = Array.from({ length: count }, (_, at) => {
@@ -168,7 +182,10 @@ export class SimulatedCluster {
 
   start(server: Server) {
     if (!server.isDead) return;
-    const isDurable = this.topology === 'fixed' || this.isEnsemble;
+    // A member of an ensemble that has lost its log wins no election.
+    const shard = this.shardOf(server);
+    if (this.isEnsemble && !this.hasDisks && shard.primary === server)
+      this.promote(found(this.successorIn(shard)));
     Object.assign(server, {
       isDead: false,
       isFrozen: false,
@@ -176,7 +193,7 @@ export class SimulatedCluster {
       replicationId: newId(),
       before: undefined,
       offset: 0,
-      data: isDurable ? server.data : new Map(),
+      data: this.hasDisks ? server.data : new Map(),
       follows: server.savedFollows,
       isLinked: false,
       linkableSinceMs: performance.now(),
@@ -188,6 +205,8 @@ export class SimulatedCluster {
   promote(server: Server) {
     server.follow(undefined);
     const shard = this.shardOf(server);
+    if (shard.primary !== server)
+      this.lostWritesMs = Math.max(this.lostWritesMs, shard.primary.answeredMs - server.syncedMs);
     shard.primary = server;
     if (this.#elects) server.savedFollows = undefined;
   }
@@ -223,10 +242,9 @@ export class SimulatedCluster {
 
   hasCanary(): boolean {
     const isWhole = this.isWhole();
-    const isDurable = this.topology === 'fixed' || this.isEnsemble;
     return this.shards.every(({ members }) => {
       const has = (one: Server) =>
-        (isDurable || !one.isDead) && one.data.has(`canary of ${members[0]?.name}`);
+        (this.hasDisks || !one.isDead) && one.data.has(`canary of ${members[0]?.name}`);
       return isWhole ? members.every(has) : members.some(has);
     });
   }
@@ -248,7 +266,8 @@ export class SimulatedCluster {
     if (!this.#elects) return;
     if (shard.primary.reachesPeers) shard.missedSinceMs = this.#nowMs;
     const successor = this.successorIn(shard);
-    const isDue = this.failsOver && this.#nowMs - shard.missedSinceMs > this.detectionMs;
+    const isActive = this.failsOver && this.#nowMs >= this.tiltedUntilMs;
+    const isDue = isActive && this.#nowMs - shard.missedSinceMs > this.detectionMs;
     if (isDue && successor && (!this.isEnsemble || this.hasQuorum(successor)))
       this.promote(successor);
     this.#repoint(shard);
@@ -281,7 +300,9 @@ export class SimulatedCluster {
       server.linkableSinceMs = primary.startedMs;
     }
     server.isLinked ||= this.#nowMs - server.linkableSinceMs >= syncMs;
-    if (server.isLinked) copy(primary, server);
+    if (!server.isLinked) return;
+    copy(primary, server);
+    server.syncedMs = this.#nowMs;
   }
 }
 

@@ -33,11 +33,45 @@ function stageOf(topology: Topology) {
       for (const name of names) server(name).isDead = true;
     },
     starts: () => events.filter((event) => event.startsWith('start')),
-    heal: (listed?: string[]) => advanceUntil(healByContext({ systems, topology }, listed)),
+    /** As if the user had named each server in `--start`, unless `starts` is given. */
+    heal: (listed?: string[], starts = listed ?? cluster.servers.map(({ name }) => name)) =>
+      advanceUntil(
+        healByContext(
+          { systems, topology },
+          { listed: listed ?? cluster.servers.map(({ name }) => name), starts },
+        ),
+      ),
   };
 }
 
 describe('heal --context', () => {
+  test.each(['sentinel', 'ensemble'] as const)(
+    'on %s starts a server that no run has stopped only if the user names it',
+    async (topology) => {
+      const stage = stageOf(topology);
+      stage.kill('r2');
+      const { exitCode, lastLine } = await stage.heal(undefined, []);
+      expect([exitCode, stage.starts()]).toEqual([7, []]);
+      expect(lastLine).toContain('--start r2');
+      expect((await stage.heal(undefined, ['r2'])).exitCode).toBe(0);
+    },
+  );
+
+  test('starts the server that a run has stopped, and only this once', async () => {
+    const stage = stageOf('sentinel');
+    stage.cluster.write(stage.server('r1'), 'fencepost-run-stopped', 'r2');
+    stage.kill('r2', 'r3');
+    await stage.heal(undefined, []);
+    stage.kill('r2');
+    expect([(await stage.heal(undefined, [])).exitCode, stage.starts()]).toEqual([7, ['start r2']]);
+  });
+
+  test('rejects the name of an unknown server', async () => {
+    await expect(stageOf('sentinel').heal(undefined, ['r9'])).rejects.toMatchObject({
+      code: 'unknown-server',
+    });
+  });
+
   test.each([
     ['does not trust a primary that restarted empty', false, []],
     ['trusts a primary that has the witness', true, ['start r2', 'start r3']],
@@ -142,13 +176,20 @@ describe('heal with a journal', () => {
   test.each([
     [false, []],
     [true, ['start r1']],
-  ])('if all are dead, a primary that was durable (%s) is started', async (isDurable, starts) => {
-    const stage = stageOf('fixed');
-    const journal = await journalOf(stage, { type: 'start-server', ...on(1, 'start'), isDurable });
-    stage.kill('r1', 'r2', 'r3');
-    await journal.heal();
-    expect(stage.starts()).toEqual(starts);
-  });
+  ])(
+    'if all are dead, a primary whose plan accepted its restart (%s) is started',
+    async (restartsFromLog, starts) => {
+      const stage = stageOf('fixed');
+      const journal = await journalOf(stage, {
+        type: 'start-server',
+        ...on(1, 'start'),
+        restartsFromLog,
+      });
+      stage.kill('r1', 'r2', 'r3');
+      await journal.heal();
+      expect(stage.starts()).toEqual(starts);
+    },
+  );
 
   test.each([
     ['is unchanged', /was lost/, () => undefined],

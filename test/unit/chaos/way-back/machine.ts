@@ -28,10 +28,17 @@ const changes = /^(?:REPLICAOF|SENTINEL FAILOVER|CLUSTER (?:FAILOVER|SETSLOT)|CL
 
 const never = new Promise<never>(() => undefined);
 
+/** A command fails, or takes effect after a delay. It has then lost its process if that is over 60 s. */
+export type Obstacle = 'fails' | { readonly delayMs: number } | undefined;
+
 export class Machine {
   cluster = new SimulatedCluster('sentinel');
   /** Called after each server command has had its effect. */
   onEvent: (event: string) => void = () => undefined;
+  /** Called before each server command. */
+  obstacleTo: (action: string, name: string | undefined) => Obstacle = () => undefined;
+  /** When the last delayed command takes effect. */
+  quietAtMs = 0;
   isHalted = false;
   /** No file can be opened for writing. */
   isDiskFull = false;
@@ -74,6 +81,8 @@ export class Machine {
     vi.clearAllTimers();
     this.cluster = new SimulatedCluster(topology);
     this.onEvent = () => undefined;
+    this.obstacleTo = () => undefined;
+    this.quietAtMs = 0;
     this.isDiskFull = false;
   }
 
@@ -155,16 +164,22 @@ export class Machine {
   #spawn(action: string, name: string | undefined) {
     const child = Object.assign(new EventEmitter(), { unref: () => undefined });
     if (this.isHalted) return child;
-    const { cluster } = this;
-    cluster.catchUp();
-    const server = cluster.servers.find((one) => one.name === name);
-    const isDone = act(
-      cluster,
-      action,
-      server ?? found(cluster.successorIn(found(cluster.shards[0]))),
-    );
-    if (action !== 'proof') this.onEvent(`${action} ${name ?? ''}`);
-    setTimeout(() => child.emit('exit', isDone ? 0 : 1), commandMs);
+    const exit = (isDone: boolean) =>
+      setTimeout(() => child.emit('exit', isDone ? 0 : 1), commandMs);
+    const run = () => {
+      const { cluster } = this;
+      cluster.catchUp();
+      const server = cluster.servers.find((one) => one.name === name);
+      exit(act(cluster, action, server ?? found(cluster.successorIn(found(cluster.shards[0])))));
+      if (action !== 'proof') this.onEvent(`${action} ${name ?? ''}`);
+    };
+    const obstacle = this.obstacleTo(action, name);
+    if (obstacle === undefined) run();
+    else if (obstacle === 'fails') exit(false);
+    else {
+      this.quietAtMs = performance.now() + obstacle.delayMs;
+      setTimeout(run, obstacle.delayMs);
+    }
     return child;
   }
 }
@@ -182,11 +197,16 @@ function act(cluster: SimulatedCluster, action: string, server: Server): boolean
     begin: { hasOwnFault: true },
     end: { hasOwnFault: false },
   };
+  if (action === 'thaw' && server.isFrozen && cluster.pausesSentinels)
+    cluster.tiltedUntilMs = performance.now() + 30_000;
   Object.assign(server, states[action]);
   if (action === 'restart') server.isDead = true;
   if (action === 'start' || action === 'restart') cluster.start(server);
-  if (action !== 'promote' && action !== 'failover')
-    return action !== 'proof' || server.hasOwnFault;
+  if (action === 'promote' || action === 'failover') return changePrimary(cluster, action, server);
+  return action !== 'proof' || server.hasOwnFault;
+}
+
+function changePrimary(cluster: SimulatedCluster, action: string, server: Server): boolean {
   if (!cluster.failsOver || !server.answers) return false;
   cluster.promote(server);
   if (action === 'failover')

@@ -86,15 +86,18 @@ function info(cluster: SimulatedCluster, server: Server): string {
   const { follows, before, offset, data } = server;
   const links = cluster
     .replicasOf(server)
-    .map((one, at) => `slave${at}:ip=${host},state=online,offset=${one.offset},lag=0`);
+    .map(
+      (one, at) => `slave${at}:ip=${host},port=${one.port},state=online,offset=${one.offset},lag=0`,
+    );
   return [
     `run_id:${server.runId}`,
     `uptime_in_seconds:${Math.floor((performance.now() - server.startedMs) / 1000)}`,
-    `maxmemory:0\r\nloading:0\r\naof_enabled:${Number(cluster.topology === 'fixed')}`,
+    `maxmemory:0\r\nloading:0\r\naof_enabled:${Number(cluster.reportsLogs)}`,
     'aof_last_write_status:ok',
     follows ? 'role:slave' : 'role:master',
     ...(follows ? [`master_link_status:${server.isLinked ? 'up' : 'down'}`] : []),
     ...links,
+    ...(follows ? [] : cluster.staleLinks),
     `${follows ? 'slave' : 'master'}_repl_offset:${offset}`,
     `master_replid:${server.replicationId}`,
     `master_replid2:${before?.replicationId ?? '0'.repeat(40)}`,
@@ -106,6 +109,8 @@ function info(cluster: SimulatedCluster, server: Server): string {
 
 function sentinelReply(cluster: SimulatedCluster, port: number, command: string[]): Reply {
   if (!cluster.sentinelsAnswer) return refusal('ERR the sentinel is down');
+  if (command[0] === 'INFO')
+    return `sentinel_tilt:${Number(performance.now() < cluster.tiltedUntilMs)}`;
   const shard = found(cluster.shards[0]);
   const { primary, members } = shard;
   const fields = (server: Server, role: string) => [

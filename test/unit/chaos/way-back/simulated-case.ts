@@ -11,6 +11,7 @@ import { markTarget } from '../../../../src/chaos/live/run-marker.ts';
 import { permissionKey } from '../../../../src/chaos/protocol/cluster-access.ts';
 import type { ChaosSystems } from '../../../../src/chaos/protocol/systems.ts';
 import { readJournal, UndoJournal } from '../../../../src/chaos/recovery/undo-journal.ts';
+import type { OutagePlan } from '../../../../src/chaos/server-faults/outage-plan.ts';
 import type { ActiveFault } from '../../../../src/chaos/server-faults/fault.ts';
 import {
   clusterLine,
@@ -26,6 +27,7 @@ import { withRunOutcome } from '../../../../src/chaos/result/of-run.ts';
 import { isLeftBroken } from '../../../../src/chaos/model/cluster-report.ts';
 import type { RunReport } from '../../../../src/chaos/model/run-report.ts';
 import { neverAborted } from '../../../../src/base/domain/waiting.ts';
+import { untilTrue } from '../../../../src/base/platform/until-true.ts';
 import { summarySpan } from '../../../../src/scenario-run/reports/words.ts';
 import type { FaultContext } from '../../../../src/scenario-run/faults/fault.ts';
 import { catalog } from '../../../helpers/chaos.ts';
@@ -84,6 +86,9 @@ export interface Stage {
   readonly folder: string;
   readonly hooks?: Hooks;
   readonly recoveryMs?: number;
+  readonly isDestructive?: boolean;
+  /** Applies from the marker to the end of the run. */
+  readonly obstacleTo?: Machine['obstacleTo'];
   /** The guards that the user overrides. */
   readonly overridden?: readonly string[];
   /** The time between two steps. */
@@ -92,7 +97,10 @@ export interface Stage {
   readonly arrange?: (cluster: SimulatedCluster) => void;
 }
 
-type Ended = Pick<Aftermath, 'exitCode' | 'lastLine'> & { readonly report?: RunReport };
+type Ended = Pick<Aftermath, 'exitCode' | 'lastLine'> & {
+  readonly report?: RunReport;
+  readonly plan?: OutagePlan | undefined;
+};
 
 /** @param point the number of the event after which the ending is applied */
 export async function runCase(stage: Stage, ending: Ending, point = -1) {
@@ -133,14 +141,22 @@ export async function runCase(stage: Stage, ending: Ending, point = -1) {
     if (first.isActive && events.push(event) - 1 === point) apply[ending]();
   };
   machine.onEvent = onEvent;
+  machine.obstacleTo = (...command) =>
+    first.isActive ? stage.obstacleTo?.(...command) : undefined;
   const play = async (): Promise<Ended> => {
     const ended = await Promise.race([first.run(onEvent), death.promise]);
     first.isActive = false;
     await secondEnd;
     if (ended !== undefined) return ended;
-    return ending === 'lost-runner' ? healByContext(stage) : healByWatchdog(stage, first.file);
+    return ending === 'lost-runner' ? healByContext(stage) : healByJournal(stage, first.file, true);
   };
   const ended = await advanceUntil(play());
+  // A command that is still to take effect must not be able to break a cluster that was called whole.
+  const isQuiet = () => {
+    cluster.catchUp();
+    return performance.now() >= machine.quietAtMs;
+  };
+  await advanceUntil(untilTrue(isQuiet, Infinity, undefined, 1000));
   const isWhole = cluster.isWhole();
   // A replica needs a moment to copy an empty primary, and a pause ends by itself.
   await advanceUntil(sleep(3000));
@@ -151,28 +167,32 @@ export async function runCase(stage: Stage, ending: Ending, point = -1) {
     changedSettings: cluster.changedSettings,
     didOverlap: second.injectedAtMs < first.restoredAtMs,
   };
-  return { ...aftermath, events, report: ended.report };
+  return { ...aftermath, events, report: ended.report, plan: ended.plan, file: first.file };
 }
 
-async function healByWatchdog({ systems }: Stage, file: string): Promise<Ended> {
+export async function healByJournal(
+  { systems }: Stage,
+  file: string,
+  isWatchdog = false,
+): Promise<Ended> {
   const journal = found(readJournal(file));
-  const { left } = await healJournal(systems, journal, noSecrets, { isWatchdog: true });
+  const { left } = await healJournal(systems, journal, noSecrets, { isWatchdog });
   return left.length === 0
     ? { exitCode: 0, lastLine: '' }
     : { exitCode: 7, lastLine: `not undone: ${left.join('; ')}` };
 }
 
-/** @param listed the names in `servers`, if not all */
+/** @param listed the names in `servers`, if not all @param starts those in `--start` */
 export async function healByContext(
   { systems, topology }: Pick<Stage, 'systems' | 'topology'>,
-  listed?: readonly string[],
+  { listed, starts = [] }: { listed?: readonly string[]; starts?: readonly string[] } = {},
 ): Promise<Ended> {
   const { target, permissions } = contextOf(topology);
   const servers = permissions.servers.filter(({ name }) => listed?.includes(name) ?? true);
   const context = { ...permissions, servers, name: 'staging', target, chaosAllowed: true };
   const file = partial<ContextsFile>({ byName: new Map([['staging', context]]) });
   const io = partial<Io>({ env: {}, signal: neverAborted(), err: () => undefined });
-  const state = await repairCluster('staging', { systems, file, io });
+  const state = await repairCluster('staging', starts, { systems, file, io });
   return { exitCode: needsRepair(state) ? 7 : 0, lastLine: clusterLine(state, true) };
 }
 
@@ -225,10 +245,11 @@ class Run {
       endsAtOnce(subject, step) ? [step, { ends: step.id }] : step,
     );
     const { target, permissions } = contextOf(topology, this.#stage.hooks);
-    const { servers: source } = await clearFaults(
+    const { recoveryMs: waitMs = recoveryMs, isDestructive: destructive = true } = this.#stage;
+    const { servers: source, outages: plan } = await clearFaults(
       {
         target,
-        permissions: { ...permissions, recoveryMs: this.#stage.recoveryMs ?? recoveryMs },
+        permissions: { ...permissions, recoveryMs: waitMs, destructive },
         systems,
         faults: steps.map(({ id }) => id),
         sequences: [{ name: subject.name, steps: planned, executions: 1 }],
@@ -282,7 +303,7 @@ class Run {
         notApplicable: [],
       }),
     );
-    return { exitCode: report.exitCode, lastLine: summarySpan(report).text, report };
+    return { exitCode: report.exitCode, lastLine: summarySpan(report).text, report, plan };
   }
 
   /** @returns whether every undo succeeded */

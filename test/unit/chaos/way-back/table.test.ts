@@ -1,44 +1,21 @@
 /** The table of endings, on a simulated cluster. The soak group `way-back` uses real servers. */
-import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { traitsOf } from '../../../../src/chaos/fault-table/table.ts';
-import { scratchFolder } from '../../../helpers/app-harness.ts';
 import {
   endings,
   objections,
   serverFaultNames,
-  subjectsOn,
   supervisorDelaysMs,
   type Ending,
 } from '../../../helpers/way-back.ts';
 import { isFullSoak } from '../../../soak/size.ts';
-import { found, topologies, type SimulatedCluster, type Topology } from './cluster.ts';
-import { Machine } from './machine.ts';
-import { contextOf, runCase, type Stage } from './simulated-case.ts';
-import { simulatedSystems } from './systems.ts';
-
-const table = await Promise.all(
-  topologies.map(async (topology) => {
-    const { target, permissions } = contextOf(topology);
-    return { topology, subjects: await subjectsOn(target.kind, permissions) };
-  }),
-);
+import { found, type SimulatedCluster } from './cluster.ts';
+import { runCase, type Stage } from './simulated-case.ts';
+import { stageOf, table } from './stages.ts';
 
 /** Without SOAK_FULL=1, each ending is applied at every third point, and each point gets a third of the endings. */
 function endingsAt(point: number) {
   return endings.filter((_, index) => isFullSoak || (point + index) % 3 === 0);
-}
-
-function subjectOf(topology: Topology, fault: string) {
-  const { subjects } = found(table.find((row) => row.topology === topology));
-  return found(subjects.find(({ name }) => name === fault));
-}
-
-function stageOf(topology: Topology, fault: string): Stage {
-  const subject = subjectOf(topology, fault);
-  const folder = join(scratchFolder(), 'state');
-  const machine = new Machine();
-  return { machine, systems: simulatedSystems(machine), topology, subject, folder };
 }
 
 test('every fault that may act on a live server is in the table', () => {
@@ -70,9 +47,11 @@ describe.each(table)('on $topology', ({ topology, subjects }) => {
         const seen = await runCase(stage, ending, point);
         // To give up is safe, but right only if nothing may or can replace the primary.
         const mayGiveUp =
-          (['moving', 'fixed'].includes(topology) && ending === 'lost-runner') ||
-          (['moving', 'ensemble'].includes(topology) && ending === 'no-failover');
-        const gaveUp = seen.exitCode === 7 && !mayGiveUp ? [seen.lastLine] : [];
+          (topology === 'fixed' && ending === 'lost-runner') ||
+          (topology === 'ensemble' && ending === 'no-failover');
+        // Without a quorum, the cluster cannot tell a `heal` without the journal who has stopped its members.
+        const asksUser = name === 'lose-quorum' && seen.lastLine.includes('--start');
+        const gaveUp = seen.exitCode === 7 && !mayGiveUp && !asksUser ? [seen.lastLine] : [];
         wrong.push(
           ...[...objections(seen), ...gaveUp].map((one) => `${ending} after ${event}: ${one}`),
         );
@@ -145,6 +124,17 @@ describe('a Redis without persistence', () => {
     expect(seen.lastLine).toContain('refused by way-back');
   });
 
+  test.each(['sentinel', 'cluster', 'moving'] as const)(
+    'that reports a log keeps its data on %s if a supervisor restarts it at once',
+    async (topology) => {
+      const arrange: Stage['arrange'] = (cluster) =>
+        Object.assign(cluster, { reportsLogs: true, restartsDeadAfterMs: 0 });
+      const seen = await runCase({ ...stageOf(topology, 'crash-primary'), arrange }, 'none');
+      expect([objections(seen), seen.isWhole, kills(seen).length]).toEqual([[], true, 1]);
+      expect(seen.plan?.mayLoseAllData).toBe(false);
+    },
+  );
+
   test('survives the trial of a `start` command that restarts a running server', async () => {
     const hooks = { start: 'restart' };
     const seen = await runCase({ ...stageOf('sentinel', 'crash-primary'), hooks }, 'none');
@@ -190,4 +180,60 @@ describe.each(['sentinel', 'cluster'] as const)('%s that fails over after 30 s',
       expect(seen.events.filter((one) => /^(?:freeze|kill)/.test(one))).toEqual(['freeze r2']);
     },
   );
+});
+
+test.each([
+  ['fixed', {}],
+  ['sentinel', { freeze: undefined }],
+] as const)(
+  'on %s with %j, only a destructive context accepts that the primary may restart',
+  async (topology, hooks) => {
+    const arrange: Stage['arrange'] = (cluster) => (cluster.reportsLogs = true);
+    const stage = { ...stageOf(topology, 'crash-primary'), hooks, arrange };
+    const refused = await runCase(
+      { ...stage, isDestructive: false, overridden: ['way-back', 'other-clients'] },
+      'none',
+    );
+    expect([refused.exitCode, refused.events]).toEqual([5, []]);
+    const { plan, report } = await runCase(stage, 'none');
+    expect([plan?.mayLoseAllData, report?.cluster?.kills]).toEqual([true, 1]);
+  },
+);
+
+test.each([
+  [false, 1],
+  [true, 2],
+])(
+  'a freeze that pauses a sentinel (%s) is tried %i times, and the failover is awaited',
+  async (pausesSentinels, trials) => {
+    const arrange: Stage['arrange'] = (cluster) => (cluster.pausesSentinels = pausesSentinels);
+    const stage = { ...stageOf('sentinel', 'crash-primary'), recoveryMs: 60_000, arrange };
+    const seen = await runCase(stage, 'none');
+    expect([objections(seen), seen.isWhole, seen.report?.cluster?.kills]).toEqual([[], true, 1]);
+    expect(seen.events.filter((event) => event === 'freeze r2')).toHaveLength(trials);
+  },
+);
+
+test.each([
+  ['before the run', 'port=2,state=online,offset=0,lag=9'],
+  ['after the kill', 'port=2,state=online,offset=0,lag=0'],
+  ['after the kill', 'port=9,state=online,offset=0,lag=0'],
+])('a link that is stale from %s (%s) is no replica', async (since, link) => {
+  const base = stageOf('sentinel', 'lose-replica');
+  const list = () => (base.machine.cluster.staleLinks = [`slave2:ip=127.0.0.1,${link}`]);
+  let kills = 0;
+  const stage: Stage = {
+    ...base,
+    subject: { ...base.subject, steps: [...base.subject.steps, ...base.subject.steps] },
+    arrange: () => since === 'before the run' && list(),
+    obstacleTo(action) {
+      if (action !== 'kill') return undefined;
+      kills += 1;
+      if (kills === 1) list();
+      else base.machine.cluster.staleLinks = [];
+      return undefined;
+    },
+  };
+  const { report } = await runCase(stage, 'none');
+  expect(report?.cluster).toMatchObject({ servers: 3, healthy: 3, kills: 2, problems: [] });
 });
