@@ -1,7 +1,8 @@
 /** Finds the programs that a private network needs, and the options with which this user may create one. */
 import { spawnSync } from 'node:child_process';
 import type { Environment } from '../../base/domain/env.ts';
-import { GuardRefused } from '../../base/domain/errors.ts';
+import { GuardRefused, TargetError } from '../../base/domain/errors.ts';
+import type { InstallOptions } from '../lab/install/install.ts';
 import { findOnPath } from '../lab/programs.ts';
 import type { NetworkTools } from './messages.ts';
 
@@ -17,8 +18,11 @@ const withoutIsolation =
 let found: Promise<NetworkSupport> | undefined;
 
 /** @throws {GuardRefused} `no-isolation` */
-export function requireNetworkSupport(env: Environment): Promise<NetworkSupport> {
-  return (found ??= Promise.resolve(env).then(findSupport));
+export function requireNetworkSupport(
+  env: Environment,
+  report: InstallOptions['report'] = () => undefined,
+): Promise<NetworkSupport> {
+  return (found ??= findSupport({ env, report, platform: process.platform }));
 }
 
 /** The options of `unshare`. Inside a user namespace, root could not change its user. */
@@ -38,7 +42,8 @@ export const permissionRemedy = [
   'Start a container with: --security-opt seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined',
 ].join('\n');
 
-function findSupport(env: Environment): NetworkSupport {
+async function findSupport(options: InstallOptions): Promise<NetworkSupport> {
+  const { env } = options;
   if (process.platform !== 'linux')
     throw noIsolation('only Linux has network namespaces', 'Use a Linux machine or VM.');
   const unshare = findTool(env, 'unshare', 'util-linux');
@@ -60,8 +65,8 @@ function findSupport(env: Environment): NetworkSupport {
     env: findTool(env, 'env', 'coreutils'),
     mount: findTool(env, 'mount', 'mount'),
     umount: findTool(env, 'umount', 'mount'),
-    ip: findTool(env, 'ip', 'iproute2'),
-    nft: findTool(env, 'nft', 'nftables'),
+    ip: await findOrUnpack('ip', 'iproute2', options),
+    nft: await findOrUnpack('nft', 'nftables', options),
   };
   return { tools, needsUserNamespace };
 }
@@ -69,6 +74,21 @@ function findSupport(env: Environment): NetworkSupport {
 /** Debian leaves the folders for administrators out of an ordinary user's PATH. */
 function searchPath(env: Environment): string {
   return `${env['PATH'] ?? ''}:/usr/bin:/bin:/usr/sbin:/sbin`;
+}
+
+async function findOrUnpack(
+  name: string,
+  packageName: string,
+  options: InstallOptions,
+): Promise<string> {
+  const path = findOnPath({ ...options.env, PATH: searchPath(options.env) }, name);
+  if (path !== undefined) return path;
+  const { unpackTool } = await import('../lab/install/tools.ts');
+  return unpackTool(name, packageName, options).catch((error: unknown) => {
+    if (!(error instanceof TargetError)) throw error;
+    const reason = error.code === 'lab-server-missing' ? '' : ` (${error.message})`;
+    throw noIsolation(`"${name}" is not installed${reason}`, `Install the package ${packageName}.`);
+  });
 }
 
 function findTool(env: Environment, name: string, packageName: string): string {

@@ -56,7 +56,10 @@ export async function detectAppFile(
   io: Io,
 ): Promise<ExitCode> {
   requireWritable(options);
-  if (options.isolation) await requireNetworkSupport(io.env);
+  if (options.isolation)
+    await requireNetworkSupport(io.env, (line) => {
+      io.err(`fencepost: ${line}\n`);
+    });
   const project = readProject(process.cwd(), io.env);
   const suggestions = suggestedSteps(project, words);
   const input = await askForInput(options, suggestions, project, io);

@@ -17,7 +17,7 @@ interface Settings {
 
 /** @throws {GuardRefused | UsageError} */
 export async function requireIsolation(
-  request: Request & Pick<ServersRequest, 'isIsolated'>,
+  request: Request & Pick<ServersRequest, 'isIsolated' | 'onProgress'>,
   { chosenUrls, isDryRun }: Settings,
 ): Promise<void> {
   requireNoAllowedDatabase(request);
@@ -32,7 +32,7 @@ export async function requireIsolation(
       'To isolate it, run its command without a container.',
     );
   }
-  await requireNetworkSupport(request.env);
+  await requireNetworkSupport(request.env, request.onProgress);
 }
 
 /** A private network also recognizes a database by its protocol. @throws {GuardRefused} `allowed-database` */

@@ -36,7 +36,7 @@ export interface InstallOptions {
  * @throws {TargetError} with a hint, if a missing program cannot be installed here
  */
 export async function installServers(
-  recipes: readonly LabRecipe[],
+  recipes: readonly Pick<LabRecipe, 'programs'>[],
   options: InstallOptions,
 ): Promise<readonly FoundServer[]> {
   const programs = [...new Set(recipes.flatMap((recipe) => recipe.programs))];
