@@ -59,11 +59,7 @@ export const serverFaultRows = {
     isStep: true,
     mayEndLock: true,
     statements: { event: 'a replica is lost', position: 4, isDefault: true },
-    test: {
-      ...serverTrials('Replica lost, and A paused before'),
-      formOf: 'pause',
-      sharesOutage: true,
-    },
+    test: { ...serverTrials('Replica lost, and A paused before'), formOf: 'pause' },
     standsFor: ['replica loss'],
     points: [],
   },

@@ -36,6 +36,10 @@ export interface ApiCall {
   readonly request: WireRequest;
   /** Decodes, and may rewrite, the whole body of a reply with status 200. Absent for a stream. */
   readonly decodeReply?: ((body: Buffer) => DecodedReply) | undefined;
+  /** The proxy gives this answer itself. */
+  readonly answer?: StubResponse | undefined;
+  /** The server does not receive them. */
+  readonly omittedHeaders?: readonly string[] | undefined;
 }
 
 export interface DecodedReply {
@@ -135,7 +139,7 @@ interface Call {
 
 async function relay(call: Call, options: HttpProxyOptions): Promise<void> {
   const { request, response } = call;
-  const { upstream, valve, decode, tls } = options;
+  const { upstream, valve, tls } = options;
   valve.connected?.(request.socket);
   const body = await readBody(request, upstream instanceof URL);
   if (body === undefined) {
@@ -143,15 +147,23 @@ async function relay(call: Call, options: HttpProxyOptions): Promise<void> {
     response.destroy();
     return;
   }
-  const api = decode?.(request.url ?? '/', Buffer.concat(body.chunks));
-  const decoded = api?.request ?? describeHttpRequest(request, body);
+  const api = apiCallOf(request, body, options);
+  const { request: decoded = describeHttpRequest(request, body), answer: source = upstream } = api;
   const complete = await valve.admit(decoded);
   if (complete === undefined) response.destroy();
   else if (valve.fails?.(decoded) === true)
     answer(response, injectedResponse, await complete(injectedReply));
-  else if (upstream instanceof URL)
-    await forward(call, body, { ...api, upstream, tls, valve }, complete);
-  else answer(response, upstream, await complete(httpReply(upstream.status)));
+  else if (source instanceof URL)
+    await forward(call, body, { ...api, upstream: source, tls, valve }, complete);
+  else answer(response, source, await complete(httpReply(source.status)));
+}
+
+function apiCallOf(
+  { url = '/' }: http.IncomingMessage,
+  { chunks }: HttpBody,
+  { decode }: HttpProxyOptions,
+): Partial<ApiCall> {
+  return decode?.(url, Buffer.concat(chunks)) ?? {};
 }
 
 function answer(
@@ -165,7 +177,8 @@ function answer(
   response.end(body);
 }
 
-interface Route extends Pick<HttpProxyOptions, 'tls' | 'valve'>, Pick<ApiCall, 'decodeReply'> {
+interface Route
+  extends Pick<HttpProxyOptions, 'tls' | 'valve'>, Pick<ApiCall, 'decodeReply' | 'omittedHeaders'> {
   readonly upstream: URL;
 }
 
@@ -241,7 +254,7 @@ async function receive(
 function send(
   { request, upgrades, signal }: Call,
   { chunks, bytes }: HttpBody,
-  { upstream, tls }: Route,
+  { upstream, tls, omittedHeaders }: Route,
 ): Promise<http.IncomingMessage> {
   return new Promise((resolve, reject) => {
     const sent = (upstream.protocol === 'https:' ? https : http)
@@ -252,7 +265,7 @@ function send(
         method: request.method,
         path: request.url,
         headers: {
-          ...endToEnd(request.headers),
+          ...endToEnd(request.headers, omittedHeaders),
           host: hostFor(request, upstream),
           ...(upgrades && { connection: 'Upgrade' }),
           ...(bytes > 0 && { 'content-length': bytes }),

@@ -36,6 +36,10 @@ export interface Http2RelayOptions extends Pick<
   readonly requestAction: (request: RequestFrame) => RequestAction | undefined;
   /** Decodes and valves the messages of a call that no fault dropped. */
   readonly tap?: (output: TapOutput, path: string) => Tap;
+  /** The message with which the relay answers such a call itself. */
+  readonly answer?: ((path: string) => Buffer | undefined) | undefined;
+  /** The server does not receive them. */
+  readonly omittedHeaders?: readonly string[] | undefined;
 }
 
 /** Listens on a free port of 127.0.0.1. */
@@ -110,15 +114,16 @@ class RelaySession {
         });
         return;
       }
-      const call = this.#server.request(endToEnd(headers), { endStream: false });
-      new RelayCall(
-        stream,
-        call,
-        String(headers[constants.HTTP2_HEADER_PATH]),
-        options,
-        faults,
-        this,
-      );
+      const path = String(headers[constants.HTTP2_HEADER_PATH]);
+      const answer = options.answer?.(path);
+      if (answer !== undefined) {
+        answerCall(stream, answer);
+        return;
+      }
+      const call = this.#server.request(endToEnd(headers, options.omittedHeaders), {
+        endStream: false,
+      });
+      new RelayCall(stream, call, path, options, faults, this);
     });
   }
 
@@ -145,6 +150,14 @@ class RelaySession {
     this.#worker.destroy();
     this.#server.destroy();
   }
+}
+
+function answerCall(stream: ServerHttp2Stream, message: Buffer): void {
+  stream.once('wantTrailers', () => {
+    stream.sendTrailers({ 'grpc-status': '0' });
+  });
+  stream.resume().respond({ 'content-type': 'application/grpc' }, { waitForTrailers: true });
+  stream.end(message);
 }
 
 /** A delay also applies to closing a connection. */

@@ -47,8 +47,7 @@ export function joinSockets(client: Duplex, server: Socket): void {
 export interface StreamEdits {
   /** Returns what the server receives in place of a chunk. A rejection closes the connection. */
   fromClient(chunk: Buffer): Promise<Buffer>;
-  /** May change the chunk in place. */
-  toClient?(chunk: Buffer): void;
+  toClient?(chunk: Buffer): Buffer;
 }
 
 /** A connection that stands in for `client`. */
@@ -56,9 +55,8 @@ export function editedConnection(client: Socket, edits: StreamEdits): Duplex {
   const edited = new Duplex({
     read: () => undefined,
     write(chunk: Buffer, _, done) {
-      edits.toClient?.(chunk);
       // What the client has sent before it left must still be read.
-      client.write(chunk, () => {
+      client.write(edits.toClient?.(chunk) ?? chunk, () => {
         done();
       });
     },
@@ -78,8 +76,8 @@ export function editedConnection(client: Socket, edits: StreamEdits): Duplex {
     }
     edited.push(null);
   };
-  copy().catch(() => edited.destroy());
-  return edited;
+  copy().catch((error: unknown) => edited.destroy(error as Error));
+  return ignoreErrors(edited);
 }
 
 function forward(from: Socket, to: Socket): void {

@@ -31,6 +31,8 @@ export interface Service extends DirectConnection {
 /** The direct connection that fencepost uses to prepare and inspect a server. */
 export interface DirectConnection {
   readonly tls?: ConnectionOptions | undefined;
+  /** What it speaks, as ALPN names it, unless that is only HTTP/1.1. */
+  readonly protocols?: readonly string[];
   /** The address of the first server. */
   readonly endpoint: Endpoint;
   /** Absent if there can be only one server. */
@@ -189,8 +191,6 @@ export interface AppSupport {
   readonly openJobLeases?: (
     target: Target,
   ) => Promise<{ readonly store: LockStore; close(): unknown } | undefined>;
-  /** @param statements normalized @returns a `lock.convention`, if they seem to claim a row for a worker */
-  readonly suggestClaim?: (statements: readonly string[]) => string | undefined;
   /** Present if the system takes `lock.convention`. Reports its problems to `entry`. */
   readonly checkConvention?: (convention: object, entry: FileEntry) => void;
   /** The server faults that only this system has. */

@@ -33,5 +33,6 @@ export const chaos: ScenarioSupport = {
 };
 
 export const app: AppSupport = {
-  openLock: async (target) => (await import('./app/app-service.ts')).openEtcd(target),
+  openLock: async (target, _, origin) =>
+    (await import('./app/app-service.ts')).openEtcd(target, origin),
 };

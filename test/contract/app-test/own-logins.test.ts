@@ -1,7 +1,12 @@
 /** A temporary server accepts the login and the database of a program's own configuration. */
+import { Etcd3 } from 'etcd3';
 import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { openEtcd } from '../../../src/systems/etcd/app/app-service.ts';
+import { openProxy } from '../../../src/systems/etcd/app/proxy.ts';
+import { parseTarget } from '../../../src/systems/registry.ts';
 import { openPostgresService } from '../../../src/systems/sql/postgres/app/app-service.ts';
+import { parseTestSpec, startTestLab } from '../../helpers/lab.ts';
 import { rowsOf } from '../../helpers/postgres.ts';
 import { describeMysqlLogins } from './own-logins.contract.ts';
 import { useAdaptedServer } from './own-logins.ts';
@@ -52,6 +57,31 @@ describe('PostgreSQL', () => {
     const server = await openPostgresService(at.target, 'user');
     onTestFinished(() => server.close());
     expect(server.adaptLogin).toBeUndefined();
+  });
+});
+
+it('the proxy of a temporary etcd accepts any login', async () => {
+  const lab = await startTestLab(parseTestSpec('etcd', undefined, []));
+  onTestFinished(() => lab.stop());
+  const server = await openEtcd(parseTarget(lab.target), 'temporary');
+  onTestFinished(() => server.close());
+  const admit = () => Promise.resolve(() => Promise.resolve(undefined));
+  const proxy = await openProxy(server, { admit, undecodable: () => undefined });
+  onTestFinished(() => proxy.close());
+  const hosts = server.url(proxy.endpoint);
+  const client = new Etcd3({ hosts, auth: { username: 'shop', password: 'whatever' } });
+  onTestFinished(() => {
+    client.close();
+  });
+  await client.put('stock').value('8');
+  const post = async (path: string, body: object, headers = {}) =>
+    (
+      await fetch(`${hosts}/v3/${path}`, { method: 'POST', body: JSON.stringify(body), headers })
+    ).json();
+  const login = await post('auth/authenticate', { name: 'shop', password: 'whatever' });
+  const { token: authorization } = login as { token: string };
+  expect(await post('kv/range', { key: btoa('stock') }, { authorization })).toMatchObject({
+    kvs: [{ value: btoa('8') }],
   });
 });
 

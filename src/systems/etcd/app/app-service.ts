@@ -3,6 +3,7 @@ import {
   serviceTimeoutMs,
   type LockEntry,
   type LockStore,
+  type ServerOrigin,
   type LockConnection,
   type RecordKind,
 } from '../../../chaos/services/services.ts';
@@ -17,6 +18,7 @@ import { transact, keepAlive } from '../client/lock-calls.ts';
 import { tlsOptions } from '../../../base/platform/tls-options.ts';
 import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import { neverAborted } from '../../../base/domain/waiting.ts';
+import type { AnyLogin } from './any-login.ts';
 import { recordOf } from './wire.ts';
 import {
   prefixRange,
@@ -35,7 +37,10 @@ const maxSavedKeys = 1000;
 /** It outlasts a trial. */
 const rivalLeaseMs = 600_000;
 
-export async function openEtcd(target: Target): Promise<LockConnection> {
+export async function openEtcd(
+  target: Target,
+  origin: ServerOrigin = 'user',
+): Promise<LockConnection & AnyLogin> {
   const [endpoint] = target.endpoints;
   const tls = target.tls === undefined ? undefined : tlsOptions(target.tls);
   const connection = await openEtcdConnection({ target, requestTimeoutMs: serviceTimeoutMs });
@@ -46,6 +51,8 @@ export async function openEtcd(target: Target): Promise<LockConnection> {
     url: (proxy?: Endpoint) =>
       proxy === undefined ? directUrl : `http://${displayEndpoint(proxy)}`,
     tls,
+    acceptsAnyLogin: origin === 'temporary' && target.username === undefined,
+    protocols: ['h2', 'http/1.1'],
     store: new EtcdLockStore(connection),
     erase: () => erase(connection),
     data: { snapshot: () => snapshot(connection) },

@@ -13,6 +13,7 @@ import type { MainDatabase } from './main-database.ts';
 import {
   capability,
   command,
+  fastAuthSuccess,
   headerBytes,
   packetEnd,
   packetOf,
@@ -32,6 +33,8 @@ export interface MysqlLogins {
 
 /** The capabilities, the size of packets, the character set and a filler. */
 const loginHeadBytes = 32;
+const sha2ProofBytes = 32;
+const okMarker = 0;
 const lastSequence = 255;
 const empty = Buffer.alloc(0);
 const useStatement = /^(\s*use\s*)(?:`([^`]+)`|([\w$]+))(?=[\s;]*$)/i;
@@ -42,19 +45,13 @@ const maxSearchedBytes = 20_000;
 export function adaptLogin(client: Socket, logins: MysqlLogins): Duplex {
   const session = new ClientSession(logins);
   const splitter = splitterBy(packetEnd);
-  let isGreeted = false;
   return editedConnection(client, {
     async fromClient(chunk) {
       const packets: Buffer[] = [];
       for (const packet of splitter.push(chunk)) packets.push(await session.adapt(packet));
       return Buffer.concat(packets);
     },
-    toClient(chunk) {
-      // TLS and compression would hide the packets.
-      if (!isGreeted && chunk[headerBytes] === protocolVersion)
-        restrictGreeting(chunk.subarray(headerBytes));
-      isGreeted = true;
-    },
+    toClient: (chunk) => session.adaptReply(chunk),
   });
 }
 
@@ -65,6 +62,8 @@ class ClientSession {
   #previousSequence = 0;
   /** The login has been replaced, so the answer to a further challenge must be empty too. */
   #omitsPassword = false;
+  /** The client has sent a proof for caching_sha2_password, and expects a verdict before the OK. */
+  #awaitsVerdict = false;
   #hasDatabase = false;
 
   constructor(logins: MysqlLogins) {
@@ -80,10 +79,27 @@ class ClientSession {
       this.#capabilities = payload.readUInt32LE(0);
       return packetOf(sequence, await this.#login(payload, loginHeadBytes));
     }
-    if (!isCommand) return this.#omitsPassword ? packetOf(sequence, empty) : packet;
+    if (!isCommand) {
+      this.#awaitsVerdict = this.#omitsPassword && payload.length === sha2ProofBytes;
+      return this.#omitsPassword ? packetOf(sequence, empty) : packet;
+    }
     this.#omitsPassword = false;
     const adapted = await this.#command(payload);
     return adapted === undefined ? packet : packetOf(0, adapted);
+  }
+
+  /** During a login, the server sends one packet at a time. */
+  adaptReply(chunk: Buffer): Buffer {
+    if (this.#capabilities !== undefined && !this.#awaitsVerdict) return chunk;
+    const [sequence = 0, payload] = [chunk[3], chunk.subarray(headerBytes)];
+    // TLS and compression would hide the packets.
+    if (this.#capabilities === undefined && payload[0] === protocolVersion)
+      restrictGreeting(payload);
+    const needsVerdict = this.#awaitsVerdict && payload[0] === okMarker;
+    this.#awaitsVerdict = false;
+    return needsVerdict
+      ? Buffer.concat([packetOf(sequence, fastAuthSuccess), packetOf(sequence + 1, payload)])
+      : chunk;
   }
 
   #has(flag: number): boolean {
@@ -98,6 +114,7 @@ class ClientSession {
     this.#omitsPassword = !(await this.#logins.hasAccount(
       payload.toString('utf8', start, userEnd),
     ));
+    this.#awaitsVerdict = this.#omitsPassword && proof.value === sha2ProofBytes;
     const account = this.#omitsPassword
       ? Buffer.from(`${this.#logins.user}\0\0`)
       : payload.subarray(start, proofEnd);

@@ -10,6 +10,7 @@ import { syntax } from '../backend/syntax.ts';
 import type { Sessions } from '../client/sessions.ts';
 import { labDatabase } from '../target.ts';
 import { copyPrefix, reservedDatabase } from './catalog.ts';
+import { eraseMysql } from './erase.ts';
 import { moveDatabase } from './move-database.ts';
 
 /** This table has the name, so that it is saved with the data of `prepare`. An erase drops it. */
@@ -63,9 +64,13 @@ export class MainDatabase {
     forgetRename(this.#server);
   }
 
-  /** Creates the program's databases again, so that the next snapshot has them. */
-  async afterErase(): Promise<void> {
-    for (const name of this.#created) await this.use(name);
+  /** Erases the server, and creates the program's databases again, so that the next snapshot has them. */
+  erase(): Promise<void> {
+    return this.#oneAtATime(async () => {
+      this.forget();
+      await this.#withSession((send) => eraseMysql(send, this.#given));
+      for (const name of this.#created) await this.#provide(name);
+    });
   }
 
   /** Takes the name from the server, which may have loaded saved data. */

@@ -10,6 +10,8 @@ export const headerBytes = 4;
 export const maxPayloadBytes = 0xffffff;
 export const protocolVersion = 10;
 export const errorMarker = 0xff;
+/** The server sends its OK after this, without waiting for the client. */
+export const fastAuthSuccess = Buffer.of(0x01, 0x03);
 
 export const command = {
   quit: 0x01,

@@ -6,13 +6,11 @@ import { once } from 'node:events';
 import { isIP, type Socket } from 'node:net';
 import { connect, type ConnectionOptions } from 'node:tls';
 import { ignoreErrors } from '../../../../chaos/proxy/relay.ts';
-import { capability, packetOf, protocolVersion, readPayload } from './packets.ts';
+import { capability, fastAuthSuccess, packetOf, protocolVersion, readPayload } from './packets.ts';
 
 /** The request for TLS is this much of the login packet. */
 const tlsRequestBytes = 32;
 const marker = { ok: 0x00, error: 0xff };
-/** The server sends its OK after this, without waiting for the client. */
-const fastAuthSuccess = Buffer.of(0x01, 0x03);
 
 /** Relays the login. The request for TLS is an extra packet, so the server's numbers are one higher. */
 export async function logInOverTls(

@@ -4,7 +4,6 @@ import type { DirectConnection } from '../../../../chaos/services/services.ts';
 import { syntax } from '../backend/syntax.ts';
 import type { Sessions } from '../client/sessions.ts';
 import { adaptLogin } from './any-login.ts';
-import { eraseMysql } from './erase.ts';
 import { MainDatabase } from './main-database.ts';
 import { mysqlData } from './server-data.ts';
 
@@ -33,10 +32,9 @@ export function temporaryMysql(
       adaptLogin: (client) => adaptLogin(client, { user, hasAccount, database }),
     }),
     async erase() {
-      for (const state of [data, database]) state.forget();
+      data.forget();
+      await database.erase();
       accounts.clear();
-      await withSession((send) => eraseMysql(send, given.path));
-      await database.afterErase();
     },
     data: {
       ...data,

@@ -4,6 +4,7 @@ import pLimit from 'p-limit';
 import { escapeIdentifier } from '../client/connection.ts';
 import { acceptClient, readMessage } from '../client/handshake.ts';
 import { isOwn, rowsOf, unrestricted, type UseDatabase } from './databases.ts';
+import { erasePostgres } from './erase.ts';
 
 /** The length and the protocol version of a startup message. */
 const headBytes = 8;
@@ -41,10 +42,13 @@ export class PostgresLogins {
     return client;
   }
 
-  /** Creates the roles and databases again, so that the next snapshot has them. */
-  async afterErase(): Promise<void> {
-    this.#admitted.clear();
-    for (const statement of this.#created) await this.#execute(statement);
+  /** Erases the server, and creates the roles and databases again, so that the next snapshot has them. */
+  erase(): Promise<void> {
+    return this.#oneAtATime(async () => {
+      this.#admitted.clear();
+      await erasePostgres(this.#use);
+      for (const statement of this.#created) await this.#execute(statement);
+    });
   }
 
   async #adaptStartup(message: Buffer): Promise<Buffer> {

@@ -29,7 +29,6 @@ import {
 import { PostgresLogins } from './any-login.ts';
 import { postgresContents } from './contents.ts';
 import { rowsOf, withDatabase, type UseDatabase } from './databases.ts';
-import { erasePostgres } from './erase.ts';
 import { describeLocation, urlInSchema } from './location.ts';
 import { postgresData } from './server-data.ts';
 import { runScript } from './run-script.ts';
@@ -81,10 +80,9 @@ export async function openPostgresDatabase(
     tls,
     url: (proxy) => urlOf(proxy).href,
     ...(origin === 'temporary' && { adaptLogin: (client) => logins.adapt(client) }),
-    async erase() {
+    erase() {
       data.forget();
-      await erasePostgres(useDatabase);
-      await logins.afterErase();
+      return logins.erase();
     },
     data,
     readContents: () => postgresContents(useDatabase),
