@@ -13,7 +13,8 @@ export interface FixedAddress {
   readonly isTls: boolean;
 }
 
-const origin = /^https?:\/\/[^/?#@\s]+\/?$/i;
+const origin = /^(?:https?|rediss):\/\/[^/?#@\s]+\/?$/i;
+const defaultPorts: Record<string, number> = { 'http:': 80, 'https:': 443, 'rediss:': 6379 };
 
 function isFixedAddress(text: string): boolean {
   if (origin.test(text)) return URL.canParse(text);
@@ -32,8 +33,9 @@ export const atShape = oneOrMore(z.string().refine(isFixedAddress, spelling), sp
 
 export function fixedAddressOf(text: string): FixedAddress {
   if (!origin.test(text)) return { address: text, isTls: false };
-  const isTls = /^https/i.test(text);
-  return { address: displayEndpoint(endpointOf(new URL(text), isTls ? 443 : 80)), isTls };
+  const url = new URL(text);
+  const endpoint = endpointOf(url, defaultPorts[url.protocol] ?? 0);
+  return { address: displayEndpoint(endpoint), isTls: url.protocol !== 'http:' };
 }
 
 interface Placed {

@@ -41,6 +41,7 @@ export async function enterNetwork(testbed: Testbed, request: NetworkRequest): P
     ownPorts,
     onAllowed: isInstance ? (address) => testbed.direct.add(address) : undefined,
   });
+  await network.mount(testbed.addresses.trust?.mounts ?? []);
   const own = isInstance ? routesInto(network, publishedPorts(testbed, ports)) : [];
   const others = [...group];
   group.set(network, own);

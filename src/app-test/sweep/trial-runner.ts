@@ -16,12 +16,11 @@ import { allowingForExpiry } from './expiry-check.ts';
 import type { LiveNotes } from './progress.ts';
 import {
   afterRepeat,
-  type AttemptLimits,
   isBestEvidence,
-  maxUnplannedAttempts,
+  isUnplanned,
   needsRepeat,
   requirePlanned,
-  untilEvidence,
+  untilProven,
   afterMoreVariation,
 } from './repeats.ts';
 import { restartNote } from './speed-hints.ts';
@@ -78,6 +77,7 @@ function withSharing(report: TrialReport, mayDiffer = false): TrialReport {
 
 /** The rank of a repetition or a confirmation. */
 const urgent = -1;
+const maxUnplannedAttempts = 3;
 
 export class TrialRunner {
   readonly #context: RunnerContext;
@@ -89,30 +89,37 @@ export class TrialRunner {
 
   /** @returns undefined if its fault has stopped */
   async run(plan: TrialSpec, ticket: Ticket): Promise<FinishedTrial | undefined> {
-    const { queue, notes, hasStopped, show } = this.#context;
+    const { queue, options, notes, hasStopped, show } = this.#context;
     const result = await queue.submit(ticket, async (pool, sharing) => {
       if (hasStopped(plan.fault)) return undefined;
       show(`${plan.fault} ${plan.pair === undefined ? '' : 'pair '}${placeText(plan)}`);
       notes.add('restarts', restartNote(pool.evidence));
-      return this.#execute(pool, plan, { sharing });
+      const attempt = (): Promise<FinishedTrial> => this.#execute(pool, plan, { sharing });
+      return untilProven(attempt, options.maxAttempts ?? 1, (note) => {
+        notes.add(note, note);
+      });
     });
     if (result === undefined) return undefined;
-    const repeat = (note: string): Promise<FinishedTrial> =>
-      queue.submit({ fault: plan.fault, rank: urgent, alone: true }, (pool) => {
-        notes.add(note, note);
-        return this.#execute(pool, plan);
-      });
-    const last = await untilEvidence(result, repeat, () => this.#attemptLimits(plan));
-    return requirePlanned(await this.#repeatIfDoubtful(plan, last));
+    return requirePlanned(
+      await this.#repeatIfDoubtful(plan, await this.#untilPlanned(plan, result)),
+    );
   }
 
-  /** Once one trial has not gone as planned in any attempt, the fault cannot pass, so no other is repeated. */
-  #attemptLimits(plan: TrialSpec): AttemptLimits {
-    const { options, finished } = this.#context;
-    const isSettled = finished().some(
-      ({ fault, problem }) => fault === plan.fault && problem?.code === 'not-as-planned',
-    );
-    return { unproven: options.maxAttempts ?? 1, unplanned: isSettled ? 1 : maxUnplannedAttempts };
+  /** Once one trial has failed in every attempt, the fault cannot pass, so no other is repeated. */
+  async #untilPlanned(plan: TrialSpec, first: FinishedTrial): Promise<FinishedTrial> {
+    const { queue, finished, show } = this.#context;
+    const isSettled = ({ fault, problem }: TrialReport): boolean =>
+      fault === plan.fault && problem?.code === 'not-as-planned';
+    let result = first;
+    for (let done = 1; done < maxUnplannedAttempts; done += 1) {
+      if (!isUnplanned(result) || finished().some(isSettled)) break;
+      const again = await queue.submit({ fault: plan.fault, rank: urgent, alone: true }, (pool) => {
+        show(`repeating ${first.report.id}`);
+        return this.#execute(pool, plan);
+      });
+      result = afterRepeat(result, again);
+    }
+    return result;
   }
 
   /** Runs it once, before any planned trial. */

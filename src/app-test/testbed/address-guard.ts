@@ -10,6 +10,7 @@ import type { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { endpointOfPattern } from '../../base/domain/server-addresses.ts';
 import { fixedAddresses } from '../file/fixed-addresses.ts';
 import { inheritedEnv } from '../file/read.ts';
+import type { Trust } from '../network/trust.ts';
 import { OpenNetworkWatch } from './open-network-watch.ts';
 import { RefusedAttempt } from './refused-attempt.ts';
 import type { TestbedRequest } from './servers.ts';
@@ -23,14 +24,14 @@ export class AddressGuard {
   readonly watch: OpenNetworkWatch | undefined;
   /** In detection, they find out what the program speaks at an address that no server has yet. */
   readonly watchRoutes: readonly Route[];
+  /** Present if the file has an address with TLS. */
+  trust: Trust | undefined;
   readonly #request: TestbedRequest;
   readonly #stop = new AbortController();
 
   constructor(request: TestbedRequest) {
     const { env, file, isIsolated, watchedAddresses = [] } = request;
-    const end = (error: Inconclusive): void => {
-      this.#end(error);
-    };
+    const { end } = this;
     const onRefusals = (refusals: readonly [Refusal, ...Refusal[]]): void => {
       end(new RefusedAttempt(refusals, request));
     };
@@ -50,7 +51,11 @@ export class AddressGuard {
       .flat()
       .map(({ address }) => endpointOfPattern(address).host);
     const allowed = isIsolated ? file.allowAddresses : undefined;
-    return { ...proxyVariables(inheritedEnv(file, env), allowed, hosts), ...this.watch?.decoys };
+    return {
+      ...proxyVariables(inheritedEnv(file, env), allowed, hosts),
+      ...this.watch?.decoys,
+      ...this.trust?.env,
+    };
   }
 
   /** Its reason is `error`. */
@@ -71,9 +76,10 @@ export class AddressGuard {
     this.networks?.prepare(usualNetworks);
   }
 
-  #end(error: Inconclusive): void {
+  /** Stops the test, and kills its commands. */
+  readonly end = (error: Inconclusive): void => {
     if (this.signal.aborted) return;
     this.#stop.abort(error);
     signalTagged(`${this.#request.runId}/`, 'SIGKILL');
-  }
+  };
 }

@@ -6,6 +6,7 @@ import { endpointOfPattern } from '../../base/domain/server-addresses.ts';
 import { displayEndpoint, type Endpoint } from '../../base/domain/target.ts';
 import { ignoreErrors } from '../proxy/relay.ts';
 import { ownNetworkSockets, realPath } from './host-sockets.ts';
+import type { BindMount } from './messages.ts';
 import { isSocketPath, type Address, type Network } from './network.ts';
 import type { Refusal, RefusalWatch } from './refusals.ts';
 
@@ -66,6 +67,11 @@ export class NetworkLease {
       }),
     );
     await allEnded(opening);
+  }
+
+  /** They stay for later leases of the network. Idempotent. */
+  async mount(mounts: readonly BindMount[]): Promise<void> {
+    if (mounts.length > 0) await this.#network.keeper.ask({ verb: 'mount', mounts });
   }
 
   /** A program is to listen on these ports, so a connection that they refuse is no attempt to leave. */

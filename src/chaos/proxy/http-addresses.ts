@@ -42,7 +42,8 @@ export function locationFor(
   request: IncomingMessage,
   upstream: URL,
 ): Location | undefined {
-  const proxy = `http://${request.headers.host ?? upstream.host}`;
+  const scheme = 'encrypted' in request.socket ? 'https' : 'http';
+  const proxy = `${scheme}://${request.headers.host ?? upstream.host}`;
   const base = proxy + (request.url ?? '/').replace(/^\w+:\/\/[^/]*/, '');
   if (!URL.canParse(header, base)) return undefined;
   const url = new URL(header, base);
