@@ -3,7 +3,7 @@ import { databaseOnPort, productName } from '../../base/domain/database-addresse
 import { addressListLine, endpointOfPattern } from '../../base/domain/server-addresses.ts';
 import { stringToText } from '../../base/domain/text.ts';
 import { isSocketPath } from '../../chaos/network/network.ts';
-import { refusalText, type Refusal } from '../../chaos/network/refusals.ts';
+import { refusalsText, type Refusal } from '../../chaos/network/refusals.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { dependencyTypes } from '../file/dependencies.ts';
 import type { ServersRequest } from './servers.ts';
@@ -11,7 +11,6 @@ import { declaredServers } from './undeclared-text.ts';
 
 type Request = Pick<ServersRequest, 'file' | 'systems' | 'lockSystem' | 'isDetection'>;
 
-const maxNamed = 5;
 const smtpPorts = [25, 587, 1025, 2525];
 const httpsPorts = [443, 8443];
 
@@ -19,14 +18,9 @@ export class RefusedAttempt extends Inconclusive {
   readonly refusals: readonly [Refusal, ...Refusal[]];
 
   constructor(refusals: readonly [Refusal, ...Refusal[]], request: Request) {
-    const [first] = refusals;
-    const named = refusals.slice(0, maxNamed).map(refusalText).join(', ');
-    const attempt = first.wasAllowed
-      ? `the allowed address ${refusalText(first)}, which is that of a ${first.protocol ?? ''} database`
-      : `the undeclared address ${named}`;
     super(
       'proxy-bypassed',
-      `the program or a step tried to reach ${attempt}. Nothing was sent there`,
+      `the program or a step tried to reach ${refusalsText(refusals)}. Nothing was sent there`,
       remedyLines(refusals, request).join('\n'),
     );
     this.refusals = refusals;

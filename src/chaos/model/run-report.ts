@@ -226,6 +226,8 @@ export interface RunReport extends Sharded<PlannedCell> {
   readonly outcome: RunOutcome | 'empty';
   readonly exitCode: number;
   readonly undoFailed: boolean;
+  /** A custom worker ran with `--no-isolation`. */
+  readonly lacksIsolation?: true | undefined;
   /** Present if faults acted on the user's servers. */
   readonly cluster?: ClusterReport | undefined;
   /** Absent in older reports. */

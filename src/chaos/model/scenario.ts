@@ -95,6 +95,7 @@ export interface WorkerProgram {
   readonly targets?: readonly TargetKind[] | undefined;
   /** The servers that it may use without a proxy, as `HOST:PORT`. */
   readonly allowAddresses?: readonly string[] | undefined;
+  readonly refuseAddresses?: readonly string[] | undefined;
 }
 
 export interface Scenario {

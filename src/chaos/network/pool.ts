@@ -71,6 +71,11 @@ export class NetworkPool {
     return lease;
   }
 
+  /** Reports every attempt so far. */
+  async check(): Promise<void> {
+    await Promise.all([...this.#leases].map((lease) => lease.check()));
+  }
+
   /** Reports the last attempts, and kills every process in the networks. */
   async close(): Promise<void> {
     await Promise.allSettled([...this.#starts, ...[...this.#leases].map((one) => one.release())]);

@@ -26,9 +26,17 @@ export function coversAddress(pattern: Address, address: Address): boolean {
     : coversEndpoint(endpointOfPattern(pattern), endpointOfPattern(address));
 }
 
-/** Such as `api.example.com:443`, or `localhost:8125 (UDP)`. */
-export function refusalText({ address, transport }: Refusal): string {
-  return `${stringToText(address)}${transport === 'udp' ? ' (UDP)' : ''}`;
+const maxNamed = 5;
+
+/** Such as `the undeclared address api.example.com:443, localhost:8125 (UDP)`. */
+export function refusalsText(refusals: readonly [Refusal, ...Refusal[]]): string {
+  const [{ address, protocol = '', wasAllowed }] = refusals;
+  if (wasAllowed === true)
+    return `the allowed address ${stringToText(address)}, which is that of a ${protocol} database`;
+  const named = refusals
+    .slice(0, maxNamed)
+    .map((one) => `${stringToText(one.address)}${one.transport === 'udp' ? ' (UDP)' : ''}`);
+  return `the undeclared address ${named.join(', ')}`;
 }
 
 /** It lasts as long as its network, as the records of the kernel do. */

@@ -1,4 +1,5 @@
 /** The cases of `run`, from a report of any version. */
+import { withoutIsolation } from '../model/isolation.ts';
 import { isLeftBroken } from '../model/cluster-report.ts';
 import type { CellReport, ExecutionReport, RunReport } from '../model/run-report.ts';
 import { caseOutcome, isContrary, judgeResult } from './outcome.ts';
@@ -39,6 +40,7 @@ export function resultOfRun(report: RunFacts, ownWorkers: readonly string[] = []
       lacksPermission,
     })),
     notChecked: [
+      ...(report.lacksIsolation === true ? [withoutIsolation] : []),
       ...neverFailed(cells).map((name) => `whether the invariant "${name}" can ever fail`),
       ...new Set(cells.flatMap(({ orders }) => orders?.leftOut ?? [])),
       ...[...new Set(cells.flatMap(({ orders }) => orders?.dependent ?? []))].map(

@@ -34,7 +34,8 @@ export function combineScenarios(
   const undoFailed = shards.some(({ report }) => report.undoFailed);
   // Each shard has its own cluster, so only one that needs attention is carried over.
   const cluster = shards.map(({ report }) => report.cluster).find(isLeftBroken);
-  return withRunOutcome({ ...first, merged, undoFailed, cluster, cells, seal: undefined });
+  const { lacksIsolation } = shards.find(({ report }) => report.lacksIsolation)?.report ?? {};
+  return withRunOutcome({ ...first, merged, lacksIsolation, undoFailed, cluster, cells, seal: undefined });
 }
 
 function relocate(cell: CellReport, prefix: string): CellReport {

@@ -12,6 +12,7 @@ import type { Cell } from '../plan/cells.ts';
 import { withTimeoutsFor } from '../plan/timeouts.ts';
 import { seedOfRound } from '../plan/plan.ts';
 import type { ServerDriver } from '../../chaos/drivers/server-driver.ts';
+import type { WorkerProxies } from '../workers/worker-proxies.ts';
 import type { PreparedWork } from '../work/prepare.ts';
 
 export interface ExecutionRequest {
@@ -22,6 +23,8 @@ export interface ExecutionRequest {
   readonly target: Target;
   /** The server ends with the run. */
   readonly throwaway: boolean;
+  /** A custom worker runs in a private network. */
+  readonly isIsolated: boolean;
   /** Whether the run has controls. */
   readonly controls: boolean;
   /** The servers that faults may stop, if any. */
@@ -48,6 +51,8 @@ export interface ExecutionContext {
   readonly adopt: (group: ProcessIdentity) => void;
   /** Added to the environment of a custom worker. */
   readonly workerEnv?: Readonly<Record<string, string>>;
+  /** Opens the private network of a custom worker. @returns the words that precede its command */
+  readonly launcherFor?: (proxies: WorkerProxies) => Promise<readonly string[]>;
   /** Receives the members of the lock service, before a worker starts. */
   readonly onMembers?: (members: readonly NatEntry[]) => void;
   /** Resolves when the scenario may begin. */
@@ -77,6 +82,7 @@ export function executionRequest(
     protocol,
     target,
     throwaway,
+    isIsolated: request.isIsolated,
     controls,
     servers,
     resourceUrl,

@@ -48,7 +48,7 @@ export async function runExecution(
   let observed: Observed;
   let undoFailures: readonly string[];
   try {
-    observed = await withWatchedWorkers(request, context, async (watched) => {
+    observed = await withWatchedWorkers(request, context, undoing, async (watched) => {
       const environment = await prepareEnvironment(request, watched, undoing);
       await context.onReady();
       if (request.work !== undefined && !isBareInjection(request.scenario))

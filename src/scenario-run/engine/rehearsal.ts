@@ -50,7 +50,7 @@ export async function rehearse(
 
 async function queryOnce(
   { scenario, protocol }: Cell,
-  { catalog, seed, tool, controls, resourceUrl }: RunRequest,
+  { catalog, seed, tool, controls, resourceUrl, isIsolated }: RunRequest,
   target: Target,
   prefix: string,
   env: Environment,
@@ -69,6 +69,7 @@ async function queryOnce(
       protocol,
       target,
       throwaway: false,
+      isIsolated,
       controls,
       servers: undefined,
       resourceUrl,
@@ -88,7 +89,7 @@ async function queryOnce(
       onStep: () => undefined,
     };
     const lock = `${prefix}/${scenario.lock.name}`;
-    await withWatchedWorkers(request, context, (watched) =>
+    await withWatchedWorkers(request, context, undoing, (watched) =>
       queryWorker({ request, context: watched, undoing, lock, prefix, route }),
     );
   } finally {

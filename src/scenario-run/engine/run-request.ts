@@ -15,6 +15,8 @@ export interface RunRequest extends CellRequest {
   /** Use a different seed for each round. Default: false. */
   readonly varySeed?: boolean;
   readonly controls: boolean;
+  /** A custom worker runs in a private network. */
+  readonly isIsolated: boolean;
   /** Begin no further cell once one has failed. */
   readonly failFast?: boolean;
   readonly resourceUrl: string | undefined;

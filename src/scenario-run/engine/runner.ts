@@ -58,6 +58,7 @@ export async function runScenarios(
     planHash: plan.hash,
     isCore: plan.isCore,
     undoFailed,
+    ...(!request.isIsolated && cells.some(({ scenario }) => scenario.worker) && { lacksIsolation: true }),
     cluster,
     cells: reports,
     notApplicable,

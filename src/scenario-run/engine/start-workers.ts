@@ -63,7 +63,7 @@ export async function queryWorker(execution: WorkersOfExecution): Promise<void> 
   try {
     const { ready } = await pool.start(
       init,
-      commandOf(scenario, context),
+      await commandOf(scenario, context, proxies),
       readyTimeoutMs,
       (group) => {
         undoing.announce(
@@ -95,13 +95,14 @@ function rethrowAfterStart(error: unknown): never {
   throw new UsageError(error.message, { code: error.code, hint, cause: error, definite: false });
 }
 
-function commandOf(
+async function commandOf(
   { worker }: ExecutionRequest['scenario'],
-  { workerEnv = {} }: ExecutionContext,
-): WorkerCommand {
-  return worker === undefined
-    ? {}
-    : { argv: worker.command, folder: worker.folder, env: workerEnv };
+  { workerEnv = {}, launcherFor }: ExecutionContext,
+  proxies: WorkerProxies,
+): Promise<WorkerCommand> {
+  if (worker === undefined) return {};
+  const launcher = (await launcherFor?.(proxies)) ?? [];
+  return { argv: worker.command, launcher, folder: worker.folder, env: workerEnv };
 }
 
 interface Context extends WorkersOfExecution {
@@ -122,7 +123,7 @@ export async function startActor(id: string, sharedContext: Context): Promise<Ac
   undoing.push(`proxies of ${id}`, () => proxies.close());
   const init = initMessage(id, sharedContext, proxies);
   const handle = await pool
-    .start(init, commandOf(scenario, context), readyTimeoutMs, (group) => {
+    .start(init, await commandOf(scenario, context, proxies), readyTimeoutMs, (group) => {
       undoing.announce(`worker ${id} (pid ${group.pid})`, { type: 'kill-group', group }, () =>
         pool.close(),
       );

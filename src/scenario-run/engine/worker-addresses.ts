@@ -8,15 +8,19 @@ import {
 import { displayEndpoint, type Endpoint } from '../../base/domain/target.ts';
 import { sendSignal } from '../../base/platform/processes/tagged-processes.ts';
 import { AddressWatch } from '../../chaos/proxy/address-watch.ts';
+import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { ExecutionContext, ExecutionRequest } from './execution-request.ts';
+import { withWorkerNetworks } from './worker-networks.ts';
 
-/** @throws {GuardRefused} `undeclared-address` */
+/** @throws {GuardRefused | FaultNotApplied} `undeclared-address` */
 export async function withWatchedWorkers<T>(
-  { scenario, target }: Pick<ExecutionRequest, 'scenario' | 'target'>,
+  { scenario, target, isIsolated }: Pick<ExecutionRequest, 'scenario' | 'target' | 'isIsolated'>,
   context: ExecutionContext,
+  undoing: Undoing,
   work: (context: ExecutionContext) => Promise<T>,
 ): Promise<T> {
   if (scenario.worker === undefined) return work(context);
+  if (isIsolated) return withWorkerNetworks(scenario.worker, context, undoing, work);
   const allowed = scenario.worker.allowAddresses ?? [];
   const groups: number[] = [];
   const stop = new AbortController();

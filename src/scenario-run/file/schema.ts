@@ -77,6 +77,7 @@ const workerShape = z.strictObject({
   command: z.tuple([z.string().min(1)], z.string()),
   targets: z.array(z.string()).optional(),
   allowAddresses: addressesShape.optional(),
+  refuseAddresses: addressesShape.optional(),
 });
 
 export const fileShape = z.strictObject({

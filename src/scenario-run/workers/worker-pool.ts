@@ -37,8 +37,10 @@ export function createWorkerPool(): WorkerPool {
 
 /** Attaches listeners in the same tick, because Node discards unread output when a child exits. */
 function spawnWorker(init: InitMessage, command: WorkerCommand): WorkerProcess {
-  const [program, ...args] = command.argv ?? [process.execPath, workerMain];
-  const child = spawn(program, args, {
+  const argv = command.argv ?? [process.execPath, workerMain];
+  const [program] = argv;
+  const [executable = program, ...args] = [...(command.launcher ?? []), ...argv];
+  const child = spawn(executable, args, {
     detached: true,
     stdio: 'pipe',
     cwd: command.folder,

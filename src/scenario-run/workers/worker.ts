@@ -17,6 +17,8 @@ import type {
 export interface WorkerCommand {
   /** The command of a custom worker. Undefined for the default worker. */
   readonly argv?: readonly [string, ...string[]];
+  /** The words that precede it. */
+  readonly launcher?: readonly string[];
   /** The working directory. Defaults to the current one. */
   readonly folder?: string;
   readonly env?: Readonly<Record<string, string>>;

@@ -30,6 +30,7 @@ import { chaosCatalog } from '../catalog.ts';
 import { preflight } from '../../../cli/runs/preflight.ts';
 import { outageSummary, renderCommands, type CommandPlan } from '../../../cli/runs/outage-text.ts';
 import { announceSetup, workHost } from './sql-work.ts';
+import { requireNetworkSupport } from '../../../chaos/network/tools.ts';
 import { checkWrites } from '../../../cli/runs/write-check.ts';
 import { liveServersOfRun, writesOfRun } from './written-servers.ts';
 import { type ChaosCatalog, withCustomFaults } from '../../faults/catalog.ts';
@@ -76,6 +77,7 @@ async function runOn(
     ...chosen,
     catalog,
     controls: options.controls,
+    isIsolated: options.isolation,
     failFast: options.failFast === true,
     resourceUrl,
     live: permissions,
@@ -89,6 +91,8 @@ async function runOn(
       io.err(`fencepost: ${notice}\n`);
     }),
   };
+  if (options.isolation && prepared.request.scenarios.some(({ worker }) => worker !== undefined))
+    await requireNetworkSupport(io.env);
   const writes = writesOfRun(prepared, deployment);
   await checkWrites(writes, options, io);
   announceSetup(prepared.works, resourceUrl, io);
