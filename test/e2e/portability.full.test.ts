@@ -37,7 +37,7 @@ test('without /proc, a program that also uses a server without a proxy does not 
     }),
   );
   const { code, stdout, stderr } = await fencepost(
-    ['test', file, '--lab', '--out', folder, '-o', 'json'],
+    ['test', file, '--lab', '--no-isolation', '--out', folder, '-o', 'json'],
     {
       XDG_STATE_HOME: folder,
       NODE_OPTIONS: `--require ${fixture('without-proc.cjs')}`,

@@ -44,7 +44,8 @@ function draftAfter(error: unknown, draft: AppFileDraft): AppFileDraft {
   if (error instanceof RefusedAttempt) return error.refusals.reduce(withRefusal, draft);
   if (!(error instanceof ListensElsewhere) || draft.port !== undefined) return draft;
   const { ports } = error;
-  return { ...draft, port: usualWebPorts.find((one) => ports.includes(one)) ?? Math.min(...ports) };
+  const likely = [draft.likelyPort ?? 0, ...usualWebPorts].find((one) => ports.includes(one));
+  return { ...draft, port: likely ?? Math.min(...ports) };
 }
 
 function withRefusal(draft: AppFileDraft, refusal: Refusal): AppFileDraft {

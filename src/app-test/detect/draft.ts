@@ -40,6 +40,8 @@ export interface AppFileDraft extends Omit<Addresses, 'candidates'> {
   readonly watched: readonly string[];
   /** The port on which it listens, whichever it is given. */
   readonly port?: number | undefined;
+  /** That of the user's own instance, in case it listens on several. It is not written. */
+  readonly likelyPort?: number | undefined;
   readonly steps: readonly string[];
   /** The command that enqueues one task. It was the last of the steps. */
   readonly enqueue?: string | undefined;

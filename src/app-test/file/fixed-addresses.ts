@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { addressPattern } from '../../base/domain/server-addresses.ts';
 import { displayEndpoint } from '../../base/domain/target.ts';
+import type { FileProblem } from '../../base/platform/files/yaml-source.ts';
 import { lockChannel } from '../../chaos/model/app-report.ts';
 import { endpointOf } from '../../chaos/services/services.ts';
 import { oneOrMore } from './shapes.ts';
@@ -40,6 +41,30 @@ export function fixedAddressOf(text: string): FixedAddress {
 
 interface Placed {
   readonly at?: readonly string[] | undefined;
+}
+
+/** One address can lead to only one server. */
+export function* fixedAddressProblems(
+  file: Parameters<typeof fixedAddresses>[0] & { readonly app: { readonly port?: number | undefined } },
+): Iterable<FileProblem> {
+  const taken = file.app.port === undefined ? [] : [{ owner: 'app.port', address: `localhost:${file.app.port}` }];
+  for (const [channel, addresses] of fixedAddresses(file)) {
+    const path = channel === lockChannel ? [channel, 'at'] : ['dependencies', channel, 'at'];
+    for (const { address } of addresses) {
+      const earlier = taken.find((one) => isSameAddress(one.address, address));
+      if (earlier !== undefined) {
+        const message = `${address} is already the address of ${earlier.owner}`;
+        yield { path, message, hint: 'keep it in one place; one server can hold both the lock and the data' };
+      }
+      taken.push({ owner: `"${channel}"`, address });
+    }
+  }
+}
+
+function isSameAddress(a: string, b: string): boolean {
+  const comparable = (text: string): string =>
+    text.startsWith('/') ? text : text.toLowerCase().replace(/^127\.0\.0\.1:/, 'localhost:');
+  return comparable(a) === comparable(b);
 }
 
 /** By channel, for the lock service and each dependency. */

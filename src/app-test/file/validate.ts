@@ -7,6 +7,7 @@ import {
   processProblems,
   misplacedKey,
 } from './dependencies.ts';
+import { fixedAddressProblems } from './fixed-addresses.ts';
 import { invariantsOf } from './invariants.ts';
 import { templateProblems } from './template-problems.ts';
 import { lockChannel, reservedInvariants } from '../../chaos/model/app-report.ts';
@@ -42,6 +43,7 @@ export function* validate(
     };
   }
   yield* conventionProblems(spec, systems);
+  yield* fixedAddressProblems(spec);
   const { addresses, shared, perInstance } = knownVariables(spec, systems);
   const { prepare, setup, invariants } = spec;
   const { command, ready, container, companions, vars } = spec.app;

@@ -51,6 +51,7 @@ export async function runShipped(
     repeat: 1,
     seed: '7',
     controls: true,
+    isIsolated: true,
     resourceUrl: undefined,
     tool: 'test',
   };

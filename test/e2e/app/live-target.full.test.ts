@@ -82,12 +82,13 @@ it('refuses a production server, and a dependency without --allow-writes', async
   }
 });
 
-it('detects a connection that bypasses its proxy', async () => {
+it('without isolation, detects a connection that bypasses its proxy', async () => {
   const report = await expectExit(
     3,
     mailer('', { env: { DIRECT_URL: target } }),
     '--target',
     target,
+    '--no-isolation',
   );
   expect(report.codes).toEqual(['proxy-bypassed']);
 });

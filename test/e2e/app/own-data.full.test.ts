@@ -70,11 +70,11 @@ it('asks before it writes to the server in FENCEPOST_TARGET, and takes silence f
   expect((await fencepost([...args, '--allow-writes', 'lock'], env)).code).toBe(3);
 });
 
-it('refuses a dependency that is not passed, if .env has an address of its type', async () => {
+it('refuses a dependency that is not passed, if .env has an address of its type and nothing is isolated', async () => {
   const dependencies = { mail: { type: 'http' }, cache: { type: 'redis' } };
   const url = server.target.replace('//', '//:dotenv-secret@');
   const { args, out } = project(mailer('', { dependencies }), `CACHE_URL=${url}`);
-  const { code, stdout, stderr } = await fencepost([...args, '--lab']);
+  const { code, stdout, stderr } = await fencepost([...args, '--lab', '--no-isolation']);
   expect(code).toBe(2);
   expect(stderr).toContain('CACHE_URL: ${cache.url}');
   expect(stdout + stderr).not.toContain('dotenv-secret');
@@ -84,26 +84,10 @@ it('refuses a dependency that is not passed, if .env has an address of its type'
 it.each([
   ['the environment', { DIRECT_URL: 'redis://10.0.0.1' }, '', 'DIRECT_URL: ${lock.url}'],
   ['.env', {}, 'PAY_URL=https://pay.example/v1', "allowAddresses: ['pay.example:443']"],
-])('does not start with an undeclared address in %s', async (_source, env, dotEnv, line) => {
+])('without isolation, does not start with an undeclared address in %s', async (_source, env, dotEnv, line) => {
   const { args, out } = project(mailer(''), dotEnv);
-  const { code, stderr } = await fencepost([...args, '--lab'], env);
+  const { code, stderr } = await fencepost([...args, '--lab', '--no-isolation'], env);
   expect([code, stderr, existsSync(out)]).toEqual([5, expect.stringContaining(line), false]);
-});
-
-it.each([
-  ['job.py', 'load_dotenv(find_dotenv(), override=True)', 'true'],
-  ['start.sh', 'set -a; . ./.env', 'sh start.sh'],
-])('does not start if %s lets .env override app.env', async (name, text, command) => {
-  const run = (app: object, dotEnv: string) => {
-    const { args, out } = project(mailer('', { app, setup: [{ command }] }), dotEnv);
-    writeFileSync(join(out, '..', name), text);
-    return fencepost([...args, '--lab', '--dry-run']);
-  };
-  const dotEnv = `LOCK_URL=${server.target}`;
-  const { code, stderr } = await run({}, dotEnv);
-  expect([code, stderr]).toEqual([2, expect.stringContaining(`${name} lets .env override`)]);
-  expect((await run({}, '')).code).toBe(0);
-  expect((await run({ dotenvOverrides: false }, dotEnv)).code).toBe(0);
 });
 
 it('cannot pass a program that uses a database from a file of its own', async () => {
@@ -127,37 +111,53 @@ async function startPayments(): Promise<{ address: string; requests: unknown[] }
   return { address: displayEndpoint(listener.endpoint), requests };
 }
 
-it('sends nothing to a URL that a step inherits', async () => {
+it('without isolation, sends nothing to a URL that a step inherits', async () => {
   const { address, requests } = await startPayments();
   const { args } = project(
     mailer('', { setup: [{ command: node('await fetch(process.env.PAY_URL)') }] }),
   );
-  const { code, stdout } = await fencepost([...args, '--lab'], { PAY_URL: `http://${address}` });
+  const env = { PAY_URL: `http://${address}` };
+  const { code, stdout } = await fencepost([...args, '--lab', '--no-isolation'], env);
   expect([code, stdout, requests]).toEqual([3, expect.stringContaining('PAY_URL'), []]);
 });
 
-it('stops at the first connection of a step, until the printed line allows it', async () => {
+it('without isolation, stops at the first connection of a step', async () => {
   const { address, requests } = await startPayments();
-  const setup = [{ command: node(`await fetch('http://${address}')`) }];
-  const { code, stdout } = await fencepost([...project(mailer('', { setup })).args, '--lab']);
+  const { args } = project(mailer('', { setup: [{ command: node(`await fetch('http://${address}')`) }] }));
+  const { code, stdout } = await fencepost([...args, '--lab', '--no-isolation']);
   expect([code, stdout]).toEqual([3, expect.stringContaining(`allowAddresses: ['${address}']`)]);
   expect(requests.length).toBeLessThanOrEqual(1);
-  const allowAddresses = [address.replace('127.0.0.1', 'localhost')];
-  const allowed = project({ ...mailer('', { setup }), allowAddresses });
-  expect((await fencepost([...allowed.args, '--lab'])).code).toBe(0);
+});
+
+it('allows no database, whether its address or its protocol shows it', async () => {
+  await redis.set('stock', 5);
+  const address = new URL(server.target).host;
+  const command = `LOCK_URL=${server.target} exec "$@"`;
+  const setup = [{ command: ['sh', '-c', command, 'sh', ...send("'FLUSHDB'").command] }];
+  const codeOf = async (allowed: string, dotEnv = '') => {
+    const { args } = project({ ...mailer('', { setup }), allowAddresses: [allowed] }, dotEnv);
+    const { code, stdout, stderr } = await fencepost([...args, '--lab']);
+    return [code, /of a (\w+) database/.exec(stdout + stderr)?.[1]];
+  };
+  expect(await codeOf('db.example:5432')).toEqual([5, 'postgres']);
+  expect(await codeOf(address, `ADMIN_URL=${server.target}`)).toEqual([5, 'redis']);
+  expect(await codeOf('127.0.0.1:*')).toEqual([3, 'redis']);
+  expect(await redis.get('stock')).toBe('5');
 });
 
 it.each([
-  ['inherits', 'process.env.PAY_URL', 0],
-  ['knows', 'process.argv[1]', 1],
-])('ends a run whose worker uses an address that it %s', async (_how, url, maxRequests) => {
+  ['knows', 'process.argv[1]', [], 3, 0],
+  ['inherits, without isolation', 'process.env.PAY_URL', ['--no-isolation'], 5, 0],
+  ['knows, without isolation', 'process.argv[1]', ['--no-isolation'], 5, 1],
+])('ends a run whose worker uses an address that it %s', async (_how, url, flags, exitCode, maxRequests) => {
   const { address, requests } = await startPayments();
   const command = [...node(`await fetch(${url})`), `http://${address}`];
   const file = join(scratchFolder(), 'mine.yaml');
   writeFileSync(file, stringify({ ...baseScenario, worker: { command } }));
-  const { code, stderr } = await fencepost(['run', file, '--lab', '--out', scratchFolder()], {
+  const { code, stderr } = await fencepost(['run', file, '--lab', '--out', scratchFolder(), ...flags], {
     PAY_URL: `http://${address}`,
   });
-  expect([code, stderr]).toEqual([5, expect.stringContaining(`allowAddresses: ['${address}']`)]);
+  const line = new RegExp(`allowAddresses: \\['[\\w.]+:${new URL(`http://${address}`).port}'`);
+  expect([code, stderr]).toEqual([exitCode, expect.stringMatching(line)]);
   expect(requests.length).toBeLessThanOrEqual(maxRequests);
 });

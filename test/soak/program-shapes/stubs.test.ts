@@ -98,10 +98,12 @@ describe('an address in the data', () => {
     expect(violated(report)).toEqual(['one-alert']);
   });
 
-  it('gives no verdict if the sender cannot be identified', async () => {
+  it('needs a private network if the sender cannot be identified', async () => {
     // The sender has neither the environment nor an ancestor among the processes of the program.
     const line = `(env -i "PATH=$PATH" "HOME=$HOME" "DATABASE_URL=$DATABASE_URL" ${job().join(' ')} &) | env -i cat`;
-    expect((await expectExit(3, webhook(['sh', '-c', line]))).codes).toEqual(['proxy-bypassed']);
+    const spec = webhook(['sh', '-c', line]);
+    expect((await expectExit(3, spec, '--no-isolation')).codes).toEqual(['proxy-bypassed']);
+    expect(violated(await expectExit(1, spec, '--fail-fast'))).toEqual(['one-alert']);
   });
 
   it.each([

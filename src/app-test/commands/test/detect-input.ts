@@ -19,6 +19,8 @@ export interface DetectInput {
   readonly steps: readonly string[];
   readonly triggers: readonly WrittenStep[];
   readonly recorded?: RecordingInput;
+  /** That of a trigger that was given as a URL of the user's own instance. */
+  readonly port?: number | undefined;
 }
 
 type Request = Pick<InitOptions, 'trigger' | 'body' | 'header'>;
@@ -48,10 +50,9 @@ export async function askForInput(
       recorded: { recording, headers: headersOf(header, '', secrets) },
     };
   const asks = options.trigger === undefined && canAsk(io);
-  return {
-    steps,
-    triggers: triggersOf(asks ? await askForRequest(options, io) : options, secrets),
-  };
+  const request = asks ? await askForRequest(options, io) : options;
+  const [, port] = /^[^/]*(?:\/\/)?[\w.-]+:([1-9]\d{0,4})\//.exec(request.trigger?.[0] ?? '') ?? [];
+  return { steps, triggers: triggersOf(request, secrets), port: Number(port) || undefined };
 }
 
 async function askForSteps(suggestions: readonly string[], io: Io): Promise<readonly string[]> {

@@ -48,6 +48,7 @@ export function firstDraft(
     ...addresses,
     // In a private network, a temporary server can stand at the default port of such a host.
     addresses: addresses.addresses.filter(({ lacksPort }) => !isolation || lacksPort !== true),
+    likelyPort: input.port,
     at: new Map(),
     refused: [],
     watched: usualAddresses,

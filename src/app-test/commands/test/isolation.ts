@@ -1,7 +1,9 @@
 /** Refuses a test that could not keep the program away from the servers that its file does not declare. */
 import { GuardRefused } from '../../../base/domain/errors.ts';
 import { coversEndpoint, endpointOfPattern } from '../../../base/domain/server-addresses.ts';
+import { stringToText } from '../../../base/domain/text.ts';
 import { noIsolation, requireNetworkSupport } from '../../../chaos/network/tools.ts';
+import { fixedAddresses } from '../../file/fixed-addresses.ts';
 import { outsideAddresses } from '../../testbed/outside-addresses.ts';
 import { databaseLines, usualDatabaseAt } from '../../testbed/refused-attempt.ts';
 import type { ServersRequest } from '../../testbed/servers.ts';
@@ -22,6 +24,7 @@ export async function requireIsolation(
 ): Promise<void> {
   requireNoAllowedDatabase(request);
   if (!request.isIsolated) {
+    requireNoFixedAddress(request);
     requireDeclaredAddresses(request, chosenUrls);
     return;
   }
@@ -33,6 +36,23 @@ export async function requireIsolation(
     );
   }
   await requireNetworkSupport(request.env, request.onProgress);
+}
+
+/** The program would reach the user's own server at each of them. @throws {GuardRefused} `needs-isolation` */
+function requireNoFixedAddress({ file }: Request): void {
+  const [address] = [
+    ...[...fixedAddresses(file).values()].flat().map((one) => `${one.address} ("at")`),
+    ...(file.refuseAddresses ?? []).map((one) => `${one} (refuseAddresses)`),
+    ...(file.app.port === undefined ? [] : [`port ${file.app.port} (app.port)`]),
+  ];
+  if (address === undefined) return;
+  throw new GuardRefused(
+    `without isolation, the test would use your own ${stringToText(address)}; nothing was started`,
+    {
+      code: 'needs-isolation',
+      hint: 'Remove --no-isolation. Or make the program take each address from a template in app.env or app.files, and remove that key.',
+    },
+  );
 }
 
 /** A private network also recognizes a database by its protocol. @throws {GuardRefused} `allowed-database` */
