@@ -17,6 +17,8 @@ jobs:
       - uses: actions/setup-node@v4
         with: { node-version: 22 }
       - run: npm install --global "$FENCEPOST_TARBALL"
+      - name: Permit the private network of the program
+        run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       - name: Build the program # Replace this step for other languages.
         run: if [ -f package-lock.json ]; then npm ci; elif [ -f package.json ]; then npm install; fi
       - uses: actions/cache/restore@v4

@@ -2,6 +2,7 @@
 # A merge request is judged on its tests in the lab. A release also needs the audit of the staging cluster.
 # The caches only save time: without them, the decisions are the same.
 # Set the masked variable CHAOS_PASSWORD. A daily pipeline finds changes to the cluster between releases.
+# The program runs in a private network. A runner that uses Docker needs `privileged = true`, which GitLab's own runners have.
 # If your pipeline declares `stages`, they must include `test` and `deploy`.
 .locks:
   stage: test

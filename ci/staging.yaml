@@ -9,7 +9,7 @@ env:
   FENCEPOST_TARBALL: ${{ vars.FENCEPOST_TARBALL || './chaos/fencepost.tgz' }}
 jobs:
   chaos:
-    runs-on: self-hosted # It must reach the cluster.
+    runs-on: self-hosted # It must reach the cluster, and permit user namespaces.
     timeout-minutes: 45
     concurrency:
       group: staging-chaos

@@ -17,6 +17,7 @@ import {
   appPublisher,
 } from './app-services.ts';
 import { appOscar, appVendure } from './app-shops.ts';
+import { appIsolation } from './app-isolation.ts';
 import { appSweep } from './app-sweep.ts';
 import { appUnusedData } from './app-unused-data.ts';
 import { coreBilling, coreOrders, corePayout } from './app-core.ts';
@@ -82,6 +83,7 @@ const benches: readonly Bench[] = [
   appJobs,
   appRequests,
   appSweep,
+  appIsolation,
   appWaiter,
   appPeers,
   ownStatements,

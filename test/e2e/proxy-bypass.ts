@@ -20,8 +20,14 @@ export async function expectBypassDetected(
     worker: { command: [process.execPath, worker, target, mode] },
     steps: [{ A: 'acquire' }, { [fault]: { worker: 'A', ...faultOptions[fault] } }],
   };
-  const ran = await startScenario(scenario, ['--target', target, '--no-controls', '--no-isolation', '-o', 'json'])
-    .ended;
+  const ran = await startScenario(scenario, [
+    '--target',
+    target,
+    '--no-controls',
+    '--no-isolation',
+    '-o',
+    'json',
+  ]).ended;
   const { main, reasons } = cellOf(ran);
   expect(main?.steps[0]?.status, ran.stdout).toBe('done');
   expect(

@@ -45,16 +45,25 @@ interface Placed {
 
 /** One address can lead to only one server. */
 export function* fixedAddressProblems(
-  file: Parameters<typeof fixedAddresses>[0] & { readonly app: { readonly port?: number | undefined } },
+  file: Parameters<typeof fixedAddresses>[0] & {
+    readonly app: { readonly port?: number | undefined };
+  },
 ): Iterable<FileProblem> {
-  const taken = file.app.port === undefined ? [] : [{ owner: 'app.port', address: `localhost:${file.app.port}` }];
+  const taken =
+    file.app.port === undefined
+      ? []
+      : [{ owner: 'app.port', address: `localhost:${file.app.port}` }];
   for (const [channel, addresses] of fixedAddresses(file)) {
     const path = channel === lockChannel ? [channel, 'at'] : ['dependencies', channel, 'at'];
     for (const { address } of addresses) {
       const earlier = taken.find((one) => isSameAddress(one.address, address));
       if (earlier !== undefined) {
         const message = `${address} is already the address of ${earlier.owner}`;
-        yield { path, message, hint: 'keep it in one place; one server can hold both the lock and the data' };
+        yield {
+          path,
+          message,
+          hint: 'keep it in one place; one server can hold both the lock and the data',
+        };
       }
       taken.push({ owner: `"${channel}"`, address });
     }

@@ -35,7 +35,15 @@ export function combineScenarios(
   // Each shard has its own cluster, so only one that needs attention is carried over.
   const cluster = shards.map(({ report }) => report.cluster).find(isLeftBroken);
   const { lacksIsolation } = shards.find(({ report }) => report.lacksIsolation)?.report ?? {};
-  return withRunOutcome({ ...first, merged, lacksIsolation, undoFailed, cluster, cells, seal: undefined });
+  return withRunOutcome({
+    ...first,
+    merged,
+    lacksIsolation,
+    undoFailed,
+    cluster,
+    cells,
+    seal: undefined,
+  });
 }
 
 function relocate(cell: CellReport, prefix: string): CellReport {

@@ -58,7 +58,8 @@ export async function runScenarios(
     planHash: plan.hash,
     isCore: plan.isCore,
     undoFailed,
-    ...(!request.isIsolated && cells.some(({ scenario }) => scenario.worker) && { lacksIsolation: true }),
+    ...(!request.isIsolated &&
+      cells.some(({ scenario }) => scenario.worker) && { lacksIsolation: true }),
     cluster,
     cells: reports,
     notApplicable,

@@ -84,11 +84,14 @@ it('refuses a dependency that is not passed, if .env has an address of its type 
 it.each([
   ['the environment', { DIRECT_URL: 'redis://10.0.0.1' }, '', 'DIRECT_URL: ${lock.url}'],
   ['.env', {}, 'PAY_URL=https://pay.example/v1', "allowAddresses: ['pay.example:443']"],
-])('without isolation, does not start with an undeclared address in %s', async (_source, env, dotEnv, line) => {
-  const { args, out } = project(mailer(''), dotEnv);
-  const { code, stderr } = await fencepost([...args, '--lab', '--no-isolation'], env);
-  expect([code, stderr, existsSync(out)]).toEqual([5, expect.stringContaining(line), false]);
-});
+])(
+  'without isolation, does not start with an undeclared address in %s',
+  async (_source, env, dotEnv, line) => {
+    const { args, out } = project(mailer(''), dotEnv);
+    const { code, stderr } = await fencepost([...args, '--lab', '--no-isolation'], env);
+    expect([code, stderr, existsSync(out)]).toEqual([5, expect.stringContaining(line), false]);
+  },
+);
 
 it('cannot pass a program that uses a database from a file of its own', async () => {
   const command = `echo ${server.target} > address; DIRECT_URL=$(cat address) node ${fixture('mailer.js')}`;
@@ -123,7 +126,9 @@ it('without isolation, sends nothing to a URL that a step inherits', async () =>
 
 it('without isolation, stops at the first connection of a step', async () => {
   const { address, requests } = await startPayments();
-  const { args } = project(mailer('', { setup: [{ command: node(`await fetch('http://${address}')`) }] }));
+  const { args } = project(
+    mailer('', { setup: [{ command: node(`await fetch('http://${address}')`) }] }),
+  );
   const { code, stdout } = await fencepost([...args, '--lab', '--no-isolation']);
   expect([code, stdout]).toEqual([3, expect.stringContaining(`allowAddresses: ['${address}']`)]);
   expect(requests.length).toBeLessThanOrEqual(1);
@@ -149,15 +154,21 @@ it.each([
   ['knows', 'process.argv[1]', [], 3, 0],
   ['inherits, without isolation', 'process.env.PAY_URL', ['--no-isolation'], 5, 0],
   ['knows, without isolation', 'process.argv[1]', ['--no-isolation'], 5, 1],
-])('ends a run whose worker uses an address that it %s', async (_how, url, flags, exitCode, maxRequests) => {
-  const { address, requests } = await startPayments();
-  const command = [...node(`await fetch(${url})`), `http://${address}`];
-  const file = join(scratchFolder(), 'mine.yaml');
-  writeFileSync(file, stringify({ ...baseScenario, worker: { command } }));
-  const { code, stderr } = await fencepost(['run', file, '--lab', '--out', scratchFolder(), ...flags], {
-    PAY_URL: `http://${address}`,
-  });
-  const line = new RegExp(`allowAddresses: \\['[\\w.]+:${new URL(`http://${address}`).port}'`);
-  expect([code, stderr]).toEqual([exitCode, expect.stringMatching(line)]);
-  expect(requests.length).toBeLessThanOrEqual(maxRequests);
-});
+])(
+  'ends a run whose worker uses an address that it %s',
+  async (_how, url, flags, exitCode, maxRequests) => {
+    const { address, requests } = await startPayments();
+    const command = [...node(`await fetch(${url})`), `http://${address}`];
+    const file = join(scratchFolder(), 'mine.yaml');
+    writeFileSync(file, stringify({ ...baseScenario, worker: { command } }));
+    const { code, stderr } = await fencepost(
+      ['run', file, '--lab', '--out', scratchFolder(), ...flags],
+      {
+        PAY_URL: `http://${address}`,
+      },
+    );
+    const line = new RegExp(`allowAddresses: \\['[\\w.]+:${new URL(`http://${address}`).port}'`);
+    expect([code, stderr]).toEqual([exitCode, expect.stringMatching(line)]);
+    expect(requests.length).toBeLessThanOrEqual(maxRequests);
+  },
+);

@@ -71,9 +71,16 @@ it('relays to the allowed addresses, and to no others', async () => {
   const folder = scratchFolder();
   const allowAddresses = ['198.51.100.7:*', 'localhost:7002', join(folder, 'sockets/stream')];
   const setup = [{ command: python('escape.py') }, { command: 'false' }];
-  const refuseAddresses = ['localhost:7001', 'localhost:7006', 'localhost:7008', '198.51.100.7:7005']
-    .concat('[2001:db8::7]:*', 'pay.example.test:*', join(folder, 'relative.sock'));
-  const { output, received } = await testOf({ ...escaping, setup, allowAddresses, refuseAddresses }, folder);
+  const refuseAddresses = [
+    'localhost:7001',
+    'localhost:7006',
+    'localhost:7008',
+    '198.51.100.7:7005',
+  ].concat('[2001:db8::7]:*', 'pay.example.test:*', join(folder, 'relative.sock'));
+  const { output, received } = await testOf(
+    { ...escaping, setup, allowAddresses, refuseAddresses },
+    folder,
+  );
   expect(output).toContain('setup-failed');
   expect(received).toEqual(['tcp4', 'tcp6 loopback', 'unix']);
 });
@@ -98,14 +105,29 @@ it('detects and convicts a service whose addresses and port are fixed', async ()
 it('exits 5 where namespaces are forbidden, and marks a test without isolation', async () => {
   const folder = scratchFolder();
   const app = { command: 'redis-cli -u "$URL" INCR work', env: { URL: '${data.url}' } };
-  writeFileSync(join(folder, 'fencepost.app.yaml'), stringify({ ...escaping, app, dependencies: { data: { type: 'redis' } } }));
+  writeFileSync(
+    join(folder, 'fencepost.app.yaml'),
+    stringify({ ...escaping, app, dependencies: { data: { type: 'redis' } } }),
+  );
   const forbid = 'echo 0 >/proc/sys/user/max_net_namespaces && exec "$@"';
-  const restricted = ['unshare', '--map-root-user', 'sh', '-c', forbid, 'sh', process.execPath, program];
+  const restricted = [
+    'unshare',
+    '--map-root-user',
+    'sh',
+    '-c',
+    forbid,
+    'sh',
+    process.execPath,
+    program,
+  ];
   const test = [...restricted, 'test', '--lab', '--fault', 'overlap', '-o', 'json'];
   const refused = await amongMocks(folder, test);
   expect([refused.code, refused.output]).toEqual([5, expect.stringContaining('--no-isolation')]);
   const { code, output } = await amongMocks(folder, [...test, '--no-isolation']);
-  expect([code, output]).toEqual([0, expect.stringMatching(/"notChecked": \[\s*"[^"]*--no-isolation/)]);
+  expect([code, output]).toEqual([
+    0,
+    expect.stringMatching(/"notChecked": \[\s*"[^"]*--no-isolation/),
+  ]);
 });
 
 it('refuses fixed addresses without isolation', async () => {
@@ -122,15 +144,32 @@ it('leaves no process, mount or file of a network after kill -9', async () => {
   const data = { type: 'redis', at: join(folder, 'redis.sock') };
   const spec = { ...escaping, dependencies: { data }, setup: [{ command }] };
   writeFileSync(join(folder, 'app.yaml'), stringify(spec));
-  const words = [process.execPath, program, 'test', join(folder, 'app.yaml'), '--lab', '--out', folder];
-  const { child, ended } = start('unshare', [...ownNetwork, 'sh', '-c', 'ip link set lo up; exec "$@"', 'sh', ...words], {
-    XDG_STATE_HOME: folder,
-    TMPDIR: folder,
-    PATH: `${process.env.PATH}:/usr/sbin`,
-  });
-  const network = await until('the step runs', () => unlessGone(() => readFileSync(join(folder, 'network'), 'utf8').trim(), '') || false);
+  const words = [
+    process.execPath,
+    program,
+    'test',
+    join(folder, 'app.yaml'),
+    '--lab',
+    '--out',
+    folder,
+  ];
+  const { child, ended } = start(
+    'unshare',
+    [...ownNetwork, 'sh', '-c', 'ip link set lo up; exec "$@"', 'sh', ...words],
+    {
+      XDG_STATE_HOME: folder,
+      TMPDIR: folder,
+      PATH: `${process.env.PATH}:/usr/sbin`,
+    },
+  );
+  const network = await until(
+    'the step runs',
+    () => unlessGone(() => readFileSync(join(folder, 'network'), 'utf8').trim(), '') || false,
+  );
   const traces = () => [
-    ...processIds().filter((pid) => unlessGone(() => readlinkSync(`/proc/${pid}/ns/net`), '') === network),
+    ...processIds().filter(
+      (pid) => unlessGone(() => readlinkSync(`/proc/${pid}/ns/net`), '') === network,
+    ),
     ...readdirSync(folder).filter((name) => /^fencepost-net-|^redis\.sock/.test(name)),
   ];
   expect(traces()).toContain('redis.sock');

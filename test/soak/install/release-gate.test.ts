@@ -90,7 +90,7 @@ async function expectJob(steps: readonly Step[], exitCode: number) {
   const results = [await shell(clone, 'git clone --quiet ../service .')];
   for (const step of steps) {
     if ('run' in step) {
-      if (!step.run.includes('--global')) results.push(await shell(clone, step.run));
+      if (!/--global|^sudo /.test(step.run)) results.push(await shell(clone, step.run));
     } else if (step.cache === 'save') caches.set(step.key, clone);
     else {
       const saved = join(caches.get(step.key) ?? join(clone, 'none'), step.path);
