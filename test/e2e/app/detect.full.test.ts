@@ -56,14 +56,14 @@ it('asks for the setup and the request, and connects to no server in .env', asyn
   expect(seen.connections).toBe(0);
 });
 
-it('stops a setup step that connects to a server whose address it got elsewhere', async () => {
+it('without isolation, stops a setup step that connects to a server whose address it got elsewhere', async () => {
   const { port } = new URL(redis.target);
   const job = project({
     'seed.cjs': `require('net').connect(${port}, '127.0.0.1'); // redis
       setTimeout(() => require('fs').writeFileSync('seeded', ''), 10_000);`,
   });
   const { code, stderr } = await job.run(
-    "fencepost test init --detect --setup 'node seed.cjs' -- true",
+    "fencepost test init --detect --no-isolation --setup 'node seed.cjs' -- true",
   );
   expect({ code, stderr }).toMatchObject({
     code: 3,
