@@ -3,8 +3,8 @@ import { endpointOfPattern } from '../../base/domain/server-addresses.ts';
 import { isLoopback } from '../../base/domain/target.ts';
 import { everyOtherHost, isSocketPath } from '../../chaos/network/network.ts';
 import type { Refusal } from '../../chaos/network/refusals.ts';
-import { silentProtocol } from '../../chaos/network/sniffing.ts';
-import { RefusedAttempt, usualDatabaseAt, usualStubAt } from '../testbed/refused-attempt.ts';
+import { otherGreeting } from '../../chaos/network/sniffing.ts';
+import { RefusedAttempt, usualDatabaseAt } from '../testbed/refused-attempt.ts';
 import { firstServers } from './detect.ts';
 import type { AppFileDraft } from './draft.ts';
 import { ListensElsewhere } from './probe.ts';
@@ -72,11 +72,10 @@ function serverFor(address: string, protocol: string): FoundServer | undefined {
   const topology = serverTraits(protocol).topologyOf?.('', [endpointOfPattern(address).port]);
   if (lockServers.includes(protocol)) return { server: topology ?? protocol, at: address };
   const database = usualDatabaseAt(address);
-  const stub = usualStubAt(address);
-  if (protocol === silentProtocol)
-    return { server: stub.type === 'smtp' ? 'smtp' : 'mysql', at: address };
+  if (protocol === otherGreeting && database === undefined) return { server: 'smtp', at: address };
   // Such a socket belongs to a container engine, or to another service of the machine.
-  if (!['http', 'http2', 'tls'].includes(protocol) || isSocketPath(address)) return undefined;
+  if (!['http', 'http2', 'tls', otherGreeting].includes(protocol) || isSocketPath(address))
+    return undefined;
   if (database !== undefined)
     return lockServers.includes(database) ? { server: database, at: address } : undefined;
   const at = protocol === 'tls' ? `https://${address.replace(/:443$/, '')}` : address;

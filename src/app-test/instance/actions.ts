@@ -14,16 +14,15 @@ import { timeoutSignal, Wakeable } from '../../base/domain/waiting.ts';
 import { untilEvent, untilTrue } from '../../base/platform/until-true.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { CommandLine } from '../file/shapes.ts';
-import { expand, variablesUnder, type Variables } from '../file/templates.ts';
+import { expand, type Variables } from '../file/templates.ts';
 import { endpointOf } from '../../chaos/services/services.ts';
 import { inheritedEnv } from '../file/read.ts';
 import { Program } from './program.ts';
 import { instanceTestbed } from './settings.ts';
 import { reactionMs, outputEndMs, readyPollMs } from '../testbed/timing.ts';
-import { enterNetwork, type Networked, type NetworkRequest } from '../network/private-network.ts';
 import type { Proxies } from '../network/routes.ts';
-import { Container } from './container.ts';
-import { openWorkspace, type Workspace } from './workspace.ts';
+import type { Container } from './container.ts';
+import { withStepWorkspace } from './step-workspace.ts';
 
 export interface CommandResult {
   /** Undefined if the command did not start, was killed, or timed out. */
@@ -111,46 +110,6 @@ export async function startAndStop(shared: Testbed): Promise<string | undefined>
       await program.kill();
     }
   });
-}
-
-const startsContainer = /\b(?:docker|podman|nerdctl)\b.*\brun\b/s;
-
-/** A command that names `${container}` runs in one, which is stopped like that of an instance. */
-function containerFor(testbed: Testbed, command: CommandLine): Container | undefined {
-  const spec = testbed.file.app.container;
-  // Such a command may also use the host's network, where `proxyHost` may not resolve.
-  const mayUseBridge =
-    spec?.proxyHost === undefined && startsContainer.test([command].flat().join(' '));
-  return spec && (namesContainer(command) || mayUseBridge)
-    ? new Container(testbed, spec)
-    : undefined;
-}
-
-function namesContainer(command: CommandLine): boolean {
-  return variablesUnder(command).includes('container');
-}
-
-async function withStepWorkspace<T>(
-  testbed: Testbed,
-  command: CommandLine,
-  { variables, proxies }: NetworkRequest,
-  work: (testbed: Testbed, variables: Variables, container: Container | undefined) => Promise<T>,
-): Promise<T> {
-  const container = containerFor(testbed, command);
-  const isContained = namesContainer(command);
-  let workspace: Workspace | undefined;
-  let inside: Networked | undefined;
-  try {
-    const exposed = await container?.exposeServers();
-    workspace = await openWorkspace(testbed, { ...variables, ...exposed, instance: 'setup' });
-    if (isContained) await container?.announce(workspace.variables);
-    inside = await enterNetwork(testbed, { variables: workspace.variables, proxies });
-    return await work(inside.testbed, workspace.variables, isContained ? container : undefined);
-  } finally {
-    await inside?.release();
-    await container?.hideServers();
-    await workspace?.remove();
-  }
 }
 
 export interface ActionResult {

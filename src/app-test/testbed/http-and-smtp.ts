@@ -2,7 +2,7 @@
 import { displayEndpoint, type Endpoint } from '../../base/domain/target.ts';
 import { startHttpProxy } from '../../chaos/proxy/http-proxy.ts';
 import type { Listener } from '../../chaos/proxy/listen.ts';
-import type { RequestValve } from '../../chaos/proxy/wire.ts';
+import { openValve, type RequestValve } from '../../chaos/proxy/wire.ts';
 import type { Dependency } from '../file/dependencies.ts';
 import { endpointOf, type Service } from '../../chaos/services/services.ts';
 import { openStubAddress } from './stub-address.ts';
@@ -17,10 +17,7 @@ export async function openStub(
   runId: string,
 ): Promise<Service> {
   const openProxy = (valve: RequestValve): Promise<Listener> => startStub(dependency, valve);
-  const unrecorded = await openProxy({
-    admit: () => Promise.resolve(nothing),
-    undecodable: () => undefined,
-  });
+  const unrecorded = await openProxy(openValve);
   const direct = await openStubAddress(name, unrecorded.endpoint, `${runId}/`);
   return {
     endpoint: direct.endpoint,

@@ -5,6 +5,7 @@ import { stringToText } from '../../base/domain/text.ts';
 import { isSocketPath } from '../../chaos/network/network.ts';
 import { refusalsText, type Refusal } from '../../chaos/network/refusals.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
+import { systemsFor } from '../../chaos/services/services.ts';
 import { dependencyTypes } from '../file/dependencies.ts';
 import type { ServersRequest } from './servers.ts';
 import { declaredServers } from './undeclared-text.ts';
@@ -35,7 +36,7 @@ export function usualDatabaseAt(address: string): string | undefined {
 }
 
 /** The `type` and the `at` of the stub that its port suggests. */
-export function usualStubAt(address: string): { type: 'http' | 'smtp'; at: string } {
+function usualStubAt(address: string): { type: 'http' | 'smtp'; at: string } {
   const { port } = endpointOfPattern(address);
   if (smtpPorts.includes(port)) return { type: 'smtp', at: address };
   const at = httpsPorts.includes(port) ? `https://${address.replace(/:443$/, '')}` : address;
@@ -66,13 +67,18 @@ function remedyLines(refusals: readonly [Refusal, ...Refusal[]], request: Reques
 export function databaseLines(address: string, type: string, request: Request): readonly string[] {
   const at = `at: ${quoted(address)}`;
   const declared = declaredServers(request).find((one) => one.type === type);
+  const isUsers = request.file.dependencies[declared?.name ?? '']?.url !== undefined;
+  if (declared !== undefined && isUsers && systemsFor(request.systems, 'sql').includes(type))
+    return [
+      `To use your database "${declared.name}", pass \${${declared.name}.url} in app.env or app.files.`,
+    ];
   if (declared !== undefined)
     return [`To put the server of "${declared.name}" there, add to "${declared.name}":`, `  ${at}`];
   if (dependencyTypes(request.systems).includes(type)) {
     return [
       'To put a temporary server there, write under "dependencies":',
       `  ${type}: { type: ${type}, ${at} }`,
-      'To use your own server instead, also give that dependency a "url".',
+      'To use your own server instead, give that dependency a "url" in place of "at", and pass its template to the program.',
     ];
   }
   if (request.systems.has(type))

@@ -139,6 +139,11 @@ export interface Servers {
   readonly withLabLockService: Servers['withNewLockService'];
 }
 
+/** Only the account and the database of its URL have passed the write check. */
+export function isUsersDatabase({ temporary }: Servers, service: Service): boolean {
+  return service.sql !== undefined && !temporary.includes(service);
+}
+
 /** What the tracker follows if a test has no lock service. */
 export const emptyStore: LockStore = {
   nameOf: (record) => record,

@@ -6,14 +6,12 @@ import type { Socket } from 'node:net';
 import { deferred } from '../../base/domain/deferred.ts';
 import type { InstanceName } from '../../chaos/model/app-report.ts';
 import { expectedError } from '../../base/domain/errors.ts';
-import { openProxyGroup, type ProxyGroup } from '../../chaos/proxy/proxy-group.ts';
 import type { RequestValve } from '../../chaos/proxy/wire.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
-import { topologyOfConnection } from '../../chaos/services/services.ts';
 import { taskNumbers, type Enqueueing } from '../file/enqueue.ts';
-import { addressVariables, type Variables } from '../file/templates.ts';
+import type { Variables } from '../file/templates.ts';
 import { runCommand, type CommandResult } from '../instance/actions.ts';
-import { instanceTestbed } from '../instance/settings.ts';
+import { withStepProxies } from '../instance/step-proxies.ts';
 import type { Proxies } from '../network/routes.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 
@@ -81,28 +79,16 @@ export class Enqueuer {
 
   /** @returns undefined if it was stopped */
   async #runBehindProxies(): Promise<CommandResult | undefined> {
-    const testbed = await instanceTestbed(this.#testbed, 'A');
-    const proxies = new Map<string, ProxyGroup>();
-    const addresses = {};
+    const signal = AbortSignal.any([this.#testbed.signal, this.#stop.signal]);
     try {
-      for (const [channel, service] of testbed.services) {
-        if (service.data === undefined) continue;
-        const group = await openProxyGroup(
-          topologyOfConnection(service),
-          this.#valve(channel),
-          (valve, routes) => service.openProxy(valve, routes),
-        );
-        proxies.set(channel, group);
-        Object.assign(addresses, addressVariables(channel, service, group.seeds));
-      }
-      const signal = AbortSignal.any([testbed.signal, this.#stop.signal]);
-      return await this.#runWith({ ...testbed, signal }, addresses, proxies);
+      return await withStepProxies(
+        this.#testbed,
+        (channel, { data }) => data && this.#valve(channel),
+        (testbed, addresses, proxies) => this.#runWith({ ...testbed, signal }, addresses, proxies),
+      );
     } catch (error) {
       if (!this.#stop.signal.aborted) throw error;
       return undefined;
-    } finally {
-      const listeners = [...proxies.values()].flatMap((group) => group.listeners);
-      await Promise.all(listeners.map((proxy) => proxy.close()));
     }
   }
 

@@ -5,9 +5,16 @@ import { isSocketPath, type Address } from './network.ts';
 import { protocolOfRequest } from './protocols.ts';
 import type { Refusal } from './refusals.ts';
 
-/** The protocol of a client that waits for the greeting of its server. */
-export const silentProtocol = 'silent';
-const silenceMs = 1500;
+/** The protocol of a client that has sent nothing, and then rejected the greeting of MySQL. */
+export const otherGreeting = 'other-greeting';
+const silenceMs = 1000;
+
+/** The version, a connection ID, a salt in two parts around the capabilities, and the name of a login method. */
+const mysqlHello = Buffer.from(
+  `\n8.0.0\0\x01\0\0\0saltsalt\0\xff\xff\x21\x02\0\x0f\0\x15${'\0'.repeat(10)}saltsaltsalt\0mysql_native_password\0`,
+  'latin1',
+);
+const mysqlGreeting = Buffer.concat([Buffer.of(mysqlHello.length, 0, 0, 0), mysqlHello]);
 
 export function sniffingRoutes(
   addresses: readonly Address[],
@@ -21,26 +28,38 @@ export function sniffingRoutes(
   return addresses.map((at) => ({ at, accept, isOptional: true }));
 }
 
+/**
+ * A silent client may wait for a greeting, or have no request yet. So silence alone decides nothing,
+ * and the client is offered the greeting of MySQL.
+ */
 function sniff(socket: Socket, onProtocol: (protocol: string) => void): void {
   let protocol: string | undefined;
+  let isGreeted = false;
   const end = (found: string | undefined): void => {
     clearTimeout(timer);
     if (found !== undefined && !socket.destroyed) onProtocol(found);
     socket.destroy();
   };
   const timer = setTimeout(() => {
-    end(protocol ?? silentProtocol);
+    isGreeted = protocol === undefined;
+    if (isGreeted) socket.write(mysqlGreeting);
+    else end(protocol);
   }, silenceMs).unref();
   socket
     .on('data', (bytes) => {
-      protocol ??= protocolOfRequest(bytes) ?? 'unknown';
-      const found = protocol === 'redis' ? redisTopology(bytes, socket) : protocol;
+      protocol ??= protocolOfRequest(bytes) ?? (isGreeted ? protocolOfAnswer(bytes) : 'unknown');
+      const found = protocol === 'redis' && !isGreeted ? redisTopology(bytes, socket) : protocol;
       if (found !== undefined) end(found);
     })
     // A client that only checks the port has sent nothing, and will connect again.
     .once('end', () => {
-      end(protocol);
+      end(protocol ?? (isGreeted ? otherGreeting : undefined));
     });
+}
+
+/** The login of MySQL is the packet with the number 1. */
+function protocolOfAnswer(bytes: Buffer): string {
+  return bytes[3] === 1 ? 'mysql' : otherGreeting;
 }
 
 /** With these replies, a client gets past its login. */

@@ -254,3 +254,9 @@ export type OpenWireProxy = (
   valve: RequestValve,
   routes?: ProxyRoutes,
 ) => Promise<Listener>;
+
+/** Passes every request at once, and records none. */
+export const openValve: RequestValve = {
+  admit: () => Promise.resolve(() => Promise.resolve(undefined)),
+  undecodable: () => undefined,
+};

@@ -2,6 +2,8 @@
 import { GuardRefused } from '../../../base/domain/errors.ts';
 import { coversEndpoint, endpointOfPattern } from '../../../base/domain/server-addresses.ts';
 import { stringToText } from '../../../base/domain/text.ts';
+import { lockChannel } from '../../../chaos/model/app-report.ts';
+import { systemsFor } from '../../../chaos/services/services.ts';
 import { noIsolation, requireNetworkSupport } from '../../../chaos/network/tools.ts';
 import { fixedAddresses } from '../../file/fixed-addresses.ts';
 import { outsideAddresses } from '../../testbed/outside-addresses.ts';
@@ -19,7 +21,7 @@ interface Settings {
 
 /** @throws {GuardRefused | UsageError} */
 export async function requireIsolation(
-  request: Request & Pick<ServersRequest, 'isIsolated' | 'onProgress'>,
+  request: Request & Pick<ServersRequest, 'isIsolated' | 'onProgress' | 'target'>,
   { chosenUrls, isDryRun }: Settings,
 ): Promise<void> {
   requireNoAllowedDatabase(request);
@@ -28,6 +30,7 @@ export async function requireIsolation(
     requireDeclaredAddresses(request, chosenUrls);
     return;
   }
+  requireNoOwnLogin(request);
   if (isDryRun) return;
   if (request.file.app.container !== undefined) {
     throw noIsolation(
@@ -36,6 +39,34 @@ export async function requireIsolation(
     );
   }
   await requireNetworkSupport(request.env, request.onProgress);
+}
+
+/** @throws {GuardRefused} `unchecked-login` */
+function requireNoOwnLogin({
+  file,
+  systems,
+  target,
+}: Request & Pick<ServersRequest, 'target'>): void {
+  const servers = [
+    { name: lockChannel, type: target?.kind, at: file.lock.at },
+    ...Object.entries(file.dependencies).map(([name, { type, url, at }]) => ({
+      name,
+      type: url && type,
+      at,
+    })),
+  ];
+  const { name } =
+    servers.find(
+      ({ type = '', at }) => at !== undefined && systemsFor(systems, 'sql').includes(type),
+    ) ?? {};
+  if (name === undefined) return;
+  throw new GuardRefused(
+    `"at" would let the program use its own login on your database "${name}", and only that of the URL passes the write check; nothing was started`,
+    {
+      code: 'unchecked-login',
+      hint: `Remove "at", and pass \${${name}.url} in app.env or app.files. Or use a temporary server.`,
+    },
+  );
 }
 
 /** The program would reach the user's own server at each of them. @throws {GuardRefused} `needs-isolation` */
