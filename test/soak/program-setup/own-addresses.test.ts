@@ -1,6 +1,7 @@
 /** Programs that keep the addresses of the team's real servers. Each runs in a network namespace of the test. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse, stringify } from 'yaml';
@@ -9,6 +10,7 @@ import { scratchFolder } from '../../helpers/app-harness.ts';
 import { program } from '../../helpers/fencepost.ts';
 import { nsContext, startNsCluster } from '../../helpers/nscluster.ts';
 
+const mysql2 = createRequire(import.meta.url).resolve('mysql2');
 const members = (port: number) => [1, 2, 3].map((one) => `10.77.0.1${one}:${port}`).join();
 
 it.each([
@@ -82,12 +84,12 @@ it('recognizes clients that wait for a greeting, or that send their first reques
   const folder = scratchFolder();
   writeFileSync(
     join(folder, 'job.py'),
-    `import smtplib, socket, time, pymysql
+    `import smtplib, socket, subprocess, time
 cache = socket.create_connection(('localhost', 7100))
 time.sleep(1.5)
 cache.sendall(b'*2\\r\\n$4\\r\\nINCR\\r\\n$4\\r\\nruns\\r\\n')
 cache.recv(1000)
-pymysql.connect(host='sql.internal', port=4000, user='shop', password='secret').cursor().execute('SELECT 1')
+subprocess.run(['${process.execPath}', '-e', "require('${mysql2}').createConnection('mysql://shop:secret@sql.internal:4000/shop').query('SELECT 1', () => process.exit())"])
 smtplib.SMTP('mail.internal', 4025).sendmail('a@example.com', 'b@example.com', 'Subject: hi')`,
   );
   inOwnNetwork(folder, 'fencepost test init --detect -- /usr/bin/python3 job.py');
