@@ -108,6 +108,7 @@ it.each([
       exitCode,
       'test',
       file,
+      '--no-isolation',
       '--fail-fast',
       ...compose('databases'),
     );
@@ -129,6 +130,7 @@ it.each(['pause', 'crash'])('finds a violation in a container under %s', (fault)
       1,
       'test',
       containedMailer(5000),
+      '--no-isolation',
       '--lab',
       '--fault',
       fault,
@@ -145,6 +147,7 @@ it('removes a paused container after SIGKILL', () =>
       newFolder(),
       'test',
       containedMailer(60_000),
+      '--no-isolation',
       '--lab',
       '--natural-expiry',
     );

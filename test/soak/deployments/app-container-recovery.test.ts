@@ -10,7 +10,15 @@ import { exitCodes } from '../../../src/base/domain/errors.ts';
 
 it('tests a container through the proxy address', async () => {
   const { spec, alive } = inContainer('log-secrets', { proxyAddress: '127.0.0.2' });
-  const { trials, out } = await expectExit(0, spec, '--max-points', '1', '--max-pairs', '1');
+  const { trials, out } = await expectExit(
+    0,
+    spec,
+    '--no-isolation',
+    '--max-points',
+    '1',
+    '--max-pairs',
+    '1',
+  );
   expect(trials[0]?.evidence).toContainEqual(
     expect.objectContaining({ source: 'container', holds: true }),
   );
@@ -22,13 +30,16 @@ it('tests a container through the proxy address', async () => {
 
 it.each([{ pause: 'true' }, { resume: 'false' }])('runs no trial with %o', async (changes) => {
   const { spec, alive } = inContainer('flag no-key', changes);
-  expect(await expectExit(3, spec)).toMatchObject({ codes: ['pause-not-proven'], trials: [] });
+  expect(await expectExit(3, spec, '--no-isolation')).toMatchObject({
+    codes: ['pause-not-proven'],
+    trials: [],
+  });
   expect(await alive()).toEqual([]);
 });
 
 it('keeps a paused container in the journal after SIGKILL, until heal has stopped it', async () => {
   const { spec, state, alive } = inContainer('');
-  const { child, ended, out } = startTest(spec, '--natural-expiry');
+  const { child, ended, out } = startTest(spec, '--no-isolation', '--natural-expiry');
   const env = { XDG_STATE_HOME: join(out, '../state') };
   await until('the container is paused', async () =>
     (await alive()).some((one) => one.state === 'T'),
@@ -54,7 +65,13 @@ it('reports a stop command that has no effect', async () => {
     mode: 'service',
     trigger: { http: 'http://127.0.0.1:${port}/', method: 'POST' },
   });
-  const { code, stderr } = await startTest(spec).ended;
+  const { code, stderr } = await startTest(spec, '--no-isolation').ended;
   expect(code, stderr).toBe(exitCodes.undo);
   expect(stderr).toContain('cannot stop container');
+});
+
+it('runs no container unless isolation is switched off', async () => {
+  const { spec, alive } = inContainer('');
+  const { code, stderr } = await startTest(spec).ended;
+  expect([code, stderr, await alive()]).toEqual([5, expect.stringContaining('--no-isolation'), []]);
 });
