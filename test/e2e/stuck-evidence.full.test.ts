@@ -113,10 +113,17 @@ describe('Redis', () => {
       await client.quit();
     });
     expect(await stuck(lab.target)).toEqual([]);
-    expect(await stuck(lab.target, '--max-hold=2s')).toEqual(['cache:lock:dead', 'report/lock:1']);
-    expect(await stuck(lab.target.replace('//', '//untracked:pw@'), '--max-hold=100ms')).toEqual(
-      [],
-    );
+    const long = ['cache:lock:dead', 'report/lock:1'];
+    expect(await stuck(lab.target, '--max-hold=2s', '--pattern=*lock:*')).toEqual(long);
+    // Without the pattern, a plain key may be application data.
+    expect(await suspect(lab.target, 'cache:*', '--max-hold=500ms')).toEqual(['cache:lock:dead']);
+    expect(
+      await stuck(
+        lab.target.replace('//', '//untracked:pw@'),
+        '--max-hold=100ms',
+        '--pattern=*lock:*',
+      ),
+    ).toEqual([]);
   });
 
   test('a renewal during the wait of --max-hold refuses the next release', async () => {
@@ -298,6 +305,16 @@ describe.each(['postgres', 'mysql'] as const)('%s', (system) => {
     const { stdout } = await run('show', 'sites:1', '--observe=1ms');
     expect(stdout).toContain('status: NULL (1 sampled row)');
     expect(stdout).not.toMatch(/--set \S*_id/);
+  });
+
+  test('--max-hold takes the time in a row for a suspicion, and its own observation for a proof', async () => {
+    await database.query(`
+      CREATE TABLE shedlock (name varchar(64) PRIMARY KEY, lock_until timestamp NULL, locked_at timestamp NULL, locked_by varchar(64));
+      INSERT INTO shedlock VALUES ('slow-clock', now() + interval '2' day, now() - interval '3' minute, 'pod-2')`);
+    onTestFinished(async () => void (await database.query('DROP TABLE shedlock')));
+    const ofRow = ['--table=shedlock', '--max-hold=300ms'];
+    expect(await suspect(database.url(), ...ofRow, '--observe=off')).toEqual(['slow-clock']);
+    expect(await stuck(database.url(), ...ofRow)).toEqual(['slow-clock']);
   });
 
   test('only the finished rows of the same job show that a row is overdue', async () => {

@@ -1,27 +1,16 @@
 /**
- * Extracts the creation time (on the creator's clock) and MAC address from a version 1 UUID.
+ * Recognizes a version 1 UUID, and extracts its MAC address.
  * @see RFC 9562, section 5.1
  */
 import type { OwnerPlace } from '../model/holder.ts';
 import { known, unknown, type Known } from '../../base/domain/known.ts';
 import { stringToText } from '../../base/domain/text.ts';
 
-/** UUID time counts 100 ns intervals since October 15, 1582. */
-const epochMs = Date.UTC(1582, 9, 15);
-const stepsPerMs = 10_000n;
-
 /**
  * Matches the 32 hex digits of a version 1 UUID from 2011 to 2039 by version, variant and high time
  * bits. The time bits reduce false matches of random values from 1 in 64 to 1 in 8192.
  */
 export const timeUuidHex = /^[0-9a-f]{12}11[ef][0-9a-f][89ab][0-9a-f]{15}$/;
-
-/** Returns the creation time in epoch ms, or undefined if this is not a version 1 UUID. */
-export function madeAtMs(hex: string): number | undefined {
-  if (!timeUuidHex.test(hex)) return undefined;
-  const steps = BigInt(`0x${hex.slice(13, 16)}${hex.slice(8, 12)}${hex.slice(0, 8)}`);
-  return epochMs + Number(steps / stepsPerMs);
-}
 
 /** Returns the UUID's MAC address, unless its node field is random. */
 export function machineOf(hex: string): Known<OwnerPlace> {

@@ -92,6 +92,7 @@ const causes: readonly StuckCause[] = [
   { code: 'implausible-ttl', action: 'release', advice: checkHolder },
   { code: 'dead-holder', action: 'release', advice: 'Wait for the lock to expire, or release it.' },
   { code: 'over-max-hold', action: 'release', advice: 'Stop the holder, then release the lock.' },
+  { code: 'may-exceed-max-hold', action: 'show', advice: findHolder },
   { code: 'unusual-hold', action: 'show', advice: findHolder },
   { code: 'holder-waits', action: 'show', advice: findHolder },
   { code: 'same-session', action: 'show', advice: findHolder },

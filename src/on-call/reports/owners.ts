@@ -74,6 +74,11 @@ const randomPart =
 /** A host has a word or an address. A smaller number is more likely a thread or a counter. */
 const namesProcess = /[a-z]{2}|\d{3}/i;
 
+/** Puts a colon in the place of each, and of the character that joins it to a name, as in `api-1-UUID`. */
+export function withoutRandomParts(owner: string): string {
+  return owner.replace(new RegExp(`[-_.]?(?:${randomPart.source})[-_.]?`, 'gi'), ':');
+}
+
 /** Keeps the part of the owner that can name a host or a process. */
 function briefToken({ owner, place }: Holder): string {
   // A serialized value begins with a header that every holder shares, and so does a document.

@@ -3,21 +3,48 @@ import { escapeRegExp } from '../../base/domain/glob.ts';
 import { valueOf } from '../../base/domain/known.ts';
 import { parseText, stringToText } from '../../base/domain/text.ts';
 import { holdingSessions } from '../../locks/model/diagnosis.ts';
+import type { Holder } from '../../locks/model/holder.ts';
 import type { LockSnapshot } from '../../locks/model/lock.ts';
-import { workerOf } from '../reports/owners.ts';
+import { withoutRandomParts, workerOf } from '../reports/owners.ts';
 
-/** Only whole words match, so that `worker-1` does not select the locks of `worker-10`. */
-export function ownerTest(wanted: string | undefined): (lock: LockSnapshot) => boolean {
-  if (wanted === undefined) return () => true;
-  const spellings = [parseText(wanted), stringToText(wanted)].map(escapeRegExp).join('|');
-  const expression = new RegExp(`(?<![\\p{L}\\d])(?:${spellings})(?![\\p{L}\\d])`, 'u');
-  return (lock) =>
-    holdingSessions(lock).has(wanted) ||
-    (valueOf(lock.holders) ?? []).some((one) =>
-      [one.owner, workerOf(one), valueOf(one.place)?.host, one.application].some(
-        (text) => text !== undefined && expression.test(text),
-      ),
-    );
+const maxSimilar = 5;
+
+/**
+ * Selects the locks of `--owner`, which may feed a deletion. `api-1` matches `api-1:4711` and `7@api-1`.
+ * It does not match `admin-api-1`, `api-1-canary` or `api-1.eu`, which are only remembered as similar.
+ */
+export class OwnerSelection {
+  readonly similar = new Set<string>();
+  readonly #wanted: string;
+  readonly #asName: RegExp;
+  readonly #asWord: RegExp;
+
+  constructor(wanted: string) {
+    const spellings = [parseText(wanted), stringToText(wanted)].map(escapeRegExp).join('|');
+    const between = (joined: string): RegExp =>
+      new RegExp(`(?<![${joined}])(?:${spellings})(?![${joined}])`, 'u');
+    this.#wanted = wanted;
+    this.#asName = between(String.raw`\p{L}\d_.\-`);
+    this.#asWord = between(String.raw`\p{L}\d`);
+  }
+
+  has(lock: LockSnapshot): boolean {
+    const holders = valueOf(lock.holders) ?? [];
+    const isNamed = (text: string): boolean =>
+      this.#asName.test(text) || this.#asName.test(withoutRandomParts(text));
+    if (holdingSessions(lock).has(this.#wanted) || holders.flatMap(namesOf).some(isNamed))
+      return true;
+    for (const holder of this.similar.size < maxSimilar ? holders : []) {
+      const name = namesOf(holder).find((text) => this.#asWord.test(text));
+      if (name !== undefined) this.similar.add(name);
+    }
+    return false;
+  }
+}
+
+function namesOf(holder: Holder): readonly string[] {
+  const names = [workerOf(holder), valueOf(holder.place)?.host, holder.application, holder.owner];
+  return names.filter((name) => name !== undefined);
 }
 
 /** An owner's fourth lock loses as much as a lock that is a third as old. */

@@ -6,18 +6,29 @@ import pLimit from 'p-limit';
 import { formatDuration } from '../../base/domain/duration.ts';
 import { expectedError } from '../../base/domain/errors.ts';
 import { isElection, queueSymptoms, warning, withNotes } from '../../locks/model/diagnosis.ts';
-import type { LockDetail, LockRef, LockSnapshot } from '../../locks/model/lock.ts';
+import {
+  mayBeData,
+  type LockDetail,
+  type LockRef,
+  type LockSnapshot,
+} from '../../locks/model/lock.ts';
 import type { Text } from '../../base/domain/text.ts';
 import { sleep } from '../../base/domain/waiting.ts';
 import { everyLock, type Backend, type TrackingStatus } from '../../locks/backend.ts';
 import { valueOf } from '../../base/domain/known.ts';
 import { holderDocument } from '../../locks/conventions/holder-document.ts';
-import { measuredHoldMs } from './age.ts';
+import { measuredHoldMs, rowAgeMs } from './age.ts';
 import { grantOf, recordReread, recordRise, type Subject } from './observe.ts';
 import { serverToken } from '../../locks/model/lock-now.ts';
 import { timesOf, rangeWord } from '../../locks/model/times.ts';
 
 const inspectionsInFlight = 4;
+
+export interface HoldLimit {
+  readonly maxHoldMs: number;
+  /** The operator has said which records are locks, with `--pattern` or `--convention`. */
+  readonly areLocksNamed: boolean;
+}
 
 export function hasHoldLimit(lock: LockSnapshot): boolean {
   const [holder] = valueOf(lock.holders) ?? [];
@@ -25,16 +36,25 @@ export function hasHoldLimit(lock: LockSnapshot): boolean {
   return (lock.state === 'held' || lock.state === 'no-ttl') && !isElection(lock);
 }
 
-/** For a hold that has been measured. Any other one is observed instead. */
-export function withStoredExcess(lock: LockSnapshot, maxHoldMs: number): LockSnapshot {
-  return (measuredHoldMs(lock) ?? 0) > maxHoldMs && hasHoldLimit(lock)
-    ? withExcess(lock, `held for ${rangeWord(timesOf(lock).held)}, which exceeds --max-hold`)
-    : lock;
+/** For a hold that has been measured, or that a row states. Any but the first is observed too. */
+export function withStoredExcess(lock: LockSnapshot, limit: HoldLimit): LockSnapshot {
+  const { maxHoldMs } = limit;
+  if (!hasHoldLimit(lock)) return lock;
+  if ((measuredHoldMs(lock) ?? 0) > maxHoldMs)
+    return withExcess(
+      lock,
+      limit,
+      `held for ${rangeWord(timesOf(lock).held)}, which exceeds --max-hold`,
+    );
+  const statedMs = rowAgeMs(lock) ?? 0;
+  const text = `its timestamp is ${formatDuration(statedMs)} old, which exceeds --max-hold if the clocks agree`;
+  return statedMs > maxHoldMs ? withNotes(lock, [warning('may-exceed-max-hold', text)]) : lock;
 }
 
 /** Whether the length of the hold is known without an observation. */
-export function isTimed(lock: LockSnapshot): boolean {
-  return (lock.hasEstimatedAge === true ? lock.recorded?.grant : lock)?.heldForMs.kind === 'known';
+function isTimed(lock: LockSnapshot): boolean {
+  const isStated = lock.hasEstimatedAge === true || rowAgeMs(lock) !== undefined;
+  return (isStated ? lock.recorded?.grant : lock)?.heldForMs.kind === 'known';
 }
 
 /** Whether only an observation can show that it exceeds the limit. */
@@ -43,17 +63,20 @@ export function isUntimed(lock: LockSnapshot): boolean {
   return hasHoldLimit(lock) && !isTimed(lock) && !isOver;
 }
 
-function withExcess(lock: LockSnapshot, text: string): LockSnapshot {
-  return withNotes(lock, [warning('over-max-hold', text)]);
+/** Application data may stay for any time, so only a certain lock gets the proof. */
+function withExcess(lock: LockSnapshot, { areLocksNamed }: HoldLimit, text: string): LockSnapshot {
+  const isCertain = areLocksNamed || !mayBeData(lock);
+  return withNotes(lock, [warning(isCertain ? 'over-max-hold' : 'may-exceed-max-hold', text)]);
 }
 
 /** Waits for `maxHoldMs`, and adds a note to each lock whose listed grant has lasted throughout. */
 export async function observeHolds(
   subjects: readonly Subject[],
   backend: Backend,
-  maxHoldMs: number,
+  limit: HoldLimit,
   signal: AbortSignal,
 ): Promise<void> {
+  const { maxHoldMs } = limit;
   const end = new AbortController();
   try {
     const before = await unchanged(subjects, backend, signal);
@@ -64,14 +87,23 @@ export async function observeHolds(
     const after = await unchanged([...before.keys()], backend, signal);
     const unwritten = await finish();
     for (const [subject, lock] of after) {
-      if (serverToken(lock) === undefined && !unwritten.has(lock.ref.name)) continue;
-      if (mayBeRetaken(before.get(subject), lock)) continue;
+      const earlier = before.get(subject);
+      const isUnwritten = serverToken(lock) !== undefined || unwritten.has(lock.ref.name);
+      const isSameGrant = isUnwritten
+        ? !mayBeRetaken(earlier, lock)
+        : hasAged(earlier, lock, maxHoldMs);
+      if (!isSameGrant) continue;
       const text = `seen to be held without a break for over ${formatDuration(maxHoldMs)} (--max-hold)`;
-      subject.lock = withExcess(subject.lock, text);
+      subject.lock = withExcess(subject.lock, limit, text);
     }
   } finally {
     end.abort();
   }
+}
+
+/** A new grant writes a new time into its row. The error of the client's clock is the same in both reads. */
+function hasAged(before: LockSnapshot | undefined, after: LockSnapshot, byMs: number): boolean {
+  return (rowAgeMs(after) ?? 0) - ((before && rowAgeMs(before)) ?? Infinity) >= byMs;
 }
 
 /** A permanent record keeps its token if clients take and free it by rewriting its value. */

@@ -21,7 +21,7 @@ import { findWaitCycles } from './wait-cycles.ts';
 import { suspicionOf } from './suspicion.ts';
 import { timesOf } from '../../locks/model/times.ts';
 import { looksOld } from './verdict.ts';
-import { isUntimed, observeHolds, withStoredExcess } from './max-hold.ts';
+import { isUntimed, observeHolds, withStoredExcess, type HoldLimit } from './max-hold.ts';
 import { observeWaiters, periodMsOf, type ObserveOption } from '../release/waiters.ts';
 import { isWanted, mayHideWaiters } from '../../locks/model/demand.ts';
 import type { Waiters } from '../../locks/model/holder.ts';
@@ -44,6 +44,7 @@ const maxNamed = 5;
 
 export interface TriageOptions {
   readonly maxHoldMs?: number | undefined;
+  readonly areLocksNamed?: boolean;
   readonly sightings?: Sightings | undefined;
   /** The caller prints only the first rows, so that some locks with a symptom may be only counted. */
   readonly mayDropSymptoms?: boolean;
@@ -58,7 +59,7 @@ interface TriageResult {
 
 export class Triage {
   readonly #observe: ObserveOption;
-  readonly #maxHoldMs: number;
+  readonly #limit: HoldLimit;
   readonly #sightings: Sightings | undefined;
   #subjects: Subject[] = [];
   readonly #undecided = new Map<UndecidedCode, Undecided>();
@@ -85,7 +86,8 @@ export class Triage {
 
   constructor(observe: ObserveOption, options: TriageOptions = {}) {
     this.#sightings = options.sightings;
-    this.#maxHoldMs = options.maxHoldMs ?? Infinity;
+    const { maxHoldMs = Infinity, areLocksNamed = false } = options;
+    this.#limit = { maxHoldMs, areLocksNamed };
     this.#observe = observe;
     this.#keepsSymptoms = options.mayDropSymptoms !== true;
   }
@@ -94,10 +96,11 @@ export class Triage {
   add(listed: LockSnapshot, target: number, isSought = false): void {
     if (isOtherRecord(listed)) return;
     // What an earlier command saw can rank a lock, but does not make it stuck.
-    const checked = withStoredExcess(listed, this.#maxHoldMs);
+    const checked = withStoredExcess(listed, this.#limit);
     const lock = this.#sightings?.listed(checked) ?? checked;
     this.#checked += 1;
-    if (this.#maxHoldMs < Infinity && !this.#canTimeHolds && isUntimed(lock)) this.#untimed += 1;
+    if (this.#limit.maxHoldMs < Infinity && !this.#canTimeHolds && isUntimed(lock))
+      this.#untimed += 1;
     const subject = {
       lock,
       target,
@@ -235,7 +238,7 @@ export class Triage {
   }
 
   get #canTimeHolds(): boolean {
-    return this.#observe !== 'off' && this.#maxHoldMs <= maxObservedHoldMs;
+    return this.#observe !== 'off' && this.#limit.maxHoldMs <= maxObservedHoldMs;
   }
 
   #needsTiming(lock: LockSnapshot): boolean {
@@ -256,7 +259,7 @@ export class Triage {
     await Promise.all(
       backends.map(async (backend, target) => {
         const own = wanted.filter((one) => one.target === target);
-        if (backend !== undefined) await observeHolds(own, backend, this.#maxHoldMs, signal);
+        if (backend !== undefined) await observeHolds(own, backend, this.#limit, signal);
       }),
     );
     return Math.round(performance.now() - startedMs);

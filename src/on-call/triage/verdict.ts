@@ -24,6 +24,7 @@ const idleSessionMs = 600_000;
 /** These can block other clients although the holder works. */
 const faults: ReadonlySet<string> = new Set([
   'wait-cycle',
+  'may-exceed-max-hold',
   'no-session',
   'holder-blocks',
   'extra-rows',
@@ -33,7 +34,6 @@ const faults: ReadonlySet<string> = new Set([
   'stranded-waiter',
   'reader-expired',
   'count-missing',
-  'no-permits',
   'no-permits',
   'awaiting-fencing',
   'unreadable-instant',

@@ -51,8 +51,8 @@ export const registerLs: RegisterCommand = (program, io, setExit) => {
         .argParser(choiceListValue(lockStates)),
     )
     .option(
-      '--owner <word>',
-      'list only locks whose owner, host or application has this whole word',
+      '--owner <name>',
+      'list only locks whose owner, host or application has exactly this name',
     )
     .option(
       '--stuck',

@@ -14,7 +14,6 @@ import { openListing, serverWarner, type ListingSink } from './output.ts';
 import type { ListOptions } from './options.ts';
 import { Totals } from './totals.ts';
 import { diagnose } from '../../../locks/model/diagnosis.ts';
-import { ownerTest } from '../../triage/by-owner.ts';
 import { StuckListing } from './stuck.ts';
 import { writeNotes } from '../common/fitted-output.ts';
 
@@ -85,12 +84,12 @@ async function printLocks(
   { options, io, sink, totals, stuck, warn }: Output,
 ): Promise<number> {
   let found = 0;
-  const hasOwner = ownerTest(options.owner);
   for await (const { target, lock: saved } of locks) {
     if (io.signal.aborted) throw new Interrupted();
     if (!isWanted(saved)) continue;
     found += 1;
-    if (options.state?.includes(saved.state) === false || !hasOwner(saved)) continue;
+    if (options.state?.includes(saved.state) === false) continue;
+    if (totals.ownerSelection?.has(saved) === false) continue;
     const lock = diagnose(saved);
     warn(lock);
     if (stuck !== undefined) {

@@ -36,7 +36,6 @@ import type { SavedListing, SavedQuery } from './save.ts';
 import { Totals } from './totals.ts';
 import { diagnose } from '../../../locks/model/diagnosis.ts';
 import { isOtherRecord } from '../../../locks/model/lock.ts';
-import { ownerTest } from '../../triage/by-owner.ts';
 import type { StuckListing } from './stuck.ts';
 import { writeNotes } from '../common/fitted-output.ts';
 import { Sightings } from '../../sightings/sightings.ts';
@@ -361,13 +360,12 @@ async function listMatching(
   const { tally } = listing;
   const locks = search?.filter(listing, backend, sightings.passed, io.signal) ?? listing.locks;
   const warn = serverWarner(io, progress);
-  const hasOwner = ownerTest(options.owner);
   const take = async (): Promise<void> => {
     for await (const listed of locks) {
       const lock = diagnose(listed);
       warn(lock);
       found += 1;
-      if (!hasOwner(lock)) continue;
+      if (totals.ownerSelection?.has(lock) === false) continue;
       if (!isOtherRecord(lock)) totals.owners.add(lock);
       if (stuck !== undefined) {
         stuck.add(lock, index, search !== undefined);

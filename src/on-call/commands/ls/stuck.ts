@@ -29,7 +29,7 @@ import type { Totals } from './totals.ts';
 import { urlsOfEnvironment } from '../../../cli/chosen-targets.ts';
 import { countExplained, explanationOf } from '../../triage/explanation.ts';
 import { diagnosisOf, verdictOf } from '../../triage/verdict.ts';
-import { hasHoldLimit, isTimed } from '../../triage/max-hold.ts';
+import { hasHoldLimit } from '../../triage/max-hold.ts';
 import { ownerLines } from '../../reports/owner-hints.ts';
 import { summaryLines, type ListedLock, type ListSummary } from '../../reports/list.ts';
 import { linesBelowTable, type RankedTable } from '../../reports/ranked-table.ts';
@@ -86,6 +86,7 @@ export class StuckListing {
     this.#io = io;
     this.#triage = new Triage(options.from === undefined ? (options.observe ?? 'auto') : 'off', {
       maxHoldMs: options.maxHold,
+      areLocksNamed: (options.pattern ?? options.convention) !== undefined,
       sightings,
       mayDropSymptoms:
         this.#isTable && (options.save ?? options.state ?? options.limit) === undefined,
@@ -271,7 +272,8 @@ export class StuckListing {
     const canDecide = ({ lock }: DiagnosedLock): boolean =>
       !isOtherRecord(lock) &&
       hasHoldLimit(lock) &&
-      (isTimed(lock) || this.#sources.some((one) => one.backend?.hasTables !== true));
+      (lock.heldForMs.kind === 'known' ||
+        this.#sources.some((one) => one.backend?.hasTables !== true));
     return (maxHold ?? from) === undefined && undecided.some(canDecide)
       ? [
           'if no healthy holder needs over 30s, ls --stuck --max-hold 30s watches that long and marks longer holds',

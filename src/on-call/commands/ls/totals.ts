@@ -7,12 +7,14 @@ import type { UndescribedTable } from '../../../locks/model/undescribed-table.ts
 import type { ListSummary } from '../../reports/list.ts';
 import { needsAttention } from '../../../locks/model/diagnosis.ts';
 import type { StuckSummary } from '../../reports/stuck.ts';
-import { OwnerCounts } from '../../triage/by-owner.ts';
+import { OwnerCounts, OwnerSelection } from '../../triage/by-owner.ts';
 import type { ListOptions } from './options.ts';
 import { packageFile } from '../../../base/platform/package-files.ts';
 
 export class Totals {
   readonly owners = new OwnerCounts();
+  /** Undefined without `--owner`. */
+  readonly ownerSelection: OwnerSelection | undefined;
   readonly #selection: NonNullable<ListSummary['selection']>;
   readonly #startedMs = performance.now();
   readonly #limit: number;
@@ -50,6 +52,8 @@ export class Totals {
     this.#targetFlags = targetFlags;
     this.#targets = targets;
     this.#selection = { owner: options.owner, file: options.save };
+    this.ownerSelection =
+      options.owner === undefined ? undefined : new OwnerSelection(options.owner);
     this.#limit = options.limit ?? Infinity;
     this.#all = options.all ?? false;
   }
@@ -160,6 +164,7 @@ export class Totals {
       unread: this.#read === 0 && this.#missed === this.#targets,
       owners: this.owners.many(),
       selection: this.#selection,
+      similarOwners: [...(this.ownerSelection?.similar ?? [])],
       below: this.#below,
       search: this.#search,
       wider: this.#wider,

@@ -7,7 +7,7 @@ import type { Text } from '../../../base/domain/text.ts';
 import { celeryOnceJobs } from './jobs/celery.ts';
 import { notifyingSpring, springIntegration } from './spring-integration.ts';
 import { oneOfSeveral, recreates, stringLock, type StringLayout } from './string-lock.ts';
-import { machineOf, madeAtMs } from '../../../locks/conventions/time-uuid.ts';
+import { machineOf } from '../../../locks/conventions/time-uuid.ts';
 import {
   beginsWithToken,
   tokenShape,
@@ -90,10 +90,8 @@ const isRedisPyToken = (value: Text): boolean =>
   tokenShape(value) === 'uuid1-hex' ||
   (tokenShape(value) === 'hex-32' && /^.{12}4.{3}[89ab]/.test(value));
 
-const timeToken = {
-  place: machineOf,
-  grantedAtMs: madeAtMs,
-} as const satisfies Partial<StringLayout>;
+/** The token is made before the client waits, so its time is not that of the grant. */
+const timeToken = { place: machineOf } as const satisfies Partial<StringLayout>;
 
 /**
  * The double colon comes from joining `redbeat:` and `:lock`.

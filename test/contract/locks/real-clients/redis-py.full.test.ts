@@ -37,7 +37,7 @@ test('a redis-py lock is read, released, and acquired by the polling waiter', as
     recognition: { convention: 'redis-py', confidence: 'medium', candidates: [] },
     holders: { kind: 'known', value: [{ owner, holds: 1 }] },
     // The token is a time-based UUID, generated at acquisition.
-    heldForMs: { kind: 'known' },
+    heldForMs: { kind: 'unknown' },
     waiters: { kind: 'unknown' },
     fence: { kind: 'none' },
   });

@@ -1,11 +1,10 @@
-/** Tests extraction of the creation time and machine from time-based UUIDs. */
+/** Tests extraction of the machine from time-based UUIDs. */
 import { expect, test } from 'vitest';
-import { machineOf, madeAtMs, timeUuidHex } from '../../../../src/locks/conventions/time-uuid.ts';
+import { machineOf, timeUuidHex } from '../../../../src/locks/conventions/time-uuid.ts';
 
-test('reads the time and machine from a redis-py token', () => {
+test('reads the machine from a redis-py token', () => {
   // Dumped from a server while redis-py held its lock.
   const token = 'ec0eacc2edff11f192d602fc00000001';
-  expect(new Date(madeAtMs(token) ?? 0).toISOString()).toBe('2026-12-02T03:24:45.802Z');
   expect(machineOf(token)).toMatchObject({ value: { host: 'MAC 02:fc:00:00:00:01' } });
 });
 
@@ -21,5 +20,4 @@ test.each([
   ['5F1D3A2AB0C211EEA1B20242AC120002', 'capitals'],
 ])('rejects %s: %s', (token) => {
   expect(timeUuidHex.test(token)).toBe(false);
-  expect(madeAtMs(token)).toBeUndefined();
 });

@@ -59,7 +59,7 @@ test('an age from two clocks ranks a lock, but does not make it stuck', () => {
   const old = aged(7_200_000);
   expect(ranked([aged(60_000), old])[0]).toBe(old);
   expect(verdictOf(old).verdict).toBe('undecided');
-  expect(withStoredExcess(old.lock, 1000)).toBe(old.lock);
+  expect(withStoredExcess(old.lock, { maxHoldMs: 1000, areLocksNamed: true })).toBe(old.lock);
 });
 
 test.each([
