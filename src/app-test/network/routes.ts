@@ -5,6 +5,7 @@ import { serversOf, type ProxyGroup } from '../../chaos/proxy/proxy-group.ts';
 import { topologyOfConnection, type Service } from '../../chaos/services/services.ts';
 import { fixedAddresses, type FixedAddress } from '../file/fixed-addresses.ts';
 import { processHost } from '../testbed/process-places.ts';
+import { isUsersDatabase } from '../testbed/servers.ts';
 import { stubAddresses } from '../testbed/stub-address.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { joiner, type Joining, type Link } from './joining.ts';
@@ -27,7 +28,10 @@ export function routesOf(testbed: Testbed, proxies: Proxies): readonly Route[] {
       ...fixedLinks(own, seeds),
       ...(group?.listeners ?? []).map(({ endpoint }) => link(endpoint, endpoint)),
       ...stubAddresses(channel).map((address) => link(address, seeds[0])),
-      ...serverLinks(service, group, testbed.temporary.includes(service)),
+      // With its own login, a program could reach a database there that has not passed the write check.
+      ...(group !== undefined && isUsersDatabase(testbed, service)
+        ? []
+        : serverLinks(service, group)),
     ];
     // The templates must lead to the same database as `at`.
     const adapt = own.length > 0 ? service.adaptLogin : undefined;
@@ -55,13 +59,7 @@ function fixedLinks(addresses: readonly FixedAddress[], servers: readonly Endpoi
 }
 
 /** The servers' own addresses, which a cluster announces, and which a step may have stored in the data. */
-function serverLinks(
-  service: Service,
-  group: ProxyGroup | undefined,
-  isTemporary: boolean,
-): readonly Link[] {
-  // With its own login, a program could reach a database there that has not passed the write check.
-  if (group !== undefined && service.sql !== undefined && !isTemporary) return [];
+function serverLinks(service: Service, group: ProxyGroup | undefined): readonly Link[] {
   const topology = topologyOfConnection(service);
   const through = (server: Endpoint): Endpoint => group?.proxyAt(server) ?? server;
   return [

@@ -36,7 +36,7 @@ test('a redis-py lock is read, released, and acquired by the polling waiter', as
     mode: 'exclusive',
     recognition: { convention: 'redis-py', confidence: 'medium', candidates: [] },
     holders: { kind: 'known', value: [{ owner, holds: 1 }] },
-    // The token is a time-based UUID, generated at acquisition.
+    // The token is a time-based UUID, made before the client waits.
     heldForMs: { kind: 'unknown' },
     waiters: { kind: 'unknown' },
     fence: { kind: 'none' },
