@@ -311,7 +311,9 @@ describe.each(['postgres', 'mysql'] as const)('%s', (system) => {
     await database.query(`
       CREATE TABLE shedlock (name varchar(64) PRIMARY KEY, lock_until timestamp NULL, locked_at timestamp NULL, locked_by varchar(64));
       INSERT INTO shedlock VALUES ('slow-clock', now() + interval '2' day, now() - interval '3' minute, 'pod-2')`);
-    onTestFinished(async () => void (await database.query('DROP TABLE shedlock')));
+    onTestFinished(async () => {
+      await database.query('DROP TABLE shedlock');
+    });
     const ofRow = ['--table=shedlock', '--max-hold=300ms'];
     expect(await suspect(database.url(), ...ofRow, '--observe=off')).toEqual(['slow-clock']);
     expect(await stuck(database.url(), ...ofRow)).toEqual(['slow-clock']);

@@ -9,7 +9,7 @@ export default async function setup(): Promise<void> {
 
   // `npm test` needs only Node.js. The tests of the private network itself are in `test:full`.
   await requireNetworkSupport(process.env).catch((error: unknown) => {
-    console.warn(`${String(error)}\nThe tests run their programs with --no-isolation.`);
+    process.stderr.write(`${String(error)}\nThe tests run their programs with --no-isolation.\n`);
     process.env.FENCEPOST_NO_ISOLATION = '1';
   });
 

@@ -51,8 +51,11 @@ export async function askForInput(
     };
   const asks = options.trigger === undefined && canAsk(io);
   const request = asks ? await askForRequest(options, io) : options;
-  const [, port] = /^[^/]*(?:\/\/)?[\w.-]+:([1-9]\d{0,4})\//.exec(request.trigger?.[0] ?? '') ?? [];
-  return { steps, triggers: triggersOf(request, secrets), port: Number(port) || undefined };
+  return { steps, triggers: triggersOf(request, secrets), port: portOf(request) };
+}
+
+function portOf({ trigger: [first = ''] = [] }: Request): number | undefined {
+  return Number(/^[^/]*(?:\/\/)?[\w.-]+:(\d+)\//.exec(first)?.[1]) || undefined;
 }
 
 async function askForSteps(suggestions: readonly string[], io: Io): Promise<readonly string[]> {
