@@ -88,6 +88,13 @@ export function editedScenario({ folder }: Staging, name: string, changes: Recor
   return file;
 }
 
+export const payoutSteps = [
+  { sql: { on: 'db', file: pathOf('scenarios/apps/payout-job/setup.sql') } },
+];
+
+/** Its lease of a minute outlasts a failover. It stores no time, so a short real pause shows as much. */
+const maxPause = '500ms';
+
 /** The payout-job example, for any Redis topology. */
 export function payoutJob(
   { folder }: Pick<Staging, 'folder'>,
@@ -99,8 +106,13 @@ export function payoutJob(
   ) as object;
   const env = { LOCK_URL: '${lock.url}', LOCK_HOSTS: '${lock.hosts}', DATABASE_URL: '${db.url}' };
   const command = [process.execPath, pathOf('test/programs/apps/payout.js'), version];
-  const setup = [{ sql: { on: 'db', file: pathOf('scenarios/apps/payout-job/setup.sql') } }];
-  const spec = { ...example, lock: {}, app: { command, env }, setup, ...more };
+  const spec = {
+    ...example,
+    lock: {},
+    app: { command, env, maxPause },
+    setup: payoutSteps,
+    ...more,
+  };
   return appFile(folder, withOwnInvariantsOnly(spec));
 }
 
@@ -109,7 +121,9 @@ export function payoutWorker(staging: Pick<Staging, 'folder'>, version: 'faulty'
   const program = [process.execPath, pathOf('test/programs/apps/payout.js'), version];
   const env = { LOCK_URL: '${lock.url}', LOCK_HOSTS: '${lock.hosts}', DATABASE_URL: '${db.url}' };
   const work = { command: [...program, 'worker'], enqueue: [...program, 'add'] };
-  return payoutJob(staging, version, { app: { ...work, mode: 'service', unit: 'task', env } });
+  return payoutJob(staging, version, {
+    app: { ...work, mode: 'service', unit: 'task', env, maxPause },
+  });
 }
 
 export function appFile(folder: string, spec: object) {

@@ -1,16 +1,7 @@
-/** Finds the fencing tokens in the data by how the work uses them. Their values depend on the number of grants. */
+/** Guesses the fencing tokens in the data by how the work uses them. Their values depend on the number of grants. */
 import type { DataState, StateTable } from '../engine/data-state.ts';
-import { isDataWrite, namesOf, type Exchange } from '../traffic/trace.ts';
-import { objectOf } from '../verdict/tables.ts';
-
-interface Statement {
-  readonly table: string;
-  readonly columns: readonly string[];
-  /** Without quotes, before and after its first WHERE. */
-  readonly assignments: string;
-  readonly conditions: string;
-  readonly acquires: boolean;
-}
+import { namesOf, type Exchange } from '../traffic/trace.ts';
+import { columnWrites } from './token-statements.ts';
 
 /**
  * A write must be conditional on a token. The work also raises it by 1 before that write, or
@@ -24,31 +15,15 @@ export function findTokens(work: readonly Exchange[], state: DataState | undefin
     .filter(({ request }) => request.text.startsWith('INCR '))
     .flatMap(({ request }) => namesOf(request));
   const counters = tables.filter(({ isLock, name }) => isLock === true || raised.includes(name));
-  const statements = work.filter(isDataWrite).flatMap(statementsOf);
-  const tokens = statements.flatMap(({ table, columns, assignments, conditions, acquires }, at) =>
-    columns.flatMap((column) => {
-      const has = (pattern: string, text: string): boolean =>
-        new RegExp(pattern.replaceAll('COLUMN', String.raw`(?:\w+\.)?\b${column}\b`), 'i').test(
-          text,
-        );
-      const stored = tables.find(({ name }) => objectOf(name) === table);
-      if (stored === undefined) return [];
-      const values = stored.rows
-        .flatMap((row) => row[column] ?? [])
-        .filter((one) => /^[1-9]\d*$/.test(one));
-      // A limit, as in `used <= max_uses` or `used <= 5`, is not the value that the holder has drawn.
-      const drawn = String.raw`'?(?:[$?:@%]|(?:${values.join('|') || '1'})\b)`;
-      const guardsLater = statements
-        .slice(at + 1)
-        .some((later) => has(String.raw`COLUMN\s*(?:<=?|=)\s*${drawn}`, later.conditions));
-      const name = `${stored.name}.${column}`;
-      const isRaised = has(String.raw`COLUMN\s*=\s*COLUMN\s*\+\s*1\b`, assignments);
-      if (isRaised && (guardsLater || acquires)) return name;
-      if (!guardsLater && !has(String.raw`COLUMN\s*<|>=?\s*COLUMN`, conditions)) return [];
-      const counter = counters.find((one) => one !== stored && hasAny(one, values));
-      return counter === undefined ? [] : withCounter(name, counter);
-    }),
-  );
+  const tokens = columnWrites(work, tables).flatMap((write) => {
+    const { table, column, values, isRaised, acquires, hasLimit } = write;
+    const name = `${table.name}.${column}`;
+    const guardsLater = write.guarded.length > 0;
+    if (isRaised && (guardsLater || acquires)) return name;
+    if (!guardsLater && !hasLimit) return [];
+    const counter = counters.find((one) => one !== table && hasAny(one, values));
+    return counter === undefined ? [] : withCounter(name, counter);
+  });
   const ofScripts = work.flatMap((one) => tokenOfScript(one, tables, counters));
   return [...new Set([...tokens, ...ofScripts])];
 }
@@ -77,20 +52,6 @@ function tokenOfScript(
 /** A counter that is known to belong to the lock is never compared. */
 function withCounter(token: string, { name, isLock, mayBeData }: StateTable): readonly string[] {
   return isLock === true && mayBeData !== true ? [token] : [token, name];
-}
-
-function statementsOf({ request, lockEffect }: Exchange): readonly Statement[] {
-  const text = (request.statements ?? []).join(';').replaceAll(/["`]/g, '');
-  const [assignments = '', ...conditions] = text.split(/\bWHERE\b/i);
-  return (request.sql === undefined ? [] : (request.access?.writes ?? [])).map(
-    ({ name, columns = [] }) => ({
-      table: name,
-      columns: columns.filter((column) => /^\w+$/.test(column)),
-      assignments,
-      conditions: conditions.join(' '),
-      acquires: lockEffect === 'acquire',
-    }),
-  );
 }
 
 function hasAny({ rows }: StateTable, values: readonly string[]): boolean {

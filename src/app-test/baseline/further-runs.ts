@@ -8,7 +8,7 @@ import type { AppFile } from '../file/read.ts';
 import { areTasksAlike } from '../file/enqueue.ts';
 import { serialRules } from '../file/schema.ts';
 import { variablesUnder } from '../file/templates.ts';
-import { Inconclusive } from '../../chaos/services/inconclusive.ts';
+import { ignoreInconclusive, Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import { type BaselineRecord, tableId } from '../record/result.ts';
 import { orderFrom, pathOf, baselineRun, recordRun, type SerialModel } from './serial-sequences.ts';
@@ -20,6 +20,14 @@ import { backgroundMatcher } from '../traffic/background.ts';
 import { workOf } from '../traffic/transactions.ts';
 import { readChannels } from './channel-facts.ts';
 import { admitsSecond } from './left-lock.ts';
+import {
+  counterKeysIn,
+  loneWork,
+  provenTokens,
+  stampsIn,
+  type AdvancedCounter,
+  type LoneWork,
+} from './prove-tokens.ts';
 import { awaitExpiry, type ExpiryWait } from '../engine/expiring-records.ts';
 import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { idOf } from '../verdict/tables.ts';
@@ -73,6 +81,7 @@ export class FurtherRuns {
   readonly #counters = new Map<string, Counter>();
   /** What the first run in each order did, by its first instance. */
   readonly #paths = new Map<InstanceName, string>();
+  #workOfA: LoneWork | undefined;
   /** By what they wait for. */
   readonly #spacedRuns = new Map<string, Promise<void>>();
 
@@ -82,10 +91,11 @@ export class FurtherRuns {
   }
 
   /** Call it before the first run in an order, and its result afterwards. */
-  async watch(testbed: Testbed): Promise<(run: ObservedRun) => Promise<void>> {
+  async watch(testbed: Testbed): Promise<(run: ObservedRun, first: LoneWork) => Promise<void>> {
     if (serialRules(testbed.file).length === 0) return () => Promise.resolve();
     const before = await readCounters(testbed);
-    return async (run) => {
+    return async (run, first) => {
+      if (run.order === 'AB') this.#workOfA = first;
       const after = await readCounters(testbed);
       for (const [id, counter] of before)
         if (after.get(id)?.position !== counter.position) this.#counters.set(id, counter);
@@ -96,6 +106,7 @@ export class FurtherRuns {
   /** @throws {Inconclusive} */
   async run(pool: KeptProcesses, model: SerialModel, sharesProcess: boolean): Promise<void> {
     for (const first of this.#paths.keys()) await this.#again(pool, model, first);
+    await this.#proveTokens(pool, model);
     // Only a run that ends with its first operation can send `after` then.
     for (const first of pool.testbed.file.app.after ? this.#paths.keys() : [])
       model.serialRuns.add(...(await this.#sequence(pool, model, first, 'alone')));
@@ -138,6 +149,40 @@ export class FurtherRuns {
       this.#counters.clear();
       await this.#again(pool, model, first);
     } else model.serialRuns.add(...runs);
+  }
+
+  /** Its run is no reference for trials: the advanced keys would pass for generated IDs. */
+  async #proveTokens(pool: KeptProcesses, model: SerialModel): Promise<void> {
+    const { serialRuns } = model;
+    const usual = this.#workOfA;
+    if (usual === undefined) return;
+    const keys = counterKeysIn(usual);
+    const isListed =
+      stampsIn(usual).every(({ table, column }) => serialRuns.excuses(table, column)) &&
+      keys.every(({ table }) => serialRuns.excuses(table));
+    const sequences = [...this.#counters.values()].map(() => undefined);
+    const counters = [...sequences, ...keys].map((key, at) => ({ key, distance: distanceOf(at) }));
+    if (isListed || counters.length === 0) return;
+    await this.prepareBoth(pool);
+    const executor = baselineRun(pool.testbed, model, 'tokens', pool);
+    const proven = await executor
+      .run(['A', 'B'], async () => {
+        await advanceCounters(pool.testbed, [...this.#counters.values()]);
+        await raiseKeys(pool.testbed, counters);
+        const { valve } = await executor.start('A');
+        await executor.finish();
+        const advanced = loneWork(valve.trace.exchanges, await executor.readData(true));
+        if (admitsSecond(executor, model.profile, 'A')) {
+          await executor.start('B');
+          await executor.finish();
+        }
+        await executor.sendAfter();
+        const run = await recordRun(executor, model, 'AB', () => executor.stop(true));
+        const isAlike = pathOf(run) === this.#paths.get('A');
+        return isAlike ? provenTokens(usual, advanced, counters) : [];
+      })
+      .catch(ignoreInconclusive);
+    serialRuns.acceptTokens(proven ?? []);
   }
 
   async #sequence(
@@ -184,10 +229,22 @@ async function readCounters({ services, temporary }: Testbed): Promise<Map<strin
   return all;
 }
 
+function distanceOf(index: number): number {
+  return minAdvance + advanceStep * (index % advanceSteps);
+}
+
+async function raiseKeys(
+  { services }: Testbed,
+  counters: readonly AdvancedCounter[],
+): Promise<void> {
+  for (const { key, distance } of counters)
+    if (key) await services.get(key.table.channel)?.data?.raiseKey?.(key.key, distance);
+}
+
 async function advanceCounters({ services }: Testbed, counters: readonly Counter[]): Promise<void> {
   for (const [own, service] of services) {
     const steps = counters.flatMap(({ channel, name }, index) =>
-      own === channel ? [[name, minAdvance + advanceStep * (index % advanceSteps)] as const] : [],
+      own === channel ? [[name, distanceOf(index)] as const] : [],
     );
     if (steps.length > 0) await service.data?.counters?.advance(new Map(steps));
   }

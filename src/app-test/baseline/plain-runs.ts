@@ -25,6 +25,7 @@ import { startWatched, untilSettled } from './warm-up.ts';
 import { maxSlowdownMs, maxStandbyMs } from '../testbed/timing.ts';
 import { FurtherRuns } from './further-runs.ts';
 import type { ObservedRun } from '../engine/serial-runs.ts';
+import { loneWork } from './prove-tokens.ts';
 import { findTokens } from './find-tokens.ts';
 import { workOf } from '../traffic/transactions.ts';
 import { findEndlessWrites } from './endless-writes.ts';
@@ -132,7 +133,7 @@ export class PlainRuns {
         violations.push(...(await checkInvariants(this.#testbed, 'during')));
       });
       model.serialRuns.add(...initial, alone, result);
-      await noteRun(result);
+      await noteRun(result, loneWork(first, alone.state));
       const second = faultFree.filter((one) => one.actor === other);
       for (const one of executor.instances[1]?.isReused === false ? this.#alike(other) : [])
         this.cold.coldSeconds[one].push({ exchanges: second, result });

@@ -7,6 +7,7 @@ import { resultText } from '../instance/actions.ts';
 import { joinScopes } from '../lock/grant.ts';
 import { durableWrites, workOf } from '../traffic/transactions.ts';
 import { isLooping } from '../file/schema.ts';
+import { undeclaredClaim } from './undeclared-claim.ts';
 import { missingWork } from './checks.ts';
 import { noTickHint } from './schedule-advice.ts';
 import type { FaultSelection } from './fault-selection.ts';
@@ -72,8 +73,9 @@ export function checkSurvey(
   for (const { 'at-most-once': spec } of file.invariants)
     if (spec !== undefined && !isSentBy(spec, work)) throw neverSent(spec, work);
   const { problem, ...runnable } = missingLock(testbed, selection, first, first);
+  const claim = undeclaredClaim(testbed, runnable.skippedFaults, runs);
   const lock = { scope: joinScopes(runs.map(({ scope }) => scope)), lockNames: first.lockNames };
-  const problems = [problem ?? missingWork(file, work, first.instance, lock) ?? []].flat();
+  const problems = [problem ?? claim ?? missingWork(file, work, first.instance, lock) ?? []].flat();
   return { selection: { ...selection, ...runnable }, problems, notCovered, refusals };
 }
 
@@ -166,13 +168,16 @@ export interface RunnableFaults extends Pick<FaultSelection, 'faults' | 'skipped
  * @throws {Inconclusive} no fault can run
  */
 export function missingLock(
-  { file, lock }: Testbed,
+  testbed: Testbed,
   { faults, namedFaults, skippedFaults }: FaultSelection,
   a: WarmUp,
   b: WarmUp,
 ): RunnableFaults {
   const shared = a.lockNames.some((name) => b.lockNames.includes(name));
-  if (shared || lock === undefined) return { faults, skippedFaults };
+  if (shared) return { faults, skippedFaults };
+  const { file, lock } = testbed;
+  if (lock === undefined)
+    return { faults, skippedFaults, problem: undeclaredClaim(testbed, skippedFaults, [a, b]) };
   const impossible = faults.filter((fault) => testTraitsOf(fault).needsLock);
   const noLock = b.noLock && a.noLock;
   const failure = noLock ?? differentLocks(a, b);

@@ -6,6 +6,7 @@ import { leaveOutIncidental, tickCyclesOf } from '../engine/incidental-writes.ts
 import type { LockModel } from '../engine/lock-model.ts';
 import type { IncidentalReason } from '../instance/cycle.ts';
 import type { TimingProfile } from '../instance/profile.ts';
+import type { SerialRule } from '../record/result.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { firstDrainMs, tickWatchMs } from '../testbed/timing.ts';
 import type { AppFileDraft } from './draft.ts';
@@ -46,7 +47,7 @@ export function withStudiedKeys(
   );
   const ofStartup = (profile.startupData ?? []).map((name) => [name, startupReason] as const);
   const [rule] = serialRuns?.basis.reference.baseline.serial ?? [];
-  const found = rule === undefined ? seen.tokens : (rule.tokens ?? []);
+  const found = rule === undefined ? seen.tokens : tokensOf(rule);
   const tokens = lockNames.length === 0 ? [] : found.map((name) => [name, tokenReason] as const);
   return {
     ...draft,
@@ -55,6 +56,10 @@ export function withStudiedKeys(
     periodMs: periodOf(profile, seen),
     ignore: new Map([...tokens, ...incidental, ...ofStartup]),
   };
+}
+
+function tokensOf({ tokens = [], provenTokens = [] }: SerialRule): readonly string[] {
+  return [...tokens, ...provenTokens];
 }
 
 /** Work that takes several ticks may pause for longer than a period, so the test must watch it in full. */

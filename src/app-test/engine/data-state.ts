@@ -8,7 +8,13 @@ import { serialRules } from '../file/schema.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import type { CellEncoder } from '../record/cells.ts';
-import { tableId, type EncodedRow, type RunResult, type TableChange } from '../record/result.ts';
+import {
+  tableId,
+  type EncodedRow,
+  type RunResult,
+  type SerialRule,
+  type TableChange,
+} from '../record/result.ts';
 import { encodeRow, keyColumn } from '../record/rows.ts';
 import { maxStateRows, readServer } from '../testbed/read-server.ts';
 import type { DataRow, DataTable } from '../../chaos/services/server-data.ts';
@@ -53,7 +59,7 @@ interface RunSoFar {
 /** @throws {Inconclusive} too much data has changed */
 export async function readDataState(run: RunSoFar): Promise<DataState> {
   try {
-    return await readTables(run);
+    return await readTables(run, serialRules(run.testbed.file));
   } catch (error) {
     if (!(error instanceof Inconclusive) || run.testbed.file.addedSerial === undefined) throw error;
     const { code, message, hint } = error.problem;
@@ -61,11 +67,15 @@ export async function readDataState(run: RunSoFar): Promise<DataState> {
   }
 }
 
-async function readTables(run: RunSoFar): Promise<DataState> {
+/** @param rules what all of them ignore is not read @throws {Inconclusive} too much data has changed */
+export async function readTables(
+  run: RunSoFar,
+  rules: readonly Pick<SerialRule, 'ignore'>[] = [],
+): Promise<DataState> {
   const { testbed, exchanges, isLock, leftOut = [] } = run;
   const isLeftOut = ignoreMatcher(leftOut);
   const { services, temporary, store, leaseChannel = lockChannel } = testbed;
-  const ignores = serialRules(testbed.file).map(({ ignore }) => ignoreMatcher(ignore));
+  const ignores = rules.map(({ ignore }) => ignoreMatcher(ignore));
   const isIgnored = (channel: string, name: string): boolean =>
     (leftOut.length > 0 && isLeftOut(channel, name)) ||
     (ignores.length > 0 && ignores.every((matches) => matches(channel, name)));

@@ -1,14 +1,17 @@
 /** The `outlast` action: a pause in real time, after which all that was to expire meanwhile has expired. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatDuration } from '../../base/domain/duration.ts';
+import { TargetError } from '../../base/domain/errors.ts';
 import { without } from '../../base/domain/multiset.ts';
 import type { InstanceName } from '../../chaos/model/app-report.ts';
+import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Action } from '../record/action.ts';
 import { timeMsOf, wordsOf } from '../record/cells.ts';
 import type { EncodedRow } from '../record/result.ts';
 import { usualPauseMs } from '../strategies/real-pause.ts';
 import { rowPrecisionMs, unawaitedLeaseMs } from '../testbed/timing.ts';
-import type { Exchange } from '../traffic/trace.ts';
+import { heldTableLock } from '../traffic/transactions.ts';
+import { readTables } from './data-state.ts';
 import { expiringEntries } from './expiring-records.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 
@@ -37,22 +40,37 @@ async function longestLifeMs(trial: TrialExecutor, instance: InstanceName): Prom
     .reduce((a, b) => Math.max(a, b), usualPauseMs(trial.baseline));
 }
 
-/** The time left until each time that it has stored, such as `claimed_until`. A row has no other TTL. */
+/**
+ * The time left until each time that it has stored, such as `claimed_until`. A row has no other TTL.
+ * @throws {Inconclusive}
+ */
 async function deadlinesMs(
   trial: TrialExecutor,
   instance: InstanceName,
 ): Promise<readonly number[]> {
-  // The read would wait for the paused instance.
-  const mayLockTables = ({ request }: Exchange): boolean =>
-    request.sql !== undefined && (request.sql.changesSchema || /^LOCK\b/i.test(request.text));
-  if (trial.exchangesOf(instance).some(mayLockTables)) return [];
-  const state = await trial.readData(false);
-  const changes = state ? trial.basis.changesOf(state, trial.encoder) : [];
+  const blocking = heldTableLock(trial.exchangesOf(instance));
+  if (blocking !== undefined)
+    throw unknownPause(`${instance} keeps a table locked with ${blocking.request.text}`);
+  // A claim is often in a table that `serial` ignores.
+  const state = await readTables(trial).catch((error: unknown) => {
+    if (error instanceof Inconclusive || error instanceof TargetError)
+      throw unknownPause(error.message);
+    throw error;
+  });
   const nowMs = Date.now();
-  return changes
-    .filter(({ isLock }) => isLock !== true)
+  return trial.basis
+    .changesOf(state, trial.encoder)
+    .filter(({ isLock, mayBeData }) => isLock !== true || mayBeData === true)
     .flatMap(({ added, removed }) => without(timesIn(added), timesIn(removed)))
     .map((atMs) => atMs - nowMs);
+}
+
+function unknownPause(reason: string): Inconclusive {
+  return new Inconclusive(
+    'pause-not-timed',
+    `cannot choose the length of a real pause, because the times that the program has stored cannot be read: ${reason}`,
+    'Set app.maxPause to more than the lease, and more than the life of any claim that the program stores.',
+  );
 }
 
 function timesIn(rows: readonly EncodedRow[]): readonly number[] {

@@ -1,11 +1,18 @@
 /** Collects the runs without concurrency, and encodes them and the trials alike. */
 import { randomBytes } from 'node:crypto';
+import { lockChannel } from '../../chaos/model/app-report.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import { toJsonText } from '../../base/platform/terminal/json.ts';
 import { runPath, type Testbed } from '../testbed/testbed.ts';
 import { CellEncoder } from '../record/cells.ts';
-import type { BaselineRecord, SerialRun, TableChange } from '../record/result.ts';
+import {
+  withoutGuesses,
+  type BaselineRecord,
+  type SerialRun,
+  type TableChange,
+} from '../record/result.ts';
 import { Reference } from '../verdict/reference.ts';
+import { notIgnored, type TableName } from '../verdict/tables.ts';
 import { changesOf, commonRows, type DataState } from './data-state.ts';
 
 export type ObservedRun = Omit<SerialRun, 'changes'> & { readonly state: DataState | undefined };
@@ -42,7 +49,7 @@ export class SerialRuns {
   /** A difference in these tables, columns or keys is no violation. @param reason their list in `SerialRule` */
   leaveOut(
     names: readonly string[],
-    reason: 'declared' | 'incidental' | 'tokens' = 'declared',
+    reason: 'declared' | 'incidental' | 'tokens' | 'provenTokens' = 'declared',
   ): void {
     const serial = this.#settings.serial.map((rule) => {
       const added = names.filter((name) => !rule.ignore.includes(name));
@@ -55,6 +62,25 @@ export class SerialRuns {
       };
     });
     this.#settings = { ...this.#settings, serial };
+  }
+
+  /** Whether a trial can differ from the serial runs in this column or key, and still pass. */
+  excuses(table: TableName, column?: string): boolean {
+    return this.#settings.serial.every(
+      (rule) => !notIgnored(withoutGuesses(rule).ignore)(table, column),
+    );
+  }
+
+  /** These are no longer guesses, so a trial that differs only in them passes. */
+  acceptTokens(names: readonly string[]): void {
+    const isOther = (name: string): boolean => !names.includes(name);
+    const serial = this.#settings.serial.map((rule) => ({
+      ...rule,
+      ignore: rule.ignore.filter((name) => isOther(name) || !rule.tokens?.includes(name)),
+      tokens: (rule.tokens ?? []).filter(isOther),
+    }));
+    this.#settings = { ...this.#settings, serial };
+    this.leaveOut(names, 'provenTokens');
   }
 
   /** For one trial, so that the texts of its values are not kept beyond it. */
@@ -81,10 +107,13 @@ export class SerialRuns {
     const file = runPath(this.#testbed, `baselines/serial-${(this.#saved += 1)}.json`);
     const saved = { schemaVersion: 1, ...this.#testbed.secrets.hideInNames(baseline) };
     writeRunFile(this.#testbed.folder, file, `${toJsonText(saved)}\n`);
+    const isUnread = (channel: string): boolean => this.#testbed.live && channel === lockChannel;
     return {
       reference: new Reference(baseline),
       file,
-      changesOf: (state, encoder) => changesOf(state, initial, encoder),
+      // Temporary lock servers can stand in for the user's, whose data no serial run has read.
+      changesOf: (state, encoder) =>
+        changesOf(state, initial, encoder).filter(({ channel }) => !isUnread(channel)),
     };
   }
 

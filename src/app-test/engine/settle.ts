@@ -75,6 +75,7 @@ export async function settle(trial: TrialExecutor, wait: Action<'wait'>): Promis
   const { instance: name, until, withinMs, quietMs = 0 } = wait;
   trial.lockReadMs = 0;
   trial.timedOut = !(await trial.until(async () => {
+    if (wait.prolongs === true) await prolongIfDue(trial, otherInstance(name));
     const ending = await checks[until](trial, name, quietMs);
     trial.obstacles.set(name, typeof ending === 'object' ? ending : undefined);
     return ending !== false;
@@ -176,16 +177,23 @@ async function leaseEnd(trial: TrialExecutor, name: InstanceName): Promise<Block
   const other = otherInstance(name);
   if (trial.heldBy(other).length === 0) return false;
   await refresh(trial);
-  const mayProlong = trial.fault === 'overlap' && trial.testbed.store.prolong !== undefined;
-  if (mayProlong && timeAboveMs(trial, other, (leaseMs) => leaseMs * prolongedShare) < 0) {
+  if (trial.fault === 'overlap') {
     const dueMs = performance.now() + timeToResumeMs(trial, other);
-    await prolong(trial, { type: 'prolong', instance: other });
-    await trial.tracker.refresh();
-    trial.wakeups.poll();
-    trial.overdueMs ??= dueMs;
+    if (await prolongIfDue(trial, other)) trial.overdueMs ??= dueMs;
   }
   const text = `the end of ${other}'s turn, before its lease expired`;
   return timeToResumeMs(trial, other) < 0 && { kind: 'lease', text };
+}
+
+/** @returns whether it has renewed the lease */
+async function prolongIfDue(trial: TrialExecutor, name: InstanceName): Promise<boolean> {
+  if (trial.testbed.store.prolong === undefined || trial.heldBy(name).length === 0) return false;
+  await refresh(trial);
+  if (timeAboveMs(trial, name, (leaseMs) => leaseMs * prolongedShare) >= 0) return false;
+  await prolong(trial, { type: 'prolong', instance: name });
+  await trial.tracker.refresh();
+  trial.wakeups.poll();
+  return true;
 }
 
 function timeToResumeMs(trial: TrialExecutor, name: InstanceName): number {

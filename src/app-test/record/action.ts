@@ -79,6 +79,8 @@ interface InstanceActions {
     /** Without a limit, the trial is inconclusive after `app.timeout`. */
     readonly withinMs?: number;
     readonly quietMs?: number;
+    /** fencepost renews the lease of the other instance meanwhile. It always does so under `overlap`. */
+    readonly prolongs?: boolean;
   };
   readonly suspend: { readonly what: Suspension };
   /** Forwards whatever is held or suspended, and sets the next breakpoint. */

@@ -123,6 +123,8 @@ export interface SerialRule {
   readonly declared?: readonly string[];
   /** Those that it added for the columns of a queue. */
   readonly queueColumns?: readonly string[];
+  /** Those that a run with advanced counters has shown to be fencing tokens, and their counters. */
+  readonly provenTokens?: readonly string[];
   /** Those that it only guessed to be fencing tokens, or no work of a tick. A difference there is inconclusive. */
   readonly tokens?: readonly string[];
   readonly incidental?: readonly string[];

@@ -10,7 +10,7 @@ export function coreLines({ origin, trials, problems }: AppReport): readonly str
   const stops = new Set(trials.map(({ point }) => point.id));
   return [
     situationsLegend,
-    `A was stopped at ${amount(stops.size, 'point')}, in ${amount(trials.length, 'ordering')}.`,
+    `A was stopped at ${amount(stops.size, 'point')}.`,
     '"fencepost test" also looks for races, and for faults of the lock client.',
   ];
 }

@@ -59,15 +59,20 @@ export function* runUnreplicated(
 
 /**
  * A write that waits on a connection to the primary is lost with it, and does no damage. So A waits for the reply
- * before such a write instead, and can then send the write to the new primary.
+ * before such a write instead, and can then send the write to the new primary. A release is such a write too.
  */
 function replyBefore(point: PausePoint, program: ProgramFacts): PausePoint | undefined {
   const { acquirePoints, points, stable, replicaWaits = [] } = program;
-  const isDataWrite = point.dataUse === 'write' && point.lockEffect === undefined;
-  if (point.channel !== lockChannel || !isDataWrite || replicaWaits.length > 0) return undefined;
+  if (point.channel !== lockChannel || replicaWaits.length > 0) return undefined;
   const at = points.findIndex(({ id }) => id === point.id);
+  const previous = points[at - 1];
+  const isDataWrite = point.dataUse === 'write' && point.lockEffect === undefined;
+  // A timer sends a renewal, so it follows no reply but that to its own check of the owner.
+  const followsCheck = previous?.channel === lockChannel && !previous.writes;
+  const isRenewal = point.lockEffect === 'renew' && followsCheck;
+  if (!isDataWrite && !isRenewal && point.lockEffect !== 'release') return undefined;
   if (at === 0) return acquirePoints[0];
-  return stable.find(({ id }) => id === points[at - 1]?.id);
+  return stable.find(({ id }) => id === previous?.id);
 }
 
 /** The outcome if A did not get that far. @throws {Inconclusive} */

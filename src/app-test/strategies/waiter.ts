@@ -74,8 +74,8 @@ function* outlastWaiter(
 ): Script<StrategyResult> {
   yield* beginB(held);
   // On a busy machine, the turn of B alone can outlast a short lease.
-  yield* keepWaiting(program.timeoutMs, program, 'turn');
-  const state = yield* keepWaiting(longestWaitMs(program.waitTimeoutMs), program);
+  yield* keepWaiting(program.timeoutMs, 'turn');
+  const state = yield* keepWaiting(longestWaitMs(program.waitTimeoutMs));
   const lostHold = holdEnded(state, plan, program);
   if (lostHold !== undefined) return lostHold.disturbed === true ? lostHold : untimedWait;
   const text = state.timedOut
@@ -151,7 +151,7 @@ function* disturbWaiter(
   yield* beginB(held);
   yield wait('B', 'turn');
   // A queue may admit several holders, so a place in it does not show that B waits.
-  const { B, timedOut } = yield* keepWaiting(waiterReactionMs, program);
+  const { B, timedOut } = yield* keepWaiting(waiterReactionMs);
   if (!timedOut || B.finished || !B.requests.some(({ contests }) => contests))
     return yield* withoutFault(didNotWait, program);
   const state = yield* disturb(plan, program);
@@ -193,28 +193,20 @@ function isOverdue(
 }
 
 /** Keeps the lease of A alive meanwhile. @returns a state with `timedOut` if B is still waiting */
-function* keepWaiting(
-  forMs: number,
-  { profile: { leaseMs = Infinity } }: ProgramFacts,
-  until: 'stops-waiting' | 'turn' = 'stops-waiting',
-): Script {
-  const steps = Math.max(1, Math.ceil(forMs / (leaseMs / 3)));
-  for (let step = 1; ; step += 1) {
-    yield { type: 'prolong', instance: 'A' };
-    const state = yield wait('B', until, forMs / steps);
-    if (!state.timedOut || step === steps) return state;
-  }
+function* keepWaiting(forMs: number, until: 'stops-waiting' | 'turn' = 'stops-waiting'): Script {
+  yield { type: 'prolong', instance: 'A' };
+  return yield { ...wait('B', until, forMs), prolongs: true };
 }
 
 function* disturb({ variant }: TrialSpec, program: ProgramFacts): Script {
-  if (variant === 'long-wait') return yield* keepWaiting(longWaitMs(program), program);
+  if (variant === 'long-wait') return yield* keepWaiting(longWaitMs(program));
   if (variant === 'session-ends') yield { type: 'end-session', instance: 'B' };
   else if (variant === 'rival-leaves') yield { type: 'dequeue', instance: 'A' };
   else {
     yield { type: 'disconnect', instance: 'B' };
     yield { type: 'reconnect', instance: 'B' };
   }
-  return yield* keepWaiting(waiterReactionMs, program);
+  return yield* keepWaiting(waiterReactionMs);
 }
 
 /** A server may notice late that the lease of a waiter has ended. */

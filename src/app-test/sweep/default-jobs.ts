@@ -7,7 +7,7 @@ import type { Baseline } from '../baseline/baseline.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { usualPauseMs } from '../strategies/real-pause.ts';
 import { cronPeriodMs, rowPrecisionMs } from '../testbed/timing.ts';
-import { selectTrials, type TrialLimits } from './selection.ts';
+import type { TrialLimits, TrialSelections } from './selection.ts';
 
 /** Further servers take seconds to start, and did not speed up tests of less than this. */
 const minLongTestMs = 30_000;
@@ -26,20 +26,21 @@ const maxPauseSets = 12;
 export async function defaultParallelism(
   { prepared, logins }: Testbed,
   baseline: Baseline,
+  selections: TrialSelections,
   limits: TrialLimits,
 ): Promise<number> {
   // Other servers would lack the sessions that the serial runs had.
   if (limits.only !== undefined || (prepared.callers ?? logins) !== undefined) return 1;
-  const { faults, profile, unit, keepsProcesses } = baseline;
+  const { profile, unit, keepsProcesses } = baseline;
   if (profile.startupMs > maxStartMs && !unit.isScheduled) return 1;
   if (mostlyWaits(baseline)) {
     const idle = await idleParallelism();
     return idle > 1 ? Math.max(idle, situationSets) : 1;
   }
-  const trials = faults.map((fault) => {
-    const singles = selectTrials(fault, baseline, limits).selected.length;
-    return singles + Math.min(limits.maxPairs ?? Infinity, (singles * singles) / 4);
-  });
+  const trials = [...selections.values()].map(
+    ({ selected: { length: singles } }) =>
+      singles + Math.min(limits.maxPairs ?? Infinity, (singles * singles) / 4),
+  );
   const startMs = unit.isScheduled ? cronPeriodMs : 2 * profile.startupMs;
   const trialMs = trialOverheadMs + 2 * profile.workMs + (keepsProcesses ? 0 : startMs);
   const totalMs = trials.reduce((sum, count) => sum + count * trialMs, 0);
@@ -56,10 +57,10 @@ function mostlyWaits({ faults, unit }: Baseline): boolean {
  * How many further sets of servers the real pauses get. Each costs a start, and takes its share of the waiting.
  * The sum of both is least at the square root.
  */
-export function pauseSets(baseline: Baseline, limits: TrialLimits): number {
-  const pauses = baseline.faults
-    .filter(isCoreFault)
-    .flatMap((fault) => selectTrials(fault, baseline, limits).selected);
+export function pauseSets(baseline: Baseline, selections: TrialSelections): number {
+  const pauses = [...selections].flatMap(([fault, { selected }]) =>
+    isCoreFault(fault) ? selected : [],
+  );
   const pauseMs = usualPauseMs(baseline);
   const waitsMs = pauseMs === 0 ? 0 : pauses.length * (pauseMs + rowPrecisionMs);
   const best = Math.sqrt(waitsMs / (setStartMs + 2 * baseline.profile.startupMs));

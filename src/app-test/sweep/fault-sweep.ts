@@ -14,7 +14,7 @@ import { isScriptedPair } from '../strategies/script.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import { commitsLast } from './commit-order.ts';
 import { DistinctTrials } from './distinct-trials.ts';
-import { selectTrials, type TrialLimits, type TrialSelection } from './selection.ts';
+import type { TrialLimits, TrialSelection } from './selection.ts';
 import type { SweepGaps } from './sweep-gaps.ts';
 
 export type Trials = Promise<readonly FinishedTrial[]>;
@@ -44,10 +44,10 @@ export class FaultSweep {
   #orderings: Trials | undefined;
   #realPauses: Trials | undefined;
 
-  constructor(fault: AppFaultName, context: SweepContext) {
+  constructor(fault: AppFaultName, selection: TrialSelection, context: SweepContext) {
     this.#fault = fault;
     this.#context = context;
-    this.#selection = selectTrials(fault, context.baseline, context.options);
+    this.#selection = selection;
   }
 
   /** IDs of the selected trials, of any shard, whose points do not depend on timing. */

@@ -11,6 +11,7 @@ import { serialProblem } from '../verdict/serial-coverage.ts';
 import { defaultParallelism, pauseSets } from './default-jobs.ts';
 import { sharingOf } from './speed-hints.ts';
 import { Scheduler, type SchedulerOptions } from './scheduler.ts';
+import type { TrialSelections } from './selection.ts';
 import { endOutage } from './server-trials.ts';
 import type { RenewalWait } from './renewal-wait.ts';
 import type { SharedState } from './trial-runner.ts';
@@ -94,24 +95,20 @@ export async function runPart(
     Object.assign(result, { baseline, pool });
     if (!options.listOnly) {
       const { testbed } = pool;
-      const wanted =
-        options.parallelism === undefined
-          ? {
-              parallelism: await defaultParallelism(testbed, baseline, options),
-              isParallelismOptional: true,
-            }
-          : options;
-      const { parallelism, hasSpare, hints } = sharingOf(testbed, baseline, wanted);
       const only = options.only && idsOf(options.only, part.file.pair).join();
-      result.speedHints.push(...hints);
       const facts = servers.renewalWait.offerTo(baseline);
       result.scheduler = new Scheduler(testbed, facts, { ...options, ...servers, only });
+      const { selections } = result.scheduler;
+      const wanted = await withParallelism(testbed, baseline, selections, options);
+      const { parallelism, hasSpare, hints } = sharingOf(testbed, baseline, wanted);
+      result.speedHints.push(...hints);
+      const forPauses = isOneAtATime(options) ? 0 : pauseSets(baseline, selections);
       const open = (index: number): Promise<KeptProcesses> => openPool(parallelism + index);
       await result.scheduler.run(
         Array.from({ length: parallelism }, async (_, index) =>
           index === 0 ? pool : openPool(index),
         ),
-        hasSpare ? { open, forPauses: pauseSetsFor(baseline, options) } : undefined,
+        hasSpare ? { open, forPauses } : undefined,
       );
     }
     await keepForNextPart(carryOver, part, pool);
@@ -127,10 +124,20 @@ export async function runPart(
   await Promise.all(pools.filter((one) => one !== carryOver.pool).map((one) => one.clear()));
 }
 
+async function withParallelism(
+  testbed: Testbed,
+  baseline: Baseline,
+  selections: TrialSelections,
+  options: PartOptions,
+): Promise<PartOptions> {
+  if (options.parallelism !== undefined) return options;
+  const parallelism = await defaultParallelism(testbed, baseline, selections, options);
+  return { ...options, parallelism, isParallelismOptional: true };
+}
+
 /** `--jobs 1` keeps the real pauses apart too. */
-function pauseSetsFor(baseline: Baseline, options: PartOptions): number {
-  const isOneAtATime = options.parallelism === 1 && options.isParallelismOptional !== true;
-  return isOneAtATime ? 0 : pauseSets(baseline, options);
+function isOneAtATime({ parallelism, isParallelismOptional }: PartOptions): boolean {
+  return parallelism === 1 && isParallelismOptional !== true;
 }
 
 /**

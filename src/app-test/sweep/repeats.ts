@@ -77,20 +77,36 @@ function endsAlike(a: TrialReport, b: TrialReport): boolean {
   return facts.every((fact) => a[fact] === b[fact]);
 }
 
-/** Repeats a trial whose fault did not take effect. One that showed a violation is never repeated. */
-export async function untilProven(
-  attempt: () => Promise<FinishedTrial>,
-  maxAttempts: number,
-  onRepeat: (note: string) => void,
+export const maxUnplannedAttempts = 3;
+
+/** How often a trial may run in all, by the reason why it is no evidence. */
+export interface AttemptLimits {
+  readonly unproven: number;
+  readonly unplanned: number;
+}
+
+/**
+ * Repeats a trial whose fault did not take effect, or that did not go as planned.
+ * @param repeat gets a sentence that says why
+ */
+export async function untilEvidence(
+  first: FinishedTrial,
+  repeat: (note: string) => Promise<FinishedTrial>,
+  limits: () => AttemptLimits,
 ): Promise<FinishedTrial> {
-  let trial = await attempt();
-  for (let done = 1; done < maxAttempts && isUnproven(trial.report); done += 1) {
-    const { id, problem } = trial.report;
-    onRepeat(`repeating ${id} (attempt ${done + 1} of ${maxAttempts}): ${problem?.message ?? ''}`);
-    const next = await attempt();
-    trial = { ...next, report: { ...next.report, unprovenAttempts: done } };
+  let trial = first;
+  for (let done = 1; ; done += 1) {
+    const { id, problem, note } = trial.report;
+    const lack = isUnproven(trial.report) ? 'unproven' : isUnplanned(trial) && 'unplanned';
+    const limit = lack === false ? 0 : limits()[lack];
+    if (done >= limit) return trial;
+    const reason = problem?.message ?? note ?? '';
+    const next = await repeat(`repeating ${id} (attempt ${done + 1} of ${limit}): ${reason}`);
+    trial =
+      lack === 'unplanned'
+        ? afterRepeat(trial, next)
+        : { ...next, report: { ...next.report, unprovenAttempts: done } };
   }
-  return trial;
 }
 
 function isUnproven({ problem, violations }: TrialReport): boolean {
@@ -101,7 +117,7 @@ function isUnproven({ problem, violations }: TrialReport): boolean {
 }
 
 /** Whether the trial is no evidence, and shows nothing else that prevents a pass. */
-export function isUnplanned({ report, outcome }: FinishedTrial): boolean {
+function isUnplanned({ report, outcome }: FinishedTrial): boolean {
   return outcome.unplanned === true && !preventsPass(report);
 }
 

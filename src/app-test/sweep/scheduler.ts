@@ -1,7 +1,7 @@
 /** Runs the trials of one part of a test: the batches of all faults in their order, and the confirmations. */
 import { DistinctTrials } from './distinct-trials.ts';
 import { FaultSweep, type SweepOptions, type Trials } from './fault-sweep.ts';
-import { ranking } from './selection.ts';
+import { ranking, selectTrials, type TrialSelections } from './selection.ts';
 import pLimit from 'p-limit';
 import { isOverloaded } from '../../base/platform/processes/idle-cores.ts';
 import { getOrInsert } from '../../base/domain/get-or-insert.ts';
@@ -52,6 +52,7 @@ export class Scheduler {
   readonly equivalent = { count: 0, points: [] as string[] };
   /** The faults whose selected trials and confirmations have all run. */
   readonly finishedFaults = new Set<AppFaultName>();
+  readonly selections: TrialSelections;
   readonly #stoppedFaults = new Set<AppFaultName>();
   readonly #testbed: Testbed;
   readonly #baseline: Baseline;
@@ -76,6 +77,7 @@ export class Scheduler {
     this.#testbed = testbed;
     this.#baseline = baseline;
     this.#options = options;
+    this.selections = selectTrials(baseline, options);
     this.#notes = new LiveNotes(testbed);
     // The trials of a worker or a leader are slow, and its bugs usually need a lost lease.
     this.#queue = new TrialQueue(baseline.faults, options.failFast && baseline.unit.isUnprompted);
@@ -176,7 +178,7 @@ export class Scheduler {
   async #runFaults(): Promise<void> {
     const { faults } = this.#baseline;
     const { only, failFast } = this.#options;
-    await announceServerTrials(this.#testbed, this.#baseline, this.#options);
+    await announceServerTrials(this.#testbed, this.#baseline, this.selections, this.#options);
     this.#noteBaselineGaps();
     const situations: readonly AppFaultName[] =
       only === undefined ? faults.filter(isCoreFault) : [];
@@ -234,7 +236,8 @@ export class Scheduler {
       run: this.#runEach.bind(this, fault),
       hasStopped: () => this.#stoppedFaults.has(fault),
     };
-    return getOrInsert(this.#sweeps, fault, () => new FaultSweep(fault, context));
+    const selection = this.selections.get(fault) ?? { selected: [], script: [], plannedCount: 0 };
+    return getOrInsert(this.#sweeps, fault, () => new FaultSweep(fault, selection, context));
   }
 
   /** The single trials of `overlap` show whether the program waits for its lock. */

@@ -27,8 +27,14 @@ export interface TrialSelection {
 
 const lastRank = 100;
 
+export type TrialSelections = ReadonlyMap<AppFaultName, TrialSelection>;
+
 /** Applies the limit on points, which leaves out those of the script last. */
-export function selectTrials(
+export function selectTrials(baseline: Baseline, limits: TrialLimits): TrialSelections {
+  return new Map(baseline.faults.map((fault) => [fault, selectionOf(fault, baseline, limits)]));
+}
+
+function selectionOf(
   fault: AppFaultName,
   baseline: Baseline,
   { maxPoints = Infinity }: TrialLimits,

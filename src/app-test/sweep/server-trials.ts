@@ -9,10 +9,12 @@ import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { serverFaultsFor } from '../../chaos/services/server-faults.ts';
 import { strategyOf } from '../strategies/registry.ts';
 import { roughDuration, type ExpectedCosts } from './progress.ts';
-import { selectTrials, type TrialLimits } from './selection.ts';
+import { maxUnplannedAttempts } from './repeats.ts';
+import type { TrialLimits, TrialSelection, TrialSelections } from './selection.ts';
+import { withCommits } from '../traffic/commit-points.ts';
 import type { FaultOn } from '../../chaos/server-faults/fault.ts';
 import type { ServerSource } from '../../chaos/drivers/server-source.ts';
-import { isServerFault, replacesPrimary } from '../../chaos/fault-table/table.ts';
+import { isServerFault, replacesPrimary, sharesOutage } from '../../chaos/fault-table/table.ts';
 import { isCoreFault } from '../../chaos/model/core.ts';
 import { packageFile } from '../../base/platform/package-files.ts';
 
@@ -21,10 +23,7 @@ const typicalTrialMs = 15_000;
 /** The start of a cluster in the lab, and its election. */
 const typicalLabFailoverMs = 5000;
 
-/** One injection serves all its trials. */
-function isLasting(fault: AppFaultName): boolean {
-  return fault === 'lose-replica';
-}
+const repeatsText = `That excludes repetitions: a trial runs up to ${maxUnplannedAttempts} times if it does not go as planned, and again if it shows a violation.`;
 
 export interface ServerTrialOptions extends TrialLimits {
   /** The user's primary or leader is lost only in the script. Its other trials run on temporary servers. */
@@ -39,7 +38,7 @@ export function movesToLab(
   fault: AppFaultName,
   { sparesPrimary = false }: ServerTrialOptions,
 ): boolean {
-  return live && sparesPrimary && isServerFault(fault) && !isLasting(fault);
+  return live && sparesPrimary && isServerFault(fault) && !sharesOutage(fault);
 }
 
 export function expectedCosts(
@@ -48,7 +47,7 @@ export function expectedCosts(
 ): ExpectedCosts {
   return {
     outageMs(fault) {
-      if (live && !sparesPrimary && !isLasting(fault))
+      if (live && !sparesPrimary && !sharesOutage(fault))
         return isServerFault(fault) ? typicalTrialMs : 0;
       return replacesPrimary(fault) ? typicalLabFailoverMs : 0;
     },
@@ -59,7 +58,7 @@ export function expectedCosts(
 
 /** Whether the servers keep their addresses in a trial of this fault, so that processes can be kept for it. */
 export function keepsAddresses({ live }: Testbed, fault: AppFaultName): boolean {
-  return !isServerFault(fault) || isLasting(fault) || !(live || replacesPrimary(fault));
+  return !isServerFault(fault) || sharesOutage(fault) || !(live || replacesPrimary(fault));
 }
 
 /**
@@ -73,7 +72,7 @@ export async function onServers<T>(
   trial: (testbed: Testbed) => Promise<T>,
 ): Promise<T> {
   const { withNewLockService, live, outage } = testbed;
-  if (!isLasting(fault)) await endOutage(testbed);
+  if (!sharesOutage(fault)) await endOutage(testbed);
   if (!isServerFault(fault)) return trial(testbed);
   const run = (): Promise<T> =>
     keepsAddresses(testbed, fault)
@@ -139,6 +138,7 @@ export function clusterFailure(failure: string): Inconclusive {
 export async function announceServerTrials(
   testbed: Testbed,
   baseline: Baseline,
+  selections: TrialSelections,
   options: ServerTrialOptions,
 ): Promise<void> {
   const { servers, live, systems, permissions, onNote } = testbed;
@@ -148,14 +148,15 @@ export async function announceServerTrials(
   const { startupMs, workMs } = baseline.profile;
   const programMs = 2 * (startupMs + workMs);
   const outageMs = typicalTrialMs + ((await source.access.detectionMs?.(source.target)) ?? 0);
-  for (const fault of baseline.faults.filter(isServerFault)) {
+  for (const [fault, selection] of [...selections].filter(([one]) => isServerFault(one))) {
     const noun = killsServer(known.get(fault), source) ? 'kill' : 'injection';
     const cost = (outages: number, trials = outages): string =>
       `${amount(outages, noun)} (about ${roughDuration(outages * outageMs + trials * programMs)})`;
     const isMoved = movesToLab(testbed, fault, options);
-    const plan = costText(fault, countTrials(fault, baseline, options, isMoved), cost, options);
+    const counts = countTrials(fault, selection, baseline, options, isMoved);
+    const plan = costText(fault, counts, cost, options);
     const rest = isMoved ? ' Its other trials run on temporary servers.' : '';
-    onNote?.(`${fault}: ${plan}.${rest} A trial that shows a violation can be repeated.`);
+    onNote?.(`${fault}: ${plan}.${rest} ${repeatsText}`);
   }
 }
 
@@ -166,7 +167,7 @@ function costText(
   { only }: TrialLimits,
 ): string {
   // The script runs before the other faults, and the remaining trials after them.
-  if (isLasting(fault))
+  if (sharesOutage(fault))
     return `${cost(only === undefined ? 2 : 1, singles + pairs)} for its trials`;
   return cost(singles) + (pairs === 0 ? '' : `, then up to ${cost(pairs)} for pairs`);
 }
@@ -179,16 +180,16 @@ function killsServer(fault: FaultOn<never> | undefined, source: ServerSource): b
 /** @param isScript only the script counts, which has at most one pair for each of its trials */
 function countTrials(
   fault: AppFaultName,
-  baseline: Baseline,
+  { selected, script }: TrialSelection,
+  { points }: Baseline,
   limits: TrialLimits,
   isScript: boolean,
 ): Readonly<Record<'singles' | 'pairs', number>> {
   const named = limits.only?.split(',').filter((id) => id.startsWith(`${fault}:`));
   if (named !== undefined) return { singles: named.length, pairs: 0 };
-  const { selected, script } = selectTrials(fault, baseline, limits);
   const realPauses = isCoreFault(fault) ? selected.length : 0;
   const singles = isScript ? script.length : selected.length + realPauses;
-  const pairs = isScript ? singles : singles * baseline.points.length;
+  const pairs = isScript ? singles : singles * withCommits(points).length;
   const hasPairs = strategyOf(fault).followUps !== undefined;
   return { singles, pairs: hasPairs ? Math.min(limits.maxPairs ?? Infinity, pairs) : 0 };
 }

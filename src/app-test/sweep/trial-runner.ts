@@ -16,11 +16,12 @@ import { allowingForExpiry } from './expiry-check.ts';
 import type { LiveNotes } from './progress.ts';
 import {
   afterRepeat,
+  type AttemptLimits,
   isBestEvidence,
-  isUnplanned,
+  maxUnplannedAttempts,
   needsRepeat,
   requirePlanned,
-  untilProven,
+  untilEvidence,
   afterMoreVariation,
 } from './repeats.ts';
 import { restartNote } from './speed-hints.ts';
@@ -77,7 +78,6 @@ function withSharing(report: TrialReport, mayDiffer = false): TrialReport {
 
 /** The rank of a repetition or a confirmation. */
 const urgent = -1;
-const maxUnplannedAttempts = 3;
 
 export class TrialRunner {
   readonly #context: RunnerContext;
@@ -89,37 +89,30 @@ export class TrialRunner {
 
   /** @returns undefined if its fault has stopped */
   async run(plan: TrialSpec, ticket: Ticket): Promise<FinishedTrial | undefined> {
-    const { queue, options, notes, hasStopped, show } = this.#context;
+    const { queue, notes, hasStopped, show } = this.#context;
     const result = await queue.submit(ticket, async (pool, sharing) => {
       if (hasStopped(plan.fault)) return undefined;
       show(`${plan.fault} ${plan.pair === undefined ? '' : 'pair '}${placeText(plan)}`);
       notes.add('restarts', restartNote(pool.evidence));
-      const attempt = (): Promise<FinishedTrial> => this.#execute(pool, plan, { sharing });
-      return untilProven(attempt, options.maxAttempts ?? 1, (note) => {
-        notes.add(note, note);
-      });
+      return this.#execute(pool, plan, { sharing });
     });
     if (result === undefined) return undefined;
-    return requirePlanned(
-      await this.#repeatIfDoubtful(plan, await this.#untilPlanned(plan, result)),
-    );
-  }
-
-  /** Once one trial has failed in every attempt, the fault cannot pass, so no other is repeated. */
-  async #untilPlanned(plan: TrialSpec, first: FinishedTrial): Promise<FinishedTrial> {
-    const { queue, finished, show } = this.#context;
-    const isSettled = ({ fault, problem }: TrialReport): boolean =>
-      fault === plan.fault && problem?.code === 'not-as-planned';
-    let result = first;
-    for (let done = 1; done < maxUnplannedAttempts; done += 1) {
-      if (!isUnplanned(result) || finished().some(isSettled)) break;
-      const again = await queue.submit({ fault: plan.fault, rank: urgent, alone: true }, (pool) => {
-        show(`repeating ${first.report.id}`);
+    const repeat = (note: string): Promise<FinishedTrial> =>
+      queue.submit({ fault: plan.fault, rank: urgent, alone: true }, (pool) => {
+        notes.add(note, note);
         return this.#execute(pool, plan);
       });
-      result = afterRepeat(result, again);
-    }
-    return result;
+    const last = await untilEvidence(result, repeat, () => this.#attemptLimits(plan));
+    return requirePlanned(await this.#repeatIfDoubtful(plan, last));
+  }
+
+  /** Once one trial has not gone as planned in any attempt, the fault cannot pass, so no other is repeated. */
+  #attemptLimits(plan: TrialSpec): AttemptLimits {
+    const { options, finished } = this.#context;
+    const isSettled = finished().some(
+      ({ fault, problem }) => fault === plan.fault && problem?.code === 'not-as-planned',
+    );
+    return { unproven: options.maxAttempts ?? 1, unplanned: isSettled ? 1 : maxUnplannedAttempts };
   }
 
   /** Runs it once, before any planned trial. */

@@ -239,7 +239,8 @@ async function connect(
         const inLab = withoutTarget(request);
         const lab = await startLabFor(inLab, [lockChannel, lockSystem], scope);
         const fresh = await connect(inLab, new Map(labs).set(lockChannel, lab), scope, servers);
-        return work({ ...fresh, prepared: preparedAfter(servers, fresh) });
+        const prepared = target ? preparedApart(servers, request) : preparedAfter(servers, fresh);
+        return work({ ...fresh, prepared });
       }),
   };
   return servers;
@@ -272,6 +273,13 @@ function preparedAfter(earlier: Servers, fresh: Servers): Servers['prepared'] {
       return (await fresh.lock?.data?.snapshot()) !== undefined;
     },
   };
+}
+
+/** The data of the user's lock service is never copied. If a step may have written to it, all steps run again. */
+function preparedApart({ prepared }: Servers, { file }: RunRequest): Servers['prepared'] {
+  const { restore, stepCount } = prepared;
+  const isApart = file.prepare.every(({ sql }) => sql !== undefined && sql.on !== lockChannel);
+  return isApart && restore && stepCount !== undefined ? { restore, stepCount } : {};
 }
 
 async function serverDriverOf(

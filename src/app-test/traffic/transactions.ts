@@ -95,3 +95,25 @@ function committedBy(
   // Without a reply, only a request that ends its transaction can have committed it.
   return open.size === 1 || request.sql?.control === 'end' ? [...open.values()] : [];
 }
+
+/** A request whose lock on a whole table may still block the reads of other clients. */
+export function heldTableLock(exchanges: readonly Exchange[]): Exchange | undefined {
+  const sent = exchanges.filter(({ sentMs, executed }) => (sentMs ?? executed) !== undefined);
+  const isOpen = (statements: readonly Exchange[]): boolean => {
+    const { reply } = statements.at(-1) ?? {};
+    return reply === undefined || (reply.uncommitted === true && reply.committed === undefined);
+  };
+  const inTransaction = transactionsOf(sent)
+    .filter(isOpen)
+    .flat()
+    .find(({ request: { sql } }) => sql?.locksTables === true || sql?.changesSchema === true);
+  return inTransaction ?? sent.find((one, at) => locksSession(one, sent.slice(at)));
+}
+
+/** MySQL's `LOCK TABLES … WRITE` outlasts its transaction. */
+function locksSession(lock: Exchange, later: readonly Exchange[]): boolean {
+  const unlocks = (one: Exchange): boolean =>
+    connectionOf(one) === connectionOf(lock) && /\bUNLOCK TABLE/i.test(one.request.text);
+  const { sql, text } = lock.request;
+  return sql?.locksTables === true && /\bLOCK .*\bWRITE\b/i.test(text) && !later.some(unlocks);
+}

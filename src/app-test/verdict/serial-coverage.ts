@@ -37,12 +37,13 @@ function namesWith(reference: Reference, wanted: Treatment): readonly string[] {
 }
 
 function ignoredText(reference: Reference, rule: SerialRule): string {
-  const { declared = [], queueColumns = [] } = rule;
-  const added = [...declared, ...queueColumns];
+  const { declared = [], queueColumns = [], provenTokens = [] } = rule;
+  const added = [...declared, ...queueColumns, ...provenTokens];
   const groups = [
     ['part of the lock', namesWith(reference, 'lock')],
     ['declared once by each process', declared],
     ['part of the queue', queueColumns],
+    ['a fencing token', provenTokens],
     ['in the file', withoutGuesses(rule).ignore.filter((name) => !added.includes(name))],
   ] as const;
   return groups

@@ -59,7 +59,11 @@ export const serverFaultRows = {
     isStep: true,
     mayEndLock: true,
     statements: { event: 'a replica is lost', position: 4, isDefault: true },
-    test: { ...serverTrials('Replica lost, and A paused before'), formOf: 'pause' },
+    test: {
+      ...serverTrials('Replica lost, and A paused before'),
+      formOf: 'pause',
+      sharesOutage: true,
+    },
     standsFor: ['replica loss'],
     points: [],
   },

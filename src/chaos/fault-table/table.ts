@@ -38,6 +38,10 @@ export function replacesPrimary(name: string): boolean {
   return traitsOf(name).servers?.replacesPrimary === true;
 }
 
+export function sharesOutage(name: string): boolean {
+  return testTraitsOf(name).sharesOutage === true;
+}
+
 export function runsInLab(name: string): boolean {
   return traitsOf(name).servers?.runsInLab !== false;
 }

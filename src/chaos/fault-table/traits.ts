@@ -82,6 +82,8 @@ export interface TestTraits {
   readonly formOf: string | undefined;
   /** Many programs do not behave as it requires. Their test can pass without it, unless the user named it. */
   readonly fitsOnlySome: boolean;
+  /** One injection serves all its trials. */
+  readonly sharesOutage?: boolean;
 }
 
 export interface StatementTraits {

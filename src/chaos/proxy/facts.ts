@@ -45,6 +45,8 @@ export interface SqlRequestFacts {
   /** It asks how many rows the previous statement changed. */
   readonly readsRowCount?: boolean;
   readonly changesSchema: boolean;
+  /** It locks whole tables, which can block even a plain read. */
+  readonly locksTables?: boolean;
   /** What it does to rows. */
   readonly verbs: readonly ('insert' | 'update' | 'delete')[];
   /** The functions and procedures that it calls. */

@@ -66,6 +66,8 @@ export interface ServerData {
   readonly unblock?: () => Promise<void>;
   readonly expiries?: ExpiryLog;
   readonly counters?: Counters;
+  /** Adds to the integer in a key, until the next restore. A key of another type stays as it is. */
+  readonly raiseKey?: (key: string, distance: number) => Promise<void>;
   /**
    * Restoring it closes no connection and drops no table, so prepared statements stay valid.
    * @returns undefined if the server has data that a snapshot cannot hold

@@ -191,6 +191,8 @@ export interface AppSupport {
   readonly openJobLeases?: (
     target: Target,
   ) => Promise<{ readonly store: LockStore; close(): unknown } | undefined>;
+  /** @param statements normalized @returns a `lock.convention`, if they seem to claim a row for a worker */
+  readonly suggestClaim?: (statements: readonly string[]) => string | undefined;
   /** Present if the system takes `lock.convention`. Reports its problems to `entry`. */
   readonly checkConvention?: (convention: object, entry: FileEntry) => void;
   /** The server faults that only this system has. */

@@ -14,17 +14,18 @@ import { isFullSoak } from '../size.ts';
 
 const seeds = seedsIn(process.env.GENERATED_SEEDS ?? (isFullSoak ? '1-300' : '1-6'));
 const isPauseOnly = process.env.GENERATED_SITUATIONS === 'pause';
+const failsFast = process.env.GENERATED_FAIL_FAST === '1';
 const parallelism = Number(process.env.GENERATED_PARALLELISM ?? 2);
 const perJobMs = 900_000;
 
 it(
   'gives the table of the model for generated jobs',
   async () => {
-    const saved = new SavedScores(isPauseOnly ? 'pause' : 'all');
+    const saved = new SavedScores(`${isPauseOnly ? 'pause' : 'all'}${failsFast ? '-fast' : ''}`);
     const compare = async (seed: number): Promise<Comparison> => {
       const earlier = saved.find(seed);
       if (earlier !== undefined && earlier.score !== 'undecided') return earlier;
-      const result = await compareJob(generateJob(seed), isPauseOnly ? 1 : 3);
+      const result = await compareJob(generateJob(seed), isPauseOnly ? 1 : 3, failsFast);
       saved.save(seed, result);
       process.stdout.write(`${result.summary}\n`);
       return result;

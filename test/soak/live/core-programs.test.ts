@@ -3,10 +3,20 @@ import { expect, test } from 'vitest';
 import { mailerOn } from '../../e2e/app/topology-apps.ts';
 import { tableRow } from '../../helpers/app-harness.ts';
 import { describeConcurrently } from '../../helpers/concurrent-suites.ts';
-import { appFile, expectOn, payoutJob, useStaging } from '../../helpers/live-runs.ts';
+import { appFile, expectOn, payoutJob, payoutSteps, useStaging } from '../../helpers/live-runs.ts';
 
 const consent = ['--allow-writes', 'lock'];
 const allowAll = ['--allow', 'lose-replica,lose-primary,change-leader', ...consent];
+
+/** Most losses of the primary take place on temporary servers, and the others were announced. */
+function expectFewKills({ trials = [], kills, stderr }: Awaited<ReturnType<typeof expectOn>>) {
+  const losses = trials.filter(({ fault }) => fault === 'lose-primary');
+  const onCluster = losses.filter(({ isInLab }) => isInLab !== true);
+  const announced = [...stderr.matchAll(/(\d+) kills? \(about/g)].map(([, count]) => Number(count));
+  expect(onCluster.length).toBeLessThan(losses.length);
+  expect(kills).toBeGreaterThan(onCluster.length);
+  expect(kills).toBeLessThanOrEqual(announced.reduce((sum, count) => sum + count, 0));
+}
 
 for (const kind of ['sentinel', 'cluster'] as const) {
   describeConcurrently(kind, () => {
@@ -18,11 +28,21 @@ for (const kind of ['sentinel', 'cluster'] as const) {
     ] as const)('the %s payout exits %i', async (version, exitCode, underPrimaryLoss) => {
       const file = payoutJob(staging(), version);
       const result = await expectOn(staging(), exitCode, 'run', 'core', file, ...allowAll);
-      const { stdout, trials = [], kills } = result;
+      const { stdout, trials = [] } = result;
       const row = tableRow(stdout, 'balance-matches-ledger');
       expect(row).toEqual(['held', 'held', underPrimaryLoss]);
       expect(trials.filter(({ takeover }) => !takeover)).toEqual([]);
-      expect(kills).toBe(1 + trials.filter(({ fault }) => fault === 'lose-primary').length);
+      expectFewKills(result);
+    });
+
+    test('compares the trials on temporary servers with serial runs on the cluster', async () => {
+      const file = payoutJob(staging(), 'fixed', {
+        setup: [],
+        prepare: payoutSteps,
+        invariants: [{ serial: { name: 'same-as-serial', ignore: ['wallet.fence'] } }],
+      });
+      const few = ['--max-points', '2', '--max-pairs', '1'];
+      expectFewKills(await expectOn(staging(), 0, 'run', 'core', file, ...allowAll, ...few));
     });
 
     test.each([[['run', 'core']], [['test', '--max-points', '1', '--max-pairs', '0']]])(

@@ -328,19 +328,19 @@ describe('waiter', () => {
   });
 
   test('passes only if B has waited for a whole lease', () => {
-    expect(play(longWait, program(), reactions(4)).outcome).toBe('passed');
-    expect(play(longWait, program(), reactions(3)).outcome).toBe('not-reached');
+    expect(play(longWait, program(), reactions(2)).outcome).toBe('passed');
+    expect(play(longWait, program(), reactions(1)).outcome).toBe('not-reached');
   });
 
   test('does not blame B for removing a lock that only fencepost had renewed', () => {
-    expect(play(longWait, program(), reactions(4, { A: { locks: [] } })).disturbed).toBe(true);
+    expect(play(longWait, program(), reactions(2, { A: { locks: [] } })).disturbed).toBe(true);
   });
 
   test('waits for a long lease only if the fault is named', () => {
     const profile = { leaseMs: 30_000 };
     expect(play(longWait, program({ profile })).schedule).toEqual([]);
     expect(
-      play(longWait, program({ profile, namedFaults: ['waiter'] }), reactions(4)).outcome,
+      play(longWait, program({ profile, namedFaults: ['waiter'] }), reactions(2)).outcome,
     ).toBe('passed');
   });
 });

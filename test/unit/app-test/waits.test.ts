@@ -117,7 +117,7 @@ test.each([
   const plan = { fault: 'waiter', point: point('UPDATE'), variant: 'long-wait' } as const;
   const reactions = {
     'wait B turn': { B: { requests: [attempt(0)] } },
-    'wait B stops-waiting': Array.from({ length: 4 }, () => ({ timedOut: true })),
+    'wait B stops-waiting': [{ timedOut: true }, { timedOut: true }],
     'wait A end': {
       A: { requests: [release(5000)] },
       B: { failed: true, requests: [request('SET', { lockEffect: 'acquire', atMs })] },
@@ -167,10 +167,9 @@ describe('the trial of lock.waitTimeout', () => {
   const facts = program({ waitTimeoutMs: 10_000, profile: { inSession: true } });
 
   test('keeps the lease of A alive during a long first turn of B', () => {
-    const slowTurn = { 'wait B turn': [{ timedOut: true }, { timedOut: true }] };
-    const { schedule, observation } = play(plan, facts, slowTurn);
-    const beforeTurns = schedule.filter((_, at) => schedule[at + 1] === 'wait B turn');
-    expect(beforeTurns.slice(0, 3)).toEqual(['prolong A', 'prolong A', 'prolong A']);
+    const { actions, observation } = play(plan, facts);
+    const turn = actions.find((one) => one.type === 'wait' && one.until === 'turn');
+    expect(turn).toMatchObject({ instance: 'B', prolongs: true });
     expect(observation?.kind).toBe('timed-wait');
   });
 

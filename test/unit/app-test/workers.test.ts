@@ -7,7 +7,10 @@ import { wasAlreadySent } from '../../../src/app-test/explain/already-sent.ts';
 import { hasCovered, routineOf } from '../../../src/app-test/instance/routine.ts';
 import { Trace } from '../../../src/app-test/traffic/trace.ts';
 import { limitByRank, priority } from '../../../src/app-test/strategies/points.ts';
-import { suggestConvention } from '../../../src/systems/sql/app/suggest-convention.ts';
+import {
+  suggestClaim,
+  suggestConvention,
+} from '../../../src/systems/sql/app/suggest-convention.ts';
 import { play, point, request, underLock } from './fake-executor.ts';
 import { partial } from '../../helpers/partial.ts';
 
@@ -132,4 +135,15 @@ it.each([
   ['UPDATE orders SET status = ? WHERE id = ?', undefined],
 ])('suggests a convention for %s', (statement, convention) => {
   expect(suggestConvention(['SELECT ?', statement])).toBe(convention);
+});
+
+it.each([
+  ['UPDATE "task" SET "locked_by" = ?, "locked_at" = ? WHERE "id" = ?', true],
+  ['UPDATE run SET worker_id = ?, heartbeat_at = now() WHERE id = ?', true],
+  ['UPDATE task SET locked_by = ? WHERE id = ?', false],
+  ['UPDATE seat SET reserved_by = ?, reserved_until = ? WHERE id = ?', false],
+  ['UPDATE trial SET owner_id = ?, expires_at = ? WHERE id = ?', false],
+  ['INSERT INTO attempt (worker_id, started_at) VALUES (?, ?)', false],
+])('%s claims a row for a worker: %s', (statement, isClaim) => {
+  expect(suggestClaim([statement]) !== undefined).toBe(isClaim);
 });

@@ -8,6 +8,7 @@ import {
 } from '../../../chaos/services/server-data.ts';
 import type { WatchWrites } from '../../../chaos/services/services.ts';
 import { without } from '../../../base/domain/multiset.ts';
+import { textToBytes } from '../../../base/domain/text.ts';
 import type { ServerConnection, TargetConnection } from '../client/outcomes.ts';
 import {
   keysPerRequest,
@@ -59,6 +60,9 @@ export function redisData(
       const compared = keys.filter(([name]) => !isIgnored(name));
       note(compared);
       return compared.map(tableOf);
+    },
+    async raiseKey(key, distance) {
+      await Promise.all(connections.map((one) => one.send('INCRBY', textToBytes(key), distance)));
     },
     transfer: transferOf(connections),
     collections: async () => (await Promise.all((await primaries()).map(readCollections))).flat(),

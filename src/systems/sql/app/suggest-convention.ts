@@ -13,7 +13,7 @@ interface Guess {
 /** @param statements normalized @returns the value of `lock.convention`, on one line of YAML */
 export function suggestConvention(statements: readonly string[]): string | undefined {
   const [best] = [...new Set(statements)]
-    .flatMap((statement) => guessesOf(statement.toLowerCase().replace(/["`]/g, '')))
+    .flatMap(guessesOf)
     .filter(({ columns }) => columns['owner'] ?? columns['expiry'] ?? columns['acquired'])
     .sort((a, b) => Object.keys(b.columns).length - Object.keys(a.columns).length);
   if (best === undefined) return undefined;
@@ -29,7 +29,22 @@ export function suggestConvention(statements: readonly string[]): string | undef
   ].join(', ')} }`;
 }
 
-function guessesOf(statement: string): readonly Guess[] {
+/** Unlike `owner_id` or `reserved_by`, these name no customer. */
+const workerColumn =
+  /^(?:(?:locked|claimed|leased|picked)_?by|(?:lock|lease|claim)_?(?:owner|holder)|worker(?:_?(?:id|name))?$)/;
+
+/** The same, but only for an update that stores both a worker and a time. Such a claim can lapse. */
+export function suggestClaim(statements: readonly string[]): string | undefined {
+  const isClaim = ({ columns }: Guess): boolean =>
+    workerColumn.test(columns['owner'] ?? '') &&
+    (columns['expiry'] ?? columns['heartbeat'] ?? columns['acquired']) !== undefined;
+  return suggestConvention(
+    statements.filter((one) => /\bupdate\b/i.test(one) && guessesOf(one).some(isClaim)),
+  );
+}
+
+function guessesOf(sql: string): readonly Guess[] {
+  const statement = sql.toLowerCase().replace(/["`]/g, '');
   const compared = (text: string): string[] =>
     [...text.matchAll(/(\w+) ?=/g)].map(([, name = '']) => name);
   const [, updated, assigned = '', condition = ''] = update.exec(statement) ?? [];

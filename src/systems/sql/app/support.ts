@@ -11,6 +11,7 @@ import { sslModeOf } from '../client/tls.ts';
 import { builtInConventions } from '../conventions/built-in.ts';
 import { sqlCatalog } from '../conventions/catalog.ts';
 import type { SqlConvention } from '../conventions/lease-table.ts';
+import { suggestClaim } from './suggest-convention.ts';
 import { ConventionSet } from '../../../locks/conventions/convention-set.ts';
 
 interface Database {
@@ -28,6 +29,7 @@ export function databaseSupport({ system, loadDialect, ...dependency }: Database
   return {
     dependency: { ...dependency, sql: true },
     checkConvention: parse,
+    suggestClaim,
     async openJobLeases(target) {
       const { LeaseStore } = await import('./lease-store.ts');
       const store = new LeaseStore(await loadDialect(), target, new ConventionSet([], []));

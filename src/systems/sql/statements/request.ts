@@ -43,6 +43,7 @@ export function describeStatements(
         statements[0]?.followsCursor === true && { followsCursor: true }),
       ...(rowCount.test(text) && { readsRowCount: true }),
       changesSchema: statements.some(({ kind }) => kind === 'schema'),
+      locksTables: statements.some(({ locksTables }) => locksTables),
       verbs: [...new Set(statements.flatMap(({ verbs }) => verbs))],
       calls,
       sessionLock: sessionLockOf(calls.find((name) => lockFunction.test(name))),

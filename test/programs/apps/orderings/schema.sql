@@ -4,6 +4,8 @@ CREATE TABLE credit (amount int);
 CREATE TABLE invoice (id int PRIMARY KEY, state text, claimed_at timestamptz);
 CREATE TABLE ledger (invoice int PRIMARY KEY);
 CREATE TABLE shedlock (name text PRIMARY KEY, lock_until timestamptz, locked_at timestamptz, locked_by text);
+CREATE TABLE task (id int PRIMARY KEY, is_done bool, locked_by text, locked_at timestamptz);
+INSERT INTO task VALUES (1, false);
 INSERT INTO account VALUES (1, 0, 0);
 INSERT INTO invoice VALUES (1, 'open');
 INSERT INTO shedlock VALUES ('job', now(), now(), '');

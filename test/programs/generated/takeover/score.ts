@@ -23,9 +23,22 @@ export interface Scored {
   readonly differences: readonly string[];
 }
 
-export function scoreReport(job: Job, columns: readonly Situation[], report: AppReport): Scored {
-  const cells = cellsOf(job, columns, report);
-  const isFaulty = cells.some(({ counterexample }) => counterexample !== undefined);
+export function isFaultyIn(job: Job, columns: readonly Situation[]): boolean {
+  const model = new Model(job);
+  return columns.some((one) => model.everyOutcome(one).some(({ violated }) => violated.length > 0));
+}
+
+/** @param endsEarly the run had `--fail-fast`, so only its exit code and its violated cells count */
+export function scoreReport(
+  job: Job,
+  columns: readonly Situation[],
+  report: AppReport,
+  endsEarly = false,
+): Scored {
+  const cells = cellsOf(job, columns, report).filter(
+    ({ shown }) => !endsEarly || shown === 'violated',
+  );
+  const isFaulty = isFaultyIn(job, columns);
   const differences = [
     ...cells.map((cell) => ({ score: scoreOfCell(cell), text: cellText(cell) })),
     {
