@@ -10,7 +10,7 @@ import type { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { endpointOfPattern } from '../../base/domain/server-addresses.ts';
 import { fixedAddresses } from '../file/fixed-addresses.ts';
 import { inheritedEnv } from '../file/read.ts';
-import type { Trust } from '../network/trust.ts';
+import type { Trust } from './trust.ts';
 import { OpenNetworkWatch } from './open-network-watch.ts';
 import { RefusedAttempt } from './refused-attempt.ts';
 import type { TestbedRequest } from './servers.ts';

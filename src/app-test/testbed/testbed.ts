@@ -6,7 +6,7 @@ import { markTarget } from '../../chaos/live/run-marker.ts';
 import { UndoJournal } from '../../chaos/recovery/undo-journal.ts';
 import { signalTagged } from '../../base/platform/processes/tagged-processes.ts';
 import type { CommandLine } from '../file/shapes.ts';
-import { provideTrust } from '../network/trust.ts';
+import { provideTrust } from './trust.ts';
 import type { AddressGuard } from './address-guard.ts';
 import { KnownEnds } from './known-ends.ts';
 import { NamedRecords } from './named-records.ts';

@@ -1,6 +1,7 @@
 // Adds 1 to a balance, or posts a charge, with the addresses and logins of a stock configuration. The argument names the library.
 import { once } from 'node:events';
 import https from 'node:https';
+import process from 'node:process';
 
 const api = 'https://api.example.com/charges';
 const deposit = 'UPDATE wallet SET balance = balance + 1';
@@ -14,7 +15,7 @@ async function readThenWrite(select, client) {
 }
 
 const clients = {
-  fetch: () => fetch(api, { method: 'POST' }).then((reply) => reply.json()),
+  fetch: () => globalThis.fetch(api, { method: 'POST' }).then((reply) => reply.json()),
   async https() {
     const [reply] = await once(https.request(api, { method: 'POST' }).end(), 'response');
     reply.resume();

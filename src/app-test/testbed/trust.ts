@@ -11,7 +11,7 @@ import { newFolderPath, removeFolder } from '../../chaos/recovery/remove-folder.
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import { fixedAddresses } from '../file/fixed-addresses.ts';
 import { inheritedEnv } from '../file/read.ts';
-import type { TestbedRequest } from '../testbed/servers.ts';
+import type { TestbedRequest } from './servers.ts';
 import { certificatesInStore, javaStore, javaStorePaths } from './java-trust.ts';
 
 export interface Trust {
