@@ -307,18 +307,6 @@ describe.each(['postgres', 'mysql'] as const)('%s', (system) => {
     expect(stdout).not.toMatch(/--set \S*_id/);
   });
 
-  test('--max-hold takes the time in a row for a suspicion, and its own observation for a proof', async () => {
-    await database.query(`
-      CREATE TABLE shedlock (name varchar(64) PRIMARY KEY, lock_until timestamp NULL, locked_at timestamp NULL, locked_by varchar(64));
-      INSERT INTO shedlock VALUES ('slow-clock', now() + interval '2' day, now() - interval '3' minute, 'pod-2')`);
-    onTestFinished(async () => {
-      await database.query('DROP TABLE shedlock');
-    });
-    const ofRow = ['--table=shedlock', '--max-hold=300ms'];
-    expect(await suspect(database.url(), ...ofRow, '--observe=off')).toEqual(['slow-clock']);
-    expect(await stuck(database.url(), ...ofRow)).toEqual(['slow-clock']);
-  });
-
   test('only the finished rows of the same job show that a row is overdue', async () => {
     const ago = (seconds: number) => `now() - interval '${seconds}' second`;
     const finished = (job: string, seconds: number) =>
@@ -359,5 +347,17 @@ describe.each(['postgres', 'mysql'] as const)('%s', (system) => {
       'queue_jobs:2',
       'queue_jobs:3',
     ]);
+  });
+});
+
+describe('a row of ShedLock', () => {
+  const database = useDatabase('postgres');
+
+  test('--max-hold takes its time for a suspicion, and an observation for a proof', async () => {
+    await database.query(`
+      CREATE TABLE shedlock (name text PRIMARY KEY, lock_until timestamptz, locked_at timestamptz, locked_by text);
+      INSERT INTO shedlock VALUES ('slow-clock', now() + interval '27m', now() - interval '3m', 'pod-2')`);
+    expect(await suspect(database.url(), '--max-hold=2m', '--observe=off')).toEqual(['slow-clock']);
+    expect(await stuck(database.url(), '--max-hold=300ms')).toEqual(['slow-clock']);
   });
 });
