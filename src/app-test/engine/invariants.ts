@@ -11,6 +11,7 @@ import { repeatedRequests } from '../verdict/observations.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { Executor } from './executor.ts';
 import type { Invariant } from '../file/schema.ts';
+import { urlOutsideNetwork } from '../file/fixed-addresses.ts';
 import { expand } from '../file/templates.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import {
@@ -99,7 +100,9 @@ function failureOf(
 ): Promise<CheckFailure> {
   if ('on' in spec) return sqlFailure(testbed, spec);
   if ('run' in spec) return commandFailure(testbed, spec);
-  return checkHttp(expand(spec.url, testbed.variables), spec.status, testbed.signal);
+  const { file, variables, signal } = testbed;
+  const url = urlOutsideNetwork(expand(spec.url, variables), file, variables);
+  return checkHttp(url, spec.status, signal);
 }
 
 async function sqlFailure({ services }: Testbed, spec: Spec<'sql'>): Promise<CheckFailure> {

@@ -6,6 +6,7 @@ import type { FileProblem } from '../../base/platform/files/yaml-source.ts';
 import { lockChannel } from '../../chaos/model/app-report.ts';
 import { endpointOf } from '../../chaos/services/services.ts';
 import { oneOrMore } from './shapes.ts';
+import type { Variables } from './templates.ts';
 
 export interface FixedAddress {
   /** `HOST:PORT`, or the path of a Unix socket. */
@@ -68,6 +69,24 @@ export function* fixedAddressProblems(
       taken.push({ owner: `"${channel}"`, address });
     }
   }
+}
+
+/** For a request that fencepost sends itself. At a fixed address, it would reach the user's own server. */
+export function urlOutsideNetwork(
+  text: string,
+  file: Parameters<typeof fixedAddresses>[0],
+  variables: Variables,
+): string {
+  if (!URL.canParse(text)) return text;
+  const { origin: own, pathname, search } = new URL(text);
+  const wanted = fixedAddressOf(own).address;
+  const [channel] =
+    [...fixedAddresses(file)].find(([, all]) =>
+      all.some(({ address }) => isSameAddress(address, wanted)),
+    ) ?? [];
+  if (channel === undefined) return text;
+  const server = variables[`${channel}.url`] ?? `http://${variables[`${channel}.hosts`] ?? ''}`;
+  return new URL(server).origin + pathname + search;
 }
 
 function isSameAddress(a: string, b: string): boolean {
