@@ -104,6 +104,7 @@ function saved(runs: readonly Run[]) {
 
 function nextStep(runs: readonly Run[], servers = staging, more: Partial<ChecklistOptions> = {}) {
   const options = {
+    isolation: true,
     runs: '',
     output: '',
     connectTimeout: 1,
