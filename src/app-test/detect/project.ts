@@ -56,7 +56,7 @@ export function readProject(folder: string, env: Variables): Project {
       ),
   );
   const named = [...paths.filter((path) => /^\.env\.|^[\w-]+\.env$/.test(path)), ...exampleFiles];
-  const files = readEnvFiles(folder, named, env, parseEnvFile);
+  const files = readEnvFiles(folder, named, env, (text) => [parseEnvFile(text, env)]);
   const dotEnv = files.find(({ path }) => path === '.env')?.variables;
   const settings = [
     ...files.flatMap(({ path, variables }) => settingsOf(Object.entries(variables), path, 'file')),

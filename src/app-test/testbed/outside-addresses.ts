@@ -14,10 +14,7 @@ export interface OutsideAddress extends ServerAddress {
 
 export function outsideAddresses(file: AppFile, env: Variables): readonly OutsideAddress[] {
   const { app, folder } = file;
-  const steps = allSteps(file).map((step) => step.command);
-  const commands = JSON.stringify([app.command, app.b?.command, steps]);
-  const named = commands.match(/[\w./-]*\.env\b[\w.-]*/g) ?? [];
-  const files = readEnvFiles(folder, named, env);
+  const files = readEnvFiles(folder, envFilesInCommands(file), env);
   const others = Object.entries(file.envFromFiles).filter(([name, value]) =>
     files.every(({ variables }) => variables[name] !== value),
   );
@@ -35,7 +32,14 @@ export function outsideAddresses(file: AppFile, env: Variables): readonly Outsid
   const written = [app.env, app.b?.env ?? {}]
     .flatMap((variables) => serverAddresses(fixedValues(variables, inheritedEnv(file, env))))
     .map((address) => ({ ...address, source: 'app.env', overridden: false }));
-  return [...inherited, ...written];
+  // Most addresses are the same in each reading of a file.
+  return [...new Map([...inherited, ...written].map((one) => [JSON.stringify(one), one])).values()];
+}
+
+export function envFilesInCommands(file: AppFile): readonly string[] {
+  const steps = allSteps(file).map((step) => step.command);
+  const commands = JSON.stringify([file.app.command, file.app.b?.command, steps]);
+  return commands.match(/[\w./-]*\.env\b[\w.-]*/g) ?? [];
 }
 
 /** Omits the values that refer to a proxy, and a host whose port does. */

@@ -48,7 +48,8 @@ function otherAddress(
   variable: string,
   variables: Environment,
 ): Omit<ServerAddress, 'value'> | undefined {
-  const text = urlText(variable, variables);
+  // Some clients accept a `#` in a password.
+  const text = urlText(variable, variables).replace(/(?<=^[\w+.-]+:\/\/)[^/?]*@/, '');
   if (!/^[\w+.-]+:\/\/\S+$/.test(text) || !URL.canParse(text)) return undefined;
   const url = new URL(text);
   const type = url.protocol.slice(0, -1);

@@ -4,7 +4,8 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { systemCode } from '../../domain/errors.ts';
 import type { Environment } from '../../domain/env.ts';
 import { readTextSync, writtenByHand } from './bounded-text.ts';
-import { parseAsDotenv } from './env-syntax.ts';
+import { dotenvReadings, literalReadings, parseEnvFile } from './env-syntax.ts';
+import { entriesIn } from './project-files.ts';
 
 export interface EnvFile {
   /** Relative to the folder. */
@@ -17,21 +18,50 @@ const usualNames = ['', '.development', '.dev', '.test'].flatMap((mode) => [
   `.env${mode}.local`,
 ]);
 
+const maxSearchDepth = 2;
+const skippedFolder = /^(?:\..*|node_modules|vendor|fencepost-runs)$/;
+
 /**
  * Reads the files in `folder`, and in its parents within the same Git repository.
  * @param named further paths, relative to `folder`
  * @param env resolves `${NAME}` in values
+ * @returns each file once for each way to read it
  */
 export function readEnvFiles(
   folder: string,
   named: readonly string[],
   env: Environment,
-  parseFile: (text: string, env: Environment) => Environment = parseAsDotenv,
+  readingsOf: (text: string, env: Environment) => readonly Environment[] = dotenvReadings,
 ): readonly EnvFile[] {
   const usual = projectFolders(folder).flatMap((one) => usualNames.map((name) => join(one, name)));
   return [...new Set([...usual, ...named.map((path) => resolve(folder, path))])].flatMap((file) => {
-    const variables = parseFile(textOf(file), env);
-    return Object.keys(variables).length === 0 ? [] : [{ path: relative(folder, file), variables }];
+    return readingsOf(textOf(file), env)
+      .filter((variables) => Object.keys(variables).length > 0)
+      .map((variables) => ({ path: relative(folder, file), variables }));
+  });
+}
+
+/** The variables of every env file that a program in `folder` may load, as any library reads them. */
+export function possibleVariables(
+  folder: string,
+  named: readonly string[],
+  env: Environment,
+): readonly Environment[] {
+  const found = projectFolders(folder).flatMap((one) =>
+    envFilesIn(one, one === folder ? maxSearchDepth : 0),
+  );
+  return readEnvFiles(folder, [...named, ...found], env, (text) => [
+    ...literalReadings(text),
+    ...dotenvReadings(text, env),
+    parseEnvFile(text, env),
+  ]).map(({ variables }) => variables);
+}
+
+function envFilesIn(folder: string, depth: number): readonly string[] {
+  return entriesIn(folder).flatMap((entry) => {
+    const path = join(folder, entry.name);
+    if (!entry.isDirectory()) return /^\.env|\.env$/.test(entry.name) ? [path] : [];
+    return depth === 0 || skippedFolder.test(entry.name) ? [] : envFilesIn(path, depth - 1);
   });
 }
 

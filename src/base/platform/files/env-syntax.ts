@@ -59,15 +59,29 @@ export function parseEnvFile(
   return Object.fromEntries(own);
 }
 
-/** What a program may read itself: dotenv libraries also expand single quotes and later variables. */
-export function parseAsDotenv(source: string, env: Environment): Environment {
-  const own = [...source.replaceAll(/\r\n?/g, '\n').matchAll(assignment)].map(
-    ([, name = '', single, double, backQuoted, bare = '']) =>
-      [name, single ?? double ?? backQuoted ?? bare.replace(/#.*/s, '').trim()] as const,
-  );
-  const known = new Map([...own, ...Object.entries(env)]);
-  return Object.fromEntries(
-    own.map(([name, value]) => [name, interpolate(value, (other) => known.get(other))]),
+/**
+ * What a program may read itself: dotenv libraries also expand single quotes and later variables. In an
+ * unquoted value, that of Node.js begins a comment at any `#`, and the others only after a space.
+ * @returns the variables in each of these readings
+ */
+export function dotenvReadings(source: string, env: Environment): readonly Environment[] {
+  return literalReadings(source).map((own) => {
+    const known = new Map(Object.entries({ ...own, ...env }));
+    const expanded = (value = ''): string => interpolate(value, (other) => known.get(other));
+    return Object.fromEntries(Object.entries(own).map(([name, value]) => [name, expanded(value)]));
+  });
+}
+
+/** Both readings of `#`, by a library that expands no `$`. */
+export function literalReadings(source: string): readonly Environment[] {
+  const assignments = [...source.replaceAll(/\r\n?/g, '\n').matchAll(assignment)];
+  return [/#.*/s, /[ \t]#.*/s].map((comment) =>
+    Object.fromEntries(
+      assignments.map(([, name = '', single, double, backQuoted, bare = '']) => [
+        name,
+        single ?? double ?? backQuoted ?? bare.replace(comment, '').trim(),
+      ]),
+    ),
   );
 }
 

@@ -1,6 +1,7 @@
 import { parse } from 'dotenv';
 import { expect, it } from 'vitest';
-import { parseAsDotenv, parseEnvFile } from '../../../../../src/base/platform/files/env-syntax.ts';
+import { dotenvReadings, parseEnvFile } from '../../../../../src/base/platform/files/env-syntax.ts';
+import { serverAddresses } from '../../../../../src/base/domain/server-addresses.ts';
 
 const start = 'HOST=h\nEMPTY=\nBASE=http://${HOST}\n';
 
@@ -48,9 +49,20 @@ it.each([
 it('finds the values that dotenv finds', () => {
   const text =
     'source other\r\nexport A = a#note\r\nB: b\rC=\n# D=d\nE="one\ntwo" # note\nF=\'f#\'\nG=`g`\nA.B=1';
-  expect(parseAsDotenv(text, {})).toEqual(parse(text));
+  expect(dotenvReadings(text, {})[0]).toEqual(parse(text));
 });
 
 it('expands single quotes and later variables, as a program may', () => {
-  expect(parseAsDotenv("A='redis://${HOST}'\nHOST=h", {})['A']).toBe('redis://h');
+  expect(dotenvReadings("A='redis://${HOST}'\nHOST=h", {})[0]?.['A']).toBe('redis://h');
+});
+
+it.each(['redis', 'amqp'])('finds a server in either reading of "#" in a %s URL', (scheme) => {
+  const readings = dotenvReadings(`URL=${scheme}://app:pass#1@far:7001 # note`, {});
+  expect(readings).toEqual([
+    { URL: `${scheme}://app:pass` },
+    { URL: `${scheme}://app:pass#1@far:7001` },
+  ]);
+  expect(readings.flatMap(serverAddresses)).toMatchObject([
+    { endpoint: { host: 'far', port: 7001 } },
+  ]);
 });
