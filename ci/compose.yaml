@@ -31,6 +31,9 @@ jobs:
       - run: exec fencepost checklist --collect --compose . --deadline 30m -o md >> "$GITHUB_STEP_SUMMARY"
       - if: always()
         run: exec fencepost heal
+      - name: Delete the output of the program, which may contain secrets
+        if: always()
+        run: test ! -d fencepost-runs || find fencepost-runs -name '*.log' -delete
       - if: always()
         uses: actions/cache/save@v4
         with:
@@ -38,4 +41,8 @@ jobs:
           key: fencepost-compose-${{ github.run_id }}-${{ github.run_attempt }}
       - if: always()
         uses: actions/upload-artifact@v4
-        with: { name: lock-safety, path: fencepost-runs }
+        with:
+          name: lock-safety
+          path: |
+            fencepost-runs
+            !fencepost-runs/**/*.log

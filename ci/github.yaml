@@ -41,6 +41,9 @@ jobs:
       - name: Delete old results
         run: mkdir -p fencepost-runs && find fencepost-runs -mindepth 1 -maxdepth 1 -mtime +14 -exec rm -r {} +
       - run: exec fencepost checklist --collect --tests-only --deadline 30m -o md >> "$GITHUB_STEP_SUMMARY"
+      - name: Delete the output of the program, which may contain secrets
+        if: always()
+        run: test ! -d fencepost-runs || find fencepost-runs -name '*.log' -delete
       - if: always()
         uses: actions/cache/save@v4
         with:
@@ -48,7 +51,11 @@ jobs:
           key: fencepost-lab-${{ github.run_id }}-${{ github.run_attempt }}
       - if: always()
         uses: actions/upload-artifact@v4
-        with: { name: lock-safety, path: fencepost-runs }
+        with:
+          name: lock-safety
+          path: |
+            fencepost-runs
+            !fencepost-runs/**/*.log
   staging:
     if: github.event_name != 'pull_request'
     runs-on: self-hosted # It must reach the cluster, and permit user namespaces.
@@ -81,6 +88,9 @@ jobs:
       - name: Restore the cluster, also if this job was cancelled
         if: always()
         run: exec fencepost heal --context staging
+      - name: Delete the output of the program, which may contain secrets
+        if: always()
+        run: test ! -d fencepost-runs || find fencepost-runs -name '*.log' -delete
       - if: always()
         uses: actions/cache/save@v4
         with:
@@ -88,7 +98,11 @@ jobs:
           key: fencepost-staging-${{ github.run_id }}-${{ github.run_attempt }}
       - if: always()
         uses: actions/upload-artifact@v4
-        with: { name: lock-safety, path: fencepost-runs }
+        with:
+          name: lock-safety
+          path: |
+            fencepost-runs
+            !fencepost-runs/**/*.log
   release:
     needs: staging
     if: github.event_name == 'push' && github.ref == 'refs/heads/main'

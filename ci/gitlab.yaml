@@ -19,9 +19,13 @@
     - if [ -f package-lock.json ]; then npm ci; elif [ -f package.json ]; then npm install; fi
     # Delete old results.
     - mkdir -p fencepost-runs && find fencepost-runs -mindepth 1 -maxdepth 1 -mtime +14 -exec rm -r {} +
+  after_script:
+    # The output of the program may contain secrets, and a cache cannot exclude files.
+    - find fencepost-runs -name '*.log' -delete
   artifacts:
     when: always
     paths: [fencepost-runs/]
+    exclude: ['fencepost-runs/**/*.log']
     reports:
       junit: fencepost-runs/checklist.xml
 locks-lab:
@@ -58,6 +62,8 @@ locks-staging:
     - chaos/permit # Your script that sets the permission key.
     - fencepost checklist --collect --context staging --allow "$FAULTS" --deadline 30m -o junit > fencepost-runs/checklist.xml
   after_script:
+    # The output of the program may contain secrets. `heal` must run even if this fails.
+    - find fencepost-runs -name '*.log' -delete || true
     # Restore the cluster, also if this job was cancelled. GitLab ignores the exit code here, so the next job checks again.
     - fencepost heal --context staging
 release:

@@ -39,6 +39,9 @@ jobs:
       - name: Restore the cluster, also if this job was cancelled
         if: always()
         run: exec fencepost heal --context staging
+      - name: Delete the output of the program, which may contain secrets
+        if: always()
+        run: test ! -d fencepost-runs || find fencepost-runs -name '*.log' -delete
       - if: always()
         uses: actions/cache/save@v4
         with:
@@ -46,4 +49,8 @@ jobs:
           key: fencepost-staging-${{ github.run_id }}-${{ github.run_attempt }}
       - if: always()
         uses: actions/upload-artifact@v4
-        with: { name: lock-safety, path: fencepost-runs }
+        with:
+          name: lock-safety
+          path: |
+            fencepost-runs
+            !fencepost-runs/**/*.log

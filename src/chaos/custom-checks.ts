@@ -7,6 +7,8 @@ import type { CheckResult } from './model/verdict.ts';
 import { stringToText } from '../base/domain/text.ts';
 import { timeoutSignal } from '../base/domain/waiting.ts';
 import { redactor } from '../base/domain/redactor.ts';
+import { isShortValue } from '../base/domain/possible-secrets.ts';
+import { quoteOutput } from '../base/domain/quoted-output.ts';
 
 export const checkTimeoutMs = 10_000;
 export const maxShownRows = 5;
@@ -63,7 +65,8 @@ export function checkOutput(
   const [actual, expected] = [normalized(stdout), normalized(value)];
   if (actual === expected) return undefined;
   const [printed, required] = excerpts(redact(actual), redact(expected));
-  return { verdict: 'violated', note: `the command printed ${printed}, expected ${required}` };
+  const shown = isShortValue(actual) ? printed : quoteOutput(printed);
+  return { verdict: 'violated', note: `the command printed ${shown}, expected ${required}` };
 }
 
 /** Quotes both texts, from shortly before their first difference if they are long. */

@@ -22,6 +22,7 @@ import { recordShard } from './record-shard.ts';
 import { setupFiles } from './work/migrations.ts';
 import { withPreparedWork, type WorkHost } from './work/databases.ts';
 import { redactor } from '../base/domain/redactor.ts';
+import { possibleVariables } from '../base/platform/files/env-files.ts';
 
 /** The servers of a run: the lab, a copy of a Compose project, or a live target. */
 export interface RunDeployment extends Pick<RunReport, 'compose'> {
@@ -84,8 +85,9 @@ function openRun(run: ApprovedRun, { env, signal, onProgress, onNote }: RunHost)
   const { request, deployment, servers, permitted } = run;
   const target = servers?.target ?? deployment.target;
   const runId = newRunId(new Date());
+  for (const variables of [env, ...possibleVariables(process.cwd(), [], env)])
+    redactor.addEnvironment(variables, process.cwd());
   redactor.addSettings({
-    ...env,
     resource: request.resourceUrl,
     password: deployment.password?.reveal(),
   });

@@ -23,6 +23,7 @@ import { without } from '../../base/domain/multiset.ts';
 import { readMarks, type Backlog } from '../testbed/backlog.ts';
 import { switchOffHint } from '../verdict/serial-advice.ts';
 import { endedColumn, ignoreMatcher, tasksSuffix, type TableName } from '../verdict/tables.ts';
+import { redactor } from '../../base/domain/redactor.ts';
 
 /** Keys and paths that differ only in their IDs are rows of one table. */
 export interface StateTable extends Pick<
@@ -132,7 +133,7 @@ async function remainingTasks({ testbed, backlogs = [] }: RunSoFar): Promise<Rea
       if (!backlog.counted.has(mark)) continue;
       const row = { [isWaiting ? 'waits' : endedColumn]: mark };
       const rows = Array.from({ length: count }, () => row);
-      const state = isWaiting ? '' : testbed.redact(mark.slice(place.length));
+      const state = isWaiting ? '' : redactor.message(mark.slice(place.length));
       tables.set(mark, { channel, name: place + tasksSuffix + state, keys: {}, rows });
     }
   }

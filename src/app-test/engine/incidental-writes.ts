@@ -10,6 +10,7 @@ import type { Instance } from '../instance/instance.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { LockModel } from './lock-model.ts';
 import type { SerialRuns } from './serial-runs.ts';
+import { redactor } from '../../base/domain/redactor.ts';
 
 /** Stands for the tables that a stored function may write. */
 const anyTable = '*';
@@ -62,7 +63,7 @@ export function leaveOutIncidental(
     note('refused-tick', afterRefusals(exchanges, acquires));
     for (const [record, section] of otherSections(exchanges, acquires)) {
       if (scope.includes(record) || written.some((one) => one.name === maskName(record))) continue;
-      cycle.untestedLocks.add(testbed.redact(testbed.store.nameOf(record)));
+      cycle.untestedLocks.add(redactor.message(testbed.store.nameOf(record)));
       note('other-job', section);
     }
   }

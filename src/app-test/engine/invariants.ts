@@ -117,7 +117,7 @@ async function sqlFailure({ services }: Testbed, spec: Spec<'sql'>): Promise<Che
       .slice(0, maxShownRows)
       .map((row) =>
         Object.fromEntries(
-          Object.entries(redactor.row(row, spec.query)).map(([column, value]) => [
+          Object.entries(redactor.row(row, spec.query ?? '')).map(([column, value]) => [
             safe(column),
             value && safe(value),
           ]),

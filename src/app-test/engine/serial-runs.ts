@@ -14,6 +14,7 @@ import {
 import { Reference } from '../verdict/reference.ts';
 import { notIgnored, type TableName } from '../verdict/tables.ts';
 import { changesOf, commonRows, type DataState } from './data-state.ts';
+import { withoutOutput } from '../../base/domain/quoted-output.ts';
 
 export type ObservedRun = Omit<SerialRun, 'changes'> & { readonly state: DataState | undefined };
 
@@ -105,7 +106,10 @@ export class SerialRuns {
     const spacedRuns = all.filter(({ afterExpiryOf }) => afterExpiryOf !== undefined);
     const baseline = { ...this.#settings, compared: this.#compared(), runs, spacedRuns };
     const file = runPath(this.#testbed, `baselines/serial-${(this.#saved += 1)}.json`);
-    const saved = { schemaVersion: 1, ...this.#testbed.secrets.hideInNames(baseline) };
+    const saved = {
+      schemaVersion: 1,
+      ...withoutOutput(this.#testbed.secrets.hideInNames(baseline)),
+    };
     writeRunFile(this.#testbed.folder, file, `${toJsonText(saved)}\n`);
     const isUnread = (channel: string): boolean => this.#testbed.live && channel === lockChannel;
     return {

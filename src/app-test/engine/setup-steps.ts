@@ -57,9 +57,9 @@ async function runStep(
     timeoutMs,
   });
   if (exitCode === 0) return undefined;
-  if (!output.trim().includes('\n')) return summary;
   const log = 'failed-step.log';
   writeRunFile(testbed.folder, log, output);
+  if (!output.trim().includes('\n')) return summary;
   return `${summary} (the rest is in ${join(testbed.folder, log)})`;
 }
 

@@ -173,11 +173,10 @@ export class TrialExecutor extends Executor {
   }
 
   /** The text of a cell of this trial or of a serial run, without credentials. */
-  reveal(cell: string): string {
+  reveal(cell: string): string | undefined {
     const { baseline, testbed } = this;
-    return testbed.redact(
-      this.encoder.texts.get(cell) ?? baseline.serialRuns.encoder.texts.get(cell) ?? '',
-    );
+    const text = this.encoder.texts.get(cell) ?? baseline.serialRuns.encoder.texts.get(cell);
+    return text && testbed.redact(text);
   }
 
   instance(name: InstanceName): Instance {

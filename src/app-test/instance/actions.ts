@@ -23,6 +23,7 @@ import { reactionMs, outputEndMs, readyPollMs } from '../testbed/timing.ts';
 import type { Proxies } from '../network/routes.ts';
 import type { Container } from './container.ts';
 import { withStepWorkspace } from './step-workspace.ts';
+import { quoteOutput } from '../../base/domain/quoted-output.ts';
 
 export interface CommandResult {
   /** Undefined if the command did not start, was killed, or timed out. */
@@ -223,5 +224,5 @@ export function resultText({ text, response }: ActionResult, redact: Testbed['re
     .trim()
     .slice(0, 200);
   const detail = location === undefined ? start : `to ${redact(location.replace(/[?#].*/s, ''))}`;
-  return stringToText(detail === '' ? text : `${text}: ${detail}`);
+  return stringToText(detail === '' ? text : `${text}: ${quoteOutput(detail)}`);
 }

@@ -25,6 +25,7 @@ import { isLoopback, type Endpoint } from '../../base/domain/target.ts';
 import { topologyOfConnection } from '../../chaos/services/services.ts';
 import { isClientOf } from '../../base/platform/processes/connections.ts';
 import { processTable } from '../../base/platform/processes/system-table.ts';
+import { redactor } from '../../base/domain/redactor.ts';
 
 type Verb = 'pause' | 'resume' | 'stop';
 
@@ -119,8 +120,13 @@ export class Container {
     this.#variables = variables;
     const { journal, redact } = this.#testbed;
     const stop = this.#command('stop');
+    // A value that may be a name or a secret is saved only if the command is likely to need it.
+    const isNeeded = (name: string): boolean =>
+      /^(?:DOCKER|COMPOSE|CONTAINER|PODMAN|KUBE)/.test(name) || stop.argv.join().includes(name);
     const env = Object.fromEntries(
-      Object.entries(stop.env).filter(([, value]) => redact(value) === value),
+      Object.entries(stop.env).filter(
+        ([name, value]) => (isNeeded(name) ? redactor.message(value) : redact(value)) === value,
+      ),
     );
     this.#journalEntry = journal.will(`container ${this.name}`, {
       type: 'stop-container',

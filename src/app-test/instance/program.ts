@@ -27,6 +27,7 @@ import type { CommandLine } from '../file/shapes.ts';
 import { expandCommand, expandValues, type Variables } from '../file/templates.ts';
 import type { Container } from './container.ts';
 import { redactor } from '../../base/domain/redactor.ts';
+import { quoteOutput } from '../../base/domain/quoted-output.ts';
 
 const maxOutputChars = 1024 ** 2;
 export const stoppedByUs = 'stopped by fencepost';
@@ -176,7 +177,9 @@ export class Program {
   get summary(): string {
     const line = causeLine(this.output);
     const state = this.ended ?? 'still running';
-    return line === '' ? state : `${state}, output: ${stringToText(line.trim().slice(0, 300))}`;
+    return line === ''
+      ? state
+      : `${state}, output: ${quoteOutput(stringToText(line.trim().slice(0, 300)))}`;
   }
 
   get pid(): number | undefined {

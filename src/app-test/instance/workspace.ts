@@ -7,7 +7,7 @@ import { newFolderPath, removeFolder } from '../../chaos/recovery/remove-folder.
 import type { Testbed } from '../testbed/testbed.ts';
 import { fileNameOf, userIdsOf } from '../file/rendered-files.ts';
 import { expand, isNamedPort, variablesUnder, type Variables } from '../file/templates.ts';
-import { addFileSecrets } from '../testbed/secrets.ts';
+import { addFileSecrets, addRenderedSecrets } from '../testbed/secrets.ts';
 
 export interface Workspace {
   readonly variables: Variables;
@@ -86,7 +86,8 @@ async function openFolder(testbed: Testbed, given: Variables): Promise<Workspace
       cause,
     });
   }
-  addFileSecrets(file, variables, settingsIn([...texts.values()].join('\n')));
+  addFileSecrets(file, variables);
+  for (const one of files) addRenderedSecrets(one.content, texts.get(one.path) ?? '', file.folder);
   return { variables, remove };
 }
 
@@ -99,18 +100,4 @@ function writeFolder(path: string, texts: ReadonlyMap<string, string>, user?: st
   if (owner === undefined) return;
   for (const one of [...texts.keys(), ...folders]) chownSync(one, owner.uid, owner.gid);
   chmodSync(path, 0o711);
-}
-
-/** `name: value`, `name = value` or `<name>value`. */
-const setting = /\b([\w.-]{1,64})["']?[ \t]*[:=>][ \t]*(?:"([^"\n]*)"|'([^'\n]*)'|([^\s,{}<]+))/g;
-
-/** The lines and settings of a file, under unique names that end in the name of the setting. */
-function settingsIn(text: string): Record<string, string> {
-  const settings = [
-    ...text.split(/\r?\n/).map((line) => ['line', line]),
-    ...[...text.matchAll(setting)].map(([, name, ...value]) => [name, value.join('')]),
-  ];
-  return Object.fromEntries(
-    settings.map(([name = '', value = ''], index) => [`${index} ${name}`, value]),
-  );
 }

@@ -214,10 +214,10 @@ function trialSection(trial: TrialReport, report: AppReport, suffix = ''): Block
   );
 }
 
-function outputs({ instances }: TrialReport): Content {
-  return instances.map(({ name, ended, output }) =>
-    section(`Output of ${name} (${ended})`, [codeBlock(output)], 'folded'),
-  );
+function outputs({ instances, outcome }: TrialReport): Content {
+  if (outcome !== 'violated' && outcome !== 'inconclusive') return [];
+  const places = instances.map(({ name, ended, log }) => `Output of ${name} (${ended}): ${log}`);
+  return [list(places.map((one) => prose(one)))];
 }
 
 /** Sets the requests of these trials that a sentence quotes as code. */

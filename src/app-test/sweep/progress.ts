@@ -7,6 +7,7 @@ import type { TrialReport } from '../../chaos/model/app-report.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { failures } from '../../chaos/result/trial.ts';
 import { distinctPairs } from './distinct-trials.ts';
+import { redactor } from '../../base/domain/redactor.ts';
 
 interface FaultCounts {
   /** The trials that are known so far. */
@@ -149,8 +150,8 @@ export class LiveNotes {
 
   add(topic: string, text: string | undefined): void {
     if (text === undefined) return;
-    const { onNote, secrets, redact } = this.#testbed;
-    onNote?.(redact(secrets.hideInNames(text)), topic);
+    const { onNote, secrets } = this.#testbed;
+    onNote?.(redactor.message(secrets.hideInNames(text)), topic);
   }
 
   addFindings(trial: TrialReport): void {

@@ -24,9 +24,6 @@ import { keepsAddresses, onLabServers, onServers } from './server-trials.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
 import { refusedRenewals } from '../verdict/renewals.ts';
 import { withSerialInDoubt } from '../verdict/revisions.ts';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { stripVTControlCharacters } from 'node:util';
 import { withCommentFrames } from '../locate/comments.ts';
 import { testTraitsOf } from '../../chaos/fault-table/table.ts';
 import { EventLoopLag } from '../../base/platform/event-loop-lag.ts';
@@ -34,6 +31,8 @@ import type { TrialTiming } from '../record/observation.ts';
 import { play } from './play.ts';
 import { lockIntervals } from './lock-timing.ts';
 import { rulesUnder } from '../record/result.ts';
+import { withoutOutput } from '../../base/domain/quoted-output.ts';
+import { redactor } from '../../base/domain/redactor.ts';
 
 export interface TrialOptions extends TrialSettings, Pick<TrialFacts, 'isStrict'> {
   /** `lock.maxLease`, unless an earlier trial has already violated it. */
@@ -236,10 +235,13 @@ function saveRecord(
   const whole = { schemaVersion: 1, id, outcome, ...record, violations };
   const relative = (key: string, value: unknown): unknown =>
     typeof value === 'number' && times.test(key) ? Math.round((value - originMs) * 10) / 10 : value;
-  writeRunFile(folder, name, `${toJsonText(secrets.hideInNames(whole), relative)}\n`);
+  writeRunFile(
+    folder,
+    name,
+    `${toJsonText(withoutOutput(secrets.hideInNames(whole)), relative)}\n`,
+  );
 }
 
-const maxLines = 30;
 const maxChars = 3000;
 
 /** Adds what a reader needs to understand its failure without the run folder. */
@@ -248,25 +250,15 @@ function withDetails(
   testbed: Testbed,
   exchanges: readonly Exchange[],
 ): TrialReport {
-  const { file, folder, redact } = testbed;
+  const { file } = testbed;
   if (trial.outcome !== 'violated' && trial.outcome !== 'inconclusive') return trial;
   const queryOf = (name: string): string | undefined => {
     const query = file.invariants.find(({ sql }) => sql?.name === name)?.sql?.query;
-    return query && redact(query.trim()).slice(0, maxChars);
+    return query && redactor.message(query.trim()).slice(0, maxChars);
   };
   return {
     ...trial,
     steps: trial.steps && withCommentFrames(trial.steps, exchanges, testbed),
     violations: trial.violations.map((one) => ({ ...one, query: queryOf(one.invariant) })),
-    instances: trial.instances.map((one) => ({
-      ...one,
-      output: lastLines(readFileSync(join(folder, one.log), 'utf8')),
-    })),
   };
-}
-
-function lastLines(output: string): string {
-  const text = stripVTControlCharacters(output).trimEnd();
-  const end = text.slice(-maxChars).split('\n').slice(-maxLines).join('\n');
-  return end.length < text.length ? `[earlier output omitted]\n${end}` : end;
 }

@@ -10,7 +10,7 @@ import { provideTrust } from './trust.ts';
 import type { AddressGuard } from './address-guard.ts';
 import { KnownEnds } from './known-ends.ts';
 import { NamedRecords } from './named-records.ts';
-import { addFileSecrets, Secrets } from './secrets.ts';
+import { addFileSecrets, addInheritedSecrets, Secrets } from './secrets.ts';
 import { openServers, type Servers, type TestbedRequest } from './servers.ts';
 import type { NetworkLease } from '../../chaos/network/lease.ts';
 import { tryFreeze } from '../../chaos/drivers/freeze-trial.ts';
@@ -77,6 +77,7 @@ export async function openTestbed(
       openAnother: open,
     };
   };
+  addInheritedSecrets(request.file, request.env);
   request.addresses.prepare(undoing);
   request.addresses.trust = await provideTrust(request, undoing);
   await markServers(request, cleanup);

@@ -6,6 +6,7 @@ import type { Instance } from '../instance/instance.ts';
 import { idleMs, lockPollMs } from '../testbed/timing.ts';
 import { readMarks, type Backlog, type Tasks } from '../testbed/backlog.ts';
 import type { WorkWatch } from './work-watch.ts';
+import { redactor } from '../../base/domain/redactor.ts';
 
 interface Reading {
   readonly startedMs: number;
@@ -36,7 +37,7 @@ export class QueueDrain {
         ([mark, { channel }]) =>
           shared.includes(channel) && (!atRest.has(mark) || counted.has(mark)),
       )
-      .map(([, { place }]) => testbed.redact(place));
+      .map(([, { place }]) => redactor.message(place));
     if (left.length === 0) return;
     throw new Inconclusive(
       'not-drained',

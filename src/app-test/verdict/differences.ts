@@ -12,9 +12,11 @@ import type { OrderComparison } from './serial.ts';
 import { callerColumn, columnsOf, idOf, isResponse, responseName } from './tables.ts';
 import { blot } from '../../base/domain/redact.ts';
 import { isSecretCell, namesSecret } from '../../base/domain/secret-values.ts';
+import { without } from '../../base/domain/multiset.ts';
+import { isShortValue, isTrivialValue } from '../../base/domain/possible-secrets.ts';
 
 /** Returns the text of a cell, without credentials. A saved record has only its digest. */
-export type Reveal = (cell: string) => string;
+export type Reveal = (cell: string) => string | undefined;
 
 type RowPair = readonly [serial: DifferentRow, concurrent: DifferentRow];
 
@@ -203,7 +205,7 @@ function safe(text: string): string {
 function shownCell(
   different: DifferentRow,
   column: string,
-  { order, byReference = false }: OrderComparison,
+  { order, rows, byReference = false }: OrderComparison,
   reveal: Reveal,
 ): EncodedCell {
   const { table, row, generated } = different;
@@ -211,12 +213,45 @@ function shownCell(
   if (cell === null) return null;
   if (column === callerColumn) return order[Number(cell)] ?? '';
   if (isSecret(table, column, cell, reveal)) return blot;
-  // The digest shows which fields of two messages differ.
-  if (table.name === mailText)
-    return generated.has(column) ? '(generated)' : `(hidden ${cell.slice(0, 4)})`;
-  if (!generated.has(column) || isTelling(different, column, byReference))
-    return safe(reveal(cell));
-  return generatedText(cell, byReference);
+  if (table.name === mailText) return generated.has(column) ? '(generated)' : hiddenText(cell);
+  if (generated.has(column) && !isTelling(different, column, byReference))
+    return generatedText(cell, byReference);
+  return revealedText(cell, reveal, (text) => mayShow(different, column, text, rows));
+}
+
+function revealedText(cell: string, reveal: Reveal, isShown: (text: string) => boolean): string {
+  const text = reveal(cell);
+  if (text === undefined) return `(digest ${cell.slice(0, 10)})`;
+  return isShown(text) ? safe(text) : hiddenText(cell);
+}
+
+/** The digest shows which values differ. */
+function hiddenText(cell: string): string {
+  return `(hidden ${cell.slice(0, 4)})`;
+}
+
+/** No query names these columns. A value is shown if it is short, and differs or identifies its row. */
+function mayShow(
+  { table, row }: DifferentRow,
+  column: string,
+  text: string,
+  rows: readonly DifferentRow[],
+): boolean {
+  if (isKey(table) && column === keyColumn) return text.split(/[:/{}]/).every(isShortValue);
+  const own = rows.filter((one) => idOf(one.table) === idOf(table));
+  const isInConflict =
+    identityColumns(table, row).includes(column) || differsIn(own, (one) => one.row[column]);
+  return isInConflict ? isShortValue(text) : isTrivialValue(text);
+}
+
+export function differsIn(
+  rows: readonly DifferentRow[],
+  cellOf: (row: DifferentRow) => unknown,
+): boolean {
+  const [serial = [], concurrent = []] = (['serial', 'concurrent'] as const).map((run) =>
+    rows.filter((one) => one.run === run).map(cellOf),
+  );
+  return without(serial, concurrent).length > 0 || without(concurrent, serial).length > 0;
 }
 
 function isSecret(
@@ -228,7 +263,7 @@ function isSecret(
   // The name of a Redis key says what its value is.
   const isNamedByKey = isKey(table) && column !== keyColumn && namesSecret(table.name);
   // Without its text, only the cell tells whether it is a number.
-  const text = reveal(cell) || (isNumberCell(cell) ? '0' : cell);
+  const text = reveal(cell) ?? (isNumberCell(cell) ? '0' : cell);
   return isSecretCell(isNamedByKey ? `${table.name} ${column}` : column, text, table.name);
 }
 

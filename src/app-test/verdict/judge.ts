@@ -68,7 +68,7 @@ function claimWarning(violation: RecordedViolation | undefined): string {
 export function judgeTrial(
   recorded: TrialFacts,
   reference: Reference,
-  reveal: Reveal = (cell) => `(digest ${cell.slice(0, 10)})`,
+  reveal: Reveal = () => undefined,
 ): TrialVerdict {
   const judge = (facts: TrialFacts): TrialVerdict =>
     judgeFacts({ facts, planned: recorded.fault }, reference, reveal);

@@ -1,12 +1,18 @@
 /** Builds the messages for the result of a `serial` invariant. */
 import { groupBy } from '../../base/domain/group-by.ts';
-import { isHttpWrite, isKey, shownRow, valueDifferences, type Reveal } from './differences.ts';
+import {
+  differsIn,
+  isHttpWrite,
+  isKey,
+  shownRow,
+  valueDifferences,
+  type Reveal,
+} from './differences.ts';
 import { amount, listOf } from '../../base/domain/amount.ts';
 import { type AppProblem, type InstanceName, otherInstance } from '../../chaos/model/app-report.ts';
 import { ignoreLine } from '../../chaos/model/app-faults.ts';
 import { stringToText } from '../../base/domain/text.ts';
 import { mailText } from '../../chaos/model/mail-text.ts';
-import { without } from '../../base/domain/multiset.ts';
 import type { RecordedViolation } from '../record/trial.ts';
 import type { SerialRule } from '../record/result.ts';
 import { wholeRows } from '../record/rows.ts';
@@ -81,13 +87,6 @@ function differingNames(comparison: OrderComparison): readonly (readonly string[
     names.map(stringToText),
     [...names.map(stringToText), ...responses],
   ]);
-}
-
-function differsIn(rows: readonly DifferentRow[], cellOf: (row: DifferentRow) => unknown): boolean {
-  const [serial = [], concurrent = []] = (['serial', 'concurrent'] as const).map((run) =>
-    rows.filter((one) => one.run === run).map(cellOf),
-  );
-  return without(serial, concurrent).length > 0 || without(concurrent, serial).length > 0;
 }
 
 /** Sorts changed rows, such as a stock count, before the rows that only one run has. */

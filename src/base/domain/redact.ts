@@ -3,10 +3,15 @@
  * password follows it, as `name:***@`. A lone word becomes `***@`, because it may be a password
  * that lacks its colon.
  */
-import { findPasswordSettings } from './find-passwords.ts';
+import { findPasswordSettings, mysqlPasswordFlag } from './find-passwords.ts';
 
 /** The replacement for a possible password. */
 export const blot = '***';
+
+const mysqlPassword = new RegExp(
+  String.raw`(${mysqlPasswordFlag})(?!"?\$)(?:"[^"\n]+"|'[^'\n]+'|[^\s"']+)`,
+  'g',
+);
 
 /**
  * Replaces every possible part of a password with `***`, even in a malformed URL. A password may
@@ -46,11 +51,27 @@ export function redactUrl(url: string): string {
  * placeholder in hints.
  */
 export function redactSecrets(text: string): string {
-  return text
+  const withoutSettings = text
     .replace(
       /((?:password|passwd|pwd)=)(?!\*{3}|(?<=export FENCEPOST_PASSWORD=)"\$\w+")(?:"[^"\n]+"|'[^'\n]+'|[^\s"']+)/gi,
       `$1${blot}`,
     )
-    .replace(/(:\/\/[^\s/:@]*):(?:\S*@|(?!\d{1,5}(?:[^\w]|$))[^\n]*@)/g, `$1:${blot}@`)
+    .replace(mysqlPassword, `$1${blot}`);
+  if (!withoutSettings.includes('@')) return withoutSettings;
+  return withoutSettings
+    .replace(/\S+/g, (word) => blotUpTo(word, '@', /:\/\/[^\s/:@]*:/))
+    .replace(/.+/g, (line) => blotUpTo(line, '@', /:\/\/[^\s/:@]*:(?!\*{3}@|\d{1,5}\b)/))
+    .replace(/[^\s"']+/g, (word) => blotUpTo(blotUpTo(word, '@tcp(', /:/), '@unix(', /:/))
     .replace(/:\/\/(?!USER@)[^\s:"]*@/g, `://${blot}@`);
+}
+
+/**
+ * Replaces the text between the first `start` and the last `end`. A single pattern for both would
+ * search the rest of the text again for each `start`, which takes quadratic time.
+ */
+function blotUpTo(text: string, end: string, start: RegExp): string {
+  const endAt = text.lastIndexOf(end);
+  const found = endAt === -1 ? null : start.exec(text);
+  const startAt = found === null ? Infinity : found.index + found[0].length;
+  return startAt > endAt ? text : text.slice(0, startAt) + blot + text.slice(endAt);
 }

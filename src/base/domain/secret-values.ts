@@ -7,8 +7,8 @@ const secretWord =
   /passw|passphrase|secret|credential|authorization|bearer|cookie|encrypted|signature|(?<!(?:lock|claim|lease|owner|fence|fencing)_)token|(?:api|access|private|signing|license|session|ssh|encryption)_?key|(?:^|_)(?:pass|pwd|auth|salt|otp|jwt|ssn|cvv|dsn|card_number)(?:_|$)/;
 /** A signed URL can give its signature any name, and a webhook has its secret in the path. */
 const signedUrl =
-  /:\\?\/\\?\/[^\s"']{0,2048}?(?:[?&;](?:sig|hmac|key|code)=|=[\w%+/~.-]{16}|hooks?\b[^\s"']{0,200}\/[\w-]{20})/i;
-export const webToken = /eyJ[\w-]{8,}\.[\w-]{8,}\./;
+  /:\\?\/\\?\/(?:(?!:\\?\/)[^\s"']){0,2048}?(?:[?&;](?:sig|hmac|key|code)=|=[\w%+/~.-]{16}|hooks?\b[^\s"']{0,200}\/[\w-]{20})/i;
+export const webToken = /eyJ(?:(?!eyJ)[\w-]){8,8192}\.[\w-]{8,}\./;
 /** As crypt and the PHC format, Django, Werkzeug and LDAP write one. */
 export const passwordHash = new RegExp(
   [
@@ -48,14 +48,31 @@ const lockTable =
  * @param source the table, key or statement that it comes from
  */
 export function isSecretCell(column: string, value: string, source = ''): boolean {
-  const aliases = [...source.matchAll(/(\w+)["`)]*(?:::\w+)?\s+as\s+["`]?(\w+)/gi)];
-  const original = aliases.find(
-    ([, , alias]) => alias?.toLowerCase() === column.toLowerCase(),
-  )?.[1];
-  const name = [column, original ?? ''].find(namesSecret);
+  const name = [column, factsOf(source).originals.get(column.toLowerCase()) ?? ''].find(
+    namesSecret,
+  );
   if (name === undefined || flagOrTime.test(value)) return false;
   if (/^-?\d{1,19}(?:\.\d+)?$/.test(value)) return !numberColumn.test(name);
-  return !/^token$/i.test(name) || (value.length > 2 && !lockTable.test(source));
+  return !/^token$/i.test(name) || (value.length > 2 && !factsOf(source).isOfLocks);
+}
+
+interface SourceFacts {
+  readonly source: string;
+  /** The column that each alias stands for. */
+  readonly originals: ReadonlyMap<string, string>;
+  readonly isOfLocks: boolean;
+}
+
+/** A long statement has many cells, and is read once for all of them. */
+let lastSource: SourceFacts | undefined;
+
+function factsOf(source: string): SourceFacts {
+  if (lastSource?.source === source) return lastSource;
+  const aliases = [...source.matchAll(/\b(\w+)["`)]*(?:::\w+)?\s+as\s+["`]?(\w+)/gi)].map(
+    ([, original = '', alias = '']) => [alias.toLowerCase(), original] as const,
+  );
+  lastSource = { source, originals: new Map(aliases.reverse()), isOfLocks: lockTable.test(source) };
+  return lastSource;
 }
 
 /** A document that mentions a secret counts as a whole, because its format is unknown. */

@@ -171,8 +171,6 @@ export interface InstanceReport {
   readonly ended: string;
   /** Its standard output and error, relative to the run folder. */
   readonly log: string;
-  /** The last lines of that file. Set only if the trial was violated or inconclusive. */
-  readonly output?: string;
   /** Its process was started for an earlier run. */
   readonly reused?: true;
 }

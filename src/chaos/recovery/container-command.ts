@@ -5,6 +5,7 @@ import { systemReason } from '../../base/domain/errors.ts';
 import { stringToText } from '../../base/domain/text.ts';
 import { sendSignal } from '../../base/platform/processes/tagged-processes.ts';
 import { redactor } from '../../base/domain/redactor.ts';
+import { quoteOutput } from '../../base/domain/quoted-output.ts';
 
 export const containerCommandShape = z.object({
   argv: z.array(z.string()),
@@ -55,5 +56,7 @@ export async function runContainerCommand({
   if (failure === undefined) return undefined;
   redactor.addCommand(args.join(' '), { ...process.env, ...env });
   const line = redactor.text(output).trim().split('\n').at(-1) ?? '';
-  return stringToText(line === '' ? failure : `${failure}, output: ${line.slice(0, 300)}`);
+  return stringToText(
+    line === '' ? failure : `${failure}, output: ${quoteOutput(line.slice(0, 300))}`,
+  );
 }

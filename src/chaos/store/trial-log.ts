@@ -6,6 +6,7 @@ import { parseJson } from '../../base/domain/json.ts';
 import type { TestedSource } from '../../base/domain/provenance.ts';
 import { readTextSync, writtenByPrograms } from '../../base/platform/files/bounded-text.ts';
 import { sha256 } from './run-seal.ts';
+import { withoutOutput } from '../../base/domain/quoted-output.ts';
 
 export const trialLogName = 'finished-trials.jsonl';
 
@@ -33,7 +34,9 @@ export function startTrialLog(folder: string, header: TrialLogHeader): void {
 /** A trial that cannot be saved only runs again, so a failure of the disk is no error here. */
 export function addToTrialLog(folder: string, value: object): void {
   try {
-    appendFileSync(join(folder, trialLogName), `${lineOf(value)}\n`, { mode: 0o600 });
+    appendFileSync(join(folder, trialLogName), `${lineOf(withoutOutput(value))}\n`, {
+      mode: 0o600,
+    });
   } catch (error) {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
   }

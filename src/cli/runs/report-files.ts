@@ -25,6 +25,8 @@ export interface Publication {
   readonly save: () => void;
   /** Call it after `save`, which seals the report. */
   readonly forms: () => ReportForms;
+  /** These also quote the output of the program, which no file of a report does. */
+  readonly printedForms: () => ReportForms;
 }
 
 /** @throws {UsageError} `bad-out` if a report path is not writable */
@@ -88,7 +90,8 @@ export async function publishReport(
     ...write(junit, 'junit'),
     ...write(summary, 'md'),
   ];
-  await printReport(forms, output, io, verbose);
+  const isQuoting = output === 'table' || output === 'json';
+  await printReport(isQuoting ? publication.printedForms() : forms, output, io, verbose);
   printFiles(folder, unwritten, io);
   const code = storedExitCode(publication);
   return code === exitCodes.ok && unwritten.length > 0 ? exitCodes.inconclusive : code;

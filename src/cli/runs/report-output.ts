@@ -1,4 +1,4 @@
-/** Renders the report of a run or a test. `run`, `test` and `report` print the same bytes. */
+/** Renders the report of a run or a test, for `run`, `test` and `report`. */
 import { toJsonText } from '../../base/platform/terminal/json.ts';
 import type { Paint } from '../../base/platform/terminal/paint.ts';
 import type { ReportDocument, TestResults } from '../../base/reports/model.ts';

@@ -22,6 +22,7 @@ import {
 } from '../../chaos/custom-checks.ts';
 import { offendingRows } from './offending-rows.ts';
 import { redactor } from '../../base/domain/redactor.ts';
+import { quoteOutput } from '../../base/domain/quoted-output.ts';
 
 export interface CustomCheckContext {
   /** One read-only statement on the run's own database. */
@@ -131,11 +132,10 @@ async function queryOne(check: CustomCheck, context: CustomCheckContext): Promis
   const read = (): Promise<Rows> => context.query(query);
   return checkSql(read, { rows, values: [value] }, async (found) => {
     if (rows === undefined) {
-      const [column = '', first] = Object.entries(found[0] ?? {})[0] ?? [];
-      const safe = (text?: string | null): string =>
-        shown(text && redactor.cell(column, text, query));
-      const actual = found[0] === undefined ? 'no row' : safe(first);
-      return { note: `the query returned ${actual}, not ${safe(value)}` };
+      const [column = '', first] = Object.entries(redactor.row(found[0] ?? {}, query))[0] ?? [];
+      const actual = found[0] === undefined ? 'no row' : shown(first);
+      const expected = shown(value && redactor.cell(column, value, query));
+      return { note: `the query returned ${actual}, not ${expected}` };
     }
     const offending = await offendingRows(query, found, context.query);
     const first = offending.map((row) => redactor.row(row, query));
@@ -173,12 +173,12 @@ function whyEnded(file: string, error: Error | null): string {
   const ended = error !== null && 'killed' in error && error.killed === true;
   return ended
     ? `${file} ended after ${checkTimeoutMs} ms, killed`
-    : `${file} ended ${stringToText(redactor.command(error?.message ?? 'without a code'))}`;
+    : `${file} ended ${quoteOutput(stringToText(redactor.command(error?.message ?? 'without a code')))}`;
 }
 
 function lastLine(stderr: string): string {
   const line = redactor.text(stderr).trim().split('\n').at(-1) ?? '';
-  return line === '' ? '' : ` (${stringToText(line.slice(0, 200))})`;
+  return line === '' ? '' : ` ${quoteOutput(stringToText(line.slice(0, 200)))}`;
 }
 
 function shown(value: string | null | undefined): string {

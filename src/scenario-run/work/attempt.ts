@@ -237,6 +237,6 @@ export class HolderAttempt {
       return amount(rowCount, 'row');
     if (used.length === 0) return 'done';
     const row = Object.fromEntries(used.map(([name, value]) => [name, valueText(value)]));
-    return rowText(redactor.row(row, sql));
+    return rowText(redactor.row(row, sql, Object.keys(row)));
   }
 }

@@ -16,11 +16,14 @@ import {
   workerProtocolVersion,
   type WorkerMessage,
 } from './worker-protocol.ts';
+import { quoteOutput } from '../../base/domain/quoted-output.ts';
+import { redactor } from '../../base/domain/redactor.ts';
 
 /** Returns the parsed message or an error text. The same defect always gives the same text. */
 export function readMessage(line: string): WorkerMessage | string {
   const value = parseJson(line);
-  if (value === undefined) return `a line is not JSON: "${stringToText(line.slice(0, 80))}"`;
+  if (value === undefined)
+    return `a line is not JSON: ${quoteOutput(stringToText(redactor.text(line).slice(0, 80)))}`;
   const problems: FileProblem[] = [];
   const message = checkExactShape(workerMessage, value, [], problems);
   if (message !== undefined) return message;

@@ -23,6 +23,7 @@ import {
 import { readMessage } from './worker-lines.ts';
 import type { Received, WorkerExit, WorkerHandle } from './worker.ts';
 import { redactor } from '../../base/domain/redactor.ts';
+import { quoteOutput } from '../../base/domain/quoted-output.ts';
 
 interface PendingOperation {
   readonly op: OpMessage;
@@ -145,7 +146,8 @@ export class WorkerProcess implements WorkerHandle {
     // The built-in worker requires only a reachable server.
     throw new (this.#isCustom ? UsageError : TargetError)(`worker ${this.id} ${how}`, {
       code: 'worker-not-ready',
-      hint: stderr === '' ? 'it wrote nothing on stderr' : `its last output:\n${stderr}`,
+      hint:
+        stderr === '' ? 'it wrote nothing on stderr' : `its last output:\n${quoteOutput(stderr)}`,
       definite: true,
     });
   }

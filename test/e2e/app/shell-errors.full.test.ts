@@ -8,8 +8,6 @@ it.each([
 ])('reports a command that cannot run as a crash (%s, %s)', async (system, command, cause) => {
   const app = { command, env: { LOCK_URL: '${lock.url}' } };
   const spec = { version: 1, name: 'broken', app, lock: { system } };
-  const { problems } = await expectExit(3, spec, '--max-pairs', '0');
-  expect(problems).toMatchObject([
-    { code: 'program-crashed', message: expect.stringMatching(cause) as string },
-  ]);
+  const { codes, stdout } = await expectExit(3, spec, '--max-pairs', '0');
+  expect([codes, stdout]).toEqual([['program-crashed'], expect.stringMatching(cause)]);
 });

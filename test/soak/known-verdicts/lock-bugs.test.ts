@@ -38,13 +38,10 @@ it('finds an unchecked release only in a pair, confirms it, and stores the repor
   expect((await render('table')).stdout).toBe(report.stdout);
   expect((await render('html')).stdout).toBe(stored('report.html'));
   const [trials, confirmations] = stored('report.html').split('<h2>Confirmations</h2>');
-  expect(trials).toMatch(/Output of A.*<pre>connected to redis:/);
+  const log = report.trials[2]?.instances[0]?.log ?? '';
+  expect(trials).toContain(log);
+  expect(stored(log)).toContain('connected to redis:');
   expect(confirmations?.match(/class="timeline"/g)).toHaveLength(1);
-  expect(report.trials.map(({ instances }) => instances[0]?.output !== undefined)).toEqual([
-    false,
-    false,
-    true,
-  ]);
   expect(stored('junit.xml')).toContain('failures="3" errors="0"');
   expect(stored('junit.xml')).toMatch(/name="invariant no-foreign-release under pause"><failure/);
   writeFileSync(

@@ -122,7 +122,7 @@ it.each([
     'a wrong password',
     session,
     'another',
-    /POST \/login \(log.entries\[4\]\) got status 401: \{"error"/,
+    /POST \/login \(log.entries\[4\]\) got status 401: ⟦\{"error"/,
   ],
   ['status 200', session.slice(6), password, /POST \/carts .* status 200: .*not logged in/],
 ])('reports a step that is refused with %s', async (_, exchanges, seeded, message) => {
@@ -174,7 +174,7 @@ it('does not take a new session for work if the request leaves the seeded databa
   });
   expect(await service.run(detect("--trigger 'POST /buy'"))).toMatchObject({
     code: 3,
-    stderr: expect.stringContaining('status 200: {"message":"not logged in"}') as string,
+    stderr: expect.stringContaining('status 200: ⟦{"message":"not logged in"}') as string,
   });
   const loggedIn = await service.run(
     detect("--trigger 'POST /buy' --header 'Cookie: SESSION=valid'"),

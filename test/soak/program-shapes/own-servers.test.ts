@@ -152,8 +152,8 @@ describe('a small server', () => {
     ['cannot be reset', { reset: 'echo denied; false' }, 'setup-failed', 'denied'],
   ])('gives no verdict if it %s', async (_, server, code, output) => {
     const { spec, leftovers } = tickets(server, { timeout: '5s' });
-    const { problems } = await expectExit(3, spec);
-    expect(problems).toMatchObject([{ code, message: expect.stringContaining(output) as string }]);
+    const { codes, stdout } = await expectExit(3, spec);
+    expect([codes, stdout]).toEqual([[code], expect.stringContaining(output)]);
     expect(await leftovers()).toEqual([]);
   });
 

@@ -41,8 +41,8 @@ test('rejects a custom worker that lacks a capability required by a step', async
 });
 
 test.each([
-  ['says something else first', "printf '\\033[31mhello\\n'; cat", 'not JSON: "\\x1b[31mhello"'],
-  ['says a word and ends', 'printf usage', 'not JSON: "usage"'],
+  ['says something else first', "printf '\\033[31mhello\\n'; cat", 'not JSON: ⟦\\x1b[31mhello⟧'],
+  ['says a word and ends', 'printf usage', 'not JSON: ⟦usage⟧'],
   ['ends at once', 'echo no such module >&2', 'no such module'],
 ])('a worker that %s causes an input error that quotes its output', async (name, script, told) => {
   const file = join(folder, `${name}.yaml`);

@@ -76,7 +76,7 @@ describe('fencepost run in a CI job', () => {
     const ran = await run(mute, classic, '-o', 'json');
     expect(ran.code, ran.stderr).toBe(3);
     expect(outcomes.parse(JSON.parse(ran.stdout)).cells).toMatchObject([
-      { outcome: 'inconclusive', problems: [expect.stringContaining('not JSON: "hello"')] },
+      { outcome: 'inconclusive', problems: [expect.stringContaining('not JSON: ⟦hello⟧')] },
       { outcome: 'passed' },
     ]);
   });

@@ -300,6 +300,17 @@ it('shows the rows of a lost update, without the lock and without secrets', () =
   expect(violations[0]?.differences).toMatchObject([{ row: { password_hash: '***' } }]);
 });
 
+it('shows only the short values that differ, because no query has asked for any', () => {
+  const user = (state: string, code: string) => ({ user: [{ id: 1, pin: '4821', state, code }] });
+  const program: Program = (count) => ({ tables: user(`paid-${count}`, 'Zebra7Quartz9') });
+  const { violations } = tester(program, debit).judge(user('not paid yet', 'Walrus9Onyx55'));
+  const hidden = expect.stringMatching(/^\(hidden /) as string;
+  expect(violations[0]?.differences?.map(({ row }) => row)).toEqual([
+    { id: '1', pin: hidden, state: 'paid-2', code: hidden },
+    { id: '1', pin: hidden, state: 'not paid yet', code: hidden },
+  ]);
+});
+
 it.each(['account', 'account.balance', 'db.account', '*.balance', 'ACCOUNT'])(
   'ignores %s, and then exercises nothing',
   (pattern) => {

@@ -8,6 +8,7 @@ import { appSarif, hasLocation } from '../../reports/sarif.ts';
 import { renderAppTerminal } from '../../reports/terminal.ts';
 import { reportText, type ReportForms } from '../../../cli/runs/report-output.ts';
 import type { Publication } from '../../../cli/runs/report-files.ts';
+import { withoutOutput } from '../../../base/domain/quoted-output.ts';
 
 export function testForms(report: AppReport): ReportForms {
   return {
@@ -20,7 +21,7 @@ export function testForms(report: AppReport): ReportForms {
 }
 
 export function testPublication(report: AppReport, folder: string): Publication {
-  const forms = testForms(report);
+  const forms = testForms(withoutOutput(report));
   const source = report.origin?.source;
   return {
     folder,
@@ -31,5 +32,6 @@ export function testPublication(report: AppReport, folder: string): Publication 
       writeRunFile(folder, 'run.json', reportText(forms, 'json'));
     },
     forms: () => forms,
+    printedForms: () => testForms(report),
   };
 }

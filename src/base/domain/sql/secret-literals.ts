@@ -3,7 +3,7 @@ import { isSecretCell, looksRandom, namesSecret } from '../secret-values.ts';
 import { flattened, splitAt, tokenize, wordAt, type SqlToken, type SqlTokens } from './tokens.ts';
 
 /** The group is the content of a literal. A comment and a `${parameter}` have none. */
-const opaque = /--[^\n]*|\/\*.*?\*\/|\$\{[^{}]*\}|'([^'\\]*(?:(?:\\.|'')[^'\\]*)*)'/gs;
+const opaque = /--[^\n]*|\/\*.*?(?:\*\/|$)|\$\{[^{}]*\}|'([^'\\]*(?:(?:\\.|'')[^'\\]*)*)'/gs;
 const comparison = /^(?:=|<>|!=|:=|i?like|in|by)$/;
 const endOfValue = /^(?:,|and|or|where|then|else|end|from|returning|order|limit|on)$/;
 

@@ -17,6 +17,7 @@ import {
 import { resourcesOf } from './model.ts';
 import type { CopiedService } from './private-model.ts';
 import { copyMount } from './copy-mount.ts';
+import { quoteOutput } from '../../../base/domain/quoted-output.ts';
 
 const networkShape = z.object({
   IPAddress: z.string(),
@@ -232,7 +233,7 @@ export class Containers {
     const log = lastLines(await this.log(service), shownLogLines).replaceAll(/^/gm, '  ');
     return new TargetError(`service ${service.name} ${text}`, {
       code: 'compose-not-ready',
-      hint: `${remedy}\n${log.trim() === '' ? 'Its log is empty.' : `Its log ends with:\n${log}`}`,
+      hint: `${remedy}\n${log.trim() === '' ? 'Its log is empty.' : `Its log ends with:\n${quoteOutput(log)}`}`,
     });
   }
 

@@ -13,6 +13,7 @@ import { renderRun } from '../../reports/terminal.ts';
 import type { ReportForms } from '../../../cli/runs/report-output.ts';
 import type { Publication } from '../../../cli/runs/report-files.ts';
 import { redactor } from '../../../base/domain/redactor.ts';
+import { withoutOutput } from '../../../base/domain/quoted-output.ts';
 
 export function runForms({ folder, report }: FinishedRun): ReportForms {
   return {
@@ -34,7 +35,7 @@ export function runForms({ folder, report }: FinishedRun): ReportForms {
 
 export function runPublication(whole: RunReport, folder: string): Publication {
   const report = redactor.report(whole);
-  let saved = report;
+  let saved = withoutOutput(report);
   return {
     folder,
     exitCode: report.exitCode,
@@ -42,9 +43,10 @@ export function runPublication(whole: RunReport, folder: string): Publication {
     hasSarif: false,
     save() {
       hideLateSecrets(folder);
-      saved = sealRun(folder, report);
+      saved = sealRun(folder, saved);
       writeRunReport(folder, saved);
     },
     forms: () => runForms({ folder, report: saved }),
+    printedForms: () => runForms({ folder, report: { ...report, seal: saved.seal } }),
   };
 }

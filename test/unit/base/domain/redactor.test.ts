@@ -22,6 +22,17 @@ it.each([
   ['$argon2id$v=19$m=65536,t=3,p=4$c29tZXNhbHQ$RdescudvJCsgt3ub ok', '*** ok'],
   [`pbkdf2_sha256$600000$salt$${'aB3+'.repeat(10)}xyz= ok`, '*** ok'],
   [`scrypt:32768:8:1$salt$${'0f'.repeat(64)} ok`, '*** ok'],
+  ['mysql -h db -P3306 -uapp -ps3cret shop', 'mysql -h db -P3306 -uapp -p*** shop'],
+  ["mariadb-dump -p'a b' shop; mkdir -pv x", 'mariadb-dump -p*** shop; mkdir -pv x'],
+  ['mysql -p"$PASS" --port 1', 'mysql -p"$PASS" --port 1'],
+  ['dial "app:p@ss:1@tcp(db:3306)/shop"', 'dial "app:***@tcp(db:3306)/shop"'],
+  ['app:abc@unix(/run/s)/shop app@tcp(db:1)/x', 'app:***@unix(/run/s)/shop app@tcp(db:1)/x'],
+  ['Key (code)=(Zebra7Quartz9) already exists', 'Key (code)=(***) already exists'],
+  ['Failing row contains (1, abc).', 'Failing row contains (***)'],
+  [
+    'invalid input syntax for type integer: "Zebra7Quartz9"',
+    'invalid input syntax for type integer: "***"',
+  ],
   ['VALUES ($1,$2) costs $5$', 'VALUES ($1,$2) costs $5$'],
 ])('removes the secret from the output %s', (output, saved) => {
   expect(new Redactor().text(output)).toBe(saved);
@@ -51,12 +62,14 @@ it.each([
 
 it('hides a secret that another column repeats, and the value of a secret setting', () => {
   const redactor = new Redactor();
-  expect(redactor.row({ note: 'sent Zebra7Quartz', api_token: 'Zebra7Quartz', id: null })).toEqual({
+  const row = { note: 'sent Zebra7Quartz', api_token: 'Zebra7Quartz', id: null };
+  expect(redactor.row(row, 'SELECT note, api_token, id FROM u')).toEqual({
     note: 'sent ***',
     api_token: '***',
     id: null,
   });
-  expect(redactor.row({ name: 'smtp_password', value: 'abc' })['value']).toBe('***');
+  const setting = { name: 'smtp_password', value: 'abc' };
+  expect(redactor.row(setting, 'SELECT name, value FROM s')['value']).toBe('***');
 });
 
 it.each([
@@ -86,4 +99,83 @@ it('changes only the prose of a report, and no name of a lock', () => {
   redactor.addSettings({ API_TOKEN: 'Zebra7Quartz', LOCK_KEY: 'order:17' });
   const report = { id: 'Zebra7Quartz', all: [{ note: 'Zebra7Quartz holds order:17' }] };
   expect(redactor.report(report)).toEqual({ ...report, all: [{ note: '*** holds order:17' }] });
+});
+
+const user = { id: '7', granted: '2', email: 'anna@mail.example', pin: '4821', seed: 'JBSWY3DP' };
+
+it.each([
+  ['SELECT * FROM users WHERE granted > 1', {}],
+  ["SELECT * /* email */ FROM users WHERE 'email' <> '' -- seed", {}],
+  ['TABLE users', {}],
+  ['SELECT * FROM users WHERE email IS NULL OR pin > 1', { pin: user.pin }],
+  ['SELECT u.*, u."email" FROM users u', { email: user.email }],
+  ['SELECT id, granted, extract(day FROM at) AS pin, * FROM users', { pin: user.pin }],
+])('shows the text of only those columns that are asked for by: %s', (query, asked) => {
+  const hidden = { ...user, email: '***', pin: '***', seed: '***' };
+  expect(new Redactor().row(user, query)).toEqual({ ...hidden, ...asked });
+});
+
+it.each([
+  ['SELECT a || b FROM u', '?column?', user.email, user.email],
+  ['SELECT concat(a, b) FROM u', 'concat(a, b)', user.email, user.email],
+  ['SELECT password_hash FROM u', 'password_hash', 'abc', '***'],
+  ['SELECT * FROM sessions', 'id', 'Zebra7Quartz9', '***'],
+  ['SELECT u FROM u', 'u', '(7,JBSWY3DP,"a b c")', '(7,***,***)'],
+  ['SELECT to_json(u) FROM u', 'to_json', '{"id":7,"a":["JBSWY3DP"]}', '{"id":7,"a":["***"]}'],
+  ['SELECT json_agg(email) AS e FROM u', 'e', `["${user.email}"]`, `["${user.email}"]`],
+])('shows the result of %s', (query, column, value, shown) => {
+  expect(new Redactor().row({ [column]: value }, query)).toEqual({ [column]: shown });
+});
+
+const key = 'q8Zr41XkPw07LmTe';
+
+it.each([
+  [key, key, 'everywhere'],
+  [`https://hooks.example/T0/${key}`, key, 'everywhere'],
+  [`-Dkey=${key} -Xmx1g`, key, 'everywhere'],
+  [`/${key}+a/b=`, key, 'everywhere'],
+  ['Hunter2024!', 'Hunter2024!', 'in output'],
+  ['correct horse battery staple', 'correct horse battery staple', 'in output'],
+  ['lock:nightly-billing-report', 'lock:nightly-billing-report', 'in output'],
+  ['4829105738', '4829105738', 'in output'],
+  ['production', 'production', 'nowhere'],
+  ['nightly-report', 'nightly-report', 'nowhere'],
+  ['/home/anna/shop-2', '/home/anna/shop-2', 'nowhere'],
+  ['redis://cache-1.internal:6379/0', 'redis://cache-1.internal:6379/0', 'nowhere'],
+  ['Build7Folder9Name3x', 'Build7Folder9Name3x', 'nowhere'],
+])('of the setting %s, hides %s %s', (value, part, where) => {
+  const redactor = new Redactor();
+  redactor.addEnvironment({ ANY: value }, '/builds/Build7Folder9Name3x');
+  const inMessage = where === 'everywhere' ? '***' : part;
+  expect([redactor.text(part), redactor.message(part), redactor.report({ hint: part })]).toEqual([
+    where === 'nowhere' ? part : '***',
+    inMessage,
+    { hint: inMessage },
+  ]);
+});
+
+// In quadratic time, each of these would exceed the time limit.
+it.each([
+  ...[
+    '{"url":"http://shop:8000/a"},',
+    '://a:',
+    '://a:b ',
+    ':/',
+    ':',
+    ' ',
+    'a',
+    'a=',
+    'token=',
+    'eyJ',
+  ],
+  ...['pass', '--pass', ' -u =', 'mysql -', "Duplicate entry '", 'a:"', String.raw`a:\"\\`, '$1$'],
+  ...['Key (', 'incorrect a', 'a|', '[', '(', '/*', 'a as '],
+])('reads a long line of "%s"', (piece) => {
+  const line = piece.repeat(200_000 / piece.length);
+  const redactor = new Redactor();
+  redactor.addEnvironment({ ANY: `@ ${line}` }, '/');
+  redactor.addCommand(line);
+  const texts = [redactor.text(`@ ${line} end`), redactor.command(`${line}@ end`)];
+  expect(texts.map((text) => text.slice(-3))).toEqual(['end', 'end']);
+  expect(redactor.row({ a: '1', b: line }, line)['a']).toBe('1');
 });

@@ -70,7 +70,7 @@ describe('a custom invariant', () => {
     ['sql: { name: x, query: bad, rows: 0 }', /^inconclusive: .*refused the query/],
     ['command: { name: x, run: [sh, -c, "test -n $FENCEPOST_LOCK"] }', /^held/],
     ['command: { name: x, run: [sh, -c, "exit 4"], exit: 4 }', /^held/],
-    ['command: { name: x, run: [sh, -c, "echo oh >&2; exit 4"] }', /exit 4, not 0 \(oh\)$/],
+    ['command: { name: x, run: [sh, -c, "echo oh >&2; exit 4"] }', /exit 4, not 0 ⟦oh⟧$/],
     ['command: { name: x, run: [no-such-program-here] }', /^inconclusive: .*no such file/],
     ['http: { name: x, url: "URL/" }', /^held/],
     ['http: { name: x, url: "URL/down" }', /^violated: at the end: status 503, not 200$/],

@@ -14,7 +14,7 @@ describe('readMessage', () => {
   });
 
   test.each([
-    ['hello', 'a line is not JSON: "hello"'],
+    ['hello', 'a line is not JSON: ⟦hello⟧'],
     ['{"type":"pong","nonce":1}', 'a message of type "pong": "atNs" is missing'],
     ['{"type":"heartbeat","atNs":"5"}', 'a message of type "heartbeat": "seq" is missing'],
     [
@@ -32,7 +32,7 @@ describe('readMessage', () => {
   });
 
   test('escapes control characters in errors', () => {
-    expect(readMessage('\u001b[2J')).toBe('a line is not JSON: "\\x1b[2J"');
+    expect(readMessage('\u001b[2J')).toBe('a line is not JSON: ⟦\\x1b[2J⟧');
     expect(readMessage('{"type":"\\u001b[2J"}')).not.toContain('\u001b');
   });
 
