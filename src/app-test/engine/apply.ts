@@ -4,7 +4,7 @@ import type { TrialState } from '../strategies/state.ts';
 import { expire } from './leases.ts';
 import { crash, pause, stop } from './process-faults.ts';
 import { cut, deliver, fail, loseReply, noteTrap } from './proxy-faults.ts';
-import { outlast } from './real-pause.ts';
+import { outlast, timePause } from './real-pause.ts';
 import { applyServerFault } from './server-faults.ts';
 import { awaitTakeover, settle } from './settle.ts';
 import type { TrialExecutor } from './trial-executor.ts';
@@ -25,6 +25,7 @@ const handlers: { readonly [Type in ActionType]: Handler<Type> } = {
   'lose-reply': loseReply,
   'end-delay': (trial, { instance }) => trial.instance(instance).valve.trap?.release(),
   pause,
+  'time-pause': timePause,
   outlast,
   resume: ({ undo }) => undo.pause?.(),
   crash,

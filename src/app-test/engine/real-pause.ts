@@ -15,18 +15,24 @@ import { readTables } from './data-state.ts';
 import { expiringEntries } from './expiring-records.ts';
 import type { TrialExecutor } from './trial-executor.ts';
 
-export async function outlast(
+/** @returns the length of the pause @throws {Inconclusive} */
+export async function timePause(
   trial: TrialExecutor,
-  { instance }: Action<'outlast'>,
-): Promise<void> {
+  { instance }: Action<'time-pause' | 'outlast'>,
+): Promise<number> {
+  trial.plannedPauseMs ??= trial.baseline.maxPauseMs ?? (await longestLifeMs(trial, instance));
+  return trial.plannedPauseMs;
+}
+
+export async function outlast(trial: TrialExecutor, action: Action<'outlast'>): Promise<void> {
   const { baseline, testbed, settings } = trial;
-  const pausedMs = baseline.maxPauseMs ?? (await longestLifeMs(trial, instance));
+  const pausedMs = await timePause(trial, action);
   const marginMs = baseline.maxPauseMs === undefined && pausedMs > 0 ? rowPrecisionMs : 0;
   settings.onPause?.();
   await sleep(pausedMs + marginMs, undefined, { signal: testbed.signal });
   trial.pausedMs = pausedMs;
   if (pausedMs > 0)
-    trial.addEvent(instance, 'fault', `stayed paused for ${formatDuration(pausedMs)}`);
+    trial.addEvent(action.instance, 'fault', `stayed paused for ${formatDuration(pausedMs)}`);
 }
 
 /** A whole lease counts, not the rest of it: a claim that lapses with the lease may have been written a moment ago. */

@@ -90,6 +90,8 @@ export class TrialExecutor extends Executor {
   contested: readonly string[] = [];
   isTrapped = false;
   expiry: Expiry = 'none';
+  /** The length that a real pause will have. */
+  plannedPauseMs: number | undefined;
   /** The length of a real pause. */
   pausedMs: number | undefined;
   /** Set once A has lost them, or has stopped while they had no expiry. */

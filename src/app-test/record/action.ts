@@ -96,6 +96,8 @@ interface InstanceActions {
     /** After the pause, the instance's timers run before it receives what the lock service sent meanwhile. */
     readonly timersFirst?: boolean;
   };
+  /** Chooses the length of a later `outlast`, while every server can still be read. */
+  readonly 'time-pause': unknown;
   /** Keeps the instance paused in real time: for `app.maxPause`, or until its lease and its other short-lived records have ended. */
   readonly outlast: unknown;
   /** SIGCONT. A held request is delivered first; a held reply is not. */

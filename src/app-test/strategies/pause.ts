@@ -57,8 +57,7 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   if (isIdle) yield* pauseWhenIdle(program);
   else yield { type: 'pause', instance: 'A' };
   const hasOutage = isServerFault(plan.fault);
-  if (hasOutage) yield* injectOnServers(plan);
-  if (plan.variant === 'real-pause') yield { type: 'outlast', instance: 'A' };
+  yield* duringPause(plan);
   const taken = yield* takeOver(yield expireBeforeB('was paused'), pair);
   if (taken.unexpired === 'no-expiry') return neverExpires;
   const end = yield* finish(yield { type: 'resume', instance: 'A' }, program);
@@ -69,6 +68,15 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const outcome = afterTakeover(plan, end, hasOutage && point.channel === lockChannel);
   const pairs = isIdle ? [] : withCommits(pointsAfterTakeover(taken, program));
   return { ...outcome, ...(hasOutage && { need: 'lost-lease' }), pairs };
+}
+
+function* duringPause(plan: TrialSpec): Script<void> {
+  const isReal = plan.variant === 'real-pause';
+  if (isServerFault(plan.fault)) {
+    if (isReal) yield { type: 'time-pause', instance: 'A' };
+    yield* injectOnServers(plan);
+  }
+  if (isReal) yield { type: 'outlast', instance: 'A' };
 }
 
 /** @throws {Inconclusive} */

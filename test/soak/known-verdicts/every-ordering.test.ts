@@ -1,8 +1,8 @@
 /** Jobs whose bug needs an ordering outside the script, or real time. */
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { chargedOnce, sqlJob } from '../../e2e/app/ordering-jobs.ts';
-import { expectCoreExit, expectExit, tableRow } from '../../helpers/app-harness.ts';
+import { chargedOnce, redisJob, sqlJob } from '../../e2e/app/ordering-jobs.ts';
+import { expectCoreExit, expectExit, pointId, tableRow } from '../../helpers/app-harness.ts';
 
 const rule = (query: string) => ({ sql: { name: 'adds-up', on: 'db', rows: 0, query } });
 const matchesCredits = rule(
@@ -39,6 +39,20 @@ it('finds the end of a claim in an ignored table, which the job has created', as
   const { trials } = await expectExit(1, { ...job, invariants }, '--fault', 'pause', '--fail-fast');
   const [violated] = trials.filter(({ outcome }) => outcome === 'violated');
   expect(violated).toMatchObject({ variant: 'real-pause', pausedMs: 6000 });
+});
+
+it('reads the end of a claim before it loses a server of a Redlock', async () => {
+  const job = redisJob('redlock-deadline', 4000);
+  const env = { ...job.app.env, LOCK_HOSTS: '${lock.hosts}', DB_URL: '${db.url}' };
+  const onRedlock = {
+    ...job,
+    app: { ...job.app, env },
+    lock: { system: 'redlock', name: 'lock:job' },
+    dependencies: { ...job.dependencies, db: { type: 'redis' } },
+  };
+  const trial = `lose-server:${pointId('POST /charges', 'psp')}:real-pause`;
+  const { trials } = await expectExit(1, onRedlock, '--only', trial);
+  expect(trials[0]?.pausedMs).toBeGreaterThan(4000);
 });
 
 it('needs app.maxPause if a table lock hides the times that A has stored', async () => {
