@@ -240,7 +240,7 @@ test('no secret of a row, a statement or a command is saved, and the plan can be
       'UPDATE account SET balance = balance - 10 WHERE api_token = ${api_token}',
     ],
     invariants: [
-      noRows('no-overdraft', 'SELECT * FROM account WHERE balance < 0'),
+      noRows('no-overdraft', 'SELECT *, lock_token AS owner FROM account WHERE balance < 0'),
       { command: { name: 'ping', run: ['true', '--token', 'Planted4'] } },
     ],
     protocol: 'none',
