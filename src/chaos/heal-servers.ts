@@ -124,16 +124,26 @@ async function isLatestRun(
   return isLatestWitness({ access, target }, members, keys);
 }
 
+/** A command that timed out, or that was running when its run died. */
+function unfinishedCommand(
+  undo: Undo,
+  recoveryMs: number,
+): (Omit<LateCommand, 'member' | 'onSeen'> & { readonly server?: string | undefined }) | undefined {
+  if (undo.type === 'late-command') return undo;
+  if (undo.type !== 'await-command' || undo.running === undefined) return undefined;
+  return { ...undo.running, awaitedUntilMs: undo.endsMs + recoveryMs };
+}
+
 /** Each command leaves the result once its effect is seen. */
 function lateCommandsIn(
   pending: readonly PendingUndo[],
-  { members }: RepairSource,
+  { members, recoveryMs }: RepairSource,
   healing: ServersHealing,
 ): ReadonlyMap<PendingUndo, LateCommand> {
   const late = new Map<PendingUndo, LateCommand>();
   for (const entry of pending) {
-    const { undo } = entry;
-    if (undo.type !== 'late-command') continue;
+    const undo = unfinishedCommand(entry.undo, recoveryMs);
+    if (undo === undefined) continue;
     const onSeen = (): void => {
       late.delete(entry);
       healing.onDone(entry, true);

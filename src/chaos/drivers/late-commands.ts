@@ -4,16 +4,20 @@
  */
 import { FaultNotApplied } from '../../base/domain/errors.ts';
 import { untilTrue } from '../../base/platform/until-true.ts';
+import { taggedProcesses } from '../../base/platform/processes/tagged-processes.ts';
 import { isInjection } from '../fault-table/server-command.ts';
 import type { HealthProblem } from '../protocol/cluster-access.ts';
+import type { Undo } from '../recovery/undo-journal.ts';
 import { commandText, hasTakenEffect, type ClusterReach, type Command } from './command-effect.ts';
 import type { DriverJournal } from './outages.ts';
-import { commandLimitMs } from './server-command.ts';
+import { commandLimitMs, commandTag } from './server-command.ts';
 import { healthIntervalMs, type ServerSource } from './server-source.ts';
 
 export interface LateCommand extends Command {
   /** The wall clock time until which its effect is awaited. */
   readonly awaitedUntilMs: number;
+  /** Present if its run died, and nothing has ended its processes. It is then also over once they exit. */
+  readonly tag?: string | undefined;
   onSeen(): void;
 }
 
@@ -29,7 +33,9 @@ export function lateStep(command: Command): string {
 export async function awaitLateEffect(reach: ClusterReach, command: LateCommand): Promise<boolean> {
   // Clamp the wait, because the wall clock may have changed.
   const leftMs = Math.min(command.awaitedUntilMs - Date.now(), reach.recoveryMs);
-  const isSeen = (): Promise<boolean> => hasTakenEffect(reach, command);
+  const { tag } = command;
+  const isSeen = async (): Promise<boolean> =>
+    (await hasTakenEffect(reach, command)) || (tag !== undefined && !taggedProcesses(tag)?.length);
   if (!(await untilTrue(isSeen, leftMs, undefined, healthIntervalMs))) return false;
   command.onSeen();
   return true;
@@ -55,11 +61,7 @@ export class CommandLog {
   /** A command can outlive this process. The journal entry makes the watchdog wait for it. */
   async track<T>(command: Command, work: () => Promise<T>): Promise<T> {
     const journal = this.#journal;
-    const id = journal?.will(commandText(command), {
-      type: 'await-command',
-      endsMs: Date.now() + commandLimitMs(this.#source.recoveryMs),
-      down: isInjection(command.action) ? command.member?.endpoint : undefined,
-    });
+    const id = journal?.will(commandText(command), this.#entryWhileRunning(command));
     try {
       if (id !== undefined) await journal?.flush(id);
       return await work();
@@ -70,6 +72,15 @@ export class CommandLog {
     } finally {
       if (id !== undefined) journal?.done(id);
     }
+  }
+
+  #entryWhileRunning({ action, member, idBefore }: Command): Undo {
+    return {
+      type: 'await-command',
+      endsMs: Date.now() + commandLimitMs(this.#source.recoveryMs),
+      down: isInjection(action) ? member?.endpoint : undefined,
+      running: { action, server: member?.name, idBefore, tag: commandTag(action, member?.name) },
+    };
   }
 
   #addLate(command: Command): void {

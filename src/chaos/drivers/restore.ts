@@ -84,7 +84,7 @@ export async function restoreCluster(
   // All servers at once, because an etcd member answers only when it has a quorum.
   const byServer = [...groupBy(request.suspects, ({ member }) => member.name).values()];
   const failures = (await Promise.all(byServer.map((own) => restorer.bringBack(own)))).flat();
-  if (request.whole) failures.push(...(await restorer.awaitLatePromotions()));
+  if (request.whole) failures.push(...(await restorer.awaitOtherCommands()));
   const problems = request.whole ? await restorer.settle(request.whole, failures.length === 0) : [];
   const isRestored = failures.length + problems.length === 0;
   return { failures, problems, safeSteps: isRestored ? [] : await restorer.safeSteps() };
@@ -138,10 +138,12 @@ class Restorer {
     return failures;
   }
 
-  /** @returns one failure for each `promote` or `failover` command that may still take effect */
-  async awaitLatePromotions(): Promise<readonly FencepostError[]> {
+  /** For the commands that no undo waits for, such as `promote`. @returns a failure for each that may still take effect */
+  async awaitOtherCommands(): Promise<readonly FencepostError[]> {
     const failures: FencepostError[] = [];
-    for (const command of this.#lateCommands().filter(({ action }) => !isInjection(action)))
+    const isAwaited = (command: LateCommand): boolean =>
+      this.#request.suspects.some((suspect) => isUndoneBy(command, suspect));
+    for (const command of this.#lateCommands().filter((one) => !isAwaited(one)))
       if (!(await awaitLateEffect(this.#source, command))) failures.push(stillRunning(command));
     return failures;
   }
@@ -177,11 +179,8 @@ class Restorer {
   }
 
   /** @param isObservable no other fault keeps the server silent */
-  async #awaitLateInjection({ member, undo }: Suspect, isObservable: boolean): Promise<void> {
-    const command = this.#lateCommands().find(
-      ({ action, member: hit }) =>
-        hit?.name === member.name && isInjection(action) && recoveryOf(action) === undo,
-    );
+  async #awaitLateInjection(suspect: Suspect, isObservable: boolean): Promise<void> {
+    const command = this.#lateCommands().find((one) => isUndoneBy(one, suspect));
     if (command === undefined) return;
     if (!isObservable || !(await awaitLateEffect(this.#source, command)))
       throw stillRunning(command);
@@ -265,6 +264,14 @@ class Restorer {
       { code: 'server-not-back', hint: 'take the safe steps, then run: fencepost heal' },
     );
   }
+}
+
+function isUndoneBy({ action, member }: LateCommand, suspect: Suspect): boolean {
+  return (
+    member?.name === suspect.member.name &&
+    isInjection(action) &&
+    recoveryOf(action) === suspect.undo
+  );
 }
 
 function stillRunning(command: LateCommand): UndoFailed {

@@ -3,13 +3,14 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { formatDuration } from '../../base/domain/duration.ts';
 import { errorMessage } from '../../base/domain/errors.ts';
-import type { ServerAbility } from '../fault-table/server-command.ts';
+import { isRecovery, type ServerAbility } from '../fault-table/server-command.ts';
 import { displayEndpoint, type Secret } from '../../base/domain/target.ts';
 import { stringToText } from '../../base/domain/text.ts';
 import { killChildGroup } from '../../base/platform/processes/process-evidence.ts';
+import { tagVariable } from '../../base/platform/processes/tagged-processes.ts';
 import type { Member } from '../protocol/cluster-access.ts';
 import { openCommandOutput, type CommandOutput } from './command-output.ts';
-import { commandLimitMs, redactCommand, timeoutText } from './server-command.ts';
+import { commandLimitMs, commandTag, redactCommand, timeoutText } from './server-command.ts';
 import type { CommandFailure } from './server-source.ts';
 import { redactor } from '../../base/domain/redactor.ts';
 
@@ -56,6 +57,7 @@ async function spawnCommand(
       ...process.env,
       FENCEPOST_SERVER: member?.name,
       FENCEPOST_ADDRESS: member && displayEndpoint(member.endpoint),
+      ...(!isRecovery(action) && { [tagVariable]: commandTag(action, member?.name) }),
     },
     stdio: ['ignore', output, output],
     detached: true,

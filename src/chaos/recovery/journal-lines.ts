@@ -4,6 +4,17 @@ import { containerCommandShape } from './container-command.ts';
 
 const identity = z.object({ pid: z.int().positive(), startTime: z.string() });
 
+/** A user command that disturbs a cluster. */
+const commandFields = {
+  action: z.union([
+    z.literal(['kill', 'freeze', 'isolate', 'promote', 'failover']),
+    z.templateLiteral(['begin ', z.string()]),
+  ]),
+  server: z.string().optional(),
+  /** What shows its effect: the ID of the server's process, or those of the primaries. */
+  idBefore: z.string().optional(),
+};
+
 const undoShape = z.discriminatedUnion('type', [
   /** A worker's group: killed, never resumed, because a resumed orphan would write. */
   z.object({ type: z.literal('kill-group'), group: identity }),
@@ -72,17 +83,13 @@ const undoShape = z.discriminatedUnion('type', [
     endsMs: z.number(),
     /** The command is complete once its effect on this server is seen. */
     down: z.object({ host: z.string(), port: z.int() }).optional(),
+    /** `tag` marks its processes. Absent in the journal of an earlier version. */
+    running: z.object({ ...commandFields, tag: z.string() }).optional(),
   }),
   /** A user command that timed out. It may take effect at any time, until that has been seen. */
   z.object({
     type: z.literal('late-command'),
-    action: z.union([
-      z.literal(['kill', 'freeze', 'isolate', 'promote', 'failover']),
-      z.templateLiteral(['begin ', z.string()]),
-    ]),
-    server: z.string().optional(),
-    /** What shows its effect: the ID of the server's process, or those of the primaries. */
-    idBefore: z.string().optional(),
+    ...commandFields,
     /** The wall clock time until which its effect is awaited. */
     awaitedUntilMs: z.number(),
   }),

@@ -83,3 +83,19 @@ test.for(cases.map((one, at) => ({ ...one, draw: draws[at] ?? 0 })))(
     expect(state, ran.output + healed.output).toEqual([0, 'whole', 'all']);
   },
 );
+
+test('`heal` awaits a slow `kill` whose run was killed', { timeout: 900_000 }, async () => {
+  const cluster = await startCluster('sentinel');
+  onTestFinished(cluster.stop);
+  const slow = (_: string, kill: string) =>
+    `kill: kill -KILL $PPID; sleep 100; ${kill}; touch acted`;
+  cluster.edit('config.yaml', (text) => text.replaceAll(/\bkill: ([^,]*)/g, slow));
+  await fencepost(cluster, 'run', 'replica-lost', '--allow', 'lose-replica', ...nsContext);
+  const heal = () => fencepost(cluster, 'heal', '--config', 'config.yaml');
+  const hasActed = () => existsSync(join(cluster.folder, 'acted'));
+  const early = await heal();
+  expect(early.code === 7 || hasActed(), early.output).toBe(true);
+  await until('the command has acted', hasActed, 120_000);
+  const { code, output } = await heal();
+  expect([code, await cluster.observe('whole')], output).toEqual([0, 'whole']);
+});

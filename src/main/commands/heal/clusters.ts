@@ -126,7 +126,8 @@ export async function repairCluster(
       unchecked: ['its data, because a run is active there'],
     });
   }
-  const { problems, safeSteps } = repair;
+  const { safeSteps } = repair;
+  const problems = [...repair.problems, ...unfinishedCommands(context, healing)];
   if (problems.length > 0)
     return {
       ...stateOf(context, { problems, unchecked: [] }),
@@ -140,6 +141,15 @@ export async function repairCluster(
       return stateOf(context, await readEvidence(all));
     })
     .catch((error: unknown) => notChecked(context, error));
+}
+
+/** A cluster can look whole while a command of a run on this machine is still to take effect. */
+function unfinishedCommands({ target }: Context, { systems, io }: Healing): readonly string[] {
+  return listJournals(io.env)
+    .filter(({ live }) => live && sharesEndpoint(target, systems.parseTarget(live.target)))
+    .flatMap(({ pending }) => pending)
+    .filter(({ undo }) => undo.type === 'late-command' || undo.type === 'await-command')
+    .map(({ what }) => `the ${what} may still take effect`);
 }
 
 async function openSource(context: Context, { systems, file, io }: Healing): Promise<ServerSource> {

@@ -37,7 +37,7 @@ function stageOf(topology: Topology) {
     heal: (listed?: string[], starts = listed ?? cluster.servers.map(({ name }) => name)) =>
       advanceUntil(
         healByContext(
-          { systems, topology },
+          { systems, topology, folder: scratchFolder() },
           { listed: listed ?? cluster.servers.map(({ name }) => name), starts },
         ),
       ),

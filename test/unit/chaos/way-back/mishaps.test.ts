@@ -6,7 +6,7 @@ import { mishapDelaysMs, mishaps, objections, type Mishap } from '../../../helpe
 import { isFullSoak } from '../../../soak/size.ts';
 import { found } from './cluster.ts';
 import type { Obstacle } from './machine.ts';
-import { healByJournal, runCase, type Stage } from './simulated-case.ts';
+import { healByContext, healByJournal, runCase, type Stage } from './simulated-case.ts';
 import { stageOf, table } from './stages.ts';
 
 type Seen = Awaited<ReturnType<typeof runCase>>;
@@ -115,6 +115,7 @@ describe('a command that timed out', () => {
       expect.arrayContaining([expect.stringMatching(/"kill".* may still take effect/)]),
     ]);
     expect((await advanceUntil(healByJournal(stage, file))).exitCode).toBe(7);
+    expect((await advanceUntil(healByContext(stage))).lastLine).toContain('NOT WHOLE');
     const { pending } = found(readJournal(file));
     markDone(file, found(pending.find(({ undo }) => undo.type === 'late-command')).id);
     expect((await advanceUntil(healByJournal(stage, file))).exitCode).toBe(0);

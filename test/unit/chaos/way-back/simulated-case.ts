@@ -1,5 +1,6 @@
 /** Runs one case of the table: a run without workers, its ending, and whatever heals after it. */
 import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import type { DriverJournal } from '../../../../src/chaos/drivers/outages.ts';
 import { clearFaults } from '../../../../src/chaos/clear-faults.ts';
 import type { LivePermissions } from '../../../../src/chaos/drivers/live-permissions.ts';
@@ -148,7 +149,9 @@ export async function runCase(stage: Stage, ending: Ending, point = -1) {
     first.isActive = false;
     await secondEnd;
     if (ended !== undefined) return ended;
-    return ending === 'lost-runner' ? healByContext(stage) : healByJournal(stage, first.file, true);
+    return ending === 'lost-runner'
+      ? healByContext({ ...stage, folder: join(folder, 'other-runner') })
+      : healByJournal(stage, first.file, true);
   };
   const ended = await advanceUntil(play());
   // A command that is still to take effect must not be able to break a cluster that was called whole.
@@ -184,14 +187,18 @@ export async function healByJournal(
 
 /** @param listed the names in `servers`, if not all @param starts those in `--start` */
 export async function healByContext(
-  { systems, topology }: Pick<Stage, 'systems' | 'topology'>,
+  { systems, topology, folder }: Pick<Stage, 'systems' | 'topology' | 'folder'>,
   { listed, starts = [] }: { listed?: readonly string[]; starts?: readonly string[] } = {},
 ): Promise<Ended> {
   const { target, permissions } = contextOf(topology);
   const servers = permissions.servers.filter(({ name }) => listed?.includes(name) ?? true);
   const context = { ...permissions, servers, name: 'staging', target, chaosAllowed: true };
   const file = partial<ContextsFile>({ byName: new Map([['staging', context]]) });
-  const io = partial<Io>({ env: {}, signal: neverAborted(), err: () => undefined });
+  const io = partial<Io>({
+    env: { XDG_STATE_HOME: folder },
+    signal: neverAborted(),
+    err: () => undefined,
+  });
   const state = await repairCluster('staging', starts, { systems, file, io });
   return { exitCode: needsRepair(state) ? 7 : 0, lastLine: clusterLine(state, true) };
 }
