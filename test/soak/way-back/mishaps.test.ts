@@ -1,5 +1,5 @@
 /** Each mishap of a command on real Sentinel and Cluster, during the loss of a primary. The seed chooses the command. */
-import { mkdtempSync, existsSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
@@ -63,6 +63,7 @@ test.for(cases.map((one, at) => ({ ...one, draw: draws[at] ?? 0 })))(
     );
 
     const ran = await fencepost(cluster, ...loss);
+    rmSync(join(cluster.folder, 'supervised'), { force: true });
     expect(existsSync(join(calls, String(number))), ran.output).toBe(true);
     if (mishap !== 'keeps-failing')
       await until('the command has acted', () => existsSync(join(calls, 'acted')), 120_000);
