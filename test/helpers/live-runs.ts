@@ -36,6 +36,12 @@ export function documentedAccount(kind: StagingKind): StagingOptions {
   return { rules, sentinelRules };
 }
 
+/** Whether the lock service had one holder at a time, in the first scenario of a run. */
+export function exclusionVerdict(cells: RunReport['cells'] | undefined) {
+  const results = cells?.[0]?.main?.invariants ?? [];
+  return results.find(({ invariant }) => invariant === 'mutual-exclusion:service')?.verdict;
+}
+
 /** The password comes only from the context. */
 export function startOn(staging: Staging, ...args: string[]) {
   const out = mkdtempSync(join(staging.folder, 'run-'));

@@ -4,7 +4,13 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { describeConcurrently } from '../../helpers/concurrent-suites.ts';
 import { program } from '../../helpers/fencepost.ts';
-import { expectOn, startOn, stateOf, useStaging } from '../../helpers/live-runs.ts';
+import {
+  exclusionVerdict,
+  expectOn,
+  startOn,
+  stateOf,
+  useStaging,
+} from '../../helpers/live-runs.ts';
 import { until } from '../../helpers/until.ts';
 
 const loss = ['run', 'primary-lost-unreplicated', '--allow', 'lose-primary'];
@@ -36,7 +42,7 @@ describeConcurrently('Sentinel without an append-only file', () => {
       kill: `${staging().command('kill', name)}; ${staging().command('start', name)}`,
     }));
     const { kills, cells } = await expectOn(staging(), 0, ...loss);
-    expect([kills, cells?.[0]?.main?.invariants[0]?.verdict]).toEqual([1, 'violated']);
+    expect([kills, exclusionVerdict(cells)]).toEqual([1, 'violated']);
     await expectCanary();
   });
 });

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { describeConcurrently } from '../../helpers/concurrent-suites.ts';
 import {
   editedScenario,
+  exclusionVerdict,
   expectOn,
   payoutJob,
   startOn,
@@ -54,7 +55,7 @@ describeConcurrently('min-replicas-to-write', () => {
 
   test('does not protect a lock in a run', async () => {
     const { cells, kills } = await expectOn(staging(), 0, ...loss);
-    expect([kills, cells?.[0]?.main?.invariants[0]?.verdict]).toEqual([1, 'violated']);
+    expect([kills, exclusionVerdict(cells)]).toEqual([1, 'violated']);
   });
 
   test('does not protect it in a test', async () => {
@@ -92,7 +93,7 @@ describeConcurrently('min-replicas-to-write in a Cluster with one replica for ea
 
   test('loses the lock once the old primary has returned as a replica', async () => {
     const { cells, kills } = await expectOn(staging(), 0, ...loss);
-    expect([kills, cells?.[0]?.main?.invariants[0]?.verdict]).toEqual([1, 'violated']);
+    expect([kills, exclusionVerdict(cells)]).toEqual([1, 'violated']);
   });
 });
 
