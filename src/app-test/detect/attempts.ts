@@ -2,9 +2,10 @@
 import { endpointOfPattern } from '../../base/domain/server-addresses.ts';
 import { isLoopback } from '../../base/domain/target.ts';
 import { everyOtherHost, isSocketPath } from '../../chaos/network/network.ts';
-import type { Refusal } from '../../chaos/network/refusals.ts';
+import { refusalsText, type Refusal } from '../../chaos/network/refusals.ts';
 import { otherGreeting } from '../../chaos/network/sniffing.ts';
 import { RefusedAttempt, usualDatabaseAt } from '../testbed/refused-attempt.ts';
+import type { Address } from './addresses.ts';
 import { firstServers } from './detect.ts';
 import type { AppFileDraft } from './draft.ts';
 import { ListensElsewhere } from './probe.ts';
@@ -18,6 +19,15 @@ export const usualAddresses: readonly string[] = [
   '/run/mysqld/mysqld.sock',
 ];
 
+/**
+ * A private network has a server wherever the program looks for it, so it needs no variable that replaces only
+ * a host or a port. PGPORT would even combine with the host and the login of the program's own configuration.
+ */
+export function isNeededInIsolation({ variable, field, source, lacksPort }: Address): boolean {
+  const isPart = field === 'host' || field === 'port';
+  return lacksPort !== true && !(isPart && source === undefined && !variable.startsWith('SPRING'));
+}
+
 const maxRuns = 40;
 const usualWebPorts = [80, 8080, 8000, 3000, 5000, 8888];
 const redlockServers = 3;
@@ -25,6 +35,7 @@ const redlockServers = 3;
 /** Repeats the work until the draft declares all that the program tries. @throws {Inconclusive} */
 export async function withAttemptsDeclared<T>(
   first: AppFileDraft,
+  onNote: (text: string) => void,
   work: (draft: AppFileDraft) => Promise<T>,
 ): Promise<T> {
   let draft = first;
@@ -35,6 +46,11 @@ export async function withAttemptsDeclared<T>(
       const next = draftAfter(error, draft);
       if (next === draft || run === maxRuns) throw error;
       draft = next;
+      const found =
+        error instanceof RefusedAttempt
+          ? `tried ${refusalsText(error.refusals)}`
+          : `listens on port ${draft.port ?? 0}`;
+      onNote(`the program or a step ${found}; starting again`);
     }
   }
 }
@@ -57,7 +73,7 @@ function withRefusal(draft: AppFileDraft, refusal: Refusal): AppFileDraft {
   const found = protocol === undefined ? undefined : serverFor(address, protocol);
   if (found === undefined) return { ...draft, refused: [...draft.refused, address] };
   if (draft.at.get(found.server)?.includes(found.at) === true) return draft;
-  return withoutPortVariable(draft, found.server, address) ?? withServer(draft, found);
+  return withServer(draft, found);
 }
 
 interface FoundServer {
@@ -90,20 +106,6 @@ function stubName(address: string): string {
     .replace(/^(?:api|www)\.(?=.+\.)/, '')
     .replace(/\.[a-z]+$/, '')
     .replaceAll('.', '-');
-}
-
-/** A client may take its host from a file, and its port from a customary variable such as PGPORT, which differs in each run. */
-function withoutPortVariable(
-  draft: AppFileDraft,
-  server: string,
-  address: string,
-): AppFileDraft | undefined {
-  const addresses = draft.addresses.filter(
-    (one) => one.server !== server || one.field !== 'port' || one.source !== undefined,
-  );
-  const isUsual = endpointOfPattern(address).port === serverTraits(server).defaultPort;
-  if (isUsual || addresses.length === draft.addresses.length) return undefined;
-  return { ...draft, addresses: addresses.filter((one) => one.server !== server || one.source) };
 }
 
 function withServer(given: AppFileDraft, found: FoundServer): AppFileDraft {

@@ -313,6 +313,11 @@ export function startFailure(instance: Instance): Inconclusive {
   }
   const noAnswer = (problem: string, hint: string): Inconclusive =>
     new Inconclusive('no-work', `the service ${problem} (${summary})`, hint);
+  if (program.closed && program.pids().length > 0)
+    return noAnswer(
+      'put itself in the background',
+      "Make it stay in the foreground, or give the command as: 'COMMAND && exec sleep infinity'",
+    );
   if (program.closed)
     return noAnswer('exited without an answer to the request', 'For a job, remove --trigger.');
   const limit = formatDuration(instance.process.testbed.file.app.timeout);

@@ -63,7 +63,7 @@ it("keeps a step's own login away from the server of a dependency with a url", (
       app: { command: ['psql', '${db.url}', '-c', 'UPDATE stock SET n = 0'] },
       dependencies: { db: { type: 'postgres', url: '${env.TEST_URL}', at } },
       setup: [{ command: step }],
-      invariants: [{ sql: { name: 'n', on: 'db', query: 'SELECT n FROM stock', value: 0 } }],
+      invariants: [{ sql: { name: 'sold-out', on: 'db', query: 'SELECT n FROM stock', value: 0 } }],
     });
   const seed = 'psql ${db.url} -c "DROP TABLE IF EXISTS stock; CREATE TABLE stock AS SELECT 1 n"';
   writeFileSync(join(folder, 'seed.yaml'), spec(seed));

@@ -89,10 +89,11 @@ async function detect(
   const signal = withDeadline(io.signal, options.deadline);
   const file = draftWriter(options, progress, io);
   const savedData = new SavedData({ env: io.env, ownPaths: [options.file, folder] });
+  const onNote = notePrinter(progress, io);
   const requestFor = await requester(options.file, folder, io, {
     savedData,
     onProgress: progress.show,
-    onNote: notePrinter(progress, io),
+    onNote,
     copy,
     signal,
     isIsolated: options.isolation,
@@ -101,7 +102,7 @@ async function detect(
   let problems: readonly AppProblem[] = [];
   let latest = first;
   try {
-    const { learned, seen, verified } = await withAttemptsDeclared(first, (draft) =>
+    const { learned, seen, verified } = await withAttemptsDeclared(first, onNote, (draft) =>
       study((latest = draft), input, requestFor, file),
     );
     ({ problems } = verified);

@@ -4,7 +4,7 @@ import { dirname, relative, resolve } from 'node:path';
 import { isSecretName } from '../../../base/domain/secret-values.ts';
 import type { Io } from '../../../cli/io.ts';
 import { findAddresses } from '../../detect/addresses.ts';
-import { usualAddresses } from '../../detect/attempts.ts';
+import { isNeededInIsolation, usualAddresses } from '../../detect/attempts.ts';
 import { withOwnPort } from '../../detect/commands.ts';
 import { firstServers } from '../../detect/detect.ts';
 import { namedOperations, type AppFileDraft } from '../../detect/draft.ts';
@@ -46,8 +46,7 @@ export function firstDraft(
   const sql = addresses.addresses.find(({ server }) => databases.includes(server))?.server ?? [];
   return {
     ...addresses,
-    // In a private network, a temporary server can stand at the default port of such a host.
-    addresses: addresses.addresses.filter(({ lacksPort }) => !isolation || lacksPort !== true),
+    addresses: addresses.addresses.filter((one) => !isolation || isNeededInIsolation(one)),
     likelyPort: input.port,
     at: new Map(),
     refused: [],
