@@ -1,6 +1,7 @@
 /** Starts the keeper of a new private network, and sends it requests. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { deferred, type Deferred } from '../../base/domain/deferred.ts';
 import { builtModule } from '../../base/platform/built-module.ts';
@@ -69,7 +70,7 @@ export class KeeperProcess {
     const user = needsUserNamespace ? ['--user', '--preserve-credentials'] : [];
     const enter = [tools.nsenter, `--target=${this.pid}`, ...user, '--net', '--mount'];
     // nsenter would open the folder outside, from where a relative path avoids the mounts.
-    return [...enter, tools.env, `--chdir=${cwd}`];
+    return [...enter, tools.env, `--chdir=${resolve(cwd)}`];
   }
 
   /** @returns the value or the handle of the reply @throws {Error} with the code of the system */
