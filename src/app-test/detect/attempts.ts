@@ -30,7 +30,6 @@ export function isNeededInIsolation({ variable, field, source, lacksPort }: Addr
 
 const maxRuns = 40;
 const usualWebPorts = [80, 8080, 8000, 3000, 5000, 8888];
-const redlockServers = 3;
 
 /** Repeats the work until the draft declares all that the program tries. @throws {Inconclusive} */
 export async function withAttemptsDeclared<T>(
@@ -110,19 +109,21 @@ function stubName(address: string): string {
 
 function withServer(given: AppFileDraft, found: FoundServer): AppFileDraft {
   const draft = withoutGuessedDatabase(given, found.server);
-  const addresses = [...(draft.at.get(found.server) ?? []), found.at];
-  const isRedlock =
-    found.server === 'redis' && (draft.at.has('redlock') || addresses.length === redlockServers);
-  const at = new Map(draft.at).set(found.server, addresses);
-  if (isRedlock) {
-    at.set('redlock', [...(at.get('redlock') ?? []), ...addresses]);
-    at.delete('redis');
-  }
+  const at = withAddress(draft.at, found);
   const { servers, lockSystem } = firstServers([...new Set([...draft.servers, ...at.keys()])]);
-  const required = [...at.keys()].find((one) => one === 'redlock' || onlyLock.includes(one));
+  const required = [...at.keys()].find((one) => onlyLock.includes(one));
   if (required === undefined) return { ...draft, at, servers, lockSystem };
   const others = servers.filter((one) => !onlyLock.includes(one));
   return { ...draft, at, servers: [required, ...others], lockSystem: required };
+}
+
+function withAddress(known: AppFileDraft['at'], { server, at }: FoundServer): AppFileDraft['at'] {
+  const addresses = [...(known.get(server) ?? []), at];
+  const { kind = '', minServers = Infinity } = serverTraits(server).quorum ?? {};
+  if (!known.has(kind) && addresses.length < minServers)
+    return new Map(known).set(server, addresses);
+  const others = [...known].filter(([one]) => one !== server);
+  return new Map(others).set(kind, [...(known.get(kind) ?? []), ...addresses]);
 }
 
 /** Without a sign of its product, the first draft has the most common database. */

@@ -108,7 +108,7 @@ export async function observeProgram(
   if (seen.failure !== undefined && !isOfStub) throw seen.failure;
   const next = possibleLockServers(draft, seen.work).find((one) => !tried.includes(one));
   if (seen.lockNames.length === 0 && next !== undefined) {
-    const servers = draft.servers.filter((one) => one !== 'redlock' && !onlyLock.includes(one));
+    const servers = draft.servers.filter((one) => !onlyLock.includes(one));
     const nextDraft = { ...draft, servers, lockSystem: next };
     // The program may need the server that this attempt leaves out.
     const found = await observeProgram(nextDraft, requestFor, [...tried, next], seen.setupMs).catch(
@@ -189,8 +189,8 @@ function finalDraft(draft: AppFileDraft, seen: ProbeResult): AppFileDraft {
   ].flat();
   const servers = draft.servers.filter((one) => used.includes(one) || needed.includes(one));
   const idle = servers.filter((one) => !used.includes(one));
-  const isOnlyLock = !['', ...caches, ...databases].includes(lockSystem);
-  const hasLock = seen.lockNames.length > 0 || (isOnlyLock && servers.includes(lockSystem));
+  const hasLock =
+    seen.lockNames.length > 0 || (onlyLock.includes(lockSystem) && servers.includes(lockSystem));
   // Two instances start at once, perhaps on a busy machine.
   const timeoutS = Math.ceil((5 * seen.startMs + 2 * (seen.periodMs ?? 0)) / 30_000) * 30;
   return {

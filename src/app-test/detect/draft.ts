@@ -8,7 +8,7 @@ import type { AppFile, EnvFileEntry } from '../file/read.ts';
 import type { CommandLine } from '../file/shapes.ts';
 import { isSqlFile } from '../file/spellings.ts';
 import type { Address, Addresses } from './addresses.ts';
-import { databases } from './server-traits.ts';
+import { databases, quorums } from './server-traits.ts';
 import { literal } from './commands.ts';
 import { ownPortOf, templateFor } from './values.ts';
 
@@ -186,7 +186,7 @@ function serversContent(draft: AppFileDraft): object {
     return channel === lockChannel ? [] : [[channel, own] as const];
   });
   const ofLock = at.get(lockSystem ?? '');
-  const members = lockSystem === 'redlock' ? ofLock?.length : undefined;
+  const members = quorums.includes(lockSystem ?? '') ? ofLock?.length : undefined;
   const leftOut = [...at].flatMap(([server, own]) => (servers.includes(server) ? [] : own));
   const refused = [...draft.refused, ...leftOut.map((one) => fixedAddressOf(one).address)];
   return {

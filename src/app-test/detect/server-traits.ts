@@ -19,8 +19,10 @@ function kindsIn(role: ProgramTraits['role']): readonly string[] {
 export const lockServers = servers.map(({ kind }) => kind);
 export const databases = kindsIn('database');
 export const caches = kindsIn('cache');
+/** A client takes a majority of their independent servers. */
+export const quorums = servers.flatMap(({ quorum }) => quorum?.kind ?? []);
 /** These cannot be dependencies. */
-export const onlyLock = kindsIn('lock-service');
+export const onlyLock = [...kindsIn('lock-service'), ...quorums];
 
 /** Empty for a server that fencepost cannot start. */
 export function serverTraits(server: string): Partial<ServerTraits> {

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { displayEndpoint } from '../../base/domain/target.ts';
-import type { NetworkLease, Route } from '../../chaos/network/lease.ts';
+import type { NetworkLease, NetworkRoute } from '../../chaos/network/lease.ts';
 import { ignoreErrors, joinSockets } from '../../chaos/proxy/relay.ts';
 import { isNamedPort, variablesUnder, type Variables } from '../file/templates.ts';
 import { processHost } from '../testbed/process-places.ts';
@@ -25,7 +25,7 @@ export interface NetworkRequest {
 }
 
 /** The networks on each set of servers, with the routes by which the others reach their ports. */
-const neighbours = new WeakMap<object, Map<NetworkLease, readonly Route[]>>();
+const neighbours = new WeakMap<object, Map<NetworkLease, readonly NetworkRoute[]>>();
 
 export async function enterNetwork(testbed: Testbed, request: NetworkRequest): Promise<Networked> {
   const { networks } = testbed.addresses;
@@ -33,7 +33,7 @@ export async function enterNetwork(testbed: Testbed, request: NetworkRequest): P
   const { variables, proxies = new Map(), isInstance = false } = request;
   const ports = assignedPorts(variables);
   const ownPorts = [...ports.values(), ...(request.ownPorts ?? [])];
-  const isOwn = ({ at }: Route): boolean => ownPorts.some((port) => at === loopback(port));
+  const isOwn = ({ at }: NetworkRoute): boolean => ownPorts.some((port) => at === loopback(port));
   const group = getOrInsert(neighbours, testbed.processes, () => new Map());
   const network = await networks.lease({
     routes: routesOf(testbed, proxies).filter((route) => !isOwn(route)),
@@ -72,7 +72,7 @@ function publishedPorts({ file }: Testbed, ports: ReadonlyMap<string, number>): 
   );
 }
 
-function routesInto(network: NetworkLease, ports: readonly number[]): readonly Route[] {
+function routesInto(network: NetworkLease, ports: readonly number[]): readonly NetworkRoute[] {
   return ports.map((port) => ({ at: loopback(port), accept: joinInto(network, port) }));
 }
 

@@ -1,6 +1,6 @@
 /** The addresses that exist in the private network of a program, and the server or proxy behind each. */
 import { displayEndpoint, type Endpoint } from '../../base/domain/target.ts';
-import type { Route } from '../../chaos/network/lease.ts';
+import type { NetworkRoute } from '../../chaos/network/lease.ts';
 import { serversOf, type ProxyGroup } from '../../chaos/proxy/proxy-group.ts';
 import { topologyOfConnection, type Service } from '../../chaos/services/services.ts';
 import { fixedAddresses, type FixedAddress } from '../file/fixed-addresses.ts';
@@ -13,9 +13,12 @@ import { joiner, type Joining, type Link } from './joining.ts';
 /** By channel. A command without a proxy for a channel reaches its servers directly. */
 export type Proxies = ReadonlyMap<string, ProxyGroup>;
 
-export function routesOf(testbed: Testbed, proxies: Proxies): readonly Route[] {
+export function routesOf(testbed: Testbed, proxies: Proxies): readonly NetworkRoute[] {
   const fixed = fixedAddresses(testbed.file);
-  const routesFor = (links: readonly Link[], joining: Omit<Joining, 'onError'> = {}): Route[] =>
+  const routesFor = (
+    links: readonly Link[],
+    joining: Omit<Joining, 'onError'> = {},
+  ): NetworkRoute[] =>
     links.map((one) => ({
       at: one.address,
       accept: joiner(one, { ...joining, onError: testbed.addresses.end }),

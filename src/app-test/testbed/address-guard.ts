@@ -1,6 +1,6 @@
 /** Stops a test when one of the user's commands tries an address that is not declared. */
 import { signalTagged } from '../../base/platform/processes/tagged-processes.ts';
-import type { Route } from '../../chaos/network/lease.ts';
+import type { NetworkRoute } from '../../chaos/network/lease.ts';
 import { NetworkPool } from '../../chaos/network/pool.ts';
 import { proxyVariables } from '../../chaos/network/proxy-variables.ts';
 import type { Refusal } from '../../chaos/network/refusals.ts';
@@ -23,14 +23,14 @@ export class AddressGuard {
   readonly networks: NetworkPool | undefined;
   readonly watch: OpenNetworkWatch | undefined;
   /** In detection, they find out what the program speaks at an address that no server has yet. */
-  readonly watchRoutes: readonly Route[];
+  readonly watchRoutes: readonly NetworkRoute[];
   /** Present if the file has an address with TLS. */
   trust: Trust | undefined;
   readonly #request: TestbedRequest;
   readonly #stop = new AbortController();
 
   constructor(request: TestbedRequest) {
-    const { env, file, isIsolated, watchedAddresses = [] } = request;
+    const { env, file, isIsolated, sniffing } = request;
     const { end } = this;
     const onRefusals = (refusals: readonly [Refusal, ...Refusal[]]): void => {
       end(new RefusedAttempt(refusals, request));
@@ -39,9 +39,12 @@ export class AddressGuard {
     this.#request = request;
     this.networks = isIsolated ? new NetworkPool(env, rules) : undefined;
     this.watch = isIsolated ? undefined : new OpenNetworkWatch(request, end);
-    this.watchRoutes = sniffingRoutes(watchedAddresses, (refusal) => {
-      this.networks?.report([refusal]);
-    });
+    this.watchRoutes =
+      sniffing === undefined
+        ? []
+        : sniffingRoutes(sniffing, (refusal) => {
+            this.networks?.report([refusal]);
+          });
   }
 
   /** For the environment of each command. */

@@ -54,7 +54,10 @@ function remedyLines(refusals: readonly [Refusal, ...Refusal[]], request: Reques
   if (transport === 'udp') return expected;
   if (database !== undefined) return [...databaseLines(address, database, request), ...expected];
   const { type, at } = usualStubAt(address);
+  const { port } = endpointOfPattern(address);
+  const isMember = request.file.lock.at?.some((one) => one.endsWith(`:${port}`)) === true;
   return [
+    ...(isMember ? ['If it is a further server of the lock service, add it to lock.at.'] : []),
     'To answer its requests with a stub, write under "dependencies":',
     `  ${type === 'smtp' ? 'mail' : 'api'}: { type: ${type}, at: ${quoted(at)} }`,
     'If the test may use that server as it is, write at the top level of the file:',

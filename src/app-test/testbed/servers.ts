@@ -7,6 +7,7 @@ import type { Lab } from '../../chaos/lab/lab.ts';
 import { labServers } from '../../chaos/drivers/lab.ts';
 import type { LivePermissions } from '../../chaos/drivers/live-permissions.ts';
 import type { ChaosSystems } from '../../chaos/protocol/systems.ts';
+import type { Sniffing } from '../../chaos/network/sniffing.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { Listener } from '../../chaos/proxy/listen.ts';
 import { inheritedEnv } from '../file/read.ts';
@@ -66,8 +67,8 @@ export interface ServersRequest extends LabsRequest {
   readonly isDetection?: boolean;
   /** Each of the user's commands runs in a private network. */
   readonly isIsolated: boolean;
-  /** Detection listens at these, to recognize the protocol of the program. */
-  readonly watchedAddresses?: readonly string[];
+  /** Where detection listens, to recognize the protocol of the program. */
+  readonly sniffing?: Sniffing;
 }
 
 export interface TestbedRequest extends ServersRequest {

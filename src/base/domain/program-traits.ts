@@ -11,6 +11,9 @@ export type AddressField =
   | 'ssl'
   | 'path';
 
+/** What the latest bytes of a client have shown, or the reply that makes it go on. */
+export type SniffStep = { readonly kind: string } | { readonly reply: string };
+
 export interface ProgramTraits {
   /** A `cache` is also the guess for a broker or a queue. A `lock-service` cannot be a dependency. */
   readonly role: 'database' | 'cache' | 'lock-service';
@@ -36,6 +39,10 @@ export interface ProgramTraits {
   readonly harmlessPath?: RegExp;
   /** The JDBC drivers that do not accept `${NAME.jdbcUrl}`. */
   readonly otherJdbcDrivers?: readonly string[];
+  /** A program with this many addresses of such a server takes a majority of them, as this kind of lock service. */
+  readonly quorum?: { readonly kind: string; readonly minServers: number };
+  /** Tells the topologies of one product apart by what a client sends. @param bytes as Latin-1 */
+  readonly sniff?: (bytes: string) => SniffStep;
   /**
    * Tells the topologies of one product apart.
    * @param words the name of the variable, and the scheme of its value

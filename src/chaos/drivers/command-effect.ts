@@ -16,7 +16,7 @@ import { isAffected, isAnswering, type ServerReach } from './server-state.ts';
 export type ClusterReach = ServerReach & Pick<ServerSource, 'members'>;
 
 /** A command that disturbs a cluster. An undo is not one, because it must be harmless on a healthy server. */
-export interface Command {
+export interface ClusterCommand {
   readonly action: Injection | 'promote' | 'failover';
   /** Absent for `failover`. */
   readonly member?: Member | undefined;
@@ -24,7 +24,7 @@ export interface Command {
   readonly idBefore?: string | undefined;
 }
 
-export function commandText({ action, member }: Command): string {
+export function commandText({ action, member }: ClusterCommand): string {
   return `"${action}" command${member === undefined ? '' : ` for server ${member.name}`}`;
 }
 
@@ -33,13 +33,16 @@ export async function describeCommand(
   reach: ClusterReach,
   action: 'kill' | 'promote' | 'failover',
   member?: Member,
-): Promise<Command> {
+): Promise<ClusterCommand> {
   const idBefore = await (member === undefined ? primaryIds(reach) : idAt(reach, member.endpoint));
   return { action, member, idBefore };
 }
 
 /** A kill has taken effect also if a supervisor has already replaced the process. */
-export async function hasTakenEffect(reach: ClusterReach, command: Command): Promise<boolean> {
+export async function hasTakenEffect(
+  reach: ClusterReach,
+  command: ClusterCommand,
+): Promise<boolean> {
   const { action, member, idBefore } = command;
   const hasChanged = (id: string | undefined): boolean =>
     id !== undefined && idBefore !== undefined && id !== idBefore;

@@ -8,12 +8,17 @@ import { taggedProcesses } from '../../base/platform/processes/tagged-processes.
 import { isInjection } from '../fault-table/server-command.ts';
 import type { HealthProblem } from '../protocol/cluster-access.ts';
 import type { Undo } from '../recovery/undo-journal.ts';
-import { commandText, hasTakenEffect, type ClusterReach, type Command } from './command-effect.ts';
+import {
+  commandText,
+  hasTakenEffect,
+  type ClusterReach,
+  type ClusterCommand,
+} from './command-effect.ts';
 import type { DriverJournal } from './outages.ts';
 import { commandLimitMs, commandTag } from './server-command.ts';
 import { healthIntervalMs, type ServerSource } from './server-source.ts';
 
-export interface LateCommand extends Command {
+export interface LateCommand extends ClusterCommand {
   /** The wall clock time until which its effect is awaited. */
   readonly awaitedUntilMs: number;
   /** Present if its run died, and nothing has ended its processes. It is then also over once they exit. */
@@ -21,11 +26,11 @@ export interface LateCommand extends Command {
   onSeen(): void;
 }
 
-export function lateProblem(command: Command): HealthProblem {
+export function lateProblem(command: ClusterCommand): HealthProblem {
   return { subject: `the ${commandText(command)}`, text: 'timed out, and may still take effect' };
 }
 
-export function lateStep(command: Command): string {
+export function lateStep(command: ClusterCommand): string {
   return `Wait until the ${commandText(command)} has taken effect. Or make sure that it runs on no host, and drop the entry that fencepost heal lists for it`;
 }
 
@@ -59,7 +64,7 @@ export class CommandLog {
   }
 
   /** A command can outlive this process. The journal entry makes the watchdog wait for it. */
-  async track<T>(command: Command, work: () => Promise<T>): Promise<T> {
+  async track<T>(command: ClusterCommand, work: () => Promise<T>): Promise<T> {
     const journal = this.#journal;
     const id = journal?.will(commandText(command), this.#entryWhileRunning(command));
     try {
@@ -74,7 +79,7 @@ export class CommandLog {
     }
   }
 
-  #entryWhileRunning({ action, member, idBefore }: Command): Undo {
+  #entryWhileRunning({ action, member, idBefore }: ClusterCommand): Undo {
     return {
       type: 'await-command',
       endsMs: Date.now() + commandLimitMs(this.#source.recoveryMs),
@@ -83,7 +88,7 @@ export class CommandLog {
     };
   }
 
-  #addLate(command: Command): void {
+  #addLate(command: ClusterCommand): void {
     const { action, member, idBefore } = command;
     const awaitedUntilMs = Date.now() + this.#source.recoveryMs;
     const id = this.#journal?.did(commandText(command), {

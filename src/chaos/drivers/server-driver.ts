@@ -14,7 +14,7 @@ import {
   describeCommand,
   hasTakenEffect,
   watchEffect,
-  type Command,
+  type ClusterCommand,
 } from './command-effect.ts';
 import { FreezeLimits } from './freeze-limits.ts';
 import {
@@ -336,7 +336,7 @@ export class ServerDriver {
   }
 
   async #takeDown(
-    command: Command & { readonly action: Injection; readonly member: Member },
+    command: ClusterCommand & { readonly action: Injection; readonly member: Member },
     isDown: () => Promise<boolean>,
     withinMs: number,
     onExit?: () => void,

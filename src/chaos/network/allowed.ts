@@ -5,11 +5,11 @@ import { endpointOfPattern } from '../../base/domain/server-addresses.ts';
 import { displayEndpoint, isLoopback } from '../../base/domain/target.ts';
 import { listeningPortsOfNetwork } from '../../base/platform/processes/proc-table.ts';
 import { ignoreErrors, joinSockets } from '../proxy/relay.ts';
-import { isSocketPath, type Address } from './network.ts';
+import { isSocketPath, type NetworkAddress } from './network.ts';
 import { databaseOfGreeting, databaseOfRequest } from './protocols.ts';
 
 /** The program has listeners of its own on the loopback address, so `localhost:*` opens only the ports that the machine serves. */
-export function listenersFor(allowed: Address): readonly Address[] {
+export function listenersFor(allowed: NetworkAddress): readonly NetworkAddress[] {
   const { host, port } = endpointOfPattern(allowed);
   if (isSocketPath(allowed) || port !== 0 || !isLoopback({ host })) return [allowed];
   return listeningPortsOfNetwork().map((one) => displayEndpoint({ host, port: one }));
@@ -18,7 +18,7 @@ export function listenersFor(allowed: Address): readonly Address[] {
 /** @param onDatabase the connection was closed, and none of its bytes were passed on */
 export function relayToAllowed(
   client: Socket,
-  address: Address,
+  address: NetworkAddress,
   onDatabase: (type: string) => void,
 ): void {
   const endpoint = endpointOfPattern(address);

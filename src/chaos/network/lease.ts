@@ -7,13 +7,13 @@ import { displayEndpoint, type Endpoint } from '../../base/domain/target.ts';
 import { ignoreErrors } from '../proxy/relay.ts';
 import { ownNetworkSockets, realPath } from './host-sockets.ts';
 import type { BindMount } from './messages.ts';
-import { isSocketPath, type Address, type Network } from './network.ts';
+import { isSocketPath, type NetworkAddress, type Network } from './network.ts';
 import type { Refusal, RefusalWatch } from './refusals.ts';
 
-export interface Route {
-  readonly at: Address;
+export interface NetworkRoute {
+  readonly at: NetworkAddress;
   /** The socket allows half-open connections, and has a listener for errors. @param wanted `at`, without a wildcard */
-  readonly accept: (socket: Socket, wanted: Address) => void;
+  readonly accept: (socket: Socket, wanted: NetworkAddress) => void;
   /** It is left out if its address cannot be opened. */
   readonly isOptional?: boolean;
 }
@@ -30,7 +30,7 @@ export class NetworkLease {
   readonly #network: Network;
   readonly #watch: RefusalWatch;
   readonly #owner: LeaseOwner;
-  readonly #routes = new Map<Address, Route>();
+  readonly #routes = new Map<NetworkAddress, NetworkRoute>();
   readonly #sockets = new Set<Socket>();
   readonly #timer: NodeJS.Timeout;
   #polling: Promise<unknown> | undefined;
@@ -57,7 +57,7 @@ export class NetworkLease {
   }
 
   /** The first route to an address wins. @throws {UsageError} `address-not-opened` */
-  async open(routes: readonly Route[]): Promise<void> {
+  async open(routes: readonly NetworkRoute[]): Promise<void> {
     if (this.#released !== undefined) return;
     const opening = routes.flatMap((route) =>
       spellingsOf(route.at).flatMap((address) => {
@@ -117,7 +117,7 @@ export class NetworkLease {
     await this.#network.cover(ownNetworkSockets());
   }
 
-  async #listen(address: Address, { at, isOptional }: Route): Promise<void> {
+  async #listen(address: NetworkAddress, { at, isOptional }: NetworkRoute): Promise<void> {
     try {
       await this.#network.listen(address);
     } catch (cause) {
@@ -132,7 +132,7 @@ export class NetworkLease {
     }
   }
 
-  #accept(socket: Socket, listened: Address, wanted: Address): void {
+  #accept(socket: Socket, listened: NetworkAddress, wanted: NetworkAddress): void {
     const route = this.#routes.get(listened);
     if (route === undefined) {
       socket.destroy();
@@ -147,7 +147,7 @@ export class NetworkLease {
 }
 
 /** `localhost` has two addresses, and a path may lead through a symbolic link. */
-function spellingsOf(address: Address): readonly Address[] {
+function spellingsOf(address: NetworkAddress): readonly NetworkAddress[] {
   if (isSocketPath(address)) return [realPath(address)];
   const { host, port } = endpointOfPattern(address);
   if (host !== 'localhost') return [address.toLowerCase()];

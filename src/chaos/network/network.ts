@@ -14,21 +14,23 @@ import type { BindMount } from './messages.ts';
 import type { NetworkSupport } from './tools.ts';
 
 /** `HOST:PORT`, `HOST:*`, `*:*` for every other host, or the path of a Unix socket. */
-export type Address = string;
+export type NetworkAddress = string;
 export const everyOtherHost = '*:*';
 
-export function isSocketPath(address: Address): boolean {
+export function isSocketPath(address: NetworkAddress): boolean {
   return address.startsWith('/');
 }
 
 export class Network {
   readonly keeper: KeeperProcess;
   /** @param listened the address of the listener @param wanted that of the client, which has no wildcard */
-  onConnection: ((socket: Socket, listened: Address, wanted: Address) => void) | undefined;
+  onConnection:
+    | ((socket: Socket, listened: NetworkAddress, wanted: NetworkAddress) => void)
+    | undefined;
   readonly #folder = mkdtempSync(join(tmpdir(), 'fencepost-net-'));
   /** The path of a socket may have only 107 bytes, so the folder is named by this descriptor. */
   readonly #descriptor = openSync(this.#folder, 'r');
-  readonly #listeners = new Map<Address, Promise<Server>>();
+  readonly #listeners = new Map<NetworkAddress, Promise<Server>>();
   /** The files of the listeners that stand in for Unix sockets, by the paths of those. */
   readonly #socketFiles = new Map<string, Promise<string>>();
   readonly #socketServers: Server[] = [];
@@ -39,7 +41,7 @@ export class Network {
   }
 
   /** Idempotent. @throws {Error} with the code of the system */
-  async listen(address: Address): Promise<void> {
+  async listen(address: NetworkAddress): Promise<void> {
     if (!isSocketPath(address)) {
       await getOrInsert(this.#listeners, address, () => this.#listenOnPort(address));
       return;
@@ -80,14 +82,14 @@ export class Network {
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
-  async #closeListener(address: Address): Promise<void> {
+  async #closeListener(address: NetworkAddress): Promise<void> {
     const opening = this.#listeners.get(address);
     this.#listeners.delete(address);
     // `listen` has reported a failure.
     (await opening?.catch(() => undefined))?.close();
   }
 
-  async #listenOnPort(address: Address): Promise<Server> {
+  async #listenOnPort(address: NetworkAddress): Promise<Server> {
     const at = address === everyOtherHost ? { host: '*', port: 0 } : endpointOfPattern(address);
     const server = await this.keeper.ask<Server>({ verb: 'listen', at });
     return Object.assign(server, { allowHalfOpen: true }).on('connection', (socket) => {
@@ -97,7 +99,7 @@ export class Network {
     });
   }
 
-  async #acceptAtAnyPort(socket: Socket, listened: Address): Promise<void> {
+  async #acceptAtAnyPort(socket: Socket, listened: NetworkAddress): Promise<void> {
     const clientPort = socket.remotePort ?? 0;
     const wanted = await this.keeper.ask<Endpoint | undefined>({ verb: 'destination', clientPort });
     if (wanted === undefined) socket.destroy();
@@ -118,7 +120,7 @@ export class Network {
     });
   }
 
-  #accept(socket: Socket, listened: Address, wanted: Address): void {
+  #accept(socket: Socket, listened: NetworkAddress, wanted: NetworkAddress): void {
     if (this.onConnection === undefined) socket.destroy();
     else this.onConnection(socket, listened, wanted);
   }

@@ -3,28 +3,28 @@ import type { Environment } from '../../base/domain/env.ts';
 import { endpointOfPattern } from '../../base/domain/server-addresses.ts';
 import { listenersFor, relayToAllowed } from './allowed.ts';
 import { allSockets, ownNetworkSockets } from './host-sockets.ts';
-import { NetworkLease, type Route } from './lease.ts';
-import { isSocketPath, Network, type Address } from './network.ts';
+import { NetworkLease, type NetworkRoute } from './lease.ts';
+import { isSocketPath, Network, type NetworkAddress } from './network.ts';
 import { coversAddress, RefusalWatch, type Refusal } from './refusals.ts';
 import { requireNetworkSupport } from './tools.ts';
 
 export interface NetworkRules {
   /** `allowAddresses`: they are reached as they are. */
-  readonly allowed: readonly Address[];
+  readonly allowed: readonly NetworkAddress[];
   /** `refuseAddresses`: their refusal is expected. */
-  readonly refused: readonly Address[];
+  readonly refused: readonly NetworkAddress[];
   /** It may get the same attempt again. Nothing has left the network. */
   readonly onRefusals: (refusals: readonly [Refusal, ...Refusal[]]) => void;
 }
 
-export interface LeaseRequest {
+export interface NetworkLeaseRequest {
   /** They come before the allowed addresses. */
-  readonly routes: readonly Route[];
+  readonly routes: readonly NetworkRoute[];
   /** They come after them. */
-  readonly lastRoutes?: readonly Route[] | undefined;
+  readonly lastRoutes?: readonly NetworkRoute[] | undefined;
   /** The ports on which the program is to listen. */
   readonly ownPorts?: readonly number[];
-  readonly onAllowed?: ((address: Address) => void) | undefined;
+  readonly onAllowed?: ((address: NetworkAddress) => void) | undefined;
 }
 
 interface Pooled {
@@ -51,7 +51,7 @@ export class NetworkPool {
   }
 
   /** @throws {GuardRefused} `no-isolation` @throws {UsageError} `address-not-opened` */
-  async lease(request: LeaseRequest): Promise<NetworkLease> {
+  async lease(request: NetworkLeaseRequest): Promise<NetworkLease> {
     const pooled = await (this.#idle.pop() ?? this.#start());
     await pooled.network.cover(ownNetworkSockets());
     const lease: NetworkLease = new NetworkLease(pooled.network, pooled.watch, {
@@ -97,8 +97,8 @@ export class NetworkPool {
     return { network, watch: new RefusalWatch(network.keeper) };
   }
 
-  #allowedRoutes({ ownPorts = [], onAllowed }: LeaseRequest): readonly Route[] {
-    const accept: Route['accept'] = (socket, address) => {
+  #allowedRoutes({ ownPorts = [], onAllowed }: NetworkLeaseRequest): readonly NetworkRoute[] {
+    const accept: NetworkRoute['accept'] = (socket, address) => {
       onAllowed?.(address);
       relayToAllowed(socket, address, (protocol) => {
         const transport = isSocketPath(address) ? 'unix' : 'tcp';
@@ -114,7 +114,7 @@ export class NetworkPool {
       .map((at) => ({ at, accept, isOptional: !this.#rules.allowed.includes(at) }));
   }
 
-  #isExpected(address: Address): boolean {
+  #isExpected(address: NetworkAddress): boolean {
     return this.#rules.refused.some((pattern) => coversAddress(pattern, address));
   }
 

@@ -1,7 +1,7 @@
 /** Keeps `http_proxy` and its relatives from diverting a request that is meant for a stub. */
 import type { Environment } from '../../base/domain/env.ts';
 import { patternOf, serverAddresses } from '../../base/domain/server-addresses.ts';
-import type { Address } from './network.ts';
+import type { NetworkAddress } from './network.ts';
 import { coversAddress } from './refusals.ts';
 
 const proxyVariable = /^(?:https?|all|grpc)_proxy$/i;
@@ -13,7 +13,7 @@ const proxyVariable = /^(?:https?|all|grpc)_proxy$/i;
  */
 export function proxyVariables(
   env: Environment,
-  allowed: readonly Address[] | undefined,
+  allowed: readonly NetworkAddress[] | undefined,
   declaredHosts: readonly string[],
 ): Record<string, string> {
   const proxies = Object.keys(env).filter((name) => proxyVariable.test(name) && env[name] !== '');
@@ -28,7 +28,7 @@ export function proxyVariables(
   };
 }
 
-function isReachable(proxy: string, allowed: readonly Address[] | undefined): boolean {
+function isReachable(proxy: string, allowed: readonly NetworkAddress[] | undefined): boolean {
   const [address] = serverAddresses({ url: proxy.includes('://') ? proxy : `http://${proxy}` });
   return (
     allowed === undefined ||

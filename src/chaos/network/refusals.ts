@@ -7,10 +7,10 @@ import { stringToText } from '../../base/domain/text.ts';
 import { realPath } from './host-sockets.ts';
 import type { FailureCounts, KeeperProcess } from './keeper-process.ts';
 import type { Attempts } from './messages.ts';
-import { isSocketPath, type Address } from './network.ts';
+import { isSocketPath, type NetworkAddress } from './network.ts';
 
 export interface Refusal {
-  readonly address: Address;
+  readonly address: NetworkAddress;
   readonly transport: 'tcp' | 'udp' | 'unix';
   /** What the client or the server has spoken, if it got that far. */
   readonly protocol?: string | undefined;
@@ -19,7 +19,7 @@ export interface Refusal {
 }
 
 /** Whether a pattern of `allowAddresses` or `refuseAddresses` matches. */
-export function coversAddress(pattern: Address, address: Address): boolean {
+export function coversAddress(pattern: NetworkAddress, address: NetworkAddress): boolean {
   if (isSocketPath(pattern) !== isSocketPath(address)) return false;
   return isSocketPath(pattern)
     ? realPath(pattern) === realPath(address)

@@ -1,7 +1,8 @@
 /** Accepts a connection only to recognize its protocol, and then refuses it. */
 import type { Socket } from 'node:net';
-import type { Route } from './lease.ts';
-import { isSocketPath, type Address } from './network.ts';
+import type { ProgramTraits } from '../../base/domain/program-traits.ts';
+import type { NetworkRoute } from './lease.ts';
+import { isSocketPath, type NetworkAddress } from './network.ts';
 import { protocolOfRequest } from './protocols.ts';
 import type { Refusal } from './refusals.ts';
 
@@ -16,12 +17,18 @@ const mysqlHello = Buffer.from(
 );
 const mysqlGreeting = Buffer.concat([Buffer.of(mysqlHello.length, 0, 0, 0), mysqlHello]);
 
+export interface Sniffing {
+  readonly addresses: readonly NetworkAddress[];
+  /** Undefined if the first bytes of that protocol say all. */
+  readonly stepsFor: (protocol: string) => ProgramTraits['sniff'];
+}
+
 export function sniffingRoutes(
-  addresses: readonly Address[],
+  { addresses, stepsFor }: Sniffing,
   onRefusal: (refusal: Refusal) => void,
-): readonly Route[] {
-  const accept = (socket: Socket, address: Address): void => {
-    sniff(socket, (protocol) => {
+): readonly NetworkRoute[] {
+  const accept = (socket: Socket, address: NetworkAddress): void => {
+    sniff(socket, stepsFor, (protocol) => {
       onRefusal({ address, transport: isSocketPath(address) ? 'unix' : 'tcp', protocol });
     });
   };
@@ -32,7 +39,11 @@ export function sniffingRoutes(
  * A silent client may wait for a greeting, or have no request yet. So silence alone decides nothing,
  * and the client is offered the greeting of MySQL.
  */
-function sniff(socket: Socket, onProtocol: (protocol: string) => void): void {
+function sniff(
+  socket: Socket,
+  stepsFor: Sniffing['stepsFor'],
+  onProtocol: (protocol: string) => void,
+): void {
   let protocol: string | undefined;
   let isGreeted = false;
   const end = (found: string | undefined): void => {
@@ -48,8 +59,9 @@ function sniff(socket: Socket, onProtocol: (protocol: string) => void): void {
   socket
     .on('data', (bytes) => {
       protocol ??= protocolOfRequest(bytes) ?? (isGreeted ? protocolOfAnswer(bytes) : 'unknown');
-      const found = protocol === 'redis' && !isGreeted ? redisTopology(bytes, socket) : protocol;
-      if (found !== undefined) end(found);
+      const step = isGreeted ? undefined : stepsFor(protocol)?.(bytes.toString('latin1'));
+      if (step !== undefined && 'reply' in step) socket.write(step.reply);
+      else end(step?.kind ?? protocol);
     })
     // A client that only checks the port has sent nothing, and will connect again.
     .once('end', () => {
@@ -60,26 +72,4 @@ function sniff(socket: Socket, onProtocol: (protocol: string) => void): void {
 /** The login of MySQL is the packet with the number 1. */
 function protocolOfAnswer(bytes: Buffer): string {
   return bytes[3] === 1 ? 'mysql' : otherGreeting;
-}
-
-/** With these replies, a client gets past its login. */
-const redisGreetings: Readonly<Record<string, string>> = {
-  AUTH: '+OK',
-  CLIENT: '+OK',
-  HELLO: "-ERR unknown command 'HELLO'",
-  PING: '+PONG',
-  INFO: '$11\r\nloading:0\r\n',
-};
-
-/** Only the first command after the login shows a Sentinel or a Cluster. Until then, it answers. */
-function redisTopology(bytes: Buffer, socket: Socket): string | undefined {
-  const commands = [...bytes.toString('latin1').matchAll(/\*\d+\r\n\$\d+\r\n(\w+)/g)].map(
-    ([, name = '']) => name.toUpperCase(),
-  );
-  if (commands.includes('SENTINEL')) return 'redis-sentinel';
-  if (commands.includes('CLUSTER')) return 'redis-cluster';
-  const replies = commands.flatMap((name) => redisGreetings[name] ?? []);
-  if (replies.length === 0 || replies.length < commands.length) return 'redis';
-  socket.write(replies.map((reply) => `${reply}\r\n`).join(''));
-  return undefined;
 }

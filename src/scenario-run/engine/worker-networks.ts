@@ -2,7 +2,7 @@
 import { FaultNotApplied } from '../../base/domain/errors.ts';
 import { addressListLine } from '../../base/domain/server-addresses.ts';
 import { displayEndpoint, type Endpoint } from '../../base/domain/target.ts';
-import type { Route } from '../../chaos/network/lease.ts';
+import type { NetworkRoute } from '../../chaos/network/lease.ts';
 import { NetworkPool } from '../../chaos/network/pool.ts';
 import { refusalsText, type Refusal } from '../../chaos/network/refusals.ts';
 import { handOver } from '../../chaos/proxy/listen.ts';
@@ -41,8 +41,8 @@ export async function withWorkerNetworks<T>(
 }
 
 /** A server's own address leads to its proxy too, so a worker cannot bypass that. */
-function routesOf({ service, resource }: WorkerProxies): readonly Route[] {
-  const route = (at: Endpoint, to: Endpoint): Route => ({
+function routesOf({ service, resource }: WorkerProxies): readonly NetworkRoute[] {
+  const route = (at: Endpoint, to: Endpoint): NetworkRoute => ({
     at: displayEndpoint(at),
     accept: (socket) => {
       if (!handOver(to, socket)) socket.destroy();

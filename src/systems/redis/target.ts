@@ -7,6 +7,7 @@ import {
 } from '../../base/domain/target.ts';
 import { passwordHint } from '../../base/domain/client-options.ts';
 import { clientOptions, databasePath, primaryOption, sentinelPath } from './client-options.ts';
+import { sniffTopology } from './first-commands.ts';
 
 const defaultPort = 6379;
 const sentinelPort = 26379;
@@ -53,6 +54,8 @@ const standalone: UrlScheme = {
       'SPRING_REDIS_PORT',
     ],
     harmlessPath: /^\/\d+$/,
+    quorum: { kind: 'redlock', minServers: 3 },
+    sniff: sniffTopology,
     // A wrong guess only makes the program fail on a temporary server.
     topologyOf(words, ports) {
       if (/sentinel/i.test(words) || ports.includes(sentinelPort)) return 'redis-sentinel';

@@ -16,6 +16,7 @@ import {
 import { draftText, type AppFileDraft } from '../../detect/draft.ts';
 import { learnSession, type LearnedSession } from '../../detect/har/learn.ts';
 import { readProject } from '../../detect/project.ts';
+import { serverTraits } from '../../detect/server-traits.ts';
 import { parseAppFile } from '../../file/read.ts';
 import { SavedData } from '../../testbed/saved-data.ts';
 import type { TestbedRequest } from '../../testbed/servers.ts';
@@ -242,7 +243,7 @@ async function requester(
     );
     return {
       isDetection: true,
-      watchedAddresses: draft.watched,
+      sniffing: { addresses: draft.watched, stepsFor: (protocol) => serverTraits(protocol).sniff },
       copied: copy && new Map(copied),
       file,
       lockSystem,

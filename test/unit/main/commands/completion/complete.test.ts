@@ -7,7 +7,7 @@ import { buildProgram } from '../../../../../src/main/program.ts';
 /** Labels of values that cannot be completed: free-form, or known only to the server. */
 const open = new Set(
   `duration n glob url owner token text reason command key user name username day variable seed shard
-  [host]:port host:port guard=reason column=value log-id glob=key name=url name=value new-name pattern run trial word words step request header host entry`.split(
+  [host]:port host:port guard=reason column=value log-id glob=key name=url name=value new-name pattern run trial word words step request header host entry server`.split(
     /\s+/,
   ),
 );
