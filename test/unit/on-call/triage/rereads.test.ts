@@ -58,7 +58,12 @@ test.each([
     inspect: () => Promise.resolve(reads.shift()),
     follow: { unsupported: 'it has no notifications' },
   };
-  await observeHolds([subject], backend as Backend, { maxHoldMs: 1, areLocksNamed: true }, neverAborted());
+  await observeHolds(
+    [subject],
+    backend as Backend,
+    { maxHoldMs: 1, areLocksNamed: true },
+    neverAborted(),
+  );
   expect(reads).toEqual([]);
   expect(subject.lock.seenRenewal !== undefined).toBe(isRenewed);
 });
