@@ -1,16 +1,21 @@
 /** An attempt that a private network has refused, with the lines of the file that can answer it. */
 import { databaseOnPort, productName } from '../../base/domain/database-addresses.ts';
-import { addressListLine, endpointOfPattern } from '../../base/domain/server-addresses.ts';
+import {
+  addressListLine,
+  coversEndpoint,
+  endpointOfPattern,
+} from '../../base/domain/server-addresses.ts';
 import { stringToText } from '../../base/domain/text.ts';
 import { isSocketPath } from '../../chaos/network/network.ts';
 import { refusalsText, type Refusal } from '../../chaos/network/refusals.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { systemsFor } from '../../chaos/services/services.ts';
 import { dependencyTypes } from '../file/dependencies.ts';
+import { outsideAddresses } from './outside-addresses.ts';
 import type { ServersRequest } from './servers.ts';
 import { declaredServers } from './undeclared-text.ts';
 
-type Request = Pick<ServersRequest, 'file' | 'systems' | 'lockSystem' | 'isDetection'>;
+type Request = Pick<ServersRequest, 'file' | 'systems' | 'lockSystem' | 'env'>;
 
 const smtpPorts = [25, 587, 1025, 2525];
 const httpsPorts = [443, 8443];
@@ -35,6 +40,16 @@ export function usualDatabaseAt(address: string): string | undefined {
     : databaseOnPort(endpointOfPattern(address).port);
 }
 
+/** A variable may also show that. */
+export function likelyDatabaseAt(address: string, { file, env }: Request): string | undefined {
+  const wanted = endpointOfPattern(address);
+  const named = outsideAddresses(file, env).find(
+    ({ isDatabase, endpoint }) =>
+      isDatabase && wanted.port !== 0 && coversEndpoint(wanted, endpoint),
+  );
+  return named?.type ?? usualDatabaseAt(address);
+}
+
 /** The `type` and the `at` of the stub that its port suggests. */
 function usualStubAt(address: string): { type: 'http' | 'smtp'; at: string } {
   const { port } = endpointOfPattern(address);
@@ -46,7 +61,7 @@ function usualStubAt(address: string): { type: 'http' | 'smtp'; at: string } {
 function remedyLines(refusals: readonly [Refusal, ...Refusal[]], request: Request): string[] {
   const { allowAddresses, refuseAddresses = [] } = request.file;
   const [{ address, transport, wasAllowed, protocol }] = refusals;
-  const database = wasAllowed ? protocol : usualDatabaseAt(address);
+  const database = wasAllowed ? protocol : likelyDatabaseAt(address, request);
   const expected = [
     'If the program can do without it, write at the top level of the file:',
     `  ${addressListLine('refuseAddresses', [...refuseAddresses, ...refusals.map((one) => one.address)])}`,

@@ -1,13 +1,11 @@
 /** Refuses a test that could not keep the program away from the servers that its file does not declare. */
 import { GuardRefused } from '../../../base/domain/errors.ts';
-import { coversEndpoint, endpointOfPattern } from '../../../base/domain/server-addresses.ts';
 import { stringToText } from '../../../base/domain/text.ts';
 import { lockChannel } from '../../../chaos/model/app-report.ts';
 import { systemsFor } from '../../../chaos/services/services.ts';
 import { noIsolation, requireNetworkSupport } from '../../../chaos/network/tools.ts';
 import { fixedAddresses } from '../../file/fixed-addresses.ts';
-import { outsideAddresses } from '../../testbed/outside-addresses.ts';
-import { databaseLines, usualDatabaseAt } from '../../testbed/refused-attempt.ts';
+import { databaseLines, likelyDatabaseAt } from '../../testbed/refused-attempt.ts';
 import type { ServersRequest } from '../../testbed/servers.ts';
 import { requireDeclaredAddresses } from './stray-addresses.ts';
 
@@ -88,12 +86,8 @@ function requireNoFixedAddress({ file }: Request): void {
 
 /** A private network also recognizes a database by its protocol. @throws {GuardRefused} `allowed-database` */
 export function requireNoAllowedDatabase(request: Request): void {
-  const databases = outsideAddresses(request.file, request.env).filter((one) => one.isDatabase);
   for (const address of request.file.allowAddresses) {
-    const allowed = endpointOfPattern(address);
-    const type =
-      databases.find(({ endpoint }) => allowed.port !== 0 && coversEndpoint(allowed, endpoint))
-        ?.type ?? usualDatabaseAt(address);
+    const type = likelyDatabaseAt(address, request);
     if (type === undefined) continue;
     throw new GuardRefused(
       `${address} is allowed, but it is the address of a ${type} database, whose data the test could change; nothing was started`,
