@@ -97,11 +97,13 @@ it('stops at --deadline', async () => {
   });
 });
 
-it('names a .env file that the program prefers to its environment', async () => {
+it('names a .env file that a program without isolation prefers to its environment', async () => {
   const { address } = await ownServer();
   const job = `require('net').connect(/:(\\d+)/.exec(require('fs').readFileSync('.env'))[1], '127.0.0.1'); setTimeout(() => {}, 60000)`;
   const api = project({ '.env': `REDIS_URL=redis://${address}`, 'job.cjs': job });
-  const { code, stderr } = await api.run('fencepost test init --detect -- node job.cjs');
+  const { code, stderr } = await api.run(
+    'fencepost test init --detect --no-isolation -- node job.cjs',
+  );
   expect({ code, stderr }).toEqual({
     code: 3,
     stderr: expect.stringContaining('REDIS_URL in .env') as string,
