@@ -19,6 +19,14 @@ export interface Entrance {
   readonly open?: (plan: ServerPlan) => Promise<() => void>;
 }
 
+/** A command that fills an empty data folder before the server starts. It runs as the server does. */
+export interface Initialization {
+  readonly file: string;
+  readonly args: readonly string[];
+  /** Set if other labs may start from a copy of the result. The copies share the server's ID. */
+  readonly cacheKey: string | undefined;
+}
+
 export interface ServerPlan {
   readonly name: string;
   readonly port: number;
@@ -28,6 +36,7 @@ export interface ServerPlan {
   readonly file: string;
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
+  readonly initialization?: Initialization;
   /** Configuration files, by path; written before every start. */
   readonly files: Readonly<Record<string, string>>;
   /** Defaults to the folder of the log. */

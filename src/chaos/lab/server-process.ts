@@ -94,6 +94,26 @@ export async function waitUntilReady(
 }
 
 /**
+ * Resolves when the command that fills the server's data folder has succeeded.
+ * @throws {TargetError} with the end of the log, if it failed or timed out
+ */
+export async function waitUntilInitialized(
+  plan: ServerPlan,
+  child: ChildProcess,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const deadline = Date.now() + readyDeadlineMs;
+  while (!hasEnded(child)) {
+    throwIfAborted(signal);
+    if (Date.now() > deadline) {
+      throw notReady(plan, `was not ready within ${readyDeadlineMs / 1000} s`, SlowLab);
+    }
+    await delay(pollMs);
+  }
+  if (child.exitCode !== 0) throw notReady(plan, 'exited before it was ready');
+}
+
+/**
  * Resolves when the servers have formed a cluster.
  * @throws {TargetError} on timeout
  */

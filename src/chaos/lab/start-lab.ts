@@ -1,7 +1,7 @@
 /** Starts, kills, restarts and removes temporary servers. */
 import type { ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { rmSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { TargetError, UsageError } from '../../base/domain/errors.ts';
 import {
@@ -12,6 +12,7 @@ import {
 import { makeFolder } from '../../base/platform/files/make-folder.ts';
 import type { LabCertificates } from './certificates.ts';
 import type { Environment } from '../../base/domain/env.ts';
+import { keepEmptyData, unpackEmptyData } from './empty-data.ts';
 import { openEntrance } from './entrance.ts';
 import { identify, killGroup, killLabProcesses } from './kill.ts';
 import type { Lab, LabServer, LabSpec, UncopiedState } from './lab.ts';
@@ -24,6 +25,7 @@ import {
   spawnServer,
   stopCleanly,
   waitForEnd,
+  waitUntilInitialized,
   waitUntilReady,
   waitUntilTogether,
 } from './server-process.ts';
@@ -143,7 +145,10 @@ class RunningLab implements Lab {
     this.#save();
     const { owner } = this.#record;
     if (owner !== undefined) this.#reaper = startReaper(this.#file, owner);
-    for (const server of this.#plan.servers) await this.#spawn(server, server.args);
+    for (const server of this.#plan.servers) {
+      await this.#initialize(server, signal);
+      await this.#spawn(server, server.args);
+    }
     await Promise.all(this.#plan.servers.map((server) => this.#untilReady(server, signal)));
     await this.#plan.join?.();
     await waitUntilTogether(this.#plan, signal);
@@ -175,6 +180,7 @@ class RunningLab implements Lab {
       });
     }
     const args = how.empty === true ? await this.#empty(server) : server.args;
+    await this.#initialize(server, undefined);
     await this.#spawn(server, args);
     await this.#untilReady(server, undefined);
   }
@@ -222,8 +228,19 @@ class RunningLab implements Lab {
     return (await server.rejoinEmpty?.(living.map(({ port }) => port))) ?? server.args;
   }
 
+  /** The command is recorded as the server is, so the lab can be removed at any point of its start. */
+  async #initialize(plan: ServerPlan, signal: AbortSignal | undefined): Promise<void> {
+    const { initialization, dataDir } = plan;
+    makeFolder(dataDir, 0o700);
+    if (initialization === undefined || readdirSync(dataDir).length > 0) return;
+    if (await unpackEmptyData(plan, this.#env)) return;
+    const command = { ...plan, file: initialization.file, entrance: undefined };
+    await this.#spawn(command, initialization.args);
+    await waitUntilInitialized(plan, this.#childOf(plan.name), signal);
+    await keepEmptyData(plan, this.#env);
+  }
+
   async #spawn(plan: ServerPlan, args: readonly string[]): Promise<void> {
-    makeFolder(plan.dataDir, 0o700);
     const { entrance } = plan;
     const closeEntrance = entrance && (await (entrance.open ?? openEntrance)(plan, entrance));
     const child = spawnServer(plan, args, this.#env);

@@ -36,6 +36,21 @@ describe('PostgreSQL', () => {
     }
   });
 
+  it.each([
+    'SELECT pg_advisory_unlock_all();\nCLOSE ALL;\nUNLISTEN *;\nRESET ALL;',
+    'SET SESSION AUTHORIZATION DEFAULT;RESET ALL;CLOSE ALL;UNLISTEN *;SELECT pg_advisory_unlock_all();DISCARD SEQUENCES;DISCARD TEMP',
+  ])('takes the reset of a pool for setup, unless it may release a lock: %j', (reset) => {
+    const codec = new PostgresCodec(undefined, (name) => name === 'now');
+    const isSetupAfter = (sql: string) =>
+      [sql, reset].flatMap((one) => [...codec.fromClient(serialize.query(one))]).at(-1)?.request
+        ?.setup;
+    expect(isSetupAfter('UPDATE t SET at = now()')).toBe(true);
+    expect(isSetupAfter('SELECT pg_advisory_lock(7)')).toBe(false);
+    expect(isSetupAfter('SELECT 1')).toBe(true);
+    expect(isSetupAfter('SELECT take_my_lock()')).toBe(false);
+    expect(isSetupAfter('CALL take_my_lock()')).toBe(false);
+  });
+
   it('removes every kind of literal', () => {
     fc.assert(
       fc.property(fc.string(), (value) => {

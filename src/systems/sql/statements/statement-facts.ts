@@ -82,6 +82,13 @@ export function statementOfKind(kind: StatementKind, savepoint?: string): Statem
   return { kind, savepoint, tables: [], verbs: [], calls: [] };
 }
 
+/** It affects only its own session, as a setting does. */
+export const sessionStatement: StatementFacts = {
+  ...statementOfKind('session'),
+  form: 'control',
+  staysInSession: true,
+};
+
 /** Whether a reply without rows leaves it open if the statement wrote. */
 export function isUnreported({ kind, callsWriter, count }: StatementFacts): boolean {
   return kind === 'program' || kind === 'schema' || callsWriter === true || count === 'nothing';

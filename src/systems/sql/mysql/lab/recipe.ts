@@ -1,6 +1,7 @@
 /** One MariaDB server, with the database `app` and the account `root`. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { emptyDataKey } from '../../../../chaos/lab/empty-data.ts';
 import type { LabDeployment, LabPlan } from '../../../../chaos/lab/plan.ts';
 import { programVariable, requireProgram } from '../../../../chaos/lab/programs.ts';
 import type { LabRecipe } from '../../../../chaos/lab/recipe.ts';
@@ -27,14 +28,12 @@ export const recipe: LabRecipe = {
   copiesPrograms: (env) => process.getuid?.() === 0 && findMariaDb(env)?.tree !== undefined,
 };
 
-/** The data is initialized in the server's process group. `exec` keeps the recorded pid. */
-const startScript = `
-[ -d "$DATA/mysql" ] || case $("$0" --no-defaults --version) in
+const installScript = `
+case $("$0" --no-defaults --version) in
   *MariaDB*) "$BASE/bin/mariadb-install-db" --no-defaults --basedir="$BASE" --datadir="$DATA" --tmpdir="$TMPDIR" \\
     --auth-root-authentication-method=normal --skip-test-db --force --innodb-log-file-size=8M ;;
   *) TMPDIR= "$0" --no-defaults --initialize-insecure --datadir="$DATA" ;;
-esac || exit
-exec "$0" --no-defaults "$@"`;
+esac`;
 
 /** `loose-` marks the settings that only one of MariaDB and MySQL has. */
 const defaultSettings: Readonly<Record<string, string>> = {
@@ -88,8 +87,13 @@ async function plan(deployment: LabDeployment): Promise<LabPlan> {
         otherPorts: {},
         dataDir,
         logFile: join(home, 'log'),
-        file: '/bin/sh',
-        args: ['-c', startScript, program.file, ...settings],
+        file: program.file,
+        args: ['--no-defaults', ...settings],
+        initialization: {
+          file: '/bin/sh',
+          args: ['-c', installScript, program.file],
+          cacheKey: spec.isPrivate === true ? emptyDataKey(found.file, installScript) : undefined,
+        },
         env: { ...program.env, TZ: 'UTC', BASE: base, DATA: dataDir, TMPDIR: dataDir },
         files: { [initFile]: initScript(password) },
         account,

@@ -20,6 +20,7 @@ export interface NodeFields extends RangeVar, SelectStmt, InsertStmt, UpdateStmt
   readonly kind?: string;
   readonly name?: string;
   readonly savepoint_name?: string;
+  readonly portalname?: string;
   readonly defname?: string;
   readonly ctename?: string;
   readonly strength?: string;

@@ -2,6 +2,7 @@
 import { loadModule, parseSync } from 'libpg-query';
 import type { SqlRequestFacts } from '../../../../chaos/proxy/facts.ts';
 import {
+  sessionStatement,
   statementOfKind,
   type MayWrite,
   type StatementFacts,
@@ -31,8 +32,8 @@ const verbsByType: Readonly<Record<string, SqlRequestFacts['verbs']>> = {
 };
 const kindsByType: readonly (readonly [RegExp, StatementKind])[] = [
   [/^(?:Insert|Update|Delete|Merge|Truncate)Stmt$/, 'write'],
-  [/^(?:VariableSet|Discard|Deallocate|ConstraintsSet)Stmt$/, 'session'],
-  [/^(?:Select|Copy|VariableShow|Lock|Listen|Unlisten|Notify|Explain|Prepare)Stmt$/, 'query'],
+  [/^(?:VariableSet|Discard|Deallocate|ConstraintsSet|Unlisten)Stmt$/, 'session'],
+  [/^(?:Select|Copy|VariableShow|Lock|Listen|Notify|Explain|Prepare)Stmt$/, 'query'],
   [/^(?:DeclareCursor|Fetch|ClosePortal|Vacuum)Stmt$/, 'query'],
   [/^(?:Create|Alter|Drop|Rename|Index|View|Define|CompositeType|Rule)/, 'schema'],
 ];
@@ -54,6 +55,8 @@ export function parseStatements(sql: string, mayWrite: MayWrite): readonly State
 function factsOf(type: string, root: NodeFields, mayWrite: MayWrite): StatementFacts {
   const nodes = nodesIn(type, root);
   if (type === 'TransactionStmt') return transactionFacts(root, nodes);
+  // `CLOSE ALL` is part of the reset of a pooled connection.
+  if (type === 'ClosePortalStmt' && root.portalname === undefined) return sessionStatement;
   const writers = nodes.filter(([name, node]) => name in verbsByType || node.is_from === true);
   const functions = nodes.flatMap(([, { funcname }]) => (funcname ? [namesOf(funcname)] : []));
   const calls = functions.flatMap((path) => path.slice(-1));

@@ -38,6 +38,7 @@ import {
 } from './messages.ts';
 import { parseStatements } from './parse.ts';
 import { Replies, type PendingReply } from './replies.ts';
+import { SessionResets } from './session-reset.ts';
 import { ownCommitOf, splitCommit } from './split-commit.ts';
 
 interface Query {
@@ -97,6 +98,7 @@ export class PostgresCodec implements WireCodec {
   readonly #serverMessages = splitterBy(serverMessageEnd);
   readonly #replies = new Replies();
   readonly #splits = new SplitCommitFilter();
+  readonly #resets = new SessionResets();
   readonly #statements = new Map<string, Query>();
   readonly #portals = new Map<string, Query>();
   readonly #batch: Message[] = [];
@@ -173,7 +175,9 @@ export class PostgresCodec implements WireCodec {
     const isSplittable = this.#isSplittable(messages, syncs);
     const queries = batch.flatMap(({ query }) => query ?? []);
     if (!syncs && queries.length === 0) return { bytes };
-    const statements = queries.flatMap((query) => query.statements);
+    const statements = queries
+      .flatMap((query) => query.statements)
+      .map((one) => this.#resets.classify(one));
     const texts = queries.map(({ text }) => text);
     this.#keepsSnapshot = keepsSnapshotAfter(statements, this.#keepsSnapshot);
     const only = queries.length === 1 ? queries[0] : undefined;

@@ -1,6 +1,7 @@
 /** One PostgreSQL server: its initialization, settings and readiness check. */
 import { basename, dirname, join } from 'node:path';
 import type { Environment } from '../../../../base/domain/env.ts';
+import { emptyDataKey } from '../../../../chaos/lab/empty-data.ts';
 import type { LabPlan, LabDeployment } from '../../../../chaos/lab/plan.ts';
 import { requireProgram } from '../../../../chaos/lab/programs.ts';
 import { shareProgram, unprivilegedAccount } from '../../../../chaos/lab/unprivileged.ts';
@@ -8,14 +9,8 @@ import { querySocket } from '../../../../chaos/lab/wire.ts';
 import { findPostgres } from './program.ts';
 import { provideUserName } from './user-name.ts';
 
-/**
- * initdb runs in the server's process group, so the lab can be removed at any point of its start.
- * `exec` keeps the recorded pid. Under libfaketime, initdb need not follow the clock file.
- */
-const startScript = `
-[ -f "$PGDATA/PG_VERSION" ] ||
-  FAKETIME_NO_CACHE=0 "$INITDB" -U postgres --no-sync --locale=C -E UTF8 --wal-segsize=1 $INITDB_AUTH || exit
-exec "$0" "$@"`;
+/** Under libfaketime, initdb need not follow the clock file. */
+const initScript = `FAKETIME_NO_CACHE=0 exec "$0" -U postgres --no-sync --locale=C -E UTF8 --wal-segsize=1 "$@"`;
 
 const defaultSettings: Readonly<Record<string, string>> = {
   fsync: 'off',
@@ -45,6 +40,8 @@ export async function planPostgres(deployment: LabDeployment): Promise<LabPlan> 
   const password = chosen ?? deployment.password;
   const login =
     chosen === undefined && password !== undefined ? `postgres:${password}` : 'postgres';
+  const authentication =
+    password === undefined ? ['-A', 'trust'] : ['-A', 'scram-sha-256', '--pwfile=password'];
   const settings = Object.entries({
     ...defaultSettings,
     ...options,
@@ -64,15 +61,19 @@ export async function planPostgres(deployment: LabDeployment): Promise<LabPlan> 
         otherPorts: {},
         dataDir,
         logFile: join(home, 'log'),
-        file: '/bin/sh',
-        args: ['-c', startScript, program.file, ...settings],
+        file: program.file,
+        args: settings,
+        initialization: {
+          file: '/bin/sh',
+          args: ['-c', initScript, join(dirname(program.file), 'initdb'), ...authentication],
+          cacheKey:
+            isPrivate && password === undefined ? emptyDataKey(found.file, initScript) : undefined,
+        },
         env: {
           ...program.env,
           ...provideUserName(deployment.env, deployment.folder),
           TZ: 'UTC',
           PGDATA: dataDir,
-          INITDB: join(dirname(program.file), 'initdb'),
-          INITDB_AUTH: password === undefined ? '-A trust' : '-A scram-sha-256 --pwfile=password',
         },
         files: password === undefined ? {} : { [join(home, 'password')]: password },
         account,
