@@ -82,6 +82,22 @@ it.each([
   expect(requestOf(sql).effect).toBe(effect);
 });
 
+it.each([
+  ['INSERT INTO receipt SELECT id, now() FROM paid', false],
+  ['INSERT INTO receipt SELECT id FROM paid WHERE id > 1', true],
+  ['INSERT INTO receipt SELECT id FROM paid ON CONFLICT DO NOTHING', true],
+  ['INSERT INTO receipt SELECT id FROM paid, customer', true],
+  ['INSERT INTO receipt SELECT id FROM public.paid', true],
+  ['INSERT INTO receipt SELECT unnest(items) FROM paid', true],
+  ['INSERT INTO receipt SELECT id FROM paid OFFSET 1', true],
+  ['INSERT INTO receipt SELECT id FROM customer', true],
+  ['INSERT INTO receipt VALUES (1)', true],
+  [', gone AS (DELETE FROM cart) INSERT INTO receipt SELECT id FROM paid', true],
+])('knows whether the count of %s hides a write in its WITH clause', (rest, isHidden) => {
+  const sql = `WITH paid AS (UPDATE invoice SET is_paid = true RETURNING *) ${rest}`;
+  expect(requestOf(sql).unreported).toBe(isHidden);
+});
+
 it('classifies a MySQL statement with its executable comments, and names it without them', () => {
   const sql = "SELECT */* c */ /*M!100100 , bump('*/secret') */ FROM t";
   expect(normalizeStatement(sql, 'mysql')).toBe('SELECT * FROM t');

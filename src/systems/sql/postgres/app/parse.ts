@@ -1,7 +1,8 @@
 /** Reads the facts of PostgreSQL statements with the server's own parser. */
-import { loadModule, parseSync } from 'libpg-query';
+import { loadModule, parseSync, type SelectStmt } from 'libpg-query';
 import type { SqlRequestFacts } from '../../../../chaos/proxy/facts.ts';
 import {
+  isHarmlessFunction,
   sessionStatement,
   statementOfKind,
   type MayWrite,
@@ -61,7 +62,7 @@ function factsOf(type: string, root: NodeFields, mayWrite: MayWrite): StatementF
   const functions = nodes.flatMap(([, { funcname }]) => (funcname ? [namesOf(funcname)] : []));
   const calls = functions.flatMap((path) => path.slice(-1));
   // The reply does not count the rows that a WITH clause writes.
-  const isNested = writers.some(([, node]) => node !== root);
+  const isNested = writers.some(([, node]) => node !== root && node !== sourceOf(root));
   const kind = kindOf(type, root);
   const form = writers.length === 0 ? formOf(type, kind, nodes) : undefined;
   return {
@@ -79,6 +80,33 @@ function factsOf(type: string, root: NodeFields, mayWrite: MayWrite): StatementF
     ...(/^(?:Fetch|ClosePortal)Stmt$/.test(type) && { followsCursor: true }),
     count: type === 'TruncateStmt' ? 'too-few' : isNested ? 'nothing' : undefined,
   };
+}
+
+/**
+ * The write in a WITH clause from whose result an INSERT takes every row, as in
+ * `WITH paid AS (UPDATE … RETURNING id) INSERT INTO receipt SELECT id FROM paid`. If the INSERT has no row, neither had that write.
+ */
+function sourceOf({ selectStmt, onConflictClause, withClause }: NodeFields): object | undefined {
+  if (selectStmt === undefined || !('SelectStmt' in selectStmt) || onConflictClause)
+    return undefined;
+  const name = onlyTableOf(selectStmt.SelectStmt);
+  const query = (withClause?.ctes ?? [])
+    .flatMap((one) => ('CommonTableExpr' in one ? one.CommonTableExpr : []))
+    .find(({ ctename }) => ctename === name)?.ctequery;
+  return Object.values<object>(query ?? {})[0];
+}
+
+/** The table of a query that has a result whenever that table has a row. An unknown function may return an empty set. */
+function onlyTableOf(select: SelectStmt): string | undefined {
+  const [from, other] = select.fromClause ?? [];
+  const filters = [select.whereClause, select.havingClause, select.limitCount, select.limitOffset];
+  const keepsRows = nodesIn('targetList', select.targetList ?? []).every(
+    ([, { funcname }]) => funcname === undefined || isHarmlessFunction(namesOf(funcname).join('.')),
+  );
+  if (!keepsRows || [other, select.withClause, ...filters].some(Boolean)) return undefined;
+  return from && 'RangeVar' in from && !from.RangeVar.schemaname
+    ? from.RangeVar.relname
+    : undefined;
 }
 
 function transactionFacts(
