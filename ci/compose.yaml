@@ -10,18 +10,18 @@ env:
   FENCEPOST_TARBALL: ${{ vars.FENCEPOST_TARBALL || './chaos/fencepost.tgz' }}
 jobs:
   chaos:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v6
         with: { node-version: 22 }
       - run: npm install --global "$FENCEPOST_TARBALL"
       - name: Permit the private network of the program
         run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       - name: Build the program # Replace this step for other languages.
         run: if [ -f package-lock.json ]; then npm ci; elif [ -f package.json ]; then npm install; fi
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v5
         with:
           path: fencepost-runs
           key: fencepost-compose-${{ github.run_id }}-${{ github.run_attempt }}
@@ -35,12 +35,12 @@ jobs:
         if: always()
         run: test ! -d fencepost-runs || find fencepost-runs -name '*.log' -delete
       - if: always()
-        uses: actions/cache/save@v4
+        uses: actions/cache/save@v5
         with:
           path: fencepost-runs
           key: fencepost-compose-${{ github.run_id }}-${{ github.run_attempt }}
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: lock-safety
           path: |

@@ -18,23 +18,23 @@ env:
 jobs:
   lab:
     if: github.event_name == 'pull_request'
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v6
         with: { node-version: 22 }
       - run: npm install --global "$FENCEPOST_TARBALL"
       - name: Permit the private network of the program
         run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       - name: Build the program # Replace this step for other languages.
         run: if [ -f package-lock.json ]; then npm ci; elif [ -f package.json ]; then npm install; fi
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v5
         with:
           path: fencepost-runs
           key: fencepost-lab-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: fencepost-lab-
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: ~/.cache/fencepost/servers
           key: fencepost-servers-${{ runner.os }}-${{ hashFiles('fencepost.*.yaml') }}
@@ -45,12 +45,12 @@ jobs:
         if: always()
         run: test ! -d fencepost-runs || find fencepost-runs -name '*.log' -delete
       - if: always()
-        uses: actions/cache/save@v4
+        uses: actions/cache/save@v5
         with:
           path: fencepost-runs
           key: fencepost-lab-${{ github.run_id }}-${{ github.run_attempt }}
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: lock-safety
           path: |
@@ -68,13 +68,13 @@ jobs:
       CHAOS_PASSWORD: ${{ secrets.CHAOS_PASSWORD }}
       FAULTS: lose-replica,lose-primary # On etcd and ZooKeeper: lose-replica,change-leader
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v6
         with: { node-version: 22 }
       - run: npm install --global "$FENCEPOST_TARBALL"
       - name: Build the program # Replace this step for other languages.
         run: if [ -f package-lock.json ]; then npm ci; elif [ -f package.json ]; then npm install; fi
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v5
         with:
           path: fencepost-runs
           key: fencepost-staging-${{ github.run_id }}-${{ github.run_attempt }}
@@ -92,12 +92,12 @@ jobs:
         if: always()
         run: test ! -d fencepost-runs || find fencepost-runs -name '*.log' -delete
       - if: always()
-        uses: actions/cache/save@v4
+        uses: actions/cache/save@v5
         with:
           path: fencepost-runs
           key: fencepost-staging-${{ github.run_id }}-${{ github.run_attempt }}
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: lock-safety
           path: |
@@ -106,6 +106,6 @@ jobs:
   release:
     needs: staging
     if: github.event_name == 'push' && github.ref == 'refs/heads/main'
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     steps:
       - run: echo "put the deployment here"

@@ -19,13 +19,13 @@ jobs:
       CHAOS_PASSWORD: ${{ secrets.CHAOS_PASSWORD }}
       FAULTS: lose-replica,lose-primary # On etcd and ZooKeeper: lose-replica,change-leader
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v6
         with: { node-version: 22 }
       - run: npm install --global "$FENCEPOST_TARBALL"
       - name: Build the program # Replace this step for other languages.
         run: if [ -f package-lock.json ]; then npm ci; elif [ -f package.json ]; then npm install; fi
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v5
         with:
           path: fencepost-runs
           key: fencepost-staging-${{ github.run_id }}-${{ github.run_attempt }}
@@ -43,12 +43,12 @@ jobs:
         if: always()
         run: test ! -d fencepost-runs || find fencepost-runs -name '*.log' -delete
       - if: always()
-        uses: actions/cache/save@v4
+        uses: actions/cache/save@v5
         with:
           path: fencepost-runs
           key: fencepost-staging-${{ github.run_id }}-${{ github.run_attempt }}
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: lock-safety
           path: |

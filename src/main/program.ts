@@ -17,6 +17,7 @@ const firstSteps = `Chaos in CI: a lock, then your own invariant, then your own 
 
 The same for your unmodified program:
   fencepost test init --detect -- npm start
+  fencepost run core fencepost.app.yaml --lab
   fencepost test --lab
 
 On call, to find and release a stuck lock (redis, etcd, zk, postgres, mysql):

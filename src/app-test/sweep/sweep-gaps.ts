@@ -1,5 +1,6 @@
 /** The trials that a sweep has left out. */
 import { amount } from '../../base/domain/amount.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import type { AppFaultName } from '../../chaos/model/app-faults.ts';
 import type { AppProblem } from '../../chaos/model/app-report.ts';
 import type { TestProgress } from '../../chaos/model/test-progress.ts';
@@ -15,16 +16,24 @@ export class SweepGaps {
   /** The orderings that did not run, although the user has set no limit. */
   readonly problems: AppProblem[] = [];
 
+  /** By fault and noun. `line` is an index of `notCovered`, or -1. */
+  readonly #limits = new Map<string, { left: number; total: number; line: number }>();
+
   noteUntestedPairs(fault: AppFaultName, count: number): void {
     if (count > 0) this.untestedPairs.push({ fault, count });
   }
 
+  /** The batches of a fault share one line. */
   noteLimit(fault: AppFaultName, left: number, total: number, noun: 'point' | 'pair'): void {
-    if (left === 0) return;
+    const subject = `${fault} ${noun}`;
+    const sum = getOrInsert(this.#limits, subject, () => ({ left: 0, total: 0, line: -1 }));
+    sum.left += left;
+    sum.total += total;
+    if (sum.left === 0) return;
     this.limited.add(fault);
-    this.notCovered.push(
-      `${left} of ${amount(total, `${fault} ${noun}`)} not run. Raise --max-${noun}s to include them.`,
-    );
+    if (sum.line === -1) sum.line = this.notCovered.length;
+    this.notCovered[sum.line] =
+      `${sum.left} of ${amount(sum.total, subject)} not run. Raise --max-${noun}s to include them.`;
   }
 
   /** A program that outlives its lease gets no trial of its lock client, but the machine may be to blame for that. */

@@ -1,18 +1,22 @@
 /** Copies of the data folders of labs, in the user's cache. An entry appears completely or not at all. */
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
-import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { Environment } from '../../base/domain/env.ts';
 import { systemCode, systemReason } from '../../base/domain/errors.ts';
 import { makeFolder } from '../../base/platform/files/make-folder.ts';
+import { packData, unpackData } from './data-archive.ts';
 import { cacheFolder } from './folders.ts';
 import type { Lab } from './lab.ts';
 
 /** Seed data often has times that are relative to its creation. */
 const maxAgeMs = 24 * 3_600_000;
 const manifestName = 'manifest.json';
+const chunkBytes = 2 ** 20;
+/** More than the length of any text that `inspect` looks for. */
+const overlapBytes = 512;
 
 const manifestShape = z.object({
   savedAtMs: z.number(),
@@ -49,7 +53,7 @@ export class DataStore {
 
   /**
    * Restarts the labs that have portable data.
-   * @param inspect sees the content of every file, and may throw
+   * @param inspect sees all the data, in overlapping parts, and may throw
    * @throws {NotSaved}
    */
   async save(
@@ -60,15 +64,14 @@ export class DataStore {
   ): Promise<void> {
     const draft = `${key}.${process.pid}`;
     const entry: DataEntry = { writtenFiles, savedAtMs: Date.now(), bytes: 0, digests: {} };
-    const count = (content: Buffer): void => {
-      entry.bytes += content.length;
-      if (entry.bytes > this.#maxBytes) throw new NotSaved('it is too large');
-      inspect(content);
-    };
     try {
       makeFolder(join(this.#folder, draft), 0o700);
       await eachDataFolder(labs, async (dataDir, name) => {
-        entry.digests[name] = await copyFolder(dataDir, join(this.#folder, draft, name), count);
+        entry.bytes += await sizeOf(dataDir);
+        if (entry.bytes > this.#maxBytes) throw new NotSaved('it is too large');
+        const archive = join(this.#folder, draft, `${name}.tar`);
+        await packData(dataDir, archive);
+        entry.digests[name] = await digestOf(archive, inspect);
       });
       const manifest = join(this.#folder, draft, manifestName);
       await writeFile(manifest, JSON.stringify(entry), { mode: 0o600 });
@@ -86,9 +89,13 @@ export class DataStore {
     let isIntact = true;
     await eachDataFolder(labs, async (dataDir, name) => {
       await rm(dataDir, { recursive: true });
-      // The digest is that of the copy, because another test may replace the entry meanwhile.
-      const digest = await copyFolder(join(this.#folder, key, name), dataDir).catch(() => '');
-      if (digest === digests[name]) return;
+      makeFolder(dataDir, 0o700);
+      const archive = join(this.#folder, key, `${name}.tar`);
+      // The digest is read last, because another test may replace the entry meanwhile.
+      const digest = await unpackData(archive, dataDir)
+        .then(() => digestOf(archive))
+        .catch(() => undefined);
+      if (digest !== undefined && digest === digests[name]) return;
       isIntact = false;
       await rm(dataDir, { recursive: true, force: true });
     });
@@ -142,32 +149,30 @@ async function eachDataFolder(
   for (const result of results) if (result.status === 'rejected') throw result.reason;
 }
 
-/** Only the owner can read the copy. @returns a digest of its names and contents */
-async function copyFolder(
-  source: string,
-  destination: string,
-  inspect?: (content: Buffer) => void,
-): Promise<string> {
+/** @throws {NotSaved} if a copy of the folder would not have all its data */
+async function sizeOf(dataDir: string): Promise<number> {
+  const paths = await readdir(dataDir, { recursive: true });
+  const entries = paths.map((path) => fs.lstatSync(join(dataDir, path)));
+  if (!entries.every((one) => one.isFile() || one.isDirectory()))
+    throw new NotSaved('a server keeps data outside its folder, as in a tablespace');
+  return entries.reduce((sum, one) => sum + (one.isFile() ? one.size : 0), 0);
+}
+
+async function digestOf(archive: string, inspect?: (content: Buffer) => void): Promise<string> {
   const hash = createHash('sha256');
-  await mkdir(destination, 0o700);
-  const entries = await readdir(source, { withFileTypes: true });
-  for (const entry of entries.sort((a, b) => (a.name < b.name ? -1 : 1))) {
-    const [from, to] = [join(source, entry.name), join(destination, entry.name)];
-    hash.update(`\0${entry.name}\0`);
-    if (entry.isDirectory()) hash.update(await copyFolder(from, to, inspect));
-    else if (entry.isFile()) {
-      const content = await readFile(from);
-      inspect?.(content);
-      hash.update(content);
-      await writeFile(to, content, { mode: 0o600 });
-    } else throw new NotSaved('a server keeps data outside its folder, as in a tablespace');
+  const chunks: AsyncIterable<Buffer> = fs.createReadStream(archive, { highWaterMark: chunkBytes });
+  let tail: Buffer = Buffer.alloc(0);
+  for await (const chunk of chunks) {
+    hash.update(chunk);
+    inspect?.(Buffer.concat([tail, chunk]));
+    tail = chunk.subarray(-overlapBytes);
   }
   return hash.digest('hex');
 }
 
-/** An error of the file system, and not of a server. */
+/** An error of the file system or of `tar`, and not of a server. */
 function isSystemError(error: unknown): boolean {
-  return /^(?:E[A-Z_]+|bad-folder)$/.test(systemCode(error, ''));
+  return /^(?:E[A-Z_]+|bad-folder|program-failed)$/.test(systemCode(error, ''));
 }
 
 /** A test does not depend on its cache. */

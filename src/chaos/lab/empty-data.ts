@@ -8,8 +8,8 @@ import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Environment } from '../../base/domain/env.ts';
 import { makeFolder } from '../../base/platform/files/make-folder.ts';
+import { packData, unpackData } from './data-archive.ts';
 import { cacheFolder } from './folders.ts';
-import { runProgram } from './install/run-program.ts';
 import type { ServerPlan } from './plan.ts';
 import { handOverData } from './server-process.ts';
 
@@ -28,7 +28,7 @@ export async function unpackEmptyData(plan: ServerPlan, env: Environment): Promi
   const archive = archiveOf(plan, env);
   if (archive === undefined) return false;
   try {
-    await runProgram('tar', ['-xf', archive, '-C', plan.dataDir]);
+    await unpackData(archive, plan.dataDir);
     handOverData(plan);
     return true;
   } catch {
@@ -49,7 +49,7 @@ export async function keepEmptyData(plan: ServerPlan, env: Environment): Promise
     return;
   }
   try {
-    await runProgram('tar', ['-cf', draft, '-C', plan.dataDir, '.']);
+    await packData(plan.dataDir, draft);
     renameSync(draft, archive);
   } catch {
     rmSync(draft, { force: true });

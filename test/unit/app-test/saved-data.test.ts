@@ -124,7 +124,7 @@ it.each<[string, Change]>([
   ['a variable that the file names', ({ state }) => (state.env['lower'] = 'other')],
   ['the version of the server', ({ state }) => (state.version = '16')],
   ['the day', after(25 * hourMs)],
-  ['the copy', ({ damage }) => damage('rows')],
+  ['the copy', ({ damage }) => damage('.tar')],
   ['the manifest', ({ damage }) => damage('manifest.json')],
 ])('the steps run again after a change of %s', async (_, change) => {
   const project = shop();

@@ -160,7 +160,7 @@ function addTestOptions(command: Command): void {
     .addOption(
       new Option(
         '--fault <list>',
-        `faults to inject, built in or defined by the context (default: "faults" in the file, or ${defaultAppFaults.join()})`,
+        `faults to inject, built in or defined by the context (default: "faults" in the file, or ${defaultAppFaults.join()} and, with several lock servers, the server faults of \`run core\`)`,
       )
         .choices([...appFaultNames, allFaults])
         .argParser(faultsValue),

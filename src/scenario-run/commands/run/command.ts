@@ -30,6 +30,8 @@ Examples:
 \`core\` checks one lock and one piece of work under a pause, expiry, takeover,
 resumption, a lost replica, and a lost primary or leader. The work closes an
 order. With a file, it is your program, or that file's SQL statements.
+An application file selects its own servers, so it takes no --matrix, --filter,
+--resource or --no-controls, and none of the options for repetition.
 
 A run passes if every invariant has its expected result, every fault is proven,
 and every control run (the scenario without one protection) fails as expected.

@@ -41,5 +41,8 @@ export function findMariaDb(env: Environment): LabProgram | undefined {
   if (onPath !== undefined) return { file: realpathSync(onPath), env: {}, from: 'PATH' };
   const tree = treeFolder(env, 'mysql');
   const file = join(tree, serverFile);
-  return isExecutable(file) ? { file, env: libraryPath(tree), from: 'installed', tree } : undefined;
+  if (isExecutable(file)) return { file, env: libraryPath(tree), from: 'installed', tree };
+  // Homebrew cannot install MariaDB beside MySQL. On Linux, AppArmor keeps a packaged mysqld out of the lab's folders.
+  const mysql = process.platform === 'darwin' ? findOnPath(env, 'mysqld') : undefined;
+  return mysql === undefined ? undefined : { file: realpathSync(mysql), env: {}, from: 'PATH' };
 }
