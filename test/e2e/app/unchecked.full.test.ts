@@ -20,7 +20,7 @@ test('without /proc, the last line names what was not checked', async () => {
   const file = join(folder, 'app.yaml');
   writeFileSync(file, stringify(mailer('', { faults: ['overlap'] })));
   const { code, stdout, stderr } = await fencepost(
-    ['test', file, '--lab', '--out', folder, ...few],
+    ['test', file, '--lab', '--no-isolation', '--out', folder, ...few],
     {
       XDG_STATE_HOME: folder,
       NODE_OPTIONS: `--require ${fixture('without-proc.cjs')}`,
