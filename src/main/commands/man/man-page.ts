@@ -24,8 +24,12 @@ const environment: readonly (readonly [string, string])[] = [
     'Database of the business resource in scenarios, as --resource of run. --lab and --compose ignore it.',
   ],
   [
+    'FENCEPOST_NO_ISOLATION',
+    'Set to 1 to run programs without a private network, as --no-isolation.',
+  ],
+  [
     'FENCEPOST_LAB_PROGRAM',
-    'Executable that the lab runs. PROGRAM is REDIS, ETCD, ZOOKEEPER, JAVA or POSTGRES.',
+    'Executable that the lab runs. PROGRAM is REDIS, ETCD, ZOOKEEPER, JAVA, POSTGRES or MYSQL.',
   ],
   ['FENCEPOST_SERVER', "The server's name, set for the server commands of a context."],
   ['FENCEPOST_ADDRESS', "The server's host and port, set for the same commands."],
