@@ -28,6 +28,7 @@ const adapterOrder = [
   'protocols',
   'resource',
   'app',
+  'server-log',
   'backend',
   'statements',
   'lock-reader.ts',
@@ -113,7 +114,7 @@ const innerOrders = {
     'model',
     'fault-table',
   ],
-  locks: ['audit', ownFiles, 'conventions', 'history', 'model'],
+  locks: ['audit', 'server-log', ownFiles, 'conventions', 'history', 'model'],
   base: ['reports', 'platform', 'domain'],
 };
 

@@ -13,6 +13,7 @@ import type { LockSystem } from './system.ts';
 import { zookeeper } from './zookeeper/system.ts';
 import type { LabRecipe } from '../chaos/lab/recipe.ts';
 import type { ConventionCatalog, ConventionCatalogs } from '../locks/conventions/catalog.ts';
+import type { ServerLogFormat } from '../locks/server-log/server-log.ts';
 import type { AuditSuite } from '../locks/audit/suite.ts';
 import type { ChaosSystems } from '../chaos/protocol/systems.ts';
 import type { ScenarioSupport } from '../chaos/services/scenario-support.ts';
@@ -73,6 +74,10 @@ export function labRecipes(): Promise<readonly LabRecipe[]> {
 export async function labRecipe(topology: string): Promise<LabRecipe> {
   const { recipeByTopology } = await import('../chaos/lab/lab-spec.ts');
   return recipeByTopology(await labRecipes(), topology);
+}
+
+export function serverLogFormats(): Promise<readonly ServerLogFormat[]> {
+  return Promise.all(systems.flatMap(({ serverLog }) => serverLog?.load() ?? []));
 }
 
 export function auditSuites(): Promise<readonly AuditSuite[]> {

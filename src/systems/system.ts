@@ -10,6 +10,7 @@ import type { UrlScheme } from '../base/domain/target.ts';
 import type { Backend, OpenBackend } from '../locks/backend.ts';
 import type { LabRecipe } from '../chaos/lab/recipe.ts';
 import type { ConventionCatalog } from '../locks/conventions/catalog.ts';
+import type { ServerLogFormat } from '../locks/server-log/server-log.ts';
 import type { AuditSuite } from '../locks/audit/suite.ts';
 import type { ScenarioSupport } from '../chaos/services/scenario-support.ts';
 import type { AppSupport } from '../chaos/services/services.ts';
@@ -38,6 +39,12 @@ export interface LockSystem<B extends Backend = Backend> {
   readonly lab: Feature<LabRecipe>;
   /** Reads and releases locks, for `ls`, `show`, `history`, `watch`, `release` and `clean`. */
   readonly backend: Feature<OpenBackend<B>>;
+  /** Only if the server logs every write to files: reads them, for `history --server-log`. */
+  readonly serverLog?: {
+    /** Where a packaged server keeps them. */
+    readonly usualPath: string;
+    load(): Promise<ServerLogFormat>;
+  };
   /** Reads and checks the server configuration, for `audit` and `checklist`. */
   readonly audit: Feature<AuditSuite<B>>;
 }

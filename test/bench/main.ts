@@ -35,6 +35,7 @@ import { recordedListing } from './recorded-listing.ts';
 import { redisOneLock, redisWord } from './redis-search.ts';
 import { redisWatch } from './redis-watch.ts';
 import { toJson, toTable } from './report.ts';
+import { serverLogs } from './server-logs.ts';
 import { sqlBlockers, sqlClaims, sqlListing } from './sql-listing.ts';
 import { startUp } from './start-up.ts';
 import { zooKeeperListing, zooKeeperQueue } from './zookeeper-listing.ts';
@@ -67,6 +68,7 @@ const benches: readonly Bench[] = [
   sqlBlockers,
   sqlClaims,
   incidents,
+  serverLogs,
   checkHistories,
   proxies,
   liveFailover,

@@ -37,6 +37,16 @@ export interface FenceRecord {
   readonly fence: Fence;
   readonly owner: Known<OwnerToken>;
   readonly record?: Text;
+  /** In a read/write lock. */
+  readonly mode?: 'read' | 'write';
+  /** The ZooKeeper session that owned the node, from a server log. */
+  readonly session?: string;
+  /** The Redis database, from a server log. */
+  readonly database?: number;
+  /** When the lease would have ended after its last renewal, from a server log. */
+  readonly leaseUntil?: string;
+  /** Its times are rounded down to a second. */
+  readonly hasRoundedTimes?: true;
   /** ISO time by the server's clock, where the server keeps one. */
   readonly grantedAt: Known<string>;
   /** When a recording first saw the grant, which differs from when it was granted. */
@@ -50,6 +60,8 @@ export interface FenceRecord {
           | 'replaced'
           | 'deleted'
           | 'expired'
+          /** The holder closed its session without releasing the lock. */
+          | 'session-closed'
           | 'lease-ended-or-deleted'
           /** Ended before its lease could expire. */
           | 'released-or-deleted'
@@ -57,7 +69,12 @@ export interface FenceRecord {
         readonly at?: string;
         readonly revision?: bigint;
       }
-    | { readonly how: 'unknown'; readonly reason: string };
+    | {
+        readonly how: 'unknown';
+        readonly reason: string;
+        /** The last time at which it is known to have been held. */
+        readonly heldAt?: string;
+      };
   /** `etcd revisions`, `acquire stream`, `present contenders`, `recording` … */
   readonly source: string;
   /** Anomalies, such as a decreasing token or a renewal in the last third of the lease. */

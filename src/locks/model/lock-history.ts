@@ -6,7 +6,7 @@ import type { FenceRecord, FencingToken } from './fence.ts';
 export interface JoinedGrant extends FenceRecord {
   /** How long the hold lasted. A partial value is a lower bound. */
   readonly heldForMs: Known<number>;
-  /** The duration was measured by polling, so it may be off by a poll interval. */
+  /** The duration was measured by polling or in whole seconds, so it may be off by that interval. */
   readonly approximate?: true;
   /** The forced release that ended it. */
   readonly release?: AuditRecord;
@@ -38,7 +38,7 @@ export function timesOf({ seen, grantedAt, ended }: FenceRecord): {
   readonly fromMs: number | undefined;
   readonly toMs: number | undefined;
 } {
-  const endedAt = 'at' in ended ? ended.at : undefined;
+  const endedAt = 'at' in ended ? ended.at : 'heldAt' in ended ? ended.heldAt : undefined;
   return {
     fromMs: epochMs(seen?.at ?? valueOf(grantedAt)),
     toMs: epochMs(endedAt ?? seen?.until),

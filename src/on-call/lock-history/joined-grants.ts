@@ -14,6 +14,8 @@ import type { ForcedGrant } from '../release-log/forced-releases.ts';
 interface JoinFacts {
   /** Whether the tokens come from a counter, which rises by one with each grant. */
   readonly hasCounter: boolean;
+  /** Every grant is listed, but other locks may draw from the same tokens. */
+  readonly isFromLog?: boolean;
   readonly anomalies: readonly RecordedAnomaly[];
   readonly polled: readonly Stretch[];
   readonly nowMs: number;
@@ -28,10 +30,11 @@ export function joinedGrants(
       .filter(({ kind }) => kind === 'fence-fell')
       .map((one) => [one.at, one.oldFence]),
   );
-  let previous: FenceRecord | undefined;
+  // Each Redis database has its own lock of this name.
+  const previous = new Map<number | undefined, FenceRecord>();
   return records.map((record) => {
-    const step = facts.hasCounter ? stepFrom(previous, record) : {};
-    if (record.fence.kind === 'token') previous = record;
+    const step = stepFrom(previous.get(record.database), record, facts);
+    if (record.fence.kind === 'token') previous.set(record.database, record);
     // The recording has already flagged the decreases that it saw.
     const recordedFall = recordedFalls.get(record.seen?.at ?? '');
     const added = recordedFall === undefined && step.flag !== undefined ? [step.flag] : [];
@@ -39,7 +42,7 @@ export function joinedGrants(
     return {
       ...record,
       heldForMs: heldFor(record, facts.nowMs),
-      ...(isTimedByPolls(record, facts.polled) && { approximate: true }),
+      ...(isApproximate(record, facts.polled) && { approximate: true }),
       fellFrom: recordedFall ?? step.fellFrom,
       ...(flags.length > 0 && { flags }),
     };
@@ -49,10 +52,13 @@ export function joinedGrants(
 function stepFrom(
   previous: FenceRecord | undefined,
   { fence }: FenceRecord,
+  { hasCounter, isFromLog = false }: JoinFacts,
 ): { readonly flag?: string; readonly fellFrom?: FencingToken } {
+  if (!hasCounter && !isFromLog) return {};
   if (previous?.fence.kind !== 'token' || fence.kind !== 'token') return {};
   const [from, to] = [previous.fence.token, fence.token];
   if (to < from) return { flag: `fencing token decreased from ${from} to ${to}`, fellFrom: from };
+  if (isFromLog) return to === from ? { flag: `fencing token ${to} repeated` } : {};
   const tokens = to - lastIssued(from, previous) - 1n;
   return tokens > 0n ? { flag: `before this grant, ${missedSentence({ tokens })}` } : {};
 }
@@ -90,8 +96,9 @@ function isTimedByServer({ grantedAt, ended }: FenceRecord): boolean {
   return grantedAt.kind === 'known' && (ended.how === 'released' || ended.how === 'holding');
 }
 
-function isTimedByPolls(record: FenceRecord, polled: readonly Stretch[]): boolean {
-  const { seen } = record;
+function isApproximate(record: FenceRecord, polled: readonly Stretch[]): boolean {
+  const { seen, hasRoundedTimes } = record;
+  if (hasRoundedTimes === true) return true;
   if (seen?.ended !== true || isTimedByServer(record)) return false;
   return polled.some(({ from, to }) => from <= seen.until && seen.at <= to);
 }

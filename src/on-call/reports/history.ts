@@ -31,11 +31,34 @@ const flagColumn: Column<JoinedGrant> = {
   dropRank: 0,
 };
 
-/** Adds the duration, and a column for anomalies if there are any. */
+const databaseColumn: Column<JoinedGrant> = {
+  title: 'DB',
+  cell: ({ database }) => String(database ?? '–'),
+};
+
+/** What only a server log shows. Without timestamps, the end of a lease is its only time. */
+function logColumns(grants: readonly JoinedGrant[]): readonly Column<JoinedGrant>[] {
+  const isTimed = grants.some(({ grantedAt }) => grantedAt.kind === 'known');
+  const columns: readonly Column<JoinedGrant>[] = [
+    {
+      title: 'LEASE UNTIL',
+      cell: ({ leaseUntil }) => leaseUntil ?? '–',
+      dropRank: isTimed ? 3 : 8,
+    },
+    { title: 'MODE', cell: ({ mode }) => mode ?? '–', dropRank: 5 },
+    { title: 'SESSION', cell: ({ session }) => session ?? '–', dropRank: 3 },
+  ];
+  return columns.filter((column) => grants.some((grant) => column.cell(grant) !== '–'));
+}
+
+/** Adds the duration, and the other columns for which a grant has a value. */
 export function joinedColumns(grants: readonly JoinedGrant[]): readonly Column<JoinedGrant>[] {
-  const columns = historyColumns.flatMap((one) =>
-    one.title === 'GRANTED' ? [one, heldColumn] : [one],
-  );
+  const added: Readonly<Record<string, readonly Column<JoinedGrant>[]>> = {
+    OWNER: grants.some(({ database = 0 }) => database !== 0) ? [databaseColumn] : [],
+    GRANTED: [heldColumn],
+    ENDED: logColumns(grants),
+  };
+  const columns = historyColumns.flatMap((one) => [one, ...(added[one.title] ?? [])]);
   return grants.some(({ flags = [] }) => flags.length > 0) ? [...columns, flagColumn] : columns;
 }
 
@@ -55,8 +78,10 @@ export function releaseSentence({ place, at, user, outcome, reason }: AuditRecor
   return `release log ${place}: ${user ?? 'unknown user'} at ${at}, outcome ${outcome ?? 'unknown'}${why}`;
 }
 
-function heldWord({ heldForMs, approximate }: JoinedGrant): string {
+function heldWord({ heldForMs, approximate, hasRoundedTimes }: JoinedGrant): string {
   if (heldForMs.kind === 'unknown') return '?';
+  if (hasRoundedTimes === true && heldForMs.value < 1000)
+    return heldForMs.kind === 'known' ? '<1s' : '?';
   return `${heldForMs.kind === 'partial' ? '≥' : ''}${approximate === true ? '~' : ''}${formatDuration(heldForMs.value)}`;
 }
 

@@ -12,5 +12,9 @@ export const redis: LockSystem<RedisBackend> = {
   app: { load: async () => (await import('./chaos.ts')).app },
   lab: { load: async () => (await import('./lab/recipe.ts')).recipe },
   audit: { load: async () => (await import('./audit/suite.ts')).suite },
+  serverLog: {
+    usualPath: '/var/lib/redis',
+    load: async () => (await import('./server-log/append-only-log.ts')).serverLog,
+  },
   backend: { load: async () => (await import('./backend/open.ts')).openTopology },
 };

@@ -12,6 +12,10 @@ export const zookeeper: LockSystem<ZooKeeperBackend> = {
   app: { load: async () => (await import('./chaos.ts')).app },
   lab: { load: async () => (await import('./lab/recipe.ts')).recipe },
   audit: { load: async () => (await import('./audit/suite.ts')).suite },
+  serverLog: {
+    usualPath: '/var/lib/zookeeper',
+    load: async () => (await import('./server-log/transaction-log.ts')).serverLog,
+  },
   backend: {
     load: async () => (await import('./backend/zookeeper-backend.ts')).openZooKeeperBackend,
   },

@@ -15,6 +15,7 @@ import { describeRedisBackend } from '../../contract/systems/redis/redis-backend
 import { rawRedis } from '../../contract/systems/redis/redis-seeder.ts';
 import { testTransactionsMatchScripts } from '../../contract/systems/redis/restricted/scriptless.contract.ts';
 import { lockNames, useRedis } from '../../contract/systems/redis/restricted/server.ts';
+import { describeServerLog } from '../../contract/systems/redis/server-log/server-log.contract.ts';
 import { useCondaForgeServer } from '../../helpers/conda-forge.ts';
 import { sectionOf } from '../../helpers/documents.ts';
 import { fencepost } from '../../helpers/fencepost.ts';
@@ -29,6 +30,7 @@ describe.each([
   useCondaForgeServer('redis', `${executable}=${version}`, executable);
   describeRedisBackend(product, useLab({ system: 'redis' }));
   if (heading === 'Accounts') describeJobLookup(product, useLab({ system: 'redis' }));
+  describeServerLog(product);
   const server = useRedis();
   testTransactionsMatchScripts(server);
   testLocksInFields(server);

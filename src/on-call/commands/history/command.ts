@@ -1,4 +1,5 @@
 /** `fencepost history`: options and wiring. */
+import { Option } from 'commander';
 import { conventionOption } from '../../../cli/shared-options.ts';
 import { UsageError } from '../../../base/domain/errors.ts';
 import type { RegisterCommand } from '../../../cli/command.ts';
@@ -11,6 +12,8 @@ const details = `
 Examples:
   fencepost history orders:42 --target redis://redis.example.com:6379
   fencepost history /locks/deploy --target etcd://a,b,c --limit 20 -o jsonl
+  fencepost history orders:42 --server-log /var/lib/redis/appendonlydir
+  fencepost history /locks/deploy --server-log /var/lib/zookeeper/version-2
   fencepost history orders:42 --recording locks.jsonl
   fencepost history orders:42 --recording locks.jsonl -o html >history.html
   fencepost history orders:42 --events fencepost-runs/latest/history.jsonl
@@ -19,6 +22,9 @@ Examples:
 Servers retain different amounts of history. The summary on stderr reports the
 point from which the history is complete, or why that is unknown. Forced
 releases are added from the release log of this machine.
+
+--server-log needs no recording, and makes no connection. It reads Redis's
+append-only files or ZooKeeper's transaction logs, in place or as a copy.
 
 --recording works without a target. It flags fencing tokens that decreased,
 repeated or jumped, and renewals in the last third of a lease.
@@ -40,6 +46,12 @@ export const registerHistory: RegisterCommand = (program, io, setExit) => {
     )
     .argument('<name>', 'lock name as printed by `ls`, or CONTEXT/NAME')
     .addOption(conventionOption())
+    .addOption(
+      new Option(
+        '--server-log <path>',
+        "read the grants from Redis's append-only files or ZooKeeper's transaction logs",
+      ).conflicts(['events', 'recording']),
+    )
     .option('--events <file>', 'build a timeline of the lock from this file of application events')
     .option(
       '--resource <url>',

@@ -6,6 +6,8 @@ export interface HistoryOptions extends TargetOptions {
   readonly limit?: number;
   /** A file of history events to show instead of the server's grants. */
   readonly events?: string;
+  /** The server's own log, which is read instead of the server. */
+  readonly serverLog?: string;
   /** The PostgreSQL URL of the protected resource, whose log is merged with the events. */
   readonly resource?: string;
   readonly headers: boolean;

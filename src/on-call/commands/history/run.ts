@@ -1,11 +1,13 @@
 /** Implements `history`: lists a lock's grants, oldest first, and reports their completeness. */
-import type { LockHistory } from '../../../locks/backend.ts';
+import type { Backend, LockHistory } from '../../../locks/backend.ts';
 import { amount } from '../../../base/domain/amount.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../../base/domain/errors.ts';
 import type { FenceRecord, FencingToken } from '../../../locks/model/fence.ts';
 import { valueOf, type Known } from '../../../base/domain/known.ts';
 import { maxDetailedWaiters } from '../../../locks/model/holder.ts';
 import type { LockDetail, LockRef } from '../../../locks/model/lock.ts';
+import type { LogCoverage } from '../../../locks/server-log/server-log.ts';
+import { systemOf } from '../../../systems/registry.ts';
 import { withRecorded } from '../../recordings/recorded-grants.ts';
 import type { JoinedGrant } from '../../../locks/model/lock-history.ts';
 import { isAbsent } from '../../release/presence.ts';
@@ -33,7 +35,7 @@ import { lockRef } from '../common/lock-ref.ts';
 
 /**
  * Lists past and current grants. An empty history is not an error. With a recording, the target is
- * optional.
+ * optional. With a server log, it is not contacted.
  */
 export async function showHistory(word: string, given: HistoryOptions, io: Io): Promise<ExitCode> {
   const { name, options } = await namedLock(word, given, io);
@@ -43,7 +45,7 @@ export async function showHistory(word: string, given: HistoryOptions, io: Io): 
     const shown = await gather(opened, ref, options, io);
     if (options.output === 'html') await writePage(shown, io);
     else await write(shown, options, io);
-    writeNotes([...statements(shown), ...recordingAdvice(shown, opened, options)], io);
+    writeNotes([...statements(shown), ...sourceAdvice(shown, opened, options)], io);
     return exitCodes.ok;
   } finally {
     await opened?.backend.close();
@@ -54,12 +56,14 @@ async function openUnlessOffline(
   options: HistoryOptions,
   io: Io,
 ): Promise<OpenedTarget | undefined> {
+  if (options.serverLog !== undefined) return undefined;
   try {
     return await openTarget(options, io);
   } catch (error) {
-    const needsNone = options.recording !== undefined;
-    if (needsNone && error instanceof UsageError && error.code === 'no-target') return undefined;
-    throw error;
+    if (!(error instanceof UsageError) || error.code !== 'no-target') throw error;
+    if (options.recording !== undefined) return undefined;
+    const hint = `${error.hint}; or read the log of Redis or ZooKeeper with --server-log PATH`;
+    throw new UsageError(error.message, { code: error.code, hint });
   }
 }
 
@@ -79,8 +83,7 @@ async function gather(
     rows: recorded === undefined && log.releases.length === 0 ? limit + 1 : Infinity,
     waiters: options.output.startsWith('json') ? Infinity : maxDetailedWaiters,
   };
-  const server =
-    backend === undefined ? nothing : await newest(backend.history(ref, io.signal), kept, io);
+  const server = await readServer(backend, ref, kept, options, io);
   const grants = join(server, recorded, log);
   const total = server.total + grants.length - server.records.length;
   return {
@@ -93,6 +96,20 @@ async function gather(
     total,
     records: grants.slice(-limit),
   };
+}
+
+async function readServer(
+  backend: Backend | undefined,
+  ref: LockRef,
+  kept: Kept,
+  options: HistoryOptions,
+  io: Io,
+): Promise<ServerHistory> {
+  if (backend !== undefined) return newest(backend.history(ref, io.signal), kept, io);
+  if (options.serverLog === undefined) return nothing;
+  const { openServerLog } = await import('./server-log.ts');
+  const log = await openServerLog(options.serverLog, ref, options, io);
+  return { ...(await newest(log, kept, io)), serverLog: log.coverage() };
 }
 
 function namesNoOwner(lock: LockDetail | undefined): boolean {
@@ -117,7 +134,7 @@ function targetsOf(target: string | undefined, recorded: Recorded | undefined): 
 }
 
 function join(
-  { records, counter }: ServerHistory,
+  { records, counter, serverLog }: ServerHistory,
   recorded: Recorded | undefined,
   { releases }: LoggedReleases,
 ): readonly JoinedGrant[] {
@@ -125,6 +142,7 @@ function join(
   const hasSkipped = recorded?.missed.some(({ tokens }) => tokens !== undefined) === true;
   return joinedGrants(withReleases(withRecorded(records, lock), releases), {
     hasCounter: counter !== undefined || hasSkipped,
+    isFromLog: serverLog !== undefined,
     anomalies: lock.anomalies,
     polled: recorded?.polled ?? [],
     nowMs: Date.now(),
@@ -140,7 +158,7 @@ const nothing: ServerHistory = {
 };
 
 interface ShownHistory extends ServerHistory, LoggedReleases {
-  /** Undefined: only the recording was read. */
+  /** Undefined: only a recording or a server log was read. */
   readonly target: string | undefined;
   readonly name: string;
   /** The record exists, but shows no grant. */
@@ -158,13 +176,12 @@ interface ServerHistory {
   /** The number of records that are queued waiters instead of grants. */
   readonly waiting: number;
   readonly records: readonly FenceRecord[];
+  readonly serverLog?: LogCoverage;
 }
 
-async function newest(
-  history: LockHistory,
-  kept: Record<'rows' | 'waiters', number>,
-  io: Io,
-): Promise<ServerHistory> {
+type Kept = Record<'rows' | 'waiters', number>;
+
+async function newest(history: LockHistory, kept: Kept, io: Io): Promise<ServerHistory> {
   const records: FenceRecord[] = [];
   let [total, waiting] = [0, 0];
   await ticking(
@@ -191,13 +208,15 @@ async function newest(
 function write(shown: ShownHistory, options: HistoryOptions, io: Io): Promise<void> {
   const { target, name, complete, counter, total, records } = shown;
   const recording = shown.recorded && recordedJson(shown.recorded);
+  const log = shown.serverLog;
+  const serverLog = log && { files: log.files, from: log.from, to: log.to, notes: log.notes };
   const releases = shown.releases.map(auditRecordJson);
   const listed = {
     rows: records,
     columns: joinedColumns(records),
     json: joinedGrantJson,
     key: 'records',
-    document: { target, name, complete, counter, recording, releases, total },
+    document: { target, name, complete, counter, recording, serverLog, releases, total },
     line: { target, name },
   };
   return writeFoldedRows(listed, options, io);
@@ -213,6 +232,9 @@ async function writePage(shown: ShownHistory, io: Io): Promise<void> {
   );
 }
 
+const ambiguousEnd =
+  'lease-ended-or-deleted may be a normal release: the server leaves the same trace for an expiry';
+
 /** `fencepost log` lists all of them. */
 const maxReleaseNotes = 10;
 
@@ -220,9 +242,11 @@ function statements(shown: ShownHistory): readonly string[] {
   const { complete, counter, total, records, recorded, releases, warnings } = shown;
   const part = shown.waiting > 0 ? amount(records.length, 'row') : `the newest ${records.length}`;
   const count = records.length < total ? `${part} of ${grantWords(shown)}` : grantWords(shown);
-  const server = complete === undefined ? '' : ` · ${completeWords(complete, recorded)}`;
+  const server = complete === undefined ? '' : ` · ${completeWords(complete, shown)}`;
   return [
     count + server,
+    records.some(({ ended }) => ended.how === 'lease-ended-or-deleted') ? ambiguousEnd : undefined,
+    ...(shown.serverLog?.notes.map(printable) ?? []),
     counter === undefined ? undefined : counterSentence(counter, records),
     ...(recorded === undefined
       ? []
@@ -232,8 +256,8 @@ function statements(shown: ShownHistory): readonly string[] {
   ].filter((line) => line !== undefined);
 }
 
-/** Where the server keeps no past, only a recording can answer this question the next time. */
-function recordingAdvice(
+/** Where the server reports no past, its log may have it, and a recording has it the next time. */
+function sourceAdvice(
   { name, complete, recorded }: ShownHistory,
   opened: OpenedTarget | undefined,
   options: HistoryOptions,
@@ -242,7 +266,13 @@ function recordingAdvice(
   const file = opened?.context?.recording;
   const pattern = name.replace(/[*?[]/g, '[$&]');
   const record = ['--record', shellQuote(file ?? 'locks.jsonl')];
+  const logPath = opened && systemOf(opened.backend.kind).serverLog?.usualPath;
+  const fromLog = [
+    "to list past holders from the server's own log, run this on its host:",
+    `  ${aboutLock('history', name, ['--server-log', logPath ?? ''])}`,
+  ];
   return [
+    ...(logPath === undefined ? [] : fromLog),
     `to record the next holders${file === undefined ? ' for --recording locks.jsonl' : ''}, keep this running:`,
     `  ${aboutLock('watch', pattern, [...targetFlag(options), ...record])}`,
   ];
@@ -256,7 +286,9 @@ function grantWords({ name, total, waiting, isOwnerless }: ShownHistory): string
   return `${amount(total - waiting, 'grant')}${queue}`;
 }
 
-function completeWords(complete: Known<string>, recorded: Recorded | undefined): string {
+function completeWords(complete: Known<string>, { recorded, serverLog }: ShownHistory): string {
+  if (serverLog !== undefined && complete.kind === 'partial')
+    return printable(`incomplete ${complete.value}: ${complete.reason}`);
   const scope = recorded === undefined ? '' : 'outside the recording, ';
   if (complete.kind === 'unknown') return `${scope}completeness unknown: ${complete.reason}`;
   const gap = complete.kind === 'partial' ? ` (${complete.reason})` : '';

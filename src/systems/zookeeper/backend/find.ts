@@ -67,7 +67,8 @@ async function complete({ session }: FindContext, found: Found): Promise<Found> 
   return { ...found, read: { record: await withTurnstile(session, record, convention), hidden } };
 }
 
-function checkedPath(name: Text): string {
+/** @throws {UsageError} `bad-path` */
+export function checkedPath(name: Text): string {
   const path = rawPath(name);
   if (path === '/' || /^(?:\/(?!\.\.?(?:\/|$))[^/]+)+$/.test(path)) return path;
   throw new UsageError(`"${name}" is not a node path`, {

@@ -1,0 +1,3 @@
+import { describeServerLog } from './server-log.contract.ts';
+
+describeServerLog('Redis');
