@@ -1,7 +1,7 @@
 /**
  * Reconstructs a lock's past holders from the retained revisions. A delete event has no cause, so
- * only a live lease proves that the deletion was explicit. Compaction limits the history, and can
- * occur during the replay.
+ * only a lease that outlived it proves that the deletion was explicit. Compaction limits the
+ * history, and can occur during the replay.
  */
 import type { FenceRecord } from '../../../locks/model/fence.ts';
 import { FencepostError } from '../../../base/domain/errors.ts';
@@ -109,12 +109,15 @@ class HistoryReader {
       deleted.map(({ lease }) => lease),
       { keys: false, signal: this.#signal },
     );
-    for (const hold of past) yield toRecord(hold, states.get(hold.lease)?.kind === 'living');
+    for (const hold of past) {
+      const isLiving = states.get(hold.lease)?.kind === 'living';
+      yield toRecord(hold, isLiving || replay.isLeaseUsedAfter(hold));
+    }
     if (holding !== undefined) yield { ...toRecord(holding, true), ended: { how: 'holding' } };
   }
 }
 
-function toRecord(hold: PastHold, leaseLives: boolean): FenceRecord {
+function toRecord(hold: PastHold, hasLeaseOutlived: boolean): FenceRecord {
   const { ended } = hold;
   return {
     fence: { kind: 'token', token: hold.createRevision, source: 'create-revision' },
@@ -122,7 +125,7 @@ function toRecord(hold: PastHold, leaseLives: boolean): FenceRecord {
     record: hold.key,
     grantedAt: unknown('etcd does not store the times of revisions'),
     ended:
-      ended.how === 'deleted' && !leaseLives && hold.lease !== 0n
+      ended.how === 'deleted' && !hasLeaseOutlived && hold.lease !== 0n
         ? { ...ended, how: 'lease-ended-or-deleted' }
         : ended,
     source: 'etcd revisions',

@@ -31,6 +31,8 @@ export class Replay {
   /** The keys under the prefix that are no contenders, oldest first. */
   readonly #otherKeys = new Map<Text, EtcdKey>();
   readonly #past: PastHold[] = [];
+  /** For each lease, the last revision that wrote a key with it. */
+  readonly #leaseUses = new Map<bigint, bigint>();
   #holder: EtcdKey | undefined;
 
   constructor(conventions: EtcdConventions, name: Text, layout: EtcdConvention['layout']) {
@@ -77,6 +79,12 @@ export class Replay {
     };
   }
 
+  /** Whether a key was written with the hold's lease after its end, so that the lease had not ended. */
+  isLeaseUsedAfter({ lease, ended }: PastHold): boolean {
+    const revision = 'revision' in ended ? ended.revision : undefined;
+    return revision !== undefined && (this.#leaseUses.get(lease) ?? 0n) > revision;
+  }
+
   #change(event: KeyEvent): void {
     if (event.type !== 'Delete') {
       this.#put(toKey(event.kv));
@@ -88,6 +96,7 @@ export class Replay {
   }
 
   #put(key: EtcdKey): void {
+    this.#leaseUses.set(key.lease, key.modRevision);
     const contends = this.#layout === 'key' || queueOf(key) === this.#name;
     if (contends && !this.#keys.has(key.key)) this.#arrivals.push(key);
     (contends ? this.#keys : this.#otherKeys).set(key.key, key);

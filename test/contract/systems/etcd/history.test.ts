@@ -78,6 +78,15 @@ describe('a history', () => {
     });
   });
 
+  test('knows an unlock by a later use of its lease, although that has ended since', async () => {
+    const { key, lease } = await enter(raw, name, 'a', 300);
+    await deleted(key);
+    await raw.kv.put({ key: bytes(key), value: Buffer.from('again'), lease });
+    await deleted(key);
+    await raw.leaseClient.leaseRevoke({ ID: lease });
+    expect((await past()).holds).toEqual(['a deleted', 'again lease-ended-or-deleted']);
+  });
+
   test('uses the create revisions as fencing tokens', async () => {
     const revisions: bigint[] = [];
     for (const owner of ['a', 'b', 'c']) revisions.push(await holdOnce(owner));
