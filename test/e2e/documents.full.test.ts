@@ -1,4 +1,5 @@
 /** Runs the `console` blocks in the README and docs/, and checks the documented output. */
+import pLimit from 'p-limit';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { readConsoleBlocks, sameOutput, type ConsoleCommand } from '../helpers/console-session.ts';
 import { pages, type Page } from '../helpers/documents.ts';
@@ -14,11 +15,14 @@ const sessions = pages.flatMap((page) => {
   return commands.length === 0 ? [] : [{ ...page, page, commands }];
 });
 
-describe.each(sessions)('the session of $name', ({ page, commands }) => {
+/** The long sessions mostly wait for real pauses. */
+const twoAtOnce = pLimit(2);
+
+describe.concurrent.each(sessions)('the session of $name', ({ page, commands }) => {
   let results: readonly Result[] = [];
   beforeAll(async () => {
-    results = await playPage(page, commands);
-  }, 300_000);
+    results = await twoAtOnce(() => playPage(page, commands));
+  }, 600_000);
 
   test('has a result for each command', () => {
     expect(results.length).toBe(commands.length);

@@ -13,7 +13,7 @@ import { fencepost } from '../../helpers/fencepost.ts';
 
 it('finds a stale write in each situation, which a real pause confirms', async () => {
   const spec = mailer('flag no-key', { env: { LEASE_MS: 2000 } });
-  const { stdout, trials, confirmations } = await expectCoreExit(1, spec);
+  const { stdout, trials, confirmations } = await expectCoreExit(1, spec, '--max-pairs', '0');
   expect(tableRow(stdout, 'one-mail')).toEqual(['VIOLATED', 'VIOLATED', 'VIOLATED']);
   expect(trials.filter(({ takeover }) => !takeover)).toEqual([]);
   expect(confirmations).toEqual([]);
