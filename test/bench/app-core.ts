@@ -1,4 +1,4 @@
-/** Benchmarks `run core` of a program, beside its default test and beside the built-in work. */
+/** Benchmarks `run core`, `test` and the first trial of whole programs, beside the last release. */
 import { join } from 'node:path';
 import { backgroundSources, buildService } from '../programs/services/catalog.ts';
 import { fromRoot, inFolder } from './app-reuse.ts';
@@ -6,56 +6,78 @@ import { compare, type Bench, type Build, type Sample } from './bench.ts';
 import { buildOf } from './builds.ts';
 import { fencepost, measure } from './child.ts';
 
-const withoutCore = { name: '0.10.0', commit: '3ecd3f84' };
+interface ProgramCase {
+  readonly name: string;
+  readonly about: string;
+  /** Builds the program. @returns its application file */
+  readonly file: () => Promise<string>;
+  readonly command: readonly string[];
+  readonly ratio: number;
+}
+
+const lastRelease = { name: '0.11.0', commit: '3d808250' };
 const peakMib = 300;
 
-export const coreBilling = besideDefaultTest('billing', 'a NestJS job', 0.3);
-export const coreOrders = besideDefaultTest('orders', 'a ShedLock job', 0.4, backgroundSources);
+const fileOf = (project: string, name: string, parent?: string) => async (): Promise<string> =>
+  join(await buildService(project, parent), name);
+const billing = fileOf('billing', 'fixed.yaml');
+const orders = fileOf('orders', 'fixed.yaml', backgroundSources);
+const payout = (): Promise<string> =>
+  Promise.resolve(fromRoot('scenarios/apps/payout-job/fixed.yaml'));
 
-export const corePayout: Bench = {
-  name: 'core-payout',
-  about: '`run core` of the payout job, beside that of the built-in work',
-  run: (options) =>
-    compare(
-      'core-payout',
-      { name: 'run core', measure: (build) => inLab(build, 'run', 'core') },
-      [
-        {
-          name: 'fixed.yaml',
-          goal: { ratio: 2, peakMib },
-          measure: (build) =>
-            inLab(build, 'run', 'core', fromRoot('scenarios/apps/payout-job/fixed.yaml')),
-        },
-      ],
-      { ...options, against: undefined },
-    ),
-};
+const core = { command: ['run', 'core'], ratio: 1 };
+/** `--list` ends where the first trial would begin. */
+const firstTrial = { command: ['test', '--refresh-data', '--list'], ratio: 0.5 };
 
-/** @param parent the folder that has the project, unless it is in `test/programs/services` */
-function besideDefaultTest(project: string, about: string, ratio: number, parent?: string): Bench {
-  const name = `core-${project}`;
+const cases: readonly ProgramCase[] = [
+  { name: 'core-payout', about: '`run core` of a Node.js job', file: payout, ...core },
+  { name: 'core-billing', about: '`run core` of a NestJS timer', file: billing, ...core },
+  { name: 'core-orders', about: '`run core` of a ShedLock job', file: orders, ...core },
+  {
+    name: 'first-trial-billing',
+    about: 'the time to the first trial of a NestJS timer',
+    file: billing,
+    ...firstTrial,
+  },
+  {
+    name: 'first-trial-orders',
+    about: 'the time to the first trial of a ShedLock job',
+    file: orders,
+    ...firstTrial,
+  },
+  {
+    name: 'pooled-quiet',
+    about: '`test` of a FastAPI route with three statements',
+    file: fileOf('pooled', 'quiet.yaml'),
+    command: ['test'],
+    ratio: 0.35,
+  },
+  {
+    name: 'pooled-polling',
+    about: '`test` of that route, with a timer on its connection pool',
+    file: fileOf('pooled', 'polling.yaml'),
+    command: ['test'],
+    ratio: 0.15,
+  },
+];
+
+export const wholePrograms: readonly Bench[] = cases.map(besideLastRelease);
+
+function besideLastRelease({ name, about, file, command, ratio }: ProgramCase): Bench {
   return {
     name,
-    about: `\`run core\` of ${about}, beside the default test of fencepost ${withoutCore.name}`,
+    about: `${about}, beside fencepost ${lastRelease.name}`,
     async run(options) {
-      const earlier = options.against ?? buildOf(withoutCore.commit, options.tell);
-      const file = join(await buildService(project, parent), 'fixed.yaml');
+      const earlier = options.against ?? buildOf(lastRelease.commit, options.tell);
+      const args = [...command, await file(), '--lab'];
+      const inLab = (build: Build): Promise<Sample> =>
+        inFolder((out) => measure(fencepost(build, [...args, '--out', out])));
       return compare(
         name,
-        { name: earlier.name, measure: () => inLab(earlier, 'test', file) },
-        [
-          {
-            name: 'fixed.yaml',
-            goal: { ratio, peakMib },
-            measure: (build) => inLab(build, 'run', 'core', file),
-          },
-        ],
+        { name: earlier.name, measure: () => inLab(earlier) },
+        [{ name: command.join(' '), goal: { ratio, peakMib }, measure: inLab }],
         { ...options, against: undefined },
       );
     },
   };
-}
-
-function inLab(build: Build, ...args: string[]): Promise<Sample> {
-  return inFolder((out) => measure(fencepost(build, [...args, '--lab', '--out', out])));
 }

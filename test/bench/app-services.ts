@@ -34,7 +34,6 @@ interface JvmCounter {
 }
 
 const earlierRelease = { name: '0.8.0', commit: '8b5729f1' };
-const withoutUnitKey = { name: '0.10.0', commit: '3ecd3f84' };
 const peakMib = 300;
 const onePeriod = { name: 'one period', measure: () => Promise.resolve({ ms: 60_000 }) };
 
@@ -81,35 +80,6 @@ export const appOrders = besideEarlierBuild({
   limitMs: 5 * 60_000,
   goal: { ms: 5 * 60_000, starts: 8, peakMib },
 });
-
-/** `--list` ends where the first trial would begin. An earlier build does not know the keys that detection writes. */
-export const appFirstTrial: Bench = {
-  name: 'first-trial',
-  about: `the time to the first trial of a NestJS job, beside fencepost ${withoutUnitKey.name}`,
-  async run(options) {
-    const earlier = options.against ?? buildOf(withoutUnitKey.commit, options.tell);
-    options.tell('first-trial: building billing');
-    const folder = await buildService('billing');
-    const list = (build: Build, file: string): Promise<Sample> => {
-      const out = join(folder, 'fencepost-runs');
-      const args = ['test', join(folder, file), '--lab', '--out', out, '--refresh-data', '--list'];
-      return measure(fencepost(build, args));
-    };
-    return compare(
-      'first-trial',
-      { name: earlier.name, measure: () => list(earlier, 'fixed.yaml') },
-      [
-        {
-          name: 'detected.yaml',
-          goal: { ratio: 0.5 },
-          measure: (build) => list(build, 'detected.yaml'),
-        },
-        { name: 'fixed.yaml', measure: (build) => list(build, 'fixed.yaml') },
-      ],
-      { ...options, against: undefined },
-    );
-  },
-};
 
 function besideEarlierBuild(service: ServiceCase): Bench {
   const { name, about, project, parent, file, cron, limitMs: ms, goal } = service;

@@ -11,7 +11,6 @@ import { appRequests } from './app-requests.ts';
 import {
   appBilling,
   appBillingMinute,
-  appFirstTrial,
   appKeywords,
   appOrders,
   appPublisher,
@@ -20,7 +19,7 @@ import { appOscar, appVendure } from './app-shops.ts';
 import { appIsolation } from './app-isolation.ts';
 import { appSweep } from './app-sweep.ts';
 import { appUnusedData } from './app-unused-data.ts';
-import { coreBilling, coreOrders, corePayout } from './app-core.ts';
+import { wholePrograms } from './app-core.ts';
 import { appPeers } from './app-peers.ts';
 import { appWaiter } from './app-waiter.ts';
 import type { Bench, BenchOptions, Row, Sizes } from './bench.ts';
@@ -96,10 +95,7 @@ const benches: readonly Bench[] = [
   appOperations,
   appBilling,
   appBillingMinute,
-  appFirstTrial,
-  coreBilling,
-  coreOrders,
-  corePayout,
+  ...wholePrograms,
   appPublisher,
   appKeywords,
   appOrders,
