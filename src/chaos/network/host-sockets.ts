@@ -15,7 +15,11 @@ export interface HostSocket {
 
 const ambientPath = /^\/run\/(?:nscd|systemd|dbus|user\/\d+\/bus)\b|^\/var\/lib\/sss\/|winbind/;
 const datagramType = '0002';
-const connectedState = '03';
+/**
+ * The type, inode and name of a socket that can be reached: one for datagrams, or one that is not connected (state 03).
+ * The sockets of fencepost's own networks are named through /proc.
+ */
+const reachableRow = /^\w+: \w+ \w+ \w+ (0002|\w+(?! 03)) \w+ +(\d+) (?!@|\/proc\/)(.+)$/gm;
 const runDepth = 3;
 
 /** Undefined if it is missing, or this user may not see it. */
@@ -53,18 +57,16 @@ const resolved = new Map<string, readonly HostSocket[]>();
 
 function socketsInTable(pid: number | 'self'): readonly HostSocket[] {
   const table = unlessGone(() => readFileSync(`/proc/${pid}/net/unix`, 'utf8'), '');
-  return [...table.matchAll(/^\w+: \w+ \w+ \w+ (\w+) (\w+) +(\d+) ([^@\n].*)$/gm)]
-    .filter(([, type, state]) => type === datagramType || state !== connectedState)
-    .flatMap(([, type, , inode = '', name = '']) =>
-      getOrInsert(resolved, inode, () =>
-        pathsFor(name).flatMap((path) => socketAt(path, type === datagramType)),
-      ),
-    );
+  return [...table.matchAll(reachableRow)].flatMap(([, type, inode = '', name = '']) =>
+    getOrInsert(resolved, inode, () =>
+      pathsFor(name).flatMap((path) => socketAt(path, type === datagramType)),
+    ),
+  );
 }
 
-/** The table has the name as its server gave it. The sockets of fencepost's networks are named through /proc. */
+/** The table has the name as its server gave it. */
 function pathsFor(name: string): readonly string[] {
-  if (isAbsolute(name)) return name.startsWith('/proc/') ? [] : [name];
+  if (isAbsolute(name)) return [name];
   return processIds().map((pid) => `/proc/${pid}/cwd/${name}`);
 }
 

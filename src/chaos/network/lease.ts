@@ -5,10 +5,11 @@ import { FencepostError, UsageError } from '../../base/domain/errors.ts';
 import { endpointOfPattern } from '../../base/domain/server-addresses.ts';
 import { displayEndpoint, type Endpoint } from '../../base/domain/target.ts';
 import { ignoreErrors } from '../proxy/relay.ts';
-import { ownNetworkSockets, realPath } from './host-sockets.ts';
+import { realPath, type HostSocket } from './host-sockets.ts';
 import type { BindMount } from './messages.ts';
 import { isSocketPath, type NetworkAddress, type Network } from './network.ts';
 import type { Refusal, RefusalWatch } from './refusals.ts';
+import { pollSockets } from './socket-poll.ts';
 
 export interface NetworkRoute {
   readonly at: NetworkAddress;
@@ -24,15 +25,13 @@ export interface LeaseOwner {
   readonly onRelease: () => void;
 }
 
-const pollMs = 100;
-
 export class NetworkLease {
   readonly #network: Network;
   readonly #watch: RefusalWatch;
   readonly #owner: LeaseOwner;
   readonly #routes = new Map<NetworkAddress, NetworkRoute>();
   readonly #sockets = new Set<Socket>();
-  readonly #timer: NodeJS.Timeout;
+  readonly #stopPolling: () => void;
   #polling: Promise<unknown> | undefined;
   #released: Promise<void> | undefined;
 
@@ -43,12 +42,12 @@ export class NetworkLease {
     network.onConnection = (socket, listened, wanted) => {
       this.#accept(socket, listened, wanted);
     };
-    this.#timer = setInterval(() => {
+    this.#stopPolling = pollSockets((sockets) => {
       // The next poll repeats a failed one, and `check` reports what still fails.
-      this.#polling ??= this.#poll()
+      this.#polling ??= this.#poll(sockets)
         .catch(() => undefined)
         .finally(() => (this.#polling = undefined));
-    }, pollMs).unref();
+    });
   }
 
   /** The words that precede a command. */
@@ -100,7 +99,7 @@ export class NetworkLease {
   }
 
   async #release(): Promise<void> {
-    clearInterval(this.#timer);
+    this.#stopPolling();
     try {
       await this.#network.keeper.ask({ verb: 'clear' });
       await this.check();
@@ -112,9 +111,9 @@ export class NetworkLease {
     this.#owner.onRelease();
   }
 
-  async #poll(): Promise<void> {
+  async #poll(sockets: readonly HostSocket[]): Promise<void> {
     this.#owner.onRefusals(await this.#watch.read('certain'));
-    await this.#network.cover(ownNetworkSockets());
+    await this.#network.cover(sockets);
   }
 
   async #listen(address: NetworkAddress, { at, isOptional }: NetworkRoute): Promise<void> {

@@ -8,7 +8,7 @@ import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { endpointOfPattern, patternOf } from '../../base/domain/server-addresses.ts';
 import { isLoopback, type Endpoint } from '../../base/domain/target.ts';
 import { ignoreErrors } from '../proxy/relay.ts';
-import { realPath, type HostSocket } from './host-sockets.ts';
+import { realPath, statOf, type HostSocket } from './host-sockets.ts';
 import { KeeperProcess } from './keeper-process.ts';
 import type { BindMount } from './messages.ts';
 import type { NetworkSupport } from './tools.ts';
@@ -21,6 +21,12 @@ export function isSocketPath(address: NetworkAddress): boolean {
   return address.startsWith('/');
 }
 
+/** A listener that is mounted in the place of a Unix socket. */
+interface StandIn {
+  readonly server: Server;
+  readonly file: Promise<string>;
+}
+
 export class Network {
   readonly keeper: KeeperProcess;
   /** @param listened the address of the listener @param wanted that of the client, which has no wildcard */
@@ -31,10 +37,12 @@ export class Network {
   /** The path of a socket may have only 107 bytes, so the folder is named by this descriptor. */
   readonly #descriptor = openSync(this.#folder, 'r');
   readonly #listeners = new Map<NetworkAddress, Promise<Server>>();
-  /** The files of the listeners that stand in for Unix sockets, by the paths of those. */
-  readonly #socketFiles = new Map<string, Promise<string>>();
-  readonly #socketServers: Server[] = [];
+  /** By the paths of the Unix sockets. */
+  readonly #standIns = new Map<string, StandIn>();
+  /** The paths that `listen` was given. They need not exist outside the network. */
+  readonly #declaredPaths = new Set<string>();
   readonly #coveredMs = new Map<string, number>();
+  #standInCount = 0;
 
   constructor(support: NetworkSupport) {
     this.keeper = new KeeperProcess(support, this.#folder);
@@ -47,6 +55,7 @@ export class Network {
       return;
     }
     const target = realPath(address);
+    this.#declaredPaths.add(target);
     const mounts = [{ source: await this.#socketFileFor(target), target, isRequired: true }];
     await this.keeper.ask({ verb: 'mount', mounts });
   }
@@ -57,9 +66,10 @@ export class Network {
       ({ path, createdMs }) => this.#coveredMs.get(path) !== createdMs,
     );
     if (fresh.length === 0) return;
+    this.#forgetRemovedSockets();
     const mounts: BindMount[] = [];
     for (const { path, isAmbient } of fresh) {
-      const isSilent = isAmbient && !this.#socketFiles.has(path);
+      const isSilent = isAmbient && !this.#standIns.has(path);
       const source = isSilent ? '/dev/null' : await this.#socketFileFor(path);
       mounts.push({ source, target: path, isRequired: false });
     }
@@ -75,7 +85,7 @@ export class Network {
 
   async close(): Promise<void> {
     for (const address of this.#listeners.keys()) await this.#closeListener(address);
-    for (const server of this.#socketServers) server.close();
+    for (const { server } of this.#standIns.values()) server.close();
     closeSync(this.#descriptor);
     await this.keeper.stop();
     // The keeper removes it, unless it could not start.
@@ -107,17 +117,30 @@ export class Network {
   }
 
   #socketFileFor(path: string): Promise<string> {
-    return getOrInsert(this.#socketFiles, path, async () => {
-      const name = `${this.#socketServers.length}.sock`;
+    return getOrInsert(this.#standIns, path, () => {
       const server = createServer({ allowHalfOpen: true }, (socket) => {
         this.#accept(ignoreErrors(socket), path, path);
       });
-      this.#socketServers.push(server);
-      await once(server.listen(`/proc/self/fd/${this.#descriptor}/${name}`), 'listening');
-      // A program may change its user. Others cannot enter the folder.
-      chmodSync(join(this.#folder, name), 0o666);
-      return join(this.#folder, name);
-    });
+      return { server, file: this.#listenOnNewFile(server) };
+    }).file;
+  }
+
+  async #listenOnNewFile(server: Server): Promise<string> {
+    const name = `${(this.#standInCount += 1)}.sock`;
+    await once(server.listen(`/proc/self/fd/${this.#descriptor}/${name}`), 'listening');
+    // A program may change its user. Others cannot enter the folder.
+    chmodSync(join(this.#folder, name), 0o666);
+    return join(this.#folder, name);
+  }
+
+  /** A mount ends with the file below it. Without this, every short-lived server on the machine would cost a descriptor. */
+  #forgetRemovedSockets(): void {
+    for (const path of this.#coveredMs.keys()) {
+      if (this.#declaredPaths.has(path) || statOf(path) !== undefined) continue;
+      this.#standIns.get(path)?.server.close();
+      this.#standIns.delete(path);
+      this.#coveredMs.delete(path);
+    }
   }
 
   #accept(socket: Socket, listened: NetworkAddress, wanted: NetworkAddress): void {
