@@ -1,13 +1,13 @@
-/** `npm run release-check`: runs the stages that this commit has not passed yet, and prints one table. */
+/** `npm run release-check`: runs the stages that these files have not passed yet, and prints one table. */
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
+import { digestOf, readProject, stagesFile } from './release-check/digest.js';
 import { cleanCommit, folder, loadResults, saveResults } from './release-check/results.js';
 import { runStage } from './release-check/stage.js';
 import { toTable } from './release-check/table.js';
 
-const stagesFile = 'test/soak/release-stages.json';
 const usage = 'Usage: npm run release-check -- [STAGE…] [--fresh] [--status]';
 
 /** @param {string} line */
@@ -36,7 +36,14 @@ const unknown = chosen.find((name) => !names.includes(name));
 if (unknown !== undefined) refuse(`There is no stage "${unknown}". Use: ${names.join(', ')}.`);
 
 const commit = cleanCommit() ?? refuse('The check is for a commit. Commit or remove your changes.');
-const results = loadResults(commit);
+const project = readProject();
+const digests = new Map(
+  stages.map((stage) => [
+    stage.name,
+    digestOf(project, stage.tests && Object.keys(stage.tests), stage),
+  ]),
+);
+const results = loadResults(digests);
 const stop = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop.abort());
 
@@ -52,8 +59,9 @@ async function run(stage) {
     return;
   }
   const failures = (results.get(stage.name)?.failures ?? 0) + Number(problems.length > 0);
-  results.set(stage.name, { problems, tests, failures, tookMs: performance.now() - startedMs });
-  saveResults(commit, results);
+  const [digest = '', tookMs] = [digests.get(stage.name), performance.now() - startedMs];
+  results.set(stage.name, { digest, problems, tests, failures, tookMs });
+  saveResults(results);
 }
 
 /** @param {string} name */
@@ -62,7 +70,7 @@ const hasPassed = (name) => results.get(name)?.problems.length === 0;
 if (!flags.status) {
   const selected = stages.filter(({ name }) => chosen.length === 0 || chosen.includes(name));
   if (flags.fresh) for (const { name } of selected) results.delete(name);
-  saveResults(commit, results);
+  saveResults(results);
   // The stage `ci` installs and builds. Without it, the tests could run the build of another commit.
   if (selected.every(({ name }) => name !== 'ci' || hasPassed(name)))
     execFileSync('npm', ['run', 'build'], { stdio: 'ignore' });

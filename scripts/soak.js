@@ -1,9 +1,10 @@
 /** `npm run soak:all`: runs the soak files that have no result yet, and saves each result as it ends. */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import { parseArgs } from 'node:util';
 import pLimit from 'p-limit';
+import { digestOf, readProject } from './release-check/digest.js';
 
 const flag = { type: 'boolean' };
 const { values: flags, positionals: filters } = parseArgs({
@@ -33,11 +34,10 @@ if (files.length === 0) {
   process.exit(2);
 }
 
-const git = spawnSync('git', ['describe', '--always', '--dirty'], { encoding: 'utf8' });
-const commit = git.stdout?.trim() || 'an unknown commit';
-const results = new Map(
-  fs.existsSync(resultsFile) ? JSON.parse(fs.readFileSync(resultsFile, 'utf8')) : [],
-);
+const project = readProject();
+const digestFor = (file) => digestOf(project, [file.replace(/\.test\.ts$/, '')]);
+const saved = fs.existsSync(resultsFile) ? JSON.parse(fs.readFileSync(resultsFile, 'utf8')) : [];
+const results = new Map(saved.filter(([file, { digest }]) => digest === digestFor(file)));
 const stop = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop.abort());
 
@@ -67,7 +67,7 @@ async function run(file) {
     code === 0 ? 'passed' : 'failed',
     Math.round((Date.now() - startedMs) / 1000),
   ];
-  results.set(file, { state, seconds, commit });
+  results.set(file, { state, seconds, digest: digestFor(file) });
   save();
   say(`${state} ${String(seconds).padStart(5)} s  ${file}`);
 }
@@ -90,7 +90,5 @@ if (!flags.status) {
 const [passed, failed, left] = ['passed', 'failed', undefined].map(inState);
 for (const file of left) say(`not run: ${file}`);
 for (const file of failed) say(`failed: ${logOf(file)}`);
-const commits = [...new Set(files.flatMap((file) => results.get(file)?.commit ?? []))];
 say(`${passed.length} passed, ${failed.length} failed, ${left.length} not run`);
-if (commits.length > 0) say(`The results are from ${commits.join(', ')}. This is ${commit}.`);
 process.exitCode = passed.length === files.length ? 0 : 1;

@@ -1,12 +1,13 @@
-/** The saved results of the stages. They are valid only for one commit with no changes on top. */
+/** The saved results of the stages. Each counts only for the files that its stage has tested. */
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 
 /**
  * @typedef {object} StageResult
+ * @property {string} digest of those files
  * @property {string[]} problems empty if the stage passed
  * @property {number} [tests] how many passed
- * @property {number} failures how often the stage has failed on this commit
+ * @property {number} failures how often the stage has failed on them
  * @property {number} tookMs
  */
 
@@ -22,15 +23,19 @@ export function cleanCommit() {
   return isClean ? git('rev-parse', 'HEAD') : undefined;
 }
 
-/** @param {string} commit @returns {Map<string, StageResult>} */
-export function loadResults(commit) {
+/** @param {Map<string, string>} digests by stage @returns {Map<string, StageResult>} */
+export function loadResults(digests) {
   const saved = fs.existsSync(resultsFile) ? JSON.parse(fs.readFileSync(resultsFile, 'utf8')) : {};
-  return new Map(saved.commit === commit ? saved.results : []);
+  /** @type {[string, StageResult][]} */
+  const results = saved.results ?? [];
+  return new Map(
+    results.filter(([name, { digest }]) => digests.has(name) && digests.get(name) === digest),
+  );
 }
 
-/** @param {string} commit @param {Map<string, StageResult>} results */
-export function saveResults(commit, results) {
+/** @param {Map<string, StageResult>} results */
+export function saveResults(results) {
   fs.mkdirSync(folder, { recursive: true });
-  fs.writeFileSync(`${resultsFile}.new`, JSON.stringify({ commit, results: [...results] }));
+  fs.writeFileSync(`${resultsFile}.new`, JSON.stringify({ results: [...results] }));
   fs.renameSync(`${resultsFile}.new`, resultsFile);
 }

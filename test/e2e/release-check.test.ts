@@ -63,7 +63,7 @@ test('it repeats only what has not passed, and shows the second attempt', () => 
   expect(ran()).toEqual(['a', 'b', 'a', 'b']);
 });
 
-test('results count only for their commit, with no changes on top', () => {
+test('the result of a command counts only for the same files, with no changes on top', () => {
   const { check, ran, write, commit } = repository([stage('a'), stage('b')]);
   expect([check('a').status, check().status]).toEqual([1, 0]);
   write('new.txt', '');
@@ -102,6 +102,28 @@ test('a stage fails if any of its patterns selects no test', () => {
   expect(status).toBe(1);
   expect(stdout).toContain('no test of small that matches /is skipped/ has run');
   expect(stdout).toMatch(/^selected +passed +1 .*\nskipped +FAILED .*\nempty +FAILED /m);
+});
+
+test.each([
+  ['docs/guide.md', ['ci', 'guide']],
+  ['test/soak/plain.test.ts', ['ci', 'plain']],
+  ['test/helpers/any.ts', ['ci', 'plain', 'guide']],
+  ['src/main.ts', ['ci', 'plain', 'guide']],
+])('a change of %s voids only the results of %j', (file, voided) => {
+  const { cwd, write } = repository([]);
+  write('test/soak/plain.test.ts', '');
+  write('test/soak/guide.test.ts', "import { page } from '../helpers/pages.ts';");
+  write('test/helpers/pages.ts', "export const page = 'docs/guide.md';");
+  const script = `import { digestOf, readProject } from '${join(root, 'scripts/release-check/digest.js')}';
+    console.log([undefined, ['plain'], ['guide']].map((files) => digestOf(readProject(), files)).join());`;
+  const digests = () =>
+    execFileSync(process.execPath, ['--input-type=module', '-e', script], { cwd })
+      .toString()
+      .split(',');
+  const before = digests();
+  write(file, 'changed');
+  const after = digests();
+  expect(['ci', 'plain', 'guide'].filter((_, at) => before[at] !== after[at])).toEqual(voided);
 });
 
 test('the stages of this project name files that exist', () => {
