@@ -30,7 +30,11 @@ export function isData(exchange: Exchange, { scope, profile, lockNames }: LockMo
   if (tableUse !== undefined && lockNames.length > 0)
     return tableUse.writesLease || tableUse.callsLock ? tableUse.business : !tableUse.namesLease;
   const { acquires, releases } = profileFor(profile, actor);
-  if (lockEffect !== undefined || [...acquires, ...releases].includes(signature)) return false;
+  if (lockEffect !== undefined) return false;
+  // A key of the data can have the signature of the lock, because a signature has no IDs.
+  const { confined = false, records = [] } = exchange.request;
+  const mayUseLock = !confined || records.some((record) => scope.includes(record));
+  if (mayUseLock && [...acquires, ...releases].includes(signature)) return false;
   return lockNames.length === 0 || isBusinessRequest(exchange, scope);
 }
 

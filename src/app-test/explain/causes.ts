@@ -13,6 +13,8 @@ import {
   whyNotExcluded,
   type Section,
 } from './sections.ts';
+import { staleReadOf, staleWritesIn } from './stale-writes.ts';
+import type { Reference } from '../verdict/reference.ts';
 import type { TrialConflicts } from './cycles.ts';
 import { ignoredRenewal, ignoredRenewalText, wasLost } from '../verdict/renewals.ts';
 import { replacesPrimary } from '../../chaos/fault-table/table.ts';
@@ -54,13 +56,27 @@ export function diagnoseLock(trial: TrialConflicts): (Diagnosis & Pick<Race, 'cy
       for (const race of races.filter((one) => one.rank === rank)) {
         const diagnosis = rule({ record, race, renewals });
         if (diagnosis === undefined) continue;
-        const { read, theirs, own, cycle } = race;
-        const stepsMs = [read?.atMs, theirs.atMs, theirs.committedMs, own.atMs];
-        return { ...diagnosis, cycle, stepsMs: [...stepsMs, ...diagnosis.stepsMs] };
+        return { ...withSteps(diagnosis, race), cycle: race.cycle };
       }
     }
   }
   return undefined;
+}
+
+/** The last resort for damaged data: an instance wrote after it had lost its lease, and so did the other. */
+export function diagnoseStaleWrite(
+  record: TrialRecord,
+  reference: Reference | undefined,
+): Diagnosis | undefined {
+  const [race] = staleWritesIn(record);
+  const renewals = reference?.baseline.renewals ?? [];
+  const diagnosis = race && afterLease(race.own, { record, race, renewals });
+  return diagnosis && withSteps(diagnosis, race);
+}
+
+function withSteps(diagnosis: Diagnosis, { read, theirs, own }: Race): Diagnosis {
+  const stepsMs = [read?.atMs, theirs.atMs, theirs.committedMs, own.atMs];
+  return { ...diagnosis, stepsMs: [...stepsMs, ...diagnosis.stepsMs] };
 }
 
 function eitherWrite(rule: WriteRule): Rule {
@@ -81,7 +97,9 @@ function afterLease(write: Write, inRace: Case): Diagnosis | undefined {
   const text = replacesPrimary(record.fault)
     ? `${instance} wrote after it had lost ${lost.name} in the failover.`
     : `${instance} lost its lease on ${lost.name} before its work was done, and still wrote.`;
-  return causedBy('write-after-lease', text, expiry?.atMs, committedMs);
+  const { own, theirs, read } = inRace.race;
+  const basis = read ?? staleReadOf(write, write === own ? theirs : own, record);
+  return causedBy('write-after-lease', text, basis?.atMs, expiry?.atMs, committedMs);
 }
 
 /**

@@ -13,7 +13,7 @@ import { listOf } from '../../base/domain/amount.ts';
 import type { Reference } from '../verdict/reference.ts';
 import { diagnoseCache, diagnoseCycle, diagnoseRace } from './anomalies.ts';
 import { diagnoseMissingEntry } from './caches.ts';
-import { diagnoseLock } from './causes.ts';
+import { diagnoseLock, diagnoseStaleWrite } from './causes.ts';
 import { ConflictGraph, type TrialConflicts } from './cycles.ts';
 import { diagnoseDeadlock } from './deadlocks.ts';
 import { causedBy, type Diagnosis } from './diagnosis.ts';
@@ -44,7 +44,8 @@ export function explain(record: TrialRecord, reference?: Reference): Explanation
       diagnoseRedelivery(record) ??
       withBreach(diagnoseData(record, reference, deadlock), record) ??
       diagnoseDroppedTask(record, reference) ??
-      diagnoseLostClaim(record))
+      diagnoseLostClaim(record) ??
+      diagnoseStaleWrite(record, reference))
     : undefined;
   const conflictsMs = new Set<number | undefined>();
   const violations = record.violations.map((one) => {

@@ -19,6 +19,8 @@ export interface IdentifiedLock {
 export interface Choice {
   readonly grants: readonly InstanceGrant[];
   readonly guessed: boolean;
+  /** They are data, even if their names differ from that of the lock only in an ID. */
+  readonly dataRecords: ReadonlySet<string>;
 }
 
 /**
@@ -53,9 +55,10 @@ export class LockDiscovery {
   /**
    * The scope of a first run.
    * @param live false for a temporary server. A lock there is left from an earlier run, and is erased before this one.
+   * @param knownNames the locks of an earlier test. They are read around every request, and prove nothing.
    * @throws {GuardRefused} another client holds the lock
    */
-  async initialScope(live: boolean): Promise<LockScope> {
+  async initialScope(live: boolean, knownNames: readonly string[] = []): Promise<LockScope> {
     const exact = this.#patterns.length > 0 && this.#patterns.every(isWholeName);
     // A queue's parent node has the lock's name, but is no lock.
     const isExact = (record: string): boolean => exact && !this.#records.includes(`${record}/`);
@@ -65,6 +68,8 @@ export class LockDiscovery {
     for (const pattern of this.#patterns)
       found.push(...(await this.#store.find(pattern)).filter(this.#matches));
     if (exact) this.#records = found;
+    for (const name of exact ? [] : knownNames)
+      this.#records = [...this.#records, ...(await this.#store.find(name)).filter(this.#matches)];
     for (const record of live ? found : []) {
       const entries = await this.#store.read(record);
       if (entries.some(({ expiry }) => isLock(record, expiry !== 'never')))
@@ -95,17 +100,18 @@ export class LockDiscovery {
     const guessed =
       this.#patterns.length === 0 && first.every((grant) => this.#certainty(grant) === 'guess');
     const isUnsure = guessed && (shapes.size > 1 || !first.some(({ guardsWork }) => guardsWork));
+    const dataRecords = dataBeside(first, all);
     const isChosen = ({ record }: InstanceGrant): boolean =>
-      this.#matches(record) && shapes.has(maskName(record));
-    return { grants: isUnsure ? [] : all.filter(isChosen), guessed };
+      this.#matches(record) && shapes.has(maskName(record)) && !dataRecords.has(record);
+    return { grants: isUnsure ? [] : all.filter(isChosen), guessed, dataRecords };
   }
 
   /** @param ofEveryJob includes the locks that rank lower, if they guard work of their own */
   identify(all: readonly InstanceGrant[], ofEveryJob = false): IdentifiedLock {
-    const { grants, guessed } = this.choose(all, ofEveryJob);
+    const { grants, guessed, dataRecords } = this.choose(all, ofEveryJob);
     const shapes = shapesOf(grants);
     const includes = (record: string): boolean =>
-      this.#matches(record) && shapes.has(maskName(record));
+      this.#matches(record) && shapes.has(maskName(record)) && !dataRecords.has(record);
     // A lock can have several records, such as a ZooKeeper parent node and its children.
     const names = new Set(grants.map(({ record }) => this.#store.nameOf(record)));
     const minimum = certainties.indexOf(guessed || grants.length === 0 ? 'guess' : 'likely');
@@ -187,4 +193,19 @@ function certaintyOfPlainWrite({ releasedBy }: InstanceGrant, isNamed: boolean):
 
 function shapesOf(grants: readonly InstanceGrant[]): ReadonlySet<string> {
   return new Set(grants.map(({ record }) => maskName(record)));
+}
+
+/** The records that are never released, and lack the condition or the expiry that each lock has. */
+function dataBeside(
+  locks: readonly InstanceGrant[],
+  all: readonly InstanceGrant[],
+): ReadonlySet<string> {
+  const isConditional = ({ acquiredBy }: InstanceGrant): boolean =>
+    acquiredBy?.request.condition !== 'none';
+  const signs = [isConditional, expires].filter((has) => locks.every(has));
+  const records = new Set(all.map(({ record }) => record));
+  for (const grant of all)
+    if (grant.releasedBy !== undefined || signs.every((has) => has(grant)))
+      records.delete(grant.record);
+  return records;
 }

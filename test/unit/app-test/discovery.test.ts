@@ -62,6 +62,8 @@ it.each([
   [{ opaque: 'script expires', limit: 'script expires work' }, ['opaque']],
   [{ from: 'nx expires released work', to: 'nx expires released work' }, ['from', 'to']],
   [{ busy: 'nx released work' }, ['busy']],
+  [{ 'dir:1': 'script', 'dir:2': 'nx expires released work' }, ['dir:2']],
+  [{ 'dir:1': 'plain', 'dir:2': 'nx expires released work' }, ['dir:2']],
 ])('is sure of the lock among %j', (grants, names) => {
   expect(identify(grants)).toMatchObject({ names, guessed: false });
 });

@@ -204,3 +204,22 @@ test('marks a plain DEL of the lock of another, although it counts from when it 
     'B',
   ]);
 });
+
+test.each([
+  ['a read of a table', {}],
+  ['a script that only reads', { writes: true, effect: 'wrote-nothing', sql: undefined }],
+  ['a late round of a loop', { anyPoint: { id: 'late', occurrence: 80 } as PausePoint }],
+] as const)('marks the read and both writes of a stale write after %s', (_, change) => {
+  const record = recordOf(`A acquire, A read, A expire, ${wholeB}, A write`);
+  const requests = record.requests.map((one) =>
+    one.writes && !('anyPoint' in change) ? one : { ...one, ...change },
+  );
+  const { violations, steps } = explain({ ...record, requests });
+  expect(violations[0]?.cause?.code).toBe('write-after-lease');
+  const marked = steps.filter(({ conflict }) => conflict);
+  expect(marked.map(({ instance, text }) => `${instance} ${text}`)).toEqual([
+    'A db: SELECT',
+    'B db: UPDATE',
+    'A db: UPDATE',
+  ]);
+});
