@@ -278,12 +278,13 @@ async function runBaselines(
 /** Moves the last step to `app.enqueue`, if an experiment shows that it gives a worker its task. */
 export async function withFoundEnqueue(
   draft: AppFileDraft,
-  { periodMs, failure }: ProbeResult,
+  { periodMs, failure, work }: ProbeResult,
   requestFor: RequestFor,
 ): Promise<AppFileDraft> {
   const request = requestFor(draft);
-  if (!isLooping(request.file) || (periodMs ?? failure ?? draft.enqueue) !== undefined)
-    return draft;
+  // A worker also has timers, and waits for its tasks with a blocking read.
+  const isTimer = periodMs !== undefined && !work.some((one) => one.request.blocking === true);
+  if (!isLooping(request.file) || isTimer || (failure ?? draft.enqueue) !== undefined) return draft;
   if (request.file.prepare.at(-1)?.command === undefined) return draft;
   const worker = await withTestbed(request, (testbed) =>
     findTask(testbed, 'A').catch(ignoreInconclusive),

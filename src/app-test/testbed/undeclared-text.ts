@@ -35,6 +35,8 @@ export function remedyText(
 /** An empty value would make many programs fall back on `.env`, or on a default. */
 function replacementLines(address: OutsideAddress, request: Request): readonly string[] {
   const { variable, value, type, isDatabase } = address;
+  // An empty DSN switches Sentry off, and one without a key makes its client crash.
+  if (variable.endsWith('SENTRY_DSN')) return [`  ${variable}: ''`];
   const name = isDatabase ? declaredServerFor(type, request) : undefined;
   const of = (field: string, otherwise: string): string =>
     name === undefined ? otherwise : `\${${name}.${field}}`;

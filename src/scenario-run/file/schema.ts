@@ -87,7 +87,7 @@ export const fileShape = z.strictObject({
   title: word,
   version: z.literal(1),
   seed: z.union([z.string().max(100), z.int()]).optional(),
-  protocol: word,
+  protocol: word.toLowerCase(),
   lock: z.strictObject({
     name: lockName,
     lease: waitShape,
@@ -139,8 +139,9 @@ function shapeOf(value: unknown, { kinds, customFaultNames = [] }: ChaosCatalog)
     expect,
     faults,
     resource: sqlResourceShape(memberOf(resource, 'work')),
-    lock:
-      memberOf(value, 'protocol') === 'none' ? lock.default({ name: 'none', lease: 2000 }) : lock,
+    lock: /^none$/i.test(String(memberOf(value, 'protocol')))
+      ? lock.default({ name: 'none', lease: 2000 })
+      : lock,
   });
 }
 

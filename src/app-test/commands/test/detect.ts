@@ -148,10 +148,11 @@ async function study(
   file: DraftWriter,
 ): Promise<{ learned: LearnedSession | undefined; seen: ProbeResult; verified: Verified }> {
   const learned = recorded && (await learnSession(first, recorded, requestFor, file.writeEarly));
-  const { draft, seen } = await (learned
+  const { draft, seen: probed } = await (learned
     ? observeRecorded(learned.draft, requestFor)
     : observeProgram(first, requestFor));
-  const enqueuing = await withFoundEnqueue(draft, seen, requestFor);
+  const enqueuing = await withFoundEnqueue(draft, probed, requestFor);
+  const seen = enqueuing === draft ? probed : { ...probed, periodMs: undefined };
   return { learned, seen, verified: await verify(enqueuing, seen, requestFor) };
 }
 

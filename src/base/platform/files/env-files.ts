@@ -1,7 +1,7 @@
 /** Reads the `.env` files that dotenv libraries load by default. */
 import { existsSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { systemCode } from '../../domain/errors.ts';
+import { systemCode, UsageError } from '../../domain/errors.ts';
 import type { Environment } from '../../domain/env.ts';
 import { readTextSync, writtenByHand } from './bounded-text.ts';
 import { dotenvReadings, literalReadings, parseEnvFile } from './env-syntax.ts';
@@ -18,6 +18,8 @@ const usualNames = ['', '.development', '.dev', '.test'].flatMap((mode) => [
   `.env${mode}.local`,
 ]);
 
+/** An env file can hold certificates. */
+const maxEnvBytes = 16 * 2 ** 20;
 const maxSearchDepth = 2;
 const skippedFolder = /^(?:\..*|node_modules|vendor|fencepost-runs)$/;
 
@@ -35,7 +37,7 @@ export function readEnvFiles(
 ): readonly EnvFile[] {
   const usual = projectFolders(folder).flatMap((one) => usualNames.map((name) => join(one, name)));
   return [...new Set([...usual, ...named.map((path) => resolve(folder, path))])].flatMap((file) => {
-    return readingsOf(textOf(file), env)
+    return readingsOf(envTextOf(file), env)
       .filter((variables) => Object.keys(variables).length > 0)
       .map((variables) => ({ path: relative(folder, file), variables }));
   });
@@ -74,10 +76,20 @@ function projectFolders(folder: string): readonly string[] {
   return [folder];
 }
 
+/** @throws {UsageError} `env-file-too-large`, because its secrets could not be hidden */
+function envTextOf(file: string): string {
+  const text = textOf(file, maxEnvBytes);
+  if (text !== '' || !existsSync(file) || statSync(file).size <= maxEnvBytes) return text;
+  throw new UsageError(`cannot read "${file}": it is larger than ${maxEnvBytes / 2 ** 20} MiB`, {
+    code: 'env-file-too-large',
+    hint: 'fencepost reads each env file to hide its secrets. Shorten this one, or give it another name.',
+  });
+}
+
 /** `.env` can also be a Python environment, or the pipe of a password manager. */
-export function textOf(file: string): string {
+export function textOf(file: string, maxBytes = writtenByHand): string {
   try {
-    return statSync(file).isFile() ? readTextSync(file, writtenByHand, String) : '';
+    return statSync(file).isFile() ? readTextSync(file, maxBytes, String) : '';
   } catch (error) {
     // It is too large, or the program cannot read it either.
     if (systemCode(error, '') === '') throw error;
