@@ -63,7 +63,7 @@ export function commandPlan(
 
 /** @param unit `trial`: their number is known only after the program has run */
 export function outageSummary(plan: CommandPlan, unit: 'execution' | 'trial'): string {
-  const { servers, kills, mostDown, checks } = plan;
+  const { kills, checks } = plan;
   const count =
     unit === 'trial'
       ? `at most ${amount(Math.min(1, kills), 'kill')} for each trial`
@@ -72,7 +72,29 @@ export function outageSummary(plan: CommandPlan, unit: 'execution' | 'trial'): s
   const warning = isSupervised
     ? '; there is no "start" command, so a killed server must come back by itself'
     : '';
-  return `${count}; at most ${mostDown} of ${amount(servers, 'server')} down or cut off at once${costText(plan)}${warning}`;
+  return `${count}; ${downText(plan)}${costText(plan)}${warning}`;
+}
+
+/** The report of the run counts only the killed servers. */
+function downText({ servers, mostDown, scripts }: CommandPlan): string {
+  const counts = scripts.map(({ commands }) => mostKilledBy(commands));
+  const mostKilled = Math.min(mostDown, Math.max(0, ...counts));
+  const share = (count: number): string => `at most ${count} of ${amount(servers, 'server')}`;
+  if (mostKilled === 0) return `${share(mostDown)} frozen or cut off at once`;
+  const killed = `${share(mostKilled)} killed at a time`;
+  return mostDown > mostKilled
+    ? `${killed}, and ${mostDown - mostKilled} more frozen or cut off`
+    : killed;
+}
+
+function mostKilledBy(commands: readonly ShownCommand[]): number {
+  const killed = new Set<string | undefined>();
+  let most = 0;
+  for (const { action, server } of commands) {
+    if (action === 'start') killed.delete(server);
+    if (action === 'kill') most = Math.max(most, killed.add(server).size);
+  }
+  return most;
 }
 
 function costText({ writeLossMs, mayLoseAllData }: CommandPlan): string {
