@@ -89,6 +89,7 @@ const innerOrders = {
     'lock',
     'traffic',
     'testbed',
+    'own-keys',
     'file',
     'verdict',
     'record',

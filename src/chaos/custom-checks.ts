@@ -60,13 +60,14 @@ export function checkOutput(
   stdout: string,
   value: string,
   redact: (text: string) => string,
+  subject = 'the command printed',
 ): CheckFailure {
   const normalized = (text: string): string => text.replaceAll('\r\n', '\n').trim();
   const [actual, expected] = [normalized(stdout), normalized(value)];
   if (actual === expected) return undefined;
   const [printed, required] = excerpts(redact(actual), redact(expected));
   const shown = isShortValue(actual) ? printed : quoteOutput(printed);
-  return { verdict: 'violated', note: `the command printed ${shown}, expected ${required}` };
+  return { verdict: 'violated', note: `${subject} ${shown}, expected ${required}` };
 }
 
 /** Quotes both texts, from shortly before their first difference if they are long. */

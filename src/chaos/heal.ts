@@ -16,6 +16,7 @@ import { withObserver } from './protocol/observation.ts';
 import { withoutPassword } from './recovery/resource-url.ts';
 import { removeMarker } from './live/run-marker.ts';
 import { runContainerCommand, type ContainerCommand } from './recovery/container-command.ts';
+import { deleteListedKeys } from './recovery/key-list.ts';
 import { keepJournalOpen, type OpenJournal } from './recovery/open-journal.ts';
 import type { HealSecrets } from './recovery/secrets.ts';
 import { removeFolder } from './recovery/remove-folder.ts';
@@ -249,6 +250,8 @@ async function apply(
       return endResource(undo.group);
     case 'remove-keys':
       return removeKeys(systems, undo, targetOf(undo.target));
+    case 'delete-test-keys':
+      return deleteTestKeys(systems, undo.file, targetOf(undo.target));
     case 'release-marker':
       return removeMarker(systems, targetOf(undo.target), stringToText(undo.owner));
     case 'drop-schema':
@@ -262,6 +265,12 @@ function dropSchema(systems: ChaosSystems, url: string, run: string): Promise<vo
   const { dropRunSchema } = systems.supportOf('sql');
   if (dropRunSchema === undefined) throw unknownUndo();
   return dropRunSchema(url, run);
+}
+
+async function deleteTestKeys(systems: ChaosSystems, file: string, target: Target): Promise<void> {
+  const connection = await systems.supportOf(target.kind).openKeys?.(target);
+  if (connection === undefined) throw unknownUndo();
+  await deleteListedKeys(file, connection.keys ?? []).finally(() => connection.close());
 }
 
 async function stopContainer(stop: ContainerCommand): Promise<void> {

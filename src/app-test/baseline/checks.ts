@@ -17,6 +17,9 @@ import { isLooping } from '../file/schema.ts';
 import { lockOnlyHint } from '../verdict/serial-coverage.ts';
 import { noTickHint } from './schedule-advice.ts';
 
+export const resetHint =
+  'Let fencepost restore the keys on your own lock service, with --allow-writes lock. Make "setup" restore any other data that the program changes.';
+
 export function changedData(exchange: Exchange, scope: LockScope): boolean {
   const { request, reply } = exchange;
   return (
@@ -120,7 +123,7 @@ export function requireRepeatable(
   throw new Inconclusive(
     'state-not-reset',
     `only the first run of the program changed data with ${labelOf(lost)} ${shortRequest(lost.request.text)}`,
-    'Make "setup" restore all the data that the program changes.',
+    resetHint,
   );
 }
 

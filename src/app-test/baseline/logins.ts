@@ -9,6 +9,7 @@ import { actionLists } from '../file/actions.ts';
 import { performAside, type Aside } from '../instance/aside.ts';
 import { requireProxies } from '../instance/bypass.ts';
 import type { Instance } from '../instance/instance.ts';
+import { moveToPrepare } from '../instance/sharing.ts';
 import { LockDiscovery } from '../lock/discovery.ts';
 import { durableWrites, workOf } from '../traffic/transactions.ts';
 import { baselineRun } from './serial-sequences.ts';
@@ -105,9 +106,7 @@ function snapshotObstacle(testbed: Testbed): string | undefined {
   const outside = outsideData(testbed);
   if (!app.reuse) return 'app.reuse is false.';
   if (outside !== undefined) return `no snapshot of ${outside} is taken.`;
-  return setup.length > 0
-    ? 'it must follow "setup". Move those steps to "prepare" if you can.'
-    : undefined;
+  return setup.length > 0 ? `it must follow each step of "setup". ${moveToPrepare}` : undefined;
 }
 
 async function startReady(executor: Executor): Promise<Instance> {

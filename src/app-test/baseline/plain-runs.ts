@@ -12,7 +12,7 @@ import {
 import { type AppProblem, type InstanceName, otherInstance } from '../../chaos/model/app-report.ts';
 import type { Violation } from '../../chaos/model/violation.ts';
 import type { UsualRequests } from '../engine/at-most-once.ts';
-import { crashed, failingAfter, failsAlone } from './checks.ts';
+import { crashed, failingAfter, failsAlone, resetHint } from './checks.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { Executor, InstanceOptions } from '../engine/executor.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
@@ -192,7 +192,7 @@ export class PlainRuns {
     throw new Inconclusive(
       'state-not-reset',
       `the program took the lock in its first run, but not in a later one (${instance.summary})`,
-      'Make "setup" restore all the data that the program changes.',
+      resetHint,
     );
   }
 }

@@ -79,7 +79,7 @@ export async function warmUp(
   const discovery = new LockDiscovery(store, file.lock.name);
   let choice = { revision: -1, grants: [] as readonly InstanceGrant[] };
   const model: ProgramModel = {
-    scope: await discovery.initialScope(testbed.live),
+    scope: await discovery.initialScope(testbed.live, testbed.knownLockNames),
     profile: undefined,
     patienceMs,
     enqueueing,

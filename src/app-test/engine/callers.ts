@@ -87,11 +87,12 @@ export class Callers {
 
   /** Each caller sends `after` to the process that served it. @throws {Inconclusive} */
   async sendAfter(instances: readonly Instance[]): Promise<void> {
-    for (const name of ['A', 'B'] as const) {
+    const { after } = this.#testbed.file.app;
+    for (const name of after === undefined ? [] : (['A', 'B'] as const)) {
       const host = instances.find(({ triggers }) => triggers.has(name));
       if (host === undefined || host.program.ended !== undefined) continue;
       const asides: Aside[] = [];
-      for (const step of this.#testbed.file.app.after ?? [])
+      for (const step of after ?? [])
         asides.push(await performAside(host, this.of(name), [step], 0));
       host.afters.set(name, asides);
     }

@@ -16,7 +16,7 @@ import {
   type TableChange,
 } from '../record/result.ts';
 import { encodeRow, keyColumn } from '../record/rows.ts';
-import { maxStateRows, readServer } from '../testbed/read-server.ts';
+import { isRead, maxStateRows, readCompared } from '../testbed/read-server.ts';
 import type { DataRow, DataTable } from '../../chaos/services/server-data.ts';
 import type { LockStore } from '../../chaos/services/services.ts';
 import { without } from '../../base/domain/multiset.ts';
@@ -75,7 +75,7 @@ export async function readTables(
 ): Promise<DataState> {
   const { testbed, exchanges, isLock, leftOut = [] } = run;
   const isLeftOut = ignoreMatcher(leftOut);
-  const { services, temporary, store, leaseChannel = lockChannel } = testbed;
+  const { services, store, leaseChannel = lockChannel } = testbed;
   const ignores = rules.map(({ ignore }) => ignoreMatcher(ignore));
   const isIgnored = (channel: string, name: string): boolean =>
     (leftOut.length > 0 && isLeftOut(channel, name)) ||
@@ -86,8 +86,8 @@ export async function readTables(
   );
   const prepared = new Map<string, readonly DataTable[]>();
   for (const [channel, service] of services) {
-    if (!temporary.includes(service)) continue;
-    const read = await readServer(testbed, service.data, (name) => isIgnored(channel, name));
+    if (!isRead(testbed, channel, service)) continue;
+    const read = await readCompared(testbed, channel, (name) => isIgnored(channel, name));
     if (read.prepared !== undefined) prepared.set(channel, read.prepared);
     for (const table of read.tables)
       tables.push({ ...table, channel, ...(channel === leaseChannel && lockFactsOf(table)) });

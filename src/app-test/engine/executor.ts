@@ -26,6 +26,7 @@ import { Instance, type RequestObserver } from '../instance/instance.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import type { LockScope } from '../lock/grant.ts';
+import { withDeclaredLease } from '../lock/declared-lease.ts';
 import { LockTracker } from '../lock/tracker.ts';
 import type { Backlog } from '../testbed/backlog.ts';
 import { pollStepMs } from '../testbed/timing.ts';
@@ -87,7 +88,6 @@ export class Executor {
   constructor(shared: Testbed, model: ProgramModel, folder: string, pool?: ProcessPool) {
     const testbed = withStepsOf(shared, model);
     const { scope, profile } = model;
-    const { store, live } = testbed;
     this.callers = new Callers(testbed);
     this.wakeups = new Wakeups(testbed.signal);
     this.testbed = testbed;
@@ -95,7 +95,7 @@ export class Executor {
     this.#scope = scope;
     this.#pool = pool;
     this.#profile = profile;
-    this.tracker = new LockTracker(store, scope, live);
+    this.tracker = new LockTracker(withDeclaredLease(testbed, scope), scope, testbed.live);
     this.completion = new Completion(testbed, this.tracker, this.wakeups, model);
     const readsCatalog = [profile, profile?.b].some((one) => one?.changesSchema);
     const { hasCaller, hasOpener } = this.completion.traits;
@@ -167,10 +167,11 @@ export class Executor {
     if (!this.#waiting.has(name)) await this.#launchWaiting(name, 'requests');
   }
 
-  /** Sends `after`. What it changes is not part of the data of the run. @throws {Inconclusive} */
+  /** Sends `after`. What it, or the instance of an invariant, changes is not part of the data of the run. @throws {Inconclusive} */
   async sendAfter(): Promise<void> {
-    if (this.testbed.file.app.after === undefined) return;
-    this.#dataBeforeAfter = await this.readData(true);
+    const { app, invariants } = this.testbed.file;
+    if (app.after === undefined && !invariants.some(({ http }) => http?.request)) return;
+    this.#dataBeforeAfter = await this.readData(app.after !== undefined);
     await this.callers.sendAfter(this.instances);
   }
 

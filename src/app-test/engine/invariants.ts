@@ -10,13 +10,12 @@ import type { RequestCount } from '../record/observation.ts';
 import { repeatedRequests } from '../verdict/observations.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { Executor } from './executor.ts';
-import type { Invariant } from '../file/schema.ts';
-import { urlOutsideNetwork } from '../file/fixed-addresses.ts';
+import { appInvariantName, customCheckOf, type Invariant } from '../file/schema.ts';
+import { checkRequests, checkUrl } from './http-invariants.ts';
 import { expand } from '../file/templates.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import {
   checkExit,
-  checkHttp,
   checkOutput,
   checkSql,
   maxShownRows,
@@ -67,42 +66,55 @@ export async function checkInvariants(
   testbed: Testbed,
   time: CustomCheckTime,
 ): Promise<readonly Violation[]> {
+  const due = testbed.file.invariants.filter((one) => customCheckOf(one)?.when.includes(time));
   const violations: RecordedViolation[] = [];
-  for (const { sql, command, http } of testbed.file.invariants) {
-    const spec = sql ?? command ?? http;
-    if (!spec?.when.includes(time)) continue;
-    const failure = await failureOf(testbed, spec);
-    if (failure === undefined) continue;
-    const { verdict, note, ...shown } = failure;
-    if (verdict === 'inconclusive') throw unchecked(spec.name, note);
-    violations.push({
-      invariant: spec.name,
+  for (const one of due.filter((invariant) => !asksService(invariant)))
+    violations.push(...violationsOf(one, await failureOf(testbed, one)));
+  // A new instance may write when it starts, so it comes last.
+  const asking = due.filter(asksService);
+  const failures = await checkRequests(
+    testbed,
+    asking.flatMap(({ http }) => http ?? []),
+  );
+  return [...violations, ...asking.flatMap((one, index) => violationsOf(one, failures[index]))];
+}
+
+function asksService({ http }: Invariant): boolean {
+  return http?.request !== undefined;
+}
+
+/** @throws {Inconclusive} */
+function violationsOf(invariant: Invariant, failure: CheckFailure): readonly RecordedViolation[] {
+  if (failure === undefined) return [];
+  const { sql, command } = invariant;
+  const name = appInvariantName(invariant);
+  const { verdict, note, ...shown } = failure;
+  if (verdict === 'inconclusive') throw unchecked(name, note);
+  return [
+    {
+      invariant: name,
       kind: sql ? 'sql' : command ? 'command' : 'http',
       detail: note,
       ...shown,
       ...(sql && { names: [...namesInSql(sql.query ?? '')] }),
-    });
-  }
-  return violations;
+    },
+  ];
 }
 
 function unchecked(name: string, cause: string): Inconclusive {
   return new Inconclusive(
     'invariant-unchecked',
     `cannot check invariant ${name}: ${cause}`,
-    'Correct the query or command of the invariant, and check that its server is running.',
+    'Correct the query, command or request of the invariant, and check that its server is running.',
   );
 }
 
-function failureOf(
+async function failureOf(
   testbed: Testbed,
-  spec: Spec<'sql' | 'command' | 'http'>,
+  { sql, command, http }: Invariant,
 ): Promise<CheckFailure> {
-  if ('on' in spec) return sqlFailure(testbed, spec);
-  if ('run' in spec) return commandFailure(testbed, spec);
-  const { file, variables, signal } = testbed;
-  const url = urlOutsideNetwork(expand(spec.url, variables), file, variables);
-  return checkHttp(url, spec.status, signal);
+  if (sql !== undefined) return sqlFailure(testbed, sql);
+  return command === undefined ? http && checkUrl(testbed, http) : commandFailure(testbed, command);
 }
 
 async function sqlFailure({ services }: Testbed, spec: Spec<'sql'>): Promise<CheckFailure> {

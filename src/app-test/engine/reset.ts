@@ -22,9 +22,10 @@ export function withStepsOf(testbed: Testbed, { profile, enqueueing }: ProgramKn
 
 /** Restores the snapshot of `prepare`, or else makes a new one, and runs `setup`. @throws {Inconclusive} */
 export async function resetServers(testbed: Testbed): Promise<void> {
-  const { prepared, temporary, file, signal } = testbed;
+  const { prepared, temporary, ownKeys, file, signal } = testbed;
   const erase = async (): Promise<void> => {
-    await untilAborted(Promise.all(temporary.map((service) => service.erase())), signal);
+    const all = ownKeys === undefined ? temporary : [...temporary, ownKeys];
+    await untilAborted(Promise.all(all.map((data) => data.erase())), signal);
   };
   const run = (): Promise<void> => oneAtATime(() => runPrepare(testbed));
   const isFirst = prepared.stepCount !== file.prepare.length;
@@ -41,6 +42,7 @@ export async function resetServers(testbed: Testbed): Promise<void> {
   }
   await renewProcessServers(testbed);
   await runWithServers(testbed, 'setup');
+  ownKeys?.requireRestored();
   await untilAborted(learnSecretColumns(testbed), signal);
 }
 
@@ -70,12 +72,14 @@ async function runWithServers(testbed: Testbed, section: 'prepare' | 'setup'): P
   });
 }
 
-/** @returns undefined if a temporary server has data that a snapshot cannot hold */
+/** @returns undefined if a server has data that a snapshot cannot hold */
 export async function takeSnapshot({
   temporary,
+  ownKeys,
   signal,
 }: Testbed): Promise<RestoreData | undefined> {
   const snapshots = temporary.map(async ({ data }) => data?.snapshot());
+  if (ownKeys !== undefined) snapshots.push(ownKeys.snapshot());
   const restores = await untilAborted(Promise.all(snapshots), signal);
   if (!restores.every((restore) => restore !== undefined)) return undefined;
   return async () => !(await Promise.all(restores.map((restore) => restore()))).includes(false);

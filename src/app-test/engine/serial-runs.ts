@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { lockChannel } from '../../chaos/model/app-report.ts';
 import { writeRunFile } from '../../chaos/store/run-folder.ts';
 import { toJsonText } from '../../base/platform/terminal/json.ts';
+import { isRead } from '../testbed/read-server.ts';
 import { runPath, type Testbed } from '../testbed/testbed.ts';
 import { CellEncoder } from '../record/cells.ts';
 import {
@@ -111,7 +112,8 @@ export class SerialRuns {
       ...withoutOutput(this.#testbed.secrets.hideInNames(baseline)),
     };
     writeRunFile(this.#testbed.folder, file, `${toJsonText(saved)}\n`);
-    const isUnread = (channel: string): boolean => this.#testbed.live && channel === lockChannel;
+    const { live, comparedKeys } = this.#testbed;
+    const isUnread = (channel: string): boolean => live && !comparedKeys && channel === lockChannel;
     return {
       reference: new Reference(baseline),
       file,
@@ -122,11 +124,11 @@ export class SerialRuns {
   }
 
   #compared(): BaselineRecord['compared'] {
-    const { services, temporary, file } = this.#testbed;
+    const { services, file } = this.#testbed;
     const tables = this.#runs.flatMap(({ state }) => [...(state?.values() ?? [])]);
     const entries = [...services].flatMap(([channel, service]) => {
-      const isRead = temporary.includes(service) && service.data?.read !== undefined;
-      if (!isRead && !['http', 'smtp'].includes(file.dependencies[channel]?.type ?? '')) return [];
+      const hasData = isRead(this.#testbed, channel, service) && service.data?.read !== undefined;
+      if (!hasData && !['http', 'smtp'].includes(file.dependencies[channel]?.type ?? '')) return [];
       const names = new Set(
         tables.flatMap((table) => (table.channel === channel ? table.name : [])),
       );

@@ -6,17 +6,18 @@ import { FencepostError } from '../../base/domain/errors.ts';
 import { exactDuration } from '../../base/domain/duration.ts';
 import { timeoutSignal } from '../../base/domain/waiting.ts';
 import type { Testbed } from '../testbed/testbed.ts';
+import { firstRequest } from '../file/actions.ts';
 import { taskNumbers } from '../file/enqueue.ts';
 import type { AppSpec } from '../file/schema.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
-import { runCommand, startAndStop } from '../instance/actions.ts';
+import { runCommand, withReadyService } from '../instance/actions.ts';
 
 type Step = AppSpec['setup'][number];
 
 const prepareTimeoutMs = 10 * 60_000;
 
 const hints = {
-  prepare: 'Correct that step. It runs once, on empty temporary servers.',
+  prepare: 'Correct that step. It runs once, before the first trial.',
   setup: 'Correct that step. It runs before every trial, so it must be repeatable.',
 } as const;
 
@@ -51,7 +52,8 @@ async function runStep(
   if (sql !== undefined) return runSql(testbed, sql, timeoutMs);
   const { file, variables } = testbed;
   const app = { ...file.app, timeout: timeoutMs };
-  if (command === undefined) return startAndStop({ ...testbed, file: { ...file, app } });
+  if (command === undefined)
+    return withReadyService({ ...testbed, file: { ...file, app } }, firstRequest(app));
   const { exitCode, summary, output } = await runCommand(testbed, command, {
     variables: { ...variables, task: taskNumbers.A },
     timeoutMs,

@@ -16,8 +16,10 @@ function syntax(what: string, hint: string, parse: (value: string) => unknown): 
   });
 }
 
-const jsonPath = syntax('JSONPath', 'write it as in $.items[0].id or $["access-token"]', (path) =>
-  query(null, path),
+export const jsonPath = syntax(
+  'JSONPath',
+  'write it as in $.items[0].id or $["access-token"]',
+  (path) => query(null, path),
 );
 const regex = syntax(
   'regular expression',

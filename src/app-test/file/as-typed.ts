@@ -3,7 +3,8 @@ import type { Path, YamlSource } from '../../base/platform/files/yaml-source.ts'
 import { rewritten } from './spellings.ts';
 
 const textMaps = /^(?:env|headers|form)$/;
-const bodies = /(?:^|\.)(?:trigger|ready|respond|before|after|operations\.[^.]+)(?:\.\d+)?\.body$/;
+const bodies =
+  /(?:^|\.)(?:trigger|ready|respond|before|after|operations\.[^.]+|^invariants\.\d+(?:\.http)?)(?:\.\d+)?\.body$/;
 const commandLists = /^(?:command|run|pause|resume|stop)$/;
 const jsonNumber = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?$/i;
 

@@ -148,3 +148,8 @@ export function* dependencyProblems(
 export function misplacedKey(path: Path, key: string, message: string, remedy = ''): FileProblem {
   return { path: [...path, key], atKey: true, message, hint: `remove "${key}"${remedy}` };
 }
+
+/** @param url that of a dependency */
+export function isOnLockService(url: string): boolean {
+  return variablesIn(url).some((variable) => variable.startsWith(`${lockChannel}.`));
+}

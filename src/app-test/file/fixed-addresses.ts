@@ -89,7 +89,7 @@ export function urlOutsideNetwork(
   return new URL(server).origin + pathname + search;
 }
 
-function isSameAddress(a: string, b: string): boolean {
+export function isSameAddress(a: string, b: string): boolean {
   const comparable = (text: string): string =>
     text.startsWith('/') ? text : text.toLowerCase().replace(/^127\.0\.0\.1:/, 'localhost:');
   return comparable(a) === comparable(b);

@@ -1,8 +1,9 @@
 /** The shape of an application file. Its descriptions become the JSON Schema for editors. */
 import { action, actions, callerKeys, vars } from './actions.ts';
 import { dependency, dependencyTypes } from './dependencies.ts';
+import { httpInvariantKeys } from './http-invariant.ts';
 import { atShape } from './fixed-addresses.ts';
-import { command, identifier, name, oneOf, oneOrMore, scalar, status, text } from './shapes.ts';
+import { command, identifier, name, oneOf, oneOrMore, scalar, text } from './shapes.ts';
 import type { SerialRule } from '../record/result.ts';
 import { isIP } from 'node:net';
 import { z } from 'zod';
@@ -87,7 +88,7 @@ const invariant = z.strictObject({
         .describe('The required standard output, without leading and trailing whitespace.'),
     })
     .optional(),
-  http: z.strictObject({ name, when, url: text, status }).optional(),
+  http: oneOf(z.strictObject({ name, when, ...httpInvariantKeys }), 'request', 'url').optional(),
   'at-most-once': z
     .strictObject({
       name,
@@ -270,6 +271,11 @@ const baseShape = z.strictObject({
       name: oneOrMore(text, 'write a name, a glob, or a list of them')
         .optional()
         .describe('The names or globs of the locks under test. By default, the test finds them.'),
+      lease: waitShape
+        .optional()
+        .describe(
+          'The lease, if the clients keep its end in the record, and the TTL is longer or absent.',
+        ),
       maxLease: durationShape.optional().describe('A longer lease violates lock-expires.'),
       mustRenew: z
         .boolean()

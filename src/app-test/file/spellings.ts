@@ -41,6 +41,7 @@ export function withUsualSpellings(file: unknown, env: Variables): unknown {
       /^(?:app\.env_file|prepareInputs|setup|prepare)$/,
       (value) => (typeof value === 'string' ? [value] : value),
     ],
+    [/^invariants\.\d+$/, spelledInvariant],
     [/^(?:setup|prepare)\.\d+$/, (value) => stepOf(value, database)],
   ];
   return rewritten(
@@ -75,7 +76,8 @@ function sectionOf(value: unknown, aliases: ReadonlyMap<string, string>): unknow
 }
 
 function systemOf(value: unknown): unknown {
-  return typeof value === 'string' ? systemAliases.get(value.toLowerCase()) : undefined;
+  if (typeof value !== 'string') return undefined;
+  return systemAliases.get(value.toLowerCase()) ?? value.toLowerCase();
 }
 
 function variablesOf(value: unknown, env: Variables): unknown {
@@ -95,6 +97,14 @@ function spelledAction(value: unknown): unknown {
   const http = memberOf(value, 'http');
   const request = typeof http === 'string' ? actionOf(http) : {};
   return request.http === undefined ? value : { ...request, ...Object(value), http: request.http };
+}
+
+/** As in an action, `http: GET /invoices` may stand beside the other keys. */
+function spelledInvariant(value: unknown): unknown {
+  const request = memberOf(value, 'http');
+  if (typeof request !== 'string') return value;
+  const others = entriesOf(value)?.filter(([key]) => key !== 'http') ?? [];
+  return { http: { request, ...Object.fromEntries(others) } };
 }
 
 /** `/health`, `POST /orders`, a URL with or without a method, or else a command. */
@@ -123,8 +133,6 @@ function onlyDatabase(file: unknown): string | undefined {
     ...(entriesOf(memberOf(file, 'dependencies')) ?? []).map(
       ([name, dependency]) => [name, memberOf(dependency, 'type')] as const,
     ),
-  ].filter(([, type]) =>
-    workDatabases.some((one) => one === String(systemOf(type) ?? type).toLowerCase()),
-  );
+  ].filter(([, type]) => workDatabases.some((one) => one === systemOf(type)));
   return types.length === 1 ? types[0]?.[0] : undefined;
 }

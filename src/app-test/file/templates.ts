@@ -1,5 +1,6 @@
 /** `${NAME.url}` and the other templates of an application file. `$${` is a literal `${`. */
 import { displayEndpoint, type Target } from '../../base/domain/target.ts';
+import { lockChannel } from '../../chaos/model/app-report.ts';
 import type { Endpoints } from '../../chaos/proxy/proxy-group.ts';
 import { topologyOfConnection, type Service } from '../../chaos/services/services.ts';
 import type { CommandLine } from './shapes.ts';
@@ -8,7 +9,9 @@ export type Variables = Readonly<Record<string, string | undefined>>;
 
 const template = /\$(\$?)\{\s*([^}]*?)\s*\}/g;
 export const addressFields = ['url', 'hosts', 'host', 'port'] as const;
-export const lockTemplates = ['lock.user', 'lock.password', 'lock.path'] as const;
+export const primaryVariable = 'lock.primary';
+const targetParts = ['lock.user', 'lock.password', 'lock.path'] as const;
+export const lockTemplates = [...targetParts, 'lock.hostList', primaryVariable] as const;
 
 export function templatesIn(text: string): readonly { name: string; offset: number }[] {
   return [...text.matchAll(template)].flatMap(({ 1: escape, 2: name = '', index }) =>
@@ -76,7 +79,7 @@ export function lockVariables({
   username,
   password,
   path,
-}: Target): Record<(typeof lockTemplates)[number], string | undefined> {
+}: Target): Record<(typeof targetParts)[number], string | undefined> {
   return { 'lock.user': username, 'lock.password': password?.reveal(), 'lock.path': path };
 }
 
@@ -89,6 +92,10 @@ export function addressVariables(name: string, service: Service, proxies?: Endpo
     ...Object.fromEntries(login.map(([field, value]) => [`${name}.${field}`, value])),
     [`${name}.url`]: service.url(...(proxies ?? [])),
     [`${name}.hosts`]: endpoints.map(displayEndpoint).join(','),
+    ...(name === lockChannel && {
+      'lock.hostList': JSON.stringify(endpoints.map(displayEndpoint)),
+      [primaryVariable]: displayEndpoint(endpoint),
+    }),
     [`${name}.host`]: endpoint.host,
     [`${name}.port`]: String(endpoint.port),
   };

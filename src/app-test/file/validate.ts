@@ -1,6 +1,7 @@
 /** Checks the references within an application file: dependencies, templates and URLs. */
 import { firstRequest } from './actions.ts';
 import { callerProblems, httpUrlProblems } from './caller-problems.ts';
+import { httpInvariantProblems } from './http-invariant.ts';
 import {
   dependencyProblems,
   dependencyVariables,
@@ -53,7 +54,11 @@ export function* validate(
   yield* callerProblems(spec.app, perInstance, env);
   yield* [
     ...templateProblems(spec.app.enqueue, ['app', 'enqueue'], [...shared, 'task'], env),
-    ...templateProblems({ prepare, setup, invariants }, [], shared, env),
+    ...templateProblems({ prepare, setup }, [], shared, env),
+    ...invariants.flatMap((one, index) => {
+      const known = one.http?.request === undefined ? shared : perInstance;
+      return [...templateProblems(one, ['invariants', index], known, env)];
+    }),
   ].map((problem) => withAppVariable(problem, spec));
   for (const [name, dependency] of Object.entries(spec.dependencies)) {
     const urlPattern = systems.get(dependency.type)?.dependency?.urlPattern;
@@ -220,5 +225,6 @@ function* invariantProblems(spec: AppSpec, databases: readonly string[]): Iterab
     yield* referenceProblems(spec, invariant.sql?.on, databases, [...path, 'sql', 'on']);
     yield* atMostOnceProblems(spec, invariant, [...path, 'at-most-once']);
     yield* httpUrlProblems(invariant.http?.url, [...path, 'http', 'url']);
+    if (invariant.http) yield* httpInvariantProblems(invariant.http, spec.app, [...path, 'http']);
   }
 }

@@ -1,6 +1,6 @@
 /** Runs the `ready` and `trigger` actions of a service, and other short commands. */
 import { stringToText } from '../../base/domain/text.ts';
-import { firstRequest, type AppAction } from '../file/actions.ts';
+import type { AppAction } from '../file/actions.ts';
 import { requestOf, type ActionRequest } from './http-request.ts';
 import { within } from '../../base/domain/deferred.ts';
 import type { Endpoint } from '../../base/domain/target.ts';
@@ -88,29 +88,50 @@ export async function runToEnd(
   }
 }
 
-/** Runs a service with direct addresses until it is ready. @returns the cause of a failure */
-export async function startAndStop(shared: Testbed): Promise<string | undefined> {
+/**
+ * Runs a service with direct addresses until it is ready, and `work` has ended.
+ * @param request without `app.ready`, the service is ready once this address accepts connections
+ * @returns why it did not become ready
+ */
+export async function withReadyService(
+  shared: Testbed,
+  request: AppAction | undefined,
+  work?: (testbed: Testbed, variables: Variables) => Promise<void>,
+): Promise<string | undefined> {
   const own = await instanceTestbed(shared, 'A');
-  const { command, ready, timeout } = own.file.app;
-  const request = { variables: own.variables };
-  return withStepWorkspace(own, command, request, async (testbed, variables, container) => {
+  const { command } = own.file.app;
+  const given = { variables: own.variables };
+  return withStepWorkspace(own, command, given, async (testbed, variables, container) => {
     const program = new Program(testbed, command, variables, container);
-    const signal = AbortSignal.any([testbed.signal, timeoutSignal(timeout)]);
-    const isSettled = async (): Promise<boolean> => program.closed || (await checkReady()).ok;
-    const checkReady = (): Promise<ActionResult> =>
-      ready
-        ? runAction({ ...testbed, signal }, ready, variables)
-        : canConnect(testbed, firstRequest(testbed.file.app), variables);
     try {
-      const settled = await untilTrue(isSettled, timeout, testbed.signal, readyPollMs);
-      return settled && !program.closed ? undefined : program.summary;
-    } catch (error) {
-      if (testbed.signal.aborted || !signal.aborted) throw error;
-      return program.summary;
+      if (!(await becomesReady(testbed, program, request, variables))) return program.summary;
+      await work?.(testbed, variables);
+      return undefined;
     } finally {
       await program.kill();
     }
   });
+}
+
+async function becomesReady(
+  testbed: Testbed,
+  program: Program,
+  request: AppAction | undefined,
+  variables: Variables,
+): Promise<boolean> {
+  const { ready, timeout } = testbed.file.app;
+  const signal = AbortSignal.any([testbed.signal, timeoutSignal(timeout)]);
+  const isSettled = async (): Promise<boolean> => program.closed || (await checkReady()).ok;
+  const checkReady = (): Promise<ActionResult> =>
+    ready
+      ? runAction({ ...testbed, signal }, ready, variables)
+      : canConnect(testbed, request, variables);
+  try {
+    return (await untilTrue(isSettled, timeout, testbed.signal, readyPollMs)) && !program.closed;
+  } catch (error) {
+    if (testbed.signal.aborted || !signal.aborted) throw error;
+    return false;
+  }
 }
 
 export interface ActionResult {
@@ -129,6 +150,8 @@ export interface HttpResponse {
   readonly headers: http.IncomingHttpHeaders;
   /** At most `maxBodyChars`. */
   readonly body: string;
+  /** `body` is the whole body. */
+  readonly isComplete?: boolean;
 }
 
 export const maxBodyChars = 1024 ** 2;
@@ -207,7 +230,9 @@ export async function send(
             if (start.length < maxBodyChars) start = (start + text).slice(0, maxBodyChars);
           });
           response.on('close', () => {
-            resolve({ status: response.statusCode ?? 0, headers: response.headers, body: start });
+            const { statusCode: status = 0, complete } = response;
+            const isComplete = complete && start.length < maxBodyChars;
+            resolve({ status, headers: response.headers, body: start, isComplete });
           });
         },
       )

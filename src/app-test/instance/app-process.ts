@@ -16,6 +16,7 @@ import { ValveSwitch } from './valve-switch.ts';
 import { processServers } from './process-server.ts';
 import { hostNameLauncher } from './host-name.ts';
 import { stoppedByUs, Program } from './program.ts';
+import { currentPrimary } from './primary-variable.ts';
 import { instanceTestbed } from './settings.ts';
 import { enterNetwork } from '../network/private-network.ts';
 import type { Proxies } from '../network/routes.ts';
@@ -132,6 +133,7 @@ async function openProxies(
     proxyGroups.set(channel, group);
     Object.assign(addresses, addressVariables(channel, service, group.seeds));
   }
+  Object.assign(addresses, await currentPrimary(own, proxyGroups));
   const divide: AppProcess['divide'] = (sideOf) => {
     for (const [proxy, server] of lockProxies) proxy.refuse(isAcross(sideOf, server, name === 'A'));
   };

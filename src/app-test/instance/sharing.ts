@@ -9,8 +9,8 @@ import type { TimingProfile } from './profile.ts';
 const databaseClient =
   /^(?:\S*\/)?(?:(?:redis|valkey)-cli|psql|mysql|mariadb|etcdctl) [^;&|>`\n]*$/;
 const fixedPort = /(?:\b|_)port\W{1,4}\d{2,5}\b|(?:localhost|127\.0\.0\.1|0\.0\.0\.0):\d+/i;
-const moveToPrepare =
-  'If it changes only the temporary servers, move it from "setup" to "prepare".';
+export const moveToPrepare =
+  'If it changes only temporary dependencies or the keys of the lock service, move it from "setup" to "prepare".';
 
 export function wantsReuse({ app }: AppFile): boolean {
   return app.reuse && app.mode === 'service';
@@ -59,7 +59,7 @@ export function parallelObstacle(
     return `they would share the server of "${own}". Remove its url to use a temporary one.`;
   if (hasDirectConnections)
     return 'the program uses a server without a proxy. Declare it under "dependencies".';
-  if (fixedPort.test(JSON.stringify([app, invariants.map(({ http }) => http)])))
+  if (fixedPort.test(JSON.stringify([app, invariants.map(({ http }) => http?.url)])))
     return 'they could share a fixed port. Use ${port} or ${port.NAME}.';
   if (mayResetFiles(file)) return `a command could reset a file that they share. ${moveToPrepare}`;
   if (mayCheckFiles(file))

@@ -7,6 +7,7 @@ import { enterNetwork, type Networked, type NetworkRequest } from '../network/pr
 import { isUsersDatabase } from '../testbed/servers.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { Container } from './container.ts';
+import { currentPrimary } from './primary-variable.ts';
 import { withStepProxies } from './step-proxies.ts';
 import { openWorkspace, type Workspace } from './workspace.ts';
 
@@ -33,21 +34,28 @@ type StepWork<T> = (
   container: Container | undefined,
 ) => Promise<T>;
 
-/** The user's own database gets a proxy, so that its address can stay closed to a login from the program's configuration. */
+/**
+ * The user's own database gets a proxy, so that its address can stay closed to a login from the program's
+ * configuration. The user's lock service gets one that notes the keys which the command writes.
+ */
 export function withStepWorkspace<T>(
   shared: Testbed,
   command: CommandLine,
   { variables, proxies: given }: NetworkRequest,
   work: StepWork<T>,
 ): Promise<T> {
+  // A container cannot reach the loopback address of a proxy.
   const needsProxy = (service: Service): boolean =>
-    shared.isIsolated && given === undefined && isUsersDatabase(shared, service);
+    given === undefined &&
+    ((service.hasOwnKeys === true && containerFor(shared, command) === undefined) ||
+      (shared.isIsolated && isUsersDatabase(shared, service)));
   return withStepProxies(
     shared,
     (_, service) => (needsProxy(service) ? openValve : undefined),
-    (testbed, addresses, proxies) => {
-      const request = { variables: { ...variables, ...addresses }, proxies: given ?? proxies };
-      return withWorkspace(testbed, command, request, work);
+    async (testbed, addresses, own) => {
+      const proxies = given ?? own;
+      const all = { ...variables, ...addresses, ...(await currentPrimary(shared, proxies)) };
+      return withWorkspace(testbed, command, { variables: all, proxies }, work);
     },
   );
 }

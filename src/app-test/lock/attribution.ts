@@ -32,8 +32,8 @@ function isSame(a: LockEntry, b: LockEntry): boolean {
   return a.id === b.id && a.sessionId === b.sessionId;
 }
 
-function mayHaveExpired({ ttlMs = Infinity }: LockEntry, elapsedMs: number): boolean {
-  return ttlMs <= elapsedMs + jitterMs;
+function mayHaveExpired({ ttlMs = Infinity, errorMs = 0 }: LockEntry, elapsedMs: number): boolean {
+  return ttlMs <= elapsedMs + errorMs + jitterMs;
 }
 
 /** Sessions are renewed by keepalives at any time, so their TTL is no evidence. */

@@ -27,6 +27,7 @@ export function addFileSecrets(file: AppFile, variables: Variables): void {
   const { app, folder } = file;
   const headers = [
     app.ready?.headers ?? {},
+    ...file.invariants.map(({ http }) => http?.headers ?? {}),
     ...actionLists(app).flatMap(([, steps]) => steps.map((step) => step.headers)),
   ];
   for (const map of [variables, ...headers.map((one) => expandValues(one, variables))])

@@ -1,7 +1,6 @@
 /** Starts or connects to the lock service and the dependencies of an application. */
 import type { LoggedInCallers } from './caller-state.ts';
 import { lockChannel } from '../../chaos/model/app-report.ts';
-import { InternalError } from '../../base/domain/errors.ts';
 import type { Target } from '../../base/domain/target.ts';
 import type { Lab } from '../../chaos/lab/lab.ts';
 import { labServers } from '../../chaos/drivers/lab.ts';
@@ -16,28 +15,23 @@ import {
   addressVariables,
   environmentVariables,
   expand,
-  lockVariables,
   type Variables,
 } from '../file/templates.ts';
 import { allSteps } from '../file/schema.ts';
 import { reservePlaces, type ProcessPlace } from './process-places.ts';
 import { httpServer, openStub } from './http-and-smtp.ts';
 import type { RestoreData } from '../../chaos/services/server-data.ts';
-import type {
-  LockService,
-  LockStore,
-  Service,
-  AppSystem,
-  AppSystems,
-  DirectConnection,
-} from '../../chaos/services/services.ts';
+import type { LockStore, Service, AppSystems } from '../../chaos/services/services.ts';
 import { printable } from '../../base/platform/terminal/escape.ts';
+import type { ComparedKeys } from '../own-keys/compared-keys.ts';
+import type { OwnKeys } from '../own-keys/own-keys.ts';
+import { watchedDependency } from '../own-keys/live-lock.ts';
+import { connectLock, lockServiceVariables, openService, type TestedLock } from './lock-service.ts';
 import { loadFeature } from '../../base/domain/feature.ts';
 import type { ServerDriver } from '../../chaos/drivers/server-driver.ts';
 import type { ActiveFault } from '../../chaos/server-faults/fault.ts';
 import type { ServerSource } from '../../chaos/drivers/server-source.ts';
 import {
-  describedMembers,
   labPrimaryName,
   startLabFor,
   startLabs,
@@ -55,6 +49,10 @@ export interface ServersRequest extends LabsRequest {
   readonly permissions: LivePermissions | undefined;
   /** Those servers, if a fault acts on them. */
   readonly servers?: ServerSource | undefined;
+  /** The user lets the test restore the keys that it writes there. */
+  readonly restoresKeys?: boolean | undefined;
+  /** The locks that an earlier test of the file found on temporary servers. */
+  readonly knownLockNames?: readonly string[] | undefined;
   /** Present if the lock service comes from a Compose file. */
   readonly copy?: CopyShape | undefined;
   readonly chaos: ChaosSystems;
@@ -102,7 +100,7 @@ export interface DataKeeper {
 
 /** The part of a `Testbed` that depends on its servers. */
 export interface Servers {
-  readonly lock: (LockService & { readonly target: Target }) | undefined;
+  readonly lock: TestedLock | undefined;
   /** That of the lock service, or else an empty one. */
   readonly store: LockStore;
   /** Set if `store` has the leases in a job table of this dependency. */
@@ -113,6 +111,10 @@ export interface Servers {
   readonly outage: { active?: ActiveFault | undefined };
   /** The lock service belongs to the user, and other clients may be using it. */
   readonly live: boolean;
+  /** The keys that the test has created there. Undefined if it is a database. */
+  readonly ownKeys?: OwnKeys | undefined;
+  /** Those of them that `serial` compares, also on lab servers that stand in for the user's. */
+  readonly comparedKeys?: ComparedKeys | undefined;
   /** By channel, including the lock service. */
   readonly services: ReadonlyMap<string, Service>;
   /** The `process` dependencies. They have no proxies, so they are no `services`. */
@@ -196,22 +198,20 @@ async function connect(
 
   const services = new Map<string, Service>();
   const variables = { ...environmentVariables(inheritedEnv(file, env)) };
-  const add = (name: string, service: Service): void => {
-    if (service !== earlier?.services.get(name))
-      undoing.push(`connection to ${name}`, () => service.close());
-    services.set(name, service);
-    Object.assign(variables, addressVariables(name, service, service.relays));
-  };
-  const lock = await openLockService(request, await temporaryUrl(request, labs, lockChannel));
+  const url = await temporaryUrl(request, labs, lockChannel);
+  const { lock, ownKeys } = await connectLock(request, url, undoing);
   if (lock !== undefined) {
-    Object.assign(variables, lockVariables(lock.target));
-    add(lockChannel, lock);
+    services.set(lockChannel, lock);
+    Object.assign(variables, await lockServiceVariables(lock));
   }
   for (const place of processes) Object.assign(variables, place.variables);
   for (const [name, dependency] of Object.entries(file.dependencies)) {
     if (dependency.type === 'process') continue;
     const kept = earlier?.temporary.find((one) => one === earlier.services.get(name));
-    add(name, kept ?? (await openDependency(request, [name, dependency], labs, variables)));
+    const service = kept ?? (await openDependency(request, [name, dependency], labs, variables));
+    if (kept === undefined) undoing.push(`connection to ${name}`, () => service.close());
+    services.set(name, watchedDependency(service, lock, ownKeys));
+    Object.assign(variables, addressVariables(name, service, service.relays));
   }
   const servers: Servers = {
     lock,
@@ -219,6 +219,8 @@ async function connect(
     servers: await serverDriverOf(request, labs.get(lockChannel), undoing),
     outage: {},
     live: target !== undefined,
+    ownKeys,
+    comparedKeys: ownKeys?.compared,
     services,
     processes,
     temporary: [...temporaryServersFor(request).keys()].flatMap((name) => services.get(name) ?? []),
@@ -241,7 +243,7 @@ async function connect(
         const lab = await startLabFor(inLab, [lockChannel, lockSystem], scope);
         const fresh = await connect(inLab, new Map(labs).set(lockChannel, lab), scope, servers);
         const prepared = target ? preparedApart(servers, request) : preparedAfter(servers, fresh);
-        return work({ ...fresh, prepared });
+        return work({ ...fresh, prepared, comparedKeys: servers.comparedKeys });
       }),
   };
   return servers;
@@ -301,9 +303,8 @@ async function reconnected(
   servers: Servers,
   undoing: Undoing,
 ): Promise<Servers> {
-  const lock = await openLockService(request, undefined);
+  const { lock } = await connectLock(request, undefined, undoing, servers.ownKeys);
   if (lock === undefined) return servers;
-  undoing.push(`connection to ${lockChannel}`, () => lock.close());
   const services = new Map(servers.services).set(lockChannel, lock);
   return { ...servers, lock, store: lock.store, services };
 }
@@ -324,31 +325,6 @@ async function temporaryUrl(
   return system?.dependency?.urlForScripts?.(url, scripts) ?? url;
 }
 
-async function openLockService(
-  request: RunRequest,
-  url: string | undefined,
-): Promise<Servers['lock']> {
-  const { file, lockSystem, target: ownTarget, systems, parseTarget, copiedLock } = request;
-  if (lockSystem === undefined) return undefined;
-  const given = ownTarget ?? parseTarget(url ?? '');
-  const target = copiedLock && !ownTarget ? { ...copiedLock.target, path: given.path } : given;
-  const service = await openService(
-    [...systems.values()].find(({ kinds }) => kinds.includes(lockSystem)),
-    ({ openLock }) => openLock(target, file.lock.convention, ownTarget ? 'user' : 'temporary'),
-  );
-  // A container that is replaced has another address, which this list follows.
-  const isMapped = copiedLock !== undefined && target.natMap.length > 0;
-  // The lab has added servers for a fault, but the program may accept only one address.
-  const hasOneSeed =
-    !ownTarget && !copiedLock && (await describedMembers(request, lockSystem)) === 1;
-  return {
-    ...service,
-    target,
-    ...(hasOneSeed && { topology: { ...service.topology, seeds: [target.endpoints[0]] } }),
-    ...(isMapped && { topology: { seeds: target.endpoints, discovered: target.natMap } }),
-  };
-}
-
 async function openDependency(
   request: RunRequest,
   [name, dependency]: readonly [string, Dependency],
@@ -364,18 +340,4 @@ async function openDependency(
   if (dependency.type === 'http') return httpServer(url);
   const owner = dependency.url === undefined ? 'temporary' : 'user';
   return openService(systems.get(dependency.type), (one) => one.dependency?.open(url, owner));
-}
-
-async function openService<T extends DirectConnection>(
-  system: AppSystem | undefined,
-  connect: (system: AppSystem) => Promise<T> | undefined,
-): Promise<T & Pick<Service, 'openProxy'>> {
-  const openProxy = system && (await loadFeature(system.wire, 'start a proxy'));
-  const server = system && (await connect(system));
-  if (openProxy === undefined || server === undefined)
-    throw new InternalError('the file names an unsupported system', { code: 'bug' });
-  return {
-    ...server,
-    openProxy: (valve, routes) => openProxy({ ...server, endpoint: routes.server }, valve, routes),
-  };
 }

@@ -71,7 +71,7 @@ export function serialProblem(
   return {
     code: 'invariant-unchecked',
     message: `cannot check invariant ${blind.name}: the program changes no data that it compares${ignored && `. It ignores ${ignored}`}`,
-    hint: `It covers temporary PostgreSQL, MySQL and Redis servers, and HTTP writes. Give the program one item of work in "prepare", or add an "sql" or "command" invariant in its place. ${lockOnlyHint}`,
+    hint: `It covers temporary PostgreSQL, MySQL and Redis servers, HTTP writes and, with --allow-writes lock, the test's keys on your own Redis. Give the program one item of work in "prepare", or add an "sql", "command" or "http" invariant in its place. ${lockOnlyHint}`,
   };
 }
 
@@ -111,7 +111,7 @@ export function serialGaps(
       hasKeys &&
         `${rule.name} counts requests with the same idempotency key once. It assumes that their server does too.`,
       unread.length > 0 &&
-        `${rule.name} does not compare the data in ${listOf(unread)}: it reads only temporary PostgreSQL, MySQL and Redis servers.`,
+        `${rule.name} does not compare the data in ${listOf(unread)}: it reads only temporary PostgreSQL, MySQL and Redis servers, and the keys that the test restores.`,
       unchecked.length > 0 &&
         `${rule.name} is not checked under ${listOf(unchecked)}. To check it, set: under: [${[...rule.under, ...unchecked].join(', ')}]`,
     ].filter((line): line is string => typeof line === 'string' && line !== '');

@@ -1,6 +1,7 @@
 /** What `run`, `test` and `heal` require of a lock system. Workers load it, so it must import its parts lazily. */
 import type { LockProtocol } from './protocol.ts';
 import type { Target, TargetKind, Endpoint } from '../../base/domain/target.ts';
+import type { KeyConnection } from './key-access.ts';
 import type { SystemTraits } from './system-traits.ts';
 
 export interface ChaosSupport extends SystemTraits {
@@ -8,6 +9,8 @@ export interface ChaosSupport extends SystemTraits {
   readonly protocols: readonly ProtocolEntry[];
   /** Reverts a change to one server. The key is the `handler` of an undo journal entry. */
   readonly undoHandlers?: Readonly<Record<string, UndoHandler>>;
+  /** Connects to the keys that an application test may have left. */
+  readonly openKeys?: (target: Target) => Promise<KeyConnection>;
   /** The business database of scenarios has this: it drops the schema of a run. Idempotent. */
   readonly dropRunSchema?: (url: string, run: string) => Promise<void>;
   /** The shell command with which an operator sets the permission key. */

@@ -40,6 +40,8 @@ export interface WireRequest {
   readonly unreported?: boolean;
   /** Lock service: the records that the request names, in the notation of its `LockStore`. */
   readonly records?: readonly string[];
+  /** Lock service: the exact keys of a write, where a record stands for a whole queue. A name that the server will choose is its parent with a slash. */
+  readonly keys?: readonly string[];
   /** Lock service: it can change no record other than those that it names. */
   readonly confined?: boolean;
   /** Lock service: arguments that may be an owner token. Never stored. */
@@ -129,6 +131,8 @@ export interface WireReply {
   readonly injected?: boolean;
   /** HTTP: the path at which the client must repeat the request. Never stored. */
   readonly movedTo?: string;
+  /** The key that the request created under a name that the server chose. Never stored. */
+  readonly createdKey?: string;
   /** The session that this reply granted. */
   readonly session?: LockSession;
 }

@@ -39,6 +39,12 @@ const undoShape = z.discriminatedUnion('type', [
     /** The server stops with the run, so an unreachable server needs no cleanup. */
     throwaway: z.boolean(),
   }),
+  /** The keys that a test has created, and that `file` lists. `target` has no password. */
+  z.object({
+    type: z.literal('delete-test-keys'),
+    target: z.string(),
+    file: z.string().regex(/\/test-keys\/[^/]+\.json$/),
+  }),
   /** The run marker, removed only if it has this owner. `target` has no password. */
   z.object({ type: z.literal('release-marker'), target: z.string(), owner: z.string() }),
   /** `url` has no password. `run` determines the schema name. */

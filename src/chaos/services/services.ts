@@ -16,6 +16,7 @@ import type {
   WireRequest,
   OpenWireProxy,
 } from '../proxy/wire.ts';
+import type { KeyConnection } from '../protocol/key-access.ts';
 import type { ReadContents } from './server-contents.ts';
 import type { ServerData, SharedQueue } from './server-data.ts';
 import type { ServerFault } from '../server-faults/fault.ts';
@@ -26,6 +27,8 @@ export const serviceTimeoutMs = 10_000;
 /** One or more servers, each of which the program reaches through a proxy. */
 export interface Service extends DirectConnection {
   openProxy(valve: RequestValve, routes: ProxyRoutes): Promise<Listener>;
+  /** The test restores the keys that are written through its proxies, so steps use them too. */
+  readonly hasOwnKeys?: true;
 }
 
 /** The direct connection that fencepost uses to prepare and inspect a server. */
@@ -118,9 +121,13 @@ export interface LockEntry {
   readonly ttlMs?: number | undefined;
   /** The exact deadline on the server's clock, if the server reports it. */
   readonly expiresAtMs?: number | undefined;
+  /** Its clients may take it over this much before that time. */
+  readonly errorMs?: number;
   readonly sessionId?: bigint | undefined;
   /** The value of a key that has only one. Never stored. */
   readonly value?: string;
+  /** The value of a field, or the score of a member. Never stored. */
+  readonly content?: string;
   /** Lease row: its name and owner, which the transaction that acquired it must have sent. */
   readonly values?: readonly string[];
 }
@@ -166,13 +173,17 @@ export interface LockStore {
   /** Ends a lease or a session, even if it has no entry. @returns whether the server confirmed that */
   endSession?(session: LockSession): Promise<boolean>;
   /** Renews the lease of `entries`, if they are still there. */
-  prolong?(record: string, entries: readonly LockEntry[], leaseMs: number): Promise<void>;
+  readonly prolong?:
+    | ((record: string, entries: readonly LockEntry[], leaseMs: number) => Promise<void>)
+    | undefined;
   /** Adds a waiter in the format of `holder`. @returns the function that removes it, or undefined if the record is no queue */
   enqueue?(record: string, holder: LockEntry): Promise<(() => Promise<unknown>) | undefined>;
 }
 
-export interface LockConnection extends DirectConnection {
+export interface LockConnection extends DirectConnection, KeyConnection {
   readonly store: LockStore;
+  /** Asks which server takes the writes now. Absent if that is the first seed. */
+  readonly findPrimary?: () => Promise<Endpoint | undefined>;
 }
 
 export type LockService = LockConnection & Service;

@@ -25,6 +25,7 @@ export const chaos: ScenarioSupport = {
     moveLeader: async (...args) => (await import('./protocols/members.ts')).moveEtcdLeader(...args),
   },
   cluster: async () => (await import('./faults/cluster-access.ts')).etcdCluster,
+  openKeys: (target) => app.openLock(target),
   permissionCommand(key, value, { target: { endpoints, tls } }) {
     const urls = endpoints.map((one) => `${tls ? 'https' : 'http'}://${displayEndpoint(one)}`);
     return `etcdctl --endpoints ${shellQuote(urls.join(','))} put ${key} ${value}`;

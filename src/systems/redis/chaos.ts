@@ -55,6 +55,7 @@ export const chaos: ScenarioSupport = {
       (await import('./faults/migrate-slot.ts')).finishMigration(...args),
   },
   cluster: async () => (await import('./faults/cluster-access.ts')).redisCluster,
+  openKeys: (target) => app.openLock(target),
   permissionCommand(key, value, { target }) {
     const database = Number(databaseOf(target)) > 0 ? ` -n ${databaseOf(target)}` : '';
     const cluster = target.kind === 'redis-cluster' ? ' -c' : '';

@@ -25,6 +25,7 @@ export const chaos: ScenarioSupport = {
     role: async (...args) => (await import('./faults/membership.ts')).memberRole(...args),
   },
   cluster: async () => (await import('./faults/cluster-access.ts')).zooKeeperCluster,
+  openKeys: (target) => app.openLock(target),
   permissionCommand: (key, value, { target, exists }) =>
     `zkCli.sh -server ${shellQuote(target.endpoints.map(displayEndpoint).join(','))} ${exists ? 'set' : 'create'} ${shellQuote(serverPath(target, key))} ${value}`,
   renewsInBackground: true,

@@ -54,7 +54,8 @@ it("does not run setup beside other clients' locks, unless their database is nam
   const { code, stderr } = await run(flush, 'lock');
   expect([code, stderr]).toEqual([5, expect.stringContaining('lock:theirs')]);
   expect((await run(seed, 'lock/0')).code).toBe(0);
-  expect(await redis.mget('lock:theirs', 'stock')).toEqual([token, '1']);
+  // The key that setup created is deleted at the end.
+  expect(await redis.mget('lock:theirs', 'stock')).toEqual([token, null]);
 });
 
 it('asks before it writes to the server in FENCEPOST_TARGET, and takes silence for no', async () => {

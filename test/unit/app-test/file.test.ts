@@ -25,6 +25,11 @@ invariants:
   - sql: { name: stock, on: db, query: SELECT 1, rows: 0 }
 `;
 
+const service = valid.replace(
+  '  env:',
+  '  mode: service\n  port: 8080\n  trigger: POST /a\n  env:',
+);
+
 function read(text: string) {
   const file = join(scratchFolder(), 'app.yaml');
   writeFileSync(file, text);
@@ -156,6 +161,11 @@ it('reads the value of a command as typed', () => {
   expect(invariants[1]?.command?.value).toBe('1.10');
 });
 
+it('reads the expected body of a request as typed', () => {
+  const { invariants } = read(`${service}  - { name: a, http: GET /a, body: { price: 1.10 } }`);
+  expect(invariants[1]?.http).toMatchObject({ request: 'GET /a', body: '{"price":1.10}' });
+});
+
 it('accepts the spellings of a Compose file, and bare strings', () => {
   const { app, lock, dependencies, setup } = read(`version: 1
 name: orders
@@ -229,6 +239,12 @@ it('reads env_file, cwd and a bare SQL file relative to the file', () => {
 
 it.each([
   [`${valid}setup: ['psql \${URL}']`, 'write ${db.url}'],
+  [`${valid}  - http: { name: a, request: GET /a }`, 'use a "command" or "sql" invariant'],
+  [`${service}  - http: { name: a, request: POST /a }`, 'GET /invoices'],
+  [`${service}  - http: { name: a, request: 'GET http://shop.example/a' }`, 'GET /invoices'],
+  [`${service}  - http: { name: a, request: GET /a, when: [during] }`, 'remove "when"'],
+  [`${service}  - http: { name: a, request: GET /a, json: $.a }`, 'the value that it must select'],
+  [`${service}  - http: { name: a, url: 'http://localhost:8080/a' }`, 'request: GET /path'],
   [valid.replace('version: 1\n', ''), 'set it to 1'],
   [valid.replace('  env:', '  timeout: 30\n  env:'), '30s'],
   [valid.replace('  env:', '  cwd: missing\n  env:'), 'relative to the application file'],

@@ -25,7 +25,9 @@ import { version } from '../../../cli/version.ts';
 import { publishReport, requirePlaces } from '../../../cli/runs/report-files.ts';
 import { savePermission } from '../../../chaos/clear-faults.ts';
 import { chooseLockService, type ChosenServers } from './consent.ts';
-import { checkWrites } from '../../../cli/runs/write-check.ts';
+import { lockChannel } from '../../../chaos/model/app-report.ts';
+import { rememberedLockNames, rememberLockNames } from '../../lock/remembered-names.ts';
+import { checkWrites, isNamed } from '../../../cli/runs/write-check.ts';
 import { writesOfTest } from './written-servers.ts';
 import { confirmLiveServers } from './live-servers.ts';
 import { defaultAppFile, type TestOptions } from './options.ts';
@@ -105,6 +107,8 @@ async function runRequest(
       savedTrials: openSavedTrials(path, { ...run, deployment }, options),
       savedData,
       servers,
+      restoresKeys: isNamed(lockChannel, options.allowWrites),
+      knownLockNames: request.target && rememberedLockNames(io.env, path),
       // Each side of a partition needs an address. Otherwise the program gets the URL as it was written.
       ...(servers && request.faults.includes('partition') && { target: servers.target }),
       signal: io.signal,
@@ -116,6 +120,7 @@ async function runRequest(
       parallelism: compose === undefined ? options.jobs : 1,
     });
     progress.clear();
+    if (request.target === undefined) rememberLockNames(io.env, path, report.lock.names);
     return await publishReport(testPublication({ ...report, deployment }, folder), options, io);
   } finally {
     progress.clear();
@@ -196,11 +201,13 @@ async function checkServers(
 /** Commands and URLs are omitted, because they may contain credentials. */
 function planOf(
   request: ServersRequest & FaultSelection,
-  { maxPoints, maxPairs, naturalExpiry }: TestOptions,
+  { maxPoints, maxPairs, naturalExpiry, allowWrites }: TestOptions,
 ): Readonly<Record<string, readonly string[]>> {
   const { file, target } = request;
   const temporary = temporaryServersFor(request);
   const others = Object.entries(file.dependencies).filter(([name]) => !temporary.has(name));
+  const hasKeys = target !== undefined && !systemsFor(request.systems, 'sql').includes(target.kind);
+  const restoresKeys = hasKeys && isNamed(lockChannel, allowWrites);
   return {
     servers: [
       ...(target === undefined ? [] : [`lock: ${displayTarget(target)}`]),
@@ -218,7 +225,9 @@ function planOf(
     ],
     cleanup: [
       'Kill the instances, end their leases, and remove the temporary servers.',
-      'Data on your own servers is not restored.',
+      restoresKeys
+        ? 'Delete the keys that the test has created on your lock service. Other data on your own servers is not restored.'
+        : 'Data on your own servers is not restored.',
     ],
   };
 }

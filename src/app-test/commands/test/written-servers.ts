@@ -1,6 +1,7 @@
 /** The user's servers to which the steps and the program of a `test` write. */
 import { inheritedEnv } from '../../file/read.ts';
-import { environmentVariables, expand, variablesIn } from '../../file/templates.ts';
+import { isOnLockService } from '../../file/dependencies.ts';
+import { environmentVariables, expand } from '../../file/templates.ts';
 import type { ServersRequest } from '../../testbed/servers.ts';
 import { lockChannel } from '../../../chaos/model/app-report.ts';
 import { systemsFor } from '../../../chaos/services/services.ts';
@@ -35,10 +36,6 @@ export function dependencyUrls({
         : [[name, expand(url, environmentVariables(inheritedEnv(file, env))).trim()]],
     ),
   );
-}
-
-function isOnLockService(url: string): boolean {
-  return variablesIn(url).some((variable) => variable.startsWith(`${lockChannel}.`));
 }
 
 function lockService({ systems, target, permissions }: Request): readonly WrittenServer[] {

@@ -19,6 +19,7 @@ import { tlsOptions } from '../../../base/platform/tls-options.ts';
 import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import { neverAborted } from '../../../base/domain/waiting.ts';
 import type { AnyLogin } from './any-login.ts';
+import { etcdKeyAccess } from './key-access.ts';
 import { recordOf } from './wire.ts';
 import {
   prefixRange,
@@ -56,6 +57,7 @@ export async function openEtcd(
     store: new EtcdLockStore(connection),
     erase: () => erase(connection),
     data: { snapshot: () => snapshot(connection) },
+    keys: [etcdKeyAccess(connection)],
     readContents: () => readContents(connection),
     async describe() {
       const { version } = await connection.read(statusCall, { signal: neverAborted() });

@@ -50,6 +50,7 @@ export function requestOf(method: string, keys: readonly string[]): WireRequest 
     effect: readMethods.includes(method) ? 'read' : 'write',
     records: keys.map((key) => (blocking ? `${key}/` : recordOf(key))),
     blocking,
+    ...(!blocking && !readMethods.includes(method) && { keys }),
     ...(method === 'Put' && { condition: 'none' }),
   };
 }

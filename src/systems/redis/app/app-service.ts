@@ -12,6 +12,7 @@ import {
   type NatEntry,
   type Target,
 } from '../../../base/domain/target.ts';
+import { serversOf } from '../../../chaos/proxy/proxy-group.ts';
 import { tlsOptions } from '../../../base/platform/tls-options.ts';
 import { serverConnection, type ClientOptions, type RedisSender } from '../client/outcomes.ts';
 import { fieldsOf, items } from '../client/replies.ts';
@@ -19,6 +20,7 @@ import { connectToTarget, sentinelConnection } from '../client/routing.ts';
 import { openLoginRelay, withAnyLogin, type AnyLogin } from './any-login.ts';
 import { redisContents } from './contents.ts';
 import { RedisExpiryLog } from './expiry-log.ts';
+import { RedisKeyAccess } from './key-access.ts';
 import { RedisLockStore } from './lock-store.ts';
 import { majorityStore } from './majority-store.ts';
 import { sharedQueueOf } from './queues.ts';
@@ -30,6 +32,8 @@ type Servers = Pick<
   | 'store'
   | 'erase'
   | 'data'
+  | 'keys'
+  | 'findPrimary'
   | 'sharedQueue'
   | 'readContents'
   | 'describe'
@@ -130,6 +134,13 @@ async function openRouted(options: ClientOptions, origin: ServerOrigin): Promise
       return store.erase();
     },
     data,
+    keys: [new RedisKeyAccess(connection, target)],
+    async findPrimary() {
+      if (target.kind === 'redis') return undefined;
+      const [primary] = await connection.primaries();
+      const servers = serversOf({ seeds: target.endpoints, discovered });
+      return servers.find((server) => displayEndpoint(server) === primary?.name);
+    },
     sharedQueue: origin === 'user' ? sharedQueueOf(connection) : undefined,
     readContents: () => redisContents(target, [connection]),
     describe: async () => describeServer((await connection.primaries())[0] ?? connection),
@@ -191,6 +202,7 @@ async function openIndependent(options: ClientOptions): Promise<Servers> {
     store: majorityStore(stores),
     erase,
     data,
+    keys: [first, ...rest].map((connection) => new RedisKeyAccess(connection, target)),
     readContents: () => redisContents(target, [first, ...rest]),
     describe: () => describeServer(first),
     watchWrites: redisWatch([first, ...rest]),

@@ -44,8 +44,12 @@ end`;
 const readScript = `${readMembers}${onFields}
 local deadline = redis.pcall('PEXPIRETIME', key)
 local scored = kind == 'zset' and redis.call('ZRANGE', key, 0, 63, 'WITHSCORES') or {}
+local values = {}
+for at, field in ipairs(kind == 'hash' and members or {}) do
+  values[at] = redis.call('HSTRLEN', key, field) <= ${maxTokenBytes} and redis.call('HGET', key, field) or ''
+end
 return { kind, redis.call('PTTL', key), type(deadline) == 'number' and deadline or -1, members, scored,
-  onFields(members, 'HPTTL', key), onFields(members, 'HPEXPIRETIME', key) }`;
+  onFields(members, 'HPTTL', key), onFields(members, 'HPEXPIRETIME', key), values }`;
 
 /** Sets the score of member ARGV[3] to ARGV[2], if it is still there. */
 const rescoreScript = `${readMembers}
@@ -129,7 +133,8 @@ export class RedisLockStore implements LockStore {
 
   async read(record: string): Promise<readonly LockEntry[]> {
     const reply = await this.#run(readScript, record, []);
-    const [kind, keyTtl, keyDeadline, members, scored, fieldTtls, fieldDeadlines] = items(reply);
+    const [kind, keyTtl, keyDeadline, members, scored, fieldTtls, fieldDeadlines, values] =
+      items(reply);
     const key = parseText(this.nameOf(record));
     const locks = fieldLocksOf(key);
     // A hash that is too large to read has its type as its only member.
@@ -141,11 +146,7 @@ export class RedisLockStore implements LockStore {
       const ttlMs = Number(items(fieldTtls)[index] ?? keyTtl);
       const deadline = Number(items(fieldDeadlines)[index] ?? keyDeadline);
       const expiresAtMs = deadline > 0 ? deadline : undefined;
-      const entry = {
-        id,
-        waiting: kind === 'list' && index > 0,
-        ...(kind === 'string' && { value: id }),
-      };
+      const entry = entryOf(kind, id, index, items(values)[index] ?? items(scored)[2 * index + 1]);
       const score = Number(items(scored)[2 * index + 1]);
       const endMs = this.#scores.deadlineMs(record, id, score, ttlMs) ?? Infinity;
       const ownMs = Math.round(endMs - Date.now());
@@ -218,6 +219,20 @@ export class RedisLockStore implements LockStore {
       this.#clientDeadlinesMs.set(value, (Number(digits) + 1) * unitMs);
     return this.#clientDeadlinesMs.get(value);
   }
+}
+
+function entryOf(
+  kind: RedisValue,
+  id: string,
+  index: number,
+  content: RedisValue,
+): Omit<LockEntry, 'expiry'> {
+  return {
+    id,
+    waiting: kind === 'list' && index > 0,
+    ...(kind === 'string' && { value: id }),
+    ...(typeof content === 'string' && { content }),
+  };
 }
 
 function fieldLocksOf(key: Text): FieldLocks | undefined {

@@ -24,6 +24,7 @@ import { sequenceSuffix } from './wire.ts';
 import { childPaths, closeOtherSession, readLockNodes, removeTree } from '../lock-reader.ts';
 import { isConnectionLost } from '../client/answers.ts';
 import { zooKeeperContents } from './contents.ts';
+import { zooKeeperKeyAccess } from './key-access.ts';
 import { retryWhile } from '../../../base/platform/retry.ts';
 
 const maxChildren = 200;
@@ -50,6 +51,7 @@ export async function openZooKeeper(target: Target): Promise<LockConnection> {
     store,
     erase: () => store.erase(),
     data: { snapshot: () => store.snapshot() },
+    keys: [zooKeeperKeyAccess(() => store.currentConnection())],
     readContents: () => zooKeeperContents(connection, { chroot, readStatus }),
     async describe() {
       return { product: 'ZooKeeper', version: valueOf(parseServer(await readStatus()).version) };
@@ -166,6 +168,11 @@ class ZooKeeperLockStore implements LockStore {
       for (const [path, data] of nodes) await this.#connection.create(path, data, 'persistent');
       return true;
     };
+  }
+
+  async currentConnection(): Promise<LeanConnection> {
+    await this.#catchUp();
+    return this.#connection;
   }
 
   close(): void {

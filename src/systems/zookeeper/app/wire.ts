@@ -162,6 +162,7 @@ function decodeRequest(reader: JuteReader): WireRequest {
     text: `multi (${operations.map(({ text }) => text).join(', ')})`,
     effect: 'write',
     records: operations.flatMap(({ records }) => records ?? []),
+    keys: operations.flatMap(({ keys }) => keys ?? []),
     removes: operations.flatMap(({ removes }) => removes ?? []),
   };
 }
@@ -179,11 +180,16 @@ function decodeOperation(opcode: number, reader: JuteReader): WireRequest {
   const record = inQueue ? path.replace(/[^/]*$/, '') : path;
   return {
     text: `${name} ${maskName(stringToText(record))}${inQueue ? '*' : ''}`,
-    effect: /^(?:create|delete|set)/.test(name) ? 'write' : 'read',
+    ...effectOf(name, name === 'create' ? record : path),
     records: [record],
     removes: name.startsWith('delete') ? [path] : [],
     setup: name.startsWith('get') && path === '/zookeeper/config',
   };
+}
+
+function effectOf(operation: string, key: string): Pick<WireRequest, 'effect' | 'keys'> {
+  const writes = /^(?:create|delete|set)/.test(operation);
+  return writes ? { effect: 'write', keys: [key] } : { effect: 'read' };
 }
 
 /** Reads the rest of a create request. */
@@ -210,6 +216,8 @@ function decodeReply(reader: JuteReader, { text, records = [] }: WireRequest): W
   reader.long(); // zxid
   const error = reader.int();
   if (error !== 0) return { text: `error ${errorNames.get(error) ?? error}`, status: 'rejected' };
+  if (text.startsWith('create ') && records[0]?.endsWith('/') === true)
+    return { text: 'ok', status: 'accepted', createdKey: reader.string() };
   const aborted = text.startsWith('multi') && records.length > 0 && reader.int() === -1;
   return aborted ? { text: 'aborted', status: 'rejected' } : { text: 'ok', status: 'accepted' };
 }

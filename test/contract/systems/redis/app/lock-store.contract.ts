@@ -23,7 +23,9 @@ export function testLocksInFields(server: Server) {
 
     await server.raw.hsetnx(results, 'shop.lock.bonus', 'token');
     const entries = await store.read(`0:${results}`);
-    expect(entries).toEqual([{ id: 'shop.lock.bonus', waiting: false, expiry: 'never' }]);
+    expect(entries).toEqual([
+      { id: 'shop.lock.bonus', waiting: false, expiry: 'never', content: 'token' },
+    ]);
     await store.end(`0:${results}`, entries, []);
     expect(await server.raw.hgetall(results)).toEqual({ 'task-1': 'ok' });
     expect(await server.raw.pttl(results)).toBe(-1);
@@ -62,6 +64,8 @@ export function testFieldTtls(server: Server) {
 
     await store.end('0:locks', invoice, []);
     await until('the field to expire', async () => (await read('invoice')).length === 0);
-    expect(await read('payout')).toEqual([{ id: 'payout', waiting: false, expiry: 'never' }]);
+    expect(await read('payout')).toEqual([
+      { id: 'payout', waiting: false, expiry: 'never', content: 'b' },
+    ]);
   });
 }
