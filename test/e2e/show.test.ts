@@ -46,7 +46,7 @@ describe('lock details', () => {
   test('reports the hold count and the number of waiters', async () => {
     const { stdout } = await show('invoice:close', '--observe', 'off');
     expect(stdout).toContain('2 holds');
-    expect(stdout).toMatch(/waiters +0 \(count only/);
+    expect(stdout).toMatch(/waiters +not seen \(subscribers of/);
   });
 
   test('the usual output fits in 20 lines of 80 columns', async () => {

@@ -1,6 +1,10 @@
 /** `ls --stuck` and `show` for locks that belong to background jobs. */
 import { beforeEach, expect, test } from 'vitest';
-import { asynqTask, type Seed } from '../contract/systems/redis/backend/jobs/job-seeds.ts';
+import {
+  asynqTask,
+  celeryTask,
+  type Seed,
+} from '../contract/systems/redis/backend/jobs/job-seeds.ts';
 import { fencepost } from '../helpers/fencepost.ts';
 import { useReleaseStage } from './release-stage.ts';
 
@@ -42,6 +46,18 @@ test('a job that is not found ranks its lock first, and does not make it stuck',
     expect.stringMatching(/^asynq(?!.*STUCK).*not found here/),
     expect.stringContaining('lock:report'),
   ]);
+});
+
+test('a finished job that may be an earlier run makes its lock suspect', async () => {
+  const { name, lock, result } = celeryTask(1, 'singleton');
+  for (const [command, ...rest] of [result('SUCCESS', 0), ...lock])
+    await stage.raw.call(command, rest);
+  expect(JSON.parse((await run('ls', '--stuck', '-o', 'json')).stdout)).toMatchObject({
+    locks: [
+      { name: ended.name },
+      { name, diagnosis: { cause: 'job-may-have-ended', verdict: 'suspect' } },
+    ],
+  });
 });
 
 test('JSON has both', async () => {

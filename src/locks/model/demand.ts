@@ -1,6 +1,6 @@
 /** Whether clients want a lock, also where the server cannot count them. Pure. */
 import { waiterCount } from './diagnosis.ts';
-import { demandOf } from './holder.ts';
+import { demandOf, isCompleteQueue } from './holder.ts';
 import type { LockSnapshot } from './lock.ts';
 
 /** A sign of waiters is enough, so this may rank a lock, but not decide anything. */
@@ -10,6 +10,6 @@ export function isWanted(lock: Pick<LockSnapshot, 'waiters'>): boolean {
 
 /** A count of zero covers only the waiters that the lock's library registers. A session can try, and leave the queue. */
 export function mayHideWaiters(lock: LockSnapshot): boolean {
-  const isComplete = lock.waiters.kind === 'exact' && lock.lease.kind !== 'session';
+  const isComplete = isCompleteQueue(lock.waiters) && lock.lease.kind !== 'session';
   return lock.state !== 'free' && !isComplete && waiterCount(lock) === 0;
 }

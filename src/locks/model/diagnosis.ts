@@ -2,7 +2,7 @@
 import { formatDuration } from '../../base/domain/duration.ts';
 import { valueOf } from '../../base/domain/known.ts';
 import type { Holder, Waiter } from './holder.ts';
-import { hasJobEnded, type LockJob } from './job.ts';
+import { hasJobEnded, mayJobHaveEnded, type LockJob } from './job.ts';
 import type { Lease, RenewalSample } from './lease.ts';
 import { recordedLapse, renewalIsOverdue, seemsDead } from './liveness.ts';
 import { isOtherRecord, type LockNote, type LockSnapshot, type OwnerEvidence } from './lock.ts';
@@ -57,6 +57,7 @@ const causes: readonly StuckCause[] = [
     advice: 'If no migration is running, release the lock.',
   },
   { code: 'job-ended', action: 'release', advice: 'Release the lock, or no such job can run.' },
+  { code: 'job-may-have-ended', action: 'release', advice: checkHolder },
   { code: 'no-permits', action: 'show', advice: 'If no holder is running, return the permit.' },
   { code: 'id-taken', action: 'show', advice: 'To enqueue that ID again, remove the old job.' },
   { code: 'no-ttl', action: 'release', advice: checkHolder },
@@ -173,9 +174,14 @@ export const usualForJobs: readonly string[] = ['no-ttl', 'implausible-ttl'];
 
 /** The note leaves out the job's arguments, because captures store it. */
 export const jobEnded = warning('job-ended', 'its job has finished');
+const jobMayHaveEnded = warning('job-may-have-ended', 'its job may have ended');
+
+/** The description of a job says more than these symptoms. */
+export const jobSymptoms: readonly string[] = [jobEnded.code, jobMayHaveEnded.code];
 
 export function withJobNote<L extends LockSnapshot>(lock: L, job: LockJob | undefined): L {
-  return hasJobEnded(job) ? withNotes(lock, [jobEnded]) : lock;
+  if (hasJobEnded(job)) return withNotes(lock, [jobEnded]);
+  return mayJobHaveEnded(job) ? withNotes(lock, [jobMayHaveEnded]) : lock;
 }
 
 const deadHolder = warning('dead-holder', 'the holder has probably stopped');

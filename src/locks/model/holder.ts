@@ -89,14 +89,31 @@ export interface Demand {
 
 /** An ordered list, a count, or unknown if the convention does not store waiters. */
 export type Waiters =
-  | { readonly kind: 'exact'; readonly list: readonly Waiter[] }
-  | { readonly kind: 'count'; readonly count: number; readonly source: string }
+  | {
+      readonly kind: 'exact';
+      readonly list: readonly Waiter[];
+      /** Set if a client can keep asking for the lock without joining this queue: which one does. */
+      readonly omits?: string;
+    }
+  | {
+      readonly kind: 'count';
+      readonly count: number;
+      readonly source: string;
+      /** Every client that asks for the lock is counted. Subscribers and blocked clients are only some. */
+      readonly isComplete?: true;
+    }
   | {
       readonly kind: 'unknown';
       readonly reason: string;
       readonly remedy?: string;
       readonly demand?: Demand;
     };
+
+/** Only such a queue shows that nobody waits. */
+export function isCompleteQueue(waiters: Waiters): boolean {
+  if (waiters.kind === 'unknown') return false;
+  return waiters.kind === 'exact' ? waiters.omits === undefined : waiters.isComplete === true;
+}
 
 /** Undefined if the waiters were counted, or if nobody has looked for them. */
 export function demandOf(waiters: Waiters | undefined): Demand | undefined {

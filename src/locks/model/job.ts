@@ -51,7 +51,12 @@ export function hasJobEnded(job: LockJob | undefined): boolean {
   return job?.state === 'finished';
 }
 
+/** Its record states an end, which is no proof. */
+export function mayJobHaveEnded(job: LockJob | undefined): boolean {
+  return job?.state === 'unknown' && job.mayHaveEnded === true;
+}
+
 /** The lock may have lost its job. That ranks the lock, and proves nothing. */
 export function isJobDoubtful(job: LockJob | undefined): boolean {
-  return job?.state === 'unknown' && (job.isMissing === true || job.mayHaveEnded === true);
+  return mayJobHaveEnded(job) || (job?.state === 'unknown' && job.isMissing === true);
 }

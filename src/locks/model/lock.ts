@@ -161,6 +161,13 @@ export interface LockTimes {
   readonly longestWait?: TimeBounds | undefined;
 }
 
+/**
+ * - `server`: the server's own clock has measured it. Only this proves an age.
+ * - `row`: a client has written the time into a row, by its own clock and in its own zone
+ * - `estimate`: an idle time, or the difference between two clocks
+ */
+export type AgeSource = 'server' | 'row' | 'estimate';
+
 export interface LockSnapshot {
   readonly ref: LockRef;
   /** Set when `ref` names one contender by its own record: the lock that it contends for. */
@@ -190,8 +197,8 @@ export interface LockSnapshot {
   readonly sameOwnerMs?: number | undefined;
   /** A lower bound of the hold that has no upper one is shown as an estimate. */
   readonly mayOverstate?: boolean | undefined;
-  /** Unless it was recorded, the time held is an idle time or the difference between two clocks. */
-  readonly hasEstimatedAge?: boolean | undefined;
+  /** Where the time held comes from, unless it was recorded. Default: `estimate`. */
+  readonly ageSource?: AgeSource | undefined;
   /** Its convention says where to look for the job that owns it. */
   readonly mayHaveJob?: boolean | undefined;
   /** The library has no timer that renews, so a holder may extend its lease between steps of its work. */

@@ -5,6 +5,7 @@ import type { ChainLink, Holder, OwnerPlace, Waiter, Waiters } from '../../locks
 import type { Known } from '../../base/domain/known.ts';
 import type { Lease } from '../../locks/model/lease.ts';
 import type {
+  AgeSource,
   IdentityRecord,
   LockIdentity,
   LockSnapshot,
@@ -120,8 +121,13 @@ const demand = z.object({
 });
 
 const waiters: z.ZodType<Waiters> = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('exact'), list: z.array(waiter) }),
-  z.object({ kind: z.literal('count'), count, source: text }),
+  z.object({ kind: z.literal('exact'), list: z.array(waiter), omits: text.exactOptional() }),
+  z.object({
+    kind: z.literal('count'),
+    count,
+    source: text,
+    isComplete: z.literal(true).exactOptional(),
+  }),
   unknownShape.extend({ demand: demand.exactOptional() }),
 ]);
 
@@ -196,6 +202,7 @@ export const lockShape: z.ZodType<LockSnapshot> = z
     heldForMs: knownShape(z.number()),
     bounds: z.object({ held: range.optional(), sinceRenewal: range.optional() }).optional(),
     mayOverstate: z.boolean().optional(),
+    ageSource: z.enum(['server', 'row', 'estimate']).optional(),
     hasEstimatedAge: z.boolean().optional(),
     mayRenewIrregularly: z.boolean().optional(),
     helpers: z.array(text),
@@ -203,7 +210,20 @@ export const lockShape: z.ZodType<LockSnapshot> = z
     identity: identity.optional(),
     server,
   })
-  .transform(({ identity: grant, ...rest }) => ({ identity: grant, ...rest }));
+  .transform(({ identity: grant, hasEstimatedAge, ...rest }) => ({
+    ...rest,
+    identity: grant,
+    ageSource: rest.ageSource ?? earlierAgeSource(rest, hasEstimatedAge),
+  }));
+
+/** Captures up to 0.11.0 marked only an estimate. */
+function earlierAgeSource(
+  lock: Pick<LockSnapshot, 'lease' | 'heldForMs'>,
+  isEstimate = false,
+): AgeSource {
+  if (isEstimate) return 'estimate';
+  return lock.lease.kind === 'session' || lock.heldForMs.kind === 'unknown' ? 'server' : 'row';
+}
 
 /** Serializes a lock for a capture, keeping only the part of its identity that `show` prints. */
 export function lockJson(lock: LockSnapshot): object {

@@ -15,6 +15,7 @@ import {
 } from './execute.ts';
 import { JobRecheck } from './job-recheck.ts';
 import { clusterIdOf, type ReleasePlan } from './plan.ts';
+import { expectationOf, withResumption } from './resumption.ts';
 import { freeNote, verifyRelease, withRemainingBlocker } from './verify.ts';
 
 export interface BulkReport {
@@ -63,18 +64,19 @@ export async function executeBulkRelease(
 
 /** Logs a second outcome only if it, or what blocks the waiters, differs from the first. */
 async function verifyAgain(
-  { detail, probe }: ReleasePlan,
+  plan: ReleasePlan,
   report: ReleaseReport,
   { backend, log, signal, verifyMs }: BulkOptions,
 ): Promise<ReleaseReport> {
-  const read = await verifyRelease(backend, detail, undefined, 0, signal);
+  const { detail, probe } = plan;
+  const read = await verifyRelease(backend, detail, expectationOf(plan), 0, signal);
   const afterPeriod =
     read.outcome === 'free'
       ? { ...read, forMs: verifyMs, note: freeNote(detail, verifyMs, 0) }
       : read;
   const seen = await withRemainingBlocker(backend, detail, afterPeriod, signal);
   signal.throwIfAborted();
-  const verification = withStored(seen, report.result);
+  const verification = withResumption(detail, withStored(seen, report.result));
   const outcome = joinOutcome(report.result, verification);
   if (outcome === report.outcome && verification.stillBlocked === report.verification?.stillBlocked)
     return { ...report, verification };

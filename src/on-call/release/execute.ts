@@ -39,6 +39,7 @@ import { JobRecheck } from './job-recheck.ts';
 import { floorNotice, notify, type Notified } from './notify.ts';
 import { changeResult, changeSince } from './expected-grant.ts';
 import { clusterIdOf, releaseOptions, type ReleasePlan } from './plan.ts';
+import { expectationOf, withResumption } from './resumption.ts';
 import { releasedHolder } from './released-holder.ts';
 import { verifyRelease, withRemainingBlocker, type OnPoll, type Verification } from './verify.ts';
 import { inspectAgain, isAbsent } from './presence.ts';
@@ -290,11 +291,19 @@ async function verify(
   signal: AbortSignal,
 ): Promise<Verification | undefined> {
   if (result.outcome !== 'released' && result.outcome !== 'unknown') return undefined;
-  const holdOwner = plan.request.holdMs === undefined ? undefined : plan.request.holdOwner;
+  const { detail } = plan;
   try {
-    const seen = await verifyRelease(backend, plan.detail, holdOwner, verifyMs, signal, onPoll);
+    const seen = await verifyRelease(
+      backend,
+      detail,
+      expectationOf(plan),
+      verifyMs,
+      signal,
+      onPoll,
+    );
     if (checksWaitersLater === true) return withStored(seen, result);
-    return withStored(await withRemainingBlocker(backend, plan.detail, seen, signal), result);
+    const checked = await withRemainingBlocker(backend, detail, seen, signal);
+    return withResumption(detail, withStored(checked, result));
   } catch (error) {
     // A failed verification must not discard the release's outcome.
     return { outcome: 'unknown', note: `the lock could not be read again: ${errorMessage(error)}` };

@@ -10,14 +10,30 @@ import { expectedError, FencepostError } from '../../base/domain/errors.ts';
 import { countOf } from '../../locks/model/counter.ts';
 import { blockingKeyNote } from '../../locks/model/effect.ts';
 import { compareFences } from '../../locks/model/fence.ts';
+import { hasNewLease } from '../../locks/model/grant-marks.ts';
 import { valueOf } from '../../base/domain/known.ts';
 import type { LockDetail } from '../../locks/model/lock.ts';
 import type { Holder, OwnerToken } from '../../locks/model/holder.ts';
 import { claimConvention } from '../../locks/model/row.ts';
 import { holds, inspectAgain, isAbsent } from './presence.ts';
 
+/** What became of the work that the lock blocked. */
+export interface Resumption {
+  readonly state: 'resumed' | 'failing' | 'not-seen';
+  readonly text: string;
+}
+
+/** What the plan of a release says about the next holder. */
+export interface Expectation {
+  /** The owner of the operator's own record, with `--hold`. */
+  readonly holdOwner: OwnerToken | undefined;
+  /** The evidence or the operator says so, and nothing has contradicted it. */
+  readonly hasHolderStopped: boolean;
+}
+
 export type Verification = {
   readonly note: string;
+  readonly work?: Resumption;
   /** Why the waiting work cannot resume, although the released holder is gone. */
   readonly stillBlocked?: string;
 } & (
@@ -53,7 +69,7 @@ const everyMs = 250;
 export async function verifyRelease(
   backend: Backend,
   before: LockDetail,
-  holdOwner: OwnerToken | undefined,
+  expected: Expectation,
   forMs: number,
   signal: AbortSignal,
   onPoll: OnPoll = () => undefined,
@@ -62,7 +78,7 @@ export async function verifyRelease(
   let last = 'the lock was not read again after the release';
   const successors = new Set<OwnerToken>();
   for (;;) {
-    const seen = await pollOnce(backend, before, holdOwner, signal);
+    const seen = await pollOnce(backend, before, expected, signal);
     if (signal.aborted) return { outcome: 'unknown', note: `interrupted; last seen: ${last}` };
     if (seen !== undefined && isFinal(seen)) return seen;
     if (seen?.outcome === 'taken-over') successors.add(seen.owner);
@@ -142,16 +158,16 @@ async function pause(ms: number, signal: AbortSignal): Promise<void> {
 async function pollOnce(
   backend: Backend,
   before: LockDetail,
-  holdOwner: OwnerToken | undefined,
+  expected: Expectation,
   signal: AbortSignal,
 ): Promise<Verification | undefined> {
   try {
     const whole = { ...before, ref: before.partOf ?? before.ref };
-    const seen = judge(before, await readHolder(backend, whole, signal), holdOwner);
+    const seen = judge(before, await readHolder(backend, whole, signal), expected);
     if (seen?.outcome !== 'taken-over' || whole.ref.holder === undefined) return seen;
     // A read has evidence only about the selected holder.
     const successor = { ...whole, ref: { ...whole.ref, holder: seen.owner } };
-    return judge(before, await readHolder(backend, successor, signal), holdOwner);
+    return judge(before, await readHolder(backend, successor, signal), expected);
   } catch (error) {
     if (!(error instanceof FencepostError)) throw error;
     return { outcome: 'unknown', note: `the lock could not be read again: ${error.message}` };
@@ -177,10 +193,10 @@ async function readHolder(
 function judge(
   before: LockDetail,
   now: LockDetail | undefined,
-  holdOwner: OwnerToken | undefined,
+  expected: Expectation,
 ): Verification | undefined {
   if (now === undefined) return undefined;
-  const seen = withoutMajority(before, now) ?? judgeHolders(before, now, holdOwner);
+  const seen = withoutMajority(before, now) ?? judgeHolders(before, now, expected);
   const blocked = now.notes.find(({ code }) => code === blockingKeyNote);
   if (blocked !== undefined)
     return { ...(seen ?? { outcome: 'free', forMs: 0, note: 'free' }), stillBlocked: blocked.text };
@@ -214,17 +230,14 @@ function withoutMajority(before: LockDetail, now: LockDetail): Verification | un
 function judgeHolders(
   before: LockDetail,
   now: LockDetail,
-  holdOwner: OwnerToken | undefined,
+  { holdOwner, hasHolderStopped }: Expectation,
 ): Verification | undefined {
   const holder = valueOf(now.holders)?.[0];
   if (holder === undefined) return unnamed(now);
   if (holder.owner === holdOwner)
     return { outcome: 'held-by-us', note: `held by you, ${holdOwner}` };
-  if (isBack(before, now, holder)) {
-    const weak = before.notes.some((note) => note.code === 'weak-owner');
-    const doubt = weak ? '; the owner value is not unique, so this may be another holder' : '';
-    return { outcome: 'came-back', note: `${holder.owner} holds it again${doubt}` };
-  }
+  if (isBack(before, now, holder))
+    return sameOwner(before, now, before.ref.holder ?? holder.owner, hasHolderStopped);
   if (heldBefore(before, holder)) {
     return {
       outcome: 'others-hold',
@@ -245,6 +258,30 @@ function judgeHolders(
     higherFence,
     note: `held by ${holder.owner}, ${fenceWords[higherFence]}`,
   };
+}
+
+/** If every holder writes the same value, a new record after a holder that has stopped is a successor's. */
+function sameOwner(
+  before: LockDetail,
+  now: LockDetail,
+  owner: OwnerToken,
+  hasHolderStopped: boolean,
+): Verification {
+  if (!before.notes.some(({ code }) => code === 'weak-owner'))
+    return { outcome: 'came-back', note: `${owner} holds it again` };
+  if (!hasHolderStopped || mayBeRestored(before, now)) {
+    const note = `${owner} holds it again; the owner value is not unique, so this may be another holder`;
+    return { outcome: 'came-back', note };
+  }
+  const note = `taken again with the value ${owner}, which is not unique; the old holder had stopped, so this is a new one`;
+  return { outcome: 'taken-over', owner, higherFence: compareWithBefore(before, now), note };
+}
+
+/** A failover can bring the released record back, with its deadline. */
+function mayBeRestored(before: LockDetail, now: LockDetail): boolean {
+  const [from, to] = [before.identity?.marks, now.identity?.marks];
+  const hasDeadline = from?.lease?.kind === 'deadline' || from?.lease?.kind === 'stored';
+  return now.server.endpoint !== before.server.endpoint || (hasDeadline && !hasNewLease(from, to));
 }
 
 const fenceWords = {

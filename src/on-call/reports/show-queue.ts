@@ -2,7 +2,7 @@
 import { amount, countWord } from '../../base/domain/amount.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
 import { unreadWaiter, type Waiter } from '../../locks/model/holder.ts';
-import { isSymptom, noTtl, worstFirst } from '../../locks/model/diagnosis.ts';
+import { isSymptom, jobSymptoms, noTtl, worstFirst } from '../../locks/model/diagnosis.ts';
 import type { LockDetail, LockNote } from '../../locks/model/lock.ts';
 import type { Paint } from '../../base/platform/terminal/paint.ts';
 import type { Column } from '../../base/platform/terminal/table.ts';
@@ -25,8 +25,10 @@ export function waiterLines(
     case 'unknown':
       return [unknownSentence(waiters, waiters.demand && waitersWord(waiters))];
     case 'count':
-      return [`${waiters.count} (${verbose || waiters.count > 0 ? waiters.source : 'count only'})`];
+      return [`${waitersWord(waiters)} (${waiters.source})`];
     case 'exact':
+      if (waiters.list.length === 0 && waiters.omits !== undefined)
+        return [`${waitersWord(waiters)}: ${waiters.omits}`];
       // The chain has the waiters too.
       if (chain.length > 1 && !verbose) return [countWord(waiters.list.length)];
       // The count comes first, because a short screen keeps only the first lines.
@@ -82,7 +84,7 @@ function waiterTable(waiters: readonly Waiter[], columns: number | undefined): r
 export function splitNotes({
   notes,
 }: LockDetail): readonly [readonly LockNote[], readonly LockNote[]] {
-  const news = notes.filter(({ code, text }) => code !== 'job-ended' && text !== noTtl.text);
+  const news = notes.filter(({ code, text }) => !jobSymptoms.includes(code) && text !== noTtl.text);
   return [worstFirst(news.filter(isSymptom)), news.filter((note) => !isSymptom(note))];
 }
 

@@ -13,9 +13,14 @@ import {
 import { standingRenewal, waiterMayRenew } from '../../locks/model/liveness.ts';
 import { chainLines } from './chain.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
-import { jobEnded, needsAttention, usualForJobs } from '../../locks/model/diagnosis.ts';
+import {
+  jobEnded,
+  jobSymptoms,
+  needsAttention,
+  usualForJobs,
+} from '../../locks/model/diagnosis.ts';
 import { isWanted } from '../../locks/model/demand.ts';
-import { hasJobEnded, type LockJob } from '../../locks/model/job.ts';
+import { hasJobEnded, mayJobHaveEnded, type LockJob } from '../../locks/model/job.ts';
 import type { StuckProof } from '../../locks/model/proof.ts';
 import { jobJson, jobLine } from './job.ts';
 import { timesJson } from './times.ts';
@@ -118,8 +123,14 @@ export function rankedJson(row: DiagnosedLock & { readonly target: string }): Ra
 export const noEvidence = 'nothing shows that the holder has stopped';
 
 /** The symptom, how the hold compares with earlier ones, and what is known about the holder. */
-export function evidenceOf({ lock, job, diagnosis: { text, evidence } }: DiagnosedLock): string {
+export function evidenceOf({
+  lock,
+  job,
+  diagnosis: { cause, text, evidence },
+}: DiagnosedLock): string {
   if (job !== undefined && evidence === jobEnded.text) return jobLine(job);
+  if (job !== undefined && jobSymptoms.includes(cause) && evidence === jobLine(job))
+    return evidence;
   const unusual = lock.notes.find(({ code }) => code === 'unusual-hold')?.text;
   return [...new Set([needsAttention(lock) ? text : [], unusual ?? [], evidence].flat())].join(
     '; ',
@@ -144,13 +155,13 @@ export function briefEvidence(row: DiagnosedLock): string {
 }
 
 function briefCause({ lock, job, diagnosis: { cause, evidence } }: DiagnosedLock): string {
-  if (job !== undefined && hasJobEnded(job)) return briefJob(job);
+  if (job !== undefined && (hasJobEnded(job) || mayJobHaveEnded(job))) return briefJob(job);
   return lock.notes.find(({ text }) => text === evidence)?.code ?? cause;
 }
 
 function briefJob(job: LockJob): string {
   if (job.state === 'unknown' && job.isMissing === true) return 'job not found here';
-  if (job.state === 'unknown' && job.mayHaveEnded === true) return 'job may have ended';
+  if (mayJobHaveEnded(job)) return 'job may have ended';
   const host = job.state === 'running' && job.host !== undefined ? ` on ${job.host}` : '';
   return `job ${job.state}${host}`;
 }

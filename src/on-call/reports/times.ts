@@ -3,6 +3,7 @@ import { amount } from '../../base/domain/amount.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
 import { valueOf } from '../../base/domain/known.ts';
 import { earlierHoldsSentence, waiterCount } from '../../locks/model/diagnosis.ts';
+import { isCompleteQueue } from '../../locks/model/holder.ts';
 import type { LockSnapshot, LockTimes, TimeBounds } from '../../locks/model/lock.ts';
 import type { RecordedRenewals } from '../../locks/model/recorded.ts';
 import { exactMs, shownHold, timesOf, rangeWord } from '../../locks/model/times.ts';
@@ -29,7 +30,7 @@ export function renewedWord(lock: LockSnapshot): string {
 }
 
 export function waitedWord(lock: LockSnapshot): string {
-  const hasNoWaiter = lock.waiters.kind !== 'unknown' && waiterCount(lock) === 0;
+  const hasNoWaiter = isCompleteQueue(lock.waiters) && waiterCount(lock) === 0;
   return hasNoWaiter ? '–' : rangeWord(timesOf(lock).longestWait);
 }
 

@@ -3,8 +3,9 @@
  * and `–` means not applicable.
  */
 import { formatDuration } from '../../base/domain/duration.ts';
+import { waiterCount } from '../../locks/model/diagnosis.ts';
 import type { Fence } from '../../locks/model/fence.ts';
-import type { Demand, Waiters } from '../../locks/model/holder.ts';
+import { isCompleteQueue, type Demand, type Waiters } from '../../locks/model/holder.ts';
 import { valueOf, type Known } from '../../base/domain/known.ts';
 import type { Lease } from '../../locks/model/lease.ts';
 import type { LockSnapshot, LockState } from '../../locks/model/lock.ts';
@@ -13,6 +14,7 @@ import { exactMs, shownHold } from '../../locks/model/times.ts';
 
 const unknownWord = '?';
 const notApplicable = '–';
+const notSeen = 'not seen';
 
 const stateWords: Readonly<Record<LockState, string>> = {
   held: 'held',
@@ -90,11 +92,12 @@ export function knownWord<T>(fact: Known<T>, format: (value: T) => string): stri
 
 export function waitersWord(waiters: Waiters): string {
   if (waiters.kind === 'unknown') return waiters.demand ? demandWord(waiters.demand) : unknownWord;
-  return String(waiters.kind === 'exact' ? waiters.list.length : waiters.count);
+  const count = waiterCount({ waiters });
+  return count === 0 && !isCompleteQueue(waiters) ? notSeen : String(count);
 }
 
 function demandWord({ seen, count, isAmbiguous = false }: Demand): string {
-  if (seen === 'nothing') return 'not seen';
+  if (seen === 'nothing') return notSeen;
   if (seen === 'subscribers') return '≥1';
   if (count !== undefined) return `≤${count}`;
   return isAmbiguous ? 'maybe' : 'polling';

@@ -5,16 +5,14 @@ import { timesOf } from '../../locks/model/times.ts';
 
 /** A lower bound of the hold that one clock has measured: the server's, or that of a recorder. */
 export function measuredHoldMs(lock: LockSnapshot): number | undefined {
-  if (lock.hasEstimatedAge !== true && rowAgeMs(lock) === undefined)
-    return timesOf(lock).held?.minMs;
+  if (lock.ageSource === 'server') return timesOf(lock).held?.minMs;
   const grant = lock.recorded?.grant;
   return grant && valueOf(grant.heldForMs);
 }
 
 /** The age of the time in a database row. A client has written it, by its own clock and in its own zone. */
 export function rowAgeMs(lock: LockSnapshot): number | undefined {
-  const isRow = lock.hasEstimatedAge !== true && lock.lease.kind !== 'session';
-  return isRow ? storedHoldMs(lock) : undefined;
+  return lock.ageSource === 'row' ? storedHoldMs(lock) : undefined;
 }
 
 /** Data that is only named like a lock also stays in a recording for hours. */

@@ -53,8 +53,7 @@ export function withStoredExcess(lock: LockSnapshot, limit: HoldLimit): LockSnap
 
 /** Whether the length of the hold is known without an observation. */
 function isTimed(lock: LockSnapshot): boolean {
-  const isStated = lock.hasEstimatedAge === true || rowAgeMs(lock) !== undefined;
-  return (isStated ? lock.recorded?.grant : lock)?.heldForMs.kind === 'known';
+  return (lock.ageSource === 'server' ? lock : lock.recorded?.grant)?.heldForMs.kind === 'known';
 }
 
 /** Whether only an observation can show that it exceeds the limit. */

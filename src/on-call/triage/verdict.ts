@@ -4,7 +4,7 @@ import { blockingKeyNote } from '../../locks/model/effect.ts';
 import { valueOf } from '../../base/domain/known.ts';
 import type { LockSnapshot } from '../../locks/model/lock.ts';
 import { type StuckDiagnosis, type LockVerdict, noEvidence } from '../reports/stuck.ts';
-import { hasJobEnded, isJobLive } from '../../locks/model/job.ts';
+import { hasJobEnded, isJobLive, mayJobHaveEnded } from '../../locks/model/job.ts';
 import { jobLine } from '../reports/job.ts';
 import type { Subject } from './observe.ts';
 import { causeOf, isDisconnected, oldHoldMs, selfWaitNote } from '../../locks/model/diagnosis.ts';
@@ -82,7 +82,8 @@ function markerEvidence(subject: Subject, nowMs: number): string {
 }
 
 function signOfStop(subject: Subject): string | undefined {
-  const { lock } = subject;
+  const { lock, job } = subject;
+  if (job !== undefined && mayJobHaveEnded(job)) return jobLine(job);
   return signOfDeath(subject) ?? warningIn(lock, lapses) ?? idleBlocker(lock) ?? oldAge(lock);
 }
 
@@ -162,8 +163,8 @@ function isRecentClaim({ notes }: LockSnapshot): boolean {
 
 function oldAge(lock: LockSnapshot): string | undefined {
   const heldMs = storedHoldMs(lock);
-  if (heldMs === undefined || lock.hasEstimatedAge === true || isRecentClaim(lock))
-    return undefined;
+  const { ageSource = 'estimate' } = lock;
+  if (heldMs === undefined || ageSource === 'estimate' || isRecentClaim(lock)) return undefined;
   const claim = warningIn(lock, new Set(['old-claim']));
   if (claim !== undefined) return hasRunningLease(lock) ? undefined : claim;
   return outlastsHolder(lock) && heldMs >= oldHoldMs

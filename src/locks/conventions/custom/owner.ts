@@ -40,7 +40,7 @@ export function withOwners(
     holders: mapKnown(holders, (list) => list.map((one) => ({ ...one, ...read(one.record) }))),
     waiters:
       waiters.kind === 'exact'
-        ? { kind: 'exact', list: waiters.list.map((one) => ({ ...one, ...read(one.record) })) }
+        ? { ...waiters, list: waiters.list.map((one) => ({ ...one, ...read(one.record) })) }
         : waiters,
   };
 }

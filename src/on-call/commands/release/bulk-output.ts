@@ -103,6 +103,7 @@ function explain({ result, verification }: ReleaseReport): string {
   if ('removed' in result) return `also removed ${result.removed.join(', ')}`;
   if (verification?.stillBlocked !== undefined)
     return `${verification.note}; ${verification.stillBlocked}`;
+  if (verification?.work !== undefined) return `${verification.note}; ${verification.work.text}`;
   return 'now' in result ? result.now : (verification?.note ?? 'nothing was deleted');
 }
 
@@ -231,7 +232,10 @@ export function showBulkOutcome(
   const attempted = [...report.reports.keys()].map((one) => readyRow(one, report));
   const notable = attempted.filter(
     ({ outcome, verification, log }) =>
-      outcome !== 'released' || verification?.outcome !== 'free' || log?.kind === 'failed',
+      outcome !== 'released' ||
+      verification?.outcome !== 'free' ||
+      verification.work !== undefined ||
+      log?.kind === 'failed',
   );
   const free = attempted.filter(({ verification }) => verification?.outcome === 'free');
   const ending =

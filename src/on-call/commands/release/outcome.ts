@@ -107,13 +107,24 @@ function outcomeLines(
 function verificationLines({ verification, successors = [] }: ReleaseReport): readonly string[] {
   const also = successors.map((record) => labeled('released', `${record}, a disconnected waiter`));
   if (verification === undefined) return also;
-  const { note, stillBlocked, outcome } = verification;
+  const { note, stillBlocked, outcome, work } = verification;
   const next = outcome === 'free' ? '' : '; run `fencepost show` again';
   if (stillBlocked !== undefined)
     return [...also, labeled('BLOCKED', `${note}; ${stillBlocked}${next}`)];
-  const isVerified = outcome !== 'unknown' && outcome !== 'came-back';
-  return [...also, labeled(isVerified ? 'verified' : 'unverified', note)];
+  const isVerified =
+    outcome !== 'unknown' && outcome !== 'came-back' && (work?.state ?? 'resumed') === 'resumed';
+  return [
+    ...also,
+    labeled(isVerified ? 'verified' : 'unverified', note),
+    ...(work === undefined ? [] : [labeled('work', `${workWords[work.state]}: ${work.text}`)]),
+  ];
 }
+
+const workWords = {
+  resumed: 'resumed',
+  failing: 'STILL BLOCKED',
+  'not-seen': 'not seen to resume',
+} as const;
 
 function notifiedLines({ notified, result }: ReleaseReport): readonly string[] {
   if (notified?.told !== true) return [];

@@ -47,6 +47,7 @@ export function toSnapshot(
     waiters: withLeases(decoded.waiters, record, states),
     fence: decoded.fence,
     heldForMs: decoded.heldForMs,
+    ageSource: 'server',
     bounds: boundsOf(lease),
     helpers: decoded.helpers,
     notes: decoded.notes.concat(endedNotes(holder, states), extraNotes),

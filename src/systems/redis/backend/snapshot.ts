@@ -55,7 +55,7 @@ export function toSnapshot(
     fence: decoded.fence,
     heldForMs: decoded.heldForMs,
     ...times,
-    hasEstimatedAge: true,
+    ageSource: 'estimate',
     mayHaveJob: hasJob,
     heldThrough: hasJob && heldThrough(record, decoded, times),
     mayRenewIrregularly: bindingSchedule(recognized?.convention.renewal) === undefined,

@@ -193,7 +193,7 @@ function fairWaiters(record: RedisRecord): Waiters {
       ...(note === undefined ? {} : { note }),
     };
   });
-  return { kind: 'exact', list };
+  return { kind: 'exact', list, omits: 'a client that only tries the lock joins no queue' };
 }
 
 const staleNote = "expired: the waiter's queue deadline has passed";

@@ -81,6 +81,7 @@ export function rowSnapshot(
     waiters: noWaiters,
     fence: fenceOf(table, row),
     heldForMs: heldFor(table, row),
+    ageSource: 'row',
     mayRenewIrregularly: true,
     renewalStamp: lease.kind === 'unknown' ? (row.renewal ?? undefined) : undefined,
     bounds: isHeld ? heartbeatBounds(table, row) : undefined,

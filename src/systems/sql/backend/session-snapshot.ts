@@ -72,6 +72,7 @@ export function sessionSnapshot(
     fence: { kind: 'none' },
     heldForMs: unknown('the server does not record when it granted the lock'),
     bounds: boundsOf(only),
+    ageSource: 'server',
     helpers: [],
     notes: [
       ...holders.flatMap((claim) => holderNotes(claim, reader)),
@@ -149,7 +150,7 @@ function waitersOf({ claims, waitersGap }: SessionLock, { sessions, waits }: Wai
         waitedMs: waits.get(ownerOf(claim))?.waitedMs,
       };
     });
-  return { kind: 'exact', list };
+  return { kind: 'exact', list, omits: 'a session that only tries the lock joins no queue' };
 }
 
 function holderNotes({ session }: SessionClaim, { database }: Reader): readonly LockNote[] {

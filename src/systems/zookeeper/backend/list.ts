@@ -246,7 +246,12 @@ function withWaiterCount(snapshot: LockSnapshot, query: LockQuery): LockSnapshot
   if (waiters.kind !== 'exact' || query.withWaiterSessions === true) return snapshot;
   return {
     ...snapshot,
-    waiters: { kind: 'count', count: waiters.list.length, source: 'names of the children' },
+    waiters: {
+      kind: 'count',
+      count: waiters.list.length,
+      source: 'names of the children',
+      isComplete: true,
+    },
   };
 }
 

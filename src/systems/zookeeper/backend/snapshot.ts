@@ -96,7 +96,7 @@ function describe(input: SnapshotInput, decoded: Decoded): LockSnapshot {
     ),
     heldForMs: decoded.heldForMs,
     bounds: boundsOf(meant, decoded, input),
-    hasEstimatedAge: true,
+    ageSource: 'estimate',
     helpers: decoded.helpers,
     notes: [...decoded.notes, ...backendNotes(input, decoded, valueOf(holders) ?? [])],
     identity: meant === undefined ? undefined : identityOf(meant, input, valueOf(holders) ?? []),

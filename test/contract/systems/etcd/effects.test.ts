@@ -77,7 +77,13 @@ test('the verification counts a waiter that has already finished', async () => {
   const takenOver = await backend.inspect(detail.ref, forever);
   await raw.delete().all();
   const inspect = vi.spyOn(backend, 'inspect').mockResolvedValueOnce(takenOver);
-  const verification = await verifyRelease(backend, detail, undefined, 1000, forever);
+  const verification = await verifyRelease(
+    backend,
+    detail,
+    { holdOwner: undefined, hasHolderStopped: false },
+    1000,
+    forever,
+  );
   inspect.mockRestore();
   expect(verification).toMatchObject({ outcome: 'free', takeovers: 1 });
 });

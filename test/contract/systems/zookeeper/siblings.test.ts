@@ -120,7 +120,15 @@ test('a release says that the next contender will wait, and then that it does', 
   expect(lock.backend.preview(seen, {}).effects).toMatchObject([{ kind: 'still-blocked' }]);
   await lock.backend.release(seen, { timeoutMs: 5000 }, forever);
   await lock.second.watch(lock.sibling);
-  expect(await verifyRelease(lock.backend, seen, undefined, 0, forever)).toMatchObject({
+  expect(
+    await verifyRelease(
+      lock.backend,
+      seen,
+      { holdOwner: undefined, hasHolderStopped: false },
+      0,
+      forever,
+    ),
+  ).toMatchObject({
     outcome: 'free',
     stillBlocked: expect.stringContaining('0-archive') as unknown,
   });

@@ -55,7 +55,7 @@ test('a wanted lock stands below an unusual hold, and above any other that is no
 
 test('an age from two clocks ranks a lock, but does not make it stuck', () => {
   const aged = (ms: number) =>
-    subject({ state: 'no-ttl', heldForMs: known(ms), hasEstimatedAge: true });
+    subject({ state: 'no-ttl', heldForMs: known(ms), ageSource: 'estimate' });
   const old = aged(7_200_000);
   expect(ranked([aged(60_000), old])[0]).toBe(old);
   expect(verdictOf(old).verdict).toBe('undecided');

@@ -189,6 +189,7 @@ export function claimDetail(
     waiters: { kind: 'unknown', reason: 'the table does not record who waits' },
     fence: { kind: 'none' },
     heldForMs: heldForMsOf(age),
+    ageSource: 'row',
     bounds: { sinceRenewal: (age.isEstimate ? atLeast : exactly)(age.heartbeatMs) },
     helpers: [],
     notes: notesOf(claim),
