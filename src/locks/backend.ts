@@ -29,6 +29,7 @@ import type {
 import type { UndescribedTable } from './model/undescribed-table.ts';
 import type { Text } from '../base/domain/text.ts';
 import type { Restoration } from './restoration.ts';
+import type { RequestSampler } from './request-sampler.ts';
 import type { MarkerFamilies } from './markers.ts';
 
 /** What to list. */
@@ -241,6 +242,8 @@ export interface Backend {
     forMs: number,
     signal: AbortSignal,
   ): Promise<readonly Waiters[]>;
+  /** Absent if the server does not show the requests of its clients. */
+  readonly requestSampler?: RequestSampler;
   /**
    * Looks up the background jobs that own these locks. Returns the job of each lock, in order, or
    * undefined if its convention declares none. A refused or failed search gives `unknown`.

@@ -32,6 +32,7 @@ import { redisJobs } from './redis-jobs.ts';
 import { redisListing, redisStuck } from './redis-listing.ts';
 import { recordedListing } from './recorded-listing.ts';
 import { redisOneLock, redisWord } from './redis-search.ts';
+import { sampleCost } from './sample.ts';
 import { redisWatch } from './redis-watch.ts';
 import { toJson, toTable } from './report.ts';
 import { serverLogs } from './server-logs.ts';
@@ -59,6 +60,7 @@ const benches: readonly Bench[] = [
   redisOneLock,
   redisDistant,
   redisWatch,
+  sampleCost,
   recordedListing,
   etcdListing,
   zooKeeperListing,

@@ -93,7 +93,7 @@ test.each(systems)(
     });
     await shell.shows(prompt(0));
 
-    const shown = await command(shell, `fencepost show ${lock}`);
+    const shown = await command(shell, `fencepost show ${lock} --sample off`);
     const [, next = ''] = /Next: [^]*?\n +(fencepost release .*?)\r?\n/.exec(shown) ?? [];
     expect(shown).toContain('expect');
     expect(next).toContain('--expect');

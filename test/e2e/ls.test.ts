@@ -164,14 +164,14 @@ describe('lock recognition and expiry', () => {
 });
 
 describe('output formats', () => {
-  test('distinguishes unknown, none and zero', async () => {
+  test('distinguishes unknown, none and not seen', async () => {
     const table = rows(await ls());
     const cells = (name: string): readonly string[] | undefined =>
       table.find((row) => row[0] === name)?.slice(4, 7);
     // The idle time gives a bound after two seconds.
     const held: unknown = expect.stringMatching(/^(?:\?$|[≥~]\d)/);
     expect(cells('NAME')).toEqual(['HELD', 'WAITERS', 'FENCE']);
-    expect(cells('invoice:close')).toEqual([held, '0', 'none']);
+    expect(cells('invoice:close')).toEqual([held, 'not seen', 'none']);
     expect(cells('lock:sku:12')).toEqual([held, '?', 'none']);
   });
 

@@ -19,7 +19,7 @@ describe('one lock', () => {
   test('a dead lock takes two commands, and the release plans at most 9 s of waiting', async () => {
     await stage.raw.set('lock:dead', token, 'EX', 86_400);
     const { terminal, log } = operator();
-    const listing = terminal('ls', '--stuck');
+    const listing = terminal('ls', '--stuck', '--sample=off');
     await listing.ended();
     const name = /lock:\w+/.exec(listing.shown())?.[0] ?? '';
     const session = terminal('release', name, '--execute');

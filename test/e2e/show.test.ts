@@ -51,7 +51,7 @@ describe('lock details', () => {
 
   test('the usual output fits in 20 lines of 80 columns', async () => {
     const args = ['show', 'invoice:close', '--target', redis.target, '--observe', '100ms'];
-    const { stdout } = await onTerminal(args);
+    const { stdout } = await onTerminal([...args, '--sample=off']);
     const lines = stdout.slice(stdout.indexOf('invoice:close')).trimEnd().split('\n');
     expect(lines.length).toBeLessThanOrEqual(20);
   });
@@ -149,7 +149,7 @@ describe('lock details', () => {
 
   test('shows observation progress on a terminal, then clears it', async () => {
     const args = ['show', 'lock:export', '--target', redis.target, '--observe', '1500ms'];
-    const { stdout } = await onTerminal(args);
+    const { stdout } = await onTerminal([...args, '--sample=off']);
     expect(stdout).toContain('watching the lease: ');
     const [, afterwards = ''] = stdout.split('\r\u001b[K').slice(-2);
     expect(afterwards).toContain('lock:export');

@@ -76,7 +76,10 @@ function formsOf(builder: SchemaBuilder): Record<string, () => readonly Schema[]
       ...when('With --undo.', printed('on-call/commands/release/undo.ts')),
     ],
     clean: () => printed('on-call/commands/clean/run.ts'),
-    watch: () => when('One line of -o jsonl.', changeKinds().map(change)),
+    watch: () => [
+      ...when('One line of -o jsonl.', changeKinds().map(change)),
+      ...when('With --sample.', [named('on-call/commands/watch/sampled.ts', 'SampledLine')]),
+    ],
     history: () => [
       rows('on-call/commands/history/run.ts', 'records'),
       ...when('With --events.', printed('on-call/commands/history/events.ts')),

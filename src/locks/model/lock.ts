@@ -5,6 +5,7 @@ import type { Known } from '../../base/domain/known.ts';
 import type { Lease, SeenRenewal } from './lease.ts';
 import type { LockInRecording } from './recorded.ts';
 import type { ReleasedRecord } from './release.ts';
+import type { LockRequests } from './requests.ts';
 import type { Text } from '../../base/domain/text.ts';
 import type { GrantMarks } from './grant-marks.ts';
 
@@ -179,6 +180,8 @@ export interface LockSnapshot {
   /** Lease of the record as a whole. */
   readonly lease: Lease;
   readonly waiters: Waiters;
+  /** With `--sample`: the clients that asked for the lock, or renewed it. */
+  readonly requests?: LockRequests | undefined;
   /** The database sessions that the holder blocks or waits behind, with the root first. */
   readonly chain?: readonly ChainLink[] | undefined;
   /** The lock to release instead of this one: that of the session which the holder waits behind. */

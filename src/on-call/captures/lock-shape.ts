@@ -227,7 +227,8 @@ function earlierAgeSource(
 
 /** Serializes a lock for a capture, keeping only the part of its identity that `show` prints. */
 export function lockJson(lock: LockSnapshot): object {
-  const { identity: grant, ...rest } = lock;
+  const { identity: grant, ageSource = 'estimate', ...fields } = lock;
+  const rest = { ...fields, ageSource };
   return grant === undefined
     ? rest
     : { ...rest, identity: { expect: grant.expect, expectGrant: expectValue(grant) } };

@@ -4,6 +4,7 @@ import { mayHideWaiters } from '../../locks/model/demand.ts';
 import { demandOf, isPolled, type Waiters } from '../../locks/model/holder.ts';
 import type { LockJob } from '../../locks/model/job.ts';
 import { ttlMsOf } from '../../locks/model/lock-now.ts';
+import type { LockRequests } from '../../locks/model/requests.ts';
 import { sleep } from '../../base/domain/waiting.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { lookUpJobs } from '../jobs/look-up-jobs.ts';
@@ -18,6 +19,8 @@ export interface GrantEvidence {
   readonly earlierHoldMs: number;
   waiters?: Waiters;
   polledAtMs?: number;
+  /** From the sample before the watch. */
+  requests?: LockRequests | undefined;
   job?: LockJob | undefined;
   /** Our own reads have hidden its waiters. */
   needsRest?: true;

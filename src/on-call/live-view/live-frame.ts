@@ -7,6 +7,7 @@ import { groupBy } from '../../base/domain/group-by.ts';
 import { printable } from '../../base/platform/terminal/escape.ts';
 import { fenceWord } from '../reports/words.ts';
 import { listColumns, type ListedLock } from '../reports/list.ts';
+import { requestLines } from '../reports/requests.ts';
 import { rankedColumns } from '../reports/ranked-table.ts';
 import { explanationOf } from '../triage/explanation.ts';
 import { diagnosisOf, verdictOf } from '../triage/verdict.ts';
@@ -109,7 +110,10 @@ function headLine(input: FrameInput): string {
   return `${targets.join(' ')}  ${count}${attention}${part}  sorted by ${order}`;
 }
 
-function hotLine({ locks }: FrameInput): string {
+/** Names the clients that a sample saw for the selected lock, or else the busiest locks. */
+function hotLine({ locks, selected }: FrameInput): string {
+  const sampled = requestLines(selected?.evidence.requests);
+  if (sampled.length > 0) return `sample: ${sampled.join('; ')}`;
   const { byWaiters, byHandOvers } = hottest(locks, 3);
   const name = ({ track }: LiveLock): string => track.snapshot.ref.name;
   const waited = byWaiters.map((lock) => `${name(lock)} ${waitersOf(lock)}`);

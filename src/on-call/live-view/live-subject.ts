@@ -4,6 +4,7 @@ import { mayHideWaiters } from '../../locks/model/demand.ts';
 import type { SeenRenewal } from '../../locks/model/lease.ts';
 import { lockNow, serverToken } from '../../locks/model/lock-now.ts';
 import type { LockSnapshot } from '../../locks/model/lock.ts';
+import { retryingClients, withRequests, type LockRequests } from '../../locks/model/requests.ts';
 import { atLeast, narrowed } from '../../locks/model/times.ts';
 import type { Subject } from '../triage/observe.ts';
 import type { LeaseTrack } from '../watch/lease-track.ts';
@@ -29,11 +30,20 @@ export function liveSubject(searched: SearchedLock, target: number, nowMs: numbe
   const late = track.lease?.saidMissed === true ? missed : undefined;
   return {
     target,
-    lock: withJobNote(withNotes(diagnose(lock), [late]), evidence.job),
+    lock: withJobNote(
+      withNotes(diagnose(withRequests(lock, retriesOf(evidence.requests))), [late]),
+      evidence.job,
+    ),
     job: evidence.job,
     readAtMs: nowMs,
     undecided: undefined,
   };
+}
+
+/** A renewal in the sample says nothing about the holder later. */
+function retriesOf(requests: LockRequests | undefined): LockRequests | undefined {
+  const clients = retryingClients(requests);
+  return requests && clients.length > 0 ? { ...requests, clients } : undefined;
 }
 
 function boundsOf(

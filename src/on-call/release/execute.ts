@@ -40,6 +40,7 @@ import { floorNotice, notify, type Notified } from './notify.ts';
 import { changeResult, changeSince } from './expected-grant.ts';
 import { clusterIdOf, releaseOptions, type ReleasePlan } from './plan.ts';
 import { expectationOf, withResumption } from './resumption.ts';
+import { startSample, type ReleaseSample } from './sampled-release.ts';
 import { releasedHolder } from './released-holder.ts';
 import { verifyRelease, withRemainingBlocker, type OnPoll, type Verification } from './verify.ts';
 import { inspectAgain, isAbsent } from './presence.ts';
@@ -95,6 +96,25 @@ export async function executeRelease(
   signal: AbortSignal,
 ): Promise<ReleaseReport> {
   requireUnrefused([...plan.refusedBy, ...plan.unanswered]);
+  const sample = await startSample(backend, plan, options.verifyMs, signal);
+  try {
+    return await executeSteps(backend, plan, log, { ...options, sample }, signal);
+  } finally {
+    sample?.stop();
+  }
+}
+
+interface StepOptions extends ExecuteOptions {
+  readonly sample: ReleaseSample | undefined;
+}
+
+async function executeSteps(
+  backend: Backend,
+  plan: ReleasePlan,
+  log: AuditLog,
+  options: StepOptions,
+  signal: AbortSignal,
+): Promise<ReleaseReport> {
   const jobs = options.jobs ?? new JobRecheck(backend, [plan]);
   const notBegun = await pollAgain(backend, plan, jobs, signal);
   if (notBegun !== undefined) return withoutAct(notBegun);
@@ -287,7 +307,7 @@ async function verify(
   backend: Backend,
   plan: ReleasePlan,
   result: ReleaseResult,
-  { verifyMs, onPoll, checksWaitersLater }: ExecuteOptions,
+  { verifyMs, onPoll, checksWaitersLater, sample }: StepOptions,
   signal: AbortSignal,
 ): Promise<Verification | undefined> {
   if (result.outcome !== 'released' && result.outcome !== 'unknown') return undefined;
@@ -303,7 +323,7 @@ async function verify(
     );
     if (checksWaitersLater === true) return withStored(seen, result);
     const checked = await withRemainingBlocker(backend, detail, seen, signal);
-    return withResumption(detail, withStored(checked, result));
+    return withResumption(detail, withStored(checked, result), await sample?.requests());
   } catch (error) {
     // A failed verification must not discard the release's outcome.
     return { outcome: 'unknown', note: `the lock could not be read again: ${errorMessage(error)}` };

@@ -36,6 +36,8 @@ import {
   type ObservationRequest,
   type OnProgress,
 } from './observation.ts';
+import type { RequestSample } from '../../locks/request-sampler.ts';
+import { withSample } from './sampled-evidence.ts';
 import { withLatestLease } from './latest-lease.ts';
 import { sampleWithWaiters, type ObserveOption } from './waiters.ts';
 import { expectValue } from '../../locks/model/grant-marks.ts';
@@ -52,6 +54,9 @@ export interface PlanRequest extends ReleaseRequest, ObservationRequest {
   readonly soonMs: number;
   /** Called if the lookup of the lock's job has to wait for its workers. */
   readonly onJobWait?: () => void;
+  /** The value of `--sample`, and the function that takes that sample during the observation. */
+  readonly sample?: number | 'off' | undefined;
+  readonly takeSample?: (signal: AbortSignal) => Promise<RequestSample | undefined>;
 }
 
 /** Queries on the release log. Locks are identified by their names on the server. */
@@ -127,11 +132,15 @@ export async function planRelease(
     signal,
     async () => (isObserved ? observe(backend, grant, signal, onProgress) : undefined),
   );
-  const [{ sample, waiters }, [job]] = await Promise.all([
+  const ended = new AbortController();
+  const [{ sample, waiters }, [job], requests] = await Promise.all([
     observed,
     lookUpJobs(backend, [grant.read], signal, { onWait: request.onJobWait }),
-  ]);
-  const reading = { ...grant, job, read: { ...grant.read, waiters } };
+    request.takeSample?.(AbortSignal.any([signal, ended.signal])),
+  ]).finally(() => {
+    ended.abort();
+  });
+  const reading = { ...grant, job, read: withSample({ ...grant.read, waiters }, requests) };
   const latest = await withLatestLease(backend, grant.read, sample, signal);
   // The guards must see the renewal, even if the grant has ended since.
   const judged = latest?.outcome === 'renewed' ? latest : sample;

@@ -3,6 +3,12 @@ import { isWanted } from '../../locks/model/demand.ts';
 import { demandOf } from '../../locks/model/holder.ts';
 import { hasSignOfLife, seemsDead } from '../../locks/model/liveness.ts';
 import type { LockDetail } from '../../locks/model/lock.ts';
+import {
+  retryingClients,
+  type LockRequests,
+  type SampledClient,
+} from '../../locks/model/requests.ts';
+import { clientSentence, clientWords } from '../reports/requests.ts';
 import type { ReleasePlan } from './plan.ts';
 import type { Expectation, Resumption, Verification } from './verify.ts';
 
@@ -14,17 +20,50 @@ export function expectationOf({ request, detail, sample }: ReleasePlan): Expecta
   };
 }
 
-/** Leaves the verification unchanged if no client was known to need the lock. */
-export function withResumption(before: LockDetail, seen: Verification): Verification {
-  const work = seen.stillBlocked === undefined ? resumptionOf(before, seen) : undefined;
+/**
+ * Leaves the verification unchanged if no client was known to need the lock.
+ * @param after what a sample has seen since the release
+ */
+export function withResumption(
+  before: LockDetail,
+  seen: Verification,
+  after?: LockRequests,
+): Verification {
+  if (seen.stillBlocked !== undefined || !releasedOutcomes.includes(seen.outcome)) return seen;
+  const work = (after && sampledResumption(before, seen, after)) ?? resumptionOf(before, seen);
   return work === undefined ? seen : { ...seen, work };
+}
+
+const releasedOutcomes: readonly Verification['outcome'][] = ['free', 'taken-over', 'others-hold'];
+
+function sampledResumption(
+  { requests, mode }: LockDetail,
+  { outcome }: Verification,
+  after: LockRequests,
+): Resumption | undefined {
+  const { takers = [], sampledMs } = after;
+  const waiter = retryingClients(requests).find((one) => takers.some((taker) => isAt(one, taker)));
+  if (waiter !== undefined)
+    return { state: 'resumed', text: `${clientWords(waiter)}, which was waiting, took the lock` };
+  // Another holder of a shared lock writes to its record too.
+  if (takers[0] !== undefined && mode === 'exclusive')
+    return { state: 'resumed', text: `${takers[0]} took the lock` };
+  const failing = retryingClients(after).find(
+    ({ role, count }) => role === 'attempts' && count > 1,
+  );
+  if (failing === undefined || outcome === 'taken-over' || takers.length > 0) return undefined;
+  return { state: 'failing', text: `clients still fail: ${clientSentence(failing, sampledMs)}` };
+}
+
+/** A client that connects for each attempt has a new port each time. */
+function isAt({ address, connections }: SampledClient, other: string): boolean {
+  return connections === undefined ? other === address : other.startsWith(`${address}:`);
 }
 
 function resumptionOf(before: LockDetail, seen: Verification): Resumption | undefined {
   const wasWanted = isWanted(before) && demandOf(before.waiters)?.isAmbiguous !== true;
   if (seen.outcome === 'taken-over' || (seen.outcome === 'free' && seen.takeovers !== undefined))
     return wasWanted ? takeover(before, seen) : undefined;
-  if (seen.outcome !== 'free' && seen.outcome !== 'others-hold') return undefined;
   if (before.recognition.convention === unknownLibrary)
     return {
       state: 'not-seen',
@@ -41,10 +80,14 @@ function resumptionOf(before: LockDetail, seen: Verification): Resumption | unde
 /** The convention that removes one member of any collection. */
 const unknownLibrary = 'member';
 
-function takeover({ waiters }: LockDetail, seen: Verification): Resumption {
+function takeover({ waiters, requests }: LockDetail, seen: Verification): Resumption {
   const owner = seen.outcome === 'taken-over' ? seen.owner : undefined;
   const queue = waiters.kind === 'exact' ? waiters.list : [];
-  const hasWaited = owner !== undefined && queue.some((one) => one.owner === owner);
+  const waiting = [
+    ...queue.map((one) => one.owner),
+    ...retryingClients(requests).map((one) => one.session),
+  ];
+  const hasWaited = owner !== undefined && waiting.includes(owner);
   return {
     state: 'resumed',
     text: hasWaited

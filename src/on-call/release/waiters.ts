@@ -4,6 +4,7 @@ import { mayHideWaiters } from '../../locks/model/demand.ts';
 import type { Waiters } from '../../locks/model/holder.ts';
 import type { RenewalSample } from '../../locks/model/lease.ts';
 import type { LockDetail, LockSnapshot } from '../../locks/model/lock.ts';
+import { sampledWaiters } from '../../locks/model/requests.ts';
 import type { Backend } from '../../locks/backend.ts';
 import { inspectAgain } from './presence.ts';
 
@@ -27,7 +28,8 @@ export async function observeWaiters(
     ? await backend.findWaiters?.(locks, periodMsOf(observe), signal).catch(expectedError)
     : undefined;
   if (found instanceof Interrupted) throw found;
-  return found === undefined || found instanceof Error ? locks.map((one) => one.waiters) : found;
+  if (found === undefined || found instanceof Error) return locks.map((one) => one.waiters);
+  return found.map((waiters, at) => sampledWaiters(waiters, locks[at]?.requests));
 }
 
 /** Looks for the waiters of one lock while its lease is watched, and stops if the grant ends. */

@@ -29,6 +29,7 @@ function lockJson(lock: LockSnapshot, target: string, context?: string, job?: Lo
     job: job && jobJson(job),
     lease: lock.lease,
     waiters: lock.waiters,
+    requests: lock.requests,
     chain: lock.chain,
     blockedBy: lock.blockedBy,
     fence: fenceJson(lock.fence),

@@ -20,6 +20,7 @@ import {
   type ShownPlan,
 } from './release-plan.ts';
 import { briefVerdict, isSignOfLife } from './release-verdict.ts';
+import { requestLines } from './requests.ts';
 import { heldSentence, renewedSentence, waitSentence } from './times.ts';
 import { waitersWord } from './words.ts';
 import type { ChainLink } from '../../locks/model/holder.ts';
@@ -40,6 +41,7 @@ export function briefPlanLines(plan: BriefPlan, paint: Paint): readonly string[]
   const body = [
     ...jobLines(plan),
     paragraph(lockFacts(plan)),
+    ...requestLines(plan.detail.requests, maxListed).map((line) => `${line}.`),
     paragraph([...holderFacts(plan), ...doubts(plan), ...undoFacts(plan)]),
     ...changes(plan),
     ...[...plan.additions, ...warnings].map((text) => sentence(text)),

@@ -7,7 +7,7 @@ export type ShowSection = readonly [label: string, lines: readonly string[]];
 /** The least useful first. A block that is not named here is never left out. */
 const optional: readonly string[] = ['history', 'recording', 'fence', 'server', 'renewed'];
 /** These have one fact on each line, which a cut would lose. */
-const uncut: readonly string[] = ['links', 'omitted', 'servers', 'expect'];
+const uncut: readonly string[] = ['links', 'sample', 'omitted', 'servers', 'expect'];
 
 export interface Room {
   readonly lines: number;

@@ -24,6 +24,7 @@ import type { Paint } from '../../base/platform/terminal/paint.ts';
 import { renderTable } from '../../base/platform/terminal/table.ts';
 import { hang, hangFields } from '../../base/platform/terminal/width.ts';
 import { suspectLines } from './stuck.ts';
+import { requestLines } from './requests.ts';
 import { jobLine } from './job.ts';
 import { fitSections, heightOf, type Room, type ShowSection } from './show-fit.ts';
 import { livenessLines } from './show-liveness.ts';
@@ -144,6 +145,7 @@ function sectionsOf(
     return [
       [lock.content.type, contentLines(lock.content, verbose)],
       lease,
+      sampleSection(shown),
       ['note', noteLines(lock.notes, paint, verbose)],
     ];
   const cut = (lines: readonly string[], max = briefLines): readonly string[] =>
@@ -161,6 +163,7 @@ function sectionsOf(
     ['held', [heldLine(lock)]],
     ['renewed', [renewedSentence(lock) ?? []].flat()],
     ['waiters', [waiterLines(lock, width, verbose), waitSentence(lock) ?? []].flat()],
+    sampleSection(shown),
     ['chain', chainLines(lock.chain ?? [])],
     ['fence', verbose || lock.fence.kind !== 'none' ? [fenceLine(lock)] : []],
     ['history', historyLines({ ...shown.history, records }, width)],
@@ -169,6 +172,10 @@ function sectionsOf(
     ['note', notes],
     ['clients', suspectLines(lock, shown.sample)],
   ];
+}
+
+function sampleSection({ lock, verbose }: ShownLock): ShowSection {
+  return ['sample', requestLines(lock.requests, verbose ? Infinity : briefHolders)];
 }
 
 function briefSections(
@@ -287,8 +294,9 @@ function leaseLine(lock: LockDetail, verbose: boolean): string {
   return `${leaseSentence(lease)}; ${others}`;
 }
 
-function addressLines({ likelyClient }: ShownLock): readonly string[] {
-  if (likelyClient === undefined) return [];
+/** A sample names the client, so nothing has to be guessed. */
+function addressLines({ likelyClient, lock }: ShownLock): readonly string[] {
+  if (likelyClient === undefined || lock.requests !== undefined) return [];
   const { address, name, others } = likelyClient;
   const which =
     others === 0 ? 'the only connection that was' : `one of ${others + 1} connections that were`;

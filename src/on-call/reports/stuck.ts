@@ -23,6 +23,8 @@ import { isWanted } from '../../locks/model/demand.ts';
 import { hasJobEnded, mayJobHaveEnded, type LockJob } from '../../locks/model/job.ts';
 import type { StuckProof } from '../../locks/model/proof.ts';
 import { jobJson, jobLine } from './job.ts';
+import { renewingClients, type LockRequests } from '../../locks/model/requests.ts';
+import { retryCell } from './requests.ts';
 import { timesJson } from './times.ts';
 
 export const undecidedReasons = {
@@ -98,6 +100,7 @@ interface RankedJson extends Pick<StuckDiagnosis, 'verdict' | 'evidence' | 'comm
   readonly name: string;
   readonly times: ReturnType<typeof timesJson>;
   readonly waiters: Waiters;
+  readonly requests: LockRequests | undefined;
   readonly job: object | undefined;
   readonly explained: LockExplanation | undefined;
   readonly similar: number | undefined;
@@ -113,6 +116,7 @@ export function rankedJson(row: DiagnosedLock & { readonly target: string }): Ra
     evidence: evidenceOf(row),
     times: timesJson(lock),
     waiters: lock.waiters,
+    requests: lock.requests,
     job: row.job && jobJson(row.job),
     explained: row.explanation,
     similar: row.similar,
@@ -140,8 +144,15 @@ export function evidenceOf({
 /** A terminal has room only for the cause. The lines below the table have the rest. */
 export function briefEvidence(row: DiagnosedLock): string {
   const { lock, job, diagnosis } = row;
-  const { cause } = diagnosis;
   if (diagnosis.verdict !== 'undecided') return briefCause(row);
+  const retries = job === undefined ? retryCell(lock.requests) : undefined;
+  if (retries === undefined) return briefSymptom(row);
+  return renewingClients(lock.requests).length > 0 ? `renewed; ${retries}` : retries;
+}
+
+function briefSymptom(row: DiagnosedLock): string {
+  const { lock, job, diagnosis } = row;
+  const { cause } = diagnosis;
   if (isOtherRecord(lock))
     return ['dead-holder', 'id-taken'].includes(cause)
       ? cause

@@ -4,6 +4,7 @@ import { symptomsOf, usualForJobs } from '../../locks/model/diagnosis.ts';
 import { isJobLive } from '../../locks/model/job.ts';
 import { standingRenewal, waiterMayRenew } from '../../locks/model/liveness.ts';
 import { ttlMsOf } from '../../locks/model/lock-now.ts';
+import { renewingClients } from '../../locks/model/requests.ts';
 import type { ExplainedCounts, LockExplanation } from '../reports/stuck.ts';
 import type { Subject } from './observe.ts';
 
@@ -30,6 +31,7 @@ function leaseExplanation(subject: Subject): LockExplanation | undefined {
 }
 
 export function isRenewed({ lock, sample }: Subject): boolean {
+  if (renewingClients(lock.requests).length > 0) return true;
   if (waiterMayRenew(lock)) return false;
   return sample?.outcome === 'renewed' || standingRenewal(lock, sample) !== undefined;
 }

@@ -3,6 +3,8 @@ import { groupBy } from '../../base/domain/group-by.ts';
 import { known } from '../../base/domain/known.ts';
 import { warning } from '../../locks/model/diagnosis.ts';
 import { unrecognized, type LockSnapshot, type ServerView } from '../../locks/model/lock.ts';
+import { isContested, withRequests } from '../../locks/model/requests.ts';
+import type { WantedRecord } from '../../locks/request-sampler.ts';
 import { atLeast } from '../../locks/model/times.ts';
 import { doubtOf, type MarkerCandidate } from '../../locks/markers.ts';
 import type { Subject } from './observe.ts';
@@ -90,4 +92,28 @@ export function markerSubject(
       server,
     },
   };
+}
+
+/** A record that only a sample has found. */
+export function wantedSubject(
+  { name, ttlMs, requests }: WantedRecord,
+  server: ServerView,
+  target: number,
+): Subject {
+  const text = isContested({ requests })
+    ? 'clients keep failing to take it'
+    : 'clients keep checking it';
+  const marker = {
+    name,
+    ttlMs,
+    holds: 'owner',
+    note: warning(ttlMs === undefined ? 'no-ttl' : 'long-ttl', text),
+    count: 1,
+    family: name,
+    role: 'member',
+    isLikely: false,
+    isNamed: true,
+  } as const;
+  const subject = markerSubject(marker, server, target);
+  return { ...subject, lock: withRequests(subject.lock, requests) };
 }

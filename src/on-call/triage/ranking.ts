@@ -1,4 +1,5 @@
 /** The order of the rows of `ls --stuck`. Pure. */
+import { isContested } from '../../locks/model/requests.ts';
 import { firstWorker, ownerTurns } from './by-owner.ts';
 import type { Subject } from './observe.ts';
 import {
@@ -21,13 +22,18 @@ function byPlace(a: Place, b: Place): number {
   return b.tier - a.tier || b.score - a.score;
 }
 
+/** A record that clients fail to take is a lock, whatever its format. */
+function mayBeData({ marker, lock }: Subject): boolean {
+  return marker !== undefined && !isContested(lock);
+}
+
 /** Stuck and then suspect locks come first, in their order. The others follow by tier, and then by suspicion. */
 export function ranked<S extends Subject>(subjects: readonly S[]): readonly S[] {
   const peers = peerTtlsOf(subjects.slice(-maxPeers));
-  const markers = suspicionOfMarkers(subjects.filter(({ marker }) => marker !== undefined));
+  const markers = suspicionOfMarkers(subjects.filter(mayBeData));
   const placeOf = (subject: Subject): Place => {
     if (subject.marker !== undefined)
-      return { tier: tierOfMarker(subject), score: markers.get(subject) ?? 0 };
+      return { tier: tierOfMarker(subject), score: markers.get(subject) ?? suspicionOf(subject) };
     const { verdict } = verdictOf(subject);
     if (verdict !== 'undecided') return { tier: verdictTiers[verdict], score: 0 };
     // Locks that differ only by the moment of their read keep their order.

@@ -14,6 +14,7 @@ import { demandOf, isPolled } from '../../locks/model/holder.ts';
 import { waiterMayRenew } from '../../locks/model/liveness.ts';
 import { ttlMsOf } from '../../locks/model/lock-now.ts';
 import type { LockSnapshot } from '../../locks/model/lock.ts';
+import { isContested, renewingClients } from '../../locks/model/requests.ts';
 import { timesOf } from '../../locks/model/times.ts';
 import { isJobDoubtful, isJobLive } from '../../locks/model/job.ts';
 import { namesWork } from '../../locks/conventions/lock-names.ts';
@@ -53,16 +54,23 @@ export function tierOf(subject: Subject): number {
   const { lock } = subject;
   if (explanationOf(subject) !== undefined) return -1;
   if (hasEnded(subject) || isElection(lock) || isJobLive(subject.job)) return 0;
-  if (isUnusualHold(lock)) return 2;
+  return isUnusualHold(lock) ? 2 : tierOfDemand(subject);
+}
+
+function tierOfDemand(subject: Subject): number {
+  const { lock } = subject;
+  const isUsual = compareHold(lock) === 'usual';
+  if (isContested(lock) && !isUsual) return isRenewed(subject) ? 1 : 2;
   if (isJobDoubtful(subject.job)) return 1;
   // A hung holder can renew too, and whether a short observation sees a renewal is chance.
   const mayBlock = !isRenewed(subject) || waiterCount(lock) > 1;
-  return hasOwnDemand(lock) && mayBlock && compareHold(lock) !== 'usual' ? 1 : 0;
+  return hasOwnDemand(lock) && mayBlock && !isUsual ? 1 : 0;
 }
 
 /** Clients that ask for a key are evidence that it is a lock. A setting is read too, but holds no token. */
 export function tierOfMarker({ lock, marker }: Subject): number {
   if (isDisconnected(lock)) return 2;
+  if (isContested(lock)) return renewingClients(lock.requests).length > 0 ? 1 : 2;
   return hasOwnDemand(lock) && (marker?.holds === 'owner' || namesWork(lock.ref.name)) ? 1 : 0;
 }
 

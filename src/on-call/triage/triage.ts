@@ -109,7 +109,7 @@ export class Triage {
       isSought,
       undecided: this.#initialDoubt(lock),
     };
-    if (needsAttention(lock) || waiterCount(lock) > 0) this.#notable.add(subject);
+    if (needsAttention(lock) || isWanted(lock)) this.#notable.add(subject);
     else if (lock.state !== 'free') this.#quiet.add(subject);
   }
 
@@ -305,7 +305,7 @@ export class Triage {
 /** Cheaper than the ranking: waiters first, then the worst symptom, then the oldest. */
 function urgencyOf({ lock }: Subject): number {
   const { minMs = 0, likelyMs = minMs } = timesOf(lock).held ?? {};
-  const urgency = 1000 * Math.sign(waiterCount(lock)) - rankOf(causeOf(lock).code);
+  const urgency = 1000 * Number(isWanted(lock)) - rankOf(causeOf(lock).code);
   // The turns of owners must not outweigh a symptom.
   return 100 * urgency + 2 * Math.log10(1 + likelyMs / 1000);
 }

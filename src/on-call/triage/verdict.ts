@@ -8,6 +8,8 @@ import { hasJobEnded, isJobLive, mayJobHaveEnded } from '../../locks/model/job.t
 import { jobLine } from '../reports/job.ts';
 import type { Subject } from './observe.ts';
 import { causeOf, isDisconnected, oldHoldMs, selfWaitNote } from '../../locks/model/diagnosis.ts';
+import { renewingClients } from '../../locks/model/requests.ts';
+import { clientWords, retryCell } from '../reports/requests.ts';
 import { proofOf } from '../../locks/model/proof.ts';
 import { statedAgeMs, storedHoldMs } from './age.ts';
 import {
@@ -71,14 +73,14 @@ function verdictOfHold(subject: Subject, nowMs: number): LockVerdict {
   if (suspicion !== undefined) return { verdict: 'suspect', evidence: suspicion };
   return {
     verdict: 'undecided',
-    evidence: work ?? (job ? jobLine(job) : estimatedAge(lock, nowMs)),
+    evidence: work ?? (job ? jobLine(job) : openEvidence(lock, nowMs)),
   };
 }
 
 function markerEvidence(subject: Subject, nowMs: number): string {
   if (isDisconnected(subject.lock))
     return 'its session is not connected, so the holder has probably stopped';
-  return signOfWork(subject) ?? estimatedAge(subject.lock, nowMs);
+  return signOfWork(subject) ?? openEvidence(subject.lock, nowMs);
 }
 
 function signOfStop(subject: Subject): string | undefined {
@@ -93,7 +95,10 @@ export function diagnosisOf(subject: Subject): StuckDiagnosis {
   return { cause: code, text, ...verdictOf(subject), advice, command: undefined };
 }
 
-function estimatedAge(lock: LockSnapshot, nowMs: number): string {
+/** What is known about a lock whose holder shows no sign of life or death. */
+function openEvidence(lock: LockSnapshot, nowMs: number): string {
+  const retries = retryCell(lock.requests);
+  if (retries !== undefined) return `${retries}, and no client renewed it`;
   if (!looksOld(lock, nowMs)) return noEvidence;
   return `its timestamp is ${formatDuration(statedAgeMs(lock, nowMs))} old, if the clocks agree`;
 }
@@ -125,6 +130,12 @@ function supportOf(subject: Subject): string | undefined {
 
 function signOfWork(subject: Subject): string | undefined {
   if (subject.job && isJobLive(subject.job)) return jobLine(subject.job);
+  const [renewer] = renewingClients(subject.lock.requests);
+  if (renewer !== undefined) return `renewed by ${clientWords(renewer)}`;
+  return signOfRenewal(subject);
+}
+
+function signOfRenewal(subject: Subject): string | undefined {
   if (waiterMayRenew(subject.lock) && !hasJobEnded(subject.job))
     return 'its TTL is reset constantly, perhaps by a waiter';
   if (subject.sample?.outcome === 'renewed') return 'the holder was active during the observation';

@@ -13,12 +13,14 @@ import { addOutputOption } from '../../../cli/output.ts';
 import { addRecordOptions } from '../../../cli/shared-options.ts';
 import { addConventionsOption, addTargetOptions } from '../../../cli/target-options.ts';
 import { addRecordingOption } from '../common/recording-option.ts';
+import { sampleOption } from '../common/sample-option.ts';
 import type { ListOptions } from './options.ts';
 
 const examples = `
 Examples:
   fencepost ls --target redis://redis.example.com:6379
   fencepost ls --stuck --target redis://redis.example.com
+  fencepost ls --stuck --sample 5s --target redis://redis.example.com
   fencepost ls 'orders:*' --target redis://redis.example.com --state no-ttl
   fencepost ls --target etcd://a,b,c --target zk://a,b,c -o jsonl | jq -r .name
   FENCEPOST_TARGET=redis://redis.example.com fencepost ls -o wide
@@ -63,6 +65,7 @@ export const registerLs: RegisterCommand = (program, io, setExit) => {
       'how long --stuck observes the locks: auto (3s), off, or a duration',
       observeValue,
     )
+    .addOption(sampleOption().conflicts(['from', 'diff', 'explain']))
     .option(
       '--max-hold <duration>',
       'with --stuck: the longest time that a healthy holder keeps these locks',
@@ -87,7 +90,8 @@ export const registerLs: RegisterCommand = (program, io, setExit) => {
     .addHelpText('after', examples)
     .action(async (pattern: string | undefined, options: ListOptions) => {
       const { listLocks } = await import('./run.ts');
-      setExit(await listLocks(pattern, options, io));
+      const isSampled = typeof options.sample === 'number';
+      setExit(await listLocks(pattern, isSampled ? { ...options, stuck: true } : options, io));
     });
 };
 

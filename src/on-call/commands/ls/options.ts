@@ -1,7 +1,8 @@
 /** The parsed options of `ls`. */
 import type { TargetOptions } from '../../../cli/target-options.ts';
+import type { SampleOptions } from '../common/sample-option.ts';
 
-export interface ListOptions extends TargetOptions {
+export interface ListOptions extends TargetOptions, SampleOptions {
   readonly all?: boolean;
   readonly pattern?: readonly string[];
   readonly convention?: readonly string[];

@@ -94,17 +94,19 @@ async function listTargets(
   const targets = await openEach(options, io);
   const backends = targets.flatMap((one) => ('failure' in one ? [] : [one.backend]));
   const sightings = new Sightings(io.env);
-  try {
-    const stuck =
-      options.stuck &&
-      new (await import('./stuck.ts')).StuckListing(targets, options, io, sightings);
-    if (options.save === undefined)
-      return await listAll(targets, { pattern, options, io, stuck, sightings });
+  const list = async (stuck?: StuckListing): Promise<ExitCode> => {
+    const listing = { pattern, options, io, stuck, sightings };
+    if (options.save === undefined) return listAll(targets, listing);
     const { saving } = await import('./save.ts');
     const query = savedQuery(pattern, targets, options);
-    return await saving(options.save, { options, query, backends, io }, (save) =>
-      listAll(targets, { pattern, options, io, save, stuck, sightings }),
+    return saving(options.save, { options, query, backends, io }, (save) =>
+      listAll(targets, { ...listing, save }),
     );
+  };
+  try {
+    if (options.stuck !== true) return await list();
+    const { listStuck } = await import('./sampled.ts');
+    return await listStuck(targets, { pattern, options, io, sightings }, list);
   } finally {
     await Promise.allSettled([sightings.save(), ...backends.map((backend) => backend.close())]);
   }

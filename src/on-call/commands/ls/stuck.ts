@@ -1,7 +1,6 @@
 /** `ls --stuck`: buffers a listing, then ranks its locks and prints their fixes. */
-import { isDisconnected, type StuckCause, needsAttention } from '../../../locks/model/diagnosis.ts';
-import { type LockSnapshot, isOtherRecord, type LockRef } from '../../../locks/model/lock.ts';
-import { editFlags } from '../../release/edit-flags.ts';
+import { isDisconnected, needsAttention } from '../../../locks/model/diagnosis.ts';
+import { type LockSnapshot, isOtherRecord, type ServerView } from '../../../locks/model/lock.ts';
 import { cureOf, withDetail, withoutRelease, type Cure } from '../../triage/cure.ts';
 import type { Backend, ListTally } from '../../../locks/backend.ts';
 import type { Subject } from '../../triage/observe.ts';
@@ -17,25 +16,27 @@ import {
 import type { Context } from '../../../cli/config/contexts-schema.ts';
 import type { Io } from '../../../cli/io.ts';
 import { noteRows } from '../common/fitted-output.ts';
-import { refFlags } from '../common/lock-ref.ts';
-import { aboutLock, expectFlag } from '../common/next-command.ts';
 import { withProgress } from '../../../cli/output.ts';
-import { targetFlag } from '../../../cli/target-options.ts';
-import { recordingFlag } from '../common/recording-option.ts';
+import { CureCommands } from './cure-commands.ts';
 import type { ListOptions } from './options.ts';
 import type { ListingSink } from './output.ts';
 import type { SavedListing } from './save.ts';
 import type { Totals } from './totals.ts';
-import { urlsOfEnvironment } from '../../../cli/chosen-targets.ts';
 import { countExplained, explanationOf } from '../../triage/explanation.ts';
 import { diagnosisOf, verdictOf } from '../../triage/verdict.ts';
 import { hasHoldLimit } from '../../triage/max-hold.ts';
 import { ownerLines } from '../../reports/owner-hints.ts';
 import { summaryLines, type ListedLock, type ListSummary } from '../../reports/list.ts';
 import { linesBelowTable, type RankedTable } from '../../reports/ranked-table.ts';
-import { hasJobEnded } from '../../../locks/model/job.ts';
 import { lockNow } from '../../../locks/model/lock-now.ts';
-import { markerRows, markerSubject, possibleSubject } from '../../triage/marker-rows.ts';
+import {
+  markerRows,
+  markerSubject,
+  possibleSubject,
+  wantedSubject,
+} from '../../triage/marker-rows.ts';
+import { SampledLocks } from '../../triage/sampled-locks.ts';
+import { sampleLines } from '../../reports/requests.ts';
 import { firstRanked, ranked } from '../../triage/ranking.ts';
 import { unknown } from '../../../base/domain/known.ts';
 import { maxSightings, type Sightings } from '../../sightings/sightings.ts';
@@ -48,6 +49,12 @@ interface Source {
 }
 
 type Row = ListedLock & DiagnosedLock;
+
+/** What was seen before the listing. */
+interface Seen {
+  readonly sightings?: Sightings | undefined;
+  readonly sampled?: SampledLocks;
+}
 
 interface Output {
   readonly sink: ListingSink;
@@ -62,7 +69,6 @@ const maxUndecidedRows = 15;
 /** With the heading, the lines below the table and two prompts, they fill 24 lines. */
 const maxBriefRows = 17;
 const maxKeptRows = 1000;
-const maxRememberedNames = 50_000;
 
 export class StuckListing {
   readonly #sources: readonly Source[];
@@ -70,20 +76,28 @@ export class StuckListing {
   readonly #io: Io;
   readonly #triage: Triage;
   readonly #sightings: Sightings | undefined;
+  readonly #sampled: SampledLocks;
+  /** By target. */
+  readonly #servers = new Map<number, ServerView>();
   readonly #markers: Subject[] = [];
-  /** By target and name: whether several locks have the name, so that it needs a convention. */
-  readonly #isShared = new Map<string, boolean>();
+  readonly #commands: CureCommands;
   readonly #rows = new Map<Subject, Row>();
   /** The markers that have a row, and how many others each stands for. */
   #similar: ReadonlyMap<Subject, number> = new Map();
   #unrankedMarkers = 0;
   #table: RankedTable | undefined;
+  #sampleLines: readonly string[] = [];
+  /** After `print`: a person reads the table, and no lock in it has a verdict. */
+  isUndecided = false;
 
-  constructor(sources: readonly Source[], options: ListOptions, io: Io, sightings?: Sightings) {
+  constructor(sources: readonly Source[], options: ListOptions, io: Io, seen: Seen = {}) {
+    const { sightings, sampled = new SampledLocks() } = seen;
+    this.#sampled = sampled;
     this.#sightings = sightings;
     this.#sources = sources;
     this.#options = options;
     this.#io = io;
+    this.#commands = new CureCommands(sources, options, io);
     this.#triage = new Triage(options.from === undefined ? (options.observe ?? 'auto') : 'off', {
       maxHoldMs: options.maxHold,
       areLocksNamed: (options.pattern ?? options.convention) !== undefined,
@@ -94,13 +108,12 @@ export class StuckListing {
   }
 
   /** @param isFound a search by word has found the lock */
-  add(lock: LockSnapshot, target: number, isFound: boolean): void {
+  add(read: LockSnapshot, target: number, isFound: boolean): void {
     const isSought = isFound || this.#options.owner !== undefined;
+    const lock = isSought || !isOtherRecord(read) ? this.#sampled.listed(read, target) : read;
     if (isSought && isOtherRecord(lock)) this.#addPossible(lock, target);
     this.#triage.add(lock, target, isSought);
-    const name = `${target} ${lock.ref.name}`;
-    if (lock.state !== 'free' && this.#isShared.size < maxRememberedNames)
-      this.#isShared.set(name, this.#isShared.has(name));
+    this.#commands.note(lock, target);
   }
 
   /** A record that a word has selected. It may be application data, so it is only ranked. */
@@ -115,13 +128,22 @@ export class StuckListing {
     const origin = server ?? { endpoint: this.#origin(target).target, role: unknown('not read') };
     for (const marker of [markers, expiringMarkers].flatMap((all) => all?.candidates() ?? [])) {
       const idleMs = this.#sightings?.markerIdleMs(marker) ?? marker.idleMs;
-      this.#markers.push(markerSubject({ ...marker, idleMs }, origin, target));
+      const subject = markerSubject({ ...marker, idleMs }, origin, target);
+      this.#markers.push({ ...subject, lock: this.#sampled.listed(subject.lock, target) });
     }
+    this.#servers.set(target, origin);
+  }
+
+  #addWanted(): void {
+    for (const [target, server] of this.#servers)
+      for (const one of this.#sampled.unlisted(target))
+        this.#markers.push(wantedSubject(one, server, target));
   }
 
   async print(output: Output): Promise<void> {
     const { sink, totals, save } = output;
     const backends = this.#sources.map(({ backend }) => backend);
+    this.#addWanted();
     const { subjects, unranked, summary } = await withProgress(
       'observing the locks',
       this.#io,
@@ -145,6 +167,7 @@ export class StuckListing {
     const ranking = await this.#rowsOf(shown);
     const rows = this.#shownRows(ranking, totals.summary());
     if (this.#isTable) for (const row of rows) await sink.lock(row);
+    this.#noteSample(rows, confirmed.length);
     const explained = { ...summary.explained };
     for (const subject of ordered) countExplained(explained, subject);
     if (rows.length + summary.checked > 0) this.#table = this.#tableOf(rows, explained);
@@ -167,6 +190,14 @@ export class StuckListing {
     ]);
   }
 
+  #noteSample(rows: readonly Row[], confirmed: number): void {
+    const { sampledMs } = this.#sampled;
+    this.isUndecided = confirmed === 0 && this.#isTable && this.#options.save === undefined;
+    if (sampledMs === undefined || !this.#isTable) return;
+    const records = rows.map(({ lock: { ref, requests } }) => ({ name: ref.name, requests }));
+    this.#sampleLines = sampleLines(records, sampledMs, this.#isBrief);
+  }
+
   /** After `print`: whether a search by word has led to neither a row nor a claim. A capture never gets all locks instead. */
   isFruitless({ search, claims }: ListSummary): boolean {
     const leads = (this.#table?.rows ?? 0) + (claims?.possible.length ?? 0);
@@ -175,7 +206,10 @@ export class StuckListing {
 
   /** An empty listing of the same targets. */
   restarted(): StuckListing {
-    return new StuckListing(this.#sources, this.#options, this.#io, this.#sightings);
+    return new StuckListing(this.#sources, this.#options, this.#io, {
+      sightings: this.#sightings,
+      sampled: this.#sampled.restarted(),
+    });
   }
 
   /** Whoever searches by a word or an owner wants to see the lock, even if it is explained. */
@@ -211,8 +245,11 @@ export class StuckListing {
   /** The lines for stderr, after `print`. */
   notes(summary: ListSummary): readonly string[] {
     const { errIsTerminal, columns } = this.#io;
-    if (this.#table === undefined || !this.#isBrief) return summaryLines(summary);
-    return linesBelowTable(summary, this.#table, errIsTerminal ? columns : undefined);
+    const lines =
+      this.#table === undefined || !this.#isBrief
+        ? summaryLines(summary)
+        : linesBelowTable(summary, this.#table, errIsTerminal ? columns : undefined);
+    return [...this.#sampleLines, ...lines];
   }
 
   get #isBrief(): boolean {
@@ -305,7 +342,7 @@ export class StuckListing {
     const usual = await this.#usualCure(subject);
     const cure = diagnosis.verdict === 'stuck' ? usual : usual && withoutRelease(usual, subject);
     const similar = this.#similar.get(subject);
-    const command = cure && this.#command(subject, cure);
+    const command = cure && this.#commands.of(subject, cure);
     return {
       ...this.#origin(target),
       lock,
@@ -327,45 +364,6 @@ export class StuckListing {
   #origin(target: number): { readonly target: string; readonly context: string | undefined } {
     const { backend, display = '', context } = this.#sources[target] ?? {};
     return { target: backend?.display ?? display, context: context?.name };
-  }
-
-  #command(subject: Subject, { action, ref, expect, endSession = false, edit }: Cure): string {
-    const { target } = subject;
-    const context = this.#sources[target]?.context;
-    const { pattern = [] } = this.#options;
-    const selection = this.#selection(subject, ref);
-    // Production requires a reason on the command line, so the plan comes first.
-    const needsStatement = action === 'release' && !hasJobEnded(subject.job);
-    const reason = needsStatement ? '--holder-stopped "…"' : '--reason "…"';
-    const execution = context?.production === true ? reason : '--execute';
-    return aboutLock(action, ref.name, [
-      ...this.#targetFlags(target, action),
-      ...(action === 'clean' ? [] : recordingFlag(this.#options)),
-      ...refFlags({ pattern, ...selection }, ref),
-      ...editFlags(edit),
-      ...(endSession ? ['--end-session'] : []),
-      ...(action === 'show' ? [] : [...expectFlag(expect), execution]),
-    ]);
-  }
-
-  /** The convention, if the name alone would not select the record as a lock. */
-  #selection({ lock, target, marker }: Subject, { name }: LockRef): Pick<LockRef, 'convention'> {
-    if (marker !== undefined) return marker.holds === 'owner' ? {} : { convention: 'plain' };
-    const isShared = name === lock.ref.name && this.#isShared.get(`${target} ${name}`);
-    return isShared === true ? { convention: lock.recognition.convention } : {};
-  }
-
-  #targetFlags(index: number, action: StuckCause['action']): readonly string[] {
-    const context = this.#sources[index]?.context;
-    const usesOtherAccount = action !== 'show' && context?.release !== undefined;
-    const options: ListOptions = usesOtherAccount
-      ? { ...this.#options, passwordIsReadOnly: true }
-      : this.#options;
-    // The current context can change before the command is run.
-    if (context !== undefined) return targetFlag({ ...options, context: [context.name] });
-    if (this.#sources.length === 1) return targetFlag(options);
-    const urls = options.target ?? urlsOfEnvironment(this.#io) ?? [];
-    return targetFlag({ ...options, target: urls.slice(index, index + 1) });
   }
 }
 

@@ -11,6 +11,7 @@ import {
 import { addOutputOption } from '../../../cli/output.ts';
 import { addConventionsOption, addTargetOptions } from '../../../cli/target-options.ts';
 import { addRecordingOption } from '../common/recording-option.ts';
+import { sampleOption } from '../common/sample-option.ts';
 import type { ReleaseCommandOptions } from './options.ts';
 
 const details = `
@@ -31,7 +32,7 @@ Scripts also require --confirm.
 Exit codes: 0 released, or the plan can be executed; 3 outcome unknown, or the
 old holder came back; 5 refused; 6 the lock changed hands or was already gone.`;
 
-const singleLockOptions = ['expect', 'holder', 'hold', 'fenceFloor', 'waitExpiry'];
+const singleLockOptions = ['expect', 'holder', 'hold', 'fenceFloor', 'waitExpiry', 'sample'];
 
 export const registerRelease: RegisterCommand = (program, io, setExit) => {
   const command = program
@@ -41,6 +42,7 @@ export const registerRelease: RegisterCommand = (program, io, setExit) => {
     )
     .argument('[name]', 'lock name as printed by `ls`, or CONTEXT/NAME; patterns are not allowed');
   addReleaseOptions(command);
+  command.addOption(sampleOption().conflicts('waitExpiry'));
   addSideEffectOptions(command);
   addGuardedActOptions(command);
   addOutputOption(command, ['text', 'json']);

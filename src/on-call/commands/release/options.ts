@@ -1,7 +1,8 @@
 /** The parsed options of `release`. */
 import type { ActOptions } from '../common/release-consent.ts';
+import type { SampleOptions } from '../common/sample-option.ts';
 
-export interface ReleaseCommandOptions extends ActOptions {
+export interface ReleaseCommandOptions extends ActOptions, SampleOptions {
   readonly observe: number | 'auto' | 'off';
   readonly holderStopped?: string;
   readonly hold?: number;

@@ -30,6 +30,7 @@ import type { ReleaseCommandOptions } from './options.ts';
 import { canAsk, guardsOfLiveHolder, isQuestion } from './questions.ts';
 import { commandArgument } from '../../../cli/output-redactor.ts';
 import { targetFlag } from '../../../cli/target-options.ts';
+import { requestLines } from '../../reports/requests.ts';
 import { timeSentences, timesJson } from '../../reports/times.ts';
 
 export async function showPlan(
@@ -131,7 +132,11 @@ function evidenceLine({ guards, detail }: ReleasePlan): string {
     'notify',
   ];
   const passed = guards.filter(({ name, state }) => state === 'ok' && names.includes(name));
-  return [...timeSentences(detail), ...passed.map(({ text }) => text)].join('; ');
+  return [
+    ...timeSentences(detail),
+    ...requestLines(detail.requests),
+    ...passed.map(({ text }) => text),
+  ].join('; ');
 }
 
 /** If there are several holders, returns only the selected one. */
@@ -282,6 +287,7 @@ export function planJson(plan: ReleasePlan): object {
     job: plan.reading.job && jobJson(plan.reading.job),
     liveness: plan.liveness,
     sample: plan.sample,
+    requests: plan.detail.requests,
     preview: plan.preview,
     deadSuccessors: plan.detail.deadSuccessors,
     guards: plan.guards,

@@ -69,6 +69,7 @@ export function toRequest(name: string, options: ReleaseCommandOptions, io: Io):
     fenceFloor: options.fenceFloor === undefined ? undefined : parseText(options.fenceFloor),
     notify: options.notify,
     observe: options.observe,
+    sample: options.sample,
     sightings: new Sightings(io.env),
     holdOwner: stringToText(
       `${operatorHoldPrefix}${userName()}@${hostname()}:${randomBytes(8).toString('hex')}`,

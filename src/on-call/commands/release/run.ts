@@ -10,6 +10,7 @@ import { waitForExpiry } from '../../release/wait-expiry.ts';
 import { schemaVersion, toJsonText } from '../../../base/platform/terminal/json.ts';
 import type { Io } from '../../../cli/io.ts';
 import { leaseWatch } from '../common/lease-watch.ts';
+import { takeSample } from '../common/sample.ts';
 import { namedLock } from '../common/lock-name.ts';
 import { withProgress } from '../../../cli/output.ts';
 import {
@@ -174,7 +175,7 @@ function makePlan(
     };
     return planRelease(
       backend,
-      { ...request, onJobWait },
+      { ...request, onJobWait, takeSample: (signal) => takeSample(backend, request, signal, tell) },
       log,
       io.signal,
       leaseWatch(request.observe, say, announce),

@@ -5,12 +5,14 @@ import { observeValue } from '../../../cli/option-values.ts';
 import { addOutputOption } from '../../../cli/output.ts';
 import { addConventionsOption, addTargetOptions } from '../../../cli/target-options.ts';
 import { addRecordingOption } from '../common/recording-option.ts';
+import { sampleOption } from '../common/sample-option.ts';
 import type { ShowOptions } from './run.ts';
 
 const details = `
 Examples:
   fencepost show report:eod --target redis://redis.example.com:6379
   fencepost show /locks/deploy --target etcd://a,b,c --observe 30s
+  fencepost show report:eod --target redis://redis.example.com --sample 5s
   fencepost show sku:12 --target redis://redis.example.com --convention redisson
   fencepost show report:eod --context prod --observe off -o json
 
@@ -36,6 +38,7 @@ export const registerShow: RegisterCommand = (program, io, setExit) => {
       observeValue,
       'auto',
     );
+  command.addOption(sampleOption());
   command.option('--verbose', 'print every detail, and the reason for each unknown value');
   addOutputOption(command, ['text', 'json', 'jsonl', 'name']);
   addRecordingOption(command);

@@ -55,15 +55,18 @@ import { diagnose, diagnoseHolder, withJobNote } from '../../../locks/model/diag
 import { claimConvention } from '../../../locks/model/row.ts';
 import { rowLines } from '../../reports/show-record.ts';
 import { maskOf } from '../../../base/domain/secret-values.ts';
+import { withSample } from '../../release/sampled-evidence.ts';
+import type { SampleOptions } from '../common/sample-option.ts';
+import { offerSample } from '../common/sample.ts';
 import { findRenewer } from './renewer.ts';
-import { watchLock } from './watch-lock.ts';
+import { hasGrantEnded, watchLock } from './watch-lock.ts';
 import { hasJobEnded } from '../../../locks/model/job.ts';
 import { withJobEvidence } from '../../jobs/job-evidence.ts';
 import { longerWatchMs } from '../../release/observation.ts';
 import { withCurrentQueue } from '../../release/waiters.ts';
 import { Sightings } from '../../sightings/sightings.ts';
 
-export interface ShowOptions extends TargetOptions, LockRefOptions {
+export interface ShowOptions extends TargetOptions, LockRefOptions, SampleOptions {
   /** A number is in milliseconds. */
   readonly observe: number | 'auto' | 'off';
   readonly verbose?: true;
@@ -80,52 +83,77 @@ const shownRecords = 5;
 export async function showLock(word: string, given: ShowOptions, io: Io): Promise<ExitCode> {
   const { name, options } = await namedLock(word, given, io);
   return withTarget(options, io, async (backend, { context }) => {
-    const ref = lockRef(name, options);
-    const read = await withProgress('reading the lock', io, () => backend.inspect(ref, io.signal));
-    if (read === undefined) {
-      if (options.output === 'text') await printUnclaimedRow(ref, backend, io);
-      throw await noSuchLock(ref, backend, io);
-    }
-    const readAtMs = performance.now();
-    const sightings = new Sightings(io.env);
-    const lock = sightings.recall(read);
-    if (options.output === 'name') {
-      sightings.listed(read);
-      await sightings.save();
-      await io.out(`${lock.ref.name}\n`);
-      return exitCodes.ok;
-    }
-    const { sample, waiters, job } = await watchLock(backend, lock, options.observe, io);
-    const { evidence, likelyClient } = await findRenewer(
-      backend,
-      { ...lock, ref },
-      sample,
-      io.signal,
-    );
-    const recorded = await recordedHold(lock, { backend, context }, options, io);
-    const hasChanged = sample?.outcome === 'gone' || sample?.outcome === 'changed-hands';
-    const history = await withProgress('reading the lock history', io, () =>
-      latestFences(backend, ref, io.signal, hasChanged ? undefined : read),
-    );
-    const links = linksOf(lock, context?.ownerLinks ?? []);
-    const aged = lockNow({ ...lock, waiters }, sample, readAtMs, performance.now());
-    const now = await withCurrentQueue(backend, aged, sample, io.signal);
-    if (!hasChanged) sightings.noteWatch(now, sample);
-    await sightings.save();
-    const diagnosed = diagnoseHolder(diagnose(now), lock.evidence, sample);
-    const shown = {
-      lock: withJobEvidence(withJobNote(withContent({ ...diagnosed, evidence }), job), job),
-      job,
-      sample,
-      history,
-      recorded,
-      links,
-      likelyClient,
-    };
-    const other = context?.release === undefined ? {} : ({ passwordIsReadOnly: true } as const);
-    await render(shown, backend, { ...options, ...other }, io);
+    const show = (how: ShowOptions): Promise<boolean> =>
+      showOnce(lockRef(name, options), { backend, context }, how, io);
+    const sample = (await show(options)) ? await offerSample(backend, options, io) : undefined;
+    if (sample !== undefined) await show({ ...options, sample, observe: sample });
     return exitCodes.ok;
   });
+}
+
+/** @returns whether a person reads the result, and it leaves the holder's state open */
+async function showOnce(
+  ref: LockRef,
+  { backend, context }: OpenedTarget,
+  options: ShowOptions,
+  io: Io,
+): Promise<boolean> {
+  const read = await withProgress('reading the lock', io, () => backend.inspect(ref, io.signal));
+  if (read === undefined) {
+    if (options.output === 'text') await printUnclaimedRow(ref, backend, io);
+    throw await noSuchLock(ref, backend, io);
+  }
+  const readAtMs = performance.now();
+  const sightings = new Sightings(io.env);
+  const lock = sightings.recall(read);
+  if (options.output === 'name') {
+    sightings.listed(read);
+    await sightings.save();
+    await io.out(`${lock.ref.name}\n`);
+    return false;
+  }
+  const { sample, waiters, job, requests } = await watchLock(backend, lock, options, io);
+  const { evidence, likelyClient } = await findRenewer(
+    backend,
+    { ...lock, ref },
+    sample,
+    io.signal,
+  );
+  const recorded = await recordedHold(lock, { backend, context }, options, io);
+  const hasChanged = hasGrantEnded(sample);
+  const history = await withProgress('reading the lock history', io, () =>
+    latestFences(backend, ref, io.signal, hasChanged ? undefined : read),
+  );
+  const links = linksOf(lock, context?.ownerLinks ?? []);
+  const aged = lockNow({ ...lock, waiters }, sample, readAtMs, performance.now());
+  const now = await withCurrentQueue(backend, aged, sample, io.signal);
+  if (!hasChanged) sightings.noteWatch(now, sample);
+  await sightings.save();
+  const diagnosed = diagnoseHolder(diagnose(now), lock.evidence, sample);
+  const sampled = withSample({ ...diagnosed, evidence }, requests);
+  const shown = {
+    lock: withJobEvidence(withJobNote(withContent(sampled), job), job),
+    job,
+    sample,
+    history,
+    recorded,
+    links,
+    likelyClient,
+  };
+  const other = context?.release === undefined ? {} : ({ passwordIsReadOnly: true } as const);
+  await render(shown, backend, { ...options, ...other }, io);
+  return !hasChanged && isUndecided(shown, options);
+}
+
+function isUndecided(
+  { lock, sample }: Pick<ShownLock, 'lock' | 'sample'>,
+  { output }: ShowOptions,
+): boolean {
+  return (
+    output === 'text' &&
+    lock.identity !== undefined &&
+    judgeLiveness(lock, sample).verdict === 'undecided'
+  );
 }
 
 /** An unrecognized record with a single value has it among its facts. */

@@ -11,20 +11,29 @@ import { sampleWithWaiters, type ObserveOption } from '../../release/waiters.ts'
 import type { Backend } from '../../../locks/backend.ts';
 import type { Io } from '../../../cli/io.ts';
 import { leaseWatch } from '../common/lease-watch.ts';
+import type { RequestSample } from '../../../locks/request-sampler.ts';
+import type { SampleOptions } from '../common/sample-option.ts';
+import { takeSample } from '../common/sample.ts';
 import { withProgress } from '../../../cli/output.ts';
 
 interface WatchedLock {
   readonly sample: RenewalSample | undefined;
   readonly waiters: Waiters;
   readonly job: LockJob | undefined;
+  readonly requests: RequestSample | undefined;
+}
+
+export function hasGrantEnded(sample: RenewalSample | undefined): boolean {
+  return sample?.outcome === 'gone' || sample?.outcome === 'changed-hands';
 }
 
 export function watchLock(
   backend: Backend,
   lock: LockDetail,
-  observe: ObserveOption,
+  options: SampleOptions & { readonly observe: ObserveOption },
   io: Io,
 ): Promise<WatchedLock> {
+  const { observe } = options;
   return withProgress('watching the lease', io, async (say, tell) => {
     const watchLease = async (): Promise<RenewalSample | undefined> => {
       if (observe === 'off' || lock.identity === undefined) return undefined;
@@ -39,13 +48,14 @@ export function watchLock(
     const onWait = (): void => {
       say('looking for its job…');
     };
-    const [observed, [job]] = await Promise.all([
+    const [observed, [job], requests] = await Promise.all([
       sampleWithWaiters(backend, lock, observe, io.signal, watchLease),
       lookUpJobs(backend, [lock], io.signal, observe === 'off' ? { maxWaitMs: 0 } : { onWait }),
+      takeSample(backend, options, io.signal, tell),
     ]);
     const sample = await withLatestLease(backend, lock, observed.sample, io.signal);
     // The job of a grant that has ended says nothing about the lock.
-    const hasEnded = ['gone', 'changed-hands'].includes(sample?.outcome ?? '');
-    return { sample, waiters: observed.waiters, job: hasEnded ? undefined : job };
+    const hasEnded = hasGrantEnded(sample);
+    return { sample, waiters: observed.waiters, job: hasEnded ? undefined : job, requests };
   });
 }

@@ -13,6 +13,7 @@ import {
 } from '../../../cli/option-values.ts';
 import { addRecordOptions } from '../../../cli/shared-options.ts';
 import { addConventionsOption, addTargetOptions } from '../../../cli/target-options.ts';
+import { sampleOption } from '../common/sample-option.ts';
 import type { WatchOptions } from './options.ts';
 
 const details = `
@@ -32,6 +33,8 @@ the pattern, or of the locks found; a holder that left before it could be read
 has the kind "missed". Everything else is polled at the --every interval, which
 misses shorter holds. If a target is unavailable, watch retries and reports the
 missed time (kind "gap").
+
+--sample runs once, before the watch begins. Its lines have the kind "sampled".
 
 --record writes each change within a second. At 32 MiB, FILE is renamed to
 FILE.1, replacing the previous one. FILE.2 keeps the last holders of each lock
@@ -77,6 +80,7 @@ export const registerWatch: RegisterCommand = (program, io, setExit) => {
         .default(followDefaults.limit),
     )
     .option('--for <duration>', 'stop watching after this duration', durationValue);
+  command.addOption(sampleOption());
   addRecordOptions(command);
   addKeepingOptions(command);
   addConventionsOption(command);

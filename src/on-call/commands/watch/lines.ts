@@ -6,10 +6,13 @@ import { changeLine } from '../../watch/change-json.ts';
 import { changeSentence, pollingSentence } from '../../watch/change-words.ts';
 import type { Change } from '../../watch/changes.ts';
 import { lineWriter } from '../../../cli/output.ts';
+import type { Memory } from '../../watch/observation.ts';
+import { sampledLine, sampledRecords } from './sampled.ts';
 import type { ViewPlace, WatchView } from './view.ts';
 import { hang } from '../../../base/platform/terminal/width.ts';
 
-export function lineView(form: 'text' | 'jsonl', { options, io, backends }: ViewPlace): WatchView {
+export function lineView(form: 'text' | 'jsonl', place: ViewPlace): WatchView {
+  const { options, io, backends, sampled } = place;
   const writer = lineWriter(io);
   const wanted = options.kind === undefined ? undefined : new Set(options.kind);
   const line = form === 'jsonl' ? changeLine : textLine(backends.length > 1, io.columns);
@@ -18,8 +21,17 @@ export function lineView(form: 'text' | 'jsonl', { options, io, backends }: View
   };
   const polled = new Set<Backend>();
   const limited = new Set<Backend>();
+  const untold = new Set(sampled.sampledMs === undefined ? [] : backends);
+  const tellSample = async (backend: Backend, memory: Memory): Promise<void> => {
+    for (const record of sampledRecords(sampled, backends.indexOf(backend), memory)) {
+      const one = sampledLine(backend.display, record);
+      await writer.line(
+        form === 'jsonl' ? JSON.stringify(one) : `${one.at} ${one.lock}: ${one.text}`,
+      );
+    }
+  };
   return {
-    async take({ backend, look: { tracking }, changes }) {
+    async take({ backend, look: { tracking }, changes, memory }) {
       if (tracking?.problem !== undefined) {
         polled.add(backend);
         say(backend, pollingSentence(tracking.problem, options.every));
@@ -27,6 +39,7 @@ export function lineView(form: 'text' | 'jsonl', { options, io, backends }: View
       for (const change of changes) {
         if (wanted?.has(change.kind) !== false) await writer.line(line(change));
       }
+      if (memory.begun && untold.delete(backend)) await tellSample(backend, memory);
     },
     trouble(backend, reason) {
       say(backend, reason === undefined ? 'connection restored' : `${reason}; trying again`);

@@ -36,6 +36,7 @@ export async function showOne(lock: LockSnapshot, target: number, place: ViewPla
     const options: ShowOptions = {
       ...sameTarget(target, place),
       observe: observeMs,
+      sample: 'off',
       output: 'text',
     };
     await clearTerminal(io);

@@ -1,8 +1,9 @@
 /** The parsed options of `watch`. */
 import type { Endpoint } from '../../../base/domain/target.ts';
 import type { TargetOptions } from '../../../cli/target-options.ts';
+import type { SampleOptions } from '../common/sample-option.ts';
 
-export interface WatchOptions extends TargetOptions {
+export interface WatchOptions extends TargetOptions, SampleOptions {
   readonly all?: boolean;
   readonly pattern?: readonly string[];
   readonly convention?: readonly string[];

@@ -8,6 +8,8 @@ import { watchLocks, type WatchOneOptions } from '../../watch/watch-locks.ts';
 import { printable } from '../../../base/platform/terminal/escape.ts';
 import type { Io } from '../../../cli/io.ts';
 import { openEach, type OpenedTarget } from '../../../cli/target-options.ts';
+import { SampledLocks } from '../../triage/sampled-locks.ts';
+import { sampleTargets } from '../common/sample.ts';
 import { lineView } from './lines.ts';
 import type { WatchOptions } from './options.ts';
 import { openSinks, type WatchSinks } from './sinks.ts';
@@ -35,11 +37,13 @@ export async function runWatch(
     end.abort('done');
   };
   let sinks: WatchSinks | undefined;
-  const timer = options.for === undefined ? undefined : setTimeout(stop, options.for);
+  let timer: NodeJS.Timeout | undefined;
   io.signal.addEventListener('abort', stop);
   try {
+    const sampled = new SampledLocks(await sampleTargets(backends, options, io), pattern);
+    timer = options.for === undefined ? undefined : setTimeout(stop, options.for);
     sinks = await openSinks(pattern, options, io, targets);
-    const view = await openView(form, { options, io, backends, names, stop });
+    const view = await openView(form, { options, io, backends, names, sampled, stop });
     await showAll(view, {
       sinks,
       backends,

@@ -19,6 +19,10 @@ import { maxSightings, Sightings } from '../../sightings/sightings.ts';
 import { openFullScreen, type FullScreen, type Key } from '../../../cli/full-screen.ts';
 import { paintFor } from '../../../cli/output.ts';
 import type { Paint } from '../../../base/platform/terminal/paint.ts';
+import { sampleLines, type SampledRecord } from '../../reports/requests.ts';
+import type { Memory } from '../../watch/observation.ts';
+import { writeNotes } from '../common/fitted-output.ts';
+import { sampledRecords } from './sampled.ts';
 import { releaseOne, showOne } from './one.ts';
 import type { ViewPlace, WatchView } from './view.ts';
 
@@ -43,6 +47,7 @@ class ScreenView implements WatchView {
   readonly #ticker: NodeJS.Timeout;
   readonly #troubles = new Map<number, string>();
   readonly #limited = new Set<number>();
+  readonly #sampled = new Map<number, readonly SampledRecord[]>();
   readonly #polled = new Map<Backend, string>();
   #locks: readonly LiveRow[] = [];
   #arranged = { settings: '', nextMs: 0 };
@@ -107,7 +112,9 @@ class ScreenView implements WatchView {
     if (tracking?.problem !== undefined) {
       this.#polled.set(backend, pollingSentence(tracking.problem, this.#place.options.every));
     } else if (tracking !== undefined) this.#polled.delete(backend);
-    this.#live.take(this.#place.backends.indexOf(backend), memory, changes);
+    const target = this.#place.backends.indexOf(backend);
+    this.#live.take(target, memory, changes);
+    if (memory.begun && !this.#sampled.has(target)) this.#takeSample(target, memory);
     const waitMs = this.#drawnMs + framesMs.min - performance.now();
     this.#soon ??= setTimeout(
       () => {
@@ -116,6 +123,24 @@ class ScreenView implements WatchView {
       Math.max(0, waitMs),
     );
     return Promise.resolve();
+  }
+
+  /** The sample is about the grants of the first listing. */
+  #takeSample(target: number, memory: Memory): void {
+    const { sampled } = this.#place;
+    for (const lock of this.#live.all())
+      if (lock.target === target)
+        lock.evidence.requests = sampled.listed(lock.track.snapshot, target).requests;
+    this.#sampled.set(target, sampledRecords(sampled, target, memory));
+  }
+
+  /** The table has only the records that are recognized as locks. */
+  #sampleNotes(): readonly string[] {
+    const { sampled, backends } = this.#place;
+    const names = backends.flatMap((_, target) =>
+      this.#sampled.has(target) ? sampled.unlisted(target).map(({ name }) => name) : [],
+    );
+    return names.length === 0 ? [] : [`also wanted: ${names.join(', ')}`];
   }
 
   trouble(backend: Backend, reason: string | undefined): void {
@@ -141,6 +166,9 @@ class ScreenView implements WatchView {
     this.#screen.close();
     for (const [{ display }, text] of this.#polled)
       this.#place.io.err(`${display}: ${printable(text)}\n`);
+    const { sampledMs } = this.#place.sampled;
+    if (sampledMs !== undefined)
+      writeNotes(sampleLines([...this.#sampled.values()].flat(), sampledMs), this.#place.io);
     // The age of a lock without a deadline is recalled only from the time of our last read.
     const endless = this.#locks.filter(({ lock }) => lock.lease.kind === 'never');
     for (const { lock } of endless.slice(0, maxSightings)) this.#sightings.note(lock);
@@ -175,6 +203,7 @@ class ScreenView implements WatchView {
           ? []
           : [`watching only ${countWord(options.limit)} locks (--limit)`]),
         ...(this.#polled.size === 0 ? [] : ['polling only']),
+        ...this.#sampleNotes(),
       ],
       locks: this.#locks,
       total: this.#live.begun ? this.#live.count : undefined,

@@ -1,5 +1,6 @@
 /** The interface between `watch` and its views. */
 import type { Backend } from '../../../locks/backend.ts';
+import type { SampledLocks } from '../../triage/sampled-locks.ts';
 import type { Watched } from '../../watch/watch-locks.ts';
 import type { Io } from '../../../cli/io.ts';
 import type { WatchOptions } from './options.ts';
@@ -26,6 +27,8 @@ export interface ViewPlace {
   readonly backends: readonly Backend[];
   /** The context name or URL of each target, safe to print. */
   readonly names: readonly string[];
+  /** The samples that were taken before the watch. */
+  readonly sampled: SampledLocks;
   /** Ends the watch with success. */
   readonly stop: () => void;
 }

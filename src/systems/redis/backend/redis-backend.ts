@@ -38,6 +38,7 @@ import {
 import type { RedisBackend } from './types.ts';
 import { findJobs } from './jobs/find-jobs.ts';
 import { oneJobServer } from './jobs/servers.ts';
+import { redisSampler } from './requests/request-sampler.ts';
 import { locate } from './locate.ts';
 import { withAwaitedCounters } from './waiters/awaited-counters.ts';
 import { findWaiters } from './waiters/find-waiters.ts';
@@ -116,6 +117,7 @@ function redisBackend(
     sample: (seen, forMs, signal, onProgress) =>
       sampleLease({ connection, reader, conventions }, seen, { forMs, signal, onProgress }),
     findWaiters: (locks, forMs, signal) => findWaiters(waiterContext(signal), locks, forMs),
+    requestSampler: redisSampler(() => Promise.resolve([connection]), conventions),
     findJobs: (...args) => findJobs({ ...oneJobServer(connection), conventions }, ...args),
     remainingBlocker: (seen, signal) => waitersLeftAsleep(waiterContext(signal), seen),
     preview: (seen, how) => previewRelease(conventions, seen, how),

@@ -17,6 +17,7 @@ import { rootCause, tolerated, toFencepostError, type ErrorContext } from './err
 import { explainAnnounced } from './announced-address.ts';
 import { withDeadline } from './deadline.ts';
 import { checkHandshake, handshake, parseDatabase } from './handshake.ts';
+import { monitor, type MonitorEnd, type MonitorRequest } from './monitor.ts';
 import { serverIdentity } from './server-name.ts';
 import type {
   Command,
@@ -208,6 +209,12 @@ export class RedisConnection implements Sender {
       });
       await send(['psubscribe', '__keyevent@*__:expired']);
     });
+  }
+
+  /** Runs MONITOR on a separate socket. @throws {PermissionError | TargetError | Interrupted} */
+  async monitor(request: Omit<MonitorRequest, 'timeoutMs'>): Promise<MonitorEnd> {
+    const { client } = await this.#connect(request.signal);
+    return monitor(client.stream, { ...request, timeoutMs: this.#options.requestTimeoutMs });
   }
 
   /** A subscription needs a socket of its own. */

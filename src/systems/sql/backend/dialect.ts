@@ -215,7 +215,36 @@ export interface TableSearch {
   indexHint(index: string): string;
 }
 
+/** The current statement of a session, or else its last one. */
+export interface LastStatement {
+  readonly session: string;
+  readonly address: string;
+  readonly application: string;
+  /** Differs between the statements of one session. */
+  readonly id: string;
+  /** Its beginning. It may contain secrets. */
+  readonly text: string;
+  /** It is executing, and not waiting for a lock. */
+  readonly isRunning: boolean;
+}
+
+/** A call of the function that takes a session lock. */
+export interface LockCall {
+  readonly command: string;
+  /** Undefined if the statement has a parameter or an expression in its place. */
+  readonly name: Text | undefined;
+}
+
+/** What a sample reads. */
+export interface RequestSource {
+  /** Of all other sessions. Unknown if some are hidden. */
+  readLast(reader: Reader): Promise<Known<readonly LastStatement[]>>;
+  /** The result finds the call in a statement, and is used for one sample. */
+  callReader(reader: Reader): (statement: string) => Promise<LockCall | undefined>;
+}
+
 export interface Dialect {
+  readonly requests: RequestSource;
   readonly search: TableSearch;
   /** Writes one row, and runs the query before anyone else can change that row. */
   writeAndRead(reader: Reader, statement: string, query: string): Promise<Result>;

@@ -47,6 +47,8 @@ import { inspectLock } from './inspect.ts';
 import { listPages } from './list.ts';
 import { noHold, previewRelease } from './preview.ts';
 import { endSession, preflightRow, releaseRow, rereadRow, type RowRelease } from './release.ts';
+import { sqlSampler } from './requests/request-sampler.ts';
+import { rowPlaceOf } from './requests/statement-log.ts';
 import { rowRestoration, rowUndoProblem } from './row-restoration.ts';
 import { releaseStatement } from './row-statements.ts';
 import { noLease, sampleClaim, sampleRow } from './sample.ts';
@@ -71,7 +73,8 @@ export class SqlBackend implements Backend {
     STATE: 'NO-TTL: the row stays held until someone changes it. UNKNOWN: see its note.',
     TTL: "The time until the expiry column, by the database's clock, or `session`.",
     HELD: 'The time since the acquired column. For a session, the time for which it has been idle.',
-    WAITERS: 'Sessions that are blocked on the lock. Clients that poll are not visible.',
+    WAITERS:
+      'Sessions that are blocked on the lock. Clients that poll are visible only with --sample.',
     FENCE: 'The fence column.',
   };
   readonly hasTables = true;
@@ -80,6 +83,10 @@ export class SqlBackend implements Backend {
     can: false,
     reason: 'a database lock leaves no queue entries behind',
   } as const;
+  readonly requestSampler = sqlSampler(
+    (signal) => this.openContext(signal),
+    (lock) => rowPlaceOf(lock, this.#tableOf(lock)),
+  );
   readonly #dialect: Dialect;
   readonly #connection: SqlConnection;
   readonly #conventions: ConventionSet<SqlConvention>;

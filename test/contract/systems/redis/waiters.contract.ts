@@ -227,7 +227,7 @@ export function testWaiters(lab: LabHandle): void {
     await own.set('lock:ledger', token());
     await poll('lock:ledger');
     const env = { FENCEPOST_TARGET: as('inspector'), XDG_STATE_HOME: operatorOf('').folder };
-    const terminal = onTerminal(['ls', '--stuck'], env, { columns: 80, rows: 24 });
+    const terminal = onTerminal(['ls', '--stuck', '--sample=off'], env, { columns: 80, rows: 24 });
     expect(await terminal.ended()).toBe(0);
     const shown = terminal.shown();
     const lines = shown.slice(shown.indexOf('NAME')).trimEnd().split('\r\n');

@@ -74,7 +74,7 @@ describe('a capture', () => {
     const file = join(folder, 'a.jsonl');
     await save(file, [lock, { ...lock, ref: { name: parseText('x\u001b[31m') } }]);
     const [first, second] = await read(file);
-    expect(first).toEqual(lock);
+    expect(first).toEqual({ ...lock, ageSource: 'estimate' });
     expect(second?.ref.name).toBe('x\\x1b[31m');
     expect(await readdir(folder)).toEqual(['a.jsonl']);
   });

@@ -128,7 +128,7 @@ describe('a frame', () => {
     expect(lines[1]).toContain('most waiters: lock:日本語のとても長い名前 4');
     expect(lines[1]).toContain('most hand-overs: lock:b 1');
     const row = lines.find((line) => line.startsWith(' *  lock:b'));
-    expect(row).toMatch(/B +0 +≥2s +28s +expires soon +9 +1 +2s ago: handed over/);
+    expect(row).toMatch(/B +not seen +≥2s +28s +expires soon +9 +1 +2s ago: handed over/);
     expect(lines.some((line) => line.includes('2 → 4 waiting'))).toBe(true);
   });
 

@@ -12,7 +12,7 @@ function verdict(code: string, more: Partial<LockSnapshot> = {}, seen: Partial<S
   return verdictOf({ lock, target: 0, readAtMs: 0, undecided: undefined, ...seen }).verdict;
 }
 
-const old = { heldForMs: known(7_200_000) };
+const old = { heldForMs: known(7_200_000), ageSource: 'row' } as const;
 
 test.each(['no-ttl', 'implausible-ttl', 'migration-lock'])(
   '%s is suspect only if it is old and shows no work',

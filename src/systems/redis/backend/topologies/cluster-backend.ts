@@ -47,6 +47,8 @@ import type { RedisBackend } from '../types.ts';
 import { noteOtherDatabases } from '../databases.ts';
 import { findJobs } from '../jobs/find-jobs.ts';
 import { clusterJobServers } from '../jobs/servers.ts';
+import type { RequestSampler } from '../../../../locks/request-sampler.ts';
+import { redisSampler } from '../requests/request-sampler.ts';
 import { findWaiters } from '../waiters/find-waiters.ts';
 import { waitersLeftAsleep } from '../waiters/left-asleep.ts';
 import { withAwaitedCounters } from '../waiters/awaited-counters.ts';
@@ -93,6 +95,7 @@ class ClusterBackend implements Backend {
       return cleanLeftovers(await this.#shardOf(leftoversKey(seen), signal), seen, how, signal);
     },
   };
+  readonly requestSampler: RequestSampler;
   readonly #cluster: Cluster;
   readonly #target: Target;
   readonly #conventions: RedisConventions;
@@ -101,6 +104,10 @@ class ClusterBackend implements Backend {
     this.#target = target;
     this.#cluster = cluster;
     this.#conventions = conventions;
+    this.requestSampler = redisSampler(async (signal) => {
+      const { primaries } = await cluster.refresh(signal);
+      return primaries.map(({ endpoint }) => cluster.at(endpoint));
+    }, conventions);
   }
 
   get display(): string {

@@ -59,6 +59,7 @@ import { noteOtherDatabases } from '../databases.ts';
 import { serverTarget } from '../../target.ts';
 import type { RedisBackend } from '../types.ts';
 import { locate } from '../locate.ts';
+import { redisSampler } from '../requests/request-sampler.ts';
 import { findWaiters } from '../waiters/find-waiters.ts';
 import { waitersLeftAsleep } from '../waiters/left-asleep.ts';
 import { reachable, type WaiterContext } from '../waiters/sleepers.ts';
@@ -85,6 +86,7 @@ class RedlockBackend implements Backend {
     remedy: 'clean one server at a time: --target redis://HOST:PORT',
   };
   readonly display: string;
+  readonly requestSampler: ReturnType<typeof redisSampler>;
   readonly #target: Target;
   readonly #options: BackendOptions;
   readonly #members: readonly RedlockMember[];
@@ -100,6 +102,8 @@ class RedlockBackend implements Backend {
       const connection = new RedisConnection(server, options);
       return { endpoint: connection.endpoint, connection, reader: new RecordReader(connection) };
     });
+    const servers = this.#members.map(({ connection }) => connection);
+    this.requestSampler = redisSampler(() => Promise.resolve(servers), this.#conventions);
   }
 
   async probe(signal: AbortSignal): Promise<ServerInfo> {

@@ -5,11 +5,15 @@ import type { Sender } from '../../client/connection.ts';
 const defaultLimitBytes = 32 * 1024 * 1024;
 const maxShareOfMemory = 1 / 4;
 
-/** Returns why it is unsafe to subscribe, if it is. */
-export async function bufferProblem(
-  server: Sender,
-  signal: AbortSignal,
-): Promise<string | undefined> {
+/** A limit of 0 means none. */
+export interface BufferRoom {
+  /** The most that the server buffers for a subscriber. */
+  readonly limitBytes: number;
+  readonly maxMemoryBytes: number;
+  readonly usedMemoryBytes: number;
+}
+
+export async function readBufferRoom(server: Sender, signal: AbortSignal): Promise<BufferRoom> {
   const [config, memory] = await server.sendAll(
     [
       ['CONFIG', 'GET', 'client-output-buffer-limit'],
@@ -17,8 +21,19 @@ export async function bufferProblem(
     ],
     { signal },
   );
-  const limitBytes = Number(/pubsub (\d+)/.exec(String(config))?.[1] ?? defaultLimitBytes);
-  const maxBytes = Number(/^maxmemory:(\d+)/m.exec(String(memory))?.[1] ?? 0);
+  return {
+    limitBytes: Number(/pubsub (\d+)/.exec(String(config))?.[1] ?? defaultLimitBytes),
+    maxMemoryBytes: Number(/^maxmemory:(\d+)/m.exec(String(memory))?.[1] ?? 0),
+    usedMemoryBytes: Number(/^used_memory:(\d+)/m.exec(String(memory))?.[1] ?? 0),
+  };
+}
+
+/** Returns why it is unsafe to subscribe, if it is. */
+export async function bufferProblem(
+  server: Sender,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { limitBytes, maxMemoryBytes: maxBytes } = await readBufferRoom(server, signal);
   if (limitBytes > 0 && (maxBytes === 0 || limitBytes <= maxBytes * maxShareOfMemory))
     return undefined;
   const wanted = maxBytes === 0 ? 'such as 32mb' : 'of at most a quarter of maxmemory';

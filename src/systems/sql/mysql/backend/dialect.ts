@@ -7,6 +7,7 @@ import { driver } from '../client/driver.ts';
 import { activityRemedy, readActivity } from './activity.ts';
 import { readColumns } from './columns.ts';
 import { namedLocks } from './named-locks.ts';
+import { mysqlRequests } from './requests.ts';
 import { syntax } from './syntax.ts';
 import { readBehavior } from './table-behavior.ts';
 import { mysqlTableSearch } from './table-search.ts';
@@ -20,6 +21,7 @@ export const dialect: Dialect = {
   syntax,
   sessions: namedLocks,
   search: mysqlTableSearch,
+  requests: mysqlRequests,
   readActivity,
   readWaits,
   // InnoDB refreshes its tables only after 100 ms without a read.

@@ -7,6 +7,7 @@ import { escapeIdentifier, escapeLiteral } from '../client/connection.ts';
 import { driver } from '../client/driver.ts';
 import { activityRemedy, msSince, readActivity } from './activity.ts';
 import { advisoryLocks } from './advisory-locks.ts';
+import { postgresRequests } from './requests.ts';
 import { readBehavior } from './table-behavior.ts';
 import { postgresTableSearch } from './table-search.ts';
 import { readWaits } from './waits.ts';
@@ -65,6 +66,7 @@ export const dialect: Dialect = {
   syntax,
   sessions: advisoryLocks,
   search: postgresTableSearch,
+  requests: postgresRequests,
   readActivity,
   readWaits,
   waitsCacheMs: 0,
