@@ -61,7 +61,10 @@ test('a bulk release does not call a count that has risen a change of holder', a
   await stage.raw.set('lock:schema', 1);
   await fencepost(['ls', '--target', stage.lab.target, '--save', capture]);
   await stage.raw.incrby('lock:schema', 2);
-  const { code, stdout } = await stage.release('--from', capture, '--execute', '--confirm=1');
+  const release = (format: string) =>
+    stage.release('--from', capture, '--execute', '--confirm=1', '-o', format);
+  expect(JSON.parse((await release('json')).stdout)).toMatchObject({ locks: [{ isCount: true }] });
+  const { code, stdout } = await release('table');
   expect([code, await stage.raw.get('lock:schema')]).toEqual([6, '3']);
   expect(stdout).toContain('1 value-changed');
   expect(stdout).not.toMatch(/changed.hands/);

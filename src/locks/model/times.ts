@@ -86,7 +86,7 @@ function withoutTrivialBound(held: ShownHold | undefined): ShownHold | undefined
 /** A smaller lower bound says nothing about the age, and would suggest a new holder. */
 export const minObservedMs = 1000;
 
-type ShownHold = TimeBounds & { readonly isWait?: true };
+export type ShownHold = TimeBounds & { readonly isWait?: true };
 
 function provenHold(lock: LockSnapshot): ShownHold | undefined {
   const { held, sinceRenewal } = timesOf(lock);

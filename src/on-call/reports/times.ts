@@ -6,7 +6,7 @@ import { earlierHoldsSentence, waiterCount } from '../../locks/model/diagnosis.t
 import { isCompleteQueue } from '../../locks/model/holder.ts';
 import type { LockSnapshot, LockTimes, TimeBounds } from '../../locks/model/lock.ts';
 import type { RecordedRenewals } from '../../locks/model/recorded.ts';
-import { exactMs, shownHold, timesOf, rangeWord } from '../../locks/model/times.ts';
+import { exactMs, shownHold, timesOf, rangeWord, type ShownHold } from '../../locks/model/times.ts';
 
 function rangeWords(range: TimeBounds): string {
   const { minMs = 0, maxMs } = range;
@@ -38,10 +38,16 @@ export function waitedWord(lock: LockSnapshot): string {
 export function heldSentence(lock: LockSnapshot): string | undefined {
   const held = shownHold(lock);
   const earlier = lock.recorded?.earlier;
-  const time =
-    held && `${rangeWords(held)}${held.isWait ? ', by this holder or earlier ones' : ''}`;
+  const time = held && rangeWords(held) + holdCaveat(held, lock);
   if (earlier === undefined) return time && `for ${time}`;
   return `for ${time ?? 'an unknown time'}; ${earlierHoldsSentence(earlier)}`;
+}
+
+/** An estimate from an idle time counts only from the last access. */
+function holdCaveat({ isWait, likelyMs }: ShownHold, { recorded }: LockSnapshot): string {
+  if (isWait) return ', by this holder or earlier ones';
+  const isIdleTime = likelyMs !== undefined && recorded?.sameOwner === undefined;
+  return isIdleTime ? ', or longer if a client has asked for it' : '';
 }
 
 /** Continues "renewed", as in "every 30s until 02:41:07Z, 14m ago". */

@@ -254,11 +254,8 @@ export function showBulkOutcome(
   );
 }
 
-function bulkJson(
-  plan: BulkPlan,
-  { display, request, verifyMs }: BulkView,
-  report?: BulkReport,
-): string {
+function bulkJson(plan: BulkPlan, view: BulkView, report?: BulkReport): string {
+  const { display, request, verifyMs } = view;
   const locks = bulkRows(plan, report);
   const document = {
     schemaVersion,
@@ -270,7 +267,11 @@ function bulkJson(
     verifyMs,
     stoppedBy: report?.stoppedBy?.code,
     summary: countOutcomes(locks),
-    locks: locks.map((row) => ({ ...row, job: row.job && jobJson(row.job) })),
+    locks: locks.map((row) => ({
+      ...row,
+      isCount: isChangedCount(row, view) || undefined,
+      job: row.job && jobJson(row.job),
+    })),
   };
   return `${toJsonText(document)}\n`;
 }
@@ -295,11 +296,13 @@ function summaryLine(rows: readonly BulkRow[], view: BulkView): string {
 }
 
 /** Its callers change a count too, so a new value shows no new holder. */
-function outcomeWord({ lock, outcome }: BulkRow, { captured }: BulkView): string {
+function isChangedCount({ lock, outcome }: BulkRow, { captured }: BulkView): boolean {
   const before = captured.get(lock);
-  return outcome === 'changed-hands' && before && countOf(before) !== undefined
-    ? 'value-changed'
-    : outcome;
+  return outcome === 'changed-hands' && before !== undefined && countOf(before) !== undefined;
+}
+
+function outcomeWord(row: BulkRow, view: BulkView): string {
+  return isChangedCount(row, view) ? 'value-changed' : row.outcome;
 }
 
 function rowLine(row: BulkRow, view: BulkView): string {

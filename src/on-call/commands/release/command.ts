@@ -45,12 +45,14 @@ export const registerRelease: RegisterCommand = (program, io, setExit) => {
   command.addOption(sampleOption().conflicts('waitExpiry'));
   addSideEffectOptions(command);
   addGuardedActOptions(command);
-  addOutputOption(command, ['text', 'json']);
+  addOutputOption(command, ['text', 'table', 'json']);
   addRecordingOption(command);
   addConventionsOption(command);
   addTargetOptions(command)
     .addHelpText('after', details)
-    .action(async (name: string | undefined, options: ReleaseCommandOptions) => {
+    .action(async (name: string | undefined, given: ReleaseCommandOptions) => {
+      // Other commands call their format for people `table`.
+      const options = given.output === 'table' ? { ...given, output: 'text' } : given;
       if (options.undo !== undefined) {
         if (name !== undefined) command.error('error: specify a lock name or --undo, not both');
         const { runUndo } = await import('./undo.ts');
