@@ -34,7 +34,16 @@ export function baselineRun(
   testbed.onProgress(`observing the program before the trials (run "${name}")${cost}`);
   const executor = new Executor(testbed, model, `baselines/${name}`, pool);
   executor.completion.watch.isBaseline = true;
+  if (testbed.lockRecorder && !model.scope.provisional && !model.scope.guessed)
+    executor.tracker.beforeReply = () => recordLocks(executor);
   return executor;
+}
+
+async function recordLocks({ testbed, tracker }: Executor): Promise<void> {
+  const { lock, lockRecorder, store, signal } = testbed;
+  if (lock === undefined) return;
+  for (const { record, leaseMs } of tracker.held)
+    await lockRecorder?.read(lock.target, { name: store.nameOf(record), leaseMs }, signal);
 }
 
 /**

@@ -4,11 +4,11 @@ import { dependency, dependencyTypes } from './dependencies.ts';
 import { httpInvariantKeys } from './http-invariant.ts';
 import { atShape } from './fixed-addresses.ts';
 import { command, identifier, name, oneOf, oneOrMore, scalar, text } from './shapes.ts';
+import { tolerateShape } from './tolerate.ts';
 import type { SerialRule } from '../record/result.ts';
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { allFaults } from '../../chaos/model/app-faults.ts';
-import { stringToText } from '../../base/domain/text.ts';
 import { jsonSchemaOf, subschemaOf } from '../../base/platform/files/json-schema.ts';
 import { addressesShape, durationShape, waitShape } from '../../base/platform/files/shapes.ts';
 import type { AppSystems } from '../../chaos/services/services.ts';
@@ -72,7 +72,6 @@ const sqlInvariant = z.strictObject({
 });
 
 /** A context can define more faults, so `validate` checks the names. Editors offer the examples. */
-const fault = z.string().meta({ examples: [...appFaultNames] });
 const faultChoice = z.string().meta({ examples: [...appFaultNames, allFaults] });
 
 const invariant = z.strictObject({
@@ -302,21 +301,7 @@ const baseShape = z.strictObject({
     .describe(
       `The faults to inject, or "all". Default: ${defaultAppFaults.join(', ')}. --fault overrides it.`,
     ),
-  tolerate: z
-    .array(
-      z.strictObject({
-        invariant: name,
-        fault: fault,
-        reason: z
-          .string()
-          .trim()
-          .min(1)
-          .max(500)
-          .transform((value): string => stringToText(value.replace(/\s+/g, ' '))),
-      }),
-    )
-    .default([])
-    .describe('Accepted risks. They are reported with their reason, and do not fail the test.'),
+  tolerate: tolerateShape,
   dependencies: z.record(text, dependency).default({}),
   allowAddresses: addressesShape
     .default([])

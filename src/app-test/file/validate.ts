@@ -18,7 +18,7 @@ import type { Path, FileProblem } from '../../base/platform/files/yaml-source.ts
 import { appInvariantName, type AppSpec, type Invariant } from './schema.ts';
 import { isNamedPort, variablesUnder, type Variables } from './templates.ts';
 import { type AppSystems, loginFields, systemsFor } from '../../chaos/services/services.ts';
-import { allFaults } from '../../chaos/model/app-faults.ts';
+import { lostLock, allFaults } from '../../chaos/model/app-faults.ts';
 import { appFaultNames } from '../../chaos/fault-table/table.ts';
 
 export interface FileContext {
@@ -129,8 +129,9 @@ function* unknownNames(spec: AppSpec, faults: readonly string[]): Iterable<FileP
   const invariants = invariantsOf(spec).map(({ invariant }) => invariant);
   for (const [index, name] of (spec.faults ?? []).entries()) yield* choice(name, ['faults', index]);
   for (const [index, { fault, invariant }] of spec.tolerate.entries()) {
-    yield* check('fault', faults)(fault, ['tolerate', index, 'fault']);
-    yield* check('invariant', invariants)(invariant, ['tolerate', index, 'invariant']);
+    yield* check('fault', [...faults, lostLock])(fault, ['tolerate', index, 'fault']);
+    for (const name of [invariant].flat())
+      yield* check('invariant', invariants)(name, ['tolerate', index, 'invariant']);
   }
   for (const [index, { serial }] of spec.invariants.entries()) {
     for (const [at, name] of (serial?.under ?? []).entries())

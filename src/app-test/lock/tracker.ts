@@ -34,6 +34,8 @@ export class LockTracker {
   /** With times from `performance.now()`. */
   readonly observations: LockObservation[] = [];
   readonly sessions: OwnedSession[] = [];
+  /** Runs while a reply of the lock service waits to be delivered. */
+  beforeReply: (() => Promise<void>) | undefined;
   readonly #store: LockStore;
   readonly #scope: LockScope;
   readonly #live: boolean;
@@ -121,7 +123,8 @@ export class LockTracker {
   async observe(exchange: Exchange, send: () => Promise<void>): Promise<void> {
     if (this.#commits !== undefined) return this.#observeStatement(this.#commits, exchange, send);
     const { records = [], blocking } = exchange.request;
-    if (blocking !== true) return this.#exclusive(() => this.#observeAlone(exchange, send));
+    if (blocking !== true)
+      return this.#exclusive(() => this.#observeAlone(exchange, send)).then(this.beforeReply);
     const named = records.filter((record) => this.#scope.includes(record));
     await this.#exclusive(() => this.#readBefore(named));
     this.#markBusy(exchange, (record) => named.includes(record));
@@ -136,6 +139,7 @@ export class LockTracker {
       return this.#read(named);
     });
     this.#blocking.delete(exchange);
+    await this.beforeReply?.();
   }
 
   /** Marks the grants under which a completed request changed data. */

@@ -162,7 +162,7 @@ export interface Disturbance {
 }
 
 export interface AcceptedRisk {
-  readonly invariant: string;
+  readonly invariant: string | readonly string[];
   readonly fault: AppFaultName;
 }
 
@@ -185,6 +185,8 @@ export interface TrialFacts {
   readonly isStrict?: boolean | undefined;
   /** The risks that the file accepts. */
   readonly tolerate?: readonly AcceptedRisk[] | undefined;
+  /** The verdict sets it: A lost its lock while it was running, although it renews or must renew. */
+  readonly failedToRenew?: boolean | undefined;
   /**
    * The user named the fault, and only `serial` checks the data. The trial then passes only with the data of a
    * serial run.

@@ -4,13 +4,12 @@ import type { Finding } from '../../chaos/model/app-report.ts';
 import type { AnomalyCode, CodeFrame, Violation } from '../../chaos/model/violation.ts';
 import { pairName, raceOf } from '../../chaos/model/operation-pairs.ts';
 import { valueName } from '../../chaos/model/value-difference.ts';
-import { ignoreLine, tolerateLine } from '../../chaos/model/app-faults.ts';
+import { ignoreLine, losesLock, lostLock, tolerateLine } from '../../chaos/model/app-faults.ts';
 import { describeFault } from '../../chaos/reports/invariant-table.ts';
 import { table, type Table, type TextSpan } from '../../base/reports/model.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
 import { unrepeatedTexts } from '../../chaos/result/trial.ts';
 import { packageFile, withInstalledPages } from '../../base/platform/package-files.ts';
-import { testTraitsOf } from '../../chaos/fault-table/table.ts';
 
 export interface Exhibit {
   /** Its schedule is the one that is shown. */
@@ -201,15 +200,14 @@ function actualFaultNote({ fault, actualFault }: Finding): readonly string[] {
 function tolerateAdvice(findings: readonly Finding[]): readonly string[] {
   // No tolerated pause covers a client that must renew.
   if (findings.some(({ cause }) => cause?.code === 'not-renewed')) return [];
-  const risks = findings.flatMap((finding) => {
-    const { cause, invariant, tolerated } = finding;
-    const fault = finding.actualFault ?? finding.fault;
-    if (tolerated !== undefined || cause?.code !== 'write-after-lease' || fault === 'overlap')
-      return [];
-    const { testsClient, formOf = fault } = testTraitsOf(fault);
-    return { invariant, fault: testsClient ? 'pause' : formOf };
-  });
-  return risks.length === 0 ? [] : [`To accept this risk, add to the file: ${tolerateLine(risks)}`];
+  const invariants = findings
+    .filter(
+      ({ cause, tolerated }) => tolerated === undefined && cause?.code === 'write-after-lease',
+    )
+    .filter(({ fault, actualFault = fault }) => losesLock(actualFault))
+    .map(({ invariant }) => invariant);
+  if (invariants.length === 0) return [];
+  return [`To accept this risk, add to the file: ${tolerateLine(invariants, lostLock)}`];
 }
 
 function ignoreAdvice(invariant: string, names: readonly string[]): string {

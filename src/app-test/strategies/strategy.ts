@@ -1,5 +1,6 @@
 /** What a fault implements. A strategy is pure: it yields actions, and receives the state after each. */
 import type { OperationPair } from '../../chaos/model/operation-pairs.ts';
+import type { Tolerance } from '../verdict/tolerance.ts';
 import type { Interleaving } from '../traffic/interleaving.ts';
 import type { ScheduleEnding } from '../record/trial.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
@@ -108,6 +109,7 @@ export interface FinishedTrial {
   readonly course?: string | undefined;
   /** Set if other schedules may be skipped because they are equivalent to it. */
   readonly interleaving?: Interleaving | undefined;
+  readonly tolerance?: Tolerance | undefined;
 }
 
 export interface Strategy {

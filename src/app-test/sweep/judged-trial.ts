@@ -10,6 +10,7 @@ import { explain } from '../explain/explain.ts';
 import type { AppFile } from '../file/read.ts';
 import type { TrialFacts, TrialRecord } from '../record/trial.ts';
 import { judgeTrial, type TrialVerdict } from '../verdict/judge.ts';
+import { applyTolerate, type Tolerance } from '../verdict/tolerance.ts';
 
 type TrialResult = Pick<
   TrialReport,
@@ -18,6 +19,7 @@ type TrialResult = Pick<
 
 export interface TrialJudgement {
   readonly record: TrialRecord;
+  readonly tolerance: Tolerance;
   readonly result: TrialResult &
     Pick<TrialReport, 'actualFault' | 'breaches' | 'exercised' | 'warnings'>;
 }
@@ -33,6 +35,7 @@ export function judgeAgainst(
   const record = { ...facts, baseline: basis.file, requests, violations };
   return {
     record,
+    tolerance: toleranceOf(verdict),
     result: {
       ...resultOf(record, verdict, basis, trial.testbed.file),
       actualFault: fault === facts.fault ? undefined : fault,
@@ -43,33 +46,28 @@ export function judgeAgainst(
   };
 }
 
+function toleranceOf({ faults, note, problem }: TrialVerdict): Tolerance {
+  return { ...faults, note, problem };
+}
+
 function resultOf(
   record: TrialRecord,
-  { outcome, note, problem, need, fault, accepted }: TrialVerdict,
+  verdict: TrialVerdict,
   { reference }: Basis,
   file: AppFile,
 ): TrialResult {
+  const { outcome, note, problem, need, fault } = verdict;
   if (record.violations.length === 0) return { outcome, note, problem, violations: [] };
   const { violations, steps } = explain(record, reference);
-  const reasonFor = ({ invariant }: Violation): string | undefined =>
-    file.tolerate.find(
-      (risk) =>
-        risk.invariant === invariant &&
-        accepted.some((one) => one.invariant === invariant && one.fault === risk.fault),
-    )?.reason;
   const isAlreadySent = ({ invariant }: Violation): boolean =>
     record.violations.some((one) => one.invariant === invariant && wasAlreadySent(record, one));
   const reported = violations.map((one): Violation => ({
     ...one,
     ...(isAlreadySent(one) && { alreadySent: true }),
-    tolerated: reasonFor(one),
   }));
-  // A risk that is accepted must not hide that the trial was incomplete.
-  const isAccepted = reported.every(({ tolerated }) => tolerated !== undefined);
   return {
     outcome,
-    ...(isAccepted && { note: note ?? problem?.message, problem }),
-    violations: reported,
+    ...applyTolerate(reported, file.tolerate, toleranceOf(verdict)),
     need: need ?? testTraitsOf(fault).need,
     steps,
   };

@@ -9,6 +9,7 @@ import type { Baseline } from '../baseline/baseline.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import type { Secrets } from '../testbed/secrets.ts';
 import { Interleaving, type SavedInterleaving } from '../traffic/interleaving.ts';
+import { applyTolerate, type TolerateEntry } from '../verdict/tolerance.ts';
 
 /** What a result depends on, besides the settings of the whole test. */
 export interface TrialKey extends Pick<Baseline, 'operations' | 'namedFaults'> {
@@ -21,6 +22,8 @@ interface Entry {
   readonly key: string;
   readonly trial: Omit<FinishedTrial, 'interleaving'>;
   readonly interleaving?: SavedInterleaving | undefined;
+  /** Nothing outside the trial casts doubt on a pass. */
+  readonly isSound: boolean;
 }
 
 export class SavedTrials {
@@ -29,15 +32,26 @@ export class SavedTrials {
   /** With a plain digest, a reader could guess the values that a query returned. */
   readonly #digestKey = randomBytes(16);
 
-  /** @param folder that of this run @param logs those of runs with the same code and settings */
-  constructor(folder: string, logs: readonly TrialLog[]) {
+  /**
+   * @param folder that of this run
+   * @param logs those of runs with the same code and settings
+   * @param tolerate the entries of the file as it is now
+   */
+  constructor(folder: string, logs: readonly TrialLog[], tolerate: readonly TolerateEntry[] = []) {
     this.#folder = folder;
     const byAge = logs.toSorted((a, b) => a.header.startedAt.localeCompare(b.header.startedAt));
     for (const log of byAge) {
+      const toleratesMore = toleratedPairs(tolerate).some(
+        (one) => log.header.tolerated?.includes(one) !== true,
+      );
       // The settings include the version of fencepost, so the entries have this form.
       for (const entry of log.entries as readonly Entry[]) {
-        const report = borrowedReport(entry.trial.report, log, folder);
-        this.#earlier.set(entry.key, { ...entry, trial: { ...entry.trial, report } });
+        const report = borrowedReport(reportUnder(tolerate, entry.trial), log, folder);
+        const trial = { ...entry.trial, report };
+        // The report does not say which invariant a violation had if it did not repeat.
+        const mayBeAccepted = toleratesMore && report.problem?.code === 'not-repeated';
+        if (isWorthSaving(trial, entry.isSound) && !mayBeAccepted)
+          this.#earlier.set(entry.key, { ...entry, trial });
       }
     }
     this.#dropUntestedFaults();
@@ -69,9 +83,10 @@ export class SavedTrials {
   /** @param isSound nothing outside the trial casts doubt on a pass */
   add(key: TrialKey, finished: FinishedTrial, isSound: boolean, secrets: Secrets): void {
     const { interleaving, ...trial } = finished;
-    if (!showsViolation(trial.report) && !(isSound && isSettled(finished))) return;
+    if (!isWorthSaving(finished, isSound)) return;
     const entry: Entry = {
       key: keyText(key),
+      isSound,
       trial: secrets.hideInNames(trial),
       interleaving: interleaving?.toSaved((result) =>
         createHmac('sha256', this.#digestKey).update(result).digest('base64'),
@@ -79,6 +94,25 @@ export class SavedTrials {
     };
     addToTrialLog(this.#folder, entry);
   }
+}
+
+export function toleratedPairs(entries: readonly TolerateEntry[]): readonly string[] {
+  return entries.flatMap(({ invariant, fault }) =>
+    [invariant].flat().map((name) => `${name} ${fault}`),
+  );
+}
+
+function reportUnder(
+  tolerate: readonly TolerateEntry[],
+  { report, tolerance }: Entry['trial'],
+): TrialReport {
+  if (tolerance === undefined || report.violations.length === 0) return report;
+  const { violations, note, problem } = applyTolerate(report.violations, tolerate, tolerance);
+  return { ...report, violations, note: report.note ?? note, problem: report.problem ?? problem };
+}
+
+function isWorthSaving(trial: FinishedTrial, isSound: boolean): boolean {
+  return showsViolation(trial.report) || (isSound && isSettled(trial));
 }
 
 /** A fault that the user has named is tested more strictly. */

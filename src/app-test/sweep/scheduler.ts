@@ -31,6 +31,7 @@ import { findPlan } from './find-plan.ts';
 import { failsOnBreach, failures } from '../../chaos/result/trial.ts';
 import { isServerFault, testTraitsOf } from '../../chaos/fault-table/table.ts';
 import { SweepGaps } from './sweep-gaps.ts';
+import type { RewrittenFiles } from '../../chaos/store/rewritten-files.ts';
 import type { SavedTrials } from './saved-trials.ts';
 import { PartTrials } from './part-trials.ts';
 import { TrialOrder } from './trial-order.ts';
@@ -40,6 +41,7 @@ export interface SchedulerOptions extends SweepOptions, ServerTrialOptions, Tria
   /** See `TrialOrder`. */
   readonly likeliestFirst?: boolean | undefined;
   readonly savedTrials?: SavedTrials | undefined;
+  readonly rewrittenFiles?: RewrittenFiles | undefined;
 }
 
 /** The same problem is likely to recur, and each timeout is expensive. */
@@ -87,6 +89,7 @@ export class Scheduler {
       expectedCosts(testbed, options),
     );
     this.#order = new TrialOrder(baseline, ranking(baseline), options);
+    options.rewrittenFiles?.afterBaselines();
     this.#saved = new PartTrials(options.savedTrials, testbed, baseline);
     this.#reports = new Map(baseline.faults.map((fault) => [fault, []]));
     this.#runner = new TrialRunner({
@@ -325,7 +328,9 @@ export class Scheduler {
 
   async #runAndSave(plan: TrialSpec, ticket: Ticket): Promise<FinishedTrial | undefined> {
     const result = await this.#runner.run(plan, ticket);
-    if (result !== undefined) this.#saved.add(result);
+    if (result === undefined) return undefined;
+    this.#saved.add(result);
+    this.#options.rewrittenFiles?.afterTrial();
     return result;
   }
 

@@ -29,7 +29,7 @@ import { testTraitsOf } from '../../chaos/fault-table/table.ts';
 import { EventLoopLag } from '../../base/platform/event-loop-lag.ts';
 import type { TrialTiming } from '../record/observation.ts';
 import { play } from './play.ts';
-import { lockIntervals } from './lock-timing.ts';
+import { lateEffects, lockIntervals } from './lock-timing.ts';
 import { rulesUnder } from '../record/result.ts';
 import { withoutOutput } from '../../base/domain/quoted-output.ts';
 import { redactor } from '../../base/domain/redactor.ts';
@@ -97,6 +97,7 @@ function execute(
     const observed = {
       ...faultEffects(trial, plan),
       ...lockIntervals(judged.record),
+      lateEffects: lateEffects(judged.record, baseline.profile),
       dropped: (outcome.dropped ?? outcome.disturbed) ? true : undefined,
       renewal: outcome.renewal,
       pausedMs: trial.pausedMs,
@@ -127,6 +128,7 @@ function execute(
       foundLateWork: trial.completion.hasFoundLateWork,
       course: isCoreFault(fault) ? courseOf(facts.requests, baseline) : undefined,
       interleaving,
+      tolerance: judged.tolerance,
       result: facts.result,
       judgeAgain(basis, doubt) {
         const again = basis === trial.basis ? judged : judgeAgainst(basis, facts, trial);

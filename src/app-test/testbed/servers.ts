@@ -18,6 +18,7 @@ import {
   type Variables,
 } from '../file/templates.ts';
 import { allSteps } from '../file/schema.ts';
+import type { LockRecorder } from './lock-recorder.ts';
 import { reservePlaces, type ProcessPlace } from './process-places.ts';
 import { httpServer, openStub } from './http-and-smtp.ts';
 import type { RestoreData } from '../../chaos/services/server-data.ts';
@@ -61,6 +62,8 @@ export interface ServersRequest extends LabsRequest {
   /** Prints a line that stays on the screen, once for each topic. */
   readonly onNote?: ((text: string, topic?: string) => void) | undefined;
   readonly savedData?: DataKeeper | undefined;
+  /** Present if a checklist will audit the program's locks. */
+  readonly lockRecorder?: LockRecorder | undefined;
   /** The file is a draft, which the user cannot edit. */
   readonly isDetection?: boolean;
   /** Each of the user's commands runs in a private network. */

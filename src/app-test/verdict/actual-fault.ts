@@ -44,9 +44,11 @@ function failedToRenew(facts: TrialFacts): boolean {
 
 /** A client that renews, or must renew, keeps its lock while it runs. A tolerated `pause` applies only if the machine stalled. */
 function withoutToleratedPause(planned: TrialFacts): ActualFacts {
-  const tolerate = planned.tolerate?.filter(({ fault }) => fault !== 'pause');
   const lag = lagGuess(planned, planned.timing?.leaseMs ?? Infinity);
-  return { facts: { ...planned, tolerate }, guess: lag && { ...lag, otherwise: planned } };
+  return {
+    facts: { ...planned, failedToRenew: true },
+    guess: lag && { ...lag, otherwise: planned },
+  };
 }
 
 /**

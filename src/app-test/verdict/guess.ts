@@ -1,8 +1,7 @@
 /** A guess is a fact that was inferred. It can make a failure inconclusive, but never a pass. */
 import { formatDuration } from '../../base/domain/duration.ts';
-import { namesOfFault, type AppFaultName } from '../../chaos/model/app-faults.ts';
 import type { AppProblem } from '../../chaos/model/app-report.ts';
-import type { AcceptedRisk, RecordedViolation, TrialFacts } from '../record/trial.ts';
+import type { RecordedViolation, TrialFacts } from '../record/trial.ts';
 
 /** An assumption that the record of the trial does not prove. */
 export interface Guess {
@@ -27,17 +26,4 @@ export function lagGuess({ timing }: TrialFacts, durationMs: number): Guess | un
     claim: `the machine caused that: it stalled for ${formatDuration(lagMs)}`,
     hint: 'Run the test again on a less busy machine.',
   };
-}
-
-/**
- * The entry of `tolerate` that accepts a violation. A slow holder is a form of `pause`, but its timeout is not.
- * @param actual the fault under which the trial was judged
- */
-export function acceptedRisk<Risk extends AcceptedRisk>(
-  risks: readonly Risk[],
-  invariant: string,
-  { actual, planned }: Readonly<Record<'actual' | 'planned', AppFaultName>>,
-): Risk | undefined {
-  const names = [...namesOfFault(actual), planned];
-  return risks.find((risk) => risk.invariant === invariant && names.includes(risk.fault));
 }

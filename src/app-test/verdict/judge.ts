@@ -24,13 +24,14 @@ import { observedViolations } from './observations.ts';
 import { judgeErrors } from './errors.ts';
 import { mayRunAgain } from './participation.ts';
 import type { Reference } from './reference.ts';
-import { acceptedRisk, undecidedBy, type Guess } from './guess.ts';
+import { undecidedBy, type Guess } from './guess.ts';
 import type { InvariantJudgement } from './invariant-judgement.ts';
 import { judgeRenewal } from './required-renewal.ts';
 import { judgeTimedWait } from './wait-timeout.ts';
 import { addToRule } from './serial-advice.ts';
 import { judgeRule } from './serial-rule.ts';
 import { breachesOf, worksWithoutLock } from './contract.ts';
+import { acceptedRisk, type TrialFaults } from './tolerance.ts';
 import { asItHappened } from './actual-fault.ts';
 import { ignoreLine, isUnder } from '../../chaos/model/app-faults.ts';
 import { testTraitsOf } from '../../chaos/fault-table/table.ts';
@@ -42,8 +43,10 @@ export interface TrialVerdict extends Pick<
   /** The fault under which the trial was judged. */
   readonly fault: TrialFacts['fault'];
   readonly violations: readonly RecordedViolation[];
-  /** The entries of `tolerate` that apply to the violations. */
-  readonly accepted: readonly AcceptedRisk[];
+  /** They decide which entries of `tolerate` apply. */
+  readonly faults: TrialFaults;
+  /** The violated invariants that those entries accept. */
+  readonly accepted: readonly string[];
   /** The invariants that the trial could have violated. */
   readonly exercised: readonly string[];
   readonly warnings: readonly string[];
@@ -90,9 +93,7 @@ function concernsData({ kind }: RecordedViolation): boolean {
 
 /** The damage that the file does not accept. */
 function failuresOf({ violations, accepted }: TrialVerdict): readonly RecordedViolation[] {
-  return violations
-    .filter(concernsData)
-    .filter(({ invariant }) => !accepted.some((risk) => risk.invariant === invariant));
+  return violations.filter(concernsData).filter(({ invariant }) => !accepted.includes(invariant));
 }
 
 function withUndecided(
@@ -124,8 +125,9 @@ function judgeFacts(
     facts.lockIsClaim === true && ownerInvariants.includes(invariant);
   const isProven = (invariant: string): boolean =>
     !isOfQueue(invariant) && (lock !== 'guessed' || !lockInvariants.includes(invariant));
+  const faults = { actual: facts.fault, planned, failedToRenew: facts.failedToRenew };
   const riskOf = ({ invariant }: Pick<RecordedViolation, 'invariant'>): AcceptedRisk | undefined =>
-    acceptedRisk(facts.tolerate ?? [], invariant, { actual: facts.fault, planned });
+    acceptedRisk(facts.tolerate ?? [], invariant, faults);
   const judgements = judgementsOf(facts, reference, reveal).map((one): InvariantJudgement => {
     const { violation, guess, undecided, problem } = one;
     if (problem !== undefined && undecided !== undefined && riskOf({ invariant: undecided }))
@@ -154,7 +156,8 @@ function judgeFacts(
     ...(violations.length > 0 && { outcome: 'violated' }),
     need: endedWritingSession(facts) ? 'crash' : facts.ending.need,
     violations,
-    accepted: violations.flatMap((one) => riskOf(one) ?? []),
+    faults,
+    accepted: violations.filter(riskOf).map(({ invariant }) => invariant),
     exercised: [
       ...new Set([
         ...tested.filter(

@@ -108,7 +108,7 @@ function unlessIntended(
   claim: string,
   { fault }: TrialFacts,
 ): InvariantJudgement {
-  const hint = `Correct the lock client. If it is meant to behave so, add to the file: ${tolerateLine([{ invariant: 'progress', fault }])}`;
+  const hint = `Correct the lock client. If it is meant to behave so, add to the file: ${tolerateLine(['progress'], fault)}`;
   return { violation, guess: { claim, hint } };
 }
 

@@ -40,6 +40,18 @@ export interface CodeScope {
   readonly exclude: readonly string[];
 }
 
+/** The files whose changes make a result stale. */
+export interface CoveredCode {
+  /** The Git repository, or else the folder of the tested file. The other paths are relative to it. */
+  readonly folder: string;
+  /** Of its files at the latest test. */
+  readonly digest: string;
+  /** The files and folders elsewhere that count too. */
+  readonly outside: readonly string[];
+  /** What the checklist excludes, and the files that the program overwrites. */
+  readonly leftOut: readonly string[];
+}
+
 export interface SourceChange {
   /** False if the code could not be compared. */
   readonly known: boolean;

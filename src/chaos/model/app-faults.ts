@@ -13,15 +13,20 @@ export function namesOfFault(fault: AppFaultName): readonly string[] {
   return [fault, testTraitsOf(fault).formOf ?? []].flat();
 }
 
-/** The line of the application file that accepts these violations. A file can have that key only once. */
-export function tolerateLine(
-  risks: readonly { readonly invariant: string; readonly fault: AppFaultName }[],
-): string {
-  const entries = risks.map(({ invariant, fault }) => {
-    const name = /^[\w.-]+$/.test(invariant) ? invariant : JSON.stringify(invariant);
-    return `{ invariant: ${name}, fault: ${fault}, reason: WHY }`;
-  });
-  return `tolerate: [${[...new Set(entries)].join(', ')}]`;
+/** In `tolerate`, it stands for every fault in which a running holder loses its lock. */
+export const lostLock = 'lost-lock';
+
+export function losesLock(fault: AppFaultName): boolean {
+  return ['lost-lease', 'failover'].includes(testTraitsOf(fault).need);
+}
+
+/** The line of the application file that accepts the violations of one bug. */
+export function tolerateLine(invariants: readonly string[], fault: AppFaultName): string {
+  const names = [...new Set(invariants)].map((name) =>
+    /^[\w.-]+$/.test(name) ? name : JSON.stringify(name),
+  );
+  const invariant = names.length === 1 ? names.join('') : `[${names.join(', ')}]`;
+  return `tolerate: [{ invariant: ${invariant}, fault: ${fault}, reason: WHY }]`;
 }
 
 /** The key of a `serial` invariant that leaves out these tables, columns or keys. */

@@ -226,6 +226,8 @@ export interface TrialReport extends TrialSpec {
   readonly takeover: boolean;
   /** Whether the server answered A's held request. */
   readonly delivered: boolean;
+  /** What A sent for its lost lock while B held it. Absent in older reports. */
+  readonly lateEffects?: readonly LockEffect[] | undefined;
   /** What B was waiting for when A resumed. */
   readonly blocked?: string | undefined;
   readonly violations: readonly Violation[];

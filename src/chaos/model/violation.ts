@@ -46,6 +46,8 @@ export interface Violation {
   readonly alreadySent?: true | undefined;
   /** The reason under `tolerate` in the application file. */
   readonly tolerated?: string | undefined;
+  /** The invariants and the fault of that entry, such as `paid-once+balanced/lost-lock`. Absent in older reports. */
+  readonly toleratedAs?: string | undefined;
 }
 
 export type CauseCode =

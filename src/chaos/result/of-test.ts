@@ -1,6 +1,12 @@
 /** The cases of `test`: one for each fault. */
 import { exitCodes } from '../../base/domain/errors.ts';
-import type { AppReport, Finding, TrialReport, AppProblem } from '../model/app-report.ts';
+import type {
+  AppReport,
+  Finding,
+  LockEffect,
+  TrialReport,
+  AppProblem,
+} from '../model/app-report.ts';
 import { trialId } from '../model/trial-names.ts';
 import { isLeftBroken } from '../model/cluster-report.ts';
 import { judgeResult } from './outcome.ts';
@@ -84,6 +90,7 @@ function casesOf(
     return {
       ...caseOf(test, fault),
       problems: [...new Set([...own, ...ends].map(({ message }) => message))],
+      hint: [...problems.filter(isOfWholeTest), ...own][0]?.hint,
       endedAs: wasCutShort && isInterrupted ? 'interrupted' : undefined,
     };
   });
@@ -91,6 +98,10 @@ function casesOf(
 
 function isEarlyEnd({ code, faults, endedTest }: AppProblem): boolean {
   return (code === 'not-finished' || endedTest === true) && faults === undefined;
+}
+
+function isOfWholeTest(problem: AppProblem): boolean {
+  return problem.faults === undefined && !isEarlyEnd(problem);
 }
 
 function resultOf(
@@ -105,9 +116,7 @@ function resultOf(
     lastStartedAt: merged?.lastStartedAt ?? startedAt,
     oldestTrialAt: test.trials.flatMap(({ savedBy }) => savedBy?.startedAt ?? []).sort()[0],
     cases: casesOf(test, problems, isInterrupted),
-    problems: problems
-      .filter((one) => one.faults === undefined && !isEarlyEnd(one))
-      .map(({ message }) => message),
+    problems: problems.filter(isOfWholeTest).map(({ message }) => message),
     // `test` does not start if a fault that the user named cannot run. A default one is due as well.
     omissions: test.skippedFaults.map(({ fault, reason, lacksPermission }) => ({
       name: fault,
@@ -138,6 +147,7 @@ function caseOf(test: TestFacts, fault: string): Omit<Case, 'problems'> {
     servers: serversOf(test),
     fault,
     circumstances: circumstancesOf(test, fault, trials),
+    inapplicable: inapplicableIn(test),
     ...(isLimited && hasRunToEnd(test, fault) && { isLimited }),
     ...(pausesMs.length > 0 && { pausedMs: Math.max(...pausesMs) }),
     verdicts: [...findings.map(findingVerdict), ...heldVerdicts(test, trials, findings)],
@@ -185,6 +195,7 @@ function findingVerdict({
   kind,
   confirmed,
   tolerated,
+  toleratedAs,
   cause,
   rows,
 }: Finding): CaseVerdict {
@@ -195,6 +206,7 @@ function findingVerdict({
     verdict: confirmed || isTolerated ? 'violated' : 'inconclusive',
     expected: isTolerated ? 'violated' : 'held',
     because: tolerated,
+    toleratedAs,
     cause: cause?.code,
     finding: findingText(rows?.[0], cause?.text),
   };
@@ -244,18 +256,32 @@ function isLateWrite({ point, timing, delivered }: TrialReport): boolean {
 }
 
 /**
- * Whether A released while B held the lock, which occurs only in a pair. A trial also counts if the expired
- * session of A could not deliver the release.
+ * Whether A released and renewed while B held the lock, as far as it ever does either. A pair at that request also
+ * counts if the expired session of A could not deliver it.
  */
-function hasLateRelease({ points }: TestFacts, trials: readonly TrialReport[]): boolean {
+function hasLateRelease(test: TestFacts, trials: readonly TrialReport[]): boolean {
   const tested = trials
-    .filter(
-      ({ pair, takeover, outcome }) =>
-        pair !== undefined && takeover && ['passed', 'not-delivered'].includes(outcome),
-    )
-    .map(({ point }) => point.lockEffect);
-  const renews = points.some(({ lockEffect }) => lockEffect === 'renew');
-  return tested.includes('release') && (!renews || tested.includes('renew'));
+    .filter(({ takeover }) => takeover)
+    .filter((trial) => isAcceptable(trial) || trial.outcome === 'not-delivered')
+    .flatMap(({ pair, point, lateEffects = [] }) => [...lateEffects, pair && point.lockEffect]);
+  const usual = usualLockEffects(test);
+  return usual.length > 0 && usual.every((effect) => tested.includes(effect));
+}
+
+function usualLockEffects({ points, lock }: TestFacts): readonly LockEffect[] {
+  const has = (effect: LockEffect): boolean => points.some((one) => one.lockEffect === effect);
+  return [
+    ...(has('release') || lock.holdMs !== undefined ? (['release'] as const) : []),
+    ...(has('renew') ? (['renew'] as const) : []),
+  ];
+}
+
+/** What the program cannot do, by its runs without a fault. */
+function inapplicableIn(test: TestFacts): NonNullable<Case['inapplicable']> {
+  const leavesLock = test.lock.names.length > 0 && test.points.length > 0;
+  return leavesLock && usualLockEffects(test).length === 0
+    ? { 'late release': `it never released or renewed ${test.lock.names.join(', ')} in its work` }
+    : {};
 }
 
 function isComplete(test: TestFacts, fault: string): boolean {

@@ -28,6 +28,8 @@ export interface CaseVerdict {
   readonly expected: Verdict;
   /** Why the file expects or tolerates a violation. */
   readonly because?: string | undefined;
+  /** The entry of `tolerate` that accepts it. */
+  readonly toleratedAs?: string | undefined;
   /** For a violation: the data that shows it, and its cause or fix. */
   readonly finding?: string | undefined;
   readonly cause?: CauseCode | undefined;
@@ -47,9 +49,13 @@ export interface Case {
   readonly fault: string | undefined;
   /** What is proven to have happened. */
   readonly circumstances: readonly Circumstance[];
+  /** What cannot happen to this code, with the evidence. */
+  readonly inapplicable?: Readonly<Partial<Record<Circumstance, string>>>;
   readonly verdicts: readonly CaseVerdict[];
   /** The evidence that the case lacks. */
   readonly problems: readonly string[];
+  /** What to do about the first problem, unless the test only ended early. */
+  readonly hint?: string | undefined;
   /** The user limited its trials. The case can fail, but its pass does not cover the whole fault. */
   readonly isPartial: boolean;
   /** It is partial only because of a limit on its orderings, and ran to its end. */

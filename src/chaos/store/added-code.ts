@@ -9,8 +9,11 @@ import { scriptText } from './fingerprint.ts';
 import { gitList } from './project-digests.ts';
 
 const redirection = />>?\s*\S+/g;
-/** They belong to the machine. */
-const systemPath = /^\/(?:proc|sys|dev|s?bin|usr\/(?:s?bin|lib))\//;
+
+/** Whether it belongs to the machine. */
+export function isSystemPath(path: string): boolean {
+  return /^\/(?:proc|sys|dev|s?bin|usr\/(?:s?bin|lib))\//.test(path);
+}
 
 /** The parts of a command that may be paths, as in `-cp app.jar:../lib/*` and `--config=job.ini`. */
 export function pathWords(command: string | readonly string[]): readonly string[] {
@@ -35,7 +38,7 @@ export function namedPaths(
     const stats = statsOf(path);
     if (stats === undefined || isExcluded(basename(path), ['logs'])) return [];
     if (isAbsolute(name) && !isInside(path, root))
-      return stats.isFile() && !systemPath.test(path) && path !== process.execPath ? path : [];
+      return stats.isFile() && !isSystemPath(path) && path !== process.execPath ? path : [];
     const isBeside = stats.isFile() && !isInside(path, root) && !isInside(root, dirname(path));
     return isBeside ? [path, dirname(path)] : path;
   });

@@ -39,6 +39,11 @@ export function isExcluded(path: string, kinds: readonly Kind[] = allKinds): boo
   return kinds.some((kind) => exclusions[kind].some((pattern) => pattern.test(path)));
 }
 
+/** By its name, a person or a build wrote the file, and no running program. */
+export function isSourceFile(path: string): boolean {
+  return /\.(?:[cm]?[jt]s|py|rb|php|pl|lua|(?:ba|z)?sh|sql|jar|class)$/.test(path);
+}
+
 /** What counts besides the project. All paths are absolute. */
 export interface AddedCode {
   /** The files and folders that the tested file names. */

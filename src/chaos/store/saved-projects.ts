@@ -44,12 +44,49 @@ export function readManifest(
 export function readOutputs(folders: readonly string[], tree?: string): ReadonlySet<string> {
   const isWanted = (name: string): boolean =>
     tree === undefined ? /^outputs-\w+\.json$/.test(name) : name === outputsName(tree);
-  const texts = folders.flatMap((folder) =>
+  return pathsIn(readEach(folders, isWanted));
+}
+
+/** The files that changed in most trials of a test. They are the program's state in every result. */
+export const rewrittenName = 'outputs-rewritten.json';
+
+const otherChanges = z.object({
+  /** Those that it created, or that an earlier run had created, each with the digest that it left. */
+  created: z.array(z.tuple([z.string(), z.string()])),
+  /** Those that the program may have written, or else a person or a build. */
+  unexplained: z.array(z.string()),
+});
+
+/** What changed during a run, besides the files that Git ignores. */
+export type OtherChanges = z.output<typeof otherChanges>;
+
+export function otherChangesName(tree: string): string {
+  return `outputs-${tree.slice(0, 12)}-other.json`;
+}
+
+export function readRewritten(folders: readonly string[]): ReadonlySet<string> {
+  return pathsIn(readEach(folders, (name) => name === rewrittenName));
+}
+
+/** Those of every run. */
+export function readOtherChanges(folders: readonly string[]): OtherChanges {
+  const all = readEach(folders, (name) => /^outputs-\w+-other\.json$/.test(name)).flatMap(
+    (value) => otherChanges.safeParse(value).data ?? [],
+  );
+  return {
+    created: all.flatMap(({ created }) => created),
+    unexplained: all.flatMap(({ unexplained }) => unexplained),
+  };
+}
+
+function readEach(folders: readonly string[], isWanted: (name: string) => boolean): unknown[] {
+  return folders.flatMap((folder) =>
     entriesIn(folder)
       .filter((entry) => entry.isFile() && isWanted(entry.name))
-      .map(({ name }) => readFileSync(join(folder, name), 'utf8')),
+      .map(({ name }) => parseJson(readFileSync(join(folder, name), 'utf8'))),
   );
-  return new Set(
-    texts.flatMap((text) => z.array(z.string()).safeParse(parseJson(text)).data ?? []),
-  );
+}
+
+function pathsIn(values: readonly unknown[]): ReadonlySet<string> {
+  return new Set(values.flatMap((value) => z.array(z.string()).safeParse(value).data ?? []));
 }

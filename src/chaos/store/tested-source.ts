@@ -6,6 +6,7 @@ import { scriptDigest } from './fingerprint.ts';
 import { sha256 } from './run-seal.ts';
 import { includedPaths, namedPaths } from './added-code.ts';
 import { isExcluded } from './code-files.ts';
+import { referencedPaths } from './script-references.ts';
 import { manifestName } from './saved-projects.ts';
 import {
   git,
@@ -33,7 +34,8 @@ export function testedSource(
     file,
     names.filter((name) => !isExcluded(basename(name), ['logs'])),
   );
-  const named = namedPaths([...names, ...words], folder, root);
+  const inFile = namedPaths([...names, ...words], folder, root);
+  const named = [...new Set([...inFile, ...referencedPaths(inFile, root)])];
   const project = projectDigests(root, { named, include: includedPaths(folder, root) });
   if (project === undefined) return source;
   const manifest = JSON.stringify(project.files);

@@ -16,6 +16,8 @@ export interface TrialLogHeader {
   readonly startedAt: string;
   /** A digest of the version of fencepost, the application file, the servers and the options. */
   readonly settings: string;
+  /** Each invariant and fault under `tolerate`, which is no part of `settings`. */
+  readonly tolerated?: readonly string[];
   readonly source: TestedSource;
 }
 
@@ -72,11 +74,11 @@ export function changeLoggedValue(line: string, change: (value: unknown) => unkn
   return value === undefined ? '' : lineOf(change(value));
 }
 
-function lineOf(value: unknown): string {
+export function lineOf(value: unknown): string {
   return JSON.stringify({ sha256: sha256(JSON.stringify(value)), value });
 }
 
-function intactValue(line: string): unknown {
+export function intactValue(line: string): unknown {
   const { value, sha256: digest } = lineShape.safeParse(parseJson(line)).data ?? {};
   return value !== undefined && sha256(JSON.stringify(value)) === digest ? value : undefined;
 }

@@ -6,6 +6,7 @@ import { shortened } from '../../base/domain/text.ts';
 import type { LockSnapshot } from '../model/lock.ts';
 import type { LockSample } from './check.ts';
 import { judgeBy, notApplicable, reading } from './readings.ts';
+import { isFromTest } from './tested-locks.ts';
 
 /** Describes the sample in a check's `reads`. */
 export const sampleReads = 'the locks, as `fencepost ls` lists them; at most 1,000 or 5 s';
@@ -58,6 +59,11 @@ export function rangeNote(sample: LockSample | undefined): string {
   return sample?.ranges === undefined ? '' : ` (only ${sample.ranges.join(', ')} is readable)`;
 }
 
+function testedNote(locks: readonly LockSnapshot[]): string {
+  const count = locks.filter(isFromTest).length;
+  return count === 0 ? '' : ` (${count} as the tests saw ${count === 1 ? 'it' : 'them'})`;
+}
+
 /** Fails if `fault` reports a problem with any lock. An incomplete sample cannot pass. */
 export function judgeLocks(
   sample: Known<LockSample>,
@@ -89,7 +95,7 @@ export function judgeLocks(
   }
   return judgeBy([words], () => ({
     ok: true,
-    found: `${amount(locks.length, 'lock')} checked, no problems found${rangeNote(sample.value)}`,
+    found: `${amount(locks.length, 'lock')} checked${testedNote(locks)}, no problems found${rangeNote(sample.value)}`,
     wanted,
   }));
 }

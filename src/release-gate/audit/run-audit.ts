@@ -10,7 +10,7 @@ import {
   type Severity,
 } from '../../locks/model/audit/audit-report.ts';
 import { FencepostError, Interrupted, UsageError } from '../../base/domain/errors.ts';
-import { known, unknown, valueOf, type Known } from '../../base/domain/known.ts';
+import { known, mapKnown, unknown, valueOf, type Known } from '../../base/domain/known.ts';
 import type { Text } from '../../base/domain/text.ts';
 import type { Waiver } from '../../locks/model/audit/waiver.ts';
 import type { LockSnapshot } from '../../locks/model/lock.ts';
@@ -22,6 +22,7 @@ import { weigh } from './weigh.ts';
 import type { AuditSuite } from '../../locks/audit/suite.ts';
 import { timeoutSignal } from '../../base/domain/waiting.ts';
 import { groupOf } from '../../locks/audit/lock-group.ts';
+import { isFromTest } from '../../locks/audit/tested-locks.ts';
 
 /** Limits on the size and duration of the lock sample, which keep an audit cheap. */
 const sampledLocks = 1000;
@@ -35,6 +36,8 @@ export interface AuditPlan {
   readonly allowUnknown: ReadonlySet<string>;
   /** Time limit of the lock sample. */
   readonly sampleMs?: number | undefined;
+  /** They are checked like those on the target. */
+  readonly testedLocks?: readonly LockSnapshot[] | undefined;
   readonly waivers?: readonly Waiver[];
   /** The application account whose permissions are checked. */
   readonly application?: Text;
@@ -60,7 +63,9 @@ export async function auditTarget(
   signal: AbortSignal,
   progress: AuditProgress = {},
 ): Promise<AuditReport> {
-  const locks = await sampleLocks(backend, signal, progress, plan.sampleMs);
+  const sample = await sampleLocks(backend, signal, progress, plan.sampleMs);
+  const { testedLocks = [] } = plan;
+  const locks = mapKnown(sample, (all) => ({ ...all, locks: [...all.locks, ...testedLocks] }));
   const report = await auditSample(suite, backend, { ...plan, locks }, signal);
   const declared = declaredLocks(locks, plan.limits);
   if (declared === undefined) return report;
@@ -68,14 +73,14 @@ export async function auditTarget(
   return { ...report, profileResults: results };
 }
 
-/** The sample without the locks that the profile does not name. Undefined if that removes none. */
+/** The sample without the locks that neither the profile names nor a test saw. Undefined if that removes none. */
 function declaredLocks(
   sample: Known<LockSample>,
   { groups = [] }: Limits,
 ): Known<LockSample> | undefined {
   const all = valueOf(sample);
   if (all === undefined || groups.length === 0) return undefined;
-  const locks = all.locks.filter(({ ref }) => groupOf(ref.name, groups) !== undefined);
+  const locks = all.locks.filter((one) => isFromTest(one) || groupOf(one.ref.name, groups));
   const alike = all.alike.filter((name) => groupOf(name, groups) !== undefined);
   if (locks.length === all.locks.length && alike.length === all.alike.length) return undefined;
   return known({ ...all, locks, alike });

@@ -6,9 +6,11 @@ import {
   isSameService,
   schemeOf,
   withoutAccount,
+  type CoveredCode,
   type SourceChange,
   type TestedSource,
 } from '../../base/domain/provenance.ts';
+import type { LockRecords } from '../../chaos/store/lock-records.ts';
 import type { Waiver } from '../../locks/model/audit/waiver.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
 
@@ -28,8 +30,13 @@ export interface SubjectFile {
 export interface SavedEvidence {
   readonly nowMs: number;
   readonly changeSince: (source: TestedSource | undefined) => SourceChange | undefined;
+  /** The same, without the changes to application files. A saved trial records what it needs of its own file. */
+  readonly codeChangeSince?: (source: TestedSource) => SourceChange | undefined;
+  readonly coverageOf?: (source: TestedSource) => CoveredCode | undefined;
   readonly audits: readonly SavedAudit[];
   readonly results: readonly ChaosResult[];
+  /** The locks that tests saw, the oldest first. */
+  readonly lockRecords?: readonly LockRecords[];
   readonly files: readonly SubjectFile[];
   readonly waivers: readonly Waiver[];
   /** The scenarios in the same folders that have only built-in or example workers. */
@@ -49,6 +56,8 @@ export interface SavedEvidence {
 export interface ServiceEvidence extends SavedEvidence {
   /** Empty if neither the checklist file nor an audit names a lock service. */
   readonly services: readonly GatedService[];
+  /** The checks that need no result of their own, each with the reason. */
+  readonly leftToTests?: ReadonlyMap<string, string>;
 }
 
 /**

@@ -16,6 +16,7 @@ import {
   type SavedEvidence,
   type ServiceEvidence,
 } from './evidence.ts';
+import { checksLeftToTests } from './lost-lock.ts';
 import { overviewOf } from './overview.ts';
 import { ruleOf } from './rules.ts';
 import { observedFor } from './observed.ts';
@@ -30,7 +31,8 @@ export function judgeChecklist(
   saved: SavedEvidence,
   testsOnly = false,
 ): ChecklistReport {
-  const evidence = withServices(written, saved);
+  const tested = withServices(written, saved);
+  const evidence = { ...tested, leftToTests: checksLeftToTests(written, tested) };
   const checklist = withBlockers(written, evidence);
   const tracks = gatedTracks(evidence, checklist.points.get('fault-tests')?.maxAgeMs ?? 0);
   const results = points.map((point, at) => ({
@@ -114,15 +116,8 @@ function sourcesOf(
   const { answer } = given;
   const { sources, isTested } = caseEvidence(point.id, given, evidence);
   const tests = [...sources, ...(isTested ? [] : testMissing(point, given, evidence))];
-  // A test that is still to be collected keeps the point open by itself.
-  const isLeftToTests = tests.some(({ state, need }) => state === 'ok' || need !== undefined);
-  const checks = given.checks.flatMap((check) =>
-    checkResults(check, given, evidence).filter(
-      ({ state }) => !(isLeftToTests && check === point.declaration && state === 'unknown'),
-    ),
-  );
   return [
-    ...checks,
+    ...given.checks.flatMap((check) => checkResults(check, given, evidence)),
     ...auditRisk(given, evidence),
     ...tests,
     ...(answer === undefined ? answerMissing(point) : [answerResult(answer, evidence.nowMs)]),

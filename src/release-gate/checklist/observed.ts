@@ -1,9 +1,11 @@
-/** What the tests saw of the lock, for the questions that a person signs. */
+/** What the tests saw of the lock, for the audit and for the questions that a person signs. */
 import type { PointId } from '../../locks/model/audit/point-ids.ts';
 import { formatDuration, type TimeRange } from '../../base/domain/duration.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
 import { joinRanges, rangeOf, type LockUse } from '../../chaos/result/lock-use.ts';
-import type { ServiceEvidence } from './evidence.ts';
+import type { LockRecords } from '../../chaos/store/lock-records.ts';
+import type { LockSnapshot } from '../../locks/model/lock.ts';
+import { standingOf, type ServiceEvidence, type SubjectFile } from './evidence.ts';
 import { gatedTracks, type CaseTrack } from './tracks.ts';
 
 const describers: Readonly<Partial<Record<PointId, (uses: readonly LockUse[]) => string>>> = {
@@ -29,6 +31,24 @@ const describers: Readonly<Partial<Record<PointId, (uses: readonly LockUse[]) =>
 export function observedLeaseMs(evidence: ServiceEvidence): number | undefined {
   const own = gatedTracks(evidence, Infinity).filter(({ hasChanged }) => !hasChanged);
   return rangeOf(own.flatMap(({ result }) => result.lockUse?.leaseMs ?? []))?.minMs;
+}
+
+/** What the latest test of the file's present code saw on the checklist's lock system. */
+export function lockRecordsOf(
+  file: SubjectFile,
+  evidence: ServiceEvidence,
+): LockRecords | undefined {
+  const { lockRecords = [], changeSince, codeChangeSince = changeSince } = evidence;
+  return lockRecords.findLast(
+    ({ source, system }) =>
+      standingOf({ kind: system, place: 'lab' }, evidence) !== 'other-system' &&
+      file.isSource(source) &&
+      codeChangeSince(source) === undefined,
+  );
+}
+
+export function observedLocks(evidence: ServiceEvidence): readonly LockSnapshot[] {
+  return evidence.files.flatMap((file) => lockRecordsOf(file, evidence)?.locks ?? []);
 }
 
 export function observedFor(id: PointId, tracks: readonly CaseTrack[]): readonly string[] {

@@ -7,6 +7,7 @@ import type {
   Signature,
 } from '../model/checklist.ts';
 import { groupBy, mergeBy } from '../../base/domain/group-by.ts';
+import type { CoveredCode } from '../../base/domain/provenance.ts';
 import { faultTitle } from '../../chaos/model/core.ts';
 import { isContrary } from '../../chaos/result/outcome.ts';
 import { caseServersText, type CaseServers, type ChaosResult } from '../../chaos/result/result.ts';
@@ -45,6 +46,7 @@ export function overviewOf(
   const sorted = { deciding: tracks, uncounted: [...uncounted, ...ofFiles] };
   const risks = risksOf(checklist, points, sorted, evidence);
   return {
+    code: coveredCode(own, evidence),
     lockServices: evidence.services,
     servers: distinctServers(servers),
     invariantResults: leadingResults(invariantResults(own.map(evidenceOf))),
@@ -76,6 +78,19 @@ export function overviewOf(
     ],
     signatures: signaturesOf(checklist, evidence.nowMs),
   };
+}
+
+/** One for each project. The tracks are newest first. */
+function coveredCode(
+  tracks: readonly CaseTrack[],
+  { coverageOf }: ServiceEvidence,
+): readonly CoveredCode[] {
+  const sources = tracks.flatMap(({ source, outdated }) => (source && !outdated ? source : []));
+  return mergeBy(
+    [...new Set(sources)].flatMap((source) => coverageOf?.(source) ?? []),
+    ({ folder }) => folder,
+    (first, same) => ({ ...first, outside: [...new Set(same.flatMap(({ outside }) => outside))] }),
+  );
 }
 
 function coverageRows(tracks: readonly CaseTrack[]): readonly CoverageRow[] {

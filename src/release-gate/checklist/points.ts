@@ -7,8 +7,6 @@ export interface Point {
   readonly question: string;
   /** Set if a manual sign-off is required: what to review, or why. */
   readonly person?: string;
-  /** The ID of the check that reads the profile. Its result may be unknown if a run answers the point. */
-  readonly declaration?: string;
   /** The common checks for this point. Each audit suite adds its own. */
   readonly checks?: readonly string[];
 }
@@ -53,7 +51,6 @@ export const points: readonly Point[] = [
     id: 'fence-checked',
     question: 'Is the resource safe from a stale holder, such as by a fencing token?',
     checks: ['X01'],
-    declaration: 'X01',
   },
   {
     id: 'fence-source',

@@ -16,7 +16,7 @@ import {
   standingOf,
   type ServiceEvidence,
 } from './evidence.ts';
-import { areWaived, finding, isPlaceholder } from './waivers.ts';
+import { areWaived, finding, isUnfilled } from './waivers.ts';
 import { caseServersText } from '../../chaos/result/result.ts';
 
 type CheckInAudit = SavedAudit & { readonly check: SavedAudit['checks'][number] };
@@ -101,11 +101,14 @@ function checkResult(
   const found = { source, title, text: `${text}; severity ${severity}`, next, findings };
   const isWaived = areWaived(findings, evidence);
   const tooOld = staleText(audit.at, maxAgeMs, evidence.nowMs);
-  if (state === 'fail' && countsFrom(audit.failOn, audit.check) && !isWaived)
-    return { ...found, state: 'contradicted', assumesLease };
+  const isSerious = state === 'fail' && countsFrom(audit.failOn, audit.check);
+  if (isSerious && !isWaived) return { ...found, state: 'contradicted', assumesLease };
   if (tooOld !== undefined) return { source, title, state: 'stale', text: tooOld, need: 'audit' };
   if (state === 'pass') return { source, title, state: 'ok', text };
   if (state === 'not-applicable') return { source, title, state: 'idle', text };
+  const tested = evidence.leftToTests?.get(id);
+  // A failure that counts is one that the profile declares to be harmful, so only its waiver accepts it.
+  if (tested !== undefined && !isSerious) return { source, title, state: 'idle', text: tested };
   if (isWaived) return { ...found, state: 'waived' };
   return { ...found, state: state === 'fail' ? 'below-threshold' : 'unknown' };
 }
@@ -120,7 +123,7 @@ export function answerResult(answer: Answer, nowMs: number): SourceResult {
   const { who, when, expires, text, link, satisfied } = answer;
   const words = `${text} (${when}${link === undefined ? '' : `, ${link}`})`;
   const open = { source: who, needsAnswer: true } as const;
-  if (satisfied && [who, text].some(isPlaceholder))
+  if (satisfied && [who, text].some(isUnfilled))
     return { ...open, state: 'missing', text: 'the checklist answer is still a placeholder' };
   if (isPast(expires, nowMs))
     return { ...open, state: 'stale', text: `expired on ${expires}: ${words}` };

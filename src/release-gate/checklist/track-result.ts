@@ -75,12 +75,13 @@ function failureOf(track: CaseTrack, { failsOn = () => true }: PointRule): State
 
 /** Why a result leaves its point open. */
 function whyOpen(track: CaseTrack): Statement | undefined {
-  const { result, problems, outcome, isPartial, isLimited, outdated } = track;
+  const { result, problems, hint, outcome, isPartial, isLimited, outdated } = track;
   if (outdated !== undefined) return { ...outdated, text: `${outdated.text}, so repeat it` };
   if (outcome !== 'passed' && outcome !== 'failed') {
     const general =
       result.cleanup === 'done' ? 'an invariant is undecided' : 'a fault was not undone';
-    return { state: 'missing', text: `${outcome} ${whereText(track)}: ${problems[0] ?? general}` };
+    const problem = [problems[0] ?? general, hint ?? []].flat().join('. ');
+    return { state: 'missing', text: `${outcome} ${whereText(track)}: ${problem}` };
   }
   if (!isPartial || isLimited === true) return undefined;
   return endedAtViolation(result)
@@ -104,8 +105,9 @@ export function toleratedResult(
     source: trackName(track),
     state: 'tolerated',
     text: [...new Set(texts)].join('; '),
-    findings: [...new Set(accepted.map(({ invariant }) => invariant))].map((invariant) => ({
+    findings: accepted.map(({ invariant, toleratedAs }) => ({
       ...finding('tolerated-violation', subject, invariant, fault ?? 'steps'),
+      ...(toleratedAs !== undefined && { pattern: `${subject}/${toleratedAs}` }),
       violation: { invariant, fault },
     })),
   };

@@ -123,6 +123,7 @@ function retires(current: CaseTrack, old: CaseTrack): boolean {
 
 function retiresSample(current: CaseTrack, sample: CaseTrack): boolean {
   if (sample.outdated !== undefined && sample.outcome !== 'failed') return true;
+  if (sample.outcome === 'failed' && !hasVerdict(current)) return false;
   const isRepeated = current.standing === sample.standing && isLater(current, sample);
   return current.fault === sample.fault && (sample.hasChanged || isRepeated);
 }
@@ -132,13 +133,23 @@ function isLater(one: CaseTrack, other: CaseTrack): boolean {
 }
 
 /**
- * The newest result decides, with three exceptions:
+ * The newest result decides, with these exceptions:
+ * - A violation stands until a later test passes or fails. One that is interrupted or inconclusive refutes nothing.
  * - A partial test that did not fail replaces no result, except a failure that it shows to be tolerated now.
  *   If only a limit made it partial, it stands in for a missing or outdated pass.
  * - After a revert, the result of the restored code counts again.
  * - A pass on less relevant servers does not replace the result of the same code on the team's servers.
  */
 function decide(tracks: readonly CaseTrack[]): CaseTrack | undefined {
+  const last = decideAmong(tracks.filter(hasVerdict));
+  return last?.outcome === 'failed' ? last : decideAmong(tracks);
+}
+
+export function hasVerdict({ outcome }: CaseTrack): boolean {
+  return outcome === 'passed' || outcome === 'failed';
+}
+
+function decideAmong(tracks: readonly CaseTrack[]): CaseTrack | undefined {
   const conclusive = tracks.filter((track) => !isPartialPass(track));
   const [latest] = conclusive;
   const restored = conclusive.find(({ source, hasChanged }) => source !== undefined && !hasChanged);

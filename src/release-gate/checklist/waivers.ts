@@ -1,6 +1,7 @@
 /** The one way to accept a risk: a current waiver that names it. */
 import { isPast } from '../../base/domain/day.ts';
 import { globMatcher } from '../../base/domain/glob.ts';
+import { isPlaceholder } from '../../base/domain/placeholder.ts';
 import type { Excuse, Waiver } from '../../locks/model/audit/waiver.ts';
 import { riskIds, type GateFinding } from '../model/checklist.ts';
 import { newestAudits, type SavedEvidence } from './evidence.ts';
@@ -8,10 +9,8 @@ import { newestAudits, type SavedEvidence } from './evidence.ts';
 /** The placeholders in a new checklist. */
 export const exampleAnswer = { who: 'Your Name', text: 'What you checked, and the result' };
 
-export function isPlaceholder(text: string): boolean {
-  const words =
-    /^[\p{P}\p{S}\s]*(?:todo|tbd|tbc|fixme|wip|xxx+|to be (?:done|determined|confirmed))\b|^(?:to do|pending|later|fill (?:me |this )?in|not (?:yet )?(?:checked|done|reviewed)(?: yet)?|<[^>:@]*>)\.?$/iu;
-  return Object.values(exampleAnswer).includes(text) || words.test(text) || !/\p{L}/u.test(text);
+export function isUnfilled(text: string): boolean {
+  return Object.values(exampleAnswer).includes(text) || isPlaceholder(text);
 }
 
 export function finding(id: (typeof riskIds)[number], ...scope: readonly string[]): GateFinding {
@@ -19,10 +18,11 @@ export function finding(id: (typeof riskIds)[number], ...scope: readonly string[
 }
 
 /** Only the scope of an audit check is a glob, so that no waiver covers a violation that nobody has seen. */
-function names(waiver: Pick<Waiver, 'id' | 'scope'>, { id, scope }: GateFinding): boolean {
+function names(waiver: Pick<Waiver, 'id' | 'scope'>, { id, scope, pattern }: GateFinding): boolean {
   if (waiver.id !== id) return false;
   const isCheck = riskIds.every((one) => one !== id);
-  return waiver.scope === scope || (isCheck && globMatcher([waiver.scope], 'exact')(scope));
+  if (waiver.scope === scope) return true;
+  return isCheck ? globMatcher([waiver.scope], 'exact')(scope) : waiver.scope === pattern;
 }
 
 /** The waivers that name the finding, from the file and from the audits. The last to end comes first. */
@@ -42,7 +42,7 @@ export function waiversOf(
 /** Why a waiver does not count, if so. */
 export function waiverFlaw({ owner, reason, expires }: Excuse, nowMs: number): string | undefined {
   if (isPast(expires, nowMs)) return `the waiver by ${owner} expired on ${expires}`;
-  return [owner, reason].some(isPlaceholder)
+  return [owner, reason].some(isUnfilled)
     ? 'the owner or the reason of its waiver is still a placeholder'
     : undefined;
 }

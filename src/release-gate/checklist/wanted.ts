@@ -11,7 +11,7 @@ import { allFaults } from '../../chaos/model/app-faults.ts';
 import { plannedId } from '../../chaos/model/trial-names.ts';
 import { standings, type Standing } from './evidence.ts';
 import { faultsToShow, ruleOf } from './rules.ts';
-import { hasDoubtfulViolation, type CaseTrack } from './tracks.ts';
+import { hasDoubtfulViolation, hasVerdict, type CaseTrack } from './tracks.ts';
 
 /**
  * The faults to test a program with: those of its file, and those that the checklist requires.
@@ -42,12 +42,16 @@ export function faultsToExplore(
 
 /** The results of the current code, on servers that are at least as relevant as `standing`. */
 function currentTracks(tracks: readonly CaseTrack[], standing: Standing): readonly CaseTrack[] {
-  return tracks.filter(
+  const current = tracks.filter(
     (one) =>
       one.outdated === undefined &&
       (one.code === 'example' || one.source?.tree !== undefined || one.outcome === 'failed') &&
       standings.indexOf(one.standing) >= standings.indexOf(standing),
   );
+  const lastVerdict = ({ key }: CaseTrack): CaseTrack | undefined =>
+    current.find((one) => one.key === key && hasVerdict(one));
+  // A test without a verdict does not replace a violation.
+  return current.filter((one) => hasVerdict(one) || lastVerdict(one)?.outcome !== 'failed');
 }
 
 function isNewest(track: CaseTrack, tracks: readonly CaseTrack[]): boolean {

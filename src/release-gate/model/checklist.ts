@@ -1,6 +1,7 @@
 /** The pre-deployment checklist: the evidence for its twelve points, and the results. */
 import type { Judgement, Severity } from '../../locks/model/audit/audit-report.ts';
-import type { CodeScope, Provenance } from '../../base/domain/provenance.ts';
+import type { CodeScope, CoveredCode, Provenance } from '../../base/domain/provenance.ts';
+import { mergeBy } from '../../base/domain/group-by.ts';
 import type { InvariantMark, InvariantResult } from '../../chaos/result/invariant-results.ts';
 import type { PointId } from '../../locks/model/audit/point-ids.ts';
 import type { Excuse } from '../../locks/model/audit/waiver.ts';
@@ -107,7 +108,10 @@ export interface GateFinding {
   readonly id: string;
   /** The target of a check, or else what was tested. */
   readonly scope: string;
-  /** The scope to propose, if the address of the target is temporary or is not a valid glob. */
+  /**
+   * The scope to propose. For a check, it is a glob that also fits a temporary address. For a violation, it names the
+   * entry of `tolerate`, so that one waiver covers all that the entry accepts.
+   */
   readonly pattern?: string;
   readonly violation?: { readonly invariant: string; readonly fault: string | undefined };
 }
@@ -130,7 +134,7 @@ export interface SourceResult {
   /** True if there is no result at all, not even an inconclusive one. */
   readonly absent?: boolean;
   /** What `--collect` can run to replace this result. */
-  readonly need?: 'audit' | 'scenario' | 'test';
+  readonly need?: 'audit' | 'scenario' | 'test' | undefined;
   /** The fault to repeat on the team's own servers, because the lab cannot replace this result. */
   readonly serverFault?: string | undefined;
   /** Each needs a fix or a waiver. */
@@ -171,6 +175,15 @@ export interface Signature extends Pick<Answer, 'who' | 'when' | 'expires'> {
   readonly points: readonly number[];
 }
 
+/** One for each waiver that the findings need. */
+export function distinctRisks(findings: readonly Risk[]): readonly Risk[] {
+  return mergeBy(
+    findings,
+    ({ id, scope, pattern = scope }) => `${id} ${pattern}`,
+    (first) => first,
+  );
+}
+
 export function risksOfPoint({ sources }: PointResult): readonly SourceResult[] {
   return sources.filter(({ findings }) => findings !== undefined);
 }
@@ -208,6 +221,8 @@ export interface ChecklistReport {
   readonly testsVerdict?: ChecklistReport['verdict'];
   /** Of the folder of the file. */
   readonly commit?: string | undefined;
+  /** The code that the current results are about. A change elsewhere is not noticed. */
+  readonly code: readonly CoveredCode[];
   readonly lockServices: readonly GatedService[];
   /** Those of the evidence that counts, with their versions. */
   readonly servers: readonly string[];

@@ -24,6 +24,7 @@ import { invariantTable } from '../../chaos/reports/invariant-table.ts';
 import { factLines } from '../../chaos/reports/opening.ts';
 import {
   briefLines,
+  codeLines,
   countsText,
   distinctResults,
   missingLines,
@@ -75,6 +76,7 @@ export function checklistDocument(
     reasons,
     ...factLines({
       Commit: [commit ?? 'unknown (Git does not track this folder)'],
+      Code: codeLines({ ...report, commit: undefined }),
       'Lock service': lockServices.map(({ system, target }) => target ?? system),
       'Evidence from': report.servers,
     }),

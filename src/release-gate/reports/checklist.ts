@@ -19,9 +19,15 @@ import {
   invariantCases,
   invariantLines,
 } from '../../chaos/reports/invariant-table.ts';
-import { decisionSpan, needsFix, pointsText, waiverLines, waiversTitle } from './decision.ts';
+import {
+  decisionSpan,
+  needsFix,
+  pointsText,
+  waivedText,
+  waiverLines,
+  waiversTitle,
+} from './decision.ts';
 import { oneLine } from '../../base/reports/writers/terminal.ts';
-import { amount } from '../../base/domain/amount.ts';
 import { groupBy, mergeBy } from '../../base/domain/group-by.ts';
 
 /** How the terminal and the page show a point. */
@@ -88,6 +94,7 @@ export function renderChecklist(
   const isShipped = report.verdict === 'passed';
   // The last screen has the decision, the invariants, and as many risks as fit.
   const caveats = [
+    ...listed('Code that the decision covers:', codeLines(report)),
     ...listed('Not counted:', report.notCounted),
     ...listed('Not tested:', untestedLines(report)),
     ...listed('Risks with a waiver:', verbose || isShipped ? report.acceptedRisks : []),
@@ -192,6 +199,18 @@ export function untestedLines({ untestedFiles, notTested }: ChecklistReport): re
   return [...untestedFiles.map(({ file, reason }) => `${file}: ${reason}`), ...faults];
 }
 
+export function codeLines({ code, commit }: ChecklistReport): readonly string[] {
+  const projects = code.flatMap(({ folder, digest, outside, leftOut }) =>
+    [
+      `${folder} (digest ${digest}${commit === undefined ? '' : `; commit ${commit}`})`,
+      ...(outside.length === 0 ? [] : [`with ${outside.join(', ')}`]),
+      ...(leftOut.length === 0 ? [] : [`without ${leftOut.join(', ')}`]),
+    ].join(', '),
+  );
+  const limit = 'No other code: if the program loads any, list it under code.include.';
+  return projects.length === 0 ? [] : [...projects, limit];
+}
+
 export function observedLines({ observed = [] }: PointResult): readonly string[] {
   return observed.map((text) => oneLine(`observed: ${text}`));
 }
@@ -238,11 +257,10 @@ export function sourceText(result: SourceResult): string {
   return resultText(result) + (hasNext ? oneLine(`; next: ${next}`) : '');
 }
 
-export function countsText({ points, acceptedRisks }: ChecklistReport): string {
+export function countsText({ points, acceptedRisks, findings }: ChecklistReport): string {
   const count = (state: PointResult['state']): number =>
     points.filter((point) => point.state === state).length;
-  const accepted =
-    acceptedRisks.length === 0 ? '' : ` · ${amount(acceptedRisks.length, 'risk')} waived`;
+  const accepted = acceptedRisks.length === 0 ? '' : ` · ${waivedText(findings)}`;
   return `${count('answered')} answered · ${count('failed')} failed · ${count('unanswered')} open${accepted}`;
 }
 

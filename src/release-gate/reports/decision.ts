@@ -1,5 +1,11 @@
 /** The headline of the checklist, and the waivers that it still needs. */
-import type { ChecklistReport, PointResult, Risk, SourceResult } from '../model/checklist.ts';
+import {
+  distinctRisks,
+  type ChecklistReport,
+  type PointResult,
+  type Risk,
+  type SourceResult,
+} from '../model/checklist.ts';
 import type { TonedText } from '../../base/reports/model.ts';
 import { violationText } from '../../chaos/reports/invariant-table.ts';
 import { amount } from '../../base/domain/amount.ts';
@@ -48,13 +54,22 @@ export function decisionSpan(report: ChecklistReport): TonedText {
       text: `Do not ship ${service} yet: ${[...tolerated, ...openTexts(report)].join('; ')}`,
       tone: 'bad',
     };
-  const waived = findings.length === 0 ? '' : `, with ${amount(findings.length, 'risk')} waived`;
+  const waived = findings.length === 0 ? '' : `, with ${waivedText(findings)}`;
   const limits = limitsOf(report);
   const limit = limits.length === 0 ? '' : ` (${limits.join('; ')})`;
   return {
     text: `Ship ${service}: ${[...tolerated, `every question is answered${waived}${limit}`].join('; ')}`,
     tone: tolerated.length + limits.length === 0 ? 'good' : 'warn',
   };
+}
+
+export function waivedText(findings: readonly Risk[]): string {
+  const waived = distinctRisks(findings.filter(({ waiver }) => waiver !== undefined));
+  return `${amount(waived.length, 'risk')} waived`;
+}
+
+function unwaivedRisks(findings: readonly Risk[]): readonly Risk[] {
+  return distinctRisks(findings.filter(({ waiver }) => waiver === undefined));
 }
 
 function toleratedTexts(findings: readonly Risk[]): readonly string[] {
@@ -75,7 +90,7 @@ function toleratedTexts(findings: readonly Risk[]): readonly string[] {
 
 function openTexts({ points, findings, untestedFiles }: ChecklistReport): readonly string[] {
   const open = points.filter(({ state }) => state === 'unanswered').length;
-  const risks = findings.filter(({ waiver }) => waiver === undefined).length;
+  const risks = unwaivedRisks(findings).length;
   return [
     ...(open === 0 ? [] : [`${amount(open, 'question')} open`]),
     ...(risks === 0 ? [] : [`${amount(risks, 'risk')} without a fix or a waiver`]),
@@ -131,12 +146,10 @@ export function needsFix(report: ChecklistReport): boolean {
 export function waiverLines(report: ChecklistReport): readonly string[] {
   if (needsFix(report) || (report.testsVerdict ?? report.verdict) === 'passed') return [];
   const expires = new Date(Date.parse(report.at) + proposedWaiverMs).toISOString().slice(0, 10);
-  const lines = report.findings
-    .filter(({ waiver }) => waiver === undefined)
-    .map(
-      ({ id, scope, pattern = scope }) =>
-        `  - { id: ${id}, scope: ${JSON.stringify(pattern)}, owner: "TODO", reason: "TODO", expires: ${expires} }`,
-    );
+  const lines = unwaivedRisks(report.findings).map(
+    ({ id, scope, pattern = scope }) =>
+      `  - { id: ${id}, scope: ${JSON.stringify(pattern)}, owner: "TODO", reason: "TODO", expires: ${expires} }`,
+  );
   // A second copy of these keys would make the file invalid.
   const head = report.waiversFile === undefined ? ['version: 1', 'waivers:'] : [];
   return lines.length === 0 ? [] : [...head, ...lines];

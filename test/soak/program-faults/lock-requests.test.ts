@@ -61,7 +61,9 @@ it('accepts the lost write of a slow holder, and its late release, with a tolera
   expect(answers?.renewal).toBe('none');
   expect(findings).toMatchObject([{ tolerated: 'It has no fence.', expiry: 'natural' }]);
   const { stdout } = await expectExit(1, { ...spec, tolerate: [] }, '--fault', 'slow-holder');
-  expect(stdout).toContain('tolerate: [{ invariant: same-as-serial, fault: pause, reason: WHY }]');
+  expect(stdout).toContain(
+    'tolerate: [{ invariant: same-as-serial, fault: lost-lock, reason: WHY }]',
+  );
 });
 
 it('does not cut a delay short at the end of the lease', async () => {

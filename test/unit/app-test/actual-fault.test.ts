@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { TrialFacts } from '../../../src/app-test/record/trial.ts';
 import type { FinishedTrial } from '../../../src/app-test/strategies/strategy.ts';
 import { needsRepeat } from '../../../src/app-test/sweep/repeats.ts';
-import { acceptedRisk } from '../../../src/app-test/verdict/guess.ts';
+import { acceptedRisk } from '../../../src/app-test/verdict/tolerance.ts';
 import { judgeTrial } from '../../../src/app-test/verdict/judge.ts';
 import { Reference } from '../../../src/app-test/verdict/reference.ts';
 import { request, trialFacts } from './fake-executor.ts';

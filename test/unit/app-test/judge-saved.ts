@@ -36,7 +36,7 @@ export function judgeSaved({ trials, baselines }: SavedTest, change: object = {}
     const explanation = explain({ ...trial, violations: verdict.violations }, reference);
     const violations = explanation.violations.map((one) => ({
       ...one,
-      tolerated: verdict.accepted.some((risk) => risk.invariant === one.invariant) ? '' : undefined,
+      tolerated: verdict.accepted.includes(one.invariant) ? '' : undefined,
     }));
     const { id, fault, evidence } = trial;
     return partial<TrialReport>({

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import type { FinishedTrial } from '../../../src/app-test/strategies/strategy.ts';
 import { SavedTrials, type TrialKey } from '../../../src/app-test/sweep/saved-trials.ts';
 import { Secrets } from '../../../src/app-test/testbed/secrets.ts';
+import type { Tolerance, TolerateEntry } from '../../../src/app-test/verdict/tolerance.ts';
 import { readTrialLog, startTrialLog } from '../../../src/chaos/store/trial-log.ts';
 import { scratchFolder } from '../../helpers/app-harness.ts';
 import { point } from './fake-executor.ts';
@@ -22,16 +23,25 @@ const key: TrialKey = {
   isConfirmation: false,
 };
 
-function savedRun(report: object = {}, isSound = true, secrets = new Secrets()) {
+function savedRun(
+  report: object = {},
+  isSound = true,
+  secrets = new Secrets(),
+  tolerance?: Tolerance,
+) {
   const runs = scratchFolder();
   const folder = join(runs, 'first');
   mkdirSync(folder);
   startTrialLog(folder, header);
   const usual = { outcome: 'passed', violations: [], record: 'a.json', instances: [] };
-  const trial = { report: { ...key.plan, ...usual, ...report }, outcome: {} };
+  const trial = { report: { ...key.plan, ...usual, ...report }, outcome: {}, tolerance };
   new SavedTrials(folder, []).add(key, partial<FinishedTrial>(trial), isSound, secrets);
-  const nextRun = () =>
-    new SavedTrials(join(runs, 'second'), [readTrialLog(folder, () => true) ?? []].flat());
+  const nextRun = (...tolerate: TolerateEntry[]) =>
+    new SavedTrials(
+      join(runs, 'second'),
+      [readTrialLog(folder, () => true) ?? []].flat(),
+      tolerate,
+    );
   return { nextRun, file: join(folder, 'finished-trials.jsonl') };
 }
 
@@ -81,4 +91,19 @@ test('a secret in the name of a key is not saved', () => {
   secrets.add('correcthorse');
   const { file } = savedRun({ note: 'GET session:correcthorse' }, true, secrets);
   expect(readFileSync(file, 'utf8')).toMatch(/GET session:(?!correcthorse)/);
+});
+
+test('a saved violation takes a new entry of tolerate, unless its trial was incomplete', () => {
+  const entry = { invariant: ['sum', 'count'], fault: 'lost-lock', reason: 'rare' };
+  const violated = { outcome: 'violated', violations: [{ invariant: 'sum' }] };
+  const violationsUnder = (more: Partial<Tolerance>) =>
+    savedRun(violated, true, undefined, { actual: 'pause', planned: 'pause', ...more })
+      .nextRun(entry)
+      .find(key)?.report.violations;
+  const accepted = [{ invariant: 'sum', tolerated: 'rare', toleratedAs: 'sum+count/lost-lock' }];
+  expect(violationsUnder({})).toEqual(accepted);
+  expect(violationsUnder({ actual: 'lose-primary', planned: 'lose-primary' })).toEqual(accepted);
+  expect(violationsUnder({ actual: 'lose-reply' })).toEqual(violated.violations);
+  expect(violationsUnder({ failedToRenew: true })).toEqual(violated.violations);
+  expect(violationsUnder({ problem: { code: 'timeout', message: '', hint: '' } })).toBeUndefined();
 });

@@ -6,6 +6,7 @@ import {
   mkdtempSync,
   rmSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,6 +16,7 @@ import { pathWords } from '../../../src/chaos/store/added-code.ts';
 import { noteOwnFile } from '../../../src/chaos/store/own-files.ts';
 import { makeRunFolder } from '../../../src/chaos/store/run-folder.ts';
 import { saveOutputs } from '../../../src/chaos/store/program-outputs.ts';
+import { RewrittenFiles } from '../../../src/chaos/store/rewritten-files.ts';
 import { SourceChanges } from '../../../src/chaos/store/source-changes.ts';
 import { testedSource } from '../../../src/chaos/store/tested-source.ts';
 import { parseChecklist } from '../../../src/release-gate/file/checklist-schema.ts';
@@ -209,4 +211,59 @@ test('a result of 0.7.0 is current unless there is a build that it did not recor
   write('.git/info/exclude', 'target\n');
   write('target/pay.jar');
   expect(change(undefined, old)).toContain('target/pay.jar');
+});
+
+test.each([true, false])(
+  'a file that a run created counts once it is edited (Git: %s)',
+  (hasGit) => {
+    const { root, write, change, source, runFolder } = testedProject(hasGit);
+    write('pay/images/4f/lock');
+    write('pay/lib/refund.js');
+    saveOutputs(source, runFolder);
+    expect(change()).toMatch(/lib\/refund.js has changed .* code.exclude/);
+    rmSync(join(root, 'pay/lib/refund.js'));
+    expect(change()).toBeUndefined();
+    write('pay/images/4f/lock', 'edited');
+    expect(change()).toContain('images/4f/lock');
+  },
+);
+
+test('a file that changes in trial after trial is the state of the program, and an edited one is not', () => {
+  const { root, write, change, source, runFolder } = testedProject(false, { 'pay/state': 'old' });
+  const watch = new RewrittenFiles(join(root, 'pay/app.yaml'), source, runFolder);
+  let seconds = Date.now() / 1000;
+  const rewrite = (name: string) => {
+    seconds += 1;
+    write(name, String(seconds));
+    utimesSync(join(root, name), seconds, seconds);
+  };
+  for (const name of ['pay/state', 'pay/lib/pay.js']) rewrite(name);
+  watch.afterBaselines();
+  for (let trial = 0; trial < 12; trial += 1) {
+    rewrite('pay/state');
+    if (trial < 3) rewrite('pay/lib/pay.js');
+    watch.afterTrial();
+  }
+  expect(change()).toMatch(/^lib\/pay.js has changed/);
+  write('pay/lib/pay.js', 'old');
+  expect(change()).toBeUndefined();
+  expect(new SourceChanges(dirname(runFolder)).coverageOf(source)?.leftOut).toEqual(['state']);
+});
+
+test.each([
+  ['. ../../common/lock.sh', '../common/lock.sh'],
+  ['. "$(dirname "$0")/../../common/lock.sh"', '../common/key.sh'],
+  ["require('../../common/lock')", '../common/lock.js'],
+  ["sys.path.append('../../common')", '../common/lock.py'],
+])('a script with %s makes %s count', (line, name) => {
+  const files = { 'pay/job.sh': line, '../common/lock.sh': '. ./key.sh', '../other/x.sh': '' };
+  const { write, change, source, runFolder } = testedProject(true, { [name]: 'old', ...files }, [
+    'job.sh',
+  ]);
+  write('../other/x.sh');
+  expect(change()).toBeUndefined();
+  write(name);
+  expect(change()).toContain(name);
+  const { outside } = new SourceChanges(dirname(runFolder)).coverageOf(source) ?? {};
+  expect(outside?.join()).toContain('../common');
 });

@@ -1,5 +1,5 @@
 /** Finds the trials that earlier runs of the same code, file and settings have finished. */
-import { SavedTrials } from '../../sweep/saved-trials.ts';
+import { SavedTrials, toleratedPairs } from '../../sweep/saved-trials.ts';
 import type { TestRequest } from '../../sweep/test-state.ts';
 import { sha256 } from '../../../chaos/store/run-seal.ts';
 import { runFoldersIn } from '../../../chaos/store/saved-projects.ts';
@@ -28,31 +28,36 @@ export function openSavedTrials(
   run: Run,
   options: TestOptions,
 ): SavedTrials | undefined {
-  const { runId, folder, origin } = run;
+  const { runId, folder, origin, file } = run;
   if (origin.source?.tree === undefined) return undefined;
   const settings = settingsDigest(run, options);
+  const tolerated = toleratedPairs(file.tolerate);
   const isCurrent = options.collecting?.isCurrent;
   const counts = (earlier: TrialLogHeader): boolean =>
     earlier.settings === settings &&
+    // A trial may have passed only because of an entry that was removed since.
+    (earlier.tolerated ?? []).every((one) => tolerated.includes(one)) &&
     isTestedFile(earlier.source, path) &&
     isCurrent?.(earlier) === true;
   const folders = isCurrent === undefined ? [] : runFoldersIn(options.out);
   const saved = new SavedTrials(
     folder,
     folders.flatMap((one) => readTrialLog(one, counts) ?? []),
+    file.tolerate,
   );
   const startedAt = new Date().toISOString();
-  startTrialLog(folder, { runId, startedAt, settings, source: origin.source });
+  startTrialLog(folder, { runId, startedAt, settings, tolerated, source: origin.source });
   if (saved.earlierCount > 0)
     run.onNote?.(`continuing with the saved results of ${amount(saved.earlierCount, 'trial')}`);
   return saved;
 }
 
-/** The faults and the limits only select trials, so they are left out. */
+/** The faults and the limits only select trials, so they are left out. A saved trial takes a new `tolerate`. */
 function settingsDigest(
   { file, lockSystem, deployment: { place, target, source } }: Run,
   { primaryName, naturalExpiry, isolation }: TestOptions,
 ): string {
   const servers = [lockSystem, primaryName, place, target, source?.files, isolation];
-  return sha256(JSON.stringify([version(), portableSpec(file), servers, naturalExpiry]));
+  const spec = { ...portableSpec(file), tolerate: undefined };
+  return sha256(JSON.stringify([version(), spec, servers, naturalExpiry]));
 }

@@ -23,6 +23,7 @@ import type { Io } from '../../../cli/io.ts';
 import { targetFlag } from '../../../cli/target-options.ts';
 import { version } from '../../../cli/version.ts';
 import { publishReport, requirePlaces } from '../../../cli/runs/report-files.ts';
+import { watchRewrites } from '../../../chaos/store/rewritten-files.ts';
 import { savePermission } from '../../../chaos/clear-faults.ts';
 import { chooseLockService, type ChosenServers } from './consent.ts';
 import { lockChannel } from '../../../chaos/model/app-report.ts';
@@ -34,6 +35,7 @@ import { defaultAppFile, type TestOptions } from './options.ts';
 import { notePrinter, timedProgress } from '../../../cli/runs/progress.ts';
 import { systemsFor } from '../../../chaos/services/services.ts';
 import { identityOf } from './identity.ts';
+import { keepLockRecords, openLockRecorder } from './lock-records.ts';
 import { openSavedTrials } from './resume.ts';
 import { appSystems, chaosSystems, labRecipe, parseTarget } from '../../../systems/registry.ts';
 import { preflight, type Clearance } from '../../../cli/runs/preflight.ts';
@@ -99,13 +101,16 @@ async function runRequest(
     refresh: options.refreshData,
   });
   const deployment = provenanceOf(request.target && displayTarget(request.target), io.env, compose);
+  const lockRecorder = await openLockRecorder(options, io.env);
   const letExit = io.holdExit();
   try {
     const run = { ...request, ...identityOf(path, request, options, folder), runId, folder };
     const report = await runAppTest({
       ...run,
       savedTrials: openSavedTrials(path, { ...run, deployment }, options),
+      rewrittenFiles: watchRewrites(path, run.origin.source, folder),
       savedData,
+      lockRecorder,
       servers,
       restoresKeys: isNamed(lockChannel, options.allowWrites),
       knownLockNames: request.target && rememberedLockNames(io.env, path),
@@ -119,6 +124,7 @@ async function runRequest(
       sparesPrimary: request.isDefault === true,
       parallelism: compose === undefined ? options.jobs : 1,
     });
+    keepLockRecords(lockRecorder, report, folder);
     progress.clear();
     if (request.target === undefined) rememberLockNames(io.env, path, report.lock.names);
     return await publishReport(testPublication({ ...report, deployment }, folder), options, io);

@@ -9,6 +9,7 @@ import type { AuditReport, Severity } from '../../../locks/model/audit/audit-rep
 import { formatDuration } from '../../../base/domain/duration.ts';
 import { exitCodes, type ExitCode } from '../../../base/domain/errors.ts';
 import type { AuditProfile } from '../../../locks/model/audit/profile.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
 import { stringToText } from '../../../base/domain/text.ts';
 import { auditDocument, auditJson, auditTestResults } from '../../reports/formats.ts';
 import { writeJunit } from '../../../base/reports/writers/junit.ts';
@@ -39,6 +40,8 @@ export interface AuditOptions extends TargetOptions {
   readonly lease?: number;
   /** The shortest lease that the tests of a checklist saw. A profile takes precedence. */
   readonly observedLeaseMs?: number | undefined;
+  /** The locks that those tests saw. */
+  readonly testedLocks?: readonly LockSnapshot[];
   readonly sampleTime?: number;
   readonly verbose?: true;
   readonly output: string;
@@ -83,6 +86,7 @@ export async function audit(options: AuditOptions, io: Io): Promise<ExitCode> {
     },
     failOn: options.failOn,
     sampleMs: options.sampleTime,
+    testedLocks: options.testedLocks,
     waivers: await loadWaivers(options.waivers, io.env, allChecks),
     allowUnknown: new Set((options.allowUnknown ?? []).map((id) => findCheck(allChecks, id).id)),
   };

@@ -1,6 +1,6 @@
 /** The first step of `checklist --collect`: identifies the chosen servers, and audits them. */
 import { standingOf, type ServiceEvidence } from '../../checklist/evidence.ts';
-import { observedLeaseMs } from '../../checklist/observed.ts';
+import { observedLeaseMs, observedLocks } from '../../checklist/observed.ts';
 import type { GatedService } from '../../model/checklist.ts';
 import type { CaseServers } from '../../../chaos/result/result.ts';
 import { lockChannel } from '../../../chaos/model/app-report.ts';
@@ -108,6 +108,7 @@ async function saveAudit(
       ...options,
       waivers: undefined,
       observedLeaseMs: observedLeaseMs(evidence),
+      testedLocks: observedLocks(evidence),
       failOn: 'med',
       output: 'json',
     },

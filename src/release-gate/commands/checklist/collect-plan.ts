@@ -21,6 +21,7 @@ import {
   isScenarioCollected,
   sampleTrials,
 } from '../../checklist/wanted.ts';
+import { lockRecordsOf } from '../../checklist/observed.ts';
 import { faultsToShow } from '../../checklist/rules.ts';
 import type { TrialLogHeader } from '../../../chaos/store/trial-log.ts';
 import type { Checklist } from '../../model/checklist.ts';
@@ -48,6 +49,8 @@ export interface CollectStep {
   readonly trials?: readonly string[];
   /** How many trials on the team's servers may follow. */
   readonly laterTrials?: number;
+  /** It runs only the baselines, in which the program takes its lock. */
+  readonly isForAudit?: true;
 }
 
 export interface Collection {
@@ -124,10 +127,9 @@ function* testSteps(
   const allowed = (options.allow ?? []).filter(
     (fault) => isServerFault(fault) && traitsOf(fault).test !== undefined,
   );
-  const blocking = tracksOf(subject, collection, decidingTracks).flatMap(
-    ({ outcome, outdated, isPartial, fault = '' }) =>
-      outcome === 'passed' && !isPartial && outdated === undefined ? [] : fault,
-  );
+  const blocking = tracksOf(subject, collection, decidingTracks)
+    .filter(needsAnotherTest)
+    .flatMap(({ fault }) => fault ?? []);
   const explored = faultsToExplore(
     subject.faults,
     servers.target === undefined ? undefined : allowed,
@@ -142,8 +144,29 @@ function* testSteps(
     hasLimit: (options.maxPoints ?? options.maxPairs) !== undefined,
   });
   if (faults.length > 0) yield { isInLab, faults, laterTrials: isLimited ? allowed.length : 0 };
+  else if (hasUnseenLock(subject, collection))
+    yield { isInLab, faults: ['pause'], isForAudit: true };
   const trials = isLimited ? sampleTrials(allowed, tracksOf(subject, collection), standing) : [];
   if (trials.length > 0) yield { isInLab: false, trials };
+}
+
+/** Only the tests of a collection save their locks, and the audit needs one if the servers have none. */
+function hasUnseenLock(subject: CollectSubject, collection: Collection): boolean {
+  const { evidence, options } = collection;
+  const file = evidence.files.find((one) => one.file === subject.file);
+  if (options.lab === true || file === undefined || lockRecordsOf(file, evidence)) return false;
+  const passed = tracksOf(subject, collection, decidingTracks).some(
+    ({ fault, outcome, servers }) =>
+      fault === 'pause' && outcome === 'passed' && servers.place !== 'live',
+  );
+  return passed && evidence.audits.some(({ checks }) => checks.some(({ sawNoLock }) => sawNoLock));
+}
+
+/** An inconclusive fault that a changed file no longer lists is dropped, as its hint promises. */
+function needsAnotherTest(track: CaseTrack): boolean {
+  const { outcome, outdated, isPartial, hasChanged, hasUnconfirmedViolation } = track;
+  if (outcome === 'passed') return isPartial || outdated !== undefined;
+  return outcome === 'failed' || hasUnconfirmedViolation === true || !hasChanged;
 }
 
 /** A scenario injects each fault once, so it can run on the team's servers as a whole. */
@@ -198,7 +221,8 @@ export function hasCurrentTrials(
   { checklist, evidence }: Collection,
 ): boolean {
   const tooOld = staleText(startedAt, shortestMaxAgeMs(checklist), evidence.nowMs);
-  return tooOld === undefined && evidence.changeSince(source) === undefined;
+  const { changeSince, codeChangeSince = changeSince } = evidence;
+  return tooOld === undefined && codeChangeSince(source) === undefined;
 }
 
 /** If so, no further fault may be injected. The exit code of a violation hides a failed undo. */

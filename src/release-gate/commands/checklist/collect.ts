@@ -5,7 +5,7 @@ import {
   type ServiceEvidence,
 } from '../../checklist/evidence.ts';
 import { judgeChecklist } from '../../checklist/judge.ts';
-import { observedLeaseMs } from '../../checklist/observed.ts';
+import { observedLeaseMs, observedLocks } from '../../checklist/observed.ts';
 import type { Checklist } from '../../model/checklist.ts';
 import { decisionSpan, isDecided } from '../../reports/decision.ts';
 import { exitCodes, TargetError, type ExitCode } from '../../../base/domain/errors.ts';
@@ -30,6 +30,7 @@ import {
   type CollectSubject,
   type CollectStep,
 } from './collect-plan.ts';
+import { forecastLines } from './forecast.ts';
 import type { ChecklistOptions } from './options.ts';
 import { unfitForLabText } from './remedy.ts';
 
@@ -57,7 +58,10 @@ export async function collect(
   const servers = await auditChosenServers(options, await current(), io);
   const collection = { checklist, servers, options, labParallelism, evidence: await current() };
   const codes: ExitCode[] = [];
+  let forecast: Promise<void> | undefined;
+  const forecastOnce = (): Promise<void> => (forecast ??= printForecast(collection, io));
   for (const [subject, step] of allSteps(collection, io)) {
+    await forecastOnce();
     const leftMs = Math.floor(endsAtMs - performance.now());
     if (leftMs <= 0) {
       io.err('fencepost: --deadline was reached; run the same command to continue\n');
@@ -72,14 +76,19 @@ export async function collect(
     collection.evidence = await current();
     if (leftFault(code, before, collection.evidence)) return exitCodes.undo;
     if (io.signal.aborted) return exitCodes.interrupted;
-    // The audit must not judge by an assumed lease once a test has seen the real one.
-    if (hasNewLease(before, collection)) await auditChosenServers(options, collection.evidence, io);
+    // The audit must not judge by an assumed lease, or without a lock, once a test has seen the real ones.
+    if (hasSeenMore(before, collection)) await auditChosenServers(options, collection.evidence, io);
     const hasTimeLeft = performance.now() < endsAtMs;
     const isUnfit = mayNeedOwnServers && hasTimeLeft && isUnfitForLab(subject, step, collection);
     if (isUnfit) io.err(unfitForLabText(subject, step, options));
     codes.push(isUnfit ? exitCodes.inconclusive : code);
   }
   return codes.find((code) => !verdictCodes.includes(code));
+}
+
+async function printForecast(collection: Collection, io: Io): Promise<void> {
+  const lines = (await forecastLines(collection)).map((line) => `  - ${printable(line)}\n`);
+  if (lines.length > 0) io.err(`fencepost: besides the tests, you will need:\n${lines.join('')}`);
 }
 
 /** Announces a decided "Do not ship" before the next step, and ends there without `--keep-going`. */
@@ -118,8 +127,10 @@ function leftFaultsOut(collection: Collection): boolean {
   );
 }
 
-function hasNewLease(before: ServiceEvidence, { options, evidence }: Collection): boolean {
-  return options.lab !== true && observedLeaseMs(evidence) !== observedLeaseMs(before);
+function hasSeenMore(before: ServiceEvidence, { options, evidence }: Collection): boolean {
+  const seen = (one: ServiceEvidence): string =>
+    [observedLeaseMs(one), ...observedLocks(one).map(({ ref }) => ref.name)].join();
+  return options.lab !== true && seen(evidence) !== seen(before);
 }
 
 /** The code may require the team's account or data, or this machine may lack a server. Overload is no such reason. */
@@ -136,7 +147,8 @@ async function endOf(
   }
 }
 
-function stepText({ isInLab, faults, trials }: CollectStep): string {
+function stepText({ isInLab, faults, trials, isForAudit }: CollectStep): string {
+  if (isForAudit) return 'running without a fault, to show its lock to the audit';
   const items = (faults ?? trials)?.join(', ');
   return `running ${isInLab ? 'in the lab' : 'on your servers'}${items === undefined ? '' : `: ${items}`}`;
 }
@@ -167,7 +179,7 @@ function runStep(
   collection: RunningCollection,
   io: Io,
 ): Promise<ExitCode> {
-  const { isInLab, faults = [], trials, leftMs } = step;
+  const { isInLab, leftMs } = step;
   const { options } = collection;
   const { kind = '' } = collection.servers;
   const out = (text: string): Promise<void> => {
@@ -191,11 +203,21 @@ function runStep(
   }
   // Some faults are only for scenarios.
   const allow = common.allow?.filter((one) => traitsOf(one).test !== undefined);
-  const selection = trials
-    ? { only: trials.join() }
-    : { fault: faults, ...(options.keepGoing !== true && { failFast: true as const }) };
+  const selection = selectionOf(step, options);
   const settings = testSettings(step, collection);
   return runTest(file, { ...common, ...(allow && { allow }), ...selection, ...settings }, stepIo);
+}
+
+function selectionOf(
+  { faults = [], trials, isForAudit }: CollectStep,
+  { keepGoing }: ChecklistOptions,
+): Partial<TestOptions> {
+  if (trials) return { only: trials.join() };
+  return {
+    fault: faults,
+    ...(isForAudit && { list: true }),
+    ...(!keepGoing && { failFast: true }),
+  };
 }
 
 function testSettings(

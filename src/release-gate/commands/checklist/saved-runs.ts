@@ -1,10 +1,12 @@
 /** The checklist's folder of evidence: its audits, runs and tests. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, join, dirname } from 'node:path';
 import { noteOwnFile } from '../../../chaos/store/own-files.ts';
 import type { SavedEvidence } from '../../checklist/evidence.ts';
 import { readPlanSources, type PlanSource } from '../../../scenario-run/plan/plan-file.ts';
 import { readMergedRuns } from '../../../chaos/shards/saved.ts';
+import { readLockRecords } from '../../../chaos/store/lock-records.ts';
+import { version } from '../../../cli/version.ts';
 import { SourceChanges } from '../../../chaos/store/source-changes.ts';
 import type { CodeScope } from '../../../base/domain/provenance.ts';
 import { shippedScenarios } from '../../../base/platform/package-files.ts';
@@ -45,14 +47,19 @@ export async function readEvidence(
   const audits = (await Promise.all([...auditFiles, ...collected].map(readSavedAudits))).flat();
   const results = readMergedRuns(runs).flatMap(resultsOf);
   const changes = new SourceChanges(runs, scope);
+  const appFiles = files.flatMap((one) => (one.isApplication ? realpathSync(one.file) : []));
+  const codeChanges = new SourceChanges(runs, scope, appFiles);
   return {
     audits,
     results,
+    lockRecords: readLockRecords(runs, version()),
     files,
     waivers: [],
     impossibleFaults: await impossibleFaultsIn(results),
     identify: identifySystem,
     changeSince: (source) => source && changes.since(source),
+    codeChangeSince: (source) => codeChanges.since(source),
+    coverageOf: (source) => changes.coverageOf(source),
     nowMs: Date.now(),
   };
 }

@@ -69,9 +69,12 @@ export const sharedLeases: EtcdCheck = {
     const keys = reading('lease timetolive --keys', server.leaseKeys, (of) => `${of.size} leases`);
     const wanted = 'a lease for each lock';
     const judged = judgeLocks(locks, wanted, ({ lease }) => {
-      const id = lease.kind === 'ttl' ? lease.id : undefined;
-      const count = id === undefined ? 0 : (valueOf(server.leaseKeys)?.get(id)?.length ?? 0);
-      return id !== undefined && count > 1 ? `lease ${id} has ${count} keys` : undefined;
+      if (lease.kind !== 'ttl') return undefined;
+      // The lease of a lock that a test saw is not on these servers.
+      const others = lease.shared && valueOf(lease.shared)?.length;
+      if (lease.id === undefined) return others ? `its lease has ${others + 1} keys` : undefined;
+      const count = valueOf(server.leaseKeys)?.get(lease.id)?.length ?? 0;
+      return count > 1 ? `lease ${lease.id} has ${count} keys` : undefined;
     });
     if (judged.state !== 'pass') return judged;
     return judgeBy([keys], () => ({ ok: true, found: judged.found, wanted }));

@@ -4,6 +4,7 @@
  */
 import type { Check, CommonFacts } from '../../../locks/audit/check.ts';
 import type { Known } from '../../../base/domain/known.ts';
+import type { LockSnapshot } from '../../../locks/model/lock.ts';
 import type { Text } from '../../../base/domain/text.ts';
 
 /** The settings that are read, each by its own CONFIG GET. */
@@ -89,4 +90,13 @@ export interface RedisFacts extends CommonFacts {
   readonly fenceKeys: Known<readonly FenceKey[]>;
   /** All enabled users except the auditing account. */
   readonly users: Known<readonly UserRights[]>;
+}
+
+/** The counter names of Redisson and fencepost. */
+const fenceName = /^redisson_lock_token:|\}:fence$/;
+
+export function countersOf(locks: readonly LockSnapshot[]): readonly Text[] {
+  return locks.flatMap(({ fence, helpers }) =>
+    fence.kind === 'token' ? helpers.filter((key) => fenceName.test(key)) : [],
+  );
 }

@@ -1,10 +1,12 @@
 /** Checks that fencing counters are durable. A counter that rolls back reissues old tokens. */
 import type { Weights } from '../../../locks/model/audit/audit-report.ts';
-import { valueOf } from '../../../base/domain/known.ts';
+import { partial, valueOf } from '../../../base/domain/known.ts';
+import type { AuditFacts } from '../../../locks/audit/check.ts';
+import { isFromTest } from '../../../locks/audit/tested-locks.ts';
 import { nothingToCheck, sampleReads } from '../../../locks/audit/locks.ts';
 import { either, judgeBy, reading } from '../../../locks/audit/readings.ts';
 import { info, setting } from './readings.ts';
-import type { RedisCheck } from './facts.ts';
+import { countersOf, type RedisCheck, type RedisFacts } from './facts.ts';
 
 /** A fence counter shows that its locks rely on fencing, so a hazard fails without a profile. */
 const weights: Weights = { efficiency: 'low', undeclared: 'high' };
@@ -23,7 +25,7 @@ export const lastingFences: RedisCheck = {
   fix: 'remove TTLs from counters, and set noeviction and appendfsync always; to survive a failover, keep the counter in the resource’s database',
   weights,
   judge: (facts) => {
-    const { fenceKeys } = facts.server;
+    const fenceKeys = withTestedCounters(facts);
     if (fenceKeys.kind === 'known' && fenceKeys.value.length === 0) {
       return nothingToCheck(facts.locks, 'no lock has a fencing counter: see R17');
     }
@@ -54,6 +56,18 @@ export const lastingFences: RedisCheck = {
     return judgeBy(available, () => ({ ok: false, found: hazards.join('; '), wanted }));
   },
 };
+
+/** The counter of a lock that only a test saw may not be on this server yet. The settings apply to it all the same. */
+function withTestedCounters({ server, locks }: AuditFacts<RedisFacts>): RedisFacts['fenceKeys'] {
+  const { fenceKeys } = server;
+  const [counter] = countersOf((valueOf(locks)?.locks ?? []).filter(isFromTest));
+  if (counter === undefined || valueOf(fenceKeys)?.length !== 0) return fenceKeys;
+  return partial(
+    [],
+    `${counter} was not read on this server`,
+    'audit again after the program has run there',
+  );
+}
 
 /** Unread values are undefined and imply no hazard. Returns none if the counters are unknown. */
 function hazardsOf(values: readonly (string | undefined)[]): readonly string[] {

@@ -1,7 +1,7 @@
 /** Reads the fencing counters and the permissions of the server's users. */
 import { known, partial, type Known } from '../../../base/domain/known.ts';
 import type { LockSnapshot } from '../../../locks/model/lock.ts';
-import type { FenceKey, UserRights } from './facts.ts';
+import { countersOf, type FenceKey, type UserRights } from './facts.ts';
 import type { Text } from '../../../base/domain/text.ts';
 import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 import { answered } from '../client/support.ts';
@@ -9,8 +9,6 @@ import type { Command, RedisConnection } from '../client/connection.ts';
 import { asArray, asNumber, asText } from '../client/replies.ts';
 
 const maxFences = 100;
-/** The counter names of Redisson and fencepost. */
-const fenceName = /^redisson_lock_token:|\}:fence$/;
 
 /** Reads the TTL of each sampled lock's fencing counter. */
 export async function readFenceKeys(
@@ -18,9 +16,7 @@ export async function readFenceKeys(
   locks: readonly LockSnapshot[],
   signal: AbortSignal,
 ): Promise<Known<readonly FenceKey[]>> {
-  const all = locks.flatMap(({ fence, helpers }) =>
-    fence.kind === 'token' ? helpers.filter((key) => fenceName.test(key)) : [],
-  );
+  const all = countersOf(locks);
   const sampled = all.slice(0, maxFences);
   if (sampled.length === 0) return known([]);
   const replies = await connection.sendAll(

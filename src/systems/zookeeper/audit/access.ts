@@ -1,5 +1,6 @@
 /** Checks of lock permissions, encryption and monitoring access. */
-import { known } from '../../../base/domain/known.ts';
+import { known, valueOf } from '../../../base/domain/known.ts';
+import { isFromTest } from '../../../locks/audit/tested-locks.ts';
 import { nothingToCheck } from '../../../locks/audit/locks.ts';
 import {
   failIf,
@@ -22,7 +23,11 @@ export const openParents: ZooKeeperCheck = {
   fix: 'create lock parents with a digest or SASL ACL for the application, and world:anyone with r at most',
   judge: ({ server, locks }) => {
     if (server.parents.kind === 'known' && server.parents.value.length === 0) {
-      return nothingToCheck(locks, 'no lock has a parent that was read');
+      const tested = valueOf(locks)?.locks.find(isFromTest);
+      if (tested === undefined) return nothingToCheck(locks, 'no lock has a parent that was read');
+      const reason = `${tested.ref.name} does not exist on these servers, so its ACL is unknown`;
+      const remedy = 'create it with its ACL, or audit while the program holds the lock';
+      return { state: 'unknown', reason, remedy, evidence: [] };
     }
     const wanted = 'world:anyone with r at most';
     return judgeFact('getAcl', server.parents, (parents) => {

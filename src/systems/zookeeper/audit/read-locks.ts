@@ -1,5 +1,6 @@
 /** Reads the ACLs, folders, sessions and stranded waiters of the sampled locks. */
 import { waiterCount } from '../../../locks/model/diagnosis.ts';
+import { isFromTest } from '../../../locks/audit/tested-locks.ts';
 import { readWatches } from '../client/members.ts';
 import { withCoverage } from '../backend/coverage.ts';
 import { isRefused, isNoNode, ifReadable } from '../client/errors.ts';
@@ -111,19 +112,28 @@ export function sessionsOf(
 ): Known<readonly SampledSession[]> {
   if (connections.kind === 'unknown') return connections;
   const ids = new Set(
-    locks.flatMap(({ lease }) => (lease.kind === 'session' ? [lease.sessionId] : [])),
+    locks
+      .filter((lock) => !isFromTest(lock))
+      .flatMap(({ lease }) => (lease.kind === 'session' ? [lease.sessionId] : [])),
   );
   const sessions = [...ids].flatMap((id): readonly SampledSession[] => {
     const timeoutMs = connections.value.get(BigInt(id))?.timeoutMs;
     return timeoutMs === undefined ? [] : [{ id, timeoutMs }];
   });
   const unreported = ids.size - sessions.length;
-  if (unreported === 0) return { ...connections, value: sessions };
+  const all = [...sessions, ...locks.filter(isFromTest).flatMap(testedSession)];
+  if (unreported === 0) return { ...connections, value: all };
   return partial(
-    sessions,
+    all,
     `${unreported} of ${ids.size} sessions that hold locks have no connection: they are reconnecting or expiring`,
     'audit again in a minute',
   );
+}
+
+function testedSession({ lease }: LockSnapshot): readonly SampledSession[] {
+  if (lease.kind !== 'session') return [];
+  const timeoutMs = valueOf(lease.timeoutMs);
+  return timeoutMs === undefined ? [] : [{ id: lease.sessionId, timeoutMs }];
 }
 
 /** Finds waiters that have no watch in two polls, in up to `maxQueues` queues. */

@@ -23,8 +23,7 @@ test('one line accepts the risk for all invariants, and stands with its cause', 
   ]).flatMap(exhibitAdvice);
   const pasted = advice.flatMap((line) => /tolerate:.*/.exec(line) ?? []).join('\n');
   expect(parse(pasted)).toHaveProperty('tolerate', [
-    { invariant: 'sum', fault: 'pause', reason: 'WHY' },
-    { invariant: 'mail: once', fault: 'pause', reason: 'WHY' },
+    { invariant: ['sum', 'mail: once'], fault: 'lost-lock', reason: 'WHY' },
   ]);
   expect(advice.join('\n')).toMatch(/write-after-lease.*tolerate.*Cause: unchecked-release/s);
 });
@@ -75,6 +74,6 @@ test('one line tolerates a cause under every fault that shows it', () => {
     .flatMap(exhibitAdvice)
     .flatMap((line) => /tolerate: .*/.exec(line) ?? []);
   expect(lines.map((line): unknown => parse(line))).toMatchObject([
-    { tolerate: [{ fault: 'pause' }, { fault: 'cut' }] },
+    { tolerate: [{ invariant: 'sum', fault: 'lost-lock' }] },
   ]);
 });

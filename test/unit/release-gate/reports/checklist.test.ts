@@ -16,6 +16,7 @@ const report: ChecklistReport = {
   file: 'c.yaml',
   at: '2026-12-10T12:00:00.000Z',
   verdict: 'failed',
+  code: [],
   lockServices: [],
   servers: [],
   invariantResults: [],

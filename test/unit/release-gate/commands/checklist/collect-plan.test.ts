@@ -1,126 +1,28 @@
 /** What `checklist --collect` runs, given the saved results of one program. */
 import { describe, expect, test } from 'vitest';
-import { withServices } from '../../../../../src/release-gate/checklist/evidence.ts';
 import { judgeChecklist } from '../../../../../src/release-gate/checklist/judge.ts';
-import {
-  subjectsOf,
-  leftFault,
-  stepsOf,
-} from '../../../../../src/release-gate/commands/checklist/collect-plan.ts';
-import type { ChecklistOptions } from '../../../../../src/release-gate/commands/checklist/options.ts';
-import { parseChecklist } from '../../../../../src/release-gate/file/checklist-schema.ts';
+import { leftFault } from '../../../../../src/release-gate/commands/checklist/collect-plan.ts';
 import { decisionSpan } from '../../../../../src/release-gate/reports/decision.ts';
-import { traitsOf } from '../../../../../src/chaos/fault-table/table.ts';
-import type { Case, ChaosResult } from '../../../../../src/chaos/result/result.ts';
+import type { Case } from '../../../../../src/chaos/result/result.ts';
 import { evidenceOf } from '../../../../helpers/checklist.ts';
 
-const nowMs = Date.parse('2026-12-10T12:00:00Z');
-const kind = 'redis-sentinel';
-const serversAt = (host: string) =>
-  ({ kind, place: 'live', target: `redis+sentinel://${host}:26379/main`, versions: [] }) as const;
-const staging = serversAt('staging.example.com');
-const checklist = parseChecklist(
-  JSON.stringify({
-    version: 1,
-    service: 'pay',
-    lock: { system: kind, target: staging.target },
-    points: {},
-  }),
-  'checklist.yaml',
-  [],
-  nowMs,
-);
-const verdict = {
-  invariant: 'paid-once',
-  isDeclared: true,
-  verdict: 'held',
-  expected: 'held',
-} as const;
-const source = { paths: ['pay.yaml'], files: {}, tree: 'current' };
-
-const violated = { verdicts: [{ ...verdict, verdict: 'violated' }] } as const;
-const unproven = { problems: ['not proven'] };
-const interrupted = { endedAs: 'interrupted', isPartial: true } as const;
-const changed = { source: { ...source, tree: 'earlier' } };
-const sample = { servers: staging, isSample: true };
-
-type Run = Readonly<Record<string, Partial<Case>>>;
-const explored: Run = { pause: {}, 'lose-primary': {} };
-const sampled: Run = { 'lose-primary': sample, partition: sample };
-
-/** @param runs oldest first */
-function saved(runs: readonly Run[]) {
-  const results = runs.map((run, at): ChaosResult => {
-    const startedAt = new Date(nowMs - 1000 + at).toISOString();
-    const cases = Object.entries(run).map(([fault, own]): Case => ({
-      subject: 'pay',
-      title: '',
-      code: 'program',
-      source,
-      servers: { kind, place: 'lab', versions: [] },
-      fault,
-      circumstances: traitsOf(fault).standsFor,
-      verdicts: [verdict],
-      problems: [],
-      isPartial: false,
-      keyTrial: `${fault}:db:1`,
-      ...own,
-    }));
-    const omissions = ['lose-vote', 'change-leader'].map((name) => ({
-      name,
-      reason: '',
-      isRequested: false,
-    }));
-    return {
-      runId: `${at}`,
-      startedAt,
-      lastStartedAt: startedAt,
-      cases,
-      omissions,
-      problems: [],
-      notChecked: [],
-      cleanup: 'done',
-    };
-  });
-  return evidenceOf({
-    results,
-    nowMs,
-    files: [
-      {
-        name: 'pay',
-        file: 'pay.yaml',
-        isApplication: true,
-        kinds: [],
-        faults: ['pause'],
-        isSource: ({ paths }) => paths.includes('pay.yaml'),
-      },
-    ],
-    changeSince: (tested) =>
-      tested === undefined || tested.tree === 'current'
-        ? undefined
-        : { known: true, text: 'changed' },
-  });
-}
-
-function nextStep(runs: readonly Run[], servers = staging, more: Partial<ChecklistOptions> = {}) {
-  const options = {
-    isolation: true,
-    runs: '',
-    output: '',
-    connectTimeout: 1,
-    timeout: 1,
-    allow: ['lose-primary', 'partition'],
-    ...more,
-  };
-  const collection = {
-    checklist,
-    servers,
-    options,
-    evidence: withServices(checklist, saved(runs)),
-  };
-  const [step] = subjectsOf(collection).flatMap((subject) => [...stepsOf(subject, collection)]);
-  return step && `${step.isInLab ? 'lab' : 'cluster'} ${(step.faults ?? step.trials ?? []).join()}`;
-}
+import {
+  serversAt,
+  staging,
+  checklist,
+  verdict,
+  source,
+  violated,
+  unproven,
+  interrupted,
+  changed,
+  sample,
+  type Run,
+  explored,
+  sampled,
+  saved,
+  nextStep,
+} from './saved-tests.ts';
 
 /** The test itself skips the trials that have a saved result. */
 const wholeTest = 'lab pause,lose-primary,lose-vote,change-leader';
