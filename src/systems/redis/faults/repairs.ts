@@ -155,8 +155,9 @@ async function followRepairs(
     const command = `REPLICAOF ${host} ${port} on ${member.name}`;
     // A replica that has just started is an orphan until its own primary has sent it the data.
     const staysAstray = target.kind === 'redis' && (member.role === 'master' || isReplaced);
-    // A client that finds an empty primary sees every lock as free.
-    const isUrgent = member.role === 'master' && member.isEmpty;
+    // A stray primary loses every write that it accepts. But one that was promoted may be winning a failover.
+    const isUrgent =
+      member.role === 'master' && (member.isEmpty || isReplaced || member.before === undefined);
     return {
       kind: 'follow',
       member,
