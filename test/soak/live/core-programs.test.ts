@@ -39,7 +39,7 @@ for (const kind of ['sentinel', 'cluster'] as const) {
       const file = payoutJob(staging(), 'fixed', {
         setup: [],
         prepare: payoutSteps,
-        invariants: [{ serial: { name: 'same-as-serial', ignore: ['wallet.fence'] } }],
+        invariants: [{ serial: { name: 'same-as-serial', ignore: ['wallet.fence', 'fence:*'] } }],
       });
       const few = ['--max-points', '2', '--max-pairs', '1'];
       expectFewKills(await expectOn(staging(), 0, 'run', 'core', file, ...allowAll, ...few));

@@ -66,8 +66,10 @@ describe('a server that other clients use', () => {
     expect(await taken).toEqual(['their-queue', 'task']);
   });
 
-  test('a task that an earlier run has left ends the test, and stays', async () => {
-    const { problems } = await expectExit(3, ownQueue('list later'), ...options());
+  test('without consent, a task that an earlier run has left ends the test, and stays', async () => {
+    await connect().flushall();
+    const args = options().slice(0, -consent.length);
+    const { problems } = await expectExit(3, ownQueue('list later'), ...args);
     expect(problems.map(({ code }) => code)).toEqual(['not-drained']);
     expect(await connect().zcard('later')).toBeGreaterThan(0);
   });
