@@ -1,4 +1,5 @@
 /** Says whether the work that a lock blocked has resumed. A free lock alone does not show that. Pure. */
+import { valueOf } from '../../base/domain/known.ts';
 import { isWanted } from '../../locks/model/demand.ts';
 import { demandOf } from '../../locks/model/holder.ts';
 import { hasSignOfLife, seemsDead } from '../../locks/model/liveness.ts';
@@ -26,27 +27,51 @@ export function expectationOf({ request, detail, sample }: ReleasePlan): Expecta
  */
 export function withResumption(
   before: LockDetail,
-  seen: Verification,
+  read: Verification,
   after?: LockRequests,
 ): Verification {
-  if (seen.stillBlocked !== undefined || !releasedOutcomes.includes(seen.outcome)) return seen;
+  const seen = read.outcome === 'came-back' ? (sampledTakeover(before, after) ?? read) : read;
+  // A record need not name its holder.
+  const isTaken = seen.outcome === 'unknown' && waitingTaker(before, after) !== undefined;
+  const isReleased = isTaken || releasedOutcomes.includes(seen.outcome);
+  if (seen.stillBlocked !== undefined || !isReleased) return seen;
   const work = (after && sampledResumption(before, seen, after)) ?? resumptionOf(before, seen);
   return work === undefined ? seen : { ...seen, work };
 }
 
 const releasedOutcomes: readonly Verification['outcome'][] = ['free', 'taken-over', 'others-hold'];
 
+/** A value that every holder writes cannot tell who has taken the lock, but a sample can. */
+function sampledTakeover(
+  before: LockDetail,
+  after: LockRequests | undefined,
+): Verification | undefined {
+  const owner = before.ref.holder ?? valueOf(before.holders)?.[0]?.owner;
+  const isWeak = before.notes.some(({ code }) => code === 'weak-owner');
+  if (owner === undefined || !isWeak || waitingTaker(before, after)?.role !== 'attempts')
+    return undefined;
+  const note = `taken again with the value ${owner}, which is not unique`;
+  return { outcome: 'taken-over', owner, higherFence: 'unknown', note };
+}
+
+function waitingTaker(
+  { requests }: LockDetail,
+  after: LockRequests | undefined,
+): SampledClient | undefined {
+  return retryingClients(requests).find((one) => after?.takers?.some((taker) => isAt(one, taker)));
+}
+
 function sampledResumption(
-  { requests, mode }: LockDetail,
+  before: LockDetail,
   { outcome }: Verification,
   after: LockRequests,
 ): Resumption | undefined {
   const { takers = [], sampledMs } = after;
-  const waiter = retryingClients(requests).find((one) => takers.some((taker) => isAt(one, taker)));
+  const waiter = waitingTaker(before, after);
   if (waiter !== undefined)
     return { state: 'resumed', text: `${clientWords(waiter)}, which was waiting, took the lock` };
   // Another holder of a shared lock writes to its record too.
-  if (takers[0] !== undefined && mode === 'exclusive')
+  if (takers[0] !== undefined && before.mode === 'exclusive')
     return { state: 'resumed', text: `${takers[0]} took the lock` };
   const failing = retryingClients(after).find(
     ({ role, count }) => role === 'attempts' && count > 1,

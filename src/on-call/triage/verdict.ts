@@ -98,7 +98,7 @@ export function diagnosisOf(subject: Subject): StuckDiagnosis {
 /** What is known about a lock whose holder shows no sign of life or death. */
 function openEvidence(lock: LockSnapshot, nowMs: number): string {
   const retries = retryCell(lock.requests);
-  if (retries !== undefined) return `${retries}, and no client renewed it`;
+  if (retries !== undefined) return `in the sample, ${retries}, and no client renewed it`;
   if (!looksOld(lock, nowMs)) return noEvidence;
   return `its timestamp is ${formatDuration(statedAgeMs(lock, nowMs))} old, if the clocks agree`;
 }

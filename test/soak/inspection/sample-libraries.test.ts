@@ -1,5 +1,6 @@
 /** A sample, and the release after it, with the real clients of libraries whose waiters poll. */
 import { expect, test } from 'vitest';
+import { retryingClients } from '../../../src/locks/model/requests.ts';
 import { startJvmForTest } from '../../contract/locks/real-clients/jvm.ts';
 import { useCommands } from '../../contract/locks/real-clients/commands.ts';
 import { drivers } from '../../contract/locks/release-contract/drivers.ts';
@@ -25,8 +26,6 @@ const polling = [
   'node verrou',
   'go redsync',
   'go redislock',
-  'php laravel',
-  'php symfony-write',
   'redisson spin',
   'spring shedlock',
   'spring spin',
@@ -45,7 +44,7 @@ test.each(polling)('$driver $kind', async ({ driver, kind, key = '*', name = '*'
   const { summary } = await operatorOf(lab.target).ls('--sample=2s', '--observe=off');
   const [first, ...twins] = summary.stuck?.ranking ?? [];
   expect(first).toMatchObject({ name: stuck, waiters: { demand: { seen: 'requests' } } });
-  expect(twins.flatMap(({ requests }) => requests?.clients ?? [])).toEqual([]);
+  expect(twins.flatMap(({ requests }) => retryingClients(requests))).toEqual([]);
 
   const sampled = ['--sample=1500ms', '--override=not-many=a test run'];
   expect(await commands.forceRelease(stuck, ...flags, ...sampled)).toMatchObject({

@@ -33,9 +33,9 @@ export interface MonitorLine {
 }
 
 const commandsByEffect: Readonly<Record<Effect, string>> = {
-  create: 'SETNX HSETNX',
+  create: 'SETNX MSETNX HSETNX',
   probe: 'EXISTS HEXISTS SISMEMBER TTL PTTL',
-  read: 'GET MGET HGET HMGET HGETALL HLEN HKEYS HVALS SCARD SMEMBERS ZCARD ZCOUNT ZSCORE ZRANK ZRANGE ZRANGEBYSCORE LLEN LINDEX LRANGE',
+  read: 'GET GETRANGE STRLEN MGET HGET HMGET HGETALL HLEN HKEYS HVALS SCARD SMEMBERS ZCARD ZCOUNT ZSCORE ZRANK ZRANGE ZRANGEBYSCORE LLEN LINDEX LRANGE',
   expire: 'EXPIRE PEXPIRE EXPIREAT PEXPIREAT HEXPIRE HPEXPIRE',
   replace: 'SETEX PSETEX',
   write:
@@ -47,7 +47,10 @@ const effects = new Map(
     names.split(' ').map((name) => [name, effect as Effect] as const),
   ),
 );
-const withSeveralKeys = /^(?:EXISTS|MGET|DEL|UNLINK)$/;
+/** For a command with several keys: the distance between two of them. */
+const keySteps = new Map(
+  Object.entries({ EXISTS: 1, MGET: 1, DEL: 1, UNLINK: 1, MSET: 2, MSETNX: 2 }),
+);
 const withField = /^(?:HSETNX|HDEL|HEXISTS)$/;
 const script = /^(?:EVAL|EVALSHA|FCALL)(?:_RO)?$/;
 
@@ -82,7 +85,9 @@ function commandsOf(name: string, words: readonly string[]): readonly KeyCommand
   if (name === 'SET') return [{ ...setCommand(words.slice(2)), key: textOf(key) }];
   const effect = effects.get(name);
   if (effect === undefined) return [];
-  if (withSeveralKeys.test(name)) return words.map((one) => ({ effect, name, key: textOf(one) }));
+  const step = keySteps.get(name);
+  if (step !== undefined)
+    return words.flatMap((one, at) => (at % step === 0 ? { effect, name, key: textOf(one) } : []));
   const isOfField = withField.test(name) && field.length <= maxKeyChars;
   return [{ effect, name, key: textOf(key), field: isOfField ? textOf(field) : undefined }];
 }

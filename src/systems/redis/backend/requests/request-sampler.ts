@@ -81,5 +81,6 @@ function weightOf(requests: LockRequests): number {
 function idsOf(lock: LockSnapshot, conventions: RedisConventions): readonly string[] {
   const { key, convention } = storedLock(lock, conventions);
   const { name } = lock.ref;
-  return convention.fieldLocks?.hashesOf(name).map((hash) => logId(hash, name)) ?? [key];
+  const hashes = convention.fieldLocks?.hashesOf(name) ?? [];
+  return [key, ...hashes.map((hash) => logId(hash, name))];
 }

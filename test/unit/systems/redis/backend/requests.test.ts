@@ -45,6 +45,7 @@ const twice = (requests: string): string => `${requests}; ${requests}`;
 
 test.each([
   [twice('a set k v NX PX 9000'), 'a attempts 2'],
+  [twice('a EVAL x 2 j k; lua msetnx j v k v; lua getrange k 0 9'), 'a attempts 2'],
   [twice('a EXISTS other k'), 'a reads 2'],
   [twice('a EVALSHA x 1 k; lua exists k; lua hexists k f; lua pttl k'), 'a attempts 2'],
   [twice('a EVAL x 1 k; lua exists k; lua hgetall k'), 'a reads 2'],
@@ -83,7 +84,7 @@ test.each([
 
 test('no value, password or script is kept', () => {
   const log = logOf(
-    'a AUTH hunter2; a SET k hunter2 NX; a HSET h f hunter2; a EVAL hunter2 0; lua setex s 9 hunter2',
+    'a AUTH hunter2; a SET k hunter2 NX; a HSET h f hunter2; a MSET k hunter2 h hunter2; a EVAL hunter2 0; lua setex s 9 hunter2',
   );
   expect([...log.keys.keys()]).toEqual(['k', 'h', 's']);
   expect(inspect(log, { depth: null })).not.toContain('hunter2');
