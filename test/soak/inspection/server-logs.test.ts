@@ -47,7 +47,7 @@ async function contend(driver: Driver, kinds: Kinds, lab: Lab): Promise<Map<stri
     Promise.all(
       [...holds].map(async ([kind, record]) => {
         const thread = client.thread();
-        const lease = end === 'none' ? 60_000 : leaseMs;
+        const lease = end === 'none' ? 3 * leaseMs : leaseMs;
         const owner = await thread.acquire(kind, `${driver}-${kind}`, lease);
         record.push({ owner, fromMs, toMs: Date.now(), end });
         return thread;
@@ -125,10 +125,10 @@ const redisEnds = {
 };
 
 describe.each([
-  { product: 'Redis 7', spec: undefined },
-  { product: 'Redis 8', spec: 'redis-server=8.8.0' },
-  { product: 'Valkey', spec: 'valkey-server=9.1.0' },
-])('$product', ({ spec }) => {
+  ['Redis 7', undefined],
+  ['Redis 8', 'redis-server=8.8.0'],
+  ['Valkey', 'valkey-server=9.1.0'],
+])('%s', (_, spec) => {
   if (spec !== undefined) useCondaForgeServer('redis', spec, spec.replace(/=.*/, ''));
   const server = useLab({ system: 'redis', options: { 'aof-timestamp-enabled': 'yes' } });
 
