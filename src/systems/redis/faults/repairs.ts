@@ -155,9 +155,6 @@ async function followRepairs(
     const command = `REPLICAOF ${host} ${port} on ${member.name}`;
     // A replica that has just started is an orphan until its own primary has sent it the data.
     const staysAstray = target.kind === 'redis' && (member.role === 'master' || isReplaced);
-    // A stray primary loses every write that it accepts. But one that was promoted may be winning a failover.
-    const isUrgent =
-      member.role === 'master' && (member.isEmpty || isReplaced || member.before === undefined);
     return {
       kind: 'follow',
       member,
@@ -166,10 +163,15 @@ async function followRepairs(
         ? `Compare the data of ${member.name} and ${primary.name}. If ${primary.name} has all that you need, run ${command}`
         : `Run ${command}`,
       discardsWrites,
-      patienceMs: staysAstray || isUrgent ? 0 : repointMs,
+      patienceMs: staysAstray || losesWrites(member, isReplaced) ? 0 : repointMs,
       run: isSafe ? () => follow(target, member, { host, port }) : undefined,
     };
   });
+}
+
+/** A stray primary loses every write that it accepts. But one that was promoted may be winning a failover. */
+function losesWrites({ role, isEmpty, before }: Server, isReplaced: boolean): boolean {
+  return role === 'master' && (isEmpty || isReplaced || before === undefined);
 }
 
 function mayHaveOwnWrites({ isEmpty, replicationId, offset }: Server, { before }: Server): boolean {

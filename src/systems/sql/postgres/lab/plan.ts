@@ -2,7 +2,7 @@
 import { basename, dirname, join } from 'node:path';
 import type { Environment } from '../../../../base/domain/env.ts';
 import { emptyDataKey } from '../../../../chaos/lab/empty-data.ts';
-import type { LabPlan, LabDeployment } from '../../../../chaos/lab/plan.ts';
+import type { Initialization, LabPlan, LabDeployment } from '../../../../chaos/lab/plan.ts';
 import { requireProgram } from '../../../../chaos/lab/programs.ts';
 import { shareProgram, unprivilegedAccount } from '../../../../chaos/lab/unprivileged.ts';
 import { querySocket } from '../../../../chaos/lab/wire.ts';
@@ -40,8 +40,7 @@ export async function planPostgres(deployment: LabDeployment): Promise<LabPlan> 
   const password = chosen ?? deployment.password;
   const login =
     chosen === undefined && password !== undefined ? `postgres:${password}` : 'postgres';
-  const authentication =
-    password === undefined ? ['-A', 'trust'] : ['-A', 'scram-sha-256', '--pwfile=password'];
+  const isShareable = isPrivate && password === undefined;
   const settings = Object.entries({
     ...defaultSettings,
     ...options,
@@ -64,10 +63,8 @@ export async function planPostgres(deployment: LabDeployment): Promise<LabPlan> 
         file: program.file,
         args: settings,
         initialization: {
-          file: '/bin/sh',
-          args: ['-c', initScript, join(dirname(program.file), 'initdb'), ...authentication],
-          cacheKey:
-            isPrivate && password === undefined ? emptyDataKey(found.file, initScript) : undefined,
+          ...initdbCommand(program.file, password),
+          cacheKey: isShareable ? emptyDataKey(found.file, initScript) : undefined,
         },
         env: {
           ...program.env,
@@ -85,6 +82,16 @@ export async function planPostgres(deployment: LabDeployment): Promise<LabPlan> 
       },
     ],
   };
+}
+
+function initdbCommand(
+  serverFile: string,
+  password: string | undefined,
+): Pick<Initialization, 'file' | 'args'> {
+  const authentication =
+    password === undefined ? ['-A', 'trust'] : ['-A', 'scram-sha-256', '--pwfile=password'];
+  const initdb = join(dirname(serverFile), 'initdb');
+  return { file: '/bin/sh', args: ['-c', initScript, initdb, ...authentication] };
 }
 
 /** A ready server answers a StartupMessage with `R` (authentication), a starting one with `E`. */
