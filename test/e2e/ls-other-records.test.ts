@@ -161,6 +161,6 @@ test('a release reports a waiter that has finished before the first check', asyn
   const overrides = ['--override', 'session-may-hold-newer-grant=test', '--observe=200ms'];
   const { code, stdout } = await releaseRow('77', '--end-session', ...overrides);
   expect(code, stdout).toBe(0);
-  expect(stdout).toMatch(/1 waiter acquired it|taken by 1 other owner/);
+  expect(stdout).toMatch(/1 waiter acquired it|taken by at least 1 other owner/);
   await finished;
 });

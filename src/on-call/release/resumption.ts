@@ -88,7 +88,7 @@ function isAt({ address, connections }: SampledClient, other: string): boolean {
 function resumptionOf(before: LockDetail, seen: Verification): Resumption | undefined {
   const wasWanted = isWanted(before) && demandOf(before.waiters)?.isAmbiguous !== true;
   if (seen.outcome === 'taken-over' || (seen.outcome === 'free' && seen.takeovers !== undefined))
-    return wasWanted ? takeover(before, seen) : undefined;
+    return wasWanted ? takeover(before, seen) : unannouncedTakeover(before);
   if (before.recognition.convention === unknownLibrary)
     return {
       state: 'not-seen',
@@ -104,6 +104,13 @@ function resumptionOf(before: LockDetail, seen: Verification): Resumption | unde
 
 /** The convention that removes one member of any collection. */
 const unknownLibrary = 'member';
+
+/** A script does not wait to see the clients that poll, and some leave no sign. */
+function unannouncedTakeover({ waiters }: LockDetail): Resumption | undefined {
+  return waiters.kind === 'exact'
+    ? undefined
+    : { state: 'resumed', text: 'a new holder took the lock' };
+}
 
 function takeover({ waiters, requests }: LockDetail, seen: Verification): Resumption {
   const owner = seen.outcome === 'taken-over' ? seen.owner : undefined;

@@ -137,7 +137,8 @@ function formerWaiters({ lease, waiters, recognition }: LockDetail): string {
 
 export function freeNote({ recognition }: LockDetail, forMs: number, takeovers: number): string {
   const period = formatDuration(forMs);
-  const taken = takeovers === 0 ? '' : `taken by ${amount(takeovers, 'other owner')}, and now `;
+  const taken =
+    takeovers === 0 ? '' : `taken by at least ${amount(takeovers, 'other owner')}, and now `;
   if (recognition.convention === claimConvention)
     return `${period}: ${taken}no known mark of a claim remains; check that the application continues its work`;
   return forMs === 0

@@ -65,14 +65,13 @@ function takersWords([first = '', ...others]: readonly string[]): string {
   return others.length === 0 ? first : `${first} and ${amount(others.length, 'other')}`;
 }
 
-/** For a table, as in `2 retry, 6.4/s`. Undefined unless clients were seen to fail. */
+/** For a table, as in `2 retrying, 6.4/s`. Undefined unless clients were seen to fail. */
 export function retryCell(requests: LockRequests | undefined): string | undefined {
   if (requests === undefined || !isContested({ requests })) return undefined;
   const failing = retryingClients(requests).filter(({ role }) => role === 'attempts');
   if (failing.some(({ resetsTtl }) => resetsTtl)) return 'retries reset TTL';
   const count = failing.reduce((sum, one) => sum + one.count, 0);
-  const verb = failing.length === 1 ? 'retries' : 'retry';
-  return `${failing.length} ${verb}, ${rateWords(count, requests.sampledMs)}`;
+  return `${failing.length} retrying, ${rateWords(count, requests.sampledMs)}`;
 }
 
 export interface SampledRecord {
@@ -89,7 +88,10 @@ export function sampleLines(
   const limits = isBrief ? { records: 3, clients: 3 } : { records: Infinity, clients: Infinity };
   const seen = records.filter(({ requests }) => (requests?.clients.length ?? 0) > 0);
   const heading = `In a sample of ${formatDuration(sampledMs)}`;
-  if (seen.length === 0) return [`${heading}, no client was seen to use these locks.`];
+  if (seen.length === 0)
+    return [
+      `${heading}, no client retried or renewed these locks. A blocked client sends nothing.`,
+    ];
   const more = seen.length - limits.records;
   return [
     `${heading}:`,

@@ -14,7 +14,7 @@ import { demandOf, isPolled } from '../../locks/model/holder.ts';
 import { waiterMayRenew } from '../../locks/model/liveness.ts';
 import { ttlMsOf } from '../../locks/model/lock-now.ts';
 import type { LockSnapshot } from '../../locks/model/lock.ts';
-import { isContested, renewingClients } from '../../locks/model/requests.ts';
+import { isContested, renewingClients, retryingClients } from '../../locks/model/requests.ts';
 import { timesOf } from '../../locks/model/times.ts';
 import { isJobDoubtful, isJobLive } from '../../locks/model/job.ts';
 import { namesWork } from '../../locks/conventions/lock-names.ts';
@@ -130,7 +130,8 @@ const maxCountedWaiters = 16;
 
 /** Each doubling counts, so that a long queue outweighs a renewal that was seen by chance. */
 function queuePoints(lock: LockSnapshot): number {
-  const count = demandOf(lock.waiters)?.count ?? waiterCount(lock);
+  const listed = demandOf(lock.waiters)?.count ?? waiterCount(lock);
+  const count = Math.max(listed, isContested(lock) ? retryingClients(lock.requests).length : 0);
   return 1.5 * Math.log2(Math.min(Math.max(count, 1), maxCountedWaiters));
 }
 

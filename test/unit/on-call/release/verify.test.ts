@@ -95,4 +95,7 @@ test('a free lock does not show that work has resumed', () => {
   expect(withResumption(polled, free).work?.state).toBe('not-seen');
   expect(withResumption(member, free).work?.state).toBe('not-seen');
   expect(withResumption(polled, { ...free, takeovers: 1 }).work?.state).toBe('resumed');
+  const unobserved = { ...detail, waiters: { kind: 'unknown', reason: 'not observed' } } as const;
+  expect(withResumption(unobserved, { ...free, takeovers: 1 }).work?.state).toBe('resumed');
+  expect(withResumption(unobserved, free).work).toBeUndefined();
 });

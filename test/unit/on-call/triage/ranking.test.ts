@@ -6,7 +6,7 @@ import { withStoredExcess } from '../../../../src/on-call/triage/max-hold.ts';
 import type { Subject } from '../../../../src/on-call/triage/observe.ts';
 import { firstRanked, ranked } from '../../../../src/on-call/triage/ranking.ts';
 import { diagnosisOf, verdictOf } from '../../../../src/on-call/triage/verdict.ts';
-import { parseText } from '../../../../src/base/domain/text.ts';
+import { parseText, stringToText } from '../../../../src/base/domain/text.ts';
 import { briefEvidence } from '../../../../src/on-call/reports/stuck.ts';
 import { Shortlist } from '../../../../src/on-call/triage/shortlist.ts';
 import { suspicionOf } from '../../../../src/on-call/triage/suspicion.ts';
@@ -29,7 +29,14 @@ const held = (ms: number, longestMs: number) =>
     recorded: { grant: { heldForMs: known(ms) }, earlier: { count: 212, longestMs } },
   });
 
+const retriedBy = (...addresses: string[]) => {
+  const attempts = { role: 'attempts', command: 'SET NX', count: 9 } as const;
+  const clients = addresses.map((address) => ({ ...attempts, address: stringToText(address) }));
+  return subject({ requests: { sampledMs: 5000, clients } });
+};
+
 test.each([
+  ['more clients that retry', retriedBy('a:1', 'b:1'), retriedBy('a:2')],
   ['less of the same lease left', left(400_000), left(595_000)],
   ['a longer silence', silent(35_000), silent(15_000)],
   ['no renewal', subject({}), subject({}, { sample: sample({ outcome: 'renewed' }) })],
