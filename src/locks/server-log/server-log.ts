@@ -10,10 +10,10 @@ export interface ServerLogFormat {
   /** What a user must pass, such as `Redis's appendonlydir`. */
   readonly description: string;
   /** Returns undefined if `path` is neither a log of this system nor a folder with one. */
-  open(path: string, ref: LockRef, options: ConventionOptions): ServerLog | undefined;
+  open(path: string, ref: LockRef, options: ConventionOptions): OpenedLog | undefined;
 }
 
-export interface ServerLog {
+export interface OpenedLog {
   /** The grants, oldest first, in batches. Each batch is a short step of the work, and may be empty. */
   readonly batches: Iterable<readonly FenceRecord[]>;
   /** Final when `batches` has ended. */
@@ -38,7 +38,7 @@ export const serverLogSource = 'server log';
 export const batchBytes = 256 * 1024;
 
 /** Lets timers and signals run between the batches. */
-export async function* recordsOf(log: ServerLog, signal: AbortSignal): AsyncGenerator<FenceRecord> {
+export async function* recordsOf(log: OpenedLog, signal: AbortSignal): AsyncGenerator<FenceRecord> {
   for (const batch of log.batches) {
     for (const record of batch) yield record;
     await setImmediate();

@@ -2,7 +2,13 @@
 import type { PointSources, SourceResult } from '../model/checklist.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
 import { shellQuote } from '../../base/platform/terminal/escape.ts';
-import { canAnswer, deploymentRisks, shows, uncovered, type Weighed } from './circumstances.ts';
+import {
+  canAnswer,
+  deploymentRisks,
+  shows,
+  uncovered,
+  type WeighedSource,
+} from './circumstances.ts';
 import { type ServiceEvidence, type SubjectFile, gatedFiles } from './evidence.ts';
 import { ruleOf, type PointRule } from './rules.ts';
 import { trackResult } from './track-result.ts';
@@ -59,7 +65,7 @@ export function caseEvidence(
   return { sources, isTested: whole.length > 0 };
 }
 
-function concerns({ track, result: { state } }: Weighed, rule: PointRule): boolean {
+function concerns({ track, result: { state } }: WeighedSource, rule: PointRule): boolean {
   const { shownBy, failsUnder = [] } = rule;
   const isFinding = ['contradicted', 'tolerated'].includes(state);
   // A run with built-in workers is evidence only about the team's servers.
@@ -102,7 +108,7 @@ function listedResults(
 
 /** Says what to do if `--collect` cannot repeat a result, in place of a command that would change nothing. */
 function withWayOut(
-  { track, result }: Weighed,
+  { track, result }: WeighedSource,
   tracks: readonly CaseTrack[],
   { files }: ServiceEvidence,
 ): SourceResult {

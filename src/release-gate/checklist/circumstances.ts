@@ -9,7 +9,7 @@ import { needFor, stoppedAtViolation } from './track-result.ts';
 import { endedAtViolation, trackName, type CaseTrack } from './tracks.ts';
 import { finding } from './waivers.ts';
 
-export interface Weighed {
+export interface WeighedSource {
   readonly track: CaseTrack;
   readonly result: SourceResult;
 }
@@ -27,7 +27,7 @@ export function canAnswer(track: CaseTrack, { faults, shownBy }: PointRule): boo
  * Each program, and each set of statements, must cover a point by itself. If there is none, all
  * scenarios with written steps form one group.
  */
-export function bySubject(own: readonly Weighed[]): readonly (readonly Weighed[])[] {
+export function bySubject(own: readonly WeighedSource[]): readonly (readonly WeighedSource[])[] {
   const written = own.filter(({ track }) => track.fault === undefined);
   const generated = own.filter(({ track }) => track.fault !== undefined);
   const subjects = [
@@ -36,7 +36,7 @@ export function bySubject(own: readonly Weighed[]): readonly (readonly Weighed[]
   return subjects.length === 0 ? [written] : subjects;
 }
 
-export function uncovered(own: readonly Weighed[], rule: PointRule): readonly SourceResult[] {
+export function uncovered(own: readonly WeighedSource[], rule: PointRule): readonly SourceResult[] {
   return bySubject(own).flatMap((group): readonly SourceResult[] => {
     const answers = group.filter(
       ({ track, result }) => canAnswer(track, rule) && result.state !== 'idle',
@@ -59,7 +59,10 @@ export function uncovered(own: readonly Weighed[], rule: PointRule): readonly So
 }
 
 /** It supports the point, because a passed test has shown that the code never does what could fail it. */
-function inapplicable(answers: readonly Weighed[], wanted: Circumstance): SourceResult | undefined {
+function inapplicable(
+  answers: readonly WeighedSource[],
+  wanted: Circumstance,
+): SourceResult | undefined {
   const [shown] = answers.flatMap(({ track, result }) => {
     const evidence = track.inapplicable?.[wanted];
     const isPassed = ['ok', 'tolerated'].includes(result.state);
@@ -139,7 +142,7 @@ function untriedGap(
 }
 
 /** If no failover can be tested anywhere, the waiver of that also covers the deployment. */
-export function deploymentRisks(own: readonly Weighed[]): readonly SourceResult[] {
+export function deploymentRisks(own: readonly WeighedSource[]): readonly SourceResult[] {
   return bySubject(own).flatMap((group): readonly SourceResult[] => {
     const isShown = group.some(
       ({ track, result }) =>

@@ -60,7 +60,7 @@ describe('the added serial', () => {
     const tolerate = [{ invariant, fault: 'overlap' } as const];
     const verdict = judge(account(10, 2), deposit, deposit, { observed, tolerate });
     expect(verdict.violations.map((one) => one.invariant)).toEqual([invariant]);
-    expect([verdict.accepted, verdict.problem]).toEqual([tolerate, undefined]);
+    expect([verdict.accepted, verdict.problem]).toEqual([[invariant], undefined]);
   });
 
   it('leaves data that it cannot see to the other invariants', () => {

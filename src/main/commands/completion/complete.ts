@@ -109,7 +109,7 @@ function valuesOf(taker: Option | Argument): readonly string[] | Wanted {
   const wanted = new Map(Object.entries(requested)).get(taker.name());
   if (wanted !== undefined) return wanted;
   const label = 'flags' in taker ? taker.flags : taker.name();
-  return /\b(?:file|folder|dir|history|scenario)s?\b/i.test(label) ? filesWanted : [];
+  return /\b(?:file|folder|path|dir|history|scenario)s?\b/i.test(label) ? filesWanted : [];
 }
 
 function optionsOf(command: Command): readonly string[] {

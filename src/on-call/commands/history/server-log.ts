@@ -9,11 +9,11 @@ import type { Io } from '../../../cli/io.ts';
 import type { LockHistory } from '../../../locks/backend.ts';
 import type { FenceRecord } from '../../../locks/model/fence.ts';
 import type { LockRef } from '../../../locks/model/lock.ts';
-import { recordsOf, type ServerLog } from '../../../locks/server-log/server-log.ts';
+import { recordsOf, type OpenedLog } from '../../../locks/server-log/server-log.ts';
 import { serverLogFormats } from '../../../systems/registry.ts';
 import type { HistoryOptions } from './options.ts';
 
-export type LoggedHistory = LockHistory & Pick<ServerLog, 'coverage'>;
+export type LoggedHistory = LockHistory & Pick<OpenedLog, 'coverage'>;
 
 /** @throws {UsageError} `unreadable-file`, `not-a-server-log`, and as the log's format */
 export async function openServerLog(
@@ -49,7 +49,7 @@ async function findLog(
   ref: LockRef,
   options: HistoryOptions,
   io: Io,
-): Promise<ServerLog> {
+): Promise<OpenedLog> {
   const conventions = await loadConventions(options.conventions, io.env);
   const formats = await serverLogFormats();
   const stats = statSync(path);

@@ -5,7 +5,7 @@ import type { FenceRecord } from '../../../locks/model/fence.ts';
 import {
   isoTime,
   type LogCoverage,
-  type ServerLog,
+  type OpenedLog,
   type ServerLogFormat,
 } from '../../../locks/server-log/server-log.ts';
 import { redisConventions } from '../conventions/built-in.ts';
@@ -29,7 +29,7 @@ export const serverLog: ServerLogFormat = {
 /** Each counter that is discovered costs another pass up to its first grant. */
 const maxCounters = 4;
 
-class AppendOnlyLog implements ServerLog {
+class AppendOnlyLog implements OpenedLog {
   readonly batches = this.#read();
   readonly #paths: readonly string[];
   #plan: ReplayPlan;

@@ -10,7 +10,7 @@ import {
 import { isoTime, serverLogSource } from '../../../locks/server-log/server-log.ts';
 import { fencedEntryTypes } from '../conventions/fenced-layout.ts';
 import type { StoredKey } from './keyspace.ts';
-import type { StoredHolder, StoredLock } from './stored-holders.ts';
+import type { StoredHolder, LoggedLock } from './stored-holders.ts';
 
 /** What the log says about the transaction that changed a key. */
 export interface Moment {
@@ -36,7 +36,7 @@ const annotationSlackMs = 2000;
 
 export class KeyGrants {
   /** The last state of the key, and its holders. */
-  present: { readonly stored: StoredKey; readonly lock: StoredLock } | undefined;
+  present: { readonly stored: StoredKey; readonly lock: LoggedLock } | undefined;
   readonly #holds = new Map<string, Hold>();
   readonly #queue: GrantQueue;
   readonly #database: number;
@@ -47,7 +47,7 @@ export class KeyGrants {
   }
 
   /** @param fenceOf is called if the change has exactly one new holder */
-  update(lock: StoredLock, stored: StoredKey, moment: Moment, fenceOf: () => Fence): void {
+  update(lock: LoggedLock, stored: StoredKey, moment: Moment, fenceOf: () => Fence): void {
     const ids = new Set(lock.holders.map(({ id }) => id));
     const isOverwritten = stored.items === undefined && ids.size > 0;
     for (const [id, hold] of this.#holds) {

@@ -2,7 +2,7 @@
 import { getOrInsert } from '../../../base/domain/get-or-insert.ts';
 import type { Text } from '../../../base/domain/text.ts';
 import type { RedisSibling } from '../conventions/types.ts';
-import type { Place, WatchedKeys } from './watched-keys.ts';
+import type { WatchedPlace, WatchedKeys } from './watched-keys.ts';
 
 export interface StoredKey {
   /** `other`: the key may exist, but the log does not show its content. */
@@ -37,7 +37,7 @@ export class Database {
   }
 
   /** The value of a string, or of a field. */
-  valueAt({ key, field }: Place): Text | undefined {
+  valueAt({ key, field }: WatchedPlace): Text | undefined {
     const stored = this.#keys.get(key);
     return field === undefined ? stored?.value : stored?.items?.get(field);
   }

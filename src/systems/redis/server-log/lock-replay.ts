@@ -10,15 +10,15 @@ import type { RedisConventions } from '../conventions/recognize.ts';
 import type { LoggedCommand } from './aof-reader.ts';
 import { KeyGrants, type Moment } from './key-grants.ts';
 import { Keyspace, type Database } from './keyspace.ts';
-import { readStoredLock, type LockPlace, type StoredLock } from './stored-holders.ts';
-import { WatchedKeys, type Place } from './watched-keys.ts';
+import { readStoredLock, type LockPlace, type LoggedLock } from './stored-holders.ts';
+import { WatchedKeys, type WatchedPlace } from './watched-keys.ts';
 import { applyCommand, counterOf } from './write-commands.ts';
 
 export interface ReplayPlan {
   readonly places: readonly LockPlace[];
   readonly conventions: RedisConventions;
   /** Counters that an earlier replay found to issue the lock's tokens. */
-  readonly counters: readonly Place[];
+  readonly counters: readonly WatchedPlace[];
   readonly hasStart: boolean;
 }
 
@@ -35,7 +35,7 @@ export class LockReplay {
   readonly watched: WatchedKeys;
   readonly keyspace: Keyspace;
   /** A counter that issued a token, but whose earlier writes were skipped. */
-  unwatchedCounter: Place | undefined;
+  unwatchedCounter: WatchedPlace | undefined;
   /** The counters whose values were taken as tokens, although no convention names them. */
   readonly assumedCounters = new Set<string>();
   /** Commands on the lock whose effect is not followed. */
@@ -121,7 +121,7 @@ export class LockReplay {
   }
 
   /** A counter gives the token of a grant only if it was raised in the same transaction. */
-  #fenceOf(lock: StoredLock, followed: FollowedKey, commands: readonly LoggedCommand[]): Fence {
+  #fenceOf(lock: LoggedLock, followed: FollowedKey, commands: readonly LoggedCommand[]): Fence {
     const { place, database } = followed;
     if (lock.fence.kind !== 'none' && !lock.isFenceApart) return lock.fence;
     const raised = commands
@@ -139,7 +139,7 @@ export class LockReplay {
     return this.#tokenIn(counter, database);
   }
 
-  #tokenIn(counter: Place, database: Database): Fence {
+  #tokenIn(counter: WatchedPlace, database: Database): Fence {
     if (!this.watched.has(counter)) this.unwatchedCounter = counter;
     const isReadable = counter.field === undefined || database.isWhole;
     const token = isReadable ? parseToken(database.valueAt(counter)) : undefined;
@@ -151,18 +151,18 @@ export class LockReplay {
 }
 
 /** A snapshot does not show which counter a grant raised, unless its convention names one. */
-function storedFence({ fence }: StoredLock): Fence {
+function storedFence({ fence }: LoggedLock): Fence {
   return fence.kind === 'none'
     ? { kind: 'unknown', reason: 'the grant is older than the log' }
     : fence;
 }
 
-function nameOf({ key, field }: Place): string {
+function nameOf({ key, field }: WatchedPlace): string {
   return field === undefined ? key : `${key} ${field}`;
 }
 
 /** Of several counters, the only one that is named as a token, or after the lock. */
-function fencingCounter(raised: readonly Place[], lockKey: Text): Place | undefined {
+function fencingCounter(raised: readonly WatchedPlace[], lockKey: Text): WatchedPlace | undefined {
   const resource = lockKey.split(/[:/]/).findLast((part) => !/^(?:locks?)?$/i.test(part));
   const tokens = raised.filter((one) => fenceWords.test(nameOf(one)));
   const own = tokens.filter((one) =>

@@ -11,9 +11,9 @@ import { plainRedis } from '../conventions/plain.ts';
 import { recognize, type RedisConventions } from '../conventions/recognize.ts';
 import type { RedisConvention, RedisRecord, RedisSibling } from '../conventions/types.ts';
 import { toSibling, type Database, type StoredKey } from './keyspace.ts';
-import type { Place } from './watched-keys.ts';
+import type { WatchedPlace } from './watched-keys.ts';
 
-export interface LockPlace extends Place {
+export interface LockPlace extends WatchedPlace {
   /** Set if the caller named the convention, or only one stores locks here. */
   readonly convention: RedisConvention | undefined;
   /** The keys that conventions read together with this one. */
@@ -31,7 +31,7 @@ export interface StoredHolder {
   readonly expiresAtMs: number | undefined;
 }
 
-export interface StoredLock {
+export interface LoggedLock {
   readonly convention: RedisConvention | undefined;
   readonly holders: readonly StoredHolder[];
   readonly fence: Fence;
@@ -60,7 +60,7 @@ export function placesOf(ref: LockRef, conventions: RedisConventions): readonly 
   return [...fields, ...keys];
 }
 
-const free: StoredLock = {
+const free: LoggedLock = {
   convention: undefined,
   holders: [],
   fence: { kind: 'none' },
@@ -73,7 +73,7 @@ export function readStoredLock(
   database: Database,
   conventions: RedisConventions,
   current: RedisConvention | undefined,
-): StoredLock {
+): LoggedLock {
   const stored = database.get(place.key);
   const record = recordAt(place, database);
   if (stored === undefined || record === undefined) return free;
@@ -159,7 +159,7 @@ function ownerless(owner: Known<Text>): StoredHolder {
 
 function toStored(
   { owner, record, mode, lease }: Holder,
-  { field }: Place,
+  { field }: WatchedPlace,
   { type, fieldExpiries }: StoredKey,
 ): StoredHolder {
   const scoreMs = type === 'zset' && lease?.kind === 'ttl' ? validTime(lease.ttlMs) : undefined;

@@ -4,7 +4,7 @@ import type { Text } from '../../../base/domain/text.ts';
 import { textToBuffer } from '../../../base/platform/text-buffer.ts';
 
 /** A whole key, or one field of a hash. */
-export interface Place {
+export interface WatchedPlace {
   readonly key: Text;
   readonly field?: Text | undefined;
 }
@@ -16,7 +16,7 @@ export class WatchedKeys {
   readonly #fields = new Map<Text, Set<Text | undefined>>();
   readonly #byLength: (Buffer[] | undefined)[] = Array.from({ length: 256 });
 
-  constructor(places: readonly Place[]) {
+  constructor(places: readonly WatchedPlace[]) {
     for (const { key, field } of places) getOrInsert(this.#fields, key, () => new Set()).add(field);
     for (const bytes of [...this.#fields.keys()].map(textToBuffer))
       (this.#byLength[bytes.length] ??= []).push(bytes);
@@ -26,7 +26,7 @@ export class WatchedKeys {
     return this.#fields.has(key);
   }
 
-  has({ key, field }: Place): boolean {
+  has({ key, field }: WatchedPlace): boolean {
     const fields = this.#fields.get(key);
     return fields !== undefined && (fields.has(undefined) || fields.has(field));
   }

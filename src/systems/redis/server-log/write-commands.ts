@@ -6,7 +6,7 @@ import { stringToText, type Text } from '../../../base/domain/text.ts';
 import { validTime } from '../../../locks/server-log/server-log.ts';
 import type { LoggedCommand } from './aof-reader.ts';
 import { pairsIn, scoreOf, type Database, type Keyspace } from './keyspace.ts';
-import type { Place } from './watched-keys.ts';
+import type { WatchedPlace } from './watched-keys.ts';
 
 type Write = (database: Database, key: Text, rest: readonly Text[]) => void;
 
@@ -153,13 +153,16 @@ function applyGlobal(
 }
 
 /** The counter that a command raises, if any. */
-export function counterOf({ name, words: [key, second, third] }: LoggedCommand): Place | undefined {
+export function counterOf({
+  name,
+  words: [key, second, third],
+}: LoggedCommand): WatchedPlace | undefined {
   if (key === undefined) return undefined;
   if (name === 'INCR' || (name === 'INCRBY' && Number(second) > 0)) return { key };
   return name === 'HINCRBY' && Number(third) > 0 ? { key, field: second } : undefined;
 }
 
-function add(database: Database, place: Place, step: string): void {
+function add(database: Database, place: WatchedPlace, step: string): void {
   const { key, field } = place;
   const stored = database.get(key);
   const before = database.valueAt(place) ?? (stored?.type === 'other' ? '' : '0');

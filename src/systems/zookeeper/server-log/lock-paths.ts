@@ -6,7 +6,7 @@ import { recognize, type ZooKeeperConventions } from '../backend/recognize.ts';
 import { plainPersistent } from '../conventions/plain-ephemeral.ts';
 import type { ZooKeeperConvention, ZooKeeperRecord } from '../conventions/types.ts';
 import type { Recognized } from '../backend/snapshot.ts';
-import type { Survey } from './survey.ts';
+import type { LogSurvey } from './survey.ts';
 
 export class LockPaths {
   /** The locks, and the turnstiles of semaphores. */
@@ -36,7 +36,7 @@ export class LockPaths {
     return path === this.#name || this.#derived.has(path);
   }
 
-  conventionOf(record: ZooKeeperRecord, survey: Survey): ZooKeeperConvention | undefined {
+  conventionOf(record: ZooKeeperRecord, survey: LogSurvey): ZooKeeperConvention | undefined {
     const isLeaf = record.children.length === 0;
     // A parent between two holders is no lock itself.
     if (isLeaf && survey.parents.has(record.path)) return undefined;
@@ -52,7 +52,7 @@ export class LockPaths {
 /** Unless it is surely a lock, a persistent node that nobody deletes is a setting or an unused folder. */
 function persistentLock(
   found: Recognized | undefined,
-  { isLockDeleted }: Survey,
+  { isLockDeleted }: LogSurvey,
 ): ZooKeeperConvention | undefined {
   if (found !== undefined && found.recognition.confidence !== 'low') return found.convention;
   return isLockDeleted ? plainPersistent : undefined;

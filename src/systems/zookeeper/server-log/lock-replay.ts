@@ -8,18 +8,18 @@ import type { ZooKeeperChild } from '../conventions/types.ts';
 import type { LockPaths } from './lock-paths.ts';
 import type { LogVisitor } from './log-walk.ts';
 import { NodeGrants, Parent } from './node-grants.ts';
-import { unknownZxid, type StretchStart, type Survey } from './survey.ts';
-import type { NodeChange, Transaction } from './txn-reader.ts';
+import { unknownZxid, type StretchStart, type LogSurvey } from './survey.ts';
+import type { NodeChange, LoggedTransaction } from './txn-reader.ts';
 
 /** The log does not have the count of the children that a parent had before it. */
 const maxCversion = 2 ** 31 - 1;
 
-export class LockReplay implements LogVisitor {
+export class NodeReplay implements LogVisitor {
   readonly queue = new GrantQueue();
   /** Why a convention names no holder. */
   readonly explanations = new Set<string>();
   readonly #paths: LockPaths;
-  readonly #survey: Survey;
+  readonly #survey: LogSurvey;
   #start: StretchStart | undefined;
   #stretches = 0;
   #parents = new Map<string, Parent>();
@@ -28,7 +28,7 @@ export class LockReplay implements LogVisitor {
   readonly #added = new Set<ZooKeeperChild>();
   #hasChanged = false;
 
-  constructor(paths: LockPaths, survey: Survey) {
+  constructor(paths: LockPaths, survey: LogSurvey) {
     this.#paths = paths;
     this.#survey = survey;
   }
@@ -53,7 +53,7 @@ export class LockReplay implements LogVisitor {
     this.#update(start.stretch.fromMs, true);
   }
 
-  visit(transaction: Transaction): void {
+  visit(transaction: LoggedTransaction): void {
     for (const change of transaction.changes) this.#apply(change, transaction);
     this.#update(transaction.timeMs, false);
   }
@@ -68,7 +68,7 @@ export class LockReplay implements LogVisitor {
       lock.endAll(outlasting(isLogWhole, isoTime(this.#start?.stretch.toMs)));
   }
 
-  #apply(change: NodeChange, transaction: Transaction): void {
+  #apply(change: NodeChange, transaction: LoggedTransaction): void {
     if (change.kind === 'close') {
       this.#closeSession(change.paths, transaction);
       return;
@@ -81,7 +81,7 @@ export class LockReplay implements LogVisitor {
       this.#put(path, { ...node, data: change.data, version: node.version + 1 });
   }
 
-  #create(change: NodeChange & { kind: 'create' }, { zxid, sessionId }: Transaction): void {
+  #create(change: NodeChange & { kind: 'create' }, { zxid, sessionId }: LoggedTransaction): void {
     const { path, data, isEphemeral, parentCversion } = change;
     const own = this.#parents.get(path);
     if (own !== undefined) [own.isWhole, own.cversion] = [true, 0];
@@ -96,7 +96,7 @@ export class LockReplay implements LogVisitor {
     this.#put(path, node, parentCversion);
   }
 
-  #closeSession(listed: readonly Text[], { sessionId, cxid, timeMs }: Transaction): void {
+  #closeSession(listed: readonly Text[], { sessionId, cxid, timeMs }: LoggedTransaction): void {
     const paths = new Set(listed);
     for (const { path, node, children } of this.#parents.values()) {
       if (node?.ephemeralOwner === sessionId) paths.add(path);
@@ -154,7 +154,7 @@ export class LockReplay implements LogVisitor {
 /** Only an ephemeral node shows whether its own session deleted it. */
 function deletionOf(
   node: ZooKeeperChild | undefined,
-  { sessionId, timeMs }: Transaction,
+  { sessionId, timeMs }: LoggedTransaction,
 ): FenceRecord['ended'] {
   const at = isoTime(timeMs);
   if (node === undefined || node.ephemeralOwner === 0n || node.czxid === unknownZxid)

@@ -2,10 +2,10 @@
 import { basename } from 'node:path';
 import { CutOff, FileCursor, Malformed } from '../../../base/platform/files/file-cursor.ts';
 import { batchBytes, validTime } from '../../../locks/server-log/server-log.ts';
-import { TxnReader, type Transaction } from './txn-reader.ts';
+import { TxnReader, type LoggedTransaction } from './txn-reader.ts';
 import type { WatchedPaths } from './watched-paths.ts';
 
-export class Stretch {
+export class LogStretch {
   readonly firstZxid: bigint;
   readonly fromMs: number;
   toMs: number;
@@ -30,12 +30,12 @@ export class Stretch {
 }
 
 export interface LogVisitor {
-  begin(stretch: Stretch): void;
-  visit(transaction: Transaction): void;
+  begin(stretch: LogStretch): void;
+  visit(transaction: LoggedTransaction): void;
 }
 
 export class LogWalk {
-  readonly stretches: Stretch[] = [];
+  readonly stretches: LogStretch[] = [];
   readonly problems: string[] = [];
   readonly notes: string[] = [];
   /** Whether the last file was read to its end. */
@@ -92,7 +92,7 @@ export class LogWalk {
     const place = stretch?.placeOf(reader);
     if (place === 'repeated') return false;
     if (stretch === undefined || place === 'after-gap') {
-      const next = new Stretch(reader);
+      const next = new LogStretch(reader);
       this.stretches.push(next);
       this.#visitor.begin(next);
     } else {

@@ -6,13 +6,13 @@ import { parseText, type Text } from '../../../base/domain/text.ts';
 import { nodeName, parentOf, unreadSession } from '../backend/records.ts';
 import type { ZooKeeperChild } from '../conventions/types.ts';
 import type { ZxidFile } from './files.ts';
-import type { LogVisitor, Stretch } from './log-walk.ts';
+import type { LogVisitor, LogStretch } from './log-walk.ts';
 import { readSnapshot } from './snapshot-reader.ts';
-import type { Transaction } from './txn-reader.ts';
+import type { LoggedTransaction } from './txn-reader.ts';
 import { noData, type WatchedPaths } from './watched-paths.ts';
 
 export interface StretchStart {
-  readonly stretch: Stretch;
+  readonly stretch: LogStretch;
   readonly nodes: Map<Text, ZooKeeperChild>;
   /** False if older nodes may exist that the stretch never mentions. */
   isWhole: boolean;
@@ -24,7 +24,7 @@ export const unknownZxid = 0n;
 /** The first transaction of a standalone server, and of an ensemble. */
 const firstZxids = [1n, 0x1_0000_0001n];
 
-export class Survey implements LogVisitor {
+export class LogSurvey implements LogVisitor {
   readonly starts: StretchStart[] = [];
   /** The paths that have children at any time. */
   readonly parents = new Set<string>();
@@ -38,7 +38,7 @@ export class Survey implements LogVisitor {
     this.#lock = lock;
   }
 
-  begin(stretch: Stretch): void {
+  begin(stretch: LogStretch): void {
     this.#created.clear();
     this.starts.push({
       stretch,
@@ -47,7 +47,7 @@ export class Survey implements LogVisitor {
     });
   }
 
-  visit({ changes, sessionId }: Transaction): void {
+  visit({ changes, sessionId }: LoggedTransaction): void {
     for (const change of changes) {
       if (change.kind === 'close') {
         for (const path of change.paths) this.#noteExisting(path);

@@ -5,15 +5,15 @@ import type { Text } from '../../../base/domain/text.ts';
 import {
   isoTime,
   type LogCoverage,
-  type ServerLog,
+  type OpenedLog,
   type ServerLogFormat,
 } from '../../../locks/server-log/server-log.ts';
 import { zookeeperConventions } from '../conventions/built-in.ts';
 import { findDataFiles, type DataFiles } from './files.ts';
 import { LockPaths } from './lock-paths.ts';
-import { LockReplay } from './lock-replay.ts';
-import { LogWalk, type Stretch } from './log-walk.ts';
-import { Survey } from './survey.ts';
+import { NodeReplay } from './lock-replay.ts';
+import { LogWalk, type LogStretch } from './log-walk.ts';
+import { LogSurvey } from './survey.ts';
 import { WatchedPaths } from './watched-paths.ts';
 
 export const serverLog: ServerLogFormat = {
@@ -28,22 +28,22 @@ export const serverLog: ServerLogFormat = {
 
 const maxListedGaps = 5;
 
-class TransactionLog implements ServerLog {
+class TransactionLog implements OpenedLog {
   readonly batches = this.#read();
   readonly #files: DataFiles;
   readonly #watched: WatchedPaths;
-  readonly #survey: Survey;
+  readonly #survey: LogSurvey;
   readonly #walk: LogWalk;
-  readonly #replay: LockReplay;
+  readonly #replay: NodeReplay;
   #hasGrants = false;
   #hasDoubtfulGrants = false;
 
   constructor(files: DataFiles, name: Text, paths: LockPaths) {
     this.#files = files;
     this.#watched = new WatchedPaths(paths.all);
-    this.#survey = new Survey(name);
+    this.#survey = new LogSurvey(name);
     this.#walk = new LogWalk(this.#watched, this.#survey);
-    this.#replay = new LockReplay(paths, this.#survey);
+    this.#replay = new NodeReplay(paths, this.#survey);
   }
 
   coverage(): LogCoverage {
@@ -100,7 +100,7 @@ class TransactionLog implements ServerLog {
   }
 }
 
-function gapsIn(stretches: readonly Stretch[]): readonly string[] {
+function gapsIn(stretches: readonly LogStretch[]): readonly string[] {
   const gaps = stretches
     .slice(1)
     .map(

@@ -22,7 +22,7 @@ export type NodeChange =
   /** Since ZooKeeper 3.6, `paths` has the session's nodes. */
   | { readonly kind: 'close'; readonly paths: readonly Text[] };
 
-export interface Transaction {
+export interface LoggedTransaction {
   readonly sessionId: bigint;
   /** The client's number of the request. It is 0 if the server closes a session. */
   readonly cxid: number;
@@ -117,7 +117,7 @@ export class TxnReader {
   }
 
   /** The current record, unless it changes no watched node. @throws {Malformed} */
-  decode(): Transaction | undefined {
+  decode(): LoggedTransaction | undefined {
     const { bytes } = this.#file;
     const start = this.#start;
     let changes: readonly NodeChange[];

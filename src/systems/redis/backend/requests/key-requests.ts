@@ -3,10 +3,10 @@ import { groupBy } from '../../../../base/domain/group-by.ts';
 import { parseText, type Text } from '../../../../base/domain/text.ts';
 import { namesData } from '../../../../locks/conventions/lock-names.ts';
 import type { LockRequests, SampledClient } from '../../../../locks/model/requests.ts';
-import type { KeyLog, RequestCount } from './request-log.ts';
+import type { KeyLog, SampledCount } from './request-log.ts';
 
 /** A key after the sample. */
-export type KeyState =
+export type SampledKeyState =
   | { readonly kind: 'absent' | 'endless' }
   | { readonly kind: 'expiring'; readonly ttlMs: number; readonly deadlineMs: number };
 
@@ -25,7 +25,7 @@ const minChecks = 3;
 export function foreignCounts(
   { counts }: KeyLog,
   connections: Connections,
-): readonly RequestCount[] {
+): readonly SampledCount[] {
   return [...counts.values()].filter(({ address }) => !isInspector(address, connections));
 }
 
@@ -36,7 +36,7 @@ function isInspector(address: Text, { names }: Connections): boolean {
 /** @param state undefined if it was not read */
 export function requestsOf(
   log: KeyLog,
-  state: KeyState | undefined,
+  state: SampledKeyState | undefined,
   connections: Connections,
   sampledMs: number,
 ): LockRequests {
@@ -53,10 +53,10 @@ export function requestsOf(
 
 /** Leaves out the conditional write that created the key, or may have. */
 function withoutGrant(
-  counts: readonly RequestCount[],
+  counts: readonly SampledCount[],
   { takers }: KeyLog,
-  state: KeyState | undefined,
-): readonly RequestCount[] {
+  state: SampledKeyState | undefined,
+): readonly SampledCount[] {
   const creates = counts.filter(({ isCreate }) => isCreate);
   if (state?.kind === 'absent') return counts.filter(({ isCreate }) => !isCreate);
   const deadlineMs = state?.kind === 'expiring' ? state.deadlineMs : undefined;
@@ -75,16 +75,16 @@ function withoutGrant(
   return counts.filter((one) => one !== granted);
 }
 
-function total(counts: readonly Pick<RequestCount, 'count'>[]): number {
+function total(counts: readonly Pick<SampledCount, 'count'>[]): number {
   return counts.reduce((sum, { count }) => sum + count, 0);
 }
 
 /** A script that connects for each attempt is one client. */
 function clientsOf(
-  counts: readonly RequestCount[],
+  counts: readonly SampledCount[],
   { names, lasting }: Connections,
 ): SampledClient[] {
-  const clientOf = ({ address }: RequestCount): Text =>
+  const clientOf = ({ address }: SampledCount): Text =>
     lasting.has(address) ? address : parseText(address.replace(/:\d+$/, ''));
   return [...groupBy(counts, (one) => `${one.role} ${clientOf(one)}`).values()]
     .flatMap((group) => {
@@ -108,7 +108,7 @@ function clientsOf(
  * How strongly the counts suggest that the key blocks its clients. 0 if they do not.
  * A key that clients write to is a counter or a cache entry, which they initialize with SETNX.
  */
-export function demandScore(key: Text, counts: readonly RequestCount[]): number {
+export function demandScore(key: Text, counts: readonly SampledCount[]): number {
   if (counts.some(({ role }) => role === 'writes')) return 0;
   const attempts = total(counts.filter(({ role }) => role === 'attempts'));
   if (attempts >= minAttempts) return 1 + attempts;
@@ -119,7 +119,7 @@ export function demandScore(key: Text, counts: readonly RequestCount[]): number 
 
 /** A key that expires sooner blocks nobody for long, and its attempts may have succeeded. */
 export function outlastsSample(
-  state: KeyState | undefined,
+  state: SampledKeyState | undefined,
   { clients, sampledMs }: LockRequests,
 ): boolean {
   if (state?.kind !== 'expiring') return state?.kind === 'endless';

@@ -8,7 +8,7 @@ import type { SampledClient } from '../../../../locks/model/requests.ts';
 import type { Effect, KeyCommand, MonitorLine } from './monitor-line.ts';
 
 /** The requests of one connection for one key, in one role. */
-export interface RequestCount extends Pick<SampledClient, 'address' | 'role' | 'command'> {
+export interface SampledCount extends Pick<SampledClient, 'address' | 'role' | 'command'> {
   count: number;
   /** Only a conditional write can have taken the lock without showing it. */
   readonly isCreate: boolean;
@@ -24,7 +24,7 @@ export interface KeyLog {
   readonly key: Text;
   readonly field: Text | undefined;
   /** Since the last removal. By role and address. */
-  readonly counts: Map<string, RequestCount>;
+  readonly counts: Map<string, SampledCount>;
   readonly takers: Set<Text>;
   isRemoved: boolean;
 }

@@ -17,7 +17,7 @@ import {
   outlastsSample,
   requestsOf,
   type Connections,
-  type KeyState,
+  type SampledKeyState,
 } from './key-requests.ts';
 import { parseMonitorLine } from './monitor-line.ts';
 import { RequestLog, type KeyLog } from './request-log.ts';
@@ -120,10 +120,10 @@ function hasWrites(log: KeyLog | undefined): boolean {
 async function readStates(
   { server, signal }: Reader,
   keys: readonly Text[],
-): Promise<ReadonlyMap<Text, KeyState>> {
+): Promise<ReadonlyMap<Text, SampledKeyState>> {
   const commands = keys.flatMap((key): Command[] => [['TIME'], ['PTTL', textToBuffer(key)]]);
   const replies = await server.sendAll(commands, { signal });
-  const states = new Map<Text, KeyState>();
+  const states = new Map<Text, SampledKeyState>();
   for (const [at, key] of keys.entries()) {
     const [time, ttlMs] = replies.slice(2 * at, 2 * at + 2);
     if (typeof ttlMs !== 'number' || !Array.isArray(time)) continue;

@@ -6,7 +6,7 @@ import { bytesToText, parseText } from '../../../../../src/base/domain/text.ts';
 import {
   demandScore,
   requestsOf,
-  type KeyState,
+  type SampledKeyState,
 } from '../../../../../src/systems/redis/backend/requests/key-requests.ts';
 import { parseMonitorLine } from '../../../../../src/systems/redis/backend/requests/monitor-line.ts';
 import { RequestLog } from '../../../../../src/systems/redis/backend/requests/request-log.ts';
@@ -28,7 +28,7 @@ function logOf(requests: string): RequestLog {
   return log;
 }
 
-function clientsOf(requests: string, state: KeyState = { kind: 'endless' }) {
+function clientsOf(requests: string, state: SampledKeyState = { kind: 'endless' }) {
   const log = logOf(requests);
   const connections = { names: log.clientNames, lasting: new Set(['a', 'b']) };
   const key = log.keys.get('k');
