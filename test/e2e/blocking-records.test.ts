@@ -120,6 +120,7 @@ test('the deadline of resque-lock is its lease, and a token of Huey is its owner
   });
   expect(await shown('shop.lock.report')).toMatchObject({
     holders: { value: [{ owner: uuid }] },
+    waiters: { kind: 'unknown' },
     notes: [{ code: 'no-ttl' }],
   });
 });

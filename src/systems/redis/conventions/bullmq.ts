@@ -25,8 +25,7 @@ const base = stringLock({
     if (key.startsWith('bull:')) return 'high';
     return token.test(value) ? 'medium' : undefined;
   },
-  // Workers wait for jobs, not for this lock.
-  waiters: 'nobody',
+  waiters: { hidden: 'workers wait for jobs, and not for this lock' },
   warnings: [
     'after the release, BullMQ treats the job as stalled and restarts it, possibly while the current worker is still running it',
   ],

@@ -20,8 +20,7 @@ const layout: StringLayout = {
   matches: (_value, key) => (key.startsWith('huey.r.') && key.includes(infix) ? 'high' : undefined),
   fits: () => false,
   owner: tokenIn,
-  // A task that finds the lock taken fails.
-  waiters: 'nobody',
+  waiters: { hidden: 'a task that finds the lock taken fails, and its retries leave no record' },
 };
 const base = stringLock(layout);
 const withConstant = stringLock({ ...layout, shared: 'is the same for every task' });

@@ -30,8 +30,8 @@ export interface StringLayout extends Pick<RedisConvention, Description> {
   grantedAtMs?(value: Text): number | undefined;
   /** Why the next holder may write the same value although it looks random. */
   readonly shared?: string;
-  /** Why waiters cannot be listed, or `nobody` if clients never wait for this lock. */
-  readonly waiters?: { readonly hidden: string } | 'nobody';
+  /** Why waiters cannot be listed. */
+  readonly waiters?: { readonly hidden: string };
   /** Shown in the release plan. */
   readonly warnings?: readonly string[];
   /** Default: the operator's token as the value. */
@@ -105,7 +105,6 @@ function storedTimeNotes({ value, ttlMs, serverTimeMs }: RedisRecord): readonly 
 }
 
 function waitersOf({ waiters }: StringLayout): Waiters {
-  if (waiters === 'nobody') return { kind: 'exact', list: [] };
   return { kind: 'unknown', reason: waiters?.hidden ?? 'this lock format does not record waiters' };
 }
 

@@ -8,6 +8,7 @@ import { sequentialNodes } from '../conventions/plain.ts';
 import { plainPersistent } from '../conventions/plain-ephemeral.ts';
 import { globMatcher } from '../../../base/domain/glob.ts';
 import { valueOf, unknown } from '../../../base/domain/known.ts';
+import { isCompleteQueue } from '../../../locks/model/holder.ts';
 import {
   markMaybeData,
   unrecognized,
@@ -250,7 +251,7 @@ function withWaiterCount(snapshot: LockSnapshot, query: LockQuery): LockSnapshot
       kind: 'count',
       count: waiters.list.length,
       source: 'names of the children',
-      isComplete: true,
+      ...(isCompleteQueue(waiters) && { isComplete: true }),
     },
   };
 }

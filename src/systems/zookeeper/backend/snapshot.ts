@@ -174,7 +174,7 @@ function withWaiterSessions(decoded: Decoded, input: SnapshotInput): LockSnapsho
   if (decoded.waiters.kind !== 'exact' || input.countsWaiters === true) return decoded.waiters;
   const sessions = new Map<bigint, Pick<Waiter, 'lease' | 'place'>>();
   return {
-    kind: 'exact',
+    ...decoded.waiters,
     list: decoded.waiters.list.map((waiter) => {
       const node = nodeOf(waiter.record, input.record);
       if (node === undefined) return waiter;

@@ -46,7 +46,7 @@ export function withWatches(snapshot: LockSnapshot, queue: WatchedQueue): LockSn
     return { watches: known(seen), ...waiter };
   });
   const notes = [...snapshot.notes, ...stranded, ...waitingHolderNotes(queue, ordered, watchOf)];
-  return { ...snapshot, waiters: { kind: 'exact', list }, notes };
+  return { ...snapshot, waiters: { ...snapshot.waiters, list }, notes };
 }
 
 /** A first contender that watches a node behind it does not know that it has the lock. */

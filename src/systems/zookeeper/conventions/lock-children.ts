@@ -37,5 +37,11 @@ export const lockChildren: ZooKeeperConvention = {
     )
       ? 'medium'
       : undefined,
-  decode: (record) => decodeQueue(record, contender),
+  decode(record) {
+    const decoded = decodeQueue(record, contender);
+    const { waiters } = decoded;
+    if (waiters.kind !== 'exact') return decoded;
+    const omits = 'a client such as Hive deletes its node after a failed attempt, and tries again';
+    return { ...decoded, waiters: { ...waiters, omits } };
+  },
 };

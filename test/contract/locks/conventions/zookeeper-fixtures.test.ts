@@ -7,6 +7,7 @@ import { z } from 'zod';
 import type { Backend } from '../../../../src/locks/backend.ts';
 import type { LockDetail } from '../../../../src/locks/model/lock.ts';
 import { parseText } from '../../../../src/base/domain/text.ts';
+import { isCompleteQueue } from '../../../../src/locks/model/holder.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../backend/subject.ts';
 import { formatGuard, doubts } from '../../on-call/release/dialogue-plan.ts';
@@ -214,6 +215,12 @@ describe('a lock word only in the names of the children', () => {
     ]);
     await backend.release(await look(table), { timeoutMs: 5_000 }, forever);
     expect(await list()).toMatchObject([{ ref: { name: `${table}/day=1` } }]);
+  });
+
+  test('an empty queue is not complete, because a client that has failed leaves it', async () => {
+    await seed([persistent('LOCK-EXCLUSIVE-0000000000')]);
+    const locks = [...(await list()), await look(table)];
+    expect(locks.map(({ waiters }) => isCompleteQueue(waiters))).toEqual([false, false]);
   });
 
   test.each([
