@@ -37,6 +37,8 @@ export interface FenceRecord {
   readonly fence: Fence;
   readonly owner: Known<OwnerToken>;
   readonly record?: Text;
+  /** The key of the previous record was overwritten with this owner. It is no new grant, and has no new token. */
+  readonly isRewrite?: true;
   /** In a read/write lock. */
   readonly mode?: 'read' | 'write';
   /** The ZooKeeper session that owned the node, from a server log. */

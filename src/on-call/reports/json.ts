@@ -121,6 +121,7 @@ export function fenceRecordJson(record: FenceRecord): object {
     fence: record.fence,
     owner: record.owner,
     record: record.record,
+    isRewrite: record.isRewrite,
     mode: record.mode,
     session: record.session,
     database: record.database,

@@ -153,6 +153,7 @@ const nothing: ServerHistory = {
   records: [],
   total: 0,
   waiting: 0,
+  rewrites: 0,
   complete: undefined,
   counter: undefined,
 };
@@ -175,6 +176,8 @@ interface ServerHistory {
   readonly total: number;
   /** The number of records that are queued waiters instead of grants. */
   readonly waiting: number;
+  /** The number of records that continue the grant before them. */
+  readonly rewrites: number;
   readonly records: readonly FenceRecord[];
   readonly serverLog?: LogCoverage;
 }
@@ -183,13 +186,14 @@ type Kept = Record<'rows' | 'waiters', number>;
 
 async function newest(history: LockHistory, kept: Kept, io: Io): Promise<ServerHistory> {
   const records: FenceRecord[] = [];
-  let [total, waiting] = [0, 0];
+  let [total, waiting, rewrites] = [0, 0, 0];
   await ticking(
     progressOn(io),
     () => readWords(total, 'grants'),
     async () => {
       for await (const record of history.records) {
         total += 1;
+        if (record.isRewrite) rewrites += 1;
         if (record.ended.how === 'waiting' && ++waiting > kept.waiters) continue;
         records.push(record);
         if (records.length > 2 * kept.rows) records.splice(0, kept.rows);
@@ -200,6 +204,7 @@ async function newest(history: LockHistory, kept: Kept, io: Io): Promise<ServerH
     records,
     total,
     waiting,
+    rewrites,
     complete: history.completeness(),
     counter: history.counter?.(),
   };
@@ -240,7 +245,10 @@ const maxReleaseNotes = 10;
 
 function statements(shown: ShownHistory): readonly string[] {
   const { complete, counter, total, records, recorded, releases, warnings } = shown;
-  const part = shown.waiting > 0 ? amount(records.length, 'row') : `the newest ${records.length}`;
+  const part =
+    shown.waiting + shown.rewrites > 0
+      ? amount(records.length, 'row')
+      : `the newest ${records.length}`;
   const count = records.length < total ? `${part} of ${grantWords(shown)}` : grantWords(shown);
   const server = complete === undefined ? '' : ` · ${completeWords(complete, shown)}`;
   return [
@@ -278,12 +286,13 @@ function sourceAdvice(
   ];
 }
 
-function grantWords({ name, total, waiting, isOwnerless }: ShownHistory): string {
+function grantWords({ name, total, waiting, rewrites, isOwnerless }: ShownHistory): string {
   if (isOwnerless)
     return `"${name}" exists, but names no owner; inspect it with \`fencepost show\``;
   if (total === 0) return `no grants found for "${name}"; check the name with \`fencepost ls\``;
   const queue = waiting === 0 ? '' : `, ${waiting} waiting`;
-  return `${amount(total - waiting, 'grant')}${queue}`;
+  const rewritten = rewrites === 0 ? '' : `, ${amount(rewrites, 'rewrite')}`;
+  return `${amount(total - waiting - rewrites, 'grant')}${rewritten}${queue}`;
 }
 
 function completeWords(complete: Known<string>, { recorded, serverLog }: ShownHistory): string {

@@ -123,6 +123,7 @@ function toRecord(hold: PastHold, hasLeaseOutlived: boolean): FenceRecord {
     fence: { kind: 'token', token: hold.createRevision, source: 'create-revision' },
     owner: known(maskSecrets(hold.owner)),
     record: hold.key,
+    ...(hold.isRewrite && { isRewrite: true }),
     grantedAt: unknown('etcd does not store the times of revisions'),
     ended:
       ended.how === 'deleted' && !hasLeaseOutlived && hold.lease !== 0n

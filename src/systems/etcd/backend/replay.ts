@@ -18,6 +18,8 @@ export interface PastHold {
   readonly createRevision: bigint;
   readonly lease: bigint;
   readonly ended: FenceRecord['ended'];
+  /** See `FenceRecord.isRewrite`. */
+  readonly isRewrite: boolean;
 }
 
 export class Replay {
@@ -139,12 +141,14 @@ export class Replay {
     const convention = recognize(record, () => false, this.#conventions)?.convention ?? plainEtcd;
     const owner = valueOf(convention.decode(record).holders)?.[0]?.owner ?? stringToText('');
     const { createRevision, lease } = key;
-    return { key: key.key, owner, createRevision, lease, ended };
+    const previous = this.#past.at(-1);
+    const isRewrite = previous?.key === key.key && previous.createRevision === createRevision;
+    return { key: key.key, owner, createRevision, lease, ended, isRewrite };
   }
 }
 
-/** The lease identifies the holder, even if the value changes. Without a lease, the value does. */
+/** A holder can change its value or its lease, but not both. Without a lease, the value identifies it. */
 function isSameHold(a: EtcdKey, b: EtcdKey): boolean {
-  if (a.key !== b.key || a.createRevision !== b.createRevision || a.lease !== b.lease) return false;
-  return a.lease !== 0n || a.value === b.value;
+  if (a.key !== b.key || a.createRevision !== b.createRevision) return false;
+  return a.value === b.value || (a.lease === b.lease && a.lease !== 0n);
 }

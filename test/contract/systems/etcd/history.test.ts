@@ -5,6 +5,7 @@ import type { Backend } from '../../../../src/locks/backend.ts';
 import type { FenceRecord } from '../../../../src/locks/model/fence.ts';
 import { valueOf, type Known } from '../../../../src/base/domain/known.ts';
 import { parseText, stringToText, type Text } from '../../../../src/base/domain/text.ts';
+import { fencepost } from '../../../helpers/fencepost.ts';
 import { useLab } from '../../../helpers/servers.ts';
 import { collect, everyLock, forever } from '../../locks/backend/subject.ts';
 import { countingRelay, type CountingRelay } from './etcd-relay.ts';
@@ -76,6 +77,15 @@ describe('a history', () => {
       holds: ['a deleted', 'b lease-ended-or-deleted', 'c replaced', 'stranger holding'],
       complete: { kind: 'known', value: 'since revision 1 (never compacted)' },
     });
+  });
+
+  test('counts a key that was rewritten as one grant, and lists each of its owners', async () => {
+    const { key } = await enter(raw, name, 'a', 300);
+    for (const value of ['a', 'stranger'])
+      await raw.kv.put({ key: bytes(key), value: Buffer.from(value) });
+    const { stdout, stderr } = await fencepost(['history', name, '--target', lab.target]);
+    expect(stdout).toMatch(/^\d+ +a .*\n\(rewrite\) +stranger /m);
+    expect(stdout + stderr).toContain('1 grant, 1 rewrite ');
   });
 
   test('knows an unlock by a later use of its lease, although that has ended since', async () => {
