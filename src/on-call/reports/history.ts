@@ -5,11 +5,16 @@ import type { AuditRecord } from '../../locks/model/audit-record.ts';
 import type { JoinedGrant } from '../../locks/model/lock-history.ts';
 import { auditRecordJson } from './release-log.ts';
 import { fenceRecordJson } from './json.ts';
+import { printedOwner } from './owners.ts';
 import { fenceWord, knownWord } from './words.ts';
 import type { Column } from '../../base/platform/terminal/table.ts';
 
 export const historyColumns: readonly Column<FenceRecord>[] = [
-  { title: 'FENCE', cell: (record) => fenceWord(record.fence), dropRank: 6 },
+  {
+    title: 'FENCE',
+    cell: ({ fence, isRewrite }) => (isRewrite ? '(rewrite)' : fenceWord(fence)),
+    dropRank: 6,
+  },
   { title: 'OWNER', cell: fenceRecordOwner, shrinkTo: 20, cutRank: 1, cut: 'middle' },
   { title: 'GRANTED', cell: grantedWord, dropRank: 5 },
   { title: 'ENDED', cell: ({ ended }) => endedWord(ended), dropRank: 4 },
@@ -94,7 +99,7 @@ function grantedWord({ grantedAt, seen }: FenceRecord): string {
 }
 
 function fenceRecordOwner({ owner }: FenceRecord): string {
-  return knownWord(owner, (token) => (token === '' ? '(empty)' : token));
+  return knownWord(owner, (token) => (token === '' ? '(empty)' : printedOwner(token)));
 }
 
 /** How a grant ended: `holding`, `expired at …`, or `?` with the reason. */

@@ -6,7 +6,7 @@ import { valueOf } from '../../base/domain/known.ts';
 import type { LockNote, LockSnapshot, ServerView } from '../../locks/model/lock.ts';
 import { tablesOf, type ClaimSearch } from '../../locks/model/row.ts';
 import { distinctNames } from './fit-name.ts';
-import { fitOwner, ownerCell, ownerWord } from './owners.ts';
+import { fitOwner, exactOwnerWord, ownerCell } from './owners.ts';
 import { otherRecordLines, type OtherRecords } from './other-records.ts';
 import { ownerLines, type OwnerSummary } from './owner-hints.ts';
 import { claimLines } from './claims.ts';
@@ -104,7 +104,7 @@ export function listColumns(layout: ListLayout): readonly Column<ListedLock>[] {
     },
     {
       title: 'OWNER',
-      cell: ({ lock }) => (wide ? ownerWord(lock, false) : ownerCell(lock, layout.brief)),
+      cell: ({ lock }) => (wide ? exactOwnerWord(lock) : ownerCell(lock, layout.brief)),
       shrinkTo: 9,
       cut: fitOwner,
       cutRank: 1,

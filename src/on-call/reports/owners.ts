@@ -2,31 +2,41 @@
 import { valueOf } from '../../base/domain/known.ts';
 import type { Holder } from '../../locks/model/holder.ts';
 import type { LockSnapshot } from '../../locks/model/lock.ts';
-import { textToBytes } from '../../base/domain/text.ts';
+import { textToBytes, type Text } from '../../base/domain/text.ts';
 import { displayWidth, fitCells, fitMiddle } from '../../base/platform/terminal/width.ts';
 
 /** All holders. `brief` shortens random tokens: for terminals only. */
 export function ownerWord(lock: LockSnapshot, brief: boolean): string {
+  return holdersWord(lock, brief ? briefToken : ({ owner }) => printedOwner(owner));
+}
+
+/** Like `ownerWord`, but also a binary owner is printed in full. */
+export function exactOwnerWord(lock: LockSnapshot): string {
+  return holdersWord(lock, ({ owner }) => owner);
+}
+
+/** The escapes of a binary owner would fill the row. Its start can be a header that every holder shares. */
+export function printedOwner(owner: Text): string {
+  if (!isBinary(owner)) return owner;
+  return `0x…${Buffer.from(textToBytes(owner).slice(-4)).toString('hex')}`;
+}
+
+function holdersWord(lock: LockSnapshot, tokenOf: (holder: Holder) => string): string {
   const holders = valueOf(lock.holders);
   if (holders === undefined) return '?';
   const [first, ...others] = holders;
   if (first === undefined) return '(none)';
   const more = others.length === 0 ? '' : ` +${others.length}`;
   const open = lock.holders.kind === 'partial' ? ' +?' : '';
-  return holderWord(first, brief) + more + open;
+  return holderWord(first, tokenOf(first)) + more + open;
 }
 
-/**
- * Like `ownerWord`, but says if the value names nobody. A binary owner is always shortened, because
- * its escapes would fill the row.
- */
+/** Like `ownerWord`, but says if the value names nobody. */
 export function ownerCell(lock: LockSnapshot, brief: boolean): string {
   const holders = valueOf(lock.holders) ?? [];
   const owner = holders[0]?.owner ?? '';
   const isAlone = holders.length === 1 && holders[0]?.place.kind === 'unknown';
-  return (
-    (isAlone ? valueWord(owner, lock) : undefined) ?? ownerWord(lock, brief || isBinary(owner))
-  );
+  return (isAlone ? valueWord(owner, lock) : undefined) ?? ownerWord(lock, brief);
 }
 
 /** The end of an owner often has the process ID. The marks of omitted parts go first. */
@@ -53,8 +63,7 @@ function isBinary(owner: string): boolean {
   return /\\x[\da-f]{2}.*\\x[\da-f]{2}.*\\x[\da-f]{2}/.test(owner);
 }
 
-function holderWord(holder: Holder, brief: boolean): string {
-  const token = brief ? briefToken(holder) : holder.owner;
+function holderWord(holder: Holder, token: string): string {
   const holds = holder.holds > 1 ? ` ×${holder.holds}` : '';
   return `${token === '' ? '(empty)' : token}${holds}${placeSuffix(holder, token)}`;
 }
@@ -81,8 +90,8 @@ export function withoutRandomParts(owner: string): string {
 
 /** Keeps the part of the owner that can name a host or a process. */
 function briefToken({ owner, place }: Holder): string {
-  // A serialized value begins with a header that every holder shares, and so does a document.
-  if (isBinary(owner)) return `0x…${Buffer.from(textToBytes(owner).slice(-4)).toString('hex')}`;
+  if (isBinary(owner)) return printedOwner(owner);
+  // A document begins with a header that every holder shares.
   const isDocument = owner.startsWith('{');
   if (isDocument && place.kind !== 'unknown') return '{…}';
   const token = isDocument ? owner.replace(/\\[nrt] */g, '') : owner;

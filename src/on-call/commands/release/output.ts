@@ -12,7 +12,7 @@ import { successorRecords } from '../../release/successors.ts';
 import { shellQuote } from '../../../base/platform/terminal/escape.ts';
 import { schemaVersion } from '../../../base/platform/terminal/json.ts';
 import { jobJson } from '../../reports/job.ts';
-import { ownerWord } from '../../reports/owners.ts';
+import { ownerWord, printedOwner } from '../../reports/owners.ts';
 import { briefPlanLines, type BriefPlan } from '../../reports/release-brief.ts';
 import { planLines, type ShownGuard } from '../../reports/release-plan.ts';
 import { isSignOfLife } from '../../reports/release-verdict.ts';
@@ -142,7 +142,8 @@ function evidenceLine({ guards, detail }: ReleasePlan): string {
 /** If there are several holders, returns only the selected one. */
 export function releasedOwner({ detail, preview }: ReleasePlan, isBrief = false): string {
   const isAlone = isBrief && valueOf(detail.holders)?.length === 1;
-  return (isAlone ? undefined : releasedHolder(detail, preview)) ?? ownerWord(detail, isBrief);
+  const selected = isAlone ? undefined : releasedHolder(detail, preview);
+  return selected === undefined ? ownerWord(detail, isBrief) : printedOwner(selected);
 }
 
 export function serverWord(

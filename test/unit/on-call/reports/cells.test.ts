@@ -1,10 +1,17 @@
 import { expect, test } from 'vitest';
 import { known } from '../../../../src/base/domain/known.ts';
 import type { LockSnapshot } from '../../../../src/locks/model/lock.ts';
-import { stringToText } from '../../../../src/base/domain/text.ts';
+import { bytesToText, stringToText } from '../../../../src/base/domain/text.ts';
 import { placeInValue } from '../../../../src/locks/conventions/owner-shape.ts';
 import { distinctNames, fitName } from '../../../../src/on-call/reports/fit-name.ts';
-import { fitOwner, ownerCell } from '../../../../src/on-call/reports/owners.ts';
+import {
+  exactOwnerWord,
+  fitOwner,
+  ownerCell,
+  ownerWord,
+} from '../../../../src/on-call/reports/owners.ts';
+import { historyColumns } from '../../../../src/on-call/reports/history.ts';
+import type { FenceRecord } from '../../../../src/locks/model/fence.ts';
 import { lockOf } from '../../../helpers/looks.ts';
 
 const uuid = '7d1b2c3d-0000-4000-8000-1234567890ab';
@@ -31,6 +38,17 @@ test.each([
   ['2026-12-02T02:41:07Z', '(a time)'],
 ])('the owner value %s is shown as %s', (value, cell) => {
   expect(ownerCell(heldBy(value), true)).toBe(cell);
+});
+
+test('a binary owner is the same in a listing, a release and a history', () => {
+  const owner = bytesToText(Buffer.from('88442bb3adf9bc4c089d95bd', 'hex'));
+  const lock = { ...heldBy(''), holders: known([{ owner, place: placeInValue(owner), holds: 1 }]) };
+  const grant = { owner: known(owner) } as FenceRecord;
+  const inHistory = historyColumns.find(({ title }) => title === 'OWNER')?.cell(grant);
+  expect([ownerCell(lock, false), ownerWord(lock, false), inHistory]).toEqual(
+    Array(3).fill('0x…089d95bd'),
+  );
+  expect(exactOwnerWord(lock)).toBe(owner);
 });
 
 test('a narrow column keeps the process ID', () => {
