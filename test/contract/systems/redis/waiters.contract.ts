@@ -109,10 +109,10 @@ export function testWaiters(lab: LabHandle): void {
   });
 
   test('a waiter that sends SETNX and EXPIRE does not make the holder alive', async () => {
-    await client().set('lock:dead', token(), 'EX', 600);
+    await client().set('lock:dead', token(), 'EX', 14);
     await repeat(async (own) => {
       await own.setnx('lock:dead', token());
-      await own.expire('lock:dead', 600);
+      await own.expire('lock:dead', 14);
     });
     const { run } = operatorOf(as('releaser'));
     expect(JSON.parse((await run('show', 'lock:dead', '-o', 'json')).stdout)).toMatchObject({
@@ -127,12 +127,19 @@ export function testWaiters(lab: LabHandle): void {
     });
   });
 
-  test.each([
-    ['blocked', () => block('lock-signal:import', 0), 'lock-signal:import'],
-    ['subscribed', () => client().subscribe('import.unlocked'), 'import.unlocked'],
-  ])('a release names what a %s waiter still sleeps on', async (_, wait, place) => {
+  test('a blocked client is no waiter of a lock whose library is unknown', async () => {
     await client().set('lock:import', randomUUID());
-    await wait();
+    await client().set('lock:export', pythonToken());
+    await block('queue:sync-orders0', 0);
+    const { waiters } = await ranking('--observe=1ms');
+    expect(waiters['lock:export']).toHaveProperty('demand.seen', 'blocked-clients');
+    await client().del('lock:export');
+    expect((await ranking('--observe=1ms')).waiters['lock:import']).not.toHaveProperty('demand');
+  });
+
+  test('a release names the channel on which a waiter still sleeps', async () => {
+    await client().set('lock:import', randomUUID());
+    await client().subscribe('import.unlocked');
     const operator = operatorOf(as('releaser'));
     const [lock] = (await operator.ls()).locks;
     const output = await operator.release(
@@ -143,7 +150,10 @@ export function testWaiters(lab: LabHandle): void {
       'json',
     );
     expect(JSON.parse(output)).toMatchObject({
-      verification: { outcome: 'free', stillBlocked: expect.stringContaining(place) as unknown },
+      verification: {
+        outcome: 'free',
+        stillBlocked: expect.stringContaining('import.unlocked') as unknown,
+      },
     });
   });
 

@@ -24,18 +24,18 @@ test.each([
   expect([...channelsByKey(keys, [parseText(channel)]).keys()]).toEqual(key ? [key] : []);
 });
 
-const list = (key: string, isRecognized = true, ttlMs?: number) => ({
-  key: parseText(key),
-  guessedAs: isRecognized ? undefined : 'python-redis-lock',
-  ttlMs,
-});
+const list = (key: string, ttlMs?: number) => ({ key: parseText(key), ttlMs });
 
 test.each([
   ['one list fits', [list('signal:a'), list('signal:long-name')], 'blpop signal:a 0', [false]],
   ['equal lengths', [list('signal:a'), list('signal:b')], 'blpop signal:a 0', [true, true]],
-  ['a known library', [list('signal:a'), list('signal:b', false)], 'blpop signal:a 0', [false]],
-  ['a lease as timeout', [list('signal:a', false, 50_000)], 'blpop signal:a 60', [false]],
-  ['a queue worker', [list('signal:a', false)], 'brpop queue:ab 2', []],
+  [
+    'a lease as timeout',
+    [list('signal:a', 50_000), list('signal:b')],
+    'blpop signal:a 60',
+    [false],
+  ],
+  ['a queue worker', [list('signal:a')], 'brpop queue:a-long-name 2', []],
 ])('a blocked client is matched by length: %s', (_, lists, sent, ambiguous) => {
   const words = sent.split(' ');
   const client = { command: words[0], commandBytes: words.join('').length } as ClientRow;

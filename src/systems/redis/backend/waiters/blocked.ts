@@ -3,7 +3,6 @@
  * length of the command, which is that of its name, the list and the timeout. Pure.
  */
 import { groupBy } from '../../../../base/domain/group-by.ts';
-import type { ConventionId } from '../../../../locks/model/lock.ts';
 import type { Text } from '../../../../base/domain/text.ts';
 import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
 import type { ClientRow } from '../clients.ts';
@@ -11,8 +10,6 @@ import type { ClientRow } from '../clients.ts';
 /** The list to which a lock's library pushes at a release. */
 export interface SignalList {
   readonly key: Text;
-  /** The convention, if the lock only has the name that its library would give it. */
-  readonly guessedAs?: ConventionId | undefined;
   /** A waiter usually blocks for one lease, or without a limit if the lock has none. */
   readonly ttlMs: number | undefined;
   /** No holder will push to it, so its waiters pile up while those of other lists move on. */
@@ -57,11 +54,10 @@ function bestFits(lists: readonly SignalList[], client: ClientRow): readonly Sig
 }
 
 /** 0 if the client has no sign of waiting for this list. Workers of job queues block too. */
-function fitOf({ key, guessedAs, ttlMs, isStarved }: SignalList, client: ClientRow): number {
+function fitOf({ key, ttlMs, isStarved }: SignalList, client: ClientRow): number {
   const digits = client.commandBytes - client.command.length - textToBuffer(key).length;
   if (digits < 1 || digits > maxTimeoutDigits) return 0;
   const hasUsualTimeout = digits === String(Math.ceil((ttlMs ?? 0) / 1000)).length;
-  if (isStarved === true) return 4;
-  if (guessedAs === undefined) return hasUsualTimeout ? 3 : 2;
-  return hasUsualTimeout && client.command === 'blpop' ? 1 : 0;
+  if (isStarved === true) return 3;
+  return hasUsualTimeout ? 2 : 1;
 }

@@ -68,7 +68,7 @@ function signOfWaiters(sleepers: Sleepers, pollers: Waiters | undefined): Waiter
 /** What it means that no sleeper was found. */
 function absenceOf({ list, isAnyBlocked, problem }: Sleepers): Waiters | undefined {
   if (problem?.kind === 'unknown') return problem;
-  return list === undefined || list.guessedAs !== undefined || isAnyBlocked
+  return list === undefined || isAnyBlocked
     ? undefined
     : { kind: 'count', count: 0, source: 'no client is blocked on a list' };
 }
@@ -86,12 +86,10 @@ function subscribedWaiters({ channels, subscribers, uncounted }: Sleepers): Wait
 function blockedWaiters({ list, blocked }: Sleepers): UncountedWaiters | undefined {
   if (list === undefined || blocked === undefined) return undefined;
   const { count, isAmbiguous } = blocked;
-  const waiters = seen(
+  return seen(
     { seen: 'blocked-clients', count, isAmbiguous },
     `${amount(count, 'client')} may be blocked on ${list.key}, but Redis reports only the length of a list's name`,
   );
-  if (list.guessedAs === undefined) return waiters;
-  return { ...waiters, remedy: `a release wakes them only with --convention ${list.guessedAs}` };
 }
 
 function seen(demand: Demand, reason: string): UncountedWaiters {
@@ -129,15 +127,21 @@ async function findPollers(
   return { pollers, clients };
 }
 
-/** No library renews twice in seconds while this much of its lease is left. */
-const longTtlMs = 15_000;
+/** Libraries renew after a third of their lease, or later. */
+const minRenewalFraction = 1 / 4;
+
+function isExtendedEarly(lock: LockSnapshot, extensions: number, forMs: number): boolean {
+  if (extensions < 2) return false;
+  const maxIntervalMs = forMs / (extensions - 1);
+  return maxIntervalMs < minRenewalFraction * (ttlMsOf(lock) ?? 0);
+}
 
 function pollersOf(
   lock: LockSnapshot,
   { isAccessed, extensions, problem }: KeyAccesses,
   facts: Traffic & { readonly forMs: number; readonly isShared: boolean },
 ): UncountedWaiters | undefined {
-  if (extensions > 1 && facts.hasSetnx && (ttlMsOf(lock) ?? 0) > longTtlMs)
+  if (facts.hasSetnx && isExtendedEarly(lock, extensions, facts.forMs))
     return seen(
       { seen: 'extensions', isAmbiguous: true },
       'the TTL is reset long before it runs out, by the holder or by a waiter that sends EXPIRE after a failed SETNX',

@@ -1,17 +1,11 @@
-/** After a release: finds the waiters that sleep on although the lock is free. */
+/** After a release: finds the subscribers that sleep on although the lock is free. */
 import { amount } from '../../../../base/domain/amount.ts';
 import { known, valueOf, type Known } from '../../../../base/domain/known.ts';
 import type { LockSnapshot } from '../../../../locks/model/lock.ts';
 import { shortened } from '../../../../base/domain/text.ts';
 import { sleep } from '../../../../base/domain/waiting.ts';
 import { textToBuffer } from '../../../../base/platform/text-buffer.ts';
-import {
-  clientsOfEach,
-  findSleepers,
-  storedLock,
-  type Sleepers,
-  type WaiterContext,
-} from './sleepers.ts';
+import { findSleepers, storedLock, type Sleepers, type WaiterContext } from './sleepers.ts';
 
 /** A waiter that has been woken needs a moment to take the lock. */
 const wakeUpMs = 250;
@@ -24,7 +18,8 @@ export async function waitersLeftAsleep(
   const { sender, conventions, signal } = context;
   const lock = storedLock(released, conventions);
   const look = async (): Promise<Known<string | undefined>> => {
-    const [sleepers] = await findSleepers(context, [lock], await clientsOfEach(context));
+    // The release has pushed to the lock's list, so a client that is still blocked waits for another.
+    const [sleepers] = await findSleepers(context, [lock], []);
     const sentence = sleepers && sleepersSentence(sleepers);
     if (sentence === undefined) return sleepers?.problem ?? known(undefined);
     const [type] = await sender.sendAll([['TYPE', textToBuffer(lock.key)]], { signal });
@@ -38,16 +33,7 @@ export async function waitersLeftAsleep(
 
 const remedy = 'if the work does not resume, restart the waiting processes';
 
-/** The release has pushed to the list of a recognized library, and other clients can fit its length. */
-function sleepersSentence({
-  channels,
-  subscribers,
-  uncounted,
-  list,
-  blocked,
-}: Sleepers): string | undefined {
-  if (subscribers > 0)
-    return `${uncounted ? 'at least ' : ''}${amount(subscribers, 'client')} still subscribed to ${shortened(channels.join(', '), 300)}; ${remedy}`;
-  if (list?.guessedAs === undefined || blocked === undefined) return undefined;
-  return `up to ${amount(blocked.count, 'client')} may still be blocked on ${list.key}; ${remedy}`;
+function sleepersSentence({ channels, subscribers, uncounted }: Sleepers): string | undefined {
+  if (subscribers === 0) return undefined;
+  return `${uncounted ? 'at least ' : ''}${amount(subscribers, 'client')} still subscribed to ${shortened(channels.join(', '), 300)}; ${remedy}`;
 }

@@ -76,7 +76,7 @@ export function clientsOfEach({
 
 /** @returns the sleepers of each lock, in order */
 export async function findSleepers(
-  { sender, servers, conventions, signal }: WaiterContext,
+  { sender, servers, signal }: WaiterContext,
   locks: readonly StoredLock[],
   clients: ServerClients,
 ): Promise<readonly Sleepers[]> {
@@ -88,7 +88,7 @@ export async function findSleepers(
     active.flatMap((one) => valueOf(one) ?? []),
   );
   const counts = await countSubscribers(sender, [...new Set([...channelsOf.values()].flat())], how);
-  const lists = locks.map((one) => signalListOf(one, conventions));
+  const lists = locks.map(signalListOf);
   const popping = clients
     .flatMap((one) => valueOf(one) ?? [])
     .filter((one) => isBlockedOnList(one) && one.database === servers[0]?.database);
@@ -114,20 +114,12 @@ export async function findSleepers(
   });
 }
 
-/** An application can choose its own owner value, which then hides the library. */
-function signalListOf(
-  { lock, key, convention }: StoredLock,
-  conventions: RedisConventions,
-): SignalList | undefined {
-  if (lock.waiters.kind === 'exact') return undefined;
-  const ttlMs = ttlMsOf(lock);
+/** Redis does not name the list of a blocked client, so it says nothing about a guessed library. */
+function signalListOf({ lock, key, convention }: StoredLock): SignalList | undefined {
+  const { confidence, forced } = lock.recognition;
+  if (lock.waiters.kind === 'exact' || (confidence === 'low' && !forced)) return undefined;
+  const list = convention.signalListOf?.(key);
+  if (list === undefined) return undefined;
   const isStarved = lock.notes.some(({ code }) => code === 'no-permits');
-  const own = convention.signalListOf?.(key);
-  if (own !== undefined) return { key: own, ttlMs, isStarved };
-  if (!convention.types.includes('string')) return undefined;
-  for (const other of conventions.all) {
-    const list = other.signalListOf?.(key);
-    if (list !== undefined) return { key: list, guessedAs: other.id, ttlMs };
-  }
-  return undefined;
+  return { key: list, ttlMs: ttlMsOf(lock), isStarved };
 }
