@@ -6,7 +6,7 @@ import { formatDuration } from '../base/domain/duration.ts';
 import { TargetError } from '../base/domain/errors.ts';
 import { known, unknown, valueOf, type Known } from '../base/domain/known.ts';
 import type { LeaseObservation, RenewalSample, ObservationWindow } from './model/lease.ts';
-import { ObservationFailed } from './model/liveness.ts';
+import { ObservationFailed, periodWords } from './model/liveness.ts';
 import { deadlineMove, tighterReading, type TtlReading } from './model/renewal.ts';
 import { sleep } from '../base/domain/waiting.ts';
 
@@ -197,7 +197,7 @@ class Readings {
   }
 
   result(windowMs: number, neededMs: Known<number>): RenewalSample {
-    const { outcome, note } = this.#ending(formatDuration(windowMs));
+    const { outcome, note } = this.#ending(periodWords(windowMs));
     const counted = outcome !== 'discarded' && outcome !== 'not-applicable';
     const renewals = counted ? known(this.#renewals) : unknown(note);
     const sample = {
@@ -227,13 +227,13 @@ class Readings {
     return { outcome: 'not-renewed', neededMs, note };
   }
 
-  #ending(window: string): Ending {
+  #ending(period: string): Ending {
     const end = this.#end;
     // A renewal seen before an interruption remains evidence.
     if (this.#renewals > 0 && (end === undefined || end.outcome === 'discarded')) {
       const times = this.#renewals === 1 ? 'once' : `${this.#renewals} times`;
       const then = end === undefined ? '' : `; then ${end.note}`;
-      return { outcome: 'renewed', note: `renewed ${times} in ${window}${then}` };
+      return { outcome: 'renewed', note: `renewed ${times} ${period}${then}` };
     }
     const ttl = (at: number): string =>
       formatDuration(Math.max(0, this.#observations.at(at)?.ttlMs ?? 0));
@@ -241,7 +241,7 @@ class Readings {
       ttl(0) === ttl(-1)
         ? `of ${ttl(0)} counted down`
         : `counted down from ${ttl(0)} to ${ttl(-1)}`;
-    const note = `no renewal in ${window} (the TTL ${change})`;
+    const note = `no renewal ${period} (the TTL ${change})`;
     return end ?? { outcome: 'not-renewed', note };
   }
 }

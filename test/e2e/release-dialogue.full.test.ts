@@ -68,7 +68,7 @@ describe('one lock', () => {
     const renewal = setInterval(() => void stage.raw.expire('lock:job', (ttlS += 60)), 200);
     const shown = await script('show', 'lock:job');
     clearInterval(renewal);
-    expect(shown.stdout).toMatch(/ALIVE.*address +likely 127\.0\.0\.1:/s);
+    expect(shown.stdout).toContain('UNDECIDED: renewed');
     await script('show', 'lock:dead', '--observe=50ms');
     expect(await release('lock:job', 'pod is gone')).toBe(5);
     expect(await release('lock:dead', '…')).toBe(2);
@@ -277,7 +277,7 @@ describe('a capture', () => {
       observeMs: 50,
       summary: { released: 1, refused: 2 },
     });
-    expect(stdout).toContain('the holder is alive');
+    expect(stdout).toContain('the lease was renewed after the capture');
     expect(await stage.raw.exists('lock:live', 'release:current')).toBe(2);
   });
 });

@@ -97,7 +97,7 @@ test('a marker that is renewed takes an answer about the record, and one about i
   const session = release('sync:7', '1s');
   await reply(session, { [lockQuestion]: 'y', 'Why must it lose the lock?': '' });
   expect([await session.ended(), await stage.raw.exists('sync:7')]).toEqual([5, 1]);
-  expect(session.shown()).toContain('CONFIRM: the holder is alive');
+  expect(session.shown()).toContain('CONFIRM: the holder or a waiter extends the lease');
 });
 
 test('a script still has to name the convention of a marker', async () => {

@@ -56,7 +56,7 @@ describe('a release plan', () => {
     clearInterval(renewal);
     expect(plan.code).toBe(5);
     expect(plan.stdout).toMatch(
-      /REFUSED: the holder is alive: renewed.*\(guards no-renewal, owner-connection\)/,
+      /REFUSED: the holder or a waiter extends the lease: renewed.*\(guards no-renewal, owner-connection\)/,
     );
     // The suggested command overrides no-renewal, so it need not observe again.
     expect(plan.stdout).toContain('--override no-renewal="…"');

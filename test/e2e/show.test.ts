@@ -1,4 +1,5 @@
-import { beforeAll, describe, expect, test } from 'vitest';
+import { Redis } from 'ioredis';
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import { parseDuration } from '../../src/base/domain/duration.ts';
 import { fencepost, onTerminal, startFencepost, type Ran } from '../helpers/fencepost.ts';
@@ -79,14 +80,43 @@ describe('lock details', () => {
     expect(plan.stdout).toContain(wait);
   });
 
-  test('a renewal during the observation shows that the holder is alive', async () => {
-    await redisDo(redis, ['SET', 'lock:renewed', 'f0f1f2f3f4f5', 'PX', '30000']);
-    const renewing = setInterval(() => {
-      void redisDo(redis, ['PEXPIRE', 'lock:renewed', '30000']);
-    }, 400);
-    const { stdout } = await show('lock:renewed', '--observe', '2s');
-    clearInterval(renewing);
-    expect(stdout).toMatch(/liveness +ALIVE/);
+  async function keepExtended(name: string): Promise<void> {
+    const client = new Redis(redis.target);
+    await client.set(name, 'f0f1f2f3f4f5', 'PX', 30_000);
+    const timer = setInterval(() => void client.pexpire(name, 30_000), 50);
+    onTestFinished(async () => {
+      clearInterval(timer);
+      await client.del(name);
+      client.disconnect();
+    });
+  }
+
+  test('a renewal of a known library shows that the holder is alive', async () => {
+    await keepExtended('bull:mail:1:lock');
+    const { stdout } = await show('bull:mail:1:lock', '--observe', '500ms');
+    expect(stdout).toMatch(/liveness +ALIVE.*address +likely 127\.0\.0\.1:/s);
+  });
+
+  test('without a known library, only a sample shows that the holder extends the TTL', async () => {
+    await keepExtended('lock:renewed');
+    const list = (...flags: string[]) =>
+      fencepost(['ls', 'lock:renewed', '--stuck', '--target', redis.target, ...flags]);
+    const observe = '--observe=500ms';
+    const [shown, sampled, listed] = await Promise.all([
+      show('lock:renewed', observe),
+      show('lock:renewed', observe, '--sample=500ms'),
+      list(observe, '-o', 'json'),
+    ]);
+    expect(shown.stdout).toMatch(/liveness +UNDECIDED.*add --sample 5s/s);
+    expect(shown.stdout).not.toContain('address');
+    expect(sampled.stdout).toMatch(/liveness +ALIVE/);
+    expect(JSON.parse(listed.stdout)).toHaveProperty('summary.stuck.explained', { extended: 1 });
+  });
+
+  test('the command that a sampled listing suggests takes a sample too', async () => {
+    const flags = ['--sample=100ms', '--observe=off', '--target', redis.target];
+    const { stdout, stderr } = await fencepost(['ls', 'lock:import', ...flags]);
+    expect(stdout + stderr).toMatch(/fencepost show lock:import .*--sample 100ms/);
   });
 
   test.each([

@@ -148,7 +148,7 @@ describe('Redis', () => {
       'json',
     );
     expect(JSON.parse(stdout)).toMatchObject({
-      liveness: { verdict: 'likely-alive' },
+      liveness: { verdict: 'undecided' },
       refusedBy: ['same-grant', 'no-renewal'],
     });
   });

@@ -4,7 +4,7 @@ import { valueOf } from '../../base/domain/known.ts';
 import type { Holder, Waiter } from './holder.ts';
 import { hasJobEnded, mayJobHaveEnded, type LockJob } from './job.ts';
 import type { Lease, RenewalSample } from './lease.ts';
-import { recordedLapse, renewalIsOverdue, seemsDead } from './liveness.ts';
+import { recordedLapse, isExtenderUnknown, renewalIsOverdue, seemsDead } from './liveness.ts';
 import { isOtherRecord, type LockNote, type LockSnapshot, type OwnerEvidence } from './lock.ts';
 import { timesOf, rangeWord } from './times.ts';
 import type { EarlierHolds } from './recorded.ts';
@@ -157,9 +157,15 @@ export function diagnoseHolder<L extends LockSnapshot>(
       warning('not-renewed', 'not renewed: the holder has stopped, or it set a fixed lease'),
     ]);
   if (sample?.outcome !== 'renewed' || !blocksOthers(lock)) return lock;
-  const sign =
-    lock.lease.kind === 'session' ? "holder's session is active" : 'holder keeps renewing';
-  return withNotes(lock, [warning('still-renewed', `the ${sign} while other clients wait`)]);
+  return withNotes(lock, [
+    warning('still-renewed', `${renewalSign(lock)} while other clients wait`),
+  ]);
+}
+
+/** A database calls a session "active" only during a statement. */
+function renewalSign(lock: LockSnapshot): string {
+  if (lock.lease.kind === 'session') return "the holder's session keeps sending requests";
+  return isExtenderUnknown(lock) ? 'some client extends the lease' : 'the holder keeps renewing';
 }
 
 export function isDisconnected({ lease, notes }: LockSnapshot): boolean {

@@ -2,6 +2,7 @@
 import type { OwnerEvidence, LockSnapshot } from './lock.ts';
 import { demandOf } from './holder.ts';
 import type { RenewalSample, SeenRenewal } from './lease.ts';
+import { renewingClients } from './requests.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
 import { TargetError, type FencepostError } from '../../base/domain/errors.ts';
 import { unknown, valueOf } from '../../base/domain/known.ts';
@@ -16,13 +17,16 @@ export interface Liveness {
 
 /** What has been read about a grant. A listing has no `evidence`. */
 export interface HolderFacts extends Partial<
-  Pick<LockSnapshot, 'recorded' | 'seenRenewal' | 'mayRenewIrregularly' | 'waiters'>
+  Pick<
+    LockSnapshot,
+    'recorded' | 'seenRenewal' | 'mayRenewIrregularly' | 'mayOthersExtend' | 'waiters' | 'requests'
+  >
 > {
   readonly evidence?: readonly OwnerEvidence[];
 }
 
 /**
- * `alive` requires an observed renewal or the server's confirmation. `likely-dead` requires an
+ * `alive` requires an observed renewal by the holder or the server's confirmation. `likely-dead` requires an
  * overdue renewal of a lease that cannot be fixed, or other evidence of death. Conflicting evidence
  * gives `undecided`.
  */
@@ -39,17 +43,31 @@ export function judgeLiveness(facts: HolderFacts, sample?: RenewalSample): Liven
 }
 
 function decide(facts: HolderFacts, sample: RenewalSample | undefined): LivenessVerdict {
-  const outcome = sample?.outcome;
-  if (waiterMayRenew(facts)) return 'undecided';
-  if (outcome === 'renewed') return 'alive';
-  if (outcome === 'gone' || outcome === 'changed-hands' || outcome === 'discarded')
-    return 'undecided';
-  return weigh(facts, sample);
+  if (waiterMayRenew(facts) || hasEnded(sample)) return 'undecided';
+  if (isExtendedAnonymously(facts, sample))
+    return strongestPoints(evidenceAfter(facts, sample)).alive ?? 'undecided';
+  return sample?.outcome === 'renewed' ? 'alive' : weigh(facts, sample);
 }
 
 /** The server does not say who has extended a lease. */
 export function waiterMayRenew({ waiters }: HolderFacts): boolean {
   return demandOf(waiters)?.seen === 'extensions';
+}
+
+/** A longer lease would show only that some client has extended it. A sample of commands names the client. */
+export function isExtenderUnknown({ mayOthersExtend, requests }: HolderFacts): boolean {
+  return mayOthersExtend === true && renewingClients(requests).length === 0;
+}
+
+/** The lease is being extended, and nothing shows that the holder does it. */
+export function isExtendedAnonymously(facts: HolderFacts, sample?: RenewalSample): boolean {
+  if (!isExtenderUnknown(facts) || hasEnded(sample)) return false;
+  return sample?.outcome === 'renewed' || standingRenewal(facts, sample) !== undefined;
+}
+
+function hasEnded(sample: RenewalSample | undefined): boolean {
+  const outcome = sample?.outcome;
+  return outcome === 'gone' || outcome === 'changed-hands' || outcome === 'discarded';
 }
 
 function weigh(facts: HolderFacts, sample: RenewalSample | undefined): LivenessVerdict {
@@ -81,13 +99,15 @@ export function hasSignOfLife(facts: HolderFacts, sample?: RenewalSample): boole
 export function renewalReasons(facts: HolderFacts, sample?: RenewalSample): readonly string[] {
   const observed = sample === undefined ? [] : [sample.note];
   if (waiterMayRenew(facts)) return [...observed, 'a waiter may be extending the lease'];
-  if (sample?.outcome === 'renewed') return observed;
+  const isAnonymous = isExtenderUnknown(facts);
+  if (sample?.outcome === 'renewed')
+    return isAnonymous ? [...observed, 'the holder or a waiter extends the lease'] : observed;
   const standing = standingRenewal(facts, sample);
   if (standing !== undefined) {
     const ago = formatDuration(standing.agoMs);
     return [
       ...observed,
-      `the holder was seen to renew ${ago} ago, and the next renewal is not overdue`,
+      `${isAnonymous ? 'some client' : 'the holder'} was seen to renew ${ago} ago, and the next renewal is not overdue`,
     ];
   }
   const silence =
@@ -178,6 +198,11 @@ function explainSilence(sample: RenewalSample): string {
   return sample.mayBeFixedLease === true
     ? 'either the holder has stopped, or it set a fixed lease that the library does not renew'
     : 'a renewal is overdue, unless the application changed or disabled automatic renewal';
+}
+
+/** Continues "renewed once" or "no renewal". The first two reads of a lease have no pause between them. */
+export function periodWords(windowMs: number): string {
+  return windowMs < 1 ? 'between two reads' : `in ${formatDuration(windowMs)}`;
 }
 
 /** A result without observations or a count of renewals. */

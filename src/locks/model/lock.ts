@@ -206,6 +206,8 @@ export interface LockSnapshot {
   readonly mayHaveJob?: boolean | undefined;
   /** The library has no timer that renews, so a holder may extend its lease between steps of its work. */
   readonly mayRenewIrregularly?: boolean | undefined;
+  /** Any client can extend the lease, and no known library says that only the holder does. */
+  readonly mayOthersExtend?: boolean | undefined;
   /** After which fractions of its lease the libraries that fit the record renew. Set by `inspect`. */
   readonly renewalFractions?: readonly number[] | undefined;
   /** The latest renewal of this grant that this command or an earlier one saw. */

@@ -176,7 +176,7 @@ async function sampleAfter(
   const receivedAtMs = performance.now();
   const sinceCapture = compareReads(captured, readAtMs, now, atMs, receivedAtMs);
   if (sinceCapture?.outcome === 'renewed') {
-    const note = 'the holder renewed the lease after the capture was saved';
+    const note = 'the lease was renewed after the capture was saved';
     return { ...sinceCapture, lastRenewal: undefined, note };
   }
   return (

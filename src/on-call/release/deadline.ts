@@ -10,7 +10,7 @@ import {
   type ReadTime,
 } from '../../locks/model/renewal.ts';
 import { known, partial, unknown } from '../../base/domain/known.ts';
-import { formatDuration } from '../../base/domain/duration.ts';
+import { periodWords } from '../../locks/model/liveness.ts';
 
 /** Two reads that leave more room for a renewal than this are no evidence of silence. */
 const maxHiddenMoveMs = 2200;
@@ -51,7 +51,7 @@ export function compareReads(
   if (earlier.kind !== 'ttl' || lease.kind !== 'ttl' || move === undefined || move.kind === 'reset')
     return undefined;
   const windowMs = sentAtMs - readAtMs;
-  const window = formatDuration(windowMs);
+  const period = periodWords(windowMs);
   const twice = 'the lease was read only twice';
   const { ttlMs, epoch } = lease;
   const base = {
@@ -62,7 +62,7 @@ export function compareReads(
   if (move.kind !== 'renewed') {
     return ttlMs > 0 && move.maxMs > maxHiddenMoveMs + resolutionMsOf(lease)
       ? undefined
-      : { ...base, renewals: known(0), outcome: 'not-renewed', note: `no renewal in ${window}` };
+      : { ...base, renewals: known(0), outcome: 'not-renewed', note: `no renewal ${period}` };
   }
   const intervalMs = ttlMs + windowMs - earlier.ttlMs;
   return {
@@ -70,6 +70,6 @@ export function compareReads(
     renewals: partial(1, twice),
     lastRenewal: { afterMs: readAtMs, beforeMs: sentAtMs, intervalMs },
     outcome: 'renewed',
-    note: `renewed within ${window}`,
+    note: `renewed ${period}`,
   };
 }

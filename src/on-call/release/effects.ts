@@ -3,7 +3,7 @@ import { amount } from '../../base/domain/amount.ts';
 import { valueOf } from '../../base/domain/known.ts';
 import type { ReleaseEffect } from '../../locks/model/effect.ts';
 import type { RenewalSample } from '../../locks/model/lease.ts';
-import { waiterMayRenew } from '../../locks/model/liveness.ts';
+import { isExtenderUnknown, waiterMayRenew } from '../../locks/model/liveness.ts';
 import type { LockDetail } from '../../locks/model/lock.ts';
 import type { Preflight, ReleasePreview } from '../../locks/model/release.ts';
 import type { Ability } from '../../locks/model/server-info.ts';
@@ -26,7 +26,7 @@ export function observedEffects(
     effects.push({ kind: 'session', object, text, isReversible: false, harm: 'loses-work' });
   }
   if (sample?.outcome === 'renewed' && !waiterMayRenew(detail)) {
-    const text = `the holder is working: ${sample.note}`;
+    const text = `the holder ${isExtenderUnknown(detail) ? 'may be' : 'is'} working: ${sample.note}`;
     effects.push({ kind: 'progress', object, text, isReversible: true, harm: 'loses-work' });
   }
   return effects;

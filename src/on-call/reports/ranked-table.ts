@@ -163,6 +163,7 @@ function foldedLines(
 const explanationWords: Readonly<Record<LockExplanation, readonly [string, string]>> = {
   'live-job': ['has a live job', 'have a live job'],
   renewed: ['renews', 'renew'],
+  extended: ['is extended by some client', 'are extended by some client'],
   'expires-soon': ['expires within a minute', 'expire within a minute'],
   ended: ['changed hands', 'changed hands'],
 };
@@ -178,7 +179,9 @@ function otherLocksLines({ stuck }: ListSummary, table: RankedTable): readonly s
   const hidden = unlistedCount(stuck, table);
   const rest = hidden > 0 ? [`${countWord(hidden)} ranked lower`] : [];
   const others = amount(checked - lockRows, lockRows === 0 ? 'lock' : 'other lock');
-  return [`${others}: ${[...parts, ...rest].join(', ')}.`];
+  const hint =
+    (table.explained.extended ?? 0) > 0 ? ' --sample 5s tells a holder from a waiter.' : '';
+  return [`${others}: ${[...parts, ...rest].join(', ')}.${hint}`];
 }
 
 /** The locks that have neither a row nor an explanation. */

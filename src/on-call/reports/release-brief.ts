@@ -6,7 +6,7 @@ import { selfWaitNote } from '../../locks/model/diagnosis.ts';
 import type { Waiters } from '../../locks/model/holder.ts';
 import { hasJobEnded } from '../../locks/model/job.ts';
 import type { RenewalSample } from '../../locks/model/lease.ts';
-import { evidenceAfter, seemsAlive, seemsDead } from '../../locks/model/liveness.ts';
+import { evidenceAfter, periodWords, seemsAlive, seemsDead } from '../../locks/model/liveness.ts';
 import { watchedLease } from '../../locks/model/lock-now.ts';
 import { mayBeData, type LockDetail } from '../../locks/model/lock.ts';
 import type { Paint } from '../../base/platform/terminal/paint.ts';
@@ -97,7 +97,7 @@ function renewalFact(detail: LockDetail, sample: RenewalSample | undefined): str
   const recorded = detail.recorded?.grant?.renewals && renewedSentence(detail);
   if (recorded !== undefined) return `renewed ${recorded}`;
   const isSilent = sample?.outcome === 'not-renewed' && sample.lastRenewal === undefined;
-  return isSilent ? `no renewal in ${formatDuration(sample.windowMs)}` : undefined;
+  return isSilent ? `no renewal ${periodWords(sample.windowMs)}` : undefined;
 }
 
 /** The facts about the lock already have these times. */

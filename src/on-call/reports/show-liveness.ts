@@ -1,11 +1,9 @@
 /** The part of `show` that says whether the holder is alive. */
-import type { RenewalSample } from '../../locks/model/lease.ts';
 import { renewalReasons, type LivenessVerdict } from '../../locks/model/liveness.ts';
 import type { Paint } from '../../base/platform/terminal/paint.ts';
 import type { NextSteps } from './show-next.ts';
 
-interface ShownLiveness extends Pick<NextSteps, 'lock' | 'liveness'> {
-  readonly sample: RenewalSample | undefined;
+interface ShownLiveness extends Pick<NextSteps, 'lock' | 'sample' | 'liveness'> {
   readonly verbose: boolean;
 }
 

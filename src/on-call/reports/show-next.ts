@@ -1,13 +1,19 @@
 /** The end of `show`: what to do next. */
 import { formatDuration } from '../../base/domain/duration.ts';
 import { selfWaitNote } from '../../locks/model/diagnosis.ts';
-import type { Liveness } from '../../locks/model/liveness.ts';
+import type { RenewalSample } from '../../locks/model/lease.ts';
+import {
+  isExtendedAnonymously,
+  waiterMayRenew,
+  type Liveness,
+} from '../../locks/model/liveness.ts';
 import { mayBeData, repairNoteOf, unrecognized, type LockDetail } from '../../locks/model/lock.ts';
 import { hang } from '../../base/platform/terminal/width.ts';
 import { isClearlyWanted } from './stuck.ts';
 
 export interface NextSteps {
   readonly lock: LockDetail;
+  readonly sample: RenewalSample | undefined;
   readonly liveness: Liveness | undefined;
   /** Reads an unrecognized record as a lock. */
   readonly selectCommand: string;
@@ -34,10 +40,12 @@ function whyNoRelease({ holders }: LockDetail, refusal: string | undefined): rea
   return several ? ['to release one of the owners, run this command with --holder OWNER'] : [];
 }
 
-function evidenceAdvice({ lock, longerWatchMs }: NextSteps): readonly string[] {
+function evidenceAdvice({ lock, sample, longerWatchMs }: NextSteps): readonly string[] {
   const remedies = lock.evidence.flatMap(({ finding }) =>
     finding.kind === 'known' ? [] : (finding.remedy ?? []),
   );
+  if (lock.requests === undefined && (isExtendedAnonymously(lock, sample) || waiterMayRenew(lock)))
+    remedies.push('add --sample 5s, which shows whether the holder or a waiter extends the lease');
   if (longerWatchMs !== undefined)
     remedies.push(`a renewal may be due soon; add --observe ${Math.ceil(longerWatchMs / 1000)}s`);
   return [...new Set(remedies)];

@@ -4,7 +4,7 @@ import { amount } from '../../base/domain/amount.ts';
 import { formatDuration } from '../../base/domain/duration.ts';
 import type { FenceRecord } from '../../locks/model/fence.ts';
 import { valueOf, type Known } from '../../base/domain/known.ts';
-import type { Lease, RenewalSample } from '../../locks/model/lease.ts';
+import type { Lease } from '../../locks/model/lease.ts';
 import type { LockJob } from '../../locks/model/job.ts';
 import type { LockDetail, ServerCopy } from '../../locks/model/lock.ts';
 import type { FilledLink } from '../../locks/model/owner-link.ts';
@@ -66,7 +66,6 @@ export interface ShownRecording {
 }
 
 export interface ShownLock extends NextSteps {
-  readonly sample: RenewalSample | undefined;
   readonly history: ShownHistory;
   readonly recorded: ShownRecording | undefined;
   /** The context's owner links. */

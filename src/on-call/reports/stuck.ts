@@ -10,7 +10,7 @@ import {
   type Marker,
   isOtherRecord,
 } from '../../locks/model/lock.ts';
-import { standingRenewal, waiterMayRenew } from '../../locks/model/liveness.ts';
+import { isExtenderUnknown, standingRenewal, waiterMayRenew } from '../../locks/model/liveness.ts';
 import { chainLines } from './chain.ts';
 import { groupBy } from '../../base/domain/group-by.ts';
 import {
@@ -50,8 +50,8 @@ export interface Undecided {
   readonly names: string[];
 }
 
-/** Why a lock has no row. `ended`: it became free or changed hands. */
-export type LockExplanation = 'live-job' | 'renewed' | 'expires-soon' | 'ended';
+/** Why a lock has no row. `extended`: by its holder or a waiter. `ended`: it became free or changed hands. */
+export type LockExplanation = 'live-job' | 'renewed' | 'extended' | 'expires-soon' | 'ended';
 export type ExplainedCounts = Partial<Record<LockExplanation, number>>;
 
 export interface StuckSummary {
@@ -297,6 +297,7 @@ export function statusWord({
   if (diagnosis !== undefined && diagnosis.verdict !== 'undecided')
     return diagnosis.verdict.toUpperCase();
   if (standingRenewal(lock, undefined) === undefined || waiterMayRenew(lock)) return 'undecided';
+  if (isExtenderUnknown(lock)) return 'extended';
   return lock.lease.kind === 'session' ? 'active' : 'renewing';
 }
 

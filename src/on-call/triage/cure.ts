@@ -60,7 +60,7 @@ function releaseCure({ lock, sample }: Subject, { release, dataLoss, working }: 
   if (release === undefined) return show;
   const objection =
     (dataLoss ?? working)?.text ??
-    (sample?.outcome === 'renewed' ? 'the holder renews its lease' : undefined);
+    (sample?.outcome === 'renewed' ? 'its lease is being renewed' : undefined);
   if (objection !== undefined)
     return { ...show, advice: `A release of ${release.ref.name} would be refused: ${objection}` };
   const choices = [alternativeWords(release.alternatives), ...(release.candidates ?? [])];

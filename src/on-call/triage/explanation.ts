@@ -2,7 +2,7 @@
 import { isWanted } from '../../locks/model/demand.ts';
 import { symptomsOf, usualForJobs } from '../../locks/model/diagnosis.ts';
 import { isJobLive } from '../../locks/model/job.ts';
-import { standingRenewal, waiterMayRenew } from '../../locks/model/liveness.ts';
+import { isExtenderUnknown, standingRenewal, waiterMayRenew } from '../../locks/model/liveness.ts';
 import { ttlMsOf } from '../../locks/model/lock-now.ts';
 import { renewingClients } from '../../locks/model/requests.ts';
 import type { ExplainedCounts, LockExplanation } from '../reports/stuck.ts';
@@ -26,7 +26,7 @@ function leaseExplanation(subject: Subject): LockExplanation | undefined {
   const { lock } = subject;
   // Something hid its waiters, such as the reads of `watch`.
   if (lock.waiters.kind === 'unknown' && lock.waiters.remedy !== undefined) return undefined;
-  if (isRenewed(subject)) return 'renewed';
+  if (isRenewed(subject)) return isExtenderUnknown(lock) ? 'extended' : 'renewed';
   return (ttlMsOf(lock) ?? Infinity) <= soonMs ? 'expires-soon' : undefined;
 }
 

@@ -14,6 +14,7 @@ import { proofOf } from '../../locks/model/proof.ts';
 import { statedAgeMs, storedHoldMs } from './age.ts';
 import {
   hasSignOfLife,
+  isExtendedAnonymously,
   renewalReasons,
   waiterMayRenew,
   type HolderFacts,
@@ -138,6 +139,8 @@ function signOfWork(subject: Subject): string | undefined {
 function signOfRenewal(subject: Subject): string | undefined {
   if (waiterMayRenew(subject.lock) && !hasJobEnded(subject.job))
     return 'its TTL is reset constantly, perhaps by a waiter';
+  if (isExtendedAnonymously(subject.lock, subject.sample))
+    return 'its TTL is extended, by the holder or a waiter';
   if (subject.sample?.outcome === 'renewed') return 'the holder was active during the observation';
   return hasSignOfLife(holderFacts(subject), subject.sample) ? supportOf(subject) : undefined;
 }

@@ -173,7 +173,15 @@ async function expectLiveness(commands: Commands, subject: Subject, doomed: Jvm)
   const { name, kind } = subject;
   await hold(doomed, subject);
   const watch = commands.watch(name);
-  await expectAlive(commands, name, '--observe', kind.startsWith('shedlock') ? '17s' : '4s');
+  // Only a sample shows who extends the TTL of a plain key.
+  const sample = subject.convention === 'plain' ? ['--sample', '4s'] : [];
+  await expectAlive(
+    commands,
+    name,
+    '--observe',
+    kind.startsWith('shedlock') ? '17s' : '4s',
+    ...sample,
+  );
   const hasTtl = (await commands.peek(name)).lease.kind === 'ttl';
   if (hasTtl) await watch.sees(name, { kind: 'renewed' }, 3);
 

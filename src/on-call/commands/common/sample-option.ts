@@ -1,5 +1,6 @@
 /** The option `--sample`, which `ls`, `show`, `watch` and `release` share. */
 import { InvalidArgumentError, Option } from 'commander';
+import { exactDuration } from '../../../base/domain/duration.ts';
 import { durationValue } from '../../../cli/option-values.ts';
 import { maxSampleMs } from '../../../locks/request-sampler.ts';
 
@@ -13,6 +14,11 @@ export function sampleOption(): Option {
     '--sample <duration>',
     "observe the server's commands for up to 1m, to name the clients that retry or renew; `off` also stops the offer on a terminal",
   ).argParser(sampleValue);
+}
+
+/** What a sample has shown is not stored, so a suggested command must take its own. */
+export function sampleFlag({ sample }: SampleOptions): readonly string[] {
+  return typeof sample === 'number' ? ['--sample', exactDuration(sample)] : [];
 }
 
 function sampleValue(text: string): number | 'off' {

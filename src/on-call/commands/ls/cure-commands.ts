@@ -12,6 +12,7 @@ import type { Subject } from '../../triage/observe.ts';
 import { refFlags } from '../common/lock-ref.ts';
 import { aboutLock, expectFlag } from '../common/next-command.ts';
 import { recordingFlag } from '../common/recording-option.ts';
+import { sampleFlag } from '../common/sample-option.ts';
 import type { ListOptions } from './options.ts';
 
 type Sources = readonly { readonly context?: Context | undefined }[];
@@ -53,7 +54,7 @@ export class CureCommands {
       ...refFlags({ pattern, ...selection }, ref),
       ...editFlags(edit),
       ...(endSession ? ['--end-session'] : []),
-      ...(action === 'show' ? [] : [...expectFlag(expect), execution]),
+      ...(action === 'show' ? sampleFlag(this.#options) : [...expectFlag(expect), execution]),
     ]);
   }
 

@@ -6,6 +6,7 @@ import {
   suspectList,
   type LikelyClient,
 } from '../../../locks/model/likely-client.ts';
+import { waiterMayRenew } from '../../../locks/model/liveness.ts';
 import type { ClientActivity, LockDetail } from '../../../locks/model/lock.ts';
 import type { Backend } from '../../../locks/backend.ts';
 
@@ -34,8 +35,11 @@ export async function findRenewer(
   const [first] = active;
   if (first === undefined) return { evidence };
   const suspects = suspectList(active);
+  const narrowed = evidence.map((one) => (one.clients === undefined ? one : { ...one, suspects }));
+  // The client that was active may be a waiter.
+  if (lock.mayOthersExtend === true || waiterMayRenew(lock)) return { evidence: narrowed };
   return {
-    evidence: evidence.map((one) => (one.clients === undefined ? one : { ...one, suspects })),
+    evidence: narrowed,
     likelyClient: { address: first.address, name: first.name, others: active.length - 1 },
   };
 }

@@ -56,7 +56,7 @@ import { claimConvention } from '../../../locks/model/row.ts';
 import { rowLines } from '../../reports/show-record.ts';
 import { maskOf } from '../../../base/domain/secret-values.ts';
 import { withSample } from '../../release/sampled-evidence.ts';
-import type { SampleOptions } from '../common/sample-option.ts';
+import { sampleFlag, type SampleOptions } from '../common/sample-option.ts';
 import { offerSample } from '../common/sample.ts';
 import { findRenewer } from './renewer.ts';
 import { hasGrantEnded, watchLock } from './watch-lock.ts';
@@ -115,7 +115,7 @@ async function showOnce(
   const { sample, waiters, job, requests } = await watchLock(backend, lock, options, io);
   const { evidence, likelyClient } = await findRenewer(
     backend,
-    { ...lock, ref },
+    { ...lock, ref, waiters },
     sample,
     io.signal,
   );
@@ -294,6 +294,7 @@ function selectCommand({ ref, content }: LockDetail, options: ShowOptions): stri
   return aboutLock('show', ref.name, [
     ...targetFlag(options),
     ...refFlags({ ...options, ...(convention !== undefined && { convention }) }, ref),
+    ...sampleFlag(options),
     ...(needsHolder ? ['--holder MEMBER'] : []),
   ]);
 }

@@ -5,6 +5,7 @@ import { isOverdue } from '../../../locks/model/diagnosis.ts';
 import type { RenewalSample } from '../../../locks/model/lease.ts';
 import {
   hasStoppedRenewing,
+  isExtenderUnknown,
   renewalReasons,
   standingRenewal,
   evidenceAfter,
@@ -94,7 +95,7 @@ export function watchingHelps(
   );
 }
 
-/** A renewal proves a live holder. Silence counts only after a known renewal point has passed. */
+/** A renewal refuses, whoever has sent it. Silence counts only after a known renewal point has passed. */
 export function noRenewal({ detail, sample }: Omit<LeaseInput, 'soonMs'>): Guard {
   const base = { name: 'no-renewal', level: 'soft' } as const;
   if (sample === undefined) {
@@ -127,12 +128,18 @@ export function noRenewal({ detail, sample }: Omit<LeaseInput, 'soonMs'>): Guard
 }
 
 function renewalWords(detail: LockDetail, note: string): { text: string; remedy: string } {
-  return waiterMayRenew(detail)
-    ? {
-        text: `the holder or a waiter extends the lease: ${note}`,
-        remedy: 'stop the waiters; if the lease is then still extended, the holder is alive',
-      }
-    : { text: `the holder is alive: ${note}`, remedy: 'let it finish, or stop its process first' };
+  if (!waiterMayRenew(detail) && !isExtenderUnknown(detail))
+    return {
+      text: `the holder is alive: ${note}`,
+      remedy: 'let it finish, or stop its process first',
+    };
+  return {
+    text: `the holder or a waiter extends the lease: ${note}`,
+    remedy:
+      detail.requests === undefined
+        ? 'add --sample 5s, which tells them apart'
+        : 'stop the waiters; if the lease is then still extended, the holder is alive',
+  };
 }
 
 /** After this time, an earlier renewal no longer contradicts the statement that the holder has stopped. */

@@ -43,11 +43,12 @@ export function toSnapshot(
   const holder = named ?? onlyExpired(decoded);
   const ref = refOf(record, recognized, holder);
   const times = idleTimes(context, record, decoded, recognized);
+  const recognition = toRecognition(recognized, decoded.title);
   const hasJob = mayHaveJob(recognized, ref);
   return {
     ref,
     state: decoded.state,
-    recognition: toRecognition(recognized, decoded.title),
+    recognition,
     mode: decoded.mode,
     holders: decoded.holders,
     lease: leaseOf(record, decoded),
@@ -59,6 +60,7 @@ export function toSnapshot(
     mayHaveJob: hasJob,
     heldThrough: hasJob && heldThrough(record, decoded, times),
     mayRenewIrregularly: bindingSchedule(recognized?.convention.renewal) === undefined,
+    mayOthersExtend: !namesLibrary(recognition),
     helpers: decoded.helpers,
     notes: [...decoded.notes, ...notes, ...splitNotes(context, record, decoded)],
     // The leftovers of an ended hold are not a grant.
@@ -71,6 +73,13 @@ export function toSnapshot(
         ? context.server
         : { ...context.server, slot: context.slotOf(record.key) },
   };
+}
+
+/** These formats are written by any library. */
+const genericConventions: readonly string[] = ['plain', 'uuid-string'];
+
+function namesLibrary({ convention, confidence, forced }: LockSnapshot['recognition']): boolean {
+  return !genericConventions.includes(convention) && (forced || confidence !== 'low');
 }
 
 function mayHaveJob(recognized: RecognizedKey | undefined, { name }: LockRef): true | undefined {

@@ -22,8 +22,9 @@ const undecided = { verdict: 'undecided', outcome: 'not-renewed', guard: 'unknow
 const expired = { verdict: 'undecided', outcome: 'gone', guard: 'refused' };
 const dead = { verdict: 'likely-dead', outcome: 'not-renewed', guard: 'ok' };
 const alive = { verdict: 'alive', outcome: 'renewed', guard: 'refused' };
+const extended = { ...alive, verdict: 'undecided' };
 
-test('real libraries with default renewal settings are reported as alive', async () => {
+test('the default renewals of real libraries are seen', async () => {
   const holders = [
     ['redlock5', redis, 'locks:payout', {}],
     ['bullmq', redis, 'bull:mail:first:lock', {}],
@@ -34,7 +35,8 @@ test('real libraries with default renewal settings are reported as alive', async
     await start(nodeClient('default-holder.mjs', [library, port, name])).says('holds');
     return observe(lab.target, name, options);
   });
-  expect(await Promise.all(observed)).toEqual([alive, alive, alive]);
+  // The token of node-redlock does not identify the library.
+  expect(await Promise.all(observed)).toEqual([extended, alive, alive]);
 });
 
 test('a missing renewal is evidence only if the renewal schedule is known', async () => {
@@ -76,7 +78,7 @@ describe('Redis', () => {
     await redisDo(redis, ['SET', name, token, 'PX', '6000']);
     const renewed = elapsed(4800).then(() => redisDo(redis, ['PEXPIRE', name, '6000']));
     const [observed] = await Promise.all([observe(redis.target, name), renewed]);
-    expect(observed).toEqual(alive);
+    expect(observed).toEqual(extended);
   });
 
   test('a long idle time is not evidence', async () => {

@@ -59,5 +59,5 @@ test('an overdue lease that may be fixed is reported as not renewed, not as dead
 test('an active session is not said to renew its lock', () => {
   const sample = noSample('renewed', '');
   const { text } = causeOf(diagnoseHolder(lockOf({ ttlMs: 'session', waiters: 1 }), [], sample));
-  expect(text).toBe("the holder's session is active while other clients wait");
+  expect(text).toBe("the holder's session keeps sending requests while other clients wait");
 });
