@@ -187,10 +187,10 @@ describe('several Redis servers', () => {
       [0, 1, 2].map((index) => on(index, 'SET', name, token, 'EX', `${60 + index * 10}`)),
     );
 
-  test('a renewal on a minority of Redlock servers shows a live holder', async () => {
+  test('a renewal on a minority of Redlock servers is seen', async () => {
     await take('lock:a');
     const afterInspect = () => on(2, 'EXPIRE', 'lock:a', '600');
-    expect(await observe(redlock.target, 'lock:a', { afterInspect, forMs: 200 })).toEqual(alive);
+    expect(await observe(redlock.target, 'lock:a', { afterInspect, forMs: 200 })).toEqual(extended);
   });
 
   test('one lost copy is not reported as gone, and differing TTLs are not a renewal', async () => {
