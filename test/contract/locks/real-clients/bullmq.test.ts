@@ -26,7 +26,7 @@ test('a BullMQ job lock is read and released, and the next worker gets the job',
     mode: 'exclusive',
     recognition: { convention: 'bullmq', confidence: 'high', candidates: [] },
     holders: { kind: 'known', value: [{ owner, holds: 1 }] },
-    waiters: { kind: 'exact', list: [] },
+    waiters: { kind: 'unknown' },
     fence: { kind: 'none' },
     notes: [{ code: 'worker', text: `the job's worker is worker-${holder.pid}` }],
   });
