@@ -27,8 +27,8 @@ describe.each(forOwnServers)(
 
     test.each(commands)('`%s` is valid and fails only to connect', async (command) => {
       const text = await reader.bash(`${withoutServers(command)}; echo "exit $?"`);
-      // Saving a context needs no server.
-      const exit = command.startsWith('fencepost context add ') ? /^exit 0$/m : /^exit 4$/m;
+      const needsNoServer = /^fencepost context add | --server-log /.test(command);
+      const exit = needsNoServer ? /^exit 0$/m : /^exit 4$/m;
       expect(text).toMatch(
         command.startsWith('fencepost ') ? exit : /^Could not connect to Redis/m,
       );

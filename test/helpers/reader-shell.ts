@@ -22,6 +22,7 @@ export interface Reader {
 const possessions: Readonly<Record<string, () => string>> = {
   '/run/secrets/redis': () => 'secret\n',
   '/etc/ssl/redis-ca.pem': () => makeAuthority('the cache').cert,
+  '/var/lib/redis/appendonlydir': () => '*3\r\n$3\r\nSET\r\n$11\r\nreport:lock\r\n$1\r\na\r\n',
   'locks.jsonl': () =>
     '{"kind":"recorder","format":"fencepost-recording","schemaVersion":1,"recorder":"a","seq":1,' +
     '"at":"2026-12-02T03:10:00.000Z","tool":"fencepost","targets":[],"everyMs":1000}\n',
