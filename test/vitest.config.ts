@@ -6,10 +6,11 @@ import { timeReporter } from './helpers/time-reporter.ts';
 const unit = 'test/unit/**/*.test.ts';
 const race = 'test/contract/**/*race.test.ts';
 const full = 'test/**/*.full.test.ts';
+const slow = 'test/**/*.slow.test.ts';
 const soak = 'test/soak/**/*.test.ts';
 const seed = 'test/helpers/seed-properties.ts';
 /** These have short leases, so each needs a core of its own. */
-const serial = 'test/**/{scenarios,documents,every-fault,compose}.full.test.ts';
+const serial = 'test/**/{scenarios,documents,compose}.full.test.ts';
 
 const slowFiles =
   /liveness|-backend|real-clients|topolog|systems\/.*protocol|\/test\/(?:compat\/|install\/|e2e\/(?:app\/|run\.|partition\.|live-|sql\.))/;
@@ -28,9 +29,10 @@ type ProjectOptions = NonNullable<TestProjectInlineConfiguration['test']>;
 const projects: readonly ProjectOptions[] = [
   { name: 'unit', include: [unit], exclude: [full], maxWorkers: 2, setupFiles: [seed] },
   { name: 'race', include: [race], maxWorkers: 3 },
-  { name: 'integration', include: ['test/**/*.test.ts'], exclude: [unit, race, full, soak] },
+  { name: 'integration', include: ['test/**/*.test.ts'], exclude: [unit, race, full, slow, soak] },
   { name: 'full', include: [full], exclude: [serial, soak], testTimeout: 300_000 },
   { name: 'serial', include: [serial], testTimeout: 300_000, maxWorkers: 2 },
+  { name: 'slow', include: [slow], testTimeout: 300_000, maxWorkers: 2 },
   {
     name: 'soak',
     include: [soak],

@@ -1,4 +1,4 @@
-/** The SQL of statements.full.test.ts that differs between the databases. */
+/** The SQL of statements.slow.test.ts that differs between the databases. */
 export const dialects = {
   postgres: {
     lock: 'SELECT pg_advisory_lock(1)',
