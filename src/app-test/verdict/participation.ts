@@ -75,6 +75,18 @@ export class Participation {
     return !this.isComplete(name) && this.#withheldSuccess(name, operation) === 'yes';
   }
 
+  /**
+   * Whether the operation failed before its end, and wrote only to a server whose data is not read. Those writes may
+   * have left nothing, as a note that it has deleted again does.
+   */
+  failedUnseen(name: InstanceName): boolean {
+    const { compared } = this.#reference.baseline;
+    const isUnseen = ({ channel, objects }: RecordedWrite): boolean =>
+      objects === undefined && compared[channel] === undefined;
+    const work = this.#work(this.#trial.result.operations[name]);
+    return this.hasFailed(name) && !this.isComplete(name) && work.every(isUnseen);
+  }
+
   /** The writes that are not part of the work: those of the start-up, and those of times and random values. */
   sideWrites(name: InstanceName): readonly RecordedWrite[] {
     const operation = this.#trial.result.operations[name];
@@ -141,7 +153,9 @@ export function mayRunAgain(reference: Reference, trial: JudgedTrial, name: Inst
     return new Participation(reference, trial, kind === 'work' ? () => true : covers, kinds);
   };
   const ignored = reference.baseline.serial.flatMap(({ ignore }) => ignore);
-  const proof = ignoring(ignored, 'work').gaveUp(name);
+  const whole = ignoring(ignored, 'work');
+  const seen = whole.gaveUp(name);
+  const proof = seen === 'no' && whole.failedUnseen(name) ? 'maybe' : seen;
   const { unnamed } = trial.result;
   if (proof === 'yes' || unnamed === undefined) return proof;
   const compared = ignoring(ignored, 'nothing');

@@ -106,10 +106,17 @@ export function sharedOwnerNote(compared: string): LockNote {
 function hasRandomRun(value: string): boolean {
   if (value.length < 16) return false;
   // This is a hot path, so skip the regular expression if it cannot match.
-  if (value.includes('-') && uuid.test(value)) return true;
+  if (value.includes('-') && (uuid.test(value) || isBase64Url(value))) return true;
   return (value.match(longRun) ?? []).some(
     (run) => fourDigits.test(run) || (mixedCase.test(run) && (run.length >= 20 || /\d/.test(run))),
   );
+}
+
+/** Its hyphens separate nothing. Unlike a name, it changes between cases and digits every few characters. */
+function isBase64Url(value: string): boolean {
+  if (!/^[\w-]{20,}=*$/.test(value) || !mixedCase.test(value)) return false;
+  const pieces = value.match(/[A-Z][a-z]{3,}|[A-Z]+|[a-z]+|\d+/g) ?? [];
+  return pieces.length >= value.length / 3 || /[a-z][A-Z]{2,}[a-z]|\d[A-Z]{2}/.test(value);
 }
 
 const uuid = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/i;

@@ -18,7 +18,7 @@ interface Operation {
   exit?: number;
   body?: unknown;
   page?: string;
-  /** `TABLE` or `TABLE.COLUMN`, followed by `?` if its effect is unknown. */
+  /** `TABLE` or `TABLE.COLUMN`, followed by `?` if its effect is unknown. `/NODE` is on a server that is not read. */
   writes?: readonly string[];
   refusedLock?: boolean;
   path?: string;
@@ -59,6 +59,7 @@ function operation(
       effect: target.endsWith('?') ? 'unknown' : 'wrote',
       objects: [{ name, columns: column === undefined ? undefined : [column] }],
       role: name === 'attempt' ? 'before-lock' : 'data',
+      ...(name.startsWith('/') && { channel: 'lock', objects: undefined }),
     };
   };
   const answer = {

@@ -1,5 +1,6 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
+import { mayRunAgain } from '../../../src/app-test/verdict/participation.ts';
 import type { TrialFacts } from '../../../src/app-test/record/trial.ts';
 import { treatments } from '../../../src/app-test/verdict/serial-coverage.ts';
 import { request } from './fake-executor.ts';
@@ -351,6 +352,18 @@ it('does not pass after a second run of an instance that may have written', () =
   const again = (writes: string[]) =>
     outcome(account(90), undefined, { exit: 0, writes }, { reruns, fault: 'pause' });
   expect([again([]), again(['account.balance?'])]).toEqual(['passed', 'inconclusive']);
+});
+
+it('cannot tell whether a failed instance has left anything on a server that is not read', () => {
+  const { resultOf, reference } = tester(debits, { exit: 0, writes: ['/note', '/state'] });
+  const proofOf = (exit: number, ...writes: string[]) => {
+    const result = resultOf(account(90), [{ exit, writes }], trialMs);
+    return mayRunAgain(reference, { result, oneProcess: false }, 'A');
+  };
+  expect(proofOf(1, '/note')).toBe('maybe');
+  expect(proofOf(0, '/note')).toBe('no');
+  expect(proofOf(1, '/note', '/state')).toBe('no');
+  expect(proofOf(1, '/note', 'account.balance')).toBe('no');
 });
 
 it('cannot decide a crash if B seems to wait for a lock that fencepost cannot see', () => {
