@@ -134,8 +134,13 @@ export class Rounds {
       repliedMs !== undefined &&
       releases.includes(signature) &&
       !acquires.includes(signature) &&
-      (request.sql !== undefined || request.records?.includes(record) !== false) &&
+      mayConcern(request, record) &&
       (toMs !== undefined || reply === undefined || reply.injected === true);
     return releasedBy !== undefined || this.#instance.valve.trace.exchanges.some(isLastAttempt);
   }
+}
+
+/** A statement names no record, and neither does the revocation of an etcd lease. */
+function mayConcern({ sql, records = [] }: Exchange['request'], record: string): boolean {
+  return sql !== undefined || records.length === 0 || records.includes(record);
 }

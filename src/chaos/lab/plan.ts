@@ -68,6 +68,8 @@ export interface LabPlan {
    * Whether the cluster is ready (replicas in sync, sentinels agree). A rejection means not yet.
    */
   readonly isTogether?: () => Promise<boolean>;
+  /** Whether it has failed over while it was forming, and so will never be as planned. A rejection means no. */
+  readonly hasFailedOver?: () => Promise<boolean>;
 }
 
 /** The inputs to a plan. */

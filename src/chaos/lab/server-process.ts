@@ -24,6 +24,9 @@ const pollMs = 25;
 /** The server exited because its port was in use. Retry with other ports. */
 export class PortTaken extends TargetError {}
 
+/** A stall of the machine made a new cluster fail over. Retry with new servers. */
+export class EarlyFailover extends TargetError {}
+
 /** A temporary server is running, but did not answer in time. A scenario is then inconclusive. */
 export class SlowLab extends TargetError {}
 
@@ -115,6 +118,7 @@ export async function waitUntilInitialized(
 
 /**
  * Resolves when the servers have formed a cluster.
+ * @throws {EarlyFailover}
  * @throws {TargetError} on timeout
  */
 export async function waitUntilTogether(
@@ -124,6 +128,13 @@ export async function waitUntilTogether(
   const deadline = Date.now() + readyDeadlineMs;
   while ((await plan.isTogether?.().catch(() => false)) === false) {
     throwIfAborted(signal);
+    if ((await plan.hasFailedOver?.().catch(() => false)) === true) {
+      throw new EarlyFailover('the temporary servers failed over while they were starting', {
+        code: 'lab-not-ready',
+        hint: 'the machine may be overloaded; try again',
+        definite: true,
+      });
+    }
     if (Date.now() > deadline) {
       throw new SlowLab(
         `${plan.servers.map(({ name }) => name).join(', ')} did not form a cluster within ${readyDeadlineMs / 1000} s`,

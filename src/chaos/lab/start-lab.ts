@@ -19,6 +19,7 @@ import type { Lab, LabServer, LabSpec, UncopiedState } from './lab.ts';
 import type { LabPlan, ServerPlan } from './plan.ts';
 import { adoptProcess, describeRecord, removeLab, writeRecord, type LabRecord } from './records.ts';
 import {
+  EarlyFailover,
   handOverData,
   hasEnded,
   PortTaken,
@@ -35,11 +36,11 @@ import type { LabRecipe } from './recipe.ts';
 import { topologyOf } from './lab-spec.ts';
 import { registerLab, startReaper, type LabOptions } from './register-lab.ts';
 
-const portAttempts = 5;
+const startAttempts = 5;
 
 /**
  * Starts the servers of `spec` in a new folder on free ports of 127.0.0.1, and waits until they are
- * ready. Retries with other ports if one is taken meanwhile. Cleans up on failure.
+ * ready. Starts again if a port is taken meanwhile, or the servers fail over. Cleans up on failure.
  * @throws {TargetError} `lab-server-missing` if a server is not installed, or `lab-not-ready` (with
  * the end of the log) if it fails to start
  */
@@ -52,7 +53,8 @@ export async function startLab(
     try {
       return await startOnce(recipe, spec, options);
     } catch (error) {
-      if (error instanceof PortTaken && attempt < portAttempts) continue;
+      const isChance = error instanceof PortTaken || error instanceof EarlyFailover;
+      if (isChance && attempt < startAttempts) continue;
       // An old version explains the failure better than the server's log.
       if (error instanceof TargetError && error.code === 'lab-not-ready') {
         await findUsable(recipe.programs, options.env ?? process.env).catch((cause: unknown) => {

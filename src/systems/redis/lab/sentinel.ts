@@ -35,6 +35,11 @@ export async function planRedisSentinel(deployment: LabDeployment): Promise<LabP
       const seen = await Promise.all(ports.map((port) => request(deployment, port, queries)));
       return seen.every((answer) => isLockedOut(answer) || isComplete(answer));
     },
+    hasFailedOver: async () => {
+      const query = ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', primaryName];
+      const answer = await request(deployment, ports[0] ?? 0, [query]);
+      return replicaPorts.some((port) => answer.includes(`\r\n${port}\r\n`));
+    },
   };
 }
 
