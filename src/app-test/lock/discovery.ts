@@ -5,7 +5,8 @@ import { parseText, stringToText } from '../../base/domain/text.ts';
 import { hasLockWord } from '../../locks/conventions/lock-names.ts';
 import { maskName } from '../../chaos/proxy/mask.ts';
 import type { LockStore, RecordKind } from '../../chaos/services/services.ts';
-import { type InstanceGrant, type LockScope, lockInUse, expires, guardsOwnWork } from './grant.ts';
+import { type InstanceGrant, type LockScope, expires, guardsOwnWork } from './grant.ts';
+import { requireNoOtherClient } from './other-clients.ts';
 import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 
 export interface IdentifiedLock {
@@ -72,8 +73,8 @@ export class LockDiscovery {
       this.#records = [...this.#records, ...(await this.#store.find(name)).filter(this.#matches)];
     for (const record of live ? found : []) {
       const entries = await this.#store.read(record);
-      if (entries.some(({ expiry }) => isLock(record, expiry !== 'never')))
-        throw lockInUse(this.#store.nameOf(record));
+      const held = entries.filter(({ expiry }) => isLock(record, expiry !== 'never'));
+      await requireNoOtherClient(this.#store, record, held);
     }
     return {
       records: this.#records,

@@ -1,6 +1,5 @@
 /** A hold on a lock record, and the records that count as the lock. */
 import { hostname } from 'node:os';
-import { GuardRefused } from '../../base/domain/errors.ts';
 import { lockChannel, type InstanceName } from '../../chaos/model/app-report.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import type { LockEntry } from '../../chaos/services/services.ts';
@@ -81,13 +80,6 @@ function changesData(exchange: Exchange, lock: string): boolean {
 
 export function actorOf({ owner, acquiredBy }: InstanceGrant): InstanceName {
   return acquiredBy?.actor ?? owner;
-}
-
-export function lockInUse(name: string): GuardRefused {
-  return new GuardRefused(`the lock ${name} is in use by another client`, {
-    code: 'lock-in-use',
-    hint: 'Stop the other client or use --lab. If fencepost detected the wrong lock, set lock.name in the application file.',
-  });
 }
 
 export function joinScopes(scopes: readonly LockScope[]): LockScope {

@@ -20,8 +20,9 @@ import {
   isQueued,
 } from './attribution.ts';
 import { foreignWrite } from './foreign-write.ts';
-import { actorOf, expires, type InstanceGrant, type LockScope, lockInUse } from './grant.ts';
+import { actorOf, expires, type InstanceGrant, type LockScope } from './grant.ts';
 import { GrantIndex } from './grant-index.ts';
+import { requireNoOtherClient, unownedLocks } from './other-clients.ts';
 import { ReadPolicy } from './read-policy.ts';
 import { withinTimeout } from './reply-timeout.ts';
 import { CommitLog, lastStatementOf, leaseWriteOf, commitStepsOf, waitBriefly } from './commits.ts';
@@ -275,14 +276,10 @@ export class LockTracker {
 
   async #readBefore(named: readonly string[]): Promise<readonly string[]> {
     const records = await this.#read(named);
-    const used = records.find((record) => {
-      const entries = this.entriesIn(record);
-      const other = entries.find(({ owner }) => owner === undefined);
-      // All session locks of a database are read, and their names are mere numbers.
-      if (other?.expiry === 'connection') return entries.some(({ owner }) => owner !== undefined);
-      return other !== undefined && this.#scope.isLock(record, other.expiry !== 'never');
-    });
-    if (this.#live && used !== undefined) throw lockInUse(this.#store.nameOf(used));
+    for (const record of this.#live ? records : []) {
+      const held = unownedLocks(this.#scope, record, this.entriesIn(record));
+      await requireNoOtherClient(this.#store, record, held);
+    }
     return records;
   }
 

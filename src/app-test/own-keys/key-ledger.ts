@@ -63,6 +63,19 @@ export class KeyLedger {
     return this.#entries.get(key)?.isOwn === false;
   }
 
+  /** Reads the key again, because another client may have written it since. */
+  whoseIs(key: string): Promise<'own' | 'foreign' | 'absent'> {
+    return this.#exclusive(async () => {
+      const entry = this.#entries.get(key);
+      if (entry?.isOwn !== true) return (await this.access.exists(key)) ? 'foreign' : 'absent';
+      const wasPresent = entry.state !== undefined;
+      await this.#read(key);
+      if (this.isForeign(key)) return 'foreign';
+      // A key of the test may have expired since the caller saw it.
+      return wasPresent || entry.state !== undefined ? 'own' : 'absent';
+    });
+  }
+
   /** Call it before a request is forwarded, and its result before the reply is. Neither rejects for a server's failure. */
   async beginWrite(
     { written, affected = [], destination }: KeyUse,

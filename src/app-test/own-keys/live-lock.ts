@@ -10,7 +10,7 @@ import {
 import { isOnLockService } from '../file/dependencies.ts';
 import type { AppFile } from '../file/read.ts';
 import { OwnKeys, type OwnKeysRequest } from './own-keys.ts';
-import { withWatchedLeases, withWatchedProxies } from './watched-service.ts';
+import { watchedStore, withWatchedProxies } from './watched-service.ts';
 
 export interface LiveRequest extends Pick<OwnKeysRequest, 'env' | 'runId' | 'onNote'> {
   readonly file: AppFile;
@@ -40,7 +40,7 @@ export function watchedLock<Lock extends LockService>(lock: Lock, keys: OwnKeys 
   if (keys === undefined) return lock;
   const watched = withWatchedProxies(lock, keys, topologyOfConnection(lock));
   const data = lock.data && keys.compared?.limit(lock.data);
-  return { ...watched, store: withWatchedLeases(lock.store, keys), ...(data && { data }) };
+  return { ...watched, store: watchedStore(lock.store, keys), ...(data && { data }) };
 }
 
 /** A dependency can name a server of the lock service. */

@@ -2,7 +2,7 @@
 import { amount, listOf } from '../../base/domain/amount.ts';
 import { urlWithoutPassword } from '../../base/domain/full-url.ts';
 import type { Environment } from '../../base/domain/env.ts';
-import { systemReason } from '../../base/domain/errors.ts';
+import { ignoreExpected, systemReason } from '../../base/domain/errors.ts';
 import { displayTarget, type Target } from '../../base/domain/target.ts';
 import { maskName } from '../../chaos/proxy/mask.ts';
 import {
@@ -94,6 +94,14 @@ export class OwnKeys {
       for (const key of use.written) this.#written.add(key);
       this.#listSoon();
     };
+  }
+
+  /** Whether the test has created the key, on every server that has it. */
+  async includes(key: string): Promise<boolean> {
+    // A server that a fault has stopped shows no entry to the lock store either.
+    const reads = this.servers.map(({ ledger }) => ledger.whoseIs(key).catch(ignoreExpected));
+    const owners = await Promise.all(reads);
+    return owners.includes('own') && !owners.includes('foreign');
   }
 
   /** For a change that fencepost itself makes to a key, on every server. */

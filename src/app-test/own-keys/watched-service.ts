@@ -40,10 +40,11 @@ function mayHaveWritten(reply: WireReply | undefined): boolean {
   return reply?.status !== 'rejected' || reply.isError === true;
 }
 
-/** fencepost changes a key too when it ends or prolongs a lease. */
-export function withWatchedLeases(store: LockStore, ownKeys: OwnKeys): LockStore {
+/** The store knows the keys of the test. fencepost changes a key too when it ends or prolongs a lease. */
+export function watchedStore(store: LockStore, ownKeys: OwnKeys): LockStore {
   const prolong = store.prolong?.bind(store);
   return withOverrides(store, {
+    isOwn: (record, { path = record }) => ownKeys.includes(path),
     end: (record, ...rest) => ownKeys.whileChanging(record, () => store.end(record, ...rest)),
     ...(prolong && {
       prolong: (record, ...rest) => ownKeys.whileChanging(record, () => prolong(record, ...rest)),

@@ -104,7 +104,7 @@ export interface SqlAccess {
 
 /** One holder or waiter in a lock record. */
 export interface LockEntry {
-  /** Set if a request must name the entry itself to remove it. */
+  /** The key or node of the entry, if a record can have several. */
   readonly path?: string;
   /** Distinguishes the entries of a record. It may be an owner token, and is never stored. */
   readonly id: string;
@@ -164,6 +164,8 @@ export interface LockStore {
   /** Records that may match a name or glob. The search is bounded. */
   find(pattern: string): Promise<readonly string[]>;
   read(record: string): Promise<readonly LockEntry[]>;
+  /** On the user's server: whether the test has created the key of an entry, and no other client has written it. */
+  isOwn?(record: string, entry: LockEntry): Promise<boolean>;
   /** Ends the leases of `entries`, and deletes those that have none. Never affects other entries. */
   end(
     record: string,

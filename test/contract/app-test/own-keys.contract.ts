@@ -1,6 +1,7 @@
 /** A test restores the keys that it has created on a live lock service, and no others. */
 import { Redis, Cluster } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { requireNoOtherClient } from '../../../src/app-test/lock/other-clients.ts';
 import { watchedLock } from '../../../src/app-test/own-keys/live-lock.ts';
 import { OwnKeys, type OwnKeysRequest } from '../../../src/app-test/own-keys/own-keys.ts';
 import { loadFeature } from '../../../src/base/domain/feature.ts';
@@ -43,7 +44,7 @@ export async function zooKeeperAt(target: Target, [first]: readonly Endpoint[]) 
   return connection;
 }
 
-async function clientAt(target: Target, endpoints: readonly Endpoint[]): Promise<Client> {
+export async function clientAt(target: Target, endpoints: readonly Endpoint[]): Promise<Client> {
   if (target.kind === 'etcd') {
     const etcd = rawEtcd(`etcd://${endpoints[0]?.host}:${endpoints[0]?.port}`);
     onTestFinished(() => {
@@ -134,6 +135,22 @@ export function describeOwnKeys(lab: LabHandle): void {
       }
       await end();
       expect(await values()).toEqual([undefined, undefined, undefined]);
+    });
+
+    it("are no other client's lock, until another client writes them", async () => {
+      const { lock, own, other, prefix, a, b, c } = await begin();
+      const refusal = async (name: string) => {
+        const records = await lock.store.find(name);
+        const checks = records.map(async (record) =>
+          requireNoOtherClient(lock.store, record, await lock.store.read(record)),
+        );
+        return Promise.all(checks).then(() => undefined, String);
+      };
+      await Promise.all([own.set(a, 'ours'), own.set(b, 'ours'), other.set(c, 'theirs')]);
+      await other.set(b, 'theirs');
+      expect(await refusal(a)).toBeUndefined();
+      expect(await refusal(b)).toContain(`${prefix}-b`);
+      expect(await refusal(c)).toContain(`${prefix}-c`);
     });
 
     it('exclude one that existed before, even if the test has replaced it', async () => {

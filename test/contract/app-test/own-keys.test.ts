@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { LockDiscovery } from '../../../src/app-test/lock/discovery.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
-import { beginTest, describeOwnKeys, redisAt } from './own-keys.contract.ts';
+import { beginTest, clientAt, describeOwnKeys, redisAt } from './own-keys.contract.ts';
 
 describe('Redis', () => {
   const lab = useLab({ system: 'redis' });
@@ -73,5 +74,21 @@ describe('Redis', () => {
 });
 
 describe('etcd', () => {
-  describeOwnKeys(useLab({ system: 'etcd' }));
+  const lab = useLab({ system: 'etcd' });
+  describeOwnKeys(lab);
+
+  it('accepts data under the name of a queue, and refuses a contender of another client', async () => {
+    const { lock, target, proxies } = await beginTest(lab);
+    const [own, other] = [
+      await clientAt(target, proxies),
+      await clientAt(target, target.endpoints),
+    ];
+    const begin = () => new LockDiscovery(lock.store, ['tf/default']).initialScope(true);
+    await own.set('tf/default', 'state');
+    expect(await begin()).toMatchObject({ provisional: true });
+    await own.set('tf/default/2290a2f8fa711d22', '');
+    expect(await begin()).toMatchObject({ provisional: true });
+    await other.set('tf/default/2290a2f8fa711d39', '');
+    await expect(begin()).rejects.toMatchObject({ code: 'lock-in-use' });
+  });
 });

@@ -28,6 +28,7 @@ async function holding(scope: LockScope, lock: Partial<LockEntry> = {}, live = f
       nameOf: (record) => record,
       find: () => Promise.resolve(calls.find++).then(() => [...keys.keys()]),
       read: (record) => Promise.resolve(calls.read++).then(() => [keys.get(record) ?? []].flat()),
+      isOwn: (record) => Promise.resolve(record === '0:session'),
       end: () => Promise.resolve(),
     },
     scope,
@@ -107,4 +108,11 @@ it("refuses another client's lock on a live server, also late in a batch", async
     await send(`SET item:${item} x`, () => create(`item:${item}`));
   create('item:50', { expiry: 'server', ttlMs: 60_000 });
   await expect(send('SET item:50 x')).rejects.toMatchObject({ code: 'lock-in-use' });
+});
+
+it('does not take a key that an earlier step of the test created for the lock of another client', async () => {
+  const { send, create } = await holding(firstRun, {}, true);
+  for (const key of ['session', 'theirs']) create(key, { expiry: 'server', ttlMs: 60_000 });
+  await expect(send('GET session')).resolves.toBeDefined();
+  await expect(send('GET theirs')).rejects.toMatchObject({ code: 'lock-in-use' });
 });

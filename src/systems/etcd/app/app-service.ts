@@ -156,7 +156,8 @@ class EtcdLockStore implements LockStore {
     const queue = keys.filter(({ key }) => recordOf(key) === record);
     const entries: LockEntry[] = [];
     for (const { key, value, createRevision, lease } of queue) {
-      const entry = { id: `${createRevision}:${key}`, value, waiting: entries.length > 0 };
+      const id = `${createRevision}:${key}`;
+      const entry = { id, path: key, value, waiting: entries.length > 0 };
       if (lease === 0n) entries.push({ ...entry, expiry: 'never' });
       else {
         const ttlMs = await readTtlMs(this.#connection, lease);
