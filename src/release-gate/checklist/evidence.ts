@@ -139,3 +139,7 @@ export function staleText(at: string, maxAgeMs: number, nowMs: number): string |
   if (ageMs <= maxAgeMs) return undefined;
   return `${formatDuration(ageMs)} old (maxAge is ${formatDuration(maxAgeMs)})`;
 }
+
+export function shortestMaxAgeMs({ points }: Checklist): number {
+  return Math.min(...[...points.values()].map(({ maxAgeMs }) => maxAgeMs));
+}

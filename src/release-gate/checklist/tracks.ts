@@ -106,12 +106,27 @@ export function uncountedTracks(
   });
 }
 
+/** Whether a result found nothing, for a file that has changed. Its fault is repeated only if the file lists it. */
+export function isDropped(track: CaseTrack): boolean {
+  return track.hasChanged && !hasVerdict(track) && track.hasUnconfirmedViolation !== true;
+}
+
+/** Whether a result keeps a question open that no test with `--max-points` or `--max-pairs` can close. */
+export function needsEveryOrdering(evidence: ServiceEvidence, maxAgeMs: number): boolean {
+  const limited = allTracks(evidence, maxAgeMs).filter(isCurrentLimitedPass);
+  return gatedTracks(evidence, maxAgeMs).some((track) => {
+    if (track.isSample === true || track.outcome === 'passed') return false;
+    if (track.outcome === 'failed') return track.outdated !== undefined;
+    return limited.some((one) => one.key === track.key && isLater(one, track));
+  });
+}
+
 /** Whether a current result makes an older result of the same subject irrelevant. */
 function retires(current: CaseTrack, old: CaseTrack): boolean {
-  const isFinal = !current.isPartial || current.outcome === 'failed';
-  const isWhole = isFinal && current.isSample !== true && current.outdated === undefined;
-  if (!isWhole || current.standing === 'other-system') return false;
+  if (!isCurrentTest(current)) return false;
   if (current.subject !== old.subject || current.code !== old.code) return false;
+  if (current.isPartial && current.outcome !== 'failed')
+    return isCurrentLimitedPass(current) && isDropped(old);
   if (old.isSample === true) return retiresSample(current, old);
   // A fault that a scenario no longer has must not keep its point open.
   return (
@@ -119,6 +134,11 @@ function retires(current: CaseTrack, old: CaseTrack): boolean {
     old.outcome !== 'failed' &&
     (old.hasChanged || isLater(current, old))
   );
+}
+
+/** Whether it is no sample, and still counts for the lock system of the checklist. */
+function isCurrentTest({ isSample, outdated, standing }: CaseTrack): boolean {
+  return isSample !== true && outdated === undefined && standing !== 'other-system';
 }
 
 function retiresSample(current: CaseTrack, sample: CaseTrack): boolean {
@@ -136,7 +156,7 @@ function isLater(one: CaseTrack, other: CaseTrack): boolean {
  * The newest result decides, with these exceptions:
  * - A violation stands until a later test passes or fails. One that is interrupted or inconclusive refutes nothing.
  * - A partial test that did not fail replaces no result, except a failure that it shows to be tolerated now.
- *   If only a limit made it partial, it stands in for a missing or outdated pass.
+ *   If only a limit made it partial, it stands in for a missing or outdated pass, or for a partial test without a verdict.
  * - After a revert, the result of the restored code counts again.
  * - A pass on less relevant servers does not replace the result of the same code on the team's servers.
  */
@@ -156,7 +176,7 @@ function decideAmong(tracks: readonly CaseTrack[]): CaseTrack | undefined {
   const newest = latest?.hasChanged === true ? (restored ?? latest) : latest;
   const limited = tracks.find(isCurrentLimitedPass);
   if (newest === undefined) return limited;
-  if (limited && newest.outdated && newest.outcome !== 'failed') return limited;
+  if (limited && standsIn(limited, newest)) return limited;
   if (newest.outcome !== 'passed') return tracks.find((one) => tolerates(one, newest)) ?? newest;
   const closer = standings
     .slice(standings.indexOf(newest.standing) + 1)
@@ -166,6 +186,14 @@ function decideAmong(tracks: readonly CaseTrack[]): CaseTrack | undefined {
   const stands = ({ outcome, outdated }: CaseTrack): boolean =>
     outcome === 'failed' || (outcome === 'passed' && outdated === undefined);
   return closer.findLast(stands) ?? newest;
+}
+
+/** Whether a pass with a limit on its orderings replaces another result. */
+function standsIn(limited: CaseTrack, other: CaseTrack): boolean {
+  const { outcome, outdated, isPartial, hasUnconfirmedViolation } = other;
+  if (outcome === 'failed') return false;
+  if (outdated !== undefined) return true;
+  return isPartial && hasUnconfirmedViolation !== true && isLater(limited, other);
 }
 
 /** Whether a test of changed code has repeated each violation of an older one, and its file tolerates them all. */

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import {
   gatedFiles,
+  shortestMaxAgeMs,
   staleText,
   standingOf,
   type SavedEvidence,
@@ -12,6 +13,7 @@ import {
   allTracks,
   decidingTracks,
   hasRun,
+  isDropped,
   isResultOf,
   type CaseTrack,
 } from '../../checklist/tracks.ts';
@@ -164,9 +166,9 @@ function hasUnseenLock(subject: CollectSubject, collection: Collection): boolean
 
 /** An inconclusive fault that a changed file no longer lists is dropped, as its hint promises. */
 function needsAnotherTest(track: CaseTrack): boolean {
-  const { outcome, outdated, isPartial, hasChanged, hasUnconfirmedViolation } = track;
+  const { outcome, outdated, isPartial } = track;
   if (outcome === 'passed') return isPartial || outdated !== undefined;
-  return outcome === 'failed' || hasUnconfirmedViolation === true || !hasChanged;
+  return !isDropped(track);
 }
 
 /** A scenario injects each fault once, so it can run on the team's servers as a whole. */
@@ -209,10 +211,6 @@ function tracksOf(
       evidence.files.every((file) => file.file !== subject.file || isResultOf(file, track)) &&
       track.cases.some(({ column }) => column === (subject.column ?? column)),
   );
-}
-
-function shortestMaxAgeMs({ points }: Checklist): number {
-  return Math.min(...[...points.values()].map(({ maxAgeMs }) => maxAgeMs));
 }
 
 /** Whether the saved trials of a run count for every point. */

@@ -1,4 +1,6 @@
 /** The `--collect` command that gets the missing evidence of a checklist. */
+import { shortestMaxAgeMs } from '../../checklist/evidence.ts';
+import { needsEveryOrdering } from '../../checklist/tracks.ts';
 import type { ChecklistReport } from '../../model/checklist.ts';
 import { contradictions } from '../../reports/decision.ts';
 import { ignoreExpected } from '../../../base/domain/errors.ts';
@@ -12,23 +14,26 @@ import type { Io } from '../../../cli/io.ts';
 import { temporaryFlags } from '../../../cli/shared-options.ts';
 import { targetFlag } from '../../../cli/target-options.ts';
 import { namesServers } from '../../../cli/runs/lab-options.ts';
-import type { CollectSubject, CollectStep } from './collect-plan.ts';
+import type { Collection, CollectSubject, CollectStep } from './collect-plan.ts';
 import { defaultChecklistFile, type ChecklistOptions } from './options.ts';
 
 /** Undefined if nothing is missing, or if it would need servers that are not known. */
 export async function remedyFor(
   report: ChecklistReport,
+  { checklist, evidence }: Pick<Collection, 'checklist' | 'evidence'>,
   options: ChecklistOptions,
   io: Io,
 ): Promise<string | undefined> {
   const servers = await serverFlags(report, options, io);
   if (servers === undefined) return undefined;
+  const keepsLimits = !needsEveryOrdering(evidence, shortestMaxAgeMs(checklist));
   return [
     'fencepost checklist',
     ...(report.file === defaultChecklistFile ? [] : [shellQuote(report.file)]),
     '--collect',
     ...servers,
     ...flag('--allow-writes', options.allowWrites),
+    ...(keepsLimits ? limitFlags(options) : []),
     ...flag('--audit', options.audit),
     ...flag('--profile', options.profile),
     ...flag('--waivers', options.waivers),
@@ -52,6 +57,7 @@ export function unfitForLabText(
     ...flag('--fault', isApplication ? tested.join() : undefined),
     ...flag('--allow', allowed.join()),
     ...flag('--allow-writes', options.allowWrites),
+    ...limitFlags(options),
     ...flag('--override', options.override),
     ...flag('--out', options.runs === 'fencepost-runs' ? undefined : options.runs),
   ].join(' ');
@@ -63,6 +69,13 @@ export function unfitForLabText(
   ]
     .map((line) => `${printable(line)}\n`)
     .join('');
+}
+
+function limitFlags({ maxPoints, maxPairs }: ChecklistOptions): readonly string[] {
+  return [
+    ...flag('--max-points', maxPoints?.toString()),
+    ...flag('--max-pairs', maxPairs?.toString()),
+  ];
 }
 
 function flag(name: string, values: string | readonly string[] = []): readonly string[] {

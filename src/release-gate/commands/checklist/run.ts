@@ -22,7 +22,7 @@ import { loadWaivers } from '../../file/audit-files.ts';
 import { dirname, join } from 'node:path';
 import { folderFiles, withFilesBeside } from './folder.ts';
 import type { ChecklistOptions } from './options.ts';
-import type { SavedEvidence } from '../../checklist/evidence.ts';
+import { withServices, type SavedEvidence } from '../../checklist/evidence.ts';
 import { commitText } from '../../../chaos/store/tested-source.ts';
 import { printable } from '../../../base/platform/terminal/escape.ts';
 import { checklistDocument } from '../../reports/checklist-page.ts';
@@ -64,7 +64,8 @@ export async function checklist(
     await (await import('./questions.ts')).askOpenQuestions(result, io);
     result = judgeChecklist(await readChecklist(file, checks), evidence, options.testsOnly);
   }
-  const remedy = await remedyFor(result, options, io);
+  const judged = { checklist: given, evidence: withServices(given, evidence) };
+  const remedy = await remedyFor(result, judged, options, io);
   const report = {
     ...result,
     remedy,

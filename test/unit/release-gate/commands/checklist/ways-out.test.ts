@@ -4,6 +4,8 @@ import { withServices } from '../../../../../src/release-gate/checklist/evidence
 import type { SavedEvidence } from '../../../../../src/release-gate/checklist/evidence.ts';
 import { judgeChecklist } from '../../../../../src/release-gate/checklist/judge.ts';
 import { forecastLines } from '../../../../../src/release-gate/commands/checklist/forecast.ts';
+import { remedyFor } from '../../../../../src/release-gate/commands/checklist/remedy.ts';
+import type { Io } from '../../../../../src/cli/io.ts';
 import { decisionSpan, waiverLines } from '../../../../../src/release-gate/reports/decision.ts';
 import { waiverFor } from '../../../../helpers/checklist.ts';
 import {
@@ -60,6 +62,44 @@ test('an inconclusive fault shows its hint, and is dropped once the file no long
   const edited = [{ stop: { ...stop, ...changed } }];
   expect(nextStep(edited)).not.toContain('stop');
   expect(judge([...edited, explored]).testsVerdict).toBe('passed');
+});
+
+const limit = { isPartial: true, isLimited: true };
+const limited: Run = { pause: limit, 'lose-primary': limit };
+
+test.each<[string, Run]>([
+  ['a fault that the file no longer lists', { overlap: { ...unproven, ...changed } }],
+  ['a test that reached its deadline', { pause: { ...unproven, isPartial: true } }],
+  ['an inconclusive test with a limit', { pause: { ...unproven, ...limit } }],
+])('a pass with a limit closes the question of %s', (_name, earlier) => {
+  expect(judge([earlier, limited]).points).toEqual(judge([{}, limited]).points);
+});
+
+test.each<[string, Run]>([
+  ['a violation', { overlap: { ...violated, ...changed } }],
+  ['a doubtful violation', { overlap: { ...unproven, ...changed, hasUnconfirmedViolation: true } }],
+])('%s outlasts a pass with a limit, and its fault is tested again', (_name, earlier) => {
+  expect(sourcesOf([earlier, limited]).map(({ source }) => source)).toContain('test pay (overlap)');
+  expect(nextStep([earlier, limited], staging, { maxPoints: 1 })).toContain('overlap');
+});
+
+test.each<[string, Run[], string]>([
+  ['keeps the limits', [{ pause: changed }], ' --max-points 1 --max-pairs 0'],
+  ['has no limit after a violation', [{ pause: { ...violated, ...changed } }, limited], ''],
+  ['has no limit after a whole inconclusive test', [{ pause: unproven }, limited], ''],
+])('the next command %s', async (_name, runs, flags) => {
+  const options = {
+    isolation: true,
+    runs: 'fencepost-runs',
+    output: '',
+    connectTimeout: 1,
+    timeout: 1,
+  };
+  const limits = { testsOnly: true, maxPoints: 1, maxPairs: 0 } as const;
+  const judged = { checklist, evidence: withServices(checklist, saved(runs)) };
+  expect(await remedyFor(judge(runs), judged, { ...options, ...limits }, {} as Io)).toBe(
+    `fencepost checklist checklist.yaml --collect --tests-only${flags}`,
+  );
 });
 
 test.each<[string, Run[], Partial<SavedEvidence>]>([
