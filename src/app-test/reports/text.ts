@@ -80,12 +80,20 @@ export function summary(report: AppReport, isDetailed = false): string {
     ...(risks > 0 ? [amount(risks, 'accepted risk')] : []),
     ...(warned > 0 ? [amount(warned, 'warning')] : []),
     ...shardSummary(report),
-    [amount(countedTrials(report), 'trial'), ...operationsSummary(report)].join(' across '),
+    trialsSummary(report),
     ...(isDetailed ? methodSummary(report) : []),
     ...(outcome === 'passed' && isLockOnly ? ['no business invariant'] : []),
     ...(outcome === 'passed' ? notChecked.map((text) => `not checked: ${text}`) : []),
     formatDuration(tookMs),
   ].join(' · ');
+}
+
+/** If no trial counts, the number that ran shows that the test did not end before its trials. */
+function trialsSummary(report: AppReport): string {
+  const counted = countedTrials(report);
+  const count = counted > 0 ? counted : report.trials.length;
+  const text = [amount(count, 'trial'), ...operationsSummary(report)].join(' across ');
+  return count === counted ? text : `${text}, without a result for your invariants`;
 }
 
 /** Only those that the table of invariants rests on, so that the last line agrees with it. */
@@ -99,7 +107,8 @@ function countedTrials({ trials, invariants, verdicts }: AppReport): number {
 
 function methodSummary(report: AppReport): readonly string[] {
   const { trials, equivalent } = report;
-  const withoutResult = trials.length - countedTrials(report);
+  const counted = countedTrials(report);
+  const withoutResult = counted > 0 ? trials.length - counted : 0;
   const skipped = equivalent?.count ?? 0;
   const expiries = new Set(trials.map(({ expiry }) => expiry));
   return [

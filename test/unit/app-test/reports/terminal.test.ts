@@ -8,6 +8,7 @@ import { gapDetails, gapLines } from '../../../../src/app-test/reports/gaps.ts';
 import { appTestResults } from '../../../../src/app-test/reports/junit.ts';
 import { testInvariants } from '../../../../src/app-test/reports/results.ts';
 import { renderAppTerminal } from '../../../../src/app-test/reports/terminal.ts';
+import { summary } from '../../../../src/app-test/reports/text.ts';
 import { writeMarkdown } from '../../../../src/base/reports/writers/markdown.ts';
 import { problem, wholeTest, type TestSketch } from '../../chaos/result/test-sketch.ts';
 
@@ -82,6 +83,15 @@ describe('an invariant under a fault', () => {
     const kinds = appTestResults(report).suites[0]?.cases.map(({ result }) => result?.kind);
     expect(kinds).not.toContain('failure');
   });
+});
+
+test('the last line counts the trials that ran, if none has a result', () => {
+  const report = reportOf({ pause: ['unchecked', 'unchecked', 'unreached'] });
+  for (const verbose of [false, true]) {
+    const lastLine = summary(report, verbose);
+    expect(lastLine).toMatch(/^INCONCLUSIVE · 3 trials, without a result for your invariants · /);
+    expect(lastLine).not.toContain('more');
+  }
 });
 
 describe('a pass', () => {
