@@ -68,6 +68,9 @@ test('a program is explored in the lab, and the cluster loses one replica once t
   const { ships, expectExit, folder } = gate;
   const { findings } = await ships(collect);
   expect(findings.map(({ id }) => id)).toContain('untested-deployment');
+  const [announced] = /running in the lab: .*/.exec(gate.lastStderr()) ?? [];
+  expect(announced).toContain('lose-primary');
+  expect(announced).not.toContain('change-leader');
   expect(readFileSync(join(folder, 'fencepost-runs/audit.json'), 'utf8')).toContain(
     'observed in the tests',
   );

@@ -63,7 +63,9 @@ function gateFolder(staging: Staging) {
       const ran = await inShell(`cd '${folder}' && fencepost checklist ${args} -o json`, env);
       expect([0, 3], ran.stderr + ran.stdout).toContain(ran.code);
       waiveRisks(folder, JSON.parse(ran.stdout) as ChecklistReport);
-      return checklist(0);
+      const report = await checklist(0);
+      lastStderr = ran.stderr;
+      return report;
     },
     sign: (points: readonly string[]) =>
       expectExit(

@@ -33,6 +33,7 @@ import {
 import { forecastLines } from './forecast.ts';
 import type { ChecklistOptions } from './options.ts';
 import { unfitForLabText } from './remedy.ts';
+import { impossibleFaultsOf } from './saved-runs.ts';
 
 interface RunningCollection extends Collection {
   /** How many trials may run side by side in the lab. */
@@ -57,6 +58,7 @@ export async function collect(
   const current = async (): Promise<ServiceEvidence> => withServices(checklist, await read());
   const servers = await auditChosenServers(options, await current(), io);
   const collection = { checklist, servers, options, labParallelism, evidence: await current() };
+  const impossible = await impossibleFaultsOf(servers.kind);
   const codes: ExitCode[] = [];
   let forecast: Promise<void> | undefined;
   const forecastOnce = (): Promise<void> => (forecast ??= printForecast(collection, io));
@@ -67,7 +69,7 @@ export async function collect(
       io.err('fencepost: --deadline was reached; run the same command to continue\n');
       return exitCodes.inconclusive;
     }
-    io.err(`fencepost: ${printable(`${subject.file}: ${stepText(step)}`)}\n`);
+    io.err(`fencepost: ${printable(`${subject.file}: ${stepText(step, impossible)}`)}\n`);
     const { code, mayNeedOwnServers } = await endOf(
       runStep(subject, { ...step, leftMs }, collection, io),
       io,
@@ -147,9 +149,13 @@ async function endOf(
   }
 }
 
-function stepText({ isInLab, faults, trials, isForAudit }: CollectStep): string {
+/** @param impossible the test is given these faults too, so that its result says why they were skipped */
+function stepText(
+  { isInLab, faults, trials, isForAudit }: CollectStep,
+  impossible: readonly string[],
+): string {
   if (isForAudit) return 'running without a fault, to show its lock to the audit';
-  const items = (faults ?? trials)?.join(', ');
+  const items = (faults?.filter((fault) => !impossible.includes(fault)) ?? trials)?.join(', ');
   return `running ${isInLab ? 'in the lab' : 'on your servers'}${items === undefined ? '' : `: ${items}`}`;
 }
 

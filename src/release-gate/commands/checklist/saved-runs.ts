@@ -67,11 +67,16 @@ export async function readEvidence(
 async function impossibleFaultsIn(
   results: readonly ChaosResult[],
 ): Promise<ReadonlyMap<string, readonly string[]>> {
-  const used = results.flatMap(({ cases }) => cases.map(({ servers }) => servers.kind));
+  const used = results.flatMap(({ cases }) => cases.flatMap(({ servers }) => servers.kind ?? []));
   const faults = new Map<string, readonly string[]>();
-  for (const kind of targetKinds().filter((one) => used.includes(one)))
-    faults.set(kind, await impossibleFaults(await appSystems(), await chaosSystems(), kind));
+  for (const kind of new Set(used)) faults.set(kind, await impossibleFaultsOf(kind));
   return faults;
+}
+
+/** The faults that no servers of this kind can have. None if this version does not know the kind. */
+export async function impossibleFaultsOf(name: string | undefined): Promise<readonly string[]> {
+  const kind = targetKinds().find((one) => one === name);
+  return kind === undefined ? [] : impossibleFaults(await appSystems(), await chaosSystems(), kind);
 }
 
 /** Reads the runs only if a page asks for a picture. */
