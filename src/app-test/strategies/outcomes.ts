@@ -1,11 +1,14 @@
 /** The outcomes of a trial in which the planned schedule did not take place. */
 import { lockChannel, type InstanceName, type TrialSpec } from '../../chaos/model/app-report.ts';
 import { pointText } from '../../chaos/model/trial-names.ts';
+import { exitedBeforeLock } from '../../chaos/result/untested.ts';
 import type { TrialState } from './state.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { locksLeaseRow } from './open-writes.ts';
 import { isSamePoint } from './points.ts';
 import type { StrategyResult, ProgramFacts } from './strategy.ts';
+
+const didNotRequestLock = 'the second instance, B, did not request the lock';
 
 export const passed: StrategyResult = { outcome: 'passed' };
 
@@ -60,7 +63,7 @@ export function pointNotReached(
  * @throws {Inconclusive}
  */
 export function noTakeover({ unexpired, A, B }: TrialState, end: TrialState): StrategyResult {
-  const { requests, summary } = end.B;
+  const { requests, summary, exited, failed } = end.B;
   if (unexpired === 'row-locked' || locksLeaseRow(A)) {
     return notReached(
       'the second instance could not take over the lock, because an open transaction locked the lease row',
@@ -69,7 +72,7 @@ export function noTakeover({ unexpired, A, B }: TrialState, end: TrialState): St
   if (B.blockedBy?.kind === 'database')
     return notReached('a database lock blocked instance B before it took the lock under test');
   if (requests.length > 0 && !requests.some(({ contests }) => contests === true))
-    return notReached(`the second instance, B, did not request the lock (${summary})`);
+    return notReached(`${exited && failed ? exitedBeforeLock : didNotRequestLock} (${summary})`);
   throw new Inconclusive(
     'no-takeover',
     `no takeover: the second program instance (B) did not acquire the lock after the first instance's lease ended (${summary})`,

@@ -23,6 +23,9 @@ function whyUntested(fault: string, trials: readonly TrialReport[]): AppProblem 
 /** The note of a `waiter` trial in which B gave up at once. */
 export const didNotWait = 'the program does not wait for a busy lock';
 
+/** Begins the note of a trial in which B ended with an error instead of taking over. */
+export const exitedBeforeLock = 'the second instance, B, exited before it requested the lock';
+
 /** Why a fault that applies only to some programs has no trial. */
 export function whyNoTrial(fault: string, lock?: AppReport['lock']): string {
   const { need } = testTraitsOf(fault);
@@ -64,7 +67,7 @@ function nothingTested(trials: readonly TrialReport[]): AppProblem {
     return {
       code: 'no-takeover',
       message: `no other instance took over the lock in any ${first.fault} trial: ${first.note ?? ''}`,
-      hint: 'If B recovers the work on a timer, add the time that it needs under "app", such as "takeover: 5m".',
+      hint: takeoverHint(first),
     };
   return {
     code: first.outcome === 'not-delivered' ? 'not-delivered' : 'point-not-reached',
@@ -74,4 +77,12 @@ function nothingTested(trials: readonly TrialReport[]): AppProblem {
         ? 'Raise the idle timeouts of that server for the test.'
         : 'Make "setup" give the program the same work in every trial. To leave this fault out, list the others under "faults".',
   };
+}
+
+/** More time does not help an instance that has exited. */
+function takeoverHint({ note, instances }: TrialReport): string {
+  const log = instances.findLast(({ name }) => name === 'B')?.log;
+  if (log === undefined || note?.startsWith(exitedBeforeLock) !== true)
+    return 'If B recovers the work on a timer, add the time that it needs under "app", such as "takeover: 5m".';
+  return `The output of B is in ${log} in the run folder. If B could not reach a server that was still recovering, run the test again, or make the program retry at its start.`;
 }
