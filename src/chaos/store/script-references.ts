@@ -1,4 +1,4 @@
-/** Finds the code outside the project that its scripts load by a path, as in `. ../shared/lock.sh`. */
+/** Finds the code outside the project that its scripts load by a path, as in `. ../common/lock.sh`. */
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { entriesIn } from '../../base/platform/files/project-files.ts';
