@@ -83,8 +83,9 @@ export class Participation {
     const { compared } = this.#reference.baseline;
     const isUnseen = ({ channel, objects }: RecordedWrite): boolean =>
       objects === undefined && compared[channel] === undefined;
-    const work = this.#work(this.#trial.result.operations[name]);
-    return this.hasFailed(name) && !this.isComplete(name) && work.every(isUnseen);
+    const operation = this.#trial.result.operations[name];
+    if (operation === undefined || this.#hasLostStamp(operation)) return false;
+    return this.hasFailed(name) && !this.isComplete(name) && this.#work(operation).every(isUnseen);
   }
 
   /** The writes that are not part of the work: those of the start-up, and those of times and random values. */
@@ -108,11 +109,14 @@ export class Participation {
     const operation = this.#trial.result.operations[name];
     if (operation === undefined) return 'yes';
     const effects = this.#work(operation).map(({ effect }) => effect);
-    // A random value that another write has replaced, such as an item of a list, is a lost update.
-    if (effects.includes('wrote') || !this.tookEffect(this.#kinds.of(operation, 'stamp')))
-      return 'no';
+    if (effects.includes('wrote') || this.#hasLostStamp(operation)) return 'no';
     const told = this.hasFailed(name) ? 'yes' : this.#withheldSuccess(name, operation);
     return told === 'yes' && effects.length > 0 ? 'maybe' : told;
+  }
+
+  /** A random value that another write has replaced, such as an item of a list, is a lost update. */
+  #hasLostStamp(operation: OperationRecord): boolean {
+    return !this.tookEffect(this.#kinds.of(operation, 'stamp'));
   }
 
   #withheldSuccess(name: InstanceName, operation: OperationRecord): Proof {

@@ -366,6 +366,17 @@ it('cannot tell whether a failed instance has left anything on a server that is 
   expect(proofOf(1, '/note', 'account.balance')).toBe('no');
 });
 
+it('gives no second run to a failed instance whose random row is missing', () => {
+  const album: Program = (count) => ({
+    tables: { photo: times(count, () => ({ id: randomUUID() })) },
+  });
+  const writes = ['photo'];
+  const { resultOf, reference } = tester(album, { exit: 0, writes });
+  const operations = [1, 0].map((exit) => ({ exit, writes }));
+  const result = resultOf(album(1, 1, trialMs).tables, operations, trialMs);
+  expect(mayRunAgain(reference, { result, oneProcess: false }, 'A')).toBe('no');
+});
+
 it('cannot decide a crash if B seems to wait for a lock that fencepost cannot see', () => {
   const refused = request('SET lock:job', {
     instance: 'B',
