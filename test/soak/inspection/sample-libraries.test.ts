@@ -26,6 +26,8 @@ const polling = [
   'node verrou',
   'go redsync',
   'go redislock',
+  'php laravel',
+  'php symfony-write',
   'redisson spin',
   'spring shedlock',
   'spring spin',
