@@ -13,7 +13,7 @@ const seed = 'test/helpers/seed-properties.ts';
 const serial = 'test/**/{scenarios,documents,compose}.full.test.ts';
 
 const slowFiles =
-  /liveness|-backend|real-clients|topolog|systems\/.*protocol|\/test\/(?:compat\/|install\/|e2e\/(?:app\/|run\.|partition\.|live-|sql\.))/;
+  /liveness|-backend|real-clients|topolog|systems\/.*protocol|sql\/effects\.|\/test\/(?:compat\/|e2e\/(?:app\/|install\/|run\.|partition\.|live-|sql\.))/;
 
 /** Starts slow files first, so that none runs alone at the end. Vitest itself sorts by file size. */
 class SlowFilesFirst extends BaseSequencer {
