@@ -17,7 +17,7 @@ import {
 import { openProcessReader } from '../../base/platform/processes/process-evidence.ts';
 import {
   sendSignal,
-  signalTagged,
+  signalFound,
   taggedProcesses,
   tagVariable,
 } from '../../base/platform/processes/tagged-processes.ts';
@@ -211,11 +211,15 @@ export class Program {
 
   /** If processes cannot be listed, only those that fencepost has started itself. */
   pids(): readonly number[] {
+    return this.#tagged() ?? this.#groups();
+  }
+
+  #tagged(): readonly number[] | undefined {
     const all = processTable().all();
-    if (all === undefined) return this.#groups();
+    if (all === undefined) return undefined;
     this.#older = new Set(all.filter((pid) => this.#older.has(pid)));
     const newer = all.filter((pid) => !this.#older.has(pid));
-    return taggedProcesses(this.#tag, newer) ?? this.#groups();
+    return taggedProcesses(this.#tag, newer);
   }
 
   /** Unlike `pids`, it includes the processes that overwrite their environment to set their title. */
@@ -292,7 +296,7 @@ export class Program {
 
   #signal(signal: NodeJS.Signals): readonly number[] {
     for (const pid of this.#groups()) sendSignal(-pid, signal);
-    return signalTagged(this.#tag, signal) ?? this.#groups();
+    return signalFound(() => this.#tagged(), signal) ?? this.#groups();
   }
 
   /** The run's `kill-tagged` entry misses a process whose environment cannot be read. */

@@ -35,7 +35,7 @@ export async function identify(pid: number): Promise<ProcessIdentity | undefined
 export async function killGroup(leader: ProcessIdentity): Promise<void> {
   // 0 means the caller's own group to kill(2), and foreign groups to a container's /proc.
   if (leader.pid <= 1) return;
-  await signalGroup(leader, 'SIGKILL', reader);
+  if (await signalGroup(leader, 'SIGKILL', reader)) return;
   const leaderNow = await reader.read(leader.pid);
   if (leaderNow !== undefined && leaderNow.startTime !== leader.startTime) return;
   for (const { pid } of await reader.readGroup(leader.pid)) sendSignal(pid, 'SIGKILL');

@@ -85,3 +85,9 @@ export interface LabDeployment {
   /** Certificates of this lab; undefined without TLS. */
   readonly tls: LabCertificates | undefined;
 }
+
+/**
+ * The working folder of a private server, for the name of its socket. It fits the limit of 107 bytes,
+ * and means nothing to another process, so private networks need not cover the socket.
+ */
+export const serverFolder = '/proc/self/cwd';

@@ -1,15 +1,7 @@
 /** Gives a lab its folder and its record before anything is started, so that it can always be removed. */
-import { spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { Socket } from 'node:net';
-import { dirname } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { Environment } from '../../base/domain/env.ts';
-import { InternalError } from '../../base/domain/errors.ts';
-import { builtModule } from '../../base/platform/built-module.ts';
 import { makeFolder } from '../../base/platform/files/make-folder.ts';
-import type { ProcessIdentity } from '../../base/platform/processes/process-evidence.ts';
 import { makeLabFolder, recordsFolder } from './folders.ts';
 import { identify } from './kill.ts';
 import type { LabSpec } from './lab.ts';
@@ -68,29 +60,4 @@ export async function registerLab(
   };
   writeRecord(file, record);
   return { file, record, port };
-}
-
-/**
- * Starts the program that removes the lab after this process exits. Its stdin is a pipe that the OS
- * closes on any kind of exit.
- */
-export function startReaper(file: string, owner: ProcessIdentity): ChildProcess {
-  const script = fileURLToPath(builtModule('chaos/lab/reaper-main.js'));
-  if (!existsSync(script)) {
-    throw new InternalError(`"${script}" is missing`, {
-      code: 'not-built',
-      hint: 'run: npm run build',
-    });
-  }
-  const reaper = spawn(process.execPath, [script, file, String(owner.pid), owner.startTime], {
-    cwd: dirname(file),
-    detached: true,
-    stdio: ['pipe', 'ignore', 'ignore'],
-  });
-  reaper.unref();
-  // The pipe must not keep the event loop alive either.
-  if (reaper.stdin instanceof Socket) reaper.stdin.unref();
-  // A broken pipe means that the reaper exited. The next `lab` command cleans up instead.
-  reaper.stdin.once('error', () => undefined);
-  return reaper;
 }

@@ -34,7 +34,8 @@ import { findUsable } from './install/install.ts';
 import { ServerTooOld } from './install/min-version.ts';
 import type { LabRecipe } from './recipe.ts';
 import { topologyOf } from './lab-spec.ts';
-import { registerLab, startReaper, type LabOptions } from './register-lab.ts';
+import { reapAfterExit } from './reaper.ts';
+import { registerLab, type LabOptions } from './register-lab.ts';
 
 const startAttempts = 5;
 
@@ -85,7 +86,7 @@ async function startOnce(recipe: LabRecipe, spec: LabSpec, options: LabOptions):
     return lab;
   } catch (error) {
     await removeLab(file, record);
-    lab?.stopReaper();
+    lab?.cancelReaping();
     throw error;
   }
 }
@@ -108,7 +109,7 @@ class RunningLab implements Lab {
   readonly #env: Environment;
   readonly #running = new Map<string, Running>();
   #record: LabRecord;
-  #reaper: ChildProcess | undefined;
+  #cancelReaping: (() => void) | undefined;
   #restart: Promise<unknown> | undefined;
 
   constructor(plan: LabPlan, record: LabRecord, file: string, env: Environment) {
@@ -146,7 +147,7 @@ class RunningLab implements Lab {
   async startAll(signal: AbortSignal | undefined): Promise<void> {
     this.#save();
     const { owner } = this.#record;
-    if (owner !== undefined) this.#reaper = startReaper(this.#file, owner);
+    if (owner !== undefined) this.#cancelReaping = reapAfterExit(this.#file, owner);
     for (const server of this.#plan.servers) {
       await this.#initialize(server, signal);
       await this.#spawn(server, server.args);
@@ -213,11 +214,11 @@ class RunningLab implements Lab {
     await removeLab(this.#file, this.#record);
     await Promise.all([...this.#running.values()].map(({ child }) => waitForEnd(child)));
     this.#running.clear();
-    this.stopReaper();
+    this.cancelReaping();
   }
 
-  stopReaper(): void {
-    this.#reaper?.kill();
+  cancelReaping(): void {
+    this.#cancelReaping?.();
   }
 
   adopt(leader: ProcessIdentity): void {

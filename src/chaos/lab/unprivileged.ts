@@ -13,9 +13,15 @@ import { runProgram } from './install/run-program.ts';
 import type { SystemUser } from './plan.ts';
 import { libraryPath, type LabProgram } from './programs.ts';
 
+let nobody: SystemUser | undefined;
+
 /** Returns `nobody` if this process runs as root, and undefined otherwise. */
 export async function unprivilegedAccount(): Promise<SystemUser | undefined> {
   if (process.getuid?.() !== 0) return undefined;
+  return (nobody ??= await findNobody());
+}
+
+async function findNobody(): Promise<SystemUser> {
   const id = async (flag: string): Promise<number> =>
     Number(await runProgram('/usr/bin/id', [flag, 'nobody']));
   const [uid, gid] = await Promise.all([id('-u'), id('-g')]);

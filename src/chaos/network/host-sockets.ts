@@ -17,7 +17,7 @@ const ambientPath = /^\/run\/(?:nscd|systemd|dbus|user\/\d+\/bus)\b|^\/var\/lib\
 const datagramType = '0002';
 /**
  * The type, inode and name of a socket that can be reached: one for datagrams, or one that is not connected (state 03).
- * The sockets of fencepost's own networks are named through /proc.
+ * The sockets of fencepost's own networks and temporary servers are named through /proc.
  */
 const reachableRow = /^\w+: \w+ \w+ \w+ (0002|\w+(?! 03)) \w+ +(\d+) (?!@|\/proc\/)(.+)$/gm;
 const runDepth = 3;

@@ -83,7 +83,7 @@ export class KeeperProcess {
 
   failureCounts(): FailureCounts {
     const [ipv4 = '', ipv6 = ''] = ['snmp', 'snmp6'].map((name) =>
-      unlessGone(() => readFileSync(`/proc/${this.pid}/net/${name}`, 'latin1'), ''),
+      unlessGone(() => readFileSync(`/proc/${this.pid}/net/${name}`, 'utf8'), ''),
     );
     const count = (text: string, pattern: RegExp): number => Number(pattern.exec(text)?.[1] ?? 0);
     return {

@@ -108,10 +108,11 @@ export function connectionOwner(
   return undefined;
 }
 
+const page = Buffer.allocUnsafe(65_536);
+
 /** The kernel makes the table as it is read, in whole rows, so stopping at the row saves time. */
 function findRow(table: string, start: string): string | undefined {
   const descriptor = openSync(`/proc/self/net/${table}`, 'r');
-  const page = Buffer.allocUnsafe(65_536);
   try {
     for (;;) {
       const rows = page.toString('latin1', 0, readSync(descriptor, page));
@@ -252,8 +253,9 @@ function formatAddress({ host, port }: Endpoint): string {
   return `${hex}:${port.toString(16).padStart(4, '0')}`.toUpperCase();
 }
 
+/** With any other encoding, Node.js allocates 64 KiB for each file of /proc. */
 function read(path: string): string {
-  return unlessGone(() => readFileSync(`/proc/${path}`, 'latin1'), '');
+  return unlessGone(() => readFileSync(`/proc/${path}`, 'utf8'), '');
 }
 
 function list(path: string): readonly string[] {

@@ -23,11 +23,18 @@ export function sendSignal(pid: number, signal: NodeJS.Signals): void {
   }
 }
 
-/** Repeats the search until it finds no new process, because a process may be forking. */
 export function signalTagged(prefix: string, signal: NodeJS.Signals): Pids | undefined {
+  return signalFound(() => taggedProcesses(prefix), signal);
+}
+
+/** Repeats the search until it finds no new process, because a process may be forking. */
+export function signalFound(
+  search: () => Pids | undefined,
+  signal: NodeJS.Signals,
+): Pids | undefined {
   const signalled: number[] = [];
   for (;;) {
-    const found = taggedProcesses(prefix)?.filter((pid) => !signalled.includes(pid));
+    const found = search()?.filter((pid) => !signalled.includes(pid));
     if (found === undefined) return undefined;
     if (found.length === 0) return signalled;
     for (const pid of found) sendSignal(pid, signal);

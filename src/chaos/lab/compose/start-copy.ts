@@ -6,7 +6,8 @@ import { Interrupted } from '../../../base/domain/errors.ts';
 import { blot } from '../../../base/domain/redact.ts';
 import { identify } from '../kill.ts';
 import type { Lab, LabInfo } from '../lab.ts';
-import { registerLab, startReaper, type LabOptions } from '../register-lab.ts';
+import { reapAfterExit } from '../reaper.ts';
+import { registerLab, type LabOptions } from '../register-lab.ts';
 import { adoptProcess, describeRecord, removeLab, writeRecord } from '../records.ts';
 import { Containers } from './containers.ts';
 import { CopiedDeployment } from './deployment.ts';
@@ -41,10 +42,10 @@ export async function startCopy(plan: ComposePlan, options: CopyOptions): Promis
   const compose: EngineProject = { name: `fencepost-${id}`, engine, builtImages: [], copies: {} };
   let record = { ...first, compose };
   writeRecord(file, record);
-  const reaper = starting && startReaper(file, starting);
+  const cancelReaping = starting && reapAfterExit(file, starting);
   const stop = async (): Promise<void> => {
     await removeLab(file, record);
-    reaper?.kill();
+    cancelReaping?.();
   };
   try {
     const services = await copyServices(plan, { projectName: compose.name, folder, reservePort });
@@ -65,7 +66,7 @@ export async function startCopy(plan: ComposePlan, options: CopyOptions): Promis
       starting: undefined,
     };
     writeRecord(file, record);
-    if (record.owner === undefined) reaper?.kill();
+    if (record.owner === undefined) cancelReaping?.();
     return {
       ...describeRecord(record),
       folder,

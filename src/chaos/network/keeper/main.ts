@@ -9,7 +9,7 @@ import { basename, join } from 'node:path';
 import { systemCode } from '../../../base/domain/errors.ts';
 import type { Endpoint } from '../../../base/domain/target.ts';
 import { processIds } from '../../../base/platform/processes/proc-table.ts';
-import { sendSignal } from '../../../base/platform/processes/tagged-processes.ts';
+import { signalFound } from '../../../base/platform/processes/tagged-processes.ts';
 import { statOf } from '../host-sockets.ts';
 import type { Attempts, KeeperReply, KeeperRequest, KeeperSettings } from '../messages.ts';
 import { Firewall } from './firewall.ts';
@@ -120,17 +120,8 @@ function namedAttempts({ refused, served, datagrams }: Attempts): Attempts {
   };
 }
 
-/** Repeats the search until it finds no new process, because a process may be forking. */
 function killOthers(): void {
-  const killed = new Set([process.pid]);
-  for (;;) {
-    const found = processIds().filter(
-      (pid) => !killed.has(pid) && statOf(`/proc/${pid}/ns/net`)?.ino === namespace,
-    );
-    if (found.length === 0) return;
-    for (const pid of found) {
-      sendSignal(pid, 'SIGKILL');
-      killed.add(pid);
-    }
-  }
+  const isOther = (pid: number): boolean =>
+    pid !== process.pid && statOf(`/proc/${pid}/ns/net`)?.ino === namespace;
+  signalFound(() => processIds().filter(isOther), 'SIGKILL');
 }

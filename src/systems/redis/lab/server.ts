@@ -2,7 +2,12 @@
 import { join } from 'node:path';
 import type { UncopiedState } from '../../../chaos/lab/lab.ts';
 import { portTaken } from '../../../chaos/lab/entrance.ts';
-import type { Entrance, LabDeployment, ServerPlan } from '../../../chaos/lab/plan.ts';
+import {
+  serverFolder,
+  type Entrance,
+  type LabDeployment,
+  type ServerPlan,
+} from '../../../chaos/lab/plan.ts';
 import { requireProgram } from '../../../chaos/lab/programs.ts';
 import { findRedis } from './program.ts';
 import { queryRedis } from './query.ts';
@@ -134,7 +139,7 @@ function socketDirectives({ port, sentinel, otherPorts }: RedisPart): readonly D
   const bus = otherPorts?.['bus'];
   return Object.entries({
     port: '0',
-    unixsocket: '../socket',
+    unixsocket: `${serverFolder}/../socket`,
     ...(sentinel === true
       ? { sentinel: `announce-port ${port}` }
       : { 'replica-announce-ip': '127.0.0.1', 'replica-announce-port': String(port) }),

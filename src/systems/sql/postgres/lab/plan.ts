@@ -2,7 +2,12 @@
 import { basename, dirname, join } from 'node:path';
 import type { Environment } from '../../../../base/domain/env.ts';
 import { emptyDataKey } from '../../../../chaos/lab/empty-data.ts';
-import type { Initialization, LabPlan, LabDeployment } from '../../../../chaos/lab/plan.ts';
+import {
+  serverFolder,
+  type Initialization,
+  type LabPlan,
+  type LabDeployment,
+} from '../../../../chaos/lab/plan.ts';
 import { requireProgram } from '../../../../chaos/lab/programs.ts';
 import { shareProgram, unprivilegedAccount } from '../../../../chaos/lab/unprivileged.ts';
 import { querySocket } from '../../../../chaos/lab/wire.ts';
@@ -46,8 +51,7 @@ export async function planPostgres(deployment: LabDeployment): Promise<LabPlan> 
     ...options,
     listen_addresses: isPrivate ? '' : '127.0.0.1',
     port: String(port),
-    // Relative to the data folder, because socket paths are limited to 107 bytes.
-    unix_socket_directories: isPrivate ? '.' : '',
+    unix_socket_directories: isPrivate ? serverFolder : '',
     // Appears in the title of every child process; see `processesOf`.
     cluster_name: basename(deployment.folder),
   }).flatMap(([setting, value]) => ['-c', `${setting}=${value}`]);
