@@ -85,6 +85,8 @@ export interface AppProblem {
   readonly faults?: readonly AppFaultName[];
   /** Like `not-finished`, it stopped the test, and casts no doubt on the earlier trials. */
   readonly endedTest?: true;
+  /** Set if it leaves only this invariant untested, and casts no doubt on the others. */
+  readonly invariant?: string;
 }
 
 /** What a request did to the sender's own lock. */

@@ -158,7 +158,8 @@ export function markOf(one: CaseVerdict, of: Case): InvariantMark {
   if (one.verdict === 'violated') return 'violated';
   if (one.verdict === 'not-exercised') return 'not-tested';
   // Correct data proves nothing if the fault is in doubt.
-  const isProven = caseOutcome({ ...of, verdicts: [] }) === 'passed';
+  const problems = of.problems.filter((problem) => !of.invariantProblems?.includes(problem));
+  const isProven = caseOutcome({ ...of, verdicts: [], problems }) === 'passed';
   return one.verdict === 'held' && isProven ? 'held' : 'inconclusive';
 }
 

@@ -90,6 +90,7 @@ function casesOf(
     return {
       ...caseOf(test, fault),
       problems: [...new Set([...own, ...ends].map(({ message }) => message))],
+      invariantProblems: own.flatMap((one) => (one.invariant === undefined ? [] : one.message)),
       hint: [...problems.filter(isOfWholeTest), ...own][0]?.hint,
       endedAs: wasCutShort && isInterrupted ? 'interrupted' : undefined,
     };

@@ -54,6 +54,8 @@ export interface Case {
   readonly verdicts: readonly CaseVerdict[];
   /** The evidence that the case lacks. */
   readonly problems: readonly string[];
+  /** Those of `problems` that leave one invariant untested, and cast no doubt on the others. */
+  readonly invariantProblems?: readonly string[];
   /** What to do about the first problem, unless the test only ended early. */
   readonly hint?: string | undefined;
   /** The user limited its trials. The case can fail, but its pass does not cover the whole fault. */

@@ -201,6 +201,7 @@ function unwrittenInvariants(test: TestFacts): readonly AppProblem[] {
       message: `${name} was not tested, because no trial wrote a table that it reads`,
       hint: 'Give the program that work in "prepare" or "setup". If a rare job does it, run that job once from a script. Otherwise remove the invariant.',
       faults,
+      invariant: name,
     }));
 }
 

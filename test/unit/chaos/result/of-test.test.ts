@@ -154,6 +154,21 @@ test.each([
   expect(faultOutcomes(report)).toEqual({ pause, 'disk-stall': 'inconclusive' });
 });
 
+test.each([
+  [[], 'held'],
+  [[problem('proxy-bypassed')], 'inconclusive'],
+])('beside an invariant on unwritten tables and %j, another one is %s', (problems, result) => {
+  const whole = wholeTest({ parts: [{ pause: ['passed'] }], problems });
+  const trials = whole.trials.map((one) => ({ ...one, unwritten: ['mail'] }));
+  const report = withTestOutcome({ ...whole, trials }, { isInterrupted: false, undoFailed: false });
+  expect(report.exitCode).toBe(3);
+  expect(faultOutcomes(report)).toEqual({ pause: 'inconclusive' });
+  expect(testInvariants(report).leading).toMatchObject([
+    { invariant: 'sum', result },
+    { invariant: 'mail', result: 'not-tested' },
+  ]);
+});
+
 test('a fault that a violation kept from running is not called inapplicable', () => {
   const planned = wholeTest({
     parts: [{ pause: ['violated'], 'lock-request': ['passed'] }],
