@@ -91,7 +91,9 @@ function pointsShape(
 const fileShape = z.strictObject({
   version: z.literal(1),
   service: z.string().min(1).max(200),
-  lock: z.strictObject({ system: z.string(), target: z.string().optional() }).optional(),
+  lock: z
+    .strictObject({ system: z.string().toLowerCase(), target: z.string().optional() })
+    .optional(),
   code: z
     .strictObject({
       include: z.array(z.string().min(1)).min(1).optional(),

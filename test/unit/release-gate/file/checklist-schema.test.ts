@@ -46,6 +46,11 @@ describe('a checklist draft', () => {
 
 const signed = 'who: Ana, when: "2026-12-01", expires: "2027-06-01", text: all of them';
 describe('a checklist', () => {
+  test('may name its lock system in capitals', () => {
+    const { lock } = parse('version: 1\nservice: orders\nlock: { system: REDIS }\npoints: {}');
+    expect(lock).toEqual({ system: 'redis' });
+  });
+
   test.each([
     ['scpoe: {}', /c\.yaml:4:3: unknown checklist question "scpoe"/],
     ['isolation: { checks: [R04, R404] }', /c\.yaml:4:30: unknown check "R404"/],
