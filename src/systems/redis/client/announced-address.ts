@@ -21,11 +21,11 @@ export function explainAnnounced(
   // A partial listing prints the message without the hint.
   const origin =
     mapped === undefined
-      ? `announced by ${source}; behind a tunnel or NAT, add nat=${announced}~HOST:PORT to the URL`
+      ? `announced by ${source}; during a failover, try again later; behind a tunnel or NAT, add nat=${announced}~HOST:PORT to the URL`
       : `the nat= address for ${announced}`;
   return new TargetError(`cannot reach ${address} (${origin}): ${rootCause(error).message}`, {
     code: error.code,
-    hint: `Check that the server is running. Repeat nat= for each announced address: ?nat=${announced}~HOST:PORT&nat=…`,
+    hint: `Check that the server is running. Behind a tunnel or NAT, repeat nat= for each announced address: ?nat=${announced}~HOST:PORT&nat=…`,
     cause: error,
     definite: true,
   });
