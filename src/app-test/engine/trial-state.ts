@@ -18,6 +18,7 @@ export function stateOf(trial: TrialExecutor): TrialState {
     takeover: trial.takeoverMs !== undefined,
     takeoverMs: trial.takeoverMs,
     recovering: isRecovering(trial, trial.obstacles.get('B')),
+    hasLostTask: trial.hasLostTask,
     unexpired: trial.unexpired,
     disturbance: trial.disturbance?.note,
     disturbedAs: trial.disturbance?.fault,
@@ -107,6 +108,7 @@ function lastHeldOf(
     closed: closedMs < toMs,
     blocksOthers: valve.isQueuedBehindHold,
     fromMs: valve.hold.fromMs,
+    toMs: valve.hold.toMs,
     abandoned: (program.endedMs ?? Infinity) < toMs,
     timedOut: hasTimedOut(trial, name, valve.hold),
   };

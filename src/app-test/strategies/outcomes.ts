@@ -86,6 +86,9 @@ export function afterTakeover(
   end: TrialState,
   mayBeLost: boolean,
 ): StrategyResult {
+  const { B, takeoverMs = -Infinity } = end;
+  if (plan.pair !== undefined && (B.lastHeld?.toMs ?? Infinity) < takeoverMs)
+    return notReached('instance B did its own task first, and then skipped that request');
   return pairNotReached(plan, end) ?? undelivered(end, mayBeLost ? ['B'] : ['A', 'B']) ?? passed;
 }
 

@@ -37,6 +37,7 @@ export interface HeldRequest extends Pick<RecordedRequest, 'channel' | 'text'> {
   /** A later request waits for it, on the same connection. */
   readonly blocksOthers?: boolean;
   readonly fromMs?: number;
+  readonly toMs?: number | undefined;
 }
 
 /** A request of the lock client. */
@@ -79,6 +80,8 @@ export interface TrialState extends Readonly<Record<InstanceName, InstanceState>
   readonly takeoverMs?: number | undefined;
   /** B is polling for the work that A has lost, and a timer of its own may yet recover it. */
   readonly recovering?: boolean;
+  /** A has lost its claim on a task, and B has not taken that task over yet. */
+  readonly hasLostTask?: boolean;
   /** Why the latest `expire` did not end the lease. `no-expiry` is a violation. */
   readonly unexpired?: 'no-expiry' | 'row-locked' | undefined;
   /** Why a lease may have ended, or a request timed out, although no action caused it. */

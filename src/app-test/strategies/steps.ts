@@ -4,6 +4,7 @@ import type { Action, Breakpoint, Condition, Trap } from '../record/action.ts';
 import type { TrialState } from './state.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { ProgramFacts, Script } from './strategy.ts';
+import { repetitionOf } from '../traffic/trace.ts';
 import { proofProblem } from '../../chaos/result/proof.ts';
 
 export function wait(instance: InstanceName, until: Condition, withinMs?: number): Action<'wait'> {
@@ -53,11 +54,28 @@ export function* turnOfB(state: TrialState): Script {
  */
 export function* takeOver(state: TrialState, holdAt?: PausePoint): Script {
   yield* beginB(state, holdAt);
-  let stuck = yield wait('B', 'stuck');
-  if (stuck.recovering === true && !(yield wait('B', 'takeover')).timedOut)
-    stuck = yield wait('B', 'stuck');
+  const stuck = yield* holdAt === undefined ? untilStuck() : untilHeldAfterTakeover(holdAt);
   if (holdAt !== undefined && !stuck.B.held) yield { type: 'deliver', instance: 'B' };
   return yield { type: 'check', instance: 'B', when: 'during' };
+}
+
+function* untilStuck(): Script {
+  const stuck = yield wait('B', 'stuck');
+  const hasRecovered = stuck.recovering === true && !(yield wait('B', 'takeover')).timedOut;
+  return hasRecovered ? yield wait('B', 'stuck') : stuck;
+}
+
+/** A worker may do its own task before the one that A has lost. The requests of that task do not count. */
+function* untilHeldAfterTakeover(point: PausePoint): Script {
+  const holdAt = function* (occurrence: number): Script {
+    yield { type: 'deliver', instance: 'B', breakpoint: before(repetitionOf(point, occurrence)) };
+    return yield* untilStuck();
+  };
+  let state = yield* untilStuck();
+  let occurrence = point.occurrence;
+  while (state.B.held && state.hasLostTask === true) state = yield* holdAt((occurrence += 1));
+  const isEarly = state.B.held && occurrence > point.occurrence && point.occurrence > 1;
+  return isEarly ? yield* holdAt(occurrence - 1 + point.occurrence) : state;
 }
 
 /** Resumes a held B once A can go no further, waits for both, and checks the invariants. */

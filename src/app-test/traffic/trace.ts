@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto';
 import type { InstanceName, LockEffect, PausePoint } from '../../chaos/model/app-report.ts';
 import type { WireReply, WireRequest } from '../../chaos/proxy/wire.ts';
 import type { TableUse } from '../../chaos/services/services.ts';
-import { requestIdOf } from './commit-points.ts';
+import { commitIdOf, requestIdOf } from './commit-points.ts';
 
 /** A request and its reply. */
 export interface Exchange {
@@ -141,12 +141,21 @@ export function labelOf({ channel, tableUse, lockEffect }: Exchange): string {
   return isData && lockEffect === undefined ? 'database' : channel;
 }
 
+function numberedId(signature: string, occurrence: number): string {
+  return occurrence === 1 ? signature : `${signature}.${occurrence}`;
+}
+
+/** The same place at another occurrence of its request. */
+export function repetitionOf(point: PausePoint, occurrence: number): PausePoint {
+  const id = numberedId(signatureOf(point), occurrence);
+  return { ...point, id: point.isCommit === true ? commitIdOf(id) : id, occurrence };
+}
+
 function numberedPoint(exchange: Exchange, occurrence: number): PausePoint {
   const { channel, request, signature, lockEffect } = exchange;
   const label = labelOf(exchange);
-  const id = occurrence === 1 ? signature : `${signature}.${occurrence}`;
   return {
-    id,
+    id: numberedId(signature, occurrence),
     channel,
     ...(label !== channel && { label }),
     request: request.text,
