@@ -8,6 +8,7 @@ import { hasFault, staleWorkers } from './actual-fault.ts';
 import type { Reveal } from './differences.ts';
 import { incomparableKeys, keyNames, spacedRunsFor } from './expired-keys.ts';
 import { asAdded } from './added-serial.ts';
+import { attemptColumns } from './attempt-columns.ts';
 import { addToRule } from './serial-advice.ts';
 import { runLogs } from './run-logs.ts';
 import type { InvariantJudgement } from './invariant-judgement.ts';
@@ -72,7 +73,9 @@ function compareAsListed(
   if (!differs(strict)) return strict;
   const guessed = [...new Set([...guessedNames(rule), ...keyNames(trial.lockKeys)])];
   const lenient = guessed.length === 0 ? strict : without(guessed);
-  const logs = differs(lenient) ? keyNames(runLogs(facts, reference)) : [];
+  const logs = differs(lenient)
+    ? [...keyNames(runLogs(facts, reference)), ...attemptColumns(facts, reference)]
+    : [];
   const copies = differs(lenient) ? tokenCopies(check) : [];
   const ofTrial = [...new Set([...logs, ...copies])];
   // What holds all of the program's work is neither a log nor a copy.
