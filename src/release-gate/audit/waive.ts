@@ -1,13 +1,14 @@
-/** Applies waivers to results. An expired waiver has no effect. */
+/** Applies waivers to results. A waiver that has expired, or that has a placeholder, has no effect. */
 import type { AuditResult } from '../../locks/model/audit/audit-report.ts';
 import { isPast } from '../../base/domain/day.ts';
 import { globMatcher } from '../../base/domain/glob.ts';
 import { stringToText } from '../../base/domain/text.ts';
 import type { Waiver } from '../../locks/model/audit/waiver.ts';
+import { hasPlaceholder } from '../model/signed-text.ts';
 
 export interface Waived {
   readonly results: readonly AuditResult[];
-  /** Messages about this target's unnecessary waivers. */
+  /** Messages about this target's waivers that are not needed, or that have a placeholder. */
   readonly idle: readonly string[];
 }
 
@@ -19,15 +20,21 @@ export function waive(
   atMs: number,
 ): Waived {
   const here = waivers.filter(({ scope }) => globMatcher([scope], 'exact')(stringToText(target)));
-  const idle = here.flatMap(({ id, place }) => {
-    const state = results.find((result) => result.id === id)?.judgement.state;
-    return state === 'pass' || state === 'not-applicable'
-      ? [
-          `the waiver of ${id} (${place}) is not needed and can be removed: the check result is "${state}"`,
-        ]
-      : [];
-  });
-  return { results: results.map((result) => waiveOne(result, here, atMs)), idle };
+  const filledIn = here.filter((waiver) => !hasPlaceholder(waiver));
+  return {
+    results: results.map((result) => waiveOne(result, filledIn, atMs)),
+    idle: here.flatMap((waiver) => whyIdle(waiver, results) ?? []),
+  };
+}
+
+function whyIdle(waiver: Waiver, results: readonly AuditResult[]): string | undefined {
+  const { id, place } = waiver;
+  const state = results.find((result) => result.id === id)?.judgement.state;
+  if (state === 'pass' || state === 'not-applicable')
+    return `the waiver of ${id} (${place}) is not needed and can be removed: the check result is "${state}"`;
+  if (state !== undefined && hasPlaceholder(waiver))
+    return `the waiver of ${id} (${place}) does not count: its owner or its reason is still a placeholder`;
+  return undefined;
 }
 
 function waiveOne(result: AuditResult, waivers: readonly Waiver[], atMs: number): AuditResult {

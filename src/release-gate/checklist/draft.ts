@@ -1,5 +1,5 @@
 /** Generates a commented checklist file with the default evidence for each point. */
-import { exampleAnswer } from './waivers.ts';
+import { exampleAnswer } from '../model/signed-text.ts';
 import { isMap, parseDocument } from 'yaml';
 import type { Answer } from '../model/checklist.ts';
 import { points, type Point } from './points.ts';

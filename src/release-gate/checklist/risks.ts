@@ -13,7 +13,8 @@ import type { ServiceEvidence } from './evidence.ts';
 import { unlistedFindings } from './sources.ts';
 import { toleratedResult, trackResult } from './track-result.ts';
 import { isOnOwnServers, type CaseTrack } from './tracks.ts';
-import { finding, waiverFlaw, waiverOf, waiversOf } from './waivers.ts';
+import { waiverFlaw } from '../model/signed-text.ts';
+import { finding, waiverOf, waiversOf } from './waivers.ts';
 
 /**
  * Tolerated violations come first, because the page opens with only a few risks.

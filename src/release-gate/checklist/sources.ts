@@ -16,7 +16,8 @@ import {
   standingOf,
   type ServiceEvidence,
 } from './evidence.ts';
-import { areWaived, finding, isUnfilled } from './waivers.ts';
+import { isUnfilled } from '../model/signed-text.ts';
+import { areWaived, finding } from './waivers.ts';
 import { caseServersText } from '../../chaos/result/result.ts';
 
 type CheckInAudit = SavedAudit & { readonly check: SavedAudit['checks'][number] };

@@ -1,17 +1,9 @@
 /** The one way to accept a risk: a current waiver that names it. */
-import { isPast } from '../../base/domain/day.ts';
 import { globMatcher } from '../../base/domain/glob.ts';
-import { isPlaceholder } from '../../base/domain/placeholder.ts';
 import type { Excuse, Waiver } from '../../locks/model/audit/waiver.ts';
 import { riskIds, type GateFinding } from '../model/checklist.ts';
+import { waiverFlaw } from '../model/signed-text.ts';
 import { newestAudits, type SavedEvidence } from './evidence.ts';
-
-/** The placeholders in a new checklist. */
-export const exampleAnswer = { who: 'Your Name', text: 'What you checked, and the result' };
-
-export function isUnfilled(text: string): boolean {
-  return Object.values(exampleAnswer).includes(text) || isPlaceholder(text);
-}
 
 export function finding(id: (typeof riskIds)[number], ...scope: readonly string[]): GateFinding {
   return { id, scope: scope.join('/') };
@@ -37,14 +29,6 @@ export function waiversOf(
     .filter((one) => names(one, found))
     .map(({ owner, reason, expires }) => ({ owner, reason, expires }))
     .sort((a, b) => b.expires.localeCompare(a.expires));
-}
-
-/** Why a waiver does not count, if so. */
-export function waiverFlaw({ owner, reason, expires }: Excuse, nowMs: number): string | undefined {
-  if (isPast(expires, nowMs)) return `the waiver by ${owner} expired on ${expires}`;
-  return [owner, reason].some(isUnfilled)
-    ? 'the owner or the reason of its waiver is still a placeholder'
-    : undefined;
 }
 
 export function waiverOf(found: GateFinding, evidence: SavedEvidence): Excuse | undefined {

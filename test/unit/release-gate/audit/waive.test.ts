@@ -49,6 +49,18 @@ describe('a waiver', () => {
     if (ended !== undefined) expect(result?.expiredWaiver).toMatch(ended);
   });
 
+  test.each([{ reason: 'TODO' }, { reason: 'WHY' }, { owner: 'Your Name' }])(
+    'with the placeholder %j waives nothing, and hides no other waiver',
+    (change) => {
+      const { result, verdict, idle } = outcome(change);
+      expect([verdict, idle]).toEqual(['failed', [expect.stringContaining('w.yaml:3')]]);
+      expect(outcome(change, refusedFacts()).verdict).not.toBe('passed');
+      const both = [{ ...waiver, ...change, expires: '2027-03-01' }, waiver];
+      const { results } = waive(result ? [result] : [], both, target, noonMs);
+      expect(results[0]?.waiver?.reason).toBe(waiver.reason);
+    },
+  );
+
   test('is reported if it is not needed', () => {
     const { idle } = outcome({}, facts());
     expect(idle).toEqual([

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { tolerateShape } from '../../../../src/app-test/file/tolerate.ts';
-import { waiverFlaw } from '../../../../src/release-gate/checklist/waivers.ts';
+import { waiverFlaw } from '../../../../src/release-gate/model/signed-text.ts';
 
 test.each([
   ['WHY', false],
