@@ -1,4 +1,5 @@
 /** Where the servers of a run come from: the lab, a Compose file or a context. A source acts, and checks nothing. */
+import type { FailoverMeans } from '../protocol/survival.ts';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ServerAbility, ServerAction, RecoveryAction } from '../fault-table/server-command.ts';
 import type { Target } from '../../base/domain/target.ts';
@@ -57,9 +58,14 @@ export function promotesByCommand(source: Abilities): boolean {
   return lacksElection(source) && source.can('promote');
 }
 
-/** Whether a primary can stay frozen, and be killed once it has a successor. */
-export function canKillAfterFailover(source: Abilities): boolean {
-  return canFreeze(source) && canPromote(source);
+export function failoverMeansOf(
+  source: Abilities & Pick<ServerSource, 'protectsData'>,
+): FailoverMeans {
+  return {
+    canFreeze: canFreeze(source),
+    canPromote: canPromote(source),
+    protectsData: source.protectsData,
+  };
 }
 
 /** A command that failed may still take effect. */

@@ -52,7 +52,7 @@ export function hazardsWithout(
 
 /** Why this primary can restart before it is replaced. It may then be empty, whatever it reports now. */
 export function restartRisk(
-  { replicas }: ReplicaSet,
+  { replicas }: Pick<ReplicaSet, 'replicas'>,
   { canFreeze, canPromote }: FailoverMeans,
 ): Omit<Hazard, 'kind'> | undefined {
   if (replicas.length === 0)
@@ -64,6 +64,17 @@ export function restartRisk(
     reason: 'a supervisor may restart it before the failover',
     remedy: 'give each server `freeze` and `thaw` commands',
   };
+}
+
+/**
+ * Whether a primary with asynchronous replicas stays frozen until it has a successor, and is killed only then.
+ * The plan and the fault both follow this.
+ */
+export function isKilledAfterFailover(
+  set: Pick<ReplicaSet, 'replicas'>,
+  means: FailoverMeans,
+): boolean {
+  return restartRisk(set, means) === undefined;
 }
 
 /** A destructive context accepts the risk of a restart, but not a loss that is certain. */

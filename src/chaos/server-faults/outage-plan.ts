@@ -6,10 +6,11 @@ import {
   isRecovery,
   recoveryOf,
 } from '../fault-table/server-command.ts';
-import { canFreeze, canPromote, type ServerSource } from '../drivers/server-source.ts';
+import { failoverMeansOf, type ServerSource } from '../drivers/server-source.ts';
 import type { ClusterHealth, ReplicaSet } from '../protocol/cluster-access.ts';
 import {
   dataHazard,
+  isKilledAfterFailover,
   replicaSetsOf,
   restartRisk,
   type FailoverMeans,
@@ -133,11 +134,7 @@ class Simulation {
   constructor(source: Source, health: ClusterHealth) {
     this.#source = source;
     this.#health = health;
-    this.#means = {
-      canFreeze: canFreeze(source),
-      canPromote: canPromote(source),
-      protectsData: source.protectsData,
-    };
+    this.#means = failoverMeansOf(source);
   }
 
   begin({ id, fault, options }: FaultBegin, sequence: string): void {
@@ -178,7 +175,9 @@ class Simulation {
     const isOn = (wanted: ServerAbility): ((action: FaultAction) => boolean) => {
       return ([action, role]) => action === wanted && role === 'primary';
     };
-    const isLate = copiedSetsOf(this.#health).some((set) => !restartRisk(set, this.#means));
+    const isLate = copiedSetsOf(this.#health).some((set) =>
+      isKilledAfterFailover(set, this.#means),
+    );
     if (!isLate || !actions.some(isOn('kill'))) return actions;
     return [
       ['freeze', 'primary'],

@@ -6,11 +6,12 @@ import type {
   ServerFaultContext,
 } from '../../../chaos/server-faults/fault.ts';
 import {
-  canKillAfterFailover,
   canPromote,
+  failoverMeansOf,
   promotesByCommand,
 } from '../../../chaos/drivers/server-source.ts';
 import type { ObservedState } from '../../../chaos/protocol/protocol.ts';
+import { isKilledAfterFailover } from '../../../chaos/protocol/survival.ts';
 import { formatDuration } from '../../../base/domain/duration.ts';
 import { expectedError, notApplied } from '../../../base/domain/errors.ts';
 import type { Endpoint, TargetKind } from '../../../base/domain/target.ts';
@@ -65,10 +66,10 @@ export async function killPrimary(
     await servers.recover(frozen);
     await promoteIfManual(nodes);
   };
+  const set = { replicas: replicas.map(({ name }) => name) };
   if (
     servers.isCopiedPrimary(primary.name) &&
-    replicas.length > 0 &&
-    canKillAfterFailover(source)
+    isKilledAfterFailover(set, failoverMeansOf(source))
   ) {
     return servers.killWhenReplaced(primary.name, async () => {
       await replace();
