@@ -8,6 +8,7 @@ import { z } from 'zod';
 import { parseJson } from '../../base/domain/json.ts';
 import { systemReason, UsageError } from '../../base/domain/errors.ts';
 import type { Scenario } from '../../chaos/model/scenario.ts';
+import { changedStepsNotice, currentStepsRevision, currentStepText } from './migrate-plan.ts';
 import { planRun, type CellPlan, type MatrixColumn, type RunPlan } from './plan.ts';
 import { readTextSync, writtenByPrograms } from '../../base/platform/files/bounded-text.ts';
 import type { TargetKind } from '../../base/domain/target.ts';
@@ -25,19 +26,20 @@ export interface ScenarioSource {
   readonly isNamed?: boolean | undefined;
 }
 
+const stepShape = z
+  .object({ text: z.string(), undo: z.string().optional() })
+  .transform((step) => ({ ...step, currentText: currentStepText(step.text) }));
+
 /** Descriptions that come from fencepost, not from the scenario. They can differ between versions. */
 const wordingShape = z.object({
   protocolTitle: z.string(),
-  steps: z.array(z.object({ text: z.string(), undo: z.string().optional() })).readonly(),
+  steps: z.array(stepShape).readonly(),
   controls: z.array(z.object({ reason: z.string().optional() })).readonly(),
 });
 type CellWording = z.output<typeof wordingShape>;
 
-const currentSteps = 2;
-
 const fileShape = z.object({
   schemaVersion: z.literal(1),
-  /** Absent up to 0.11.0, in which some faults had other steps around the user's statements. */
   stepsRevision: z.int().optional(),
   hash: z.string(),
   seed: z.string(),
@@ -64,8 +66,8 @@ const fileShape = z.object({
 
 /** The contents of a plan file, for a replay. */
 export interface PlayedPlan {
-  /** Some of its faults had other steps when it was written, so its hash cannot match. */
-  readonly hasFormerSteps: boolean;
+  /** Set if its hash need not match any more. It tells the user why. */
+  readonly changeNotice: string | undefined;
   readonly hash: string;
   readonly seed: string;
   readonly repeat: number;
@@ -91,7 +93,7 @@ export function planFileText(
     // Its setup files are read again.
     ...(scenario.resource.work && { file: scenario.resource.work.file }),
   }));
-  return `${JSON.stringify({ ...printablePlan(plan), stepsRevision: currentSteps, columns, sources: stored }, undefined, 2)}\n`;
+  return `${JSON.stringify({ ...printablePlan(plan), stepsRevision: currentStepsRevision, columns, sources: stored }, undefined, 2)}\n`;
 }
 
 /** Without the secrets in its statements and commands. Its hash is that of the whole plan. */
@@ -166,7 +168,10 @@ export function readPlanFile(
       },
     }));
   return {
-    hasFormerSteps: stepsRevision !== currentSteps && scenarios.some(hadOtherSteps),
+    changeNotice: changedStepsNotice(
+      stepsRevision,
+      scenarios.map(({ scenario }) => scenario),
+    ),
     hash,
     seed,
     repeat,
@@ -186,21 +191,14 @@ export function readPlanSources(file: string): readonly PlanSource[] {
   return existsSync(file) ? (fileShape.safeParse(readJson(file)).data?.sources ?? []) : [];
 }
 
-/** 0.1.0 described a step in other words. */
-function upgradeStepText(text: string): string {
-  return text
-    .replace(/ goes on$/, ' continues')
-    .replace(/, parked (\S+)$/, (_, park: string) => `, suspended ${park.replace('-', ' ')}`);
-}
-
 function withWording(cell: CellPlan, { protocolTitle, steps, controls }: CellWording): CellPlan {
   return {
     ...cell,
     protocolTitle,
     steps: cell.steps.map((step, at) => {
-      const { text = '', undo } = steps[at] ?? {};
+      const { text = '', currentText, undo } = steps[at] ?? {};
       // The text is what ties the hash to the scenario, so only an equivalent one is adopted.
-      return { ...step, text: upgradeStepText(text) === step.text ? text : step.text, undo };
+      return { ...step, text: currentText === step.text ? text : step.text, undo };
     }),
     controls: cell.controls.map((control, at) => ({ ...control, reason: controls[at]?.reason })),
   };
@@ -217,28 +215,21 @@ export function requireSamePlan(
   notify: (message: string) => void,
 ): RunPlan {
   if (played === undefined) return plan;
-  const cells = plan.cells.map((cell, at) => withWording(cell, played.wording[at] ?? cell));
+  const cells = plan.cells.map((cell, at) => {
+    const wording = played.wording[at];
+    return wording === undefined ? cell : withWording(cell, wording);
+  });
   const stored = planRun(plan, cells, plan.notApplicable);
   if (played.hash === stored.hash) return stored;
-  if (played.hasFormerSteps) {
+  if (played.changeNotice !== undefined) {
     const shards = played.shard ? ' The shards divide the cells differently, so repeat all.' : '';
-    notify(
-      `the plan has the steps of an earlier version for ${redefinedFaults.join(', ')}. Its scenarios run with the steps of "core", under a new hash.${shards}`,
-    );
+    notify(played.changeNotice + shards);
     return plan;
   }
   throw new UsageError(`the plan in "${file}" does not match its hash`, {
     code: 'bad-plan',
     hint: 'the plan was edited, or written by another version of fencepost; run the original scenarios instead',
   });
-}
-
-const redefinedFaults = ['pause', 'lose-replica', 'change-leader'];
-
-function hadOtherSteps({ scenario: { isCore, steps, resource } }: ScenarioSource): boolean {
-  if (steps.length > 0) return false;
-  if (isCore) return true;
-  return resource.work?.faults?.some((fault) => redefinedFaults.includes(fault)) ?? true;
 }
 
 function readJson(file: string): unknown {
