@@ -9,6 +9,7 @@ import {
   shardValue,
   wordsValue,
 } from './option-values.ts';
+import { exactDuration } from '../base/domain/duration.ts';
 import { shellQuote } from '../base/platform/terminal/escape.ts';
 
 export function patternOption(): Option {
@@ -112,8 +113,12 @@ export function isolationFlags({ isolation }: IsolationOptions): readonly string
 }
 
 /** The options that select the same temporary servers again. */
-export function temporaryFlags({ compose }: ComposeOptions): readonly string[] {
-  return compose?.flatMap((value) => ['--compose', shellQuote(value)]) ?? ['--lab'];
+export function temporaryFlags({ compose, composeTimeout }: ComposeOptions): readonly string[] {
+  if (compose === undefined) return ['--lab'];
+  return [
+    ...compose.flatMap((value) => ['--compose', shellQuote(value)]),
+    ...(composeTimeout === undefined ? [] : ['--compose-timeout', exactDuration(composeTimeout)]),
+  ];
 }
 
 /** A test that they cut short reports `held so far`. */

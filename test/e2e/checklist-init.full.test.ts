@@ -66,6 +66,13 @@ describe('fencepost checklist init', () => {
     });
   });
 
+  test('prints a next command with its file and its target', async () => {
+    const file = join(folder, 'next.yaml');
+    const given = ['--service', 'orders', '--target', redis.target];
+    const { stderr } = await fencepost(['checklist', 'init', file, ...given]);
+    expect(stderr).toContain(`fencepost checklist ${file} --collect --target ${redis.target}`);
+  });
+
   test('without a terminal names the flag that is missing, and writes nothing', async () => {
     const file = join(folder, 'missing.yaml');
     const { code, stderr } = await fencepost(['checklist', 'init', file, '--for', 'etcd']);

@@ -10,13 +10,14 @@ import {
   type ExitCode,
 } from '../../../base/domain/errors.ts';
 import { unknownWord } from '../../../base/platform/files/shapes.ts';
-import { printable } from '../../../base/platform/terminal/escape.ts';
+import { printable, shellQuote } from '../../../base/platform/terminal/escape.ts';
 import type { Io } from '../../../cli/io.ts';
-import { withTarget, type TargetOptions } from '../../../cli/target-options.ts';
+import { targetFlag, withTarget, type TargetOptions } from '../../../cli/target-options.ts';
 import { auditSuite } from '../../../systems/registry.ts';
 import { provenanceOf } from '../../../cli/runs/provenance.ts';
 import { pointIds, type PointId } from '../../../locks/model/audit/point-ids.ts';
 import { schemaComment } from '../../../base/platform/package-files.ts';
+import { defaultChecklistFile } from './options.ts';
 import {
   checkGiven,
   given,
@@ -52,8 +53,17 @@ export async function checklistInit(
     draftChecklist({ service, system, target });
   const text = texts.size === 0 ? draft : withAnswers(draft, texts, await signerOf(options, io));
   await write(file, text, options.force === true);
-  io.err(`wrote ${printable(file)}; next: fencepost checklist --collect\n`);
+  io.err(`wrote ${printable(file)}; next: ${printable(collectCommand(file, options))}\n`);
   return exitCodes.ok;
+}
+
+function collectCommand(file: string, options: TargetOptions): string {
+  return [
+    'fencepost checklist',
+    ...(file === defaultChecklistFile ? [] : [shellQuote(file)]),
+    '--collect',
+    ...targetFlag(options),
+  ].join(' ');
 }
 
 function givenTexts(answers: readonly string[]): Map<PointId, string> {

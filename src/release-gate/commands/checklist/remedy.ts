@@ -11,7 +11,7 @@ import { printable, shellQuote } from '../../../base/platform/terminal/escape.ts
 import { urlsOfEnvironment } from '../../../cli/chosen-targets.ts';
 import { loadContexts } from '../../../cli/config/contexts-file.ts';
 import type { Io } from '../../../cli/io.ts';
-import { temporaryFlags } from '../../../cli/shared-options.ts';
+import { isolationFlags, temporaryFlags } from '../../../cli/shared-options.ts';
 import { targetFlag } from '../../../cli/target-options.ts';
 import { namesServers } from '../../../cli/runs/lab-options.ts';
 import type { Collection, CollectSubject, CollectStep } from './collect-plan.ts';
@@ -33,7 +33,10 @@ export async function remedyFor(
     '--collect',
     ...servers,
     ...flag('--allow-writes', options.allowWrites),
+    ...flag('--override', options.override),
     ...(keepsLimits ? limitFlags(options) : []),
+    ...flag('--jobs', options.jobs?.toString()),
+    ...isolationFlags(options),
     ...flag('--audit', options.audit),
     ...flag('--profile', options.profile),
     ...flag('--waivers', options.waivers),
@@ -58,6 +61,7 @@ export function unfitForLabText(
     ...flag('--allow', allowed.join()),
     ...flag('--allow-writes', options.allowWrites),
     ...limitFlags(options),
+    ...isolationFlags(options),
     ...flag('--override', options.override),
     ...flag('--out', options.runs === 'fencepost-runs' ? undefined : options.runs),
   ].join(' ');
@@ -103,14 +107,15 @@ async function serverFlags(
   const faults = isViolated ? [] : open.flatMap(({ serverFault }) => serverFault ?? []);
   if (needs.length + faults.length === 0) return undefined;
   const needsCode = needs.some((kind) => kind !== 'audit');
-  if (options.testsOnly === true) return needsCode ? ['--tests-only'] : undefined;
-  if (options.compose !== undefined) return temporaryFlags(options);
+  const conventions = flag('--conventions', options.conventions);
+  if (options.testsOnly === true) return needsCode ? ['--tests-only', ...conventions] : undefined;
+  if (options.compose !== undefined) return [...temporaryFlags(options), ...conventions];
   const allow = flag('--allow', [...new Set([...(options.allow ?? []), ...faults])].join());
-  if (namesServers(options))
-    return [...targetFlag(options), ...allow, ...flag('--override', options.override)];
+  if (namesServers(options)) return [...targetFlag(options), ...allow];
   const lab = labFlags(report, needsCode);
-  if (faults.length === 0 && !needs.includes('audit')) return lab;
-  return (await lockServiceFlags(report, allow, options, io)) ?? lab;
+  const needsServers = faults.length > 0 || needs.includes('audit');
+  const own = needsServers ? await lockServiceFlags(report, allow, options, io) : undefined;
+  return (own ?? lab)?.concat(conventions);
 }
 
 function labFlags(report: ChecklistReport, needsCode: boolean): readonly string[] | undefined {

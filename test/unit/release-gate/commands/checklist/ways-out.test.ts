@@ -3,10 +3,16 @@ import { expect, test } from 'vitest';
 import { withServices } from '../../../../../src/release-gate/checklist/evidence.ts';
 import type { SavedEvidence } from '../../../../../src/release-gate/checklist/evidence.ts';
 import { judgeChecklist } from '../../../../../src/release-gate/checklist/judge.ts';
+import type { CollectSubject } from '../../../../../src/release-gate/commands/checklist/collect-plan.ts';
+import type { ChecklistOptions } from '../../../../../src/release-gate/commands/checklist/options.ts';
 import { forecastLines } from '../../../../../src/release-gate/commands/checklist/forecast.ts';
-import { remedyFor } from '../../../../../src/release-gate/commands/checklist/remedy.ts';
+import {
+  remedyFor,
+  unfitForLabText,
+} from '../../../../../src/release-gate/commands/checklist/remedy.ts';
 import type { Io } from '../../../../../src/cli/io.ts';
 import { decisionSpan, waiverLines } from '../../../../../src/release-gate/reports/decision.ts';
+import { partial } from '../../../../helpers/partial.ts';
 import { waiverFor } from '../../../../helpers/checklist.ts';
 import {
   changed,
@@ -83,23 +89,45 @@ test.each<[string, Run]>([
   expect(nextStep([earlier, limited], staging, { maxPoints: 1 })).toContain('overlap');
 });
 
+const options = {
+  isolation: true,
+  runs: 'fencepost-runs',
+  output: '',
+  connectTimeout: 1,
+  timeout: 1,
+};
+
 test.each<[string, Run[], string]>([
   ['keeps the limits', [{ pause: changed }], ' --max-points 1 --max-pairs 0'],
   ['has no limit after a violation', [{ pause: { ...violated, ...changed } }, limited], ''],
   ['has no limit after a whole inconclusive test', [{ pause: unproven }, limited], ''],
 ])('the next command %s', async (_name, runs, flags) => {
-  const options = {
-    isolation: true,
-    runs: 'fencepost-runs',
-    output: '',
-    connectTimeout: 1,
-    timeout: 1,
-  };
   const limits = { testsOnly: true, maxPoints: 1, maxPairs: 0 } as const;
   const judged = { checklist, evidence: withServices(checklist, saved(runs)) };
   expect(await remedyFor(judge(runs), judged, { ...options, ...limits }, {} as Io)).toBe(
     `fencepost checklist checklist.yaml --collect --tests-only${flags}`,
   );
+});
+
+test.each<[Partial<ChecklistOptions>, string]>([
+  [{ testsOnly: true, isolation: false }, '--tests-only --no-isolation'],
+  [
+    { testsOnly: true, conventions: 'c.yaml', jobs: 1 },
+    '--tests-only --conventions c.yaml --jobs 1',
+  ],
+  [{ compose: ['c.yaml'], composeTimeout: 300_000 }, '--compose c.yaml --compose-timeout 5m'],
+])('the next command keeps %j', async (given, flags) => {
+  const runs = [{ pause: changed }];
+  const judged = { checklist, evidence: withServices(checklist, saved(runs)) };
+  expect(await remedyFor(judge(runs), judged, { ...options, ...given }, {} as Io)).toBe(
+    `fencepost checklist checklist.yaml --collect ${flags}`,
+  );
+});
+
+test('the command for a program that cannot run in the lab keeps --no-isolation', () => {
+  const subject = partial<CollectSubject>({ file: 'app.yaml', isApplication: true });
+  const text = unfitForLabText(subject, partial({}), { ...options, isolation: false });
+  expect(text).toMatch(/fencepost test app\.yaml .*--no-isolation\n/);
 });
 
 test.each<[string, Run[], Partial<SavedEvidence>]>([
