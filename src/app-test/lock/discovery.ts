@@ -6,7 +6,7 @@ import { hasLockWord } from '../../locks/conventions/lock-names.ts';
 import { maskName } from '../../chaos/proxy/mask.ts';
 import type { LockStore, RecordKind } from '../../chaos/services/services.ts';
 import { type InstanceGrant, type LockScope, expires, guardsOwnWork } from './grant.ts';
-import { requireNoOtherClient } from './other-clients.ts';
+import { mayBeDataOfQueue, requireNoOtherClient } from './other-clients.ts';
 import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 
 export interface IdentifiedLock {
@@ -73,7 +73,10 @@ export class LockDiscovery {
       this.#records = [...this.#records, ...(await this.#store.find(name)).filter(this.#matches)];
     for (const record of live ? found : []) {
       const entries = await this.#store.read(record);
-      const held = entries.filter(({ expiry }) => isLock(record, expiry !== 'never'));
+      const held = entries.filter(
+        (entry) =>
+          isLock(record, entry.expiry !== 'never') && !mayBeDataOfQueue(this.#store, record, entry),
+      );
       await requireNoOtherClient(this.#store, record, held);
     }
     return {

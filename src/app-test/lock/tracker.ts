@@ -22,7 +22,7 @@ import {
 import { foreignWrite } from './foreign-write.ts';
 import { actorOf, expires, type InstanceGrant, type LockScope } from './grant.ts';
 import { GrantIndex } from './grant-index.ts';
-import { requireNoOtherClient, unownedLocks } from './other-clients.ts';
+import { requireUnusedByOthers } from './other-clients.ts';
 import { ReadPolicy } from './read-policy.ts';
 import { withinTimeout } from './reply-timeout.ts';
 import { CommitLog, lastStatementOf, leaseWriteOf, commitStepsOf, waitBriefly } from './commits.ts';
@@ -221,7 +221,7 @@ export class LockTracker {
       if (policy.isStale) await this.#read([]);
       return;
     }
-    const read = await this.#readBefore(named);
+    const read = await this.#readBefore(named, exchange.request.effect === 'write');
     this.#markBusy(exchange, (record) => named.includes(record));
     const existing = new Set(searches ? await this.#listRecords() : []);
     await withinTimeout(send(), exchange);
@@ -274,11 +274,12 @@ export class LockTracker {
     if (exchange.busyRecord !== undefined) this.#busyRequests.push(exchange);
   }
 
-  async #readBefore(named: readonly string[]): Promise<readonly string[]> {
+  async #readBefore(named: readonly string[], writes = false): Promise<readonly string[]> {
     const records = await this.#read(named);
     for (const record of this.#live ? records : []) {
-      const held = unownedLocks(this.#scope, record, this.entriesIn(record));
-      await requireNoOtherClient(this.#store, record, held);
+      const isWritten = writes && named.includes(record);
+      const use = { record, isWritten, entries: this.entriesIn(record), grants: this.grants };
+      await requireUnusedByOthers(this.#store, this.#scope, use);
     }
     return records;
   }

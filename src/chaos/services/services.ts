@@ -159,6 +159,8 @@ export interface LeaseTables {
 export interface LockStore {
   readonly tables?: LeaseTables;
   nameOf(record: string): string;
+  /** The queue with the same name as this key, if that can be a lock while the key is data. */
+  queueOf?(record: string): string | undefined;
   /** Absent if the conventions of the system add nothing to the name and the use of a record. */
   kindOf?(record: string, entry: LockEntry): RecordKind;
   /** Records that may match a name or glob. The search is bounded. */

@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { LockDiscovery } from '../../../src/app-test/lock/discovery.ts';
+import { LockTracker } from '../../../src/app-test/lock/tracker.ts';
+import { Trace } from '../../../src/app-test/traffic/trace.ts';
+import { requestOf } from '../../../src/systems/etcd/app/wire.ts';
 import { useLab } from '../../helpers/servers.ts';
 import { until } from '../../helpers/until.ts';
 import { beginTest, clientAt, describeOwnKeys, redisAt } from './own-keys.contract.ts';
@@ -90,5 +93,31 @@ describe('etcd', () => {
     expect(await begin()).toMatchObject({ provisional: true });
     await other.set('tf/default/2290a2f8fa711d39', '');
     await expect(begin()).rejects.toMatchObject({ code: 'lock-in-use' });
+  });
+
+  it('lets the program write earlier data under the name of a queue only after it has held the queue', async () => {
+    const { lock, target, proxies, end } = await beginTest(lab);
+    const own = await clientAt(target, proxies);
+    const other = await clientAt(target, target.endpoints);
+    await other.set('tf/staging', 'old state');
+    const scope = await new LockDiscovery(lock.store, ['tf/staging']).initialScope(true);
+    const tracker = new LockTracker(lock.store, scope, true);
+    const trace = new Trace();
+    const send = (method: string, key: string, request: () => Promise<unknown>) =>
+      tracker.observe(trace.add('A', 'lock', requestOf(method, [key]), true), async () => {
+        await request();
+      });
+    const put = (key: string, value: string) => send('Put', key, () => own.set(key, value));
+
+    await send('Range', 'tf/staging', () => own.get('tf/staging'));
+    await expect(put('tf/staging', 'early')).rejects.toMatchObject({ code: 'lock-in-use' });
+    expect(await other.get('tf/staging')).toBe('old state');
+
+    await put('tf/staging/2290a2f8fa711d22', '');
+    await put('tf/staging', 'new state');
+    expect(tracker.grants.map(({ record }) => record)).toEqual(['tf/staging/']);
+    await end();
+    expect(await other.get('tf/staging/2290a2f8fa711d22')).toBeUndefined();
+    expect(await other.get('tf/staging')).toBe('new state');
   });
 });

@@ -125,6 +125,10 @@ class EtcdLockStore implements LockStore {
     return record.replace(/\/+$/, '');
   }
 
+  queueOf(record: string): string | undefined {
+    return record.endsWith('/') ? undefined : `${record}/`;
+  }
+
   kindOf(record: string, { id, value = '', sessionId = 0n }: LockEntry): RecordKind {
     const key: EtcdKey = {
       key: parseText(id.slice(id.indexOf(':') + 1)),
