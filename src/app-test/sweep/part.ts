@@ -9,6 +9,7 @@ import { ignoreInconclusive, Inconclusive } from '../../chaos/services/inconclus
 import { maskedWorkProblem } from '../verdict/masked-work.ts';
 import { serialProblem } from '../verdict/serial-coverage.ts';
 import { defaultParallelism, pauseSets } from './default-jobs.ts';
+import { noteKnownProblems } from './early-notes.ts';
 import { sharingOf } from './speed-hints.ts';
 import { Scheduler, type SchedulerOptions } from './scheduler.ts';
 import type { TrialSelections } from './selection.ts';
@@ -95,6 +96,7 @@ export async function runPart(
     Object.assign(result, { baseline, pool });
     if (!options.listOnly) {
       const { testbed } = pool;
+      noteKnownProblems(baseline, testbed);
       const only = options.only && idsOf(options.only, part.file.pair).join();
       const facts = servers.renewalWait.offerTo(baseline);
       result.scheduler = new Scheduler(testbed, facts, { ...options, ...servers, only });

@@ -70,8 +70,8 @@ export function serialProblem(
   const ignored = ignoredText(reference, blind);
   return {
     code: 'invariant-unchecked',
-    message: `cannot check invariant ${blind.name}: the program changes no data that it compares${ignored && `. It ignores ${ignored}`}`,
-    hint: `It covers temporary PostgreSQL, MySQL and Redis servers, HTTP writes and, with --allow-writes lock, the test's keys on your own Redis. Give the program one item of work in "prepare", or add an "sql", "command" or "http" invariant in its place. ${lockOnlyHint}`,
+    message: `cannot check invariant ${blind.name}: the program changes no row or key that it compares${ignored && `. It ignores ${ignored}`}`,
+    hint: `It covers temporary PostgreSQL, MySQL and Redis servers, HTTP writes and, with --allow-writes lock, the test's keys on your own Redis. It does not compare the schema: check a migration with an "sql" invariant on information_schema. Otherwise give the program one item of work in "prepare", or add an "sql", "command" or "http" invariant in its place. ${lockOnlyHint}`,
   };
 }
 
@@ -106,7 +106,7 @@ export function serialGaps(
     return [
       rule.isAdded === true &&
         !reference.seesWork(rule.ignore) &&
-        `${rule.name} was not tested: the program changes no data that it compares.`,
+        `${rule.name} was not tested: the program changes no row or key that it compares. It does not compare the schema.`,
       ignored && `${rule.name} ignores ${ignored}.`,
       hasKeys &&
         `${rule.name} counts requests with the same idempotency key once. It assumes that their server does too.`,

@@ -15,6 +15,20 @@ test('a named fault under which no invariant checks the data is inconclusive', a
   ]);
 });
 
+test('a serial that has nothing to compare is announced before the trials', async () => {
+  const spec = {
+    version: 1,
+    name: 'blind',
+    app: { command: 'redis-cli -u "$DB_URL" SET balance 1', env: { DB_URL: '${db.url}' } },
+    dependencies: { db: { type: 'redis' } },
+    invariants: [{ serial: { name: 'same', ignore: ['balance'] } }],
+  };
+  const { problems, stderr } = await expectExit(3, spec, '--fault', 'overlap', ...few);
+  expect(problems).toMatchObject([{ code: 'invariant-unchecked' }]);
+  // The report goes to standard output.
+  expect(stderr).toContain(problems[0]?.message);
+});
+
 test('without /proc, the last line names what was not checked', async () => {
   const folder = scratchFolder();
   const file = join(folder, 'app.yaml');
