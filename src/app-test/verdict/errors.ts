@@ -1,5 +1,6 @@
 /** The `no-errors` invariant, and the warnings about errors that no serial run has. */
 import type { InstanceName } from '../../chaos/model/app-report.ts';
+import { errorWarning } from '../../chaos/model/app-verdicts.ts';
 import type { OperationRecord, RunResult } from '../record/result.ts';
 import type { TrialFacts } from '../record/trial.ts';
 import { hasFault } from './actual-fault.ts';
@@ -37,21 +38,19 @@ export function judgeErrors(
 ): readonly InvariantJudgement[] {
   const { result } = facts;
   if (result === undefined) return [];
-  if (hasFault(facts)) return programmingErrors(result);
+  if (hasFault(facts)) return crashesAfterFault(facts, result, reference);
   const errors = expectedToSucceed(facts).flatMap((name) => {
     const operation = result.operations[name];
     const text = operation && errorOf(operation);
     if (operation === undefined || text === undefined) return [];
-    const { crashed, outcome } = operation;
-    const isUsual = reference
-      .usual(name)
-      .some((usual) => usual.crashed === crashed && codeText(usual.outcome) === codeText(outcome));
-    return isUsual ? [] : { name, text };
+    return endsAsUsual(name, operation, reference) ? [] : { name, text };
   });
   const { noErrors } = reference.baseline;
   const [first] = errors;
   if (first === undefined) return noErrors.map((checked) => ({ checked }));
-  const warning = `an operation ended with ${first.text}, which no serial run has. To make that a violation, add the invariant "no-errors"`;
+  const warning = errorWarning(
+    `${first.text}, which no serial run has. To make that a violation, add the invariant "no-errors"`,
+  );
   if (noErrors.length === 0) return [{ warning }];
   const detail = `${errors.map(({ name, text }) => `${name} ended with ${text}`).join(' and ')}, which no serial run has`;
   const leaseMs = facts.timing?.leaseMs ?? Infinity;
@@ -72,9 +71,33 @@ function lockUseMs(name: InstanceName, facts: TrialFacts): number {
   return (requests.at(-1)?.atMs ?? 0) - (requests[0]?.arrivedMs ?? 0);
 }
 
-function programmingErrors({ operations }: RunResult): readonly InvariantJudgement[] {
-  const errors = Object.values(operations).flatMap(({ runtimeError }) => runtimeError ?? []);
+function endsAsUsual(
+  name: InstanceName,
+  { crashed, outcome }: OperationRecord,
+  reference: Reference,
+): boolean {
+  return reference
+    .usual(name)
+    .some((usual) => usual.crashed === crashed && codeText(usual.outcome) === codeText(outcome));
+}
+
+/** A programming error, or the death of a process that the trial neither killed nor stopped. */
+function crashesAfterFault(
+  { schedule }: TrialFacts,
+  { operations }: RunResult,
+  reference: Reference,
+): readonly InvariantJudgement[] {
+  const wasSignaled = (name: InstanceName): boolean =>
+    schedule.some(
+      ({ type, instance }) => instance === name && (type === 'crash' || type === 'stop'),
+    );
+  const errors = (['A', 'B'] as const).flatMap((name) => {
+    const operation = operations[name];
+    if (operation?.runtimeError !== undefined) return `an uncaught ${operation.runtimeError}`;
+    if (operation?.crashed !== true || wasSignaled(name)) return [];
+    return endsAsUsual(name, operation, reference) ? [] : 'a crash of its process';
+  });
   return [...new Set(errors)].map((error) => ({
-    warning: `an operation ended with an uncaught ${error} after the fault`,
+    warning: errorWarning(`${error} after the fault`),
   }));
 }

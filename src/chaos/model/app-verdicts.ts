@@ -105,7 +105,14 @@ export function isJudgedThroughout(
 /** The warnings of the trials, each with the number of trials that have it. */
 export function warningsOf(trials: readonly TrialReport[]): readonly string[] {
   const all = trials.flatMap(({ warnings = [] }) => warnings);
-  return [...new Set(all)].map(
+  const rank = (text: string): number => (text.startsWith(errorWarning('')) ? 0 : 1);
+  const distinct = [...new Set(all)].toSorted((a, b) => rank(a) - rank(b));
+  return distinct.map(
     (text) => `In ${amount(all.filter((one) => one === text).length, 'trial')}, ${text}.`,
   );
+}
+
+/** `warningsOf` lists such a warning first, because the terminal shows only the first few of a pass. */
+export function errorWarning(error: string): string {
+  return `an operation ended with ${error}`;
 }

@@ -135,6 +135,18 @@ describe('with lock.mustRenew', () => {
   });
 });
 
+it.each([
+  ['pause', 1],
+  ['crash', 0],
+  ['stop', 0],
+] as const)('after a %s of A, its dead process gives %i warnings', (type, count) => {
+  const { operations, ...rest } = resultOf(intact, [usual, usual], trialMs);
+  const A = operations.A && { ...operations.A, crashed: true };
+  const result = { ...rest, operations: { ...operations, ...(A && { A }) } };
+  const schedule = [{ type, instance: 'A' } as const];
+  expect(judged(intact, { fault: type, schedule, result }).warnings).toHaveLength(count);
+});
+
 it('warns of a programming error after a fault', () => {
   const { operations, ...rest } = resultOf(intact, [usual, usual], trialMs);
   const crashed = Object.entries(operations).map(

@@ -1,5 +1,6 @@
 /** The screen of `test`: the invariants, then the finding, then each gap once. */
 import { describe, expect, test } from 'vitest';
+import { errorWarning } from '../../../../src/chaos/model/app-verdicts.ts';
 import { gapsOfKind } from '../../../../src/chaos/model/test-gaps.ts';
 import type { AppReport } from '../../../../src/chaos/model/app-report.ts';
 import { plainPaint } from '../../../../src/base/platform/terminal/paint.ts';
@@ -153,6 +154,13 @@ describe('a pass', () => {
     const hidden = Number(/Not shown: (\d+) warnings/.exec(screen)?.[1]);
     expect(hidden + (screen.match(/^Warning: /gm)?.length ?? 0)).toBe(warnings.length);
     expect(screenOf(report, true).match(/^Warning: /gm)).toHaveLength(warnings.length);
+  });
+
+  test('shows a crash before any other warning', () => {
+    const others = Array.from({ length: 20 }, (_, at) => `thing ${at} took long`);
+    const warnings = [...others, errorWarning('a crash')];
+    const trials = pass.trials.map((trial) => ({ ...trial, warnings }));
+    expect(/^Warning: .*/m.exec(screenOf({ ...pass, trials }))?.[0]).toContain('a crash');
   });
 
   test('keeps every invariant within 80 columns', () => {
