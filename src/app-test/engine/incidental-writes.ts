@@ -5,10 +5,11 @@ import { maskName } from '../../chaos/proxy/mask.ts';
 import type { IncidentalReason, TickCycle } from '../instance/cycle.ts';
 import { profileFor, type TimingProfile } from '../instance/profile.ts';
 import type { Exchange } from '../traffic/trace.ts';
-import { effectOf, isTransactionControl } from '../traffic/transactions.ts';
+import { isTransactionControl } from '../traffic/transactions.ts';
 import type { Instance } from '../instance/instance.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { LockModel } from './lock-model.ts';
+import { otherSections } from './other-sections.ts';
 import type { SerialRuns } from './serial-runs.ts';
 import { redactor } from '../../base/domain/redactor.ts';
 
@@ -61,10 +62,10 @@ export function leaveOutIncidental(
       for (const field of fieldsOutside(writtenBy(sent), written)) names.add(field);
     };
     note('refused-tick', afterRefusals(exchanges, acquires));
-    for (const [record, section] of otherSections(exchanges, acquires)) {
+    for (const { record, requests, isLockLike } of otherSections(exchanges, acquires)) {
       if (scope.includes(record) || written.some((one) => one.name === maskName(record))) continue;
-      cycle.untestedLocks.add(redactor.message(testbed.store.nameOf(record)));
-      note('other-job', section);
+      if (isLockLike) cycle.untestedLocks.add(redactor.message(testbed.store.nameOf(record)));
+      note('other-job', requests);
     }
   }
   const names = incidentalNames(profile);
@@ -93,33 +94,6 @@ export function afterRefusals(
       isRefused = !lockEffect && (busyRecord ?? isBackground) !== undefined;
     else if (lockEffect === 'acquire') isRefused = false;
     return isRefused && !acquires.includes(signature);
-  });
-}
-
-/** The requests under each key that was taken with the same command as the lock, and then written again. */
-function otherSections(
-  exchanges: readonly Exchange[],
-  acquires: readonly string[],
-): readonly (readonly [string, readonly Exchange[]])[] {
-  const formOf = ({ request: { text, records = [] } }: Exchange): string | undefined =>
-    records[0] && text.replaceAll(maskName(records[0]), '');
-  const forms = new Set(
-    exchanges.filter(({ signature }) => acquires.includes(signature)).map(formOf),
-  );
-  return exchanges.flatMap((one, from) => {
-    const [record] = one.request.records ?? [];
-    if (record === undefined || acquires.includes(one.signature)) return [];
-    if (!forms.has(formOf(one)) || effectOf(one) === 'wrote-nothing') return [];
-    const later = exchanges.slice(from + 1);
-    const to = later.findLastIndex(
-      ({ signature, request }) =>
-        signature !== one.signature &&
-        request.effect === 'write' &&
-        request.records?.includes(record),
-    );
-    if (to === -1) return [];
-    const section = later.slice(0, to).filter(({ request }) => !request.records?.includes(record));
-    return [[record, section] as const];
   });
 }
 

@@ -48,6 +48,8 @@ export interface WireRequest {
   readonly tokens?: readonly string[];
   /** The write replaces any existing value, so it is unlikely to acquire a lock. */
   readonly unconditional?: boolean;
+  /** It creates a node that outlasts the client's session. */
+  readonly isPersistent?: true;
   /** It writes only a record that exists, so it is no acquire. */
   readonly onlyReplaces?: boolean;
   /** The `path` of each entry that it can remove. By default, it can remove any entry of its records. */

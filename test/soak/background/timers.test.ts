@@ -13,12 +13,13 @@ describe('a timer', { timeout: 30 * 60_000 }, () => {
     ['orders/faulty', 'stock-released-once'],
     ['elasticjob/faulty', 'stock-returned-once'],
   ])('%s violates %s after a lost lease', async (program, invariant) => {
-    const { findings, stdout } = await run(1, program, '--fail-fast');
+    const { findings, stdout, gapTexts } = await run(1, program, '--fail-fast');
     expect(
       findings.find((one) => one.invariant === invariant),
       stdout,
     ).toMatchObject({ cause: { code: 'write-after-lease' } });
     expect(stdout).not.toContain('ignore:');
+    expect(gapTexts.join()).not.toContain('The lock /shop');
   });
 
   it('batch/fixed passes, with points in its third row', async () => {

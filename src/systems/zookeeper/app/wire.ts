@@ -37,6 +37,7 @@ const pathOperations: Readonly<Record<number, string>> = {
 };
 const opcodes = { exists: 3, multi: 14, createWithTtl: 21, closeSession: -11 } as const;
 const sequentialModes = [2, 3, 6];
+const ephemeralModes = [1, 3];
 const errorNames = new Map([
   [-101, 'NONODE'],
   [-103, 'BADVERSION'],
@@ -174,7 +175,8 @@ function decodeOperation(opcode: number, reader: JuteReader): WireRequest {
   const name = pathOperations[opcode];
   if (name === undefined) return { text: `opcode ${opcode}`, effect: 'control' };
   const path = reader.string();
-  const inQueue = name === 'create' ? isSequential(opcode, reader) : sequenceSuffix.test(path);
+  const mode = name === 'create' ? readCreateMode(opcode, reader) : undefined;
+  const inQueue = mode === undefined ? sequenceSuffix.test(path) : sequentialModes.includes(mode);
   if (name === 'setData') reader.bytes();
   if (['setData', 'delete', 'check'].includes(name)) reader.int(); // version
   const record = inQueue ? path.replace(/[^/]*$/, '') : path;
@@ -182,6 +184,7 @@ function decodeOperation(opcode: number, reader: JuteReader): WireRequest {
     text: `${name} ${maskName(stringToText(record))}${inQueue ? '*' : ''}`,
     ...effectOf(name, name === 'create' ? record : path),
     records: [record],
+    ...lifetimeOf(mode),
     removes: name.startsWith('delete') ? [path] : [],
     setup: name.startsWith('get') && path === '/zookeeper/config',
   };
@@ -192,8 +195,13 @@ function effectOf(operation: string, key: string): Pick<WireRequest, 'effect' | 
   return writes ? { effect: 'write', keys: [key] } : { effect: 'read' };
 }
 
+function lifetimeOf(createMode: number | undefined): Pick<WireRequest, 'isPersistent'> {
+  if (createMode === undefined || ephemeralModes.includes(createMode)) return {};
+  return { isPersistent: true };
+}
+
 /** Reads the rest of a create request. */
-function isSequential(opcode: number, reader: JuteReader): boolean {
+function readCreateMode(opcode: number, reader: JuteReader): number {
   reader.bytes(); // data
   for (let acls = reader.int(); acls > 0; acls -= 1) {
     reader.int();
@@ -202,7 +210,7 @@ function isSequential(opcode: number, reader: JuteReader): boolean {
   }
   const mode = reader.int();
   if (opcode === opcodes.createWithTtl) reader.long();
-  return sequentialModes.includes(mode);
+  return mode;
 }
 
 function connectReply(reader: JuteReader): WireReply {
