@@ -63,6 +63,16 @@ test('a Redisson semaphore without permits is ranked while a client waits for it
   expect((await rankedNames()).toSorted()).toEqual(['exports', 'lock:slots']);
 });
 
+test('a redfour lock is listed, but neither its counter nor a hash that no counter explains', async () => {
+  const { raw } = stage;
+  await raw.mset('lockindex', 1, 'pageindex', 2);
+  const indexes = { 'lock:report': 1, 'cursor:7': 1, 'page:7': 3 };
+  for (const [key, index] of Object.entries(indexes))
+    await raw.multi().hset(key, { index }).pexpire(key, 60_000).exec();
+  expect((await run('ls', '-o', 'name')).stdout).toBe('lock:report\n');
+  expect(await rankedNames()).not.toContain('lockindex');
+});
+
 test('an archived asynq task with a chosen ID is ranked, but is no lock', async () => {
   const task = (id: string, state: string) =>
     stage.raw.hset(`asynq:{mail}:t:${id}`, { msg: 'payload', state });

@@ -13,6 +13,7 @@ import { pythonRedisLock } from './python-redis-lock.ts';
 import { takenIds } from './taken-ids.ts';
 import { emptyTokenList, tokenList } from './token-list.ts';
 import { redisTokenLocks } from './token-locks.ts';
+import { redfour } from './redfour.ts';
 import { redisson } from './redisson.ts';
 import { redissonLatch, redissonSemaphore } from './redisson-counters.ts';
 import { redissonFasterMultiLock } from './redisson-faster-multilock.ts';
@@ -35,6 +36,7 @@ export const redisConventions: readonly RedisConvention[] = [
   redissonLatch,
   sidekiqUniqueJobs,
   rueidislock,
+  redfour,
   huey,
   bullmq,
   ...redisJobLocks,

@@ -114,6 +114,7 @@ test.each([
   ['redisson-read-write', 'HSET profile:7 mode dark a:1 1', 'refused'],
   ['sidekiq-unique-jobs', 'HSET profile:7 email a@example.com', 'refused'],
   ['huey', 'HSET huey.results.app app.lock.report 1', 'refused'],
+  ['redfour', 'HSET profile:7 index 3 name alice', 'refused'],
   ['token-set', 'ZADD scores 7 alice', 'refused'],
   ['redsync', 'SET profile:7 {"name":"alice"}', 'refused'],
   ['shedlock-redis', 'SET job worker-3', 'refused'],

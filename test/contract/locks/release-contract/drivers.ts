@@ -29,7 +29,13 @@ const pypi = [
   'redis==8.2.1',
   'redis-semaphore==0.2.2',
 ];
-const npm = ['@verrou/core@0.5.2', 'ioredis@5.11.1', 'redis-semaphore@5.8.0'];
+const npm = [
+  '@verrou/core@0.5.2',
+  'ioredfour@1.4.3',
+  'ioredis@5.11.1',
+  'redfour@1.0.5',
+  'redis-semaphore@5.8.0',
+];
 
 export async function run(file: string, args: readonly string[], cwd?: string): Promise<void> {
   const env = { ...process.env, NODE_EXTRA_CA_CERTS: process.env.SAVED_EXTRA_CA_CERTS };

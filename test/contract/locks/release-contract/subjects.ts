@@ -62,6 +62,8 @@ export const subjects: Readonly<Record<'redis' | 'etcd' | 'zookeeper', readonly 
     node('verrou', undefined, { flags: ['--convention', 'verrou'] }),
     node('plain', 'verrou', { flags: ['--convention', 'plain'] }),
     node('bullmq', undefined, { name: 'bull:*:job:lock' }),
+    node('redfour', 'redfour', { name: '*:job' }),
+    node('redfour', 'ioredfour', { name: '*:job' }),
     go('redsync'),
     go('bsm-redislock', 'redislock'),
     go('rueidislock'),
