@@ -11,7 +11,7 @@ import {
   connectionOf,
   signaturesOf,
 } from '../traffic/trace.ts';
-import { isTransactionControl, effectOf } from '../traffic/transactions.ts';
+import { isTransactionControl, effectOf, transactionsOf } from '../traffic/transactions.ts';
 import type { LockScope } from '../lock/grant.ts';
 import type { WarmUp } from './warm-up.ts';
 import type { Executor } from '../engine/executor.ts';
@@ -65,7 +65,7 @@ export async function findIdleRun(
     (one) => one.arrivedMs > answeredMs && one.ordinal > 0 && !isTransactionControl(one),
   );
   const atStartup = backgroundIn(startup);
-  const suspects = late.length > 0 ? [...late, ...possibleLoops(exchanges)] : [];
+  const suspects = late.length > 0 ? [...late, ...possibleLoops(exchanges, answeredMs)] : [];
   const unexplained = new Set(signaturesOf(suspects, ({ signature }) => !atStartup.has(signature)));
   // Until a blocking read has timed out, each of its replies looks like a task.
   const blocking = late.filter(({ request, reply }) => request.blocking === true && reply);
@@ -123,7 +123,11 @@ function hasReplies(run: readonly Exchange[], sent: BackgroundTraffic): boolean 
  * On a busy machine, a loop may first run during the trigger. Its request is then a write without effect,
  * or a read on another connection than the work. Only a run without a trigger decides.
  */
-function possibleLoops(exchanges: readonly Exchange[]): readonly Exchange[] {
+export function possibleLoops(
+  exchanges: readonly Exchange[],
+  answeredMs: number,
+): readonly Exchange[] {
+  const handled = soleWritingTransaction(exchanges, answeredMs);
   const work = exchanges.filter((one) => one.ordinal > 0 && !isTransactionControl(one));
   const busy = new Set(
     work
@@ -133,8 +137,24 @@ function possibleLoops(exchanges: readonly Exchange[]): readonly Exchange[] {
   return work.filter(
     (one) =>
       effectOf(one) === 'wrote-nothing' &&
+      !handled.includes(one) &&
       (one.request.effect === 'write' || !busy.has(connectionOf(one))),
   );
+}
+
+/** If nothing else has changed data, and the answer followed it, this transaction is the work of the trigger. */
+function soleWritingTransaction(
+  exchanges: readonly Exchange[],
+  answeredMs: number,
+): readonly Exchange[] {
+  const mayHaveWritten = (one: Exchange): boolean =>
+    one.ordinal > 0 && effectOf(one) !== 'wrote-nothing';
+  const [first = [], ...others] = transactionsOf(exchanges).filter((statements) =>
+    statements.some(mayHaveWritten),
+  );
+  const { repliedMs = Infinity, reply } = first.at(-1) ?? {};
+  const isCommitted = repliedMs < answeredMs && reply?.uncommitted !== true;
+  return others.length === 0 && isCommitted ? first : [];
 }
 
 /**

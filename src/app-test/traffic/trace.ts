@@ -201,7 +201,7 @@ export class Trace {
   readonly inFlight = new Set<Exchange>();
   /** The last time that a novel request arrived or was answered. */
   progressMs = performance.now();
-  /** The same for any write. */
+  /** The same for any write, except the setup or reset of a session. */
   writeMs = performance.now();
   /** It subscribed before the first request of its work. */
   subscribesFirst = false;
@@ -354,7 +354,8 @@ export class Trace {
       exchange.isBackground !== undefined && exchange.request.sql?.control === 'begin';
     if (!changesLock && (exchange.isBackground === true || mayBeBackground)) return;
     if (isNovel(exchange) || changesLock) this.progressMs = performance.now();
-    if (exchange.request.effect === 'write') this.writeMs = performance.now();
+    const { effect, setup } = exchange.request;
+    if (effect === 'write' && (changesLock || setup !== true)) this.writeMs = performance.now();
   }
 }
 

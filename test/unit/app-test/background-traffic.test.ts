@@ -1,5 +1,6 @@
 /** Telling what a service sends on its own from the work of its trigger. */
 import { expect, it } from 'vitest';
+import { possibleLoops } from '../../../src/app-test/baseline/idle-run.ts';
 import {
   backgroundIn,
   withoutTimers,
@@ -16,6 +17,8 @@ const [poll, beat, check, take] = [
   'SELECT taken FROM slot',
   'UPDATE slot SET taken = 1',
 ];
+
+const lock = 'SELECT taken FROM slot FOR UPDATE';
 
 /** One request each millisecond. A poll finds a task if it ends in `!`. */
 function run(statements: readonly string[], background: BackgroundTraffic = new Map()) {
@@ -160,3 +163,27 @@ it.each([
     expect(textsOf(background).filter((text) => text === beat)).toEqual(expected);
   },
 );
+
+it.each([
+  ['its only write', ['BEGIN', lock, take, 'COMMIT'], 9, []],
+  ['a write after the answer', ['BEGIN', lock, take, 'COMMIT'], 2, [lock]],
+  ['one of two writes', [beat, 'BEGIN', lock, take, 'COMMIT'], 9, [lock]],
+  ['no write', ['BEGIN', lock, 'COMMIT', take], 9, [lock]],
+])('decides whether a locking read before %s may be a loop', (_, sent, answeredMs, expected) => {
+  const exchanges = run(sent);
+  for (const one of exchanges) {
+    one.repliedMs = one.arrivedMs;
+    one.effect = one.request.transactional === true ? 'wrote-nothing' : 'wrote';
+  }
+  const loops = possibleLoops(exchanges, answeredMs);
+  expect(loops.map(({ request }) => request.text)).toEqual(expected);
+});
+
+it.each([
+  [true, false],
+  [false, true],
+])('with setup %s, a write prolongs a silence: %s', (setup, prolongs) => {
+  const trace = Object.assign(new Trace(), { writeMs: 0 });
+  trace.complete(trace.add('A', 'db', { text: 'RESET ALL', effect: 'write', setup }, false));
+  expect(trace.writeMs > 0).toBe(prolongs);
+});
