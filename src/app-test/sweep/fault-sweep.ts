@@ -16,6 +16,7 @@ import { commitsLast } from './commit-order.ts';
 import { DistinctTrials } from './distinct-trials.ts';
 import type { TrialLimits, TrialSelection } from './selection.ts';
 import type { SweepGaps } from './sweep-gaps.ts';
+import type { BatchNoun, PlannedTrials } from './trial-forecast.ts';
 
 export type Trials = Promise<readonly FinishedTrial[]>;
 
@@ -28,8 +29,8 @@ interface SweepContext {
   readonly baseline: Baseline;
   readonly options: SweepOptions;
   readonly gaps: SweepGaps;
-  /** @param noun names a trial of the batch in a message @returns those that ran, in the order of their plans */
-  readonly run: (noun: string, batch: DistinctTrials, isScript?: boolean) => Trials;
+  /** @returns those that ran, in the order of their plans */
+  readonly run: (noun: BatchNoun, batch: DistinctTrials, isScript?: boolean) => Trials;
   /** Whether a batch of this fault has ended with trials left. */
   readonly hasStopped: () => boolean;
 }
@@ -60,13 +61,19 @@ export class FaultSweep {
       .map(trialId);
   }
 
+  get planned(): PlannedTrials {
+    const singles = this.#ownOf(this.#selection.selected);
+    const hasPauses = isCoreFault(this.#fault) && !needsMaxPause(this.#context.baseline);
+    return { singles, realPauses: hasPauses ? withRealPauses(singles) : [] };
+  }
+
   isScripted(plan: TrialSpec): boolean {
     return this.#scripted.has(trialId(plan));
   }
 
   async runScript(): Promise<void> {
     const { baseline, options, run } = this.#context;
-    const runBatch = (plans: readonly TrialSpec[], noun: string, limit = Infinity): Trials => {
+    const runBatch = (plans: readonly TrialSpec[], noun: BatchNoun, limit = Infinity): Trials => {
       const batch = new DistinctTrials(plans, []);
       batch.limit(limit);
       for (const plan of batch.pending) this.#scripted.add(trialId(plan));
@@ -99,10 +106,9 @@ export class FaultSweep {
   runRealPauses(): Trials {
     if (this.#realPauses !== undefined) return this.#realPauses;
     const { baseline, gaps, run } = this.#context;
-    const { selected } = this.#selection;
-    const isUntimed = selected.length > 0 && needsMaxPause(baseline);
-    if (isUntimed) gaps.untimed.add(this.#fault);
-    const plans = isUntimed ? [] : withRealPauses(this.#ownOf(selected));
+    if (this.#selection.selected.length > 0 && needsMaxPause(baseline))
+      gaps.untimed.add(this.#fault);
+    const plans = this.planned.realPauses;
     this.#realPauses =
       plans.length > 0 ? run('real pause', new DistinctTrials(plans, [])) : Promise.resolve([]);
     return this.#realPauses;

@@ -6,33 +6,24 @@ import type { FinishedTrial } from '../strategies/strategy.ts';
 import type { TrialReport } from '../../chaos/model/app-report.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { failures } from '../../chaos/result/trial.ts';
-import { distinctPairs } from './distinct-trials.ts';
+import type { TrialForecast, TrialsLeft } from './trial-forecast.ts';
+import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { redactor } from '../../base/domain/redactor.ts';
 
-interface FaultCounts {
-  /** The trials that are known so far. */
-  planned: number;
-  done: number;
-  /** The pairs that the finished trials call for. Undefined once they are part of `planned`. */
-  pairs: number | undefined;
-}
-
 interface TrialTimes {
-  readonly ms: number;
-  readonly trials: number;
+  ms: number;
+  trials: number;
 }
 
 /** What the estimate assumes about a fault until one of its trials has run. */
 export interface ExpectedCosts {
   /** The time that the servers add to a trial. */
   readonly outageMs: (fault: AppFaultName) => number;
-  /** Whether each point can form a pair with every other. */
-  readonly hasAllPairs: (fault: AppFaultName) => boolean;
+  /** The time that a real pause adds. */
+  readonly pauseMs: number;
   /** The work that the command does after these trials. */
   readonly laterMs: number;
 }
-
-const noCosts: ExpectedCosts = { outageMs: () => 0, hasAllPairs: () => false, laterMs: 0 };
 
 /** Fewer trials say little about the rest. */
 const minTrialsForEstimate = 5;
@@ -41,63 +32,42 @@ export function roughDuration(ms: number): string {
   return formatDuration(Math.ceil(ms / 1000 || 1) * 1000);
 }
 
-/** The real pauses of a fault run beside its other trials, and take longer, so they are counted apart. */
-export function seriesOf({ fault, variant }: Pick<TrialReport, 'fault' | 'variant'>): string {
-  return variant === 'real-pause' ? `${fault}:${variant}` : fault;
-}
-
 export class TrialProgress {
   /** What is happening now. */
   activity = '';
-  readonly #counts = new Map<AppFaultName, FaultCounts>();
+  /** How many real pauses can wait beside the other trials. With none, they take their turn. */
+  pauseSlots = 0;
+  readonly #forecast: TrialForecast;
   readonly #violated = new Set<string>();
-  readonly #maxPairs: number;
-  /** The time of the finished trials of each fault, with their repetitions. */
+  /** The time of the finished trials of each fault, with their repetitions, but without real pauses. */
   readonly #times = new Map<AppFaultName, TrialTimes>();
-  #hasTimedTrial = false;
   readonly #costs: ExpectedCosts;
-  #finishedMs: number;
+  /** Undefined until a trial has run. The time of the first includes the start of the program. */
+  #finishedMs: number | undefined;
+  #doneCount = 0;
   /** The trials of earlier runs, which took no time. */
   #savedCount = 0;
 
-  constructor(maxPairs: number, nowMs: number, costs = noCosts) {
+  constructor(forecast: TrialForecast, costs: ExpectedCosts) {
+    this.#forecast = forecast;
     this.#costs = costs;
-    this.#maxPairs = maxPairs;
-    this.#finishedMs = nowMs;
   }
 
-  /** @param expectsPairs the results of these trials may call for pairs */
-  plan(fault: AppFaultName, trials: number, expectsPairs: boolean): void {
-    const { done = 0, pairs: known = 0 } = this.#counts.get(fault) ?? {};
-    const pairs = expectsPairs && this.#maxPairs > 0 ? known : undefined;
-    this.#counts.set(fault, { planned: done + trials, done, pairs });
-  }
-
-  /** @param left the trials of its batch that are still expected to run */
-  finish({ report, outcome }: FinishedTrial, nowMs: number, left: number): void {
-    const series = seriesOf(report);
-    if (report.savedBy === undefined) this.#addTime(series, nowMs);
+  finish(trial: FinishedTrial, nowMs: number): void {
+    const { report } = trial;
+    this.#forecast.finish(trial);
+    this.#doneCount += 1;
+    if (report.savedBy === undefined) this.#addTime(report, nowMs);
     else this.#savedCount += 1;
-    const counts = this.#counts.get(series);
-    if (counts === undefined) return;
-    counts.done += 1;
-    counts.planned = counts.done + left;
-    if (counts.pairs !== undefined && report.variant === undefined)
-      counts.pairs += outcome.pairs?.length ?? 0;
     for (const { invariant, tolerated } of report.violations)
       if (tolerated === undefined) this.#violated.add(`${report.fault} ${invariant}`);
   }
 
   text(): string {
-    const counts = [...this.#counts.values()];
-    const done = counts.reduce((sum, one) => sum + one.done, 0);
-    const left = [...this.#counts].map(([fault, one]) => ({
-      trials: one.planned + this.#expectedPairs(fault, one) - one.done,
-      trialMs: this.#trialMsOf(fault),
-    }));
-    const total = left.reduce((sum, { trials }) => sum + trials, done);
-    const isExact = this.#maxPairs < Infinity && counts.every(({ pairs }) => pairs === undefined);
-    const leftMs = left.reduce((sum, one) => sum + one.trials * one.trialMs, this.#costs.laterMs);
+    const { left, isExact } = this.#forecast;
+    const done = this.#doneCount;
+    const total = left.reduce((sum, { trials, realPauses }) => sum + trials + realPauses, done);
+    const leftMs = this.#durationMs(left) + this.#costs.laterMs;
     const timed = done - this.#savedCount;
     const parts = [
       done < minTrialsForEstimate && !isExact
@@ -111,13 +81,27 @@ export class TrialProgress {
     return [parts.join(', '), this.activity].filter(Boolean).join(' · ');
   }
 
-  #addTime(fault: AppFaultName, nowMs: number): void {
-    const gapMs = nowMs - this.#finishedMs;
+  #durationMs(left: readonly TrialsLeft[]): number {
+    let [trialsMs, pausesMs] = [0, 0];
+    for (const { fault, trials, realPauses } of left) {
+      const trialMs = this.#trialMsOf(fault);
+      trialsMs += trials * trialMs;
+      pausesMs += realPauses * (trialMs + this.#costs.pauseMs);
+    }
+    const slots = this.pauseSlots;
+    return slots === 0 ? trialsMs + pausesMs : Math.max(trialsMs, pausesMs / slots);
+  }
+
+  #addTime({ fault, variant }: TrialReport, nowMs: number): void {
+    const isPause = variant === 'real-pause';
+    // It has delayed no other trial, so the time since the last one belongs to the next.
+    if (isPause && this.pauseSlots > 0) return;
+    const sinceMs = this.#finishedMs;
     this.#finishedMs = nowMs;
-    const { ms = 0, trials = 0 } = this.#times.get(fault) ?? {};
-    // The time of the first trial includes the start of the program.
-    if (this.#hasTimedTrial) this.#times.set(fault, { ms: ms + gapMs, trials: trials + 1 });
-    this.#hasTimedTrial = true;
+    if (sinceMs === undefined || isPause) return;
+    const times = getOrInsert(this.#times, fault, () => ({ ms: 0, trials: 0 }));
+    times.ms += nowMs - sinceMs;
+    times.trials += 1;
   }
 
   /** The mean of the fault's own trials. Until it has one, the mean of the faults without outages. */
@@ -129,14 +113,6 @@ export class TrialProgress {
     );
     const sumOf = (key: keyof TrialTimes): number => others.reduce((sum, one) => sum + one[key], 0);
     return sumOf('ms') / Math.max(1, sumOf('trials')) + this.#costs.outageMs(fault);
-  }
-
-  #expectedPairs(fault: AppFaultName, { planned, done, pairs }: FaultCounts): number {
-    const maxPairs = this.#maxPairs;
-    if (pairs === undefined) return 0;
-    if (done === 0 && this.#costs.hasAllPairs(fault)) return Math.min(maxPairs, planned ** 2);
-    const limit = Math.min(maxPairs, fault === 'overlap' ? distinctPairs(planned) : Infinity);
-    return Math.min(limit, Math.round((planned * pairs) / Math.max(1, done)));
   }
 }
 

@@ -13,10 +13,10 @@ import type { Baseline } from '../baseline/baseline.ts';
 import { isExplainedFailure } from './confirmations.ts';
 import { Confirmer } from './confirmer.ts';
 import type { Testbed } from '../testbed/testbed.ts';
-import { strategyOf } from '../strategies/registry.ts';
 import { isCoreFault } from '../../chaos/model/core.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
-import { TrialProgress, LiveNotes, seriesOf } from './progress.ts';
+import { TrialProgress, LiveNotes } from './progress.ts';
+import { TrialForecast, type BatchNoun } from './trial-forecast.ts';
 import { TrialQueue, type Spares, type Ticket } from './trial-queue.ts';
 import { KnownCauses } from './known-causes.ts';
 import {
@@ -47,6 +47,7 @@ export interface SchedulerOptions extends SweepOptions, ServerTrialOptions, Tria
 /** The same problem is likely to recur, and each timeout is expensive. */
 const maxTimeouts = 3;
 const progressEveryMs = 500;
+const noTrials = { singles: [], realPauses: [] };
 
 /** Its results stay available if `run` is interrupted. */
 export class Scheduler {
@@ -61,6 +62,7 @@ export class Scheduler {
   readonly #options: SchedulerOptions & SharedState;
   readonly #runner: TrialRunner;
   readonly #queue: TrialQueue<KeptProcesses>;
+  readonly #forecast: TrialForecast;
   readonly #progress: TrialProgress;
   /** By fault, in the order of their plans. */
   readonly #reports: ReadonlyMap<AppFaultName, TrialReport[]>;
@@ -83,11 +85,8 @@ export class Scheduler {
     this.#notes = new LiveNotes(testbed);
     // The trials of a worker or a leader are slow, and its bugs usually need a lost lease.
     this.#queue = new TrialQueue(baseline.faults, options.failFast && baseline.unit.isUnprompted);
-    this.#progress = new TrialProgress(
-      options.maxPairs ?? Infinity,
-      performance.now(),
-      expectedCosts(testbed, options),
-    );
+    this.#forecast = new TrialForecast(options.maxPairs ?? Infinity);
+    this.#progress = new TrialProgress(this.#forecast, expectedCosts(testbed, baseline, options));
     this.#order = new TrialOrder(baseline, ranking(baseline), options);
     options.rewrittenFiles?.afterBaselines();
     this.#saved = new PartTrials(options.savedTrials, testbed, baseline);
@@ -145,6 +144,11 @@ export class Scheduler {
     const { faults } = this.#baseline;
     this.#queue.spares = spares;
     this.#parallelism = pools.length;
+    this.#progress.pauseSlots = spares?.forPauses ?? 0;
+    for (const fault of faults) {
+      const isNamed = this.#options.only !== undefined;
+      this.#forecast.plan(fault, isNamed ? noTrials : this.#sweepOf(fault).planned);
+    }
     this.#notes.add('no work', this.#baseline.lacksWork);
     const ticker = setInterval(() => {
       this.#show();
@@ -224,9 +228,9 @@ export class Scheduler {
     const { only } = this.#options;
     if (fault !== 'waiter' || (await this.#mayWait())) {
       await (only === undefined ? this.#sweepOf(fault).runAll() : this.#runNamed(fault, only));
-      this.#progress.plan(fault, 0, false);
       await this.#confirming(() => this.#confirmer.confirm(fault));
     }
+    this.#forecast.end(fault);
     const hasEndedEarly = this.#stoppedFaults.has(fault) || this.#testbed.signal.aborted;
     if (!hasEndedEarly) this.finishedFaults.add(fault);
   }
@@ -274,15 +278,13 @@ export class Scheduler {
   /** @returns those that ran, in the order in which they were planned */
   async #runEach(
     fault: AppFaultName,
-    noun: string,
+    noun: BatchNoun,
     batch: DistinctTrials,
     isScript = false,
   ): Trials {
     const reports = this.#reports.get(fault) ?? [];
     const { variant } = batch.pending[0] ?? {};
-    const expectsPairs =
-      strategyOf(fault).followUps !== undefined && ['point', 'follow-up'].includes(noun);
-    this.#progress.plan(seriesOf({ fault, variant }), batch.estimate, expectsPairs);
+    if (!isScript) this.#forecast.begin(fault, noun, batch);
     const isKnown = (plan: TrialSpec): boolean =>
       this.#scripted.has(trialId(plan)) || this.#saved.has(plan);
     const next = (): TrialSpec | undefined => batch.next(this.#order.rankOf, isKnown);
@@ -298,7 +300,7 @@ export class Scheduler {
         if (isScript) this.#scripted.set(trialId(plan), result);
         this.#causes.note(result.report, !isScript);
         this.#notes.addFindings(result.report);
-        this.#progress.finish(result, performance.now(), batch.estimate);
+        this.#progress.finish(result, performance.now());
         if (this.#options.failFast) await this.#confirming(() => this.#confirmer.confirm(fault));
       }
     };
@@ -313,6 +315,7 @@ export class Scheduler {
       const reason = this.#reasonToStop(fault) ?? 'the test ended early';
       if (pending.length > 0 && !isScript) {
         this.#stoppedFaults.add(fault);
+        this.#forecast.end(fault);
         this.gaps.notCovered.push(
           `${amount(pending.length, `${fault} ${noun}`)} not run (${reason}).`,
         );

@@ -7,6 +7,8 @@ import type { Baseline } from '../baseline/baseline.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { serverFaultsFor } from '../../chaos/services/server-faults.ts';
+import { rowPrecisionMs } from '../testbed/timing.ts';
+import { usualPauseMs } from '../strategies/real-pause.ts';
 import { strategyOf } from '../strategies/registry.ts';
 import { roughDuration, type ExpectedCosts } from './progress.ts';
 import { maxUnplannedAttempts } from './repeats.ts';
@@ -21,7 +23,7 @@ import { packageFile } from '../../base/platform/package-files.ts';
 /** A typical election and rejoin, with the trial itself. Sentinel alone takes 10 s to demote a server. */
 const typicalTrialMs = 15_000;
 /** The start of a cluster in the lab, and its election. */
-const typicalLabFailoverMs = 5000;
+const typicalLabFailoverMs = 2500;
 
 const repeatsText = `That excludes repetitions: a trial runs up to ${maxUnplannedAttempts} times if it does not go as planned, and again if it shows a violation.`;
 
@@ -43,6 +45,7 @@ export function movesToLab(
 
 export function expectedCosts(
   { live }: Testbed,
+  baseline: Baseline,
   { laterTrials = 0, sparesPrimary = false }: ServerTrialOptions,
 ): ExpectedCosts {
   return {
@@ -51,7 +54,7 @@ export function expectedCosts(
         return isServerFault(fault) ? typicalTrialMs : 0;
       return replacesPrimary(fault) ? typicalLabFailoverMs : 0;
     },
-    hasAllPairs: (fault) => strategyOf(fault).pairsAtEveryPoint === true,
+    pauseMs: usualPauseMs(baseline) + rowPrecisionMs,
     laterMs: laterTrials * typicalTrialMs,
   };
 }

@@ -3,8 +3,6 @@ import { expect, it } from 'vitest';
 import type { AppFile } from '../../../src/app-test/file/read.ts';
 import type { TimingProfile } from '../../../src/app-test/instance/profile.ts';
 import { parallelObstacle, reuseObstacle } from '../../../src/app-test/instance/sharing.ts';
-import type { FinishedTrial } from '../../../src/app-test/strategies/strategy.ts';
-import { TrialProgress } from '../../../src/app-test/sweep/progress.ts';
 import { deferred } from '../../../src/base/domain/deferred.ts';
 import { TrialOrder } from '../../../src/app-test/sweep/trial-order.ts';
 import { point, program } from './fake-executor.ts';
@@ -142,36 +140,6 @@ it('starts nothing after a failure', async () => {
   );
   expect(results.map(({ status }) => status)).toEqual(['rejected', 'rejected']);
   expect(starts).toEqual(['broken']);
-});
-
-it('counts the trials of all faults, with the pairs that are likely to follow', () => {
-  const progress = new TrialProgress(100, 0);
-  const trial = (violations: object[]) =>
-    partial<FinishedTrial>({
-      report: { fault: 'overlap', violations },
-      outcome: { pairs: [{}, {}] },
-    });
-  progress.plan('overlap', 6, true);
-  progress.plan('crash', 3, false);
-  expect(progress.text()).toBe('0 trials, 0 violations');
-  // The first trial starts the program.
-  [9000, 11_000, 13_000, 15_000, 17_000].forEach((atMs, done) => {
-    progress.finish(trial(done > 2 ? [{ invariant: 'once' }] : []), atMs, 5 - done);
-  });
-  expect(progress.text()).toBe('5/~21 trials, 1 violation, about 32s left');
-  progress.plan('overlap', 6, false);
-  expect(progress.text()).toBe('5/14 trials, 1 violation, about 18s left');
-});
-
-it('estimates the time left from the trials of each fault, however slow they are', () => {
-  const progress = new TrialProgress(0, 0);
-  const trial = (fault: string) =>
-    partial<FinishedTrial>({ report: { fault, violations: [] }, outcome: {} });
-  progress.plan('overlap', 5, false);
-  progress.plan('slow-holder', 10, false);
-  for (const done of [1, 2, 3, 4, 5]) progress.finish(trial('overlap'), 1000 * done, 5 - done);
-  for (const done of [1, 2]) progress.finish(trial('slow-holder'), 5000 + 30_000 * done, 10 - done);
-  expect(progress.text()).toBe('7/15 trials, 0 violations, about 4m left');
 });
 
 const file = (parts: object) =>
