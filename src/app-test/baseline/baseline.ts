@@ -56,6 +56,7 @@ import { firstRunOf, withoutCycle } from './find-cycle.ts';
 import { withoutRepeats } from './find-rounds.ts';
 import { unitTraitsOf } from '../unit/kinds.ts';
 import { factsOfRun } from './run-facts.ts';
+import type { WarmUp } from './warm-up.ts';
 
 export interface Baseline
   extends UsualBehavior, ColdBehavior, Points, Pick<FaultSelection, 'faults' | 'skippedFaults'> {
@@ -99,10 +100,15 @@ export interface SurveyedPair {
 export class BaselineRuns {
   readonly #testbed: Testbed;
   readonly #pool: KeptProcesses;
+  readonly #firstRun: WarmUp | undefined;
   #runs: PlainRuns;
 
-  /** @param pool keeps the processes of a service for the later runs, and for the trials */
-  constructor(pool: KeptProcesses) {
+  /**
+   * @param pool keeps the processes of a service for the later runs, and for the trials
+   * @param firstRun that of A, if it has taken place
+   */
+  constructor(pool: KeptProcesses, firstRun?: WarmUp) {
+    this.#firstRun = firstRun;
     this.#testbed = pool.testbed;
     this.#pool = pool;
     this.#runs = new PlainRuns(pool);
@@ -198,7 +204,10 @@ export class BaselineRuns {
   /** @throws {Inconclusive} */
   async #firstRuns(selection: FaultSelection): Promise<SurveyedPair & RunnableFaults> {
     const { file } = this.#testbed;
-    const a = await withLeftLock(this.#testbed, await firstRunOf(this.#testbed, 'A'));
+    const a = await withLeftLock(
+      this.#testbed,
+      await firstRunOf(this.#testbed, 'A', this.#firstRun),
+    );
     const b = file.app.b && (await firstRunOf(this.#testbed, 'B'));
     if (b !== undefined && file.pair !== undefined)
       requireBothCallers([[a.instance, b.instance]], this.#testbed);

@@ -9,7 +9,7 @@ import { isDataWrite, namesWrittenBy, namesOf, type Exchange } from '../traffic/
 import { isTransactionControl } from '../traffic/transactions.ts';
 import { unitTraitsOf } from '../unit/kinds.ts';
 import { ignoreMatcher } from '../verdict/tables.ts';
-import { findTask } from './find-task.ts';
+import { declaredTask, findTask } from './find-task.ts';
 import { findTick } from './find-tick.ts';
 import { inRounds, withRounds } from './find-rounds.ts';
 import { runAlone, type LoneRun } from './lone-run.ts';
@@ -19,27 +19,40 @@ type Found = Pick<WarmUp, 'instance' | 'grants' | 'startup'> & {
   readonly cycle: TickCycle;
 };
 
-/** The first run of an instance, with its cycle if it has one. @throws {Inconclusive} */
-export async function firstRunOf(testbed: Testbed, name: InstanceName): Promise<WarmUp> {
+/**
+ * The first run of an instance, with its cycle if it has one.
+ * @param earlier a run that has taken place: with a task from `app.enqueue`, or else a plain one
+ * @throws {Inconclusive}
+ */
+export async function firstRunOf(
+  testbed: Testbed,
+  name: InstanceName,
+  earlier?: WarmUp,
+): Promise<WarmUp> {
   const { unit, period, rounds } = testbed.file.app;
-  if (unit !== 'tick') return findUnit(testbed, name);
+  const [task, plain] = earlier?.profile.cycle ? [earlier, undefined] : [undefined, earlier];
+  if (unit !== 'tick') return findUnit(testbed, name, { task, plain });
   // A client may create the row of its lock only once, which must be known before the lone run.
   const isLoneFirst = period !== undefined && rounds === 1 && testbed.store.tables === undefined;
   const lone = isLoneFirst ? await runAlone(testbed, name) : undefined;
   const whole = lone && inRounds(lone, bounded);
-  return whole ?? withTick(testbed, await warmUpWithinLease(testbed, name), true, lone);
+  return whole ?? withTick(testbed, await warmUpWithinLease(testbed, name, plain), true, lone);
 }
 
-async function findUnit(testbed: Testbed, name: InstanceName): Promise<WarmUp> {
+async function findUnit(
+  testbed: Testbed,
+  name: InstanceName,
+  { task, plain }: Readonly<Record<'task' | 'plain', WarmUp | undefined>>,
+): Promise<WarmUp> {
   const { file } = testbed;
   const { enqueue, takeover, rounds } = file.app;
   // With `takeover`, the user tests the queue's own recovery.
   const hasOneTask = ({ profile }: WarmUp): boolean =>
     (takeover !== undefined && profile.takesLock) || rounds > 1;
-  const declared = enqueue === undefined ? undefined : await findTask(testbed, name);
+  const declared = task ?? (await declaredTask(testbed, name));
   if (declared !== undefined && !hasOneTask(declared) && !leadsWhileIdle(testbed, declared))
     return declared;
-  const first = await warmUpWithinLease(testbed, name);
+  const first = await warmUpWithinLease(testbed, name, plain);
   if (!unitTraitsOf(file).isUnprompted) return first;
   const mayHaveTask = enqueue === undefined && mayBeWorker(first);
   const worker = mayHaveTask ? await findTask(testbed, name, first) : declared;

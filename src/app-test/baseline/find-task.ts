@@ -46,6 +46,14 @@ export async function findTask(
   return undefined;
 }
 
+/** Like `findTask`, but only for a file with `app.enqueue`. @throws {Inconclusive} */
+export async function declaredTask(
+  testbed: Testbed,
+  name: InstanceName,
+): Promise<WarmUp | undefined> {
+  return testbed.file.app.enqueue === undefined ? undefined : findTask(testbed, name);
+}
+
 async function runTask(
   testbed: Testbed,
   name: InstanceName,

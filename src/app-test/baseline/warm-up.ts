@@ -141,9 +141,17 @@ async function runOnce(
   return { ...begun, ...(await watchRun(executor, begun.instance)) };
 }
 
-/** The first run is the slowest. If that cost the program its lease, a second one shows its usual requests. @throws {Inconclusive} */
-export async function warmUpWithinLease(testbed: Testbed, name: InstanceName): Promise<WarmUp> {
-  const first = await warmUp(testbed, name);
+/**
+ * The first run is the slowest. If that cost the program its lease, a second one shows its usual requests.
+ * @param earlier the first run, if it has taken place
+ * @throws {Inconclusive}
+ */
+export async function warmUpWithinLease(
+  testbed: Testbed,
+  name: InstanceName,
+  earlier?: WarmUp,
+): Promise<WarmUp> {
+  const first = earlier ?? (await warmUp(testbed, name));
   const { exchanges } = first.instance.valve.trace;
   const hasLapsed = ({ record, releasedBy, acquiredBy, toMs = Infinity }: InstanceGrant): boolean =>
     releasedBy === undefined &&

@@ -13,7 +13,7 @@ import { workOf } from '../traffic/transactions.ts';
 import { selectFaults, withoutPause, type FaultSelection } from '../baseline/fault-selection.ts';
 import { firstRunOf } from '../baseline/find-cycle.ts';
 import { findTask } from '../baseline/find-task.ts';
-import { withJobLeases } from '../baseline/job-leases.ts';
+import { findJobLeases, type JobLeases } from '../baseline/job-leases.ts';
 import { areTasksAlike } from '../file/enqueue.ts';
 import { isLooping } from '../file/schema.ts';
 import { isSqlFile } from '../file/spellings.ts';
@@ -26,7 +26,6 @@ import { lockGlobs, observeRefusedTick, withProbedKeys, withStudiedKeys } from '
 import { ListensElsewhere, probe, type ProbeResult } from './probe.ts';
 import { withTestbed } from './session.ts';
 import type { TestbedRequest } from '../testbed/servers.ts';
-import type { Testbed } from '../testbed/testbed.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { KeptProcesses } from '../reuse/kept-processes.ts';
 
@@ -238,10 +237,11 @@ export async function verify(
   if (!needsBaselines && !loops) return { draft: probed, problems: [] };
   try {
     return await withTestbed(request, async (opened, undoing) => {
-      const testbed = await withJobLeases(opened, undoing);
+      const leases = await findJobLeases(opened, undoing);
       if (needsBaselines)
-        return runBaselines(probed, seen, testbed, await selectFaults(undefined, request));
-      return { draft: withStudiedKeys(probed, seen, await firstRunOf(testbed, 'A')), problems: [] };
+        return runBaselines(probed, seen, leases, await selectFaults(undefined, request));
+      const first = await firstRunOf(leases.testbed, 'A', leases.firstRun);
+      return { draft: withStudiedKeys(probed, seen, first), problems: [] };
     });
   } catch (error) {
     if (!(error instanceof Inconclusive) || error.problem.code === 'proxy-bypassed') throw error;
@@ -259,13 +259,13 @@ function isSlow({ before }: AppFileDraft, seen: ProbeResult, loops: boolean): bo
 async function runBaselines(
   draft: AppFileDraft,
   seen: ProbeResult,
-  opened: Testbed,
+  { testbed: opened, firstRun }: JobLeases,
   wanted: FaultSelection,
 ): Promise<Verified> {
   const faults = (opened.lock ?? opened.leaseChannel) === undefined ? withoutPause(wanted) : wanted;
   const testbed = { ...opened, logins: (await prepareLogins(opened, undefined)).logins };
   const pool = new KeptProcesses(testbed);
-  const baseline = await new BaselineRuns(pool).run(faults).finally(() => pool.clear());
+  const baseline = await new BaselineRuns(pool, firstRun).run(faults).finally(() => pool.clear());
   await observeRefusedTick(testbed, baseline).catch(ignoreInconclusive);
   return {
     draft: { ...withStudiedKeys(draft, seen, baseline), atMostOnce: singleWrites(baseline) },

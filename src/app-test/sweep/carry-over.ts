@@ -1,6 +1,7 @@
 /** Passes the processes of one pair of operations on to the next, which saves three starts for each pair. */
 import { type Baseline, BaselineRuns } from '../baseline/baseline.ts';
 import { profileWith, type SurveyRun } from '../baseline/idle-run.ts';
+import type { WarmUp } from '../baseline/warm-up.ts';
 import { isOtherProgram } from '../file/schema.ts';
 import { leavesStartupData } from '../instance/sharing.ts';
 import type { KeptProcesses } from '../reuse/kept-processes.ts';
@@ -11,6 +12,8 @@ export interface CarryOver {
   pool?: KeptProcesses | undefined;
   /** A process has kept state, so every further part starts its own. */
   isOff?: boolean;
+  /** It preceded the first part. Only a test with a single part has one. */
+  readonly firstRun?: WarmUp | undefined;
 }
 
 /** Uses new processes unless those of the previous part act like new ones. @throws {Inconclusive} */
@@ -20,7 +23,8 @@ export async function baselineAfter(
   openPool: () => Promise<KeptProcesses>,
 ): Promise<{ readonly baseline: Baseline; readonly pool: KeptProcesses }> {
   let pool = await openPool();
-  const find = (): Promise<Baseline> => new BaselineRuns(pool).run(part.selection, part.surveyed);
+  const find = (): Promise<Baseline> =>
+    new BaselineRuns(pool, previous.firstRun).run(part.selection, part.surveyed);
   const isChecked = operationsOf(part).every((one) => one.isChecked);
   if (previous.pool && isChecked && part.surveyed?.b && canCarryOver(part))
     await pool.adopt(previous.pool);

@@ -4,7 +4,7 @@ import { EarlyEnd, startDeadline } from '../../chaos/early-end.ts';
 import { PermissionError, TargetError } from '../../base/domain/errors.ts';
 import type { AppProblem, AppReport } from '../../chaos/model/app-report.ts';
 import { pairName } from '../../chaos/model/operation-pairs.ts';
-import { withJobLeases } from '../baseline/job-leases.ts';
+import { findJobLeases, withLeasesIn } from '../baseline/job-leases.ts';
 import { prepareLogins } from '../baseline/logins.ts';
 import { AddressGuard } from '../testbed/address-guard.ts';
 import { Secrets } from '../testbed/secrets.ts';
@@ -47,9 +47,10 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
   let undoFailures: readonly AppProblem[];
   try {
     const { undoing } = cleanup;
-    const first = await withJobLeases(await openTestbed(limited, cleanup, secrets), undoing);
+    const opened = await openTestbed(limited, cleanup, secrets);
+    const { testbed: first, firstRun } = await findJobLeases(opened, undoing);
     const open = async (): Promise<Testbed> =>
-      withJobLeases(await first.openAnother(), undoing, first);
+      withLeasesIn(first.leaseChannel, await first.openAnother(), undoing);
     state.leaseSystem = request.file.dependencies[first.leaseChannel ?? '']?.type;
     state.serverNotes = await describeServers(first.services);
     const { logins, repeatReason } = await prepareLogins(first, loginObstacle(request));
@@ -61,7 +62,7 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
       logins,
     });
     const runtimes = new RuntimeSurvey();
-    const carryOver: CarryOver = {};
+    const carryOver: CarryOver = { firstRun };
     const shared = { timelines: new TimelineBudget(), observer: runtimes.observer(first.env) };
     const jvm = mayTuneJvm(request, first) ? JvmTuning.open(first, undoing) : undefined;
     const servers = { testbedAt, undoing, endsAtMs, carryOver, jvm, renewalWait, ...shared };

@@ -70,6 +70,12 @@ function withoutLock({ lock, dependencies, ...spec }: ReturnType<typeof ownQueue
   return JSON.parse(text.replaceAll('${lock.url}', '${redis.url}')) as object;
 }
 
+it('pauses a worker whose lock is in a dependency', async () => {
+  const report = await expectExit(1, withoutLock(ownQueue('list')), '--fail-fast');
+  expect(report.trials[0]).toMatchObject({ fault: 'pause' });
+  expect(causesOf(report)).toEqual(['write-after-lease']);
+});
+
 describe('a worker without a lock', () => {
   it('is violated by a race between two tasks', async () => {
     const file = withoutLock(ownQueue('list no-lock'));
