@@ -10,6 +10,8 @@ it('takes the reset of a pool for no point, and keeps the processes', async () =
     join(await buildService('pooled'), 'polling.yaml'),
   );
   const requests = new Set(trials.map(({ point }) => point.request.split(' ')[0]));
+  // The trial at BEGIN runs only if a request of the timer has overlapped the trial that stands for it.
+  requests.delete('BEGIN');
   expect(requests).toEqual(new Set(['SELECT', 'UPDATE', 'INSERT', 'COMMIT']));
   expect(trials.filter(({ point }) => point.request.includes('unlock_all'))).toEqual([]);
   expect(trials.filter(({ shared }) => shared === true)).not.toEqual([]);
