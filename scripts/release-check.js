@@ -1,14 +1,23 @@
-/** `npm run release-check`: runs the stages that these files have not passed yet, and prints one table. */
+/** `npm run release-check`: runs the jobs that these files have not passed yet, and prints one table. */
 import { execFileSync } from 'node:child_process';
-import fs from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
-import { digestOf, readProject, stagesFile } from './release-check/digest.js';
-import { cleanCommit, folder, loadResults, saveResults } from './release-check/results.js';
-import { runStage } from './release-check/stage.js';
-import { toTable } from './release-check/table.js';
+import { digestOf, readProject } from './release-check/digest.js';
+import { runJob } from './release-check/job.js';
+import {
+  cleanCommit,
+  folder,
+  hasPassed,
+  loadResults,
+  saveResults,
+} from './release-check/results.js';
+import { readStages } from './release-check/stages.js';
+import { duration, toTable } from './release-check/table.js';
 
-const usage = 'Usage: npm run release-check -- [STAGE…] [--fresh] [--status]';
+/** @typedef {import('./release-check/stages.js').Job} Job */
+
+const usage =
+  'Usage: npm run release-check -- [STAGE | GROUP/FILE]… [--fresh] [--serial] [--status] [--list]';
 
 /** @param {string} line */
 const say = (line) => process.stdout.write(`${line}\n`);
@@ -21,64 +30,88 @@ function refuse(message) {
 
 function readArguments() {
   const flag = /** @type {const} */ ({ type: 'boolean' });
+  const options = { fresh: flag, serial: flag, status: flag, list: flag };
   try {
-    return parseArgs({ options: { fresh: flag, status: flag }, allowPositionals: true });
+    return parseArgs({ options, allowPositionals: true });
   } catch {
     return refuse(usage);
   }
 }
 
 const { values: flags, positionals: chosen } = readArguments();
-/** @type {import('./release-check/stage.js').Stage[]} */
-const stages = JSON.parse(fs.readFileSync(stagesFile, 'utf8'));
-const names = stages.map(({ name }) => name);
-const unknown = chosen.find((name) => !names.includes(name));
-if (unknown !== undefined) refuse(`There is no stage "${unknown}". Use: ${names.join(', ')}.`);
+const stages = readStages();
+const empty = stages.find((stage) => stage.jobs.length === 0);
+if (empty !== undefined) refuse(`The stage "${empty.name}" has no command and no soak file.`);
+
+const jobs = stages.flatMap((stage) => stage.jobs);
+const unknown = chosen.find((name) => ![...stages, ...jobs].some((one) => one.name === name));
+if (unknown !== undefined) {
+  const names = stages.map(({ name }) => name).join(', ');
+  refuse(`There is no stage or soak file "${unknown}". The stages are: ${names}.`);
+}
+const selected = stages.flatMap((stage) =>
+  stage.jobs.filter(
+    ({ name }) => chosen.length === 0 || chosen.includes(stage.name) || chosen.includes(name),
+  ),
+);
+
+if (flags.list) {
+  say(selected.map(({ command, file }) => file ?? command.join(' ')).join('\n'));
+  process.exit(0);
+}
 
 const commit = cleanCommit() ?? refuse('The check is for a commit. Commit or remove your changes.');
 const project = readProject();
-const digests = new Map(
-  stages.map((stage) => [
-    stage.name,
-    digestOf(project, stage.tests && Object.keys(stage.tests), stage),
-  ]),
-);
+const digests = new Map(jobs.map(({ name, file }) => [name, digestOf(project, file)]));
 const results = loadResults(digests);
 const stop = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop.abort());
 
-/** @param {import('./release-check/stage.js').Stage} stage */
-async function run(stage) {
-  say(`Running ${stage.name}`);
-  const startedMs = performance.now();
-  const { problems, tests } = await runStage(stage, `${folder}/${stage.name}`, stop.signal);
+/** @param {Job} job */
+async function run(job) {
+  const { name } = job;
+  const [startedAtMs, startedMs] = [Date.now(), performance.now()];
+  const { problem, tests } = await runJob(job, folder, stop.signal);
+  const tookMs = performance.now() - startedMs;
   if (stop.signal.aborted) return;
   if (cleanCommit() !== commit) {
-    say(`The checkout changed during ${stage.name}, so its result does not count.`);
+    say(`The checkout changed during ${name}, so its result does not count.`);
     stop.abort();
     return;
   }
-  const failures = (results.get(stage.name)?.failures ?? 0) + Number(problems.length > 0);
-  const [digest = '', tookMs] = [digests.get(stage.name), performance.now() - startedMs];
-  results.set(stage.name, { digest, problems, tests, failures, tookMs });
+  const failures = (results.get(name)?.failures ?? 0) + Number(problem !== undefined);
+  results.set(name, { digest: digests.get(name), problem, tests, failures, startedAtMs, tookMs });
   saveResults(results);
+  say(`  ${problem === undefined ? 'passed' : 'FAILED'} ${duration(tookMs).padStart(6)}  ${name}`);
 }
 
-/** @param {string} name */
-const hasPassed = (name) => results.get(name)?.problems.length === 0;
+/** @param {Job} job */
+const isDue = (job) => selected.includes(job) && !hasPassed(results.get(job.name));
+
+/** @param {import('./release-check/stages.js').Stage} stage */
+async function runStage(stage) {
+  if (stop.signal.aborted || !stage.jobs.some(isDue)) return;
+  say(`Running ${stage.name}`);
+  const waiting = stage.jobs.filter(isDue).values();
+  const work = async () => {
+    for (const job of waiting) if (!stop.signal.aborted) await run(job);
+  };
+  await Promise.all(Array.from({ length: flags.serial ? 1 : stage.filesAtOnce }, work));
+}
 
 if (!flags.status) {
-  const selected = stages.filter(({ name }) => chosen.length === 0 || chosen.includes(name));
   if (flags.fresh) for (const { name } of selected) results.delete(name);
   saveResults(results);
   // The stage `ci` installs and builds. Without it, the tests could run the build of another commit.
-  if (selected.every(({ name }) => name !== 'ci' || hasPassed(name)))
-    execFileSync('npm', ['run', 'build'], { stdio: 'ignore' });
-  for (const stage of selected)
-    if (!hasPassed(stage.name) && !stop.signal.aborted) await run(stage);
+  if (!jobs.some((job) => job.name === 'ci' && isDue(job)))
+    execFileSync('npm', ['run', 'servers'], { stdio: 'ignore' });
+  for (const stage of stages) await runStage(stage);
 }
 
-for (const name of names)
-  for (const problem of results.get(name)?.problems ?? []) say(`${name}: ${problem}`);
-say(`\nCommit ${commit}\n${toTable(names, results)}`);
-process.exitCode = names.every(hasPassed) && !stop.signal.aborted ? 0 : 1;
+for (const [name, { problem, failures }] of results) {
+  if (problem !== undefined) say(`${name} ${problem}`);
+  else if (failures > 0) say(`${name} passed on attempt ${failures + 1}`);
+}
+say(`\nCommit ${commit}\n${toTable(stages, results)}`);
+const isComplete = jobs.every(({ name }) => hasPassed(results.get(name)));
+process.exitCode = isComplete && !stop.signal.aborted ? 0 : 1;

@@ -8,6 +8,7 @@ const race = 'test/contract/**/*race.test.ts';
 const full = 'test/**/*.full.test.ts';
 const slow = 'test/**/*.slow.test.ts';
 const soak = 'test/soak/**/*.test.ts';
+const survey = 'test/bench/surveys/*.survey.ts';
 const seed = 'test/helpers/seed-properties.ts';
 /** These have short leases, so each needs a core of its own. */
 const serial = 'test/**/{scenarios,documents,compose}.full.test.ts';
@@ -41,6 +42,7 @@ const projects: readonly ProjectOptions[] = [
     setupFiles: [seed],
     isolate: true,
   },
+  { name: 'survey', include: [survey], testTimeout: 1_200_000, isolate: true },
 ];
 
 export default defineConfig({

@@ -3,8 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import { dirname, join } from 'node:path';
-
-export const stagesFile = 'test/soak/release-stages.json';
+import { stagesFile } from './stages.js';
 
 /** @param {string} path */
 const isManual = (path) => /^(?:docs\/|[A-Z]+\.md$)/.test(path);
@@ -23,29 +22,25 @@ export function readProject() {
 
 /**
  * A soak test depends on the product, the helpers and the programs. It depends on no other test, and on the manual
- * only if it names a page.
+ * only if it names a page. A command depends on every file.
  * @param {Map<string, string>} project
- * @param {string[] | undefined} soakFiles such as `live/scenarios`. Without them, every file counts.
- * @param {unknown} [settings] whatever else selects or changes the tests
+ * @param {string | undefined} test the path of a soak test, or undefined for a command
  */
-export function digestOf(project, soakFiles, settings) {
-  const tests = soakFiles?.map((file) => `test/soak/${file}.test.ts`);
-  const readsManual = tests === undefined || namesManual(tests);
+export function digestOf(project, test) {
+  const readsManual = test === undefined || namesManual(test);
   /** @param {string} path */
   const isInput = (path) => {
-    if (tests === undefined) return true;
-    if (path.endsWith('.test.ts')) return tests.includes(path);
+    if (test === undefined) return true;
+    if (path.endsWith('.test.ts')) return path === test;
     return isManual(path) ? readsManual : path !== stagesFile;
   };
   const inputs = [...project].filter(([path]) => isInput(path));
-  return createHash('sha256')
-    .update(JSON.stringify([inputs, settings]))
-    .digest('hex');
+  return createHash('sha256').update(JSON.stringify(inputs)).digest('hex');
 }
 
-/** Searches the strings of these files, and of the files in `test/` that they import. @param {string[]} tests */
-function namesManual(tests) {
-  const files = new Set(tests);
+/** Searches the strings of a test, and of the files in `test/` that it imports. @param {string} test */
+function namesManual(test) {
+  const files = new Set([test]);
   for (const file of files) {
     const text = fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '';
     if (/['"`/](?:docs['"`/]|(?:README|CHANGELOG|CONTRIBUTING)\.md)/.test(text)) return true;

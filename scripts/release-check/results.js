@@ -1,13 +1,14 @@
-/** The saved results of the stages. Each counts only for the files that its stage has tested. */
+/** The saved results of the jobs. Each counts only for the files that its job has tested. */
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 
 /**
- * @typedef {object} StageResult
+ * @typedef {object} JobResult
  * @property {string} digest of those files
- * @property {string[]} problems empty if the stage passed
+ * @property {string} [problem] undefined if the job passed
  * @property {number} [tests] how many passed
- * @property {number} failures how often the stage has failed on them
+ * @property {number} failures how often the job has failed on them
+ * @property {number} startedAtMs since the epoch
  * @property {number} tookMs
  */
 
@@ -23,19 +24,24 @@ export function cleanCommit() {
   return isClean ? git('rev-parse', 'HEAD') : undefined;
 }
 
-/** @param {Map<string, string>} digests by stage @returns {Map<string, StageResult>} */
+/** @param {Map<string, string>} digests by job @returns {Map<string, JobResult>} */
 export function loadResults(digests) {
   const saved = fs.existsSync(resultsFile) ? JSON.parse(fs.readFileSync(resultsFile, 'utf8')) : {};
-  /** @type {[string, StageResult][]} */
-  const results = saved.results ?? [];
+  /** @type {[string, JobResult][]} */
+  const results = saved.jobs ?? [];
   return new Map(
     results.filter(([name, { digest }]) => digests.has(name) && digests.get(name) === digest),
   );
 }
 
-/** @param {Map<string, StageResult>} results */
+/** @param {JobResult | undefined} result */
+export function hasPassed(result) {
+  return result !== undefined && result.problem === undefined;
+}
+
+/** @param {Map<string, JobResult>} results */
 export function saveResults(results) {
   fs.mkdirSync(folder, { recursive: true });
-  fs.writeFileSync(`${resultsFile}.new`, JSON.stringify({ results: [...results] }));
+  fs.writeFileSync(`${resultsFile}.new`, JSON.stringify({ jobs: [...results] }));
   fs.renameSync(`${resultsFile}.new`, resultsFile);
 }

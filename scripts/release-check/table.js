@@ -1,33 +1,54 @@
 /** The table of stages, results and times. */
+import { hasPassed } from './results.js';
 
-/** @typedef {import('./results.js').StageResult} StageResult */
+/** @typedef {import('./results.js').JobResult} JobResult */
 
 /** @param {number} ms */
-function duration(ms) {
+export function duration(ms) {
   const seconds = Math.round(ms / 1000);
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
 }
 
-/** @param {StageResult | undefined} result */
-function resultText(result) {
-  if (result === undefined) return 'not run';
-  if (result.problems.length > 0) return 'FAILED';
-  return result.failures === 0 ? 'passed' : `passed on attempt ${result.failures + 1}`;
+/** The time during which any of these jobs ran. @param {JobResult[]} results */
+function elapsedMs(results) {
+  let [totalMs, countedUntilMs] = [0, 0];
+  for (const { startedAtMs, tookMs } of results.toSorted((a, b) => a.startedAtMs - b.startedAtMs)) {
+    const endMs = Math.max(countedUntilMs, startedAtMs + tookMs);
+    totalMs += endMs - Math.max(countedUntilMs, startedAtMs);
+    countedUntilMs = endMs;
+  }
+  return totalMs;
 }
 
-/** @param {string[]} names @param {Map<string, StageResult>} results @returns {string} */
-export function toTable(names, results) {
-  const ran = names.flatMap((name) => results.get(name) ?? []);
-  const passed = ran.filter(({ problems }) => problems.length === 0);
-  const totalMs = ran.reduce((sum, { tookMs }) => sum + tookMs, 0);
+/** @param {JobResult[]} ran @param {number} jobs how many the stage has */
+function resultText(ran, jobs) {
+  if (ran.length === 0) return 'not run';
+  if (!ran.every(hasPassed)) return 'FAILED';
+  if (ran.length < jobs) return `${ran.length} of ${jobs} files run`;
+  const failures = Math.max(...ran.map((result) => result.failures));
+  return failures === 0 ? 'passed' : `passed on attempt ${failures + 1}`;
+}
+
+/** @param {JobResult[]} ran */
+function testsText(ran) {
+  const tests = ran.reduce((sum, result) => sum + (result.tests ?? 0), 0);
+  return tests === 0 ? '' : String(tests);
+}
+
+/** @param {import('./stages.js').Stage[]} stages @param {Map<string, JobResult>} results @returns {string} */
+export function toTable(stages, results) {
+  const passed = stages.filter(({ jobs }) =>
+    jobs.every(({ name }) => hasPassed(results.get(name))),
+  );
+  const totalMs = elapsedMs([...results.values()]);
   const rows = [
     ['STAGE', 'RESULT', 'TESTS', 'MIN:SEC'],
-    ...names.map((name) => {
-      const result = results.get(name);
-      const time = result === undefined ? '' : duration(result.tookMs);
-      return [name, resultText(result), String(result?.tests ?? ''), time];
+    ...stages.map(({ name, jobs }) => {
+      const ran = jobs.flatMap((job) => results.get(job.name) ?? []);
+      const time = ran.length === 0 ? '' : duration(elapsedMs(ran));
+      return [name, resultText(ran, jobs.length), testsText(ran), time];
     }),
-    ['total', `${passed.length} of ${names.length} passed`, '', duration(totalMs)],
+    ['total', `${passed.length} of ${stages.length} passed`, '', duration(totalMs)],
   ];
   const widths = rows[0].map((_, at) => Math.max(...rows.map((row) => row[at].length)));
   const line = (row) => row.map((cell, at) => cell.padEnd(widths[at])).join('  ');

@@ -1,6 +1,7 @@
 /**
  * `npm run bench`: measures fencepost against a peer, a lower bound or an earlier build in the
  * same run. Each target is printed as met or missed, which does not affect the exit code.
+ * A survey runs only if it is named, and exits 1 if a result is not the known one.
  */
 import { appOperations } from './app-operations.ts';
 import { writeFileSync } from 'node:fs';
@@ -38,6 +39,7 @@ import { toJson, toTable } from './report.ts';
 import { serverLogs } from './server-logs.ts';
 import { sqlBlockers, sqlClaims, sqlListing } from './sql-listing.ts';
 import { startUp } from './start-up.ts';
+import { runSurvey, surveys } from './surveys.ts';
 import { zooKeeperListing, zooKeeperQueue } from './zookeeper-listing.ts';
 import { liveFailover } from './live-failover.ts';
 import { silentMember } from './silent-member.ts';
@@ -108,6 +110,8 @@ const benches: readonly Bench[] = [
   appUnusedData,
 ];
 
+const known = [...benches, ...surveys];
+
 const full: Sizes = {
   redisKeys: 1_000_000,
   etcdKeys: 100_000,
@@ -119,12 +123,13 @@ const full: Sizes = {
   appWrites: 5000,
 };
 
-const usage = `npm run bench -- [NAME…] [--against COMMIT] [--scale F] [--runs N] [--rows REGEX] [--json FILE]
+const usage = `npm run bench -- [NAME…] [--against COMMIT] [--scale F] [--runs N] [--rows REGEX] [--json FILE] [--write]
   --against COMMIT  compare with the build of this commit instead of the peer
   --scale F         fraction of the full sizes, e.g. 0.05 for a quick look (default 1)
   --runs N          how often everything is measured (default 3, or 4 with --against)
-  --rows REGEX      only these rows of incidents, such as 'etcd waiters (ls|show)$'
+  --rows REGEX      only these rows of incidents, such as 'etcd waiters (ls|show)$', or these cases of a survey
   --json FILE       also write the figures there
+  --write           write the page of each survey
 `;
 
 async function main(): Promise<void> {
@@ -136,14 +141,21 @@ async function main(): Promise<void> {
       against: { type: 'string' },
       rows: { type: 'string', default: '' },
       json: { type: 'string' },
+      write: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
   });
   if (values.help) {
-    print(usage + benches.map(({ name, about }) => `  ${name.padEnd(12)} ${about}\n`).join(''));
+    print(usage + known.map(({ name, about }) => `  ${name.padEnd(12)} ${about}\n`).join(''));
     return;
   }
   const selected = chosen(positionals);
+  const selectedSurveys = surveys.filter(({ name }) => positionals.includes(name));
+  if (selectedSurveys.length > 0 && values.against !== undefined) {
+    throw new UsageError('a survey compares with its known results, and does not take --against', {
+      code: 'survey-against',
+    });
+  }
   // With an even number of runs, each build goes first equally often.
   const defaultRuns = values.against === undefined ? '3' : '4';
   const options: BenchOptions = {
@@ -159,13 +171,15 @@ async function main(): Promise<void> {
   for (const bench of selected) rows.push(...(await bench.run(options)));
   if (rows.length > 0) print(toTable(rows, options.against));
   if (values.json !== undefined) writeFileSync(values.json, toJson(rows, options));
+  for (const survey of selectedSurveys)
+    if (!runSurvey(survey, { rows: values.rows, writesPage: values.write })) process.exitCode = 1;
 }
 
 function chosen(names: readonly string[]): readonly Bench[] {
-  const strange = names.find((name) => !benches.some((bench) => bench.name === name));
+  const strange = names.find((name) => !known.some((bench) => bench.name === name));
   if (strange !== undefined) {
     throw new UsageError(
-      `no benchmark "${strange}"; there are: ${benches.map((b) => b.name).join(' ')}`,
+      `no benchmark "${strange}"; there are: ${known.map((b) => b.name).join(' ')}`,
       { code: 'unknown-benchmark' },
     );
   }

@@ -1,6 +1,6 @@
 /** `npm run release-check`, with small stages in a repository of its own. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
@@ -29,7 +29,7 @@ function repository(stages: readonly object[]) {
   };
   write('.gitignore', 'build\nnode_modules\n');
   write('build/ran', '');
-  write('package.json', JSON.stringify({ scripts: { build: 'touch build/built' } }));
+  write('package.json', JSON.stringify({ scripts: { servers: 'touch build/built' } }));
   write(stagesFile, JSON.stringify(stages));
   git('init', '--quiet');
   commit();
@@ -82,26 +82,52 @@ test.each([
   expect(stdout).toMatch(/^a +passed .*\nb +not run\nc +not run$/m);
 });
 
-test('a stage fails if any of its patterns selects no test', () => {
-  const { cwd, check, write, commit } = repository([
-    { name: 'selected', tests: { small: ['passes'] } },
-    { name: 'skipped', tests: { small: ['passes', 'is skipped'] } },
-    { name: 'empty', tests: {} },
-  ]);
-  symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'));
-  write(
+function withSoakGroup(files: Readonly<Record<string, string>>) {
+  const project = repository([{ name: 'group' }]);
+  symlinkSync(join(root, 'node_modules'), join(project.cwd, 'node_modules'));
+  project.write(
     'test/vitest.config.ts',
     "export default { cacheDir: 'build', test: { name: 'soak', globals: true } };",
   );
-  write(
-    'test/soak/small.test.ts',
-    "test('passes', () => {}); test.skip('is skipped', () => {}); test('fails', () => expect.unreachable());",
-  );
+  for (const [name, text] of Object.entries(files))
+    project.write(`test/soak/group/${name}.test.ts`, text);
+  project.commit();
+  return project;
+}
+
+test('a soak file fails if it skips a test, and only that file runs again', () => {
+  const passing = "test('passes', () => {});";
+  const { check, write, commit } = withSoakGroup({
+    whole: passing,
+    partial: `${passing} test.skip('is skipped', () => {});`,
+  });
+  const first = check();
+  expect(first.status).toBe(1);
+  expect(first.stdout).toContain('group/partial ran only 1 of 2 tests');
+  expect(first.stdout).toMatch(/^group +FAILED +1 /m);
+
+  write('test/soak/group/partial.test.ts', passing);
   commit();
-  const { status, stdout } = check();
+  expect(check('--status').stdout).toMatch(/^group +1 of 2 files run /m);
+  const second = check();
+  expect(second.status).toBe(0);
+  expect(second.stdout).not.toContain('group/whole');
+  expect(second.stdout).toMatch(/^group +passed +2 /m);
+});
+
+test('a soak file can be selected, and fails with its test', () => {
+  const failing = "test('fails', () => expect.unreachable());";
+  const { check } = withSoakGroup({ chosen: failing, other: failing });
+  const { status, stdout } = check('group/chosen');
   expect(status).toBe(1);
-  expect(stdout).toContain('no test of small that matches /is skipped/ has run');
-  expect(stdout).toMatch(/^selected +passed +1 .*\nskipped +FAILED .*\nempty +FAILED /m);
+  expect(stdout).toContain('group/chosen failed. See build/release-check/group/chosen.log');
+  expect(stdout).not.toContain('group/other');
+});
+
+test('a stage without a command or a file is refused', () => {
+  const { status, stderr } = repository([{ name: 'renamed' }]).check();
+  expect(status).toBe(2);
+  expect(stderr).toContain('"renamed" has no command and no soak file');
 });
 
 test.each([
@@ -115,7 +141,8 @@ test.each([
   write('test/soak/guide.test.ts', "import { page } from '../helpers/pages.ts';");
   write('test/helpers/pages.ts', "export const page = 'docs/guide.md';");
   const script = `import { digestOf, readProject } from '${join(root, 'scripts/release-check/digest.js')}';
-    console.log([undefined, ['plain'], ['guide']].map((files) => digestOf(readProject(), files)).join());`;
+    const tests = [undefined, 'test/soak/plain.test.ts', 'test/soak/guide.test.ts'];
+    console.log(tests.map((test) => digestOf(readProject(), test)).join());`;
   const digests = () =>
     execFileSync(process.execPath, ['--input-type=module', '-e', script], { cwd })
       .toString()
@@ -124,11 +151,4 @@ test.each([
   write(file, 'changed');
   const after = digests();
   expect(['ci', 'plain', 'guide'].filter((_, at) => before[at] !== after[at])).toEqual(voided);
-});
-
-test('the stages of this project name files that exist', () => {
-  const stages = JSON.parse(readFileSync(join(root, stagesFile), 'utf8')) as { tests?: object }[];
-  const files = stages.flatMap(({ tests = {} }) => Object.keys(tests));
-  expect(files).not.toEqual([]);
-  expect(files.filter((file) => !existsSync(join(root, `test/soak/${file}.test.ts`)))).toEqual([]);
 });

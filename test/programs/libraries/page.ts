@@ -124,7 +124,7 @@ ${usageTable}
 Leases expire naturally, and each trial runs once. A cell is "unknown" if its trials do not show the answer. The server
 faults are not part of this comparison.
 
-Measured by \`npm run libraries\` with Node.js ${process.versions.node} on ${process.platform} ${process.arch} with ${availableParallelism()} cores.
+Measured by \`npm run bench -- lock-libraries --write\` with Node.js ${process.versions.node} on ${process.platform} ${process.arch} with ${availableParallelism()} cores.
 `;
   return formatted('page.md', page);
 }

@@ -61,7 +61,7 @@ function render() {
   return `## Queues, schedulers and leaders
 
 These packages contain a lock. Each row is the result of \`fencepost test FILE --lab --fail-fast\` on a small driver in
-\`test/programs/public-software/\`. The test stops at the first violation, so there may be others. \`npm run libraries\` runs
+\`test/programs/public-software/\`. The test stops at the first violation, so there may be others. \`npm run bench -- public-software --write\` runs
 them again.
 
 ${table(['Package', 'File and options', 'Result', 'Requires'], rows.map(measuredLine))}

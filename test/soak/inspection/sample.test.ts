@@ -155,12 +155,13 @@ describe.each([
   const database = useDatabase(system);
   const tryLock = (name: string) => `SELECT ${call.replace('$', name)}`;
 
-  test.runIf(product === 'MariaDB')('a server that records no statements is refused', async () => {
-    const { code, stderr } = await operatorOf(database.url()).run('ls', ...sampled);
-    expect([code, stderr]).toEqual([5, expect.stringContaining('events_statements_current')]);
-    await database.query(`UPDATE performance_schema.setup_consumers SET ENABLED = 'YES' WHERE NAME = 'events_statements_current';
+  if (product === 'MariaDB')
+    test('a server that records no statements is refused', async () => {
+      const { code, stderr } = await operatorOf(database.url()).run('ls', ...sampled);
+      expect([code, stderr]).toEqual([5, expect.stringContaining('events_statements_current')]);
+      await database.query(`UPDATE performance_schema.setup_consumers SET ENABLED = 'YES' WHERE NAME = 'events_statements_current';
       UPDATE performance_schema.setup_instruments SET ENABLED = 'YES' WHERE NAME LIKE 'statement/%'`);
-  });
+    });
 
   test('a session that tries a lock is named for that lock alone, and takes it after the release', async () => {
     const [holder, twin, waiter] = [

@@ -1,4 +1,4 @@
-/** Queues, leaders and long leases, with small programs. The group `public-software` has real ones. */
+/** Queues, leaders and long leases, with small programs. The survey `public-software` has real ones. */
 import { describe, expect, it } from 'vitest';
 import { expectExit, mailer, service, trialBefore } from '../../helpers/app-harness.ts';
 

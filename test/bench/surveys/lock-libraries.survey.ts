@@ -1,5 +1,5 @@
 /**
- * Measures the lock libraries, or those whose IDs are listed in LIBRARIES. `npm run libraries` also
+ * Measures the lock libraries, or those whose IDs are listed in LIBRARIES. `--write` also
  * writes the page.
  */
 import { readFileSync, writeFileSync } from 'node:fs';

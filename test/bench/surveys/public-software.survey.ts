@@ -1,4 +1,4 @@
-/** Tests public queues, schedulers and leaders. `npm run libraries` also writes the page. */
+/** Tests public queues, schedulers and leaders. `--write` also writes the page. */
 import { execFile } from 'node:child_process';
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -18,7 +18,7 @@ import {
   type Application,
 } from '../../programs/applications/catalog.ts';
 import { withRaces } from '../../programs/applications/plain-races.ts';
-import { withLab } from '../../bench/lab.ts';
+import { withLab } from '../lab.ts';
 
 // Vitest sets these, and applications read them.
 for (const name of ['BASE_URL', 'MODE', 'DEV', 'PROD', 'TEST', 'NODE_ENV'])

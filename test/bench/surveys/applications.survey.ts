@@ -1,4 +1,4 @@
-/** Tests each public application to the end, and checks its findings with plain requests. `npm run applications` also writes the page. */
+/** Tests each public application to the end, and checks its findings with plain requests. `--write` also writes the page. */
 import { createWriteStream, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
