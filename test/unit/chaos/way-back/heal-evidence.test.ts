@@ -163,10 +163,8 @@ describe('heal with a journal', () => {
     for (const undo of undos) journal.will(undo.type, undo);
     const state = found(readJournal(journal.file));
     const secrets = { password: undefined, resourceUrl: undefined };
-    return {
-      file: journal.file,
-      heal: async () => (await advanceUntil(healJournal(stage.systems, state, secrets))).left,
-    };
+    const result = () => advanceUntil(healJournal(stage.systems, state, secrets));
+    return { file: journal.file, result, heal: async () => (await result()).left };
   }
   const on = (port: number, command: string, folder = '/') => ({
     name: `r${port}`,
@@ -231,6 +229,30 @@ describe('heal with a journal', () => {
     rmSync(journal.file);
     stage.cluster.write(stage.server('r1'), 'canary of r1', undefined);
     expect(await healed).toEqual([]);
+  });
+
+  test('lists the faults that it has undone, and not its own checks', async () => {
+    const stage = stageOf('sentinel');
+    const journal = await journalOf(stage, { type: 'thaw-server', ...on(2, 'thaw') });
+    stage.server('r2').isFrozen = true;
+    expect(await journal.result()).toMatchObject({ undone: ['thaw-server'], left: [] });
+  });
+
+  test('each server gets the command that was saved for it', async () => {
+    const stage = stageOf('sentinel');
+    const [second, third] = [scratchFolder(), scratchFolder()];
+    const journal = await journalOf(
+      stage,
+      { type: 'thaw-server', ...on(2, 'thaw', second) },
+      { type: 'thaw-server', ...on(3, 'thaw', third) },
+    );
+    for (const name of ['r2', 'r3']) stage.server(name).isFrozen = true;
+    const folders: Record<string, unknown> = {};
+    stage.machine.onEvent = (event) => {
+      folders[event] = stage.machine.folders.get('thaw');
+    };
+    expect(await journal.heal()).toEqual([]);
+    expect(folders).toMatchObject({ 'thaw r2': second, 'thaw r3': third });
   });
 
   test('each saved command of a server runs for its own action, and in its own folder', async () => {

@@ -368,6 +368,9 @@ describe('informational guards', () => {
       { request: { endSession: false } },
     ],
     ['owner-asked', 'ok', /session has ended/, { request: { endSession: true } }],
+    ['clock', 'ok', /no check depends on/, { probe: { clockOffsetMs: known(1999) } }],
+    ['clock', 'warn', /behind the server's/, { probe: { clockOffsetMs: known(2000) } }],
+    ['clock', 'warn', /ahead of the server's/, { probe: { clockOffsetMs: known(-2000) } }],
   ];
 
   test.each(cases)('%s is %s: %s', (name, state, text, change) => {
