@@ -33,7 +33,7 @@ describe.each(isFullSoak ? [1, 2, 3] : [1])('verdict, round %i', () => {
     ['pg-lock-table/operations', 'no-deadlock'],
     ['cache-delete-first/edited-faulty', 'same-as-serial'],
   ])('%s violates %s', async (name, invariant) => {
-    const { findings } = await run(1, name);
+    const { findings } = await run(1, name, '--fail-fast');
     expect(findings.map((one) => one.invariant)).toContain(invariant);
   });
 
@@ -53,7 +53,11 @@ describe('report', () => {
   });
 
   it('finds the lost update of MySQL, and names the server in every format', async () => {
-    const { servers = [], stdout, out } = await run(1, 'mariadb-snapshot-isolation/app');
+    const {
+      servers = [],
+      stdout,
+      out,
+    } = await run(1, 'mariadb-snapshot-isolation/app', '--fail-fast');
     const text = servers
       .map(({ product, version, name }) => `${product} ${version} (${name})`)
       .join();
@@ -136,7 +140,7 @@ describe('explanation', () => {
   });
 
   it('still names a stale entry', async () => {
-    const { findings } = await run(1, 'cache-delete-first/faulty');
+    const { findings } = await run(1, 'cache-delete-first/faulty', '--fail-fast');
     expect(findings.map(({ anomaly }) => anomaly?.code)).toContain('stale-cache');
   });
 });
