@@ -21,6 +21,12 @@ const selection = new RegExp(process.env.MUTANTS ?? '');
 /** Most of a test is the wait for a lease. */
 const sideBySide = pLimit(4);
 
+/** Installing a library and building its mutants can take minutes. */
+function isSelected({ half, name }: Subject) {
+  const scored = scores.filter((fields) => fields[1] === name).map((fields) => fields[2]);
+  return ['unchanged', ...scored].some((edit) => selection.test([half, name, edit].join(' ')));
+}
+
 async function exitCodeOf(subject: Subject, mutant: Mutant) {
   const report = await testMutant(subject, mutant, process.env.PROGRAM ?? program);
   const { tool, exitCode, findings, problems } = report;
@@ -35,7 +41,7 @@ async function exitCodeOf(subject: Subject, mutant: Mutant) {
 
 it('passes each unchanged library, and finds the mutants that it found before', async () => {
   const results = [];
-  for (const subject of subjects) {
+  for (const subject of subjects.filter(isSelected)) {
     for (const mutant of await mutantsOf(subject)) {
       const name = [subject.half, subject.name, mutant.id].join(' ');
       if (selection.test(name))

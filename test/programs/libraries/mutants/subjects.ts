@@ -1,6 +1,6 @@
 /** The libraries that are mutated, and how a job is built with each. Their code stays under `build/`. */
 import { execFile } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -126,7 +126,13 @@ export const folderOf = ({ name }: Subject) =>
 /** @returns every possible edit */
 export async function install(subject: Subject): Promise<readonly Edit[]> {
   const library = join(folderOf(subject), '_library');
-  if (!existsSync(library)) await download(subject, library);
+  const stamp = join(folderOf(subject), 'installed');
+  if (!existsSync(stamp)) {
+    // An interrupted download leaves a part of the library.
+    rmSync(library, { recursive: true, force: true });
+    await download(subject, library);
+    writeFileSync(stamp, '');
+  }
   return Object.entries(subject.parts).flatMap(([file, parts]) =>
     editsOf(file, readFileSync(join(library, file), 'utf8'), parts.split(' ')),
   );
