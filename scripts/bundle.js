@@ -45,7 +45,7 @@ const preserveModuleUrls = {
  * process has one copy of it: base/platform/lazy-schema.ts requires it.
  */
 const requiredImport =
-  /^import (\{[^}]*\}|\w+) from ("(?:node:(?!module")[\w/]+|commander|pg|yaml|zod|cluster-key-slot|fastest-levenshtein)");$/gm;
+  /^import (\{[^}]*\}|\w+) from ("(?:node:(?!module")[\w/]+|@ioredis\/commands|commander|pg|yaml|zod|cluster-key-slot|fastest-levenshtein)");$/gm;
 const requireCommonJs = {
   name: 'require-commonjs',
   renderChunk(code) {
