@@ -154,12 +154,8 @@ export class TrialExecutor extends Executor {
     this.completion.waitsInFull = settings.isFresh === true || settings.waitsInFull === true;
     this.completion.watch.isFaultFree = settings.fault === 'overlap';
     // A worker may first run other jobs, such as the one that recovers stalled jobs.
-    this.completion.watch.needsMoreRounds = (name) => name === 'B' && this.hasLostTask;
-  }
-
-  /** A has lost its claim on a task, and B has not taken that task over yet. */
-  get hasLostTask(): boolean {
-    return this.isQueue && this.vacancy?.owner === 'A' && !this.takeover;
+    this.completion.watch.needsMoreRounds = (name) =>
+      name === 'B' && this.isQueue && this.vacancy?.owner === 'A' && !this.takeover;
   }
 
   /** The servers come first, because one that returns can bring a lock back. Their driver keeps a failure, which ends the test. */

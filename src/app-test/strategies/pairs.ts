@@ -1,20 +1,38 @@
 /** Pairs: a trial is repeated with a second hold, at a request that the first run showed. */
 import type { PausePoint, TrialSpec } from '../../chaos/model/app-report.ts';
 import type { RecordedRequest } from '../record/trial.ts';
+import { repetitionOf, signatureOf } from '../traffic/trace.ts';
 import type { TrialState } from './state.ts';
 import { selectPoints } from './points.ts';
 import type { FinishedTrial, ProgramFacts } from './strategy.ts';
 
+/**
+ * A worker may do its own task before or after the one that it takes over. So that a pair means the same in both
+ * orders, its occurrences count from the takeover.
+ */
+export function occurrencesBeforeTakeover(
+  { isQueue = false, takeoverMs = Infinity, B }: TrialState,
+  point: PausePoint,
+): number {
+  const earlier = B.requests.filter(
+    ({ signature, arrivedMs }) => signature === signatureOf(point) && arrivedMs < takeoverMs,
+  );
+  return isQueue ? Math.max(0, ...earlier.map((one) => one.point?.occurrence ?? 0)) : 0;
+}
+
 /** The points that B reached under the lock that it took over. @param state at the `during` check */
 export function pointsAfterTakeover(
-  { takeoverMs = Infinity, B }: TrialState,
+  state: TrialState,
   program: ProgramFacts,
 ): readonly PausePoint[] {
+  const { takeoverMs = Infinity, B } = state;
   const work = B.requests.filter(
     ({ role, idle, arrivedMs }) =>
       !idle && !['timer', 'setup'].includes(role) && arrivedMs >= takeoverMs,
   );
-  const sent = inOrder(work).flatMap(({ point }) => point ?? []);
+  const sent = inOrder(work)
+    .flatMap(({ point }) => point ?? [])
+    .map((one) => repetitionOf(one, one.occurrence - occurrencesBeforeTakeover(state, one)));
   return pointsIn(sent, B.finished && program.unit.isBounded, program.points);
 }
 

@@ -77,11 +77,12 @@ export interface TrialState extends Readonly<Record<InstanceName, InstanceState>
   readonly timedOut: boolean;
   /** At the `during` check, B had acquired a record that A held when the fault began. */
   readonly takeover: boolean;
+  /** When B acquired such a record, also before that check. */
   readonly takeoverMs?: number | undefined;
   /** B is polling for the work that A has lost, and a timer of its own may yet recover it. */
   readonly recovering?: boolean;
-  /** A has lost its claim on a task, and B has not taken that task over yet. */
-  readonly hasLostTask?: boolean;
+  /** B may claim other tasks besides the one that A has lost. */
+  readonly isQueue?: boolean;
   /** Why the latest `expire` did not end the lease. `no-expiry` is a violation. */
   readonly unexpired?: 'no-expiry' | 'row-locked' | undefined;
   /** Why a lease may have ended, or a request timed out, although no action caused it. */

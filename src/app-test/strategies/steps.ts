@@ -1,6 +1,7 @@
 /** The parts of a schedule that strategies share. */
 import type { InstanceName, PausePoint, TrialSpec } from '../../chaos/model/app-report.ts';
 import type { Action, Breakpoint, Condition, Trap } from '../record/action.ts';
+import { occurrencesBeforeTakeover } from './pairs.ts';
 import type { TrialState } from './state.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { ProgramFacts, Script } from './strategy.ts';
@@ -65,17 +66,17 @@ function* untilStuck(): Script {
   return hasRecovered ? yield wait('B', 'stuck') : stuck;
 }
 
-/** A worker may do its own task before the one that A has lost. The requests of that task do not count. */
+/** Lets a held B go on until it is at the point, as `pointsAfterTakeover` has numbered it. */
 function* untilHeldAfterTakeover(point: PausePoint): Script {
-  const holdAt = function* (occurrence: number): Script {
-    yield { type: 'deliver', instance: 'B', breakpoint: before(repetitionOf(point, occurrence)) };
-    return yield* untilStuck();
-  };
   let state = yield* untilStuck();
-  let occurrence = point.occurrence;
-  while (state.B.held && state.hasLostTask === true) state = yield* holdAt((occurrence += 1));
-  const isEarly = state.B.held && occurrence > point.occurrence && point.occurrence > 1;
-  return isEarly ? yield* holdAt(occurrence - 1 + point.occurrence) : state;
+  for (let heldAt = point.occurrence; state.B.held;) {
+    const due = occurrencesBeforeTakeover(state, point) + point.occurrence;
+    if (due <= heldAt) break;
+    heldAt = due;
+    yield { type: 'deliver', instance: 'B', breakpoint: before(repetitionOf(point, due)) };
+    state = yield* untilStuck();
+  }
+  return state;
 }
 
 /** Resumes a held B once A can go no further, waits for both, and checks the invariants. */

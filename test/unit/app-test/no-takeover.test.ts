@@ -21,24 +21,41 @@ test.each([
   expect(`${problem?.message} ${problem?.hint}`).toMatch(advice);
 });
 
-const inOwnTask = { hasLostTask: true, B: { held: true } };
-const inLostTask = { hasLostTask: false, B: { held: true } };
+const update = (occurrence: number) =>
+  point('UPDATE', { id: occurrence === 1 ? 'db:UPDATE' : `db:UPDATE.${occurrence}`, occurrence });
+
+/** B is held at its last request. It takes over after those of its own task. */
+const heldAt = (count: number, ofOwnTask: number) => ({
+  isQueue: true,
+  takeoverMs: count > ofOwnTask ? ofOwnTask + 0.5 : undefined,
+  B: {
+    held: true,
+    requests: Array.from({ length: count }, (_, at) =>
+      request('UPDATE', { point: update(at + 1), arrivedMs: at + 1 }),
+    ),
+  },
+});
 
 test.each([
-  [1, [inLostTask], []],
-  [1, [inOwnTask, inLostTask], ['db:UPDATE.2']],
-  [1, [inOwnTask, inOwnTask, inLostTask], ['db:UPDATE.2', 'db:UPDATE.3']],
-  [2, [inOwnTask, inLostTask, inLostTask], ['db:UPDATE.3', 'db:UPDATE.4']],
-])('a worker is held at request %i of the task that it took over', (occurrence, stops, moves) => {
-  const id = occurrence === 1 ? 'db:UPDATE' : `db:UPDATE.${occurrence}`;
-  const plan = {
-    fault: 'pause',
-    point: point('UPDATE'),
-    pair: point('UPDATE', { id, occurrence }),
-  };
-  const { actions } = play(plan, program(), { 'wait B stuck': stops });
-  const later = actions.flatMap((one) => (one.type === 'deliver' ? (one.breakpoint ?? []) : []));
-  expect(later.map((one) => one.point.id)).toEqual(moves);
+  { planned: 1, ofOwnTask: 0, stops: [1] },
+  { planned: 1, ofOwnTask: 1, stops: [1, 2] },
+  { planned: 1, ofOwnTask: 2, stops: [1, 2, 3] },
+  { planned: 2, ofOwnTask: 1, stops: [2, 3] },
+  { planned: 2, ofOwnTask: 2, stops: [2, 4] },
+])('a worker is held at request $planned after $ofOwnTask of its own task', (row) => {
+  const plan = { fault: 'pause', point: update(1), pair: update(row.planned) };
+  const states = row.stops.map((count) => heldAt(count, row.ofOwnTask));
+  const { actions } = play(plan, program(), { 'wait B stuck': states });
+  const holds = actions.flatMap((one) =>
+    one.instance === 'B' && 'breakpoint' in one ? (one.breakpoint?.point ?? []) : [],
+  );
+  expect(holds).toEqual(row.stops.map(update));
+});
+
+test.each([0, 2])('the pairs are the same after %i requests of its own task', (ofOwnTask) => {
+  const reactions = { 'check B during': { takeover: true, ...heldAt(ofOwnTask + 2, ofOwnTask) } };
+  const { pairs } = play({ fault: 'pause', point: update(1) }, program(), reactions);
+  expect(pairs).toEqual([update(1), update(2)]);
 });
 
 test.each([
