@@ -69,7 +69,7 @@ export function serialSettings(
         : model.scope.guessed === true
           ? 'guessed'
           : 'recognized',
-    renewals: profileFor(model.profile, 'A').renewals,
+    renewals: profileFor(model.profile, 'A').lockRenewals,
     leaderWork: [...new Set(leaderWork)],
   };
 }

@@ -3,7 +3,7 @@ import { requestedLeaseMs } from '../record/requested-lease.ts';
 import type { AppReport, InstanceName } from '../../chaos/model/app-report.ts';
 import type { Enqueueing } from '../file/enqueue.ts';
 import { isLooping } from '../file/schema.ts';
-import { isOwnedByHost, type InstanceGrant } from '../lock/grant.ts';
+import { expires, isOwnedByHost, type InstanceGrant } from '../lock/grant.ts';
 import type { TaskCycle, TickCycle } from './cycle.ts';
 import type { Instance } from './instance.ts';
 import { routineOf, type Routine } from './routine.ts';
@@ -36,6 +36,8 @@ export interface TimingProfile {
   readonly acquires: readonly string[];
   readonly renewals: readonly string[];
   readonly releases: readonly string[];
+  /** The renewals without those of other keys, such as the registration of a worker. Only these can show a lost lock. */
+  readonly lockRenewals: readonly string[];
   /** Its lock belongs to an etcd lease, or to a session of ZooKeeper or a database. */
   readonly inSession?: boolean;
   /** It takes a task from a queue, and locks that task only with its next request. */
@@ -89,6 +91,16 @@ export function profileFor(profile: TimingProfile, name: InstanceName): TimingPr
   return (name === 'B' ? profile.b : undefined) ?? profile;
 }
 
+/** A lock without an expiry may depend on the heartbeat of any key. */
+function lockRenewalsIn(
+  exchanges: readonly Exchange[],
+  grants: readonly InstanceGrant[],
+): readonly string[] {
+  const keepsLock = ({ renewedRecords = [] }: Exchange): boolean =>
+    grants.some((grant) => !expires(grant) || renewedRecords.includes(grant.record));
+  return signaturesOf(exchanges, (one) => one.lockEffect === 'renew' && keepsLock(one));
+}
+
 /** @param grants in order @param all its requests, without those that belong to no tick or task */
 export function profileOf(
   instance: Instance,
@@ -126,6 +138,7 @@ export function profileOf(
     ownerIsHostName: grants.some(isOwnedByHost) && isLooping(instance.process.testbed.file),
     ...lockUse(grants, effectsMs),
     renewals: signaturesOf(exchanges, ({ lockEffect }) => lockEffect === 'renew'),
+    lockRenewals: lockRenewalsIn(exchanges, grants),
     claimsBeforeLock: claimsBeforeLock(work, grants),
     writesAtStartup: exchanges.some(
       (one) => one.arrivedMs < firstMs && one.request.effect === 'write' && !isSetup(one),

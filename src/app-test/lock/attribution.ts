@@ -120,8 +120,13 @@ export function isQueued({ waiting, minority }: LockEntry): boolean {
 }
 
 /** @param effect of a request after which its sender still holds the lock. A heartbeat may replace the entry with a new version. */
-export function markRenewal(exchange: Exchange, effect: ReturnType<typeof effectOn>): void {
+export function markRenewal(
+  exchange: Exchange,
+  record: string,
+  effect: ReturnType<typeof effectOn>,
+): void {
   if (effect === undefined) return;
   if (effect === 'renew') exchange.lockEffect ??= 'renew';
+  exchange.renewedRecords = [...(exchange.renewedRecords ?? []), record];
   for (const statement of exchange.committed ?? [exchange]) statement.renewing = true;
 }

@@ -356,7 +356,7 @@ export class LockTracker {
       grant.leaseMs ??= this.leaseMs(entry);
       grant.renewedMs = Math.max(grant.renewedMs ?? 0, entry.ttlMs ?? 0);
       this.#grants.classify(grant);
-      if (own !== undefined) markRenewal(own, effectOn(owner, change));
+      if (own !== undefined) markRenewal(own, record, effectOn(owner, change));
     }
   }
 

@@ -122,7 +122,7 @@ function execute(
     return {
       report,
       outcome: isMirrored(baseline, interleaving) ? { ...outcome, pairs: [] } : outcome,
-      lostRenewal: refusedRenewals(facts.requests, baseline.profile.renewals).length > 0,
+      lostRenewal: refusedRenewals(facts.requests, baseline.profile.lockRenewals).length > 0,
       keptState: hasKeptState(trial, baseline),
       skippedWait: trial.completion.hasSkippedWait,
       foundLateWork: trial.completion.hasFoundLateWork,

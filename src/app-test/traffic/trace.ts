@@ -42,6 +42,8 @@ export interface Exchange {
   lockEffect?: LockEffect;
   /** It renewed the lock, or is a statement of a transaction that did. */
   renewing?: true;
+  /** The records whose leases it extended. In a first run, those include keys that are not the lock. */
+  renewedRecords?: readonly string[];
   /** Its instance had a place in the queue of the lock when it arrived. */
   queued?: boolean;
   /** After a pause, its instance sent another request before it had this reply. */
