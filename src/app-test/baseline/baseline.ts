@@ -313,7 +313,8 @@ export class BaselineRuns {
         !renewing && !background.has(signature) && !profile.renewals.includes(signature),
     );
     requireRepeatable(work, [...first, ...slow], scope);
-    const recurring = loops ? (profile.routine?.recurring ?? []) : undefined;
+    const { recurring: writes = [], polls = [] } = profile.routine ?? {};
+    const recurring = loops ? [...writes, ...polls] : undefined;
     const periodic = this.#testbed.file.invariants.flatMap(({ 'at-most-once': spec }) =>
       spec !== undefined && requireDetectable(spec, faultFree, slow, recurring) ? spec.name : [],
     );

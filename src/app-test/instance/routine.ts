@@ -1,10 +1,13 @@
 /** What a service does again and again while it keeps its lock, or takes none. */
+import { drainMs } from '../testbed/timing.ts';
 import { longestGapMs, type Exchange, type Trace, signaturesOf } from '../traffic/trace.ts';
 
 export interface Routine {
   /** The signatures of its writes, renewals included: those sent once, and those that recur. */
   readonly once: readonly string[];
   readonly recurring: readonly string[];
+  /** The reads that a timer repeats after the last write of the work, as in a check of the leadership. */
+  readonly polls: readonly string[];
   /** The longest time that it takes to send them all, or between two of a kind. */
   readonly periodMs: number;
   /** The longest time between two of its requests, or after the last. */
@@ -31,9 +34,16 @@ export function routineOf(work: readonly Exchange[], fromMs: number): Routine {
     return [firstMs - fromMs, recurs(signature) ? secondMs - firstMs : 0];
   });
   const recurring = writes.filter(recurs);
+  const lastWrite = sent.findLast((one) => hasEffect(one) && one.lockEffect !== 'renew');
+  const isPoll = (signature: string): boolean => {
+    const [firstMs = fromMs, secondMs = firstMs] = timesMs.get(signature) ?? [];
+    return secondMs - firstMs > drainMs && secondMs > (lastWrite?.arrivedMs ?? fromMs);
+  };
+  const reads = signaturesOf(sent, (one) => one.request.effect === 'read' && !hasEffect(one));
   return {
     once: writes.filter((signature) => !recurs(signature)),
     recurring,
+    polls: reads.filter((signature) => recurs(signature) && isPoll(signature)),
     periodMs: Math.max(0, ...waitsMs),
     gapMs: longestGapMs(sent, performance.now()),
     boundaries: boundariesOf(sent, recurring),

@@ -43,6 +43,15 @@ describe('the routine of a leader', () => {
     expect(routine.periodMs).toBe(1700);
   });
 
+  it.each([
+    [`JOB ${loop('GET RENEW', 7)}`, ['GET']],
+    [loop('GET DEBIT', 7), []],
+    [`JOB ${loop('GET', 7)}`, []],
+  ])('takes only a paced read without work for a poll: %s', (texts, polls) => {
+    const leader = run(texts);
+    expect(leader.textsOf(routineOf(leader.exchanges, 0).polls)).toEqual(polls);
+  });
+
   it('counts a single write of another worker', () => {
     const { trace } = run('BEAT DEBIT CREDIT RENEW');
     expect(hasCovered(routine, trace)).toBe(false);
