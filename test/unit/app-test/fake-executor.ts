@@ -30,7 +30,13 @@ export function program({
   return {
     profile: {
       ...{ startupMs: 100, startupGapMs: 0, sectionMs: 10, workMs: 20, tailMs: 0, leaseMs: 3000 },
-      ...{ acquires: [acquire.id], renewals: [], releases: [release.id], requests: new Map() },
+      ...{
+        acquires: [acquire.id],
+        renewals: [],
+        lockRenewals: [],
+        releases: [release.id],
+        requests: new Map(),
+      },
       ...{ takesLock: true, keepsLock: false, outlivesLease: false, writesAtStartup: false },
       ...{ triggerWaits: false, changesSchema: false },
       ...profile,

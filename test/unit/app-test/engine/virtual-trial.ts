@@ -62,6 +62,7 @@ const usualProfile: TimingProfile = {
   ...{ writesAtStartup: false, changesSchema: false },
   acquires: [signature(acquire)],
   renewals: [],
+  lockRenewals: [],
   releases: [signature(release)],
   requests: new Map([acquire, write, release].map((text) => [signature(text), 1])),
 };
