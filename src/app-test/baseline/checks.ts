@@ -9,6 +9,7 @@ import { shortRequest } from '../../chaos/model/short-request.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { AppFile } from '../file/read.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
+import { lacksPackage } from '../instance/failure-output.ts';
 import type { Instance } from '../instance/instance.ts';
 import { labelOf, type Exchange, signaturesOf } from '../traffic/trace.ts';
 import type { LockScope } from '../lock/grant.ts';
@@ -27,15 +28,22 @@ export function changedData(exchange: Exchange, scope: LockScope): boolean {
   );
 }
 
-export function crashed({ name, summary, program }: Instance): Inconclusive {
-  const hint = /EADDRINUSE|already in use/i.test(summary)
-    ? 'Give each instance its own port with ${port}, such as "PORT: ${port}" in app.env.'
-    : `${program.couldNotRun ? 'Correct app.command or its script, and check PATH.' : 'Pass the variables that it needs in app.env or with "env_file: .env", and create its tables in "prepare".'} Its output is in the run folder.`;
+export function crashed(instance: Instance): Inconclusive {
   return new Inconclusive(
     'program-crashed',
-    `the program crashed before it took the lock (instance ${name}, ${summary})`,
-    hint,
+    `the program crashed before it took the lock (instance ${instance.name}, ${instance.summary})`,
+    crashHint(instance),
   );
+}
+
+function crashHint({ summary, program }: Instance): string {
+  if (/EADDRINUSE|already in use/i.test(summary))
+    return 'Give each instance its own port with ${port}, such as "PORT: ${port}" in app.env.';
+  const seeOutput = 'Its output is in the run folder.';
+  if (program.couldNotRun) return `Correct app.command or its script, and check PATH. ${seeOutput}`;
+  if (lacksPackage(program.output))
+    return `Install the packages that it imports, and check the paths in app.command. ${seeOutput}`;
+  return `Pass the variables that it needs in app.env or with "env_file: .env", and create its tables in "prepare". ${seeOutput}`;
 }
 
 /** @param otherNames records that the program used like a lock */

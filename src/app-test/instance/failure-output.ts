@@ -12,6 +12,13 @@ export function hasShellError(output: string): boolean {
   return lastLines(output).some((line) => shellError.test(line));
 }
 
+/** As Python, Node.js, Java and Ruby report a package that is not installed. */
+export function lacksPackage(output: string): boolean {
+  return /No module named|Cannot find (?:module|package)|ClassNotFoundException|cannot load such file/.test(
+    causeLine(output),
+  );
+}
+
 export function causeLine(output: string): string {
   const lines = lastLines(output);
   return (

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { causeLine } from '../../../src/app-test/instance/failure-output.ts';
+import { causeLine, lacksPackage } from '../../../src/app-test/instance/failure-output.ts';
 
 const root = 'Caused by: org.redisson.client.RedisException: refused';
 const trace = `org.example.BeanCreationException: cannot create "redisson"
@@ -19,4 +19,15 @@ it.each([
   ],
 ])('quotes the cause of %s', (_, output, line) => {
   expect(causeLine(output)).toBe(line);
+});
+
+it.each([
+  [
+    `Traceback (most recent call last):\n  File "a.py"\nModuleNotFoundError: No module named 'x'`,
+    true,
+  ],
+  [`Error: Cannot find module 'x'\n    at load (loader.js:1)`, true],
+  [`warning: No module named 'x'\nError: connection refused`, false],
+])('tells a missing package from another failure: %s', (output, isMissing) => {
+  expect(lacksPackage(output)).toBe(isMissing);
 });
