@@ -1,4 +1,5 @@
 /** Guesses the fencing tokens in the data by how the work uses them. Their values depend on the number of grants. */
+import { isSurelyLock } from '../record/result.ts';
 import type { DataState, StateTable } from '../engine/data-state.ts';
 import { namesOf, type Exchange } from '../traffic/trace.ts';
 import { columnWrites } from './token-statements.ts';
@@ -50,8 +51,8 @@ function tokenOfScript(
 }
 
 /** A counter that is known to belong to the lock is never compared. */
-function withCounter(token: string, { name, isLock, mayBeData }: StateTable): readonly string[] {
-  return isLock === true && mayBeData !== true ? [token] : [token, name];
+function withCounter(token: string, table: StateTable): readonly string[] {
+  return isSurelyLock(table) ? [token] : [token, table.name];
 }
 
 function hasAny({ rows }: StateTable, values: readonly string[]): boolean {

@@ -2,6 +2,7 @@
  * Proves by experiment that a column holds a fencing token. A serial run is repeated with each counter advanced by a
  * distance of its own. The column then shows which counter it follows, and a stock with a limit shows its limit.
  */
+import { isSurelyLock } from '../record/result.ts';
 import type { DataState, StateTable } from '../engine/data-state.ts';
 import { keyColumn } from '../record/rows.ts';
 import type { Exchange } from '../traffic/trace.ts';
@@ -89,7 +90,7 @@ function hasCopy(
   drawn: readonly string[],
 ): boolean {
   const cells = tables
-    .filter(({ isLock, mayBeData }) => isLock !== true || mayBeData === true)
+    .filter((table) => !isSurelyLock(table))
     .flatMap((table) =>
       table.rows
         .flatMap((row) => Object.entries(row))

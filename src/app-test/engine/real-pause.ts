@@ -7,7 +7,7 @@ import type { InstanceName } from '../../chaos/model/app-report.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { Action } from '../record/action.ts';
 import { timeMsOf, wordsOf } from '../record/cells.ts';
-import type { EncodedRow } from '../record/result.ts';
+import { isSurelyLock, type EncodedRow } from '../record/result.ts';
 import { usualPauseMs } from '../strategies/real-pause.ts';
 import { rowPrecisionMs, unawaitedLeaseMs } from '../testbed/timing.ts';
 import { heldTableLock } from '../traffic/transactions.ts';
@@ -66,7 +66,7 @@ async function deadlinesMs(
   const nowMs = Date.now();
   return trial.basis
     .changesOf(state, trial.encoder)
-    .filter(({ isLock, mayBeData }) => isLock !== true || mayBeData === true)
+    .filter((table) => !isSurelyLock(table))
     .flatMap(({ added, removed }) => without(timesIn(added), timesIn(removed)))
     .map((atMs) => atMs - nowMs);
 }

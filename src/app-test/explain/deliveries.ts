@@ -1,4 +1,5 @@
 /** Explains damage by what a queue did with a task: it never delivered it again, or it delivered it twice. */
+import { writesIn } from '../record/result.ts';
 import { isCommittedData, type RecordedRequest, type TrialRecord } from '../record/trial.ts';
 import type { Reference } from '../verdict/reference.ts';
 import { causedBy, type Diagnosis } from './diagnosis.ts';
@@ -9,9 +10,10 @@ export function diagnoseDroppedTask(
   reference: Reference | undefined,
 ): Diagnosis | undefined {
   const [serial] = reference?.runsOf('AB') ?? [];
-  const usualGrants = Object.values(serial?.operations ?? {})
-    .flatMap(({ writes }) => writes)
-    .reduce((sum, { role, count }) => sum + (role === 'acquire' ? count : 0), 0);
+  const usualGrants = (serial === undefined ? [] : writesIn(serial)).reduce(
+    (sum, { role, count }) => sum + (role === 'acquire' ? count : 0),
+    0,
+  );
   const refusal = requests.findLast(
     ({ instance, busyLock, atMs, writes, reply }) =>
       busyLock !== undefined &&

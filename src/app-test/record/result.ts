@@ -26,6 +26,14 @@ export interface TableChange {
   readonly removed: readonly EncodedRow[];
 }
 
+/** Whether it is known, and not only guessed, that the table belongs to the lock. */
+export function isSurelyLock({
+  isLock,
+  mayBeData,
+}: Pick<TableChange, 'isLock' | 'mayBeData'>): boolean {
+  return isLock === true && mayBeData !== true;
+}
+
 /** The requests of one kind that were committed, or may have been. */
 export interface RecordedWrite {
   readonly channel: string;
@@ -94,6 +102,11 @@ export interface RunResult {
   readonly pausedMs?: number | undefined;
   /** Only for a trial that violated one of the user's own invariants. */
   readonly unnamed?: UnnamedData | undefined;
+}
+
+/** The writes of both instances. */
+export function writesIn({ operations }: RunResult): readonly RecordedWrite[] {
+  return Object.values(operations).flatMap(({ writes }) => writes);
 }
 
 /** The entries of `ignore` whose data none of the violated invariants names. */

@@ -1,5 +1,5 @@
 /** A job table has its lease and the history of its attempts in one row. After a takeover, that history differs. */
-import type { RecordedWrite, RunResult } from '../record/result.ts';
+import { writesIn, type RecordedWrite } from '../record/result.ts';
 import type { TrialFacts } from '../record/trial.ts';
 import type { Reference } from './reference.ts';
 import { objectOf } from './tables.ts';
@@ -14,12 +14,12 @@ export function attemptColumns(facts: TrialFacts, reference: Reference): readonl
   if (result === undefined) return [];
   const has = (effect: 'acquire' | 'release', write: RecordedWrite): boolean =>
     requests.some((one) => one.signature === write.signature && one.lockEffect === effect);
-  const writes = writesOf(result);
+  const writes = writesIn(result);
   const claims = writes.filter((one) => has('acquire', one));
   const releases = writes.filter((one) => has('release', one));
   const ofLease = [...claims, ...releases];
   const isWork = writtenBy([
-    ...reference.baseline.runs.flatMap(writesOf).filter((one) => !has('acquire', one)),
+    ...reference.baseline.runs.flatMap(writesIn).filter((one) => !has('acquire', one)),
     ...writes.filter((one) => one.role === 'data' && !ofLease.includes(one)),
   ]);
   return (result.changes ?? [])
@@ -31,8 +31,4 @@ export function attemptColumns(facts: TrialFacts, reference: Reference): readonl
         .filter((column) => !isWork(table, column))
         .map((column) => `${table.name}.${column}`),
     );
-}
-
-function writesOf({ operations }: RunResult): readonly RecordedWrite[] {
-  return Object.values(operations).flatMap(({ writes }) => writes);
 }

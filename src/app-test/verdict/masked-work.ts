@@ -10,6 +10,7 @@ import {
   type TableChange,
   rulesUnder,
   withoutGuesses,
+  writesIn,
 } from '../record/result.ts';
 import type { Reference } from './reference.ts';
 import { addToRule } from './serial-advice.ts';
@@ -30,7 +31,7 @@ export function maskedWorkProblem(
     const found = reference.repeats.flatMap((runs) =>
       runs
         .flatMap(({ changes = [] }) => changes)
-        .filter((table) => table.mayBeData ?? !reference.isLock(table))
+        .filter((table) => !reference.isSurelyLock(table))
         .flatMap((table) =>
           maskedWork(reference, runs, table)
             .filter((column) => covers(table, column))
@@ -82,9 +83,8 @@ function isAmount(cell: EncodedCell | undefined): cell is string {
 }
 
 /** The writes that changed data, other than those of the background traffic. */
-export function workWrites({ operations }: SerialRun): readonly RecordedWrite[] {
-  return Object.values(operations)
-    .flatMap(({ writes }) => writes)
+export function workWrites(run: SerialRun): readonly RecordedWrite[] {
+  return writesIn(run)
     .filter(({ role }) => role === 'data' || role === 'before-lock')
     .filter(({ effect, recurs }) => effect === 'wrote' && recurs !== true);
 }

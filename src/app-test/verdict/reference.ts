@@ -1,12 +1,14 @@
 /** The serial runs of a test, with what they show about the values that the program generates. */
 import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import type { InstanceName } from '../../chaos/model/app-report.ts';
-import type {
-  BaselineRecord,
-  OperationRecord,
-  RunResult,
-  SerialOrder,
-  SerialRun,
+import {
+  isSurelyLock,
+  type BaselineRecord,
+  type OperationRecord,
+  type RunResult,
+  type SerialOrder,
+  type SerialRun,
+  type TableChange,
 } from '../record/result.ts';
 import { compareTables, isEqual, type TableComparison } from './comparison.ts';
 import {
@@ -73,6 +75,11 @@ export class Reference {
 
   isLock(table: TableName & { readonly isLock?: boolean | undefined }): boolean {
     return table.isLock === true || this.#locks.has(idOf(table));
+  }
+
+  /** One run may lack the mark that another has. */
+  isSurelyLock(table: TableChange): boolean {
+    return isSurelyLock({ ...table, isLock: this.isLock(table) });
   }
 
   /** @param lockKeys the keys of the lock that are compared like data */

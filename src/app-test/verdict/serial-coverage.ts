@@ -1,7 +1,7 @@
 /** What the `serial` invariants of a test do not compare exactly. */
 import type { AppProblem } from '../../chaos/model/app-report.ts';
 import { stringToText } from '../../base/domain/text.ts';
-import { type SerialRule, rulesUnder, withoutGuesses } from '../record/result.ts';
+import { type SerialRule, rulesUnder, withoutGuesses, writesIn } from '../record/result.ts';
 import type { Reference } from './reference.ts';
 import { callersOf, columnsOf, idOf, tablesOf } from './tables.ts';
 import { listOf } from '../../base/domain/amount.ts';
@@ -15,7 +15,7 @@ export function treatments(reference: Reference): ReadonlyMap<string, Treatment>
   const { variation, baseline } = reference;
   const tables = baseline.runs.flatMap((run) => [...tablesOf(run, callersOf(run)).tables.values()]);
   const entries = tables.flatMap((table): (readonly [string, Treatment])[] => {
-    if (reference.isLock(table) && table.mayBeData !== true) return [[table.name, 'lock']];
+    if (reference.isSurelyLock(table)) return [[table.name, 'lock']];
     if (variation.isMasked(table)) return [[table.name, 'masked']];
     return columnsOf(table.added).flatMap((column): (readonly [string, Treatment])[] => {
       const name = `${table.name}.${column}`;
@@ -91,7 +91,7 @@ export function serialGaps(
 ): readonly string[] {
   const { serial, compared, runs } = reference.baseline;
   const unread = runs
-    .flatMap(({ operations }) => Object.values(operations).flatMap(({ writes }) => writes))
+    .flatMap(writesIn)
     .filter(
       ({ channel, role }) => !(channel in compared) && (role === 'data' || role === 'before-lock'),
     )
