@@ -14,10 +14,11 @@ export function occurrencesBeforeTakeover(
   { isQueue = false, takeoverMs = Infinity, B }: TrialState,
   point: PausePoint,
 ): number {
+  if (!isQueue) return 0;
   const earlier = B.requests.filter(
     ({ signature, arrivedMs }) => signature === signatureOf(point) && arrivedMs < takeoverMs,
   );
-  return isQueue ? Math.max(0, ...earlier.map((one) => one.point?.occurrence ?? 0)) : 0;
+  return Math.max(0, ...earlier.map((one) => one.point?.occurrence ?? 0));
 }
 
 /** The points that B reached under the lock that it took over. @param state at the `during` check */

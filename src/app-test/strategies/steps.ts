@@ -5,6 +5,7 @@ import { occurrencesBeforeTakeover } from './pairs.ts';
 import type { TrialState } from './state.ts';
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { ProgramFacts, Script } from './strategy.ts';
+import { defaultTakeoverMs } from '../testbed/timing.ts';
 import { repetitionOf } from '../traffic/trace.ts';
 import { proofProblem } from '../../chaos/result/proof.ts';
 
@@ -52,10 +53,17 @@ export function* turnOfB(state: TrialState): Script {
 /**
  * Runs B until it has finished, is blocked or is held, and checks the `during` invariants.
  * B begins only now, because a program that tries once would give up while A holds the lock.
+ * @param withinMs `app.takeover`
  */
-export function* takeOver(state: TrialState, holdAt?: PausePoint): Script {
+export function* takeOver(
+  state: TrialState,
+  holdAt?: PausePoint,
+  withinMs = defaultTakeoverMs,
+): Script {
   yield* beginB(state, holdAt);
-  const stuck = yield* holdAt === undefined ? untilStuck() : untilHeldAfterTakeover(holdAt);
+  const stuck = yield* holdAt === undefined
+    ? untilStuck()
+    : untilHeldAfterTakeover(holdAt, withinMs);
   if (holdAt !== undefined && !stuck.B.held) yield { type: 'deliver', instance: 'B' };
   return yield { type: 'check', instance: 'B', when: 'during' };
 }
@@ -66,12 +74,17 @@ function* untilStuck(): Script {
   return hasRecovered ? yield wait('B', 'stuck') : stuck;
 }
 
-/** Lets a held B go on until it is at the point, as `pointsAfterTakeover` has numbered it. */
-function* untilHeldAfterTakeover(point: PausePoint): Script {
+/**
+ * Lets a held B go on until it is at the point, as `pointsAfterTakeover` has numbered it. A B that only polls with
+ * that request stays held after that time, and the trial then lacks its takeover.
+ */
+function* untilHeldAfterTakeover(point: PausePoint, withinMs: number): Script {
+  const lastRequestMs = ({ B }: TrialState): number => B.requests.at(-1)?.arrivedMs ?? 0;
   let state = yield* untilStuck();
+  const endsAtMs = lastRequestMs(state) + withinMs;
   for (let heldAt = point.occurrence; state.B.held;) {
     const due = occurrencesBeforeTakeover(state, point) + point.occurrence;
-    if (due <= heldAt) break;
+    if (due <= heldAt || lastRequestMs(state) > endsAtMs) break;
     heldAt = due;
     yield { type: 'deliver', instance: 'B', breakpoint: before(repetitionOf(point, due)) };
     state = yield* untilStuck();

@@ -52,6 +52,15 @@ test.each([
   expect(holds).toEqual(row.stops.map(update));
 });
 
+test('a worker that only polls with the request of a pair is not awaited beyond app.takeover', () => {
+  const plan = { fault: 'pause', point: update(1), pair: update(1) };
+  const polls = Array.from({ length: 20 }, (_, at) => heldAt(at + 1, Infinity));
+  const { actions, outcome } = play(plan, program({ takeoverMs: 3 }), { 'wait B stuck': polls });
+  const holds = actions.filter((one) => one.instance === 'B' && 'breakpoint' in one);
+  expect(holds).toHaveLength(5);
+  expect(outcome).not.toBe('passed');
+});
+
 test.each([0, 2])('the pairs are the same after %i requests of its own task', (ofOwnTask) => {
   const reactions = { 'check B during': { takeover: true, ...heldAt(ofOwnTask + 2, ofOwnTask) } };
   const { pairs } = play({ fault: 'pause', point: update(1) }, program(), reactions);
