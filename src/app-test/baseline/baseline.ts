@@ -51,7 +51,7 @@ import {
 import { testTraitsOf } from '../../chaos/fault-table/table.ts';
 import { withLeftLock } from './left-lock.ts';
 import { CycleRefuted, requireCycle, sameCycles } from './cycle-check.ts';
-import { requireNamedLocks, requireUnit } from './declared-keys.ts';
+import { requireNamedLocks, requireUnit, unitRefuted } from './declared-keys.ts';
 import { firstRunOf, withoutCycle } from './find-cycle.ts';
 import { withoutRepeats } from './find-rounds.ts';
 import { unitTraitsOf } from '../unit/kinds.ts';
@@ -131,8 +131,15 @@ export class BaselineRuns {
       b: first.b && (await withoutCycle(this.#testbed, first.b)),
     });
     if (!sameCycles(first.a, first.b)) return this.#study(selection, await asTerms(), false);
+    const { unit } = this.#testbed.file.app;
+    const { cycle } = first.a.profile;
+    if (unit === 'term' && cycle?.kind === 'task') {
+      const declared = new CycleRefuted('the file has "unit: term"', !cycle.isClaimed);
+      return this.#study(selection, await asTerms(), false, declared);
+    }
     return this.#study(selection, first, false).catch(async (error: unknown) => {
       if (!(error instanceof CycleRefuted)) throw error;
+      if (unit !== undefined && unit !== 'term') throw unitRefuted(unit, error);
       await this.#pool.clear();
       this.#runs = new PlainRuns(this.#pool);
       return this.#study(selection, await asTerms(), false, error);

@@ -1,4 +1,4 @@
-/** Checks a cycle against the first run with two instances. A refuted one is tested as a term. */
+/** Checks a cycle against the first run with two instances. Unless the file names it, a refuted one is tested as a term. */
 import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import type { TaskCycle } from '../instance/cycle.ts';
 import type { Testbed } from '../testbed/testbed.ts';
@@ -6,12 +6,12 @@ import type { Sequence } from './plain-runs.ts';
 import type { WarmUp } from './warm-up.ts';
 
 export class CycleRefuted extends Error {
-  /** Why the second worker cannot be given a task of its own. */
-  readonly note: string | undefined;
+  /** Why the two instances cannot have a tick or a task each. */
+  readonly note: string;
   /** Without one, it cannot test the lock. */
   readonly needsTask: boolean;
 
-  constructor(note?: string, needsTask = false) {
+  constructor(note: string, needsTask = false) {
     super('the service does not work in ticks or tasks');
     this.note = note;
     this.needsTask = needsTask;
@@ -39,13 +39,14 @@ export async function requireCycle(
   if (cycle.kind === 'task') return requireTwoTasks(file, cycle, running);
   const sequence = await running.catch((error: unknown) => {
     if (!isTimeout(error)) throw error;
-    onNote?.(
-      `the service is tested as a term, not in ticks, because two runs with both instances timed out: ${error.problem.message}`,
-    );
-    throw new CycleRefuted();
+    const reason = `two runs with both instances timed out: ${error.problem.message}`;
+    if (file.app.unit === undefined)
+      onNote?.(`the service is tested as a term, not in ticks, because ${reason}`);
+    throw new CycleRefuted(reason);
   });
   // A row that only the first instance can lock is a job, and not the lock of a timer.
-  if (store.tables !== undefined && !sequence.sharesLock) throw new CycleRefuted();
+  if (store.tables !== undefined && !sequence.sharesLock)
+    throw new CycleRefuted('only the first instance found a row to lock');
   return sequence;
 }
 
@@ -57,7 +58,7 @@ async function requireTwoTasks(
 ): Promise<Sequence> {
   const mayBeTerm = isClaimed || app.enqueue === undefined;
   const sequence = await running.catch((error: unknown) => {
-    const { code = '', message } = error instanceof Inconclusive ? error.problem : {};
+    const { code = '', message = '' } = error instanceof Inconclusive ? error.problem : {};
     if (!mayBeTerm || !['timeout', 'setup-failed', 'not-drained'].includes(code)) throw error;
     throw new CycleRefuted(message, !isClaimed);
   });

@@ -7,6 +7,7 @@ import { LockDiscovery } from '../lock/discovery.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { idleMs } from '../testbed/timing.ts';
 import { longestGapMs, type Exchange } from '../traffic/trace.ts';
+import { noWorkForB, type CycleRefuted } from './cycle-check.ts';
 import type { WarmUp } from './warm-up.ts';
 
 /** One of several locks could otherwise pass without a trial. @throws {Inconclusive} */
@@ -39,6 +40,19 @@ export function requireUnit({ app }: AppFile, { cycle }: TimingProfile): void {
     'unit-differs',
     `the file has "unit: ${app.unit}", but the service works in ${kind}s`,
     `Check the file, or ${removal}`,
+  );
+}
+
+/** A worker whose own lock is under test cannot be tested with one task. */
+export function unitRefuted(
+  unit: 'tick' | 'task',
+  { note, needsTask }: CycleRefuted,
+): Inconclusive {
+  if (needsTask) return noWorkForB(note);
+  return new Inconclusive(
+    'unit-differs',
+    `the file has "unit: ${unit}", but B cannot have a ${unit} of its own, because ${note}`,
+    'If a run timed out, raise app.timeout. If B only takes over the work of A, remove any app.period, and set under "app": unit: term',
   );
 }
 

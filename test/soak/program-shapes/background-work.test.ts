@@ -1,7 +1,7 @@
 /** Ticks and tasks: other queues, every default fault, caches, and a schedule with a long period. */
 import { describe, expect, it } from 'vitest';
 import { bonus, causesOf, keptTrials } from '../../e2e/app/background-work.ts';
-import { expectExit } from '../../helpers/app-harness.ts';
+import { expectExit, service } from '../../helpers/app-harness.ts';
 
 const singles = ['--max-pairs', '0', '--jobs', '1'];
 const findsFirst = ['--fault', 'pause', '--fail-fast'];
@@ -74,6 +74,27 @@ it('exits 3 before the first trial if B cannot have a task of its own', async ()
   const { problems, trials } = await expectExit(3, { ...spec, invariants }, ...singles);
   expect(trials).toEqual([]);
   expect(problems[0]?.message).toMatch(/^B has no task of its own, because .* granted-once/);
+});
+
+describe('a worker whose second task violates an invariant without a fault', () => {
+  const worker = (unit: string) => service('queue-worker.js', 'no-key', { app: { unit } });
+
+  it('exits 3 with the line to add if the file says task', async () => {
+    const { problems, trials } = await expectExit(3, worker('task'), ...findsFirst);
+    expect(trials).toEqual([]);
+    expect(problems).toMatchObject([{ code: 'unit-differs' }]);
+    expect(problems[0]?.hint).toMatch(/: unit: term$/);
+  });
+
+  it('is convicted with one task if the file says term', async () => {
+    await expectExit(1, worker('term'), ...findsFirst);
+  });
+});
+
+it('does not test the own lock of a worker as a term, in which B never has work', async () => {
+  const spec = bonus('task', 1);
+  const app = { ...spec.app, unit: 'term', timeout: '5s' };
+  expect((await expectExit(3, { ...spec, app }, ...findsFirst)).codes).toEqual(['no-work']);
 });
 
 it('uses one tick of both instances if the period is long', async () => {
