@@ -50,7 +50,11 @@ function unitObstacle(file: AppFile, { keepsLock, cycle, b }: TimingProfile): st
 /** Why trials must run one at a time. */
 export function parallelObstacle(
   file: AppFile,
-  { live, hasDirectConnections }: Readonly<Record<'live' | 'hasDirectConnections', boolean>>,
+  {
+    live,
+    isIsolated,
+    hasDirectConnections,
+  }: Readonly<Record<'live' | 'isIsolated' | 'hasDirectConnections', boolean>>,
 ): string | undefined {
   const { app, dependencies, invariants } = file;
   const [own] = Object.entries(dependencies).find(([, { url }]) => url !== undefined) ?? [];
@@ -59,7 +63,9 @@ export function parallelObstacle(
     return `they would share the server of "${own}". Remove its url to use a temporary one.`;
   if (hasDirectConnections)
     return 'the program uses a server without a proxy. Declare it under "dependencies".';
-  if (fixedPort.test(JSON.stringify([app, invariants.map(({ http }) => http?.url)])))
+  // In its private network, each instance has every port to itself.
+  const urls = invariants.map(({ http }) => http?.url);
+  if (fixedPort.test(JSON.stringify(isIsolated ? urls : [app, urls])))
     return 'they could share a fixed port. Use ${port} or ${port.NAME}.';
   if (mayResetFiles(file)) return `a command could reset a file that they share. ${moveToPrepare}`;
   if (mayCheckFiles(file))

@@ -8,11 +8,11 @@ import { KeptProcesses } from '../reuse/kept-processes.ts';
 import { ignoreInconclusive, Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { maskedWorkProblem } from '../verdict/masked-work.ts';
 import { serialProblem } from '../verdict/serial-coverage.ts';
-import { defaultParallelism, pauseSets } from './default-jobs.ts';
+import { pauseSets, setLimit } from './further-sets.ts';
 import { noteKnownProblems } from './early-notes.ts';
-import { sharingOf } from './speed-hints.ts';
+import { obstacleOf, sharingHints } from './speed-hints.ts';
+import type { SetPlan } from './server-sets.ts';
 import { Scheduler, type SchedulerOptions } from './scheduler.ts';
-import type { TrialSelections } from './selection.ts';
 import { endOutage } from './server-trials.ts';
 import type { RenewalWait } from './renewal-wait.ts';
 import type { SharedState } from './trial-runner.ts';
@@ -22,10 +22,8 @@ import { baselineAfter, keepForNextPart, type CarryOver } from './carry-over.ts'
 export interface PartOptions extends SchedulerOptions {
   /** Find the points and run no trial. */
   readonly listOnly: boolean;
-  /** How many trials may run side by side. By default, a long test uses the idle cores. */
+  /** How many trials may run side by side. By default, their number grows while the machine is idle. */
   readonly parallelism?: number | undefined;
-  /** The user did not ask for `parallelism`, so no hint names that option. */
-  readonly isParallelismOptional?: boolean;
 }
 
 /** What the parts of a test share. */
@@ -100,18 +98,16 @@ export async function runPart(
       const only = options.only && idsOf(options.only, part.file.pair).join();
       const facts = servers.renewalWait.offerTo(baseline);
       result.scheduler = new Scheduler(testbed, facts, { ...options, ...servers, only });
-      const { selections } = result.scheduler;
-      const wanted = await withParallelism(testbed, baseline, selections, options);
-      const { parallelism, hasSpare, hints } = sharingOf(testbed, baseline, wanted);
-      result.speedHints.push(...hints);
-      const forPauses = isOneAtATime(options) ? 0 : pauseSets(baseline, selections);
-      const open = (index: number): Promise<KeptProcesses> => openPool(parallelism + index);
-      await result.scheduler.run(
-        Array.from({ length: parallelism }, async (_, index) =>
-          index === 0 ? pool : openPool(index),
-        ),
-        hasSpare ? { open, forPauses } : undefined,
+      const sets = planSets(
+        pool,
+        openPool,
+        options,
+        pauseSets(baseline, result.scheduler.selections),
       );
+      const startedMs = performance.now();
+      await result.scheduler.run(sets);
+      const tookMs = performance.now() - startedMs;
+      result.speedHints.push(...sharingHints(testbed, baseline, options.parallelism, tookMs));
     }
     await keepForNextPart(carryOver, part, pool);
   } catch (error) {
@@ -126,20 +122,27 @@ export async function runPart(
   await Promise.all(pools.filter((one) => one !== carryOver.pool).map((one) => one.clear()));
 }
 
-async function withParallelism(
-  testbed: Testbed,
-  baseline: Baseline,
-  selections: TrialSelections,
-  options: PartOptions,
-): Promise<PartOptions> {
-  if (options.parallelism !== undefined) return options;
-  const parallelism = await defaultParallelism(testbed, baseline, selections, options);
-  return { ...options, parallelism, isParallelismOptional: true };
-}
-
-/** `--jobs 1` keeps the real pauses apart too. */
-function isOneAtATime({ parallelism, isParallelismOptional }: PartOptions): boolean {
-  return parallelism === 1 && isParallelismOptional !== true;
+function planSets(
+  first: KeptProcesses,
+  openPool: (index: number) => Promise<KeptProcesses>,
+  { parallelism, only }: PartOptions,
+  wantedForPauses: number,
+): SetPlan<KeptProcesses> {
+  const { prepared, copied } = first.testbed;
+  if (obstacleOf(first.testbed) !== undefined) return { initial: [first] };
+  const count = parallelism ?? 1;
+  const initial = Array.from({ length: count }, (_, at) => (at === 0 ? first : openPool(at)));
+  // Other servers would lack the sessions that the serial runs had.
+  if ((prepared.callers ?? copied) !== undefined) return { initial };
+  return {
+    initial,
+    // `--jobs 1` keeps the real pauses apart too.
+    spares: {
+      open: (index) => openPool(count + index),
+      forPauses: parallelism === 1 ? 0 : wantedForPauses,
+    },
+    maxCount: (parallelism ?? only) === undefined ? setLimit() : count,
+  };
 }
 
 /**

@@ -37,9 +37,11 @@ export class TrialProgress {
   activity = '';
   /** How many real pauses can wait beside the other trials. With none, they take their turn. */
   pauseSlots = 0;
+  /** How many other trials run side by side. */
+  sets = 1;
   readonly #forecast: TrialForecast;
   readonly #violated = new Set<string>();
-  /** The time of the finished trials of each fault, with their repetitions, but without real pauses. */
+  /** The time of the finished trials of each fault, on all sets, with their repetitions, but without real pauses. */
   readonly #times = new Map<AppFaultName, TrialTimes>();
   readonly #costs: ExpectedCosts;
   /** Undefined until a trial has run. The time of the first includes the start of the program. */
@@ -88,8 +90,10 @@ export class TrialProgress {
       trialsMs += trials * trialMs;
       pausesMs += realPauses * (trialMs + this.#costs.pauseMs);
     }
-    const slots = this.pauseSlots;
-    return slots === 0 ? trialsMs + pausesMs : Math.max(trialsMs, pausesMs / slots);
+    const { pauseSlots, sets } = this;
+    return pauseSlots === 0
+      ? (trialsMs + pausesMs) / sets
+      : Math.max(trialsMs / sets, pausesMs / pauseSlots);
   }
 
   #addTime({ fault, variant }: TrialReport, nowMs: number): void {
@@ -100,7 +104,7 @@ export class TrialProgress {
     this.#finishedMs = nowMs;
     if (sinceMs === undefined || isPause) return;
     const times = getOrInsert(this.#times, fault, () => ({ ms: 0, trials: 0 }));
-    times.ms += nowMs - sinceMs;
+    times.ms += (nowMs - sinceMs) * this.sets;
     times.trials += 1;
   }
 

@@ -3,7 +3,7 @@ import { DistinctTrials } from './distinct-trials.ts';
 import { FaultSweep, type SweepOptions, type Trials } from './fault-sweep.ts';
 import { ranking, selectTrials, type TrialSelections } from './selection.ts';
 import pLimit from 'p-limit';
-import { isOverloaded } from '../../base/platform/processes/idle-cores.ts';
+import { isOverloaded } from '../../base/platform/processes/load.ts';
 import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { amount } from '../../base/domain/amount.ts';
 import type { AppFaultName } from '../../chaos/model/app-faults.ts';
@@ -17,7 +17,9 @@ import { isCoreFault } from '../../chaos/model/core.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import { TrialProgress, LiveNotes } from './progress.ts';
 import { TrialForecast, type BatchNoun } from './trial-forecast.ts';
-import { TrialQueue, type Spares, type Ticket } from './trial-queue.ts';
+import { TrialQueue, type Ticket } from './trial-queue.ts';
+import { ServerSets, type SetPlan } from './server-sets.ts';
+import { setStartMs } from './further-sets.ts';
 import { KnownCauses } from './known-causes.ts';
 import {
   announceServerTrials,
@@ -62,6 +64,7 @@ export class Scheduler {
   readonly #options: SchedulerOptions & SharedState;
   readonly #runner: TrialRunner;
   readonly #queue: TrialQueue<KeptProcesses>;
+  readonly #sets: ServerSets<KeptProcesses>;
   readonly #forecast: TrialForecast;
   readonly #progress: TrialProgress;
   /** By fault, in the order of their plans. */
@@ -75,7 +78,6 @@ export class Scheduler {
   readonly #sweeps = new Map<AppFaultName, FaultSweep>();
   /** The results of the scripts by ID, so that those trials do not run twice. */
   readonly #scripted = new Map<string, FinishedTrial>();
-  #parallelism = 1;
 
   constructor(testbed: Testbed, baseline: Baseline, options: SchedulerOptions & SharedState) {
     this.#testbed = testbed;
@@ -85,6 +87,7 @@ export class Scheduler {
     this.#notes = new LiveNotes(testbed);
     // The trials of a worker or a leader are slow, and its bugs usually need a lost lease.
     this.#queue = new TrialQueue(baseline.faults, options.failFast && baseline.unit.isUnprompted);
+    this.#sets = new ServerSets(this.#queue, setStartMs(baseline));
     this.#forecast = new TrialForecast(options.maxPairs ?? Infinity);
     this.#progress = new TrialProgress(this.#forecast, expectedCosts(testbed, baseline, options));
     this.#order = new TrialOrder(baseline, ranking(baseline), options);
@@ -133,18 +136,10 @@ export class Scheduler {
     return [...this.trials, ...this.confirmations];
   }
 
-  /**
-   * @param pools each runs trials as soon as it is ready
-   * @param spares for the trials that mostly wait
-   */
-  async run(
-    pools: readonly Promise<KeptProcesses>[],
-    spares: Spares<KeptProcesses> | undefined,
-  ): Promise<void> {
+  async run(sets: SetPlan<KeptProcesses>): Promise<void> {
     const { faults } = this.#baseline;
-    this.#queue.spares = spares;
-    this.#parallelism = pools.length;
-    this.#progress.pauseSlots = spares?.forPauses ?? 0;
+    this.#sets.open(sets);
+    this.#progress.pauseSlots = sets.spares?.forPauses ?? 0;
     for (const fault of faults) {
       const isNamed = this.#options.only !== undefined;
       this.#forecast.plan(fault, isNamed ? noTrials : this.#sweepOf(fault).planned);
@@ -152,15 +147,14 @@ export class Scheduler {
     this.#notes.add('no work', this.#baseline.lacksWork);
     const ticker = setInterval(() => {
       this.#show();
+      this.#sets.growIfDue(this.#forecast.left.reduce((sum, { trials }) => sum + trials, 0));
     }, progressEveryMs);
-    const opened = pools.map(async (pool) => {
-      this.#queue.add(await pool);
-    });
     try {
-      await this.#settle([...opened, this.#runFaults()]);
+      await this.#settle([this.#runFaults()]);
       for (const fault of faults) await this.#repeatBreach(fault);
     } finally {
       clearInterval(ticker);
+      await this.#sets.untilOpened();
       if (performance.now() >= this.#options.endsAtMs)
         for (const fault of faults) this.#confirmer.acceptUnrepeated(fault, () => 'deadline');
     }
@@ -179,6 +173,7 @@ export class Scheduler {
 
   #show(activity = this.#progress.activity): void {
     this.#progress.activity = activity;
+    this.#progress.sets = this.#sets.count;
     this.#testbed.onProgress(this.#progress.text());
   }
 
@@ -193,7 +188,7 @@ export class Scheduler {
     // With `--fail-fast`, a violation that needs no fault is reported first.
     const isScriptFirst = !failFast || faults.every(isCoreFault);
     // With one set of servers, the situations run in turn, so that a replica stays down for all its trials.
-    const inTurn = pLimit(this.#parallelism > 1 ? Infinity : 1);
+    const inTurn = this.#sets.limit((sets) => (sets > 1 ? Infinity : 1));
     if (isScriptFirst)
       await this.#settle(situations.map((fault) => inTurn(() => this.#sweepOf(fault).runScript())));
     const runQuickTrials = async (fault: AppFaultName): Promise<void> => {
@@ -203,8 +198,8 @@ export class Scheduler {
     };
     const runRest = async (): Promise<void> => {
       await this.#settle(faults.map(runQuickTrials));
-      if (waitsAside) inTurn.concurrency = Infinity;
-      await this.#settle(situations.map((fault) => inTurn(() => this.#complete(fault))));
+      const limit = waitsAside ? pLimit(Infinity) : inTurn;
+      await this.#settle(situations.map((fault) => limit(() => this.#complete(fault))));
     };
     // The waits overlap the other trials. But a violation could only be confirmed after them.
     const early = waitsAside && !failFast ? situations : [];
@@ -305,8 +300,11 @@ export class Scheduler {
       }
     };
     const forPauses = variant === 'real-pause' ? this.#queue.spares?.forPauses : undefined;
+    // A trial is chosen only when it can start, because a result may show that it need not run.
+    const limit = this.#sets.limit((sets) => Math.max(sets, forPauses ?? 0));
+    const workers = Math.max(this.#sets.maxCount, forPauses ?? 0);
     try {
-      await this.#settle(Array.from({ length: Math.max(this.#parallelism, forPauses ?? 0) }, work));
+      await this.#settle(Array.from({ length: workers }, () => limit(work)));
       return batch.finished;
     } finally {
       const { pending, skipped } = batch;

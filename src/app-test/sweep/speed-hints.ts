@@ -6,37 +6,29 @@ import { parallelObstacle, reuseObstacle, wantsReuse } from '../instance/sharing
 
 const [minRestarts, maxRestartHints] = [2, 3];
 
-interface TrialSharing {
-  /** How many trials can run side by side. */
-  readonly parallelism: number;
-  /** A trial that mostly waits can run beside them, on further servers. */
-  readonly hasSpare: boolean;
-  /** Why the trials share less than they could. */
-  readonly hints: readonly string[];
+/** Further servers take seconds to start, and would not speed up a shorter test. */
+const minLongTestMs = 30_000;
+
+/** Why the trials must run one at a time. */
+export function obstacleOf({ file, live, direct, isIsolated }: Testbed): string | undefined {
+  return parallelObstacle(file, { live, isIsolated, hasDirectConnections: direct.size > 0 });
 }
 
-export function sharingOf(
-  { file, live, direct, prepared, copied }: Testbed,
+/** Why the trials shared less than they could. @param parallelism what the user asked for */
+export function sharingHints(
+  testbed: Testbed,
   { profile }: Baseline,
-  {
-    parallelism = 1,
-    isParallelismOptional = false,
-  }: { parallelism?: number | undefined; isParallelismOptional?: boolean },
-): TrialSharing {
-  const restarts = wantsReuse(file) ? reuseObstacle(file, profile) : undefined;
-  const obstacle = parallelObstacle(file, { live, hasDirectConnections: direct.size > 0 });
-  const waits = parallelism > 1 ? obstacle : undefined;
-  const hints = [
+  parallelism: number | undefined,
+  tookMs: number,
+): readonly string[] {
+  const restarts = wantsReuse(testbed.file) ? reuseObstacle(testbed.file, profile) : undefined;
+  const wouldGain = parallelism === undefined ? tookMs > minLongTestMs : parallelism > 1;
+  const obstacle = wouldGain ? obstacleOf(testbed) : undefined;
+  const option = parallelism === undefined ? '' : '--jobs had no effect. ';
+  return [
     restarts && `The service was started for every trial, because ${restarts}`,
-    waits &&
-      `${isParallelismOptional ? '' : '--jobs had no effect. '}The trials ran one at a time, because ${waits}`,
-  ];
-  return {
-    parallelism: waits === undefined ? parallelism : 1,
-    // Other servers would lack the sessions that the serial runs had.
-    hasSpare: (obstacle ?? prepared.callers ?? copied) === undefined,
-    hints: hints.filter((hint) => hint !== undefined),
-  };
+    obstacle && `${option}The trials ran one at a time, because ${obstacle}`,
+  ].filter((hint) => hint !== undefined);
 }
 
 /** Why processes were replaced and how often, most frequent reason first. */

@@ -39,6 +39,7 @@ interface Entry<Slot> extends Ticket {
   /** Another trial has run at the same time. */
   hadCompany: boolean;
   hasPaused: boolean;
+  startedMs: number;
 }
 
 /** A turn lasts at least this long and this many trials, whose first may have to start the program. */
@@ -51,6 +52,8 @@ export class TrialQueue<Slot> {
   #spareCount = 0;
   readonly #faults: readonly AppFaultName[];
   readonly #free: Slot[] = [];
+  #slotCount = 0;
+  readonly #finished = { ms: 0, trials: 0 };
   readonly #waiting: Entry<Slot>[] = [];
   readonly #running = new Set<Entry<Slot>>();
   readonly #takesTurns: boolean;
@@ -63,9 +66,30 @@ export class TrialQueue<Slot> {
     this.#faults = faults;
   }
 
-  add(slot: Slot): void {
-    this.#free.push(slot);
+  /**
+   * The mean time of a trial in an ordinary slot. Those that are running count with their time so far.
+   * Undefined unless every such slot is in use, and a further one could be.
+   */
+  get trialMs(): number | undefined {
+    const running = [...this.#running].filter((one) => !this.#usesSpare(one));
+    if (running.length < this.#slotCount || running.some(({ alone }) => alone)) return undefined;
+    const nowMs = performance.now();
+    const { ms, trials } = this.#finished;
+    const totalMs = running.reduce((sum, { startedMs }) => sum + nowMs - startedMs, ms);
+    return totalMs / Math.max(1, running.length, trials);
+  }
+
+  /** The slot counts at once, and runs trials as soon as it is ready. */
+  async add(slot: Slot | Promise<Slot>): Promise<void> {
+    this.#slotCount += 1;
+    this.#free.push(await slot);
     this.#dispatchSoon();
+  }
+
+  /** Makes a spare slot an ordinary one. */
+  async grow({ open }: Spares<Slot>): Promise<void> {
+    const isWanted = this.#waiting.some((one) => this.#usesSpare(one));
+    await this.add((isWanted ? undefined : this.#freeSpares.pop()) ?? open(this.#spareCount++));
   }
 
   /** Once any `work` has failed, nothing more starts, and everything that waits rejects with its error. */
@@ -84,6 +108,7 @@ export class TrialQueue<Slot> {
         cancel: reject,
         hadCompany: false,
         hasPaused: false,
+        startedMs: 0,
       };
       this.#waiting.push(entry);
       this.#dispatchSoon();
@@ -166,7 +191,7 @@ export class TrialQueue<Slot> {
   }
 
   async #run(entry: Entry<Slot>, work: () => Promise<void>): Promise<void> {
-    const startedMs = performance.now();
+    entry.startedMs = performance.now();
     this.#running.add(entry);
     if (this.#running.size > 1) for (const one of this.#running) one.hadCompany = true;
     await work().catch((error: unknown) => {
@@ -174,8 +199,13 @@ export class TrialQueue<Slot> {
       this.fail(error);
     });
     this.#running.delete(entry);
+    const tookMs = performance.now() - entry.startedMs;
     const { ms = 0, trials = 0 } = this.#used.get(entry.fault) ?? {};
-    this.#used.set(entry.fault, { ms: ms + performance.now() - startedMs, trials: trials + 1 });
+    this.#used.set(entry.fault, { ms: ms + tookMs, trials: trials + 1 });
+    if (!this.#usesSpare(entry)) {
+      this.#finished.ms += tookMs;
+      this.#finished.trials += 1;
+    }
     this.#dispatchSoon();
   }
 }

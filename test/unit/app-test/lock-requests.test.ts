@@ -26,7 +26,7 @@ it('runs the single trials of every fault before any pair', async () => {
   const order: string[] = [];
   const submit = (fault: string, isPair: boolean) =>
     queue.submit({ fault, isPair, rank: 0 }, () => Promise.resolve(order.push(fault)));
-  queue.add('testbed');
+  void queue.add('testbed');
   await Promise.all([submit('overlap', true), submit('waiter', false)]);
   expect(order).toEqual(['waiter', 'overlap']);
 });

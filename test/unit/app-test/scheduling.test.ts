@@ -13,7 +13,7 @@ function queueOf(sandboxes: number) {
   const queue = new TrialQueue<number>(['overlap', 'pause']);
   const running = new Set<string>();
   const starts: string[] = [];
-  for (let sandbox = 0; sandbox < sandboxes; sandbox += 1) queue.add(sandbox);
+  for (let sandbox = 0; sandbox < sandboxes; sandbox += 1) void queue.add(sandbox);
   const submit = (name: string, ticket: Ticket) =>
     queue.submit(ticket, async () => {
       starts.push([...running.add(name)].join('+'));
@@ -70,7 +70,7 @@ it('runs nothing beside a trial that must be alone', async () => {
 
 it('runs an idle trial in the spare slot, and only a trial that must be alone waits for it', async () => {
   const queue = new TrialQueue<string>(['overlap']);
-  queue.add('first');
+  void queue.add('first');
   queue.spares = { open: () => Promise.resolve('spare'), forPauses: 0 };
   const lastHasRun = deferred<undefined>();
   const ends: string[] = [];
@@ -94,7 +94,7 @@ it('runs an idle trial in the spare slot, and only a trial that must be alone wa
 
 it('lets real pauses wait side by side, and begins each when the last has begun to wait', async () => {
   const queue = new TrialQueue<string>(['pause']);
-  queue.add('first');
+  void queue.add('first');
   queue.spares = { open: (index) => Promise.resolve(`spare ${index}`), forPauses: 2 };
   const bothWait = deferred<undefined>();
   const events: string[] = [];
@@ -150,7 +150,7 @@ const file = (parts: object) =>
     invariants: [],
     ...parts,
   });
-const lab = { live: false, hasDirectConnections: false };
+const lab = { live: false, isIsolated: false, hasDirectConnections: false };
 const resetsFile = { setup: [{ command: 'rm -f ledger.txt' }] };
 const readsFile = { invariants: [{ command: { run: ['./count.sh'] } }] };
 
@@ -167,6 +167,13 @@ it.each([
   [{ app: { trigger: { http: 'http://localhost:3000/pay' } } }, false],
 ])('decides whether the trials of %j can run side by side', (parts, expected) => {
   expect(parallelObstacle(file(parts), lab) === undefined).toBe(expected);
+});
+
+it('lets private networks share the ports of the program, but not the URL of an invariant', () => {
+  const isolated = { ...lab, isIsolated: true };
+  expect(parallelObstacle(file({ app: { port: 8080 } }), isolated)).toBeUndefined();
+  const invariants = [{ http: { url: 'http://localhost:3000/total' } }];
+  expect(parallelObstacle(file({ invariants }), isolated)).toContain('fixed port');
 });
 
 it('runs one trial at a time on servers that are not temporary', () => {

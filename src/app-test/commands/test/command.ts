@@ -176,7 +176,7 @@ function addRunOptions(command: Command): void {
   addTrialLimits(command)
     .option(
       '--jobs <n>',
-      'run this many trials side by side, each with its own temporary servers (default: for a long test, one for each idle core, up to 4)',
+      'run this many trials side by side, each with its own temporary servers (default: more while the machine is idle, up to 12)',
       parallelismValue,
     )
     .option('--refresh-data', 'run the "prepare" steps even if their data was saved')

@@ -15,14 +15,11 @@ export interface TestOptions extends ChaosOptions {
   readonly naturalExpiry?: true;
   readonly verbose?: true;
   readonly refreshData?: true;
-  readonly jobs?: number;
+  readonly jobs?: number | undefined;
   /** Set by `run core`, which runs only the situations. */
   readonly isCore?: true;
   /** Set by `checklist --collect`. A selected fault that does not apply is then skipped. */
-  readonly collecting?: Pick<
-    TestRequest,
-    'maxAttempts' | 'laterTrials' | 'likeliestFirst' | 'isParallelismOptional'
-  > & {
+  readonly collecting?: Pick<TestRequest, 'maxAttempts' | 'laterTrials' | 'likeliestFirst'> & {
     /** Whether the trials of an earlier run are recent enough, and tested the present code. */
     readonly isCurrent: (earlier: TrialLogHeader) => boolean;
   };

@@ -10,7 +10,6 @@ import type { Checklist } from '../../model/checklist.ts';
 import { decisionSpan, isDecided } from '../../reports/decision.ts';
 import { exitCodes, TargetError, type ExitCode } from '../../../base/domain/errors.ts';
 import { traitsOf } from '../../../chaos/fault-table/table.ts';
-import { idleParallelism } from '../../../base/platform/processes/idle-cores.ts';
 import { printable } from '../../../base/platform/terminal/escape.ts';
 import { reportError } from '../../../cli/exit.ts';
 import type { Io } from '../../../cli/io.ts';
@@ -35,11 +34,6 @@ import type { ChecklistOptions } from './options.ts';
 import { unfitForLabText } from './remedy.ts';
 import { impossibleFaultsOf } from './saved-runs.ts';
 
-interface RunningCollection extends Collection {
-  /** How many trials may run side by side in the lab. */
-  readonly labParallelism: number;
-}
-
 /** The checklist itself reports these. */
 const verdictCodes: readonly ExitCode[] = [exitCodes.ok, exitCodes.violated];
 /** Of a trial whose fault is not proven. */
@@ -53,11 +47,9 @@ export async function collect(
   io: Io,
 ): Promise<ExitCode | undefined> {
   const endsAtMs = performance.now() + (options.deadline ?? Infinity);
-  // It is read before the audit and the tests add to the load.
-  const labParallelism = options.jobs ?? (await idleParallelism());
   const current = async (): Promise<ServiceEvidence> => withServices(checklist, await read());
   const servers = await auditChosenServers(options, await current(), io);
-  const collection = { checklist, servers, options, labParallelism, evidence: await current() };
+  const collection = { checklist, servers, options, evidence: await current() };
   const impossible = await impossibleFaultsOf(servers.kind);
   const codes: ExitCode[] = [];
   let forecast: Promise<void> | undefined;
@@ -182,7 +174,7 @@ function inLab(options: ChecklistOptions): ChecklistOptions {
 function runStep(
   { file, column, isApplication }: CollectSubject,
   step: CollectStep & { readonly leftMs: number },
-  collection: RunningCollection,
+  collection: Collection,
   io: Io,
 ): Promise<ExitCode> {
   const { isInLab, leftMs } = step;
@@ -228,18 +220,17 @@ function selectionOf(
 
 function testSettings(
   { isInLab, laterTrials = 0 }: CollectStep,
-  collection: RunningCollection,
+  collection: Collection,
 ): Pick<TestOptions, 'lockSystem' | 'primaryName' | 'jobs' | 'collecting'> {
   const { kind = '', primaryName } = collection.servers;
   return {
     lockSystem: kind,
     primaryName,
-    jobs: isInLab ? collection.labParallelism : 1,
+    jobs: isInLab ? collection.options.jobs : 1,
     collecting: {
       laterTrials,
       maxAttempts: maxAttempts[isInLab ? 'lab' : 'chosen'],
       likeliestFirst: true,
-      isParallelismOptional: collection.options.jobs === undefined,
       isCurrent: (earlier) => hasCurrentTrials(earlier, collection),
     },
   };

@@ -118,7 +118,7 @@ function addCollectOptions(command: Command): readonly Option[] {
     )
     .option(
       '--jobs <n>',
-      'run this many trials side by side in the lab (default: the idle cores, at most 4)',
+      'run this many trials side by side in the lab (default: more while the machine is idle, up to 12)',
       parallelismValue,
     )
     .option('--allow <fault>', 'allow this fault on the servers of --context', wordsValue)

@@ -37,7 +37,7 @@ export async function replayScheduler(model: Model): Promise<ReadonlyMap<string,
       testbed as unknown as Testbed,
       baseline,
       options as SchedulerOptions & SharedState,
-    ).run([Promise.resolve({} as KeptProcesses)], undefined);
+    ).run({ initial: [{} as KeptProcesses] });
   } finally {
     runner.mockRestore();
   }
