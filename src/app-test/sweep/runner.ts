@@ -1,4 +1,5 @@
 /** Runs an application test: prepare, find the points, run the trials, undo, and report. */
+import { setMaxListeners } from 'node:events';
 import { hideLateSecrets } from '../../chaos/store/late-secrets.ts';
 import { EarlyEnd, startDeadline } from '../../chaos/early-end.ts';
 import { PermissionError, TargetError } from '../../base/domain/errors.ts';
@@ -39,6 +40,8 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
     addresses,
     signal: AbortSignal.any([end.signal, addresses.signal]),
   };
+  // Every trial that runs beside another waits on it.
+  setMaxListeners(0, limited.signal);
   const secrets = new Secrets();
   const cleanup = await openCleanup(limited).catch((error: unknown) => {
     end.close();

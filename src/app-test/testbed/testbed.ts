@@ -50,7 +50,7 @@ export interface Testbed extends Servers, Omit<TestbedRequest, 'servers'> {
   /** Set once `before` has been tried. */
   readonly logins?: LoginFacts | undefined;
   readonly jvm?: JvmLauncher | undefined;
-  /** For `--jobs`. It has its own temporary servers, and shares `secrets` and `knownEnds`. */
+  /** For trials side by side. It has its own temporary servers, and shares `secrets` and `knownEnds`. */
   readonly openAnother: () => Promise<Testbed>;
 }
 
@@ -65,8 +65,8 @@ export async function openTestbed(
     request.onProgress(secrets.hideInNames(text));
   };
   const shared = { ...request, journal, secrets, knownEnds: new KnownEnds(), onProgress };
-  const open = async (): Promise<Testbed> => {
-    const servers = await openServers({ ...request, liveServers }, undoing);
+  const open = async (onStart: Testbed['onProgress']): Promise<Testbed> => {
+    const servers = await openServers({ ...request, liveServers, onProgress: onStart }, undoing);
     addFileSecrets(request.file, servers.variables);
     return {
       ...shared,
@@ -74,14 +74,15 @@ export async function openTestbed(
       direct: new Set(),
       namedRecords: new NamedRecords(),
       redact: (text) => redactor.text(text),
-      openAnother: open,
+      // Further servers start while the trials run, and must not replace their count.
+      openAnother: () => open(() => undefined),
     };
   };
   addInheritedSecrets(request.file, request.env);
   request.addresses.prepare(undoing);
   request.addresses.trust = await provideTrust(request, undoing);
   await markServers(request, cleanup);
-  const testbed = await open();
+  const testbed = await open(request.onProgress);
   await request.addresses.watch?.open(testbed);
   const tag = `${request.runId}/`;
   // Undo runs in reverse, so the program ends before its first servers.
