@@ -147,7 +147,7 @@ export class Scheduler {
     this.#notes.add('no work', this.#baseline.lacksWork);
     const ticker = setInterval(() => {
       this.#show();
-      this.#sets.growIfDue(this.#forecast.left.reduce((sum, { trials }) => sum + trials, 0));
+      this.#sets.growIfDue(this.#forecast.left);
     }, progressEveryMs);
     try {
       await this.#settle([this.#runFaults()]);

@@ -2,6 +2,7 @@
 import pLimit, { type LimitFunction } from 'p-limit';
 import { sampleLoad } from '../../base/platform/processes/load.ts';
 import { SetGrowth } from './further-sets.ts';
+import type { TrialsLeft } from './trial-forecast.ts';
 import type { Spares, TrialQueue } from './trial-queue.ts';
 
 export interface SetPlan<Slot> {
@@ -40,10 +41,14 @@ export class ServerSets<Slot> {
     return limit;
   }
 
-  /** Call it regularly. @param trials those that are left, without the real pauses */
-  growIfDue(trials: number): void {
+  /** Call it regularly. */
+  growIfDue(left: readonly Omit<TrialsLeft, 'fault'>[]): void {
     const { spares, trialMs } = this.#queue;
     if (spares === undefined || this.count >= this.maxCount) return;
+    const trials = left.reduce(
+      (sum, one) => sum + one.trials + (spares.forPauses > 0 ? 0 : one.realPauses),
+      0,
+    );
     const demand = trialMs === undefined ? undefined : { sets: this.count, trials, trialMs };
     if (this.#growth.isDue(demand, sampleLoad())) this.#count(this.#queue.grow(spares));
   }

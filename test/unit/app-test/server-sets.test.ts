@@ -45,7 +45,8 @@ async function sweep(busyShare: number, { alone = false, open = () => Promise.re
     limit(() => queue.submit({ fault: 'pause', rank: 0, alone }, trial)),
   );
   setInterval(() => {
-    sets.growIfDue(left);
+    // Without spare sets of their own, real pauses count like other trials.
+    sets.growIfDue([{ trials: 0, realPauses: left }]);
   }, 500);
   const ends = Promise.allSettled(trials);
   await vi.advanceTimersByTimeAsync(700_000);
