@@ -35,13 +35,10 @@ export async function runAppTest(request: TestRequest): Promise<AppReport> {
   const endsAtMs = performance.now() + (request.deadlineMs ?? Infinity) - 5;
   const end = new EarlyEnd(request.signal, startDeadline(request.deadlineMs));
   const addresses = new AddressGuard(request);
-  const limited = {
-    ...request,
-    addresses,
-    signal: AbortSignal.any([end.signal, addresses.signal]),
-  };
+  const signal = AbortSignal.any([end.signal, addresses.signal]);
   // Every trial that runs beside another waits on it.
-  setMaxListeners(0, limited.signal);
+  setMaxListeners(0, signal);
+  const limited = { ...request, addresses, signal };
   const secrets = new Secrets();
   const cleanup = await openCleanup(limited).catch((error: unknown) => {
     end.close();
