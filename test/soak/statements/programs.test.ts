@@ -6,8 +6,14 @@ import {
 } from '../../programs/statements/compare-with-program.ts';
 
 const situations = process.env['STATEMENT_SITUATIONS'] === 'pause' ? 'pause' : 'all';
+/** A case with two operations becomes several programs, with some hundred trials each. */
+const perCaseMs = 40 * 60_000;
 
-test.each(statementCases())('%s', async (name) => {
-  const { ofStatements, ofProgram, folder } = await compareWithProgram(name, situations);
-  expect(ofProgram, folder).toEqual(ofStatements);
-});
+test.each(statementCases())(
+  '%s',
+  async (name) => {
+    const { ofStatements, ofProgram, folder } = await compareWithProgram(name, situations);
+    expect(ofProgram, folder).toEqual(ofStatements);
+  },
+  perCaseMs,
+);
