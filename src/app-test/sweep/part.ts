@@ -105,9 +105,10 @@ export async function runPart(
         pauseSets(baseline, result.scheduler.selections),
       );
       const startedMs = performance.now();
-      await result.scheduler.run(sets);
-      const tookMs = performance.now() - startedMs;
-      result.speedHints.push(...sharingHints(testbed, baseline, options.parallelism, tookMs));
+      await result.scheduler.run(sets).finally(() => {
+        const tookMs = performance.now() - startedMs;
+        result.speedHints.push(...sharingHints(testbed, baseline, options.parallelism, tookMs));
+      });
     }
     await keepForNextPart(carryOver, part, pool);
   } catch (error) {
