@@ -8,7 +8,7 @@ import { rowPrecisionMs } from '../testbed/timing.ts';
 import type { TrialSelections } from './selection.ts';
 
 /** The trials that are still to run on the present sets. */
-export interface Demand {
+export interface TrialBacklog {
   readonly sets: number;
   readonly trials: number;
   /** The mean time of one. */
@@ -42,7 +42,7 @@ export function setStartMs({ profile }: Pick<Baseline, 'profile'>): number {
 
 /** Its start delays the other trials, so it must save twice that time. */
 export function gainsFromSet(
-  { sets, trials, trialMs }: Demand,
+  { sets, trials, trialMs }: TrialBacklog,
   load: Load,
   startMs: number,
 ): boolean {
@@ -63,9 +63,9 @@ export class SetGrowth {
     this.#startMs = startMs;
   }
 
-  /** @param demand undefined while a set is starting or has nothing to do, because the load then says nothing */
-  isDue(demand: Demand | undefined, now: LoadSample): boolean {
-    if (demand === undefined) {
+  /** @param backlog undefined while a set is starting or has nothing to do, because the load then says nothing */
+  isDue(backlog: TrialBacklog | undefined, now: LoadSample): boolean {
+    if (backlog === undefined) {
       this.#samples = [];
       return false;
     }
@@ -73,7 +73,7 @@ export class SetGrowth {
     const [first = now] = this.#samples;
     return (
       now.atMs - first.atMs >= windowMs.min &&
-      gainsFromSet(demand, loadBetween(first, now), this.#startMs)
+      gainsFromSet(backlog, loadBetween(first, now), this.#startMs)
     );
   }
 }

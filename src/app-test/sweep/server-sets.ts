@@ -49,8 +49,8 @@ export class ServerSets<Slot> {
       (sum, one) => sum + one.trials + (spares.forPauses > 0 ? 0 : one.realPauses),
       0,
     );
-    const demand = trialMs === undefined ? undefined : { sets: this.count, trials, trialMs };
-    if (this.#growth.isDue(demand, sampleLoad())) this.#count(this.#queue.grow(spares));
+    const backlog = trialMs === undefined ? undefined : { sets: this.count, trials, trialMs };
+    if (this.#growth.isDue(backlog, sampleLoad())) this.#count(this.#queue.grow(spares));
   }
 
   /** Servers that are still starting could not be stopped. */
