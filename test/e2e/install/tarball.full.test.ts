@@ -6,8 +6,10 @@ import { useLab } from '../../helpers/servers.ts';
 import { documented, expectWorkingCommand, installTarball } from './sandbox.ts';
 
 const redis = useLab({ system: 'redis' });
+/** Packing and installing take a minute of processor time, which four test files share. */
+const timeout = 600_000;
 
-test('the tarball installs into a project', async () => {
+test('the tarball installs into a project', { timeout }, async () => {
   const sandbox = await installTarball(documented('npm install --save-dev ./fencepost-*.tgz'));
   await expectWorkingCommand(sandbox, documented('npx --no -- fencepost'), redis);
   const docs = await sandbox.run('ls node_modules/fencepost/docs');
