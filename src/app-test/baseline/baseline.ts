@@ -50,7 +50,7 @@ import {
 } from './survey-checks.ts';
 import { testTraitsOf } from '../../chaos/fault-table/table.ts';
 import { withLeftLock } from './left-lock.ts';
-import { CycleRefuted, requireCycle, sameCycles } from './cycle-check.ts';
+import { CycleRefuted, requireCycle, sameCycles, type TermReason } from './cycle-check.ts';
 import { requireNamedLocks, requireUnit, unitRefuted } from './declared-keys.ts';
 import { firstRunOf, withoutCycle } from './find-cycle.ts';
 import { withoutRepeats } from './find-rounds.ts';
@@ -134,7 +134,7 @@ export class BaselineRuns {
     const { unit } = this.#testbed.file.app;
     const { cycle } = first.a.profile;
     if (unit === 'term' && cycle?.kind === 'task') {
-      const declared = new CycleRefuted('the file has "unit: term"', !cycle.isClaimed);
+      const declared = { note: 'the file has "unit: term"', needsTask: !cycle.isClaimed };
       return this.#study(selection, await asTerms(), false, declared);
     }
     return this.#study(selection, first, false).catch(async (error: unknown) => {
@@ -146,12 +146,12 @@ export class BaselineRuns {
     });
   }
 
-  /** @param refuted set if this is the second attempt, as a term @throws {Inconclusive} */
+  /** @throws {Inconclusive} */
   async #study(
     selection: FaultSelection,
     { a, b, faults: runnable, skippedFaults, problem }: SurveyedPair & RunnableFaults,
     surveyed: boolean,
-    refuted?: CycleRefuted,
+    termReason?: TermReason,
   ): Promise<Baseline> {
     const { file, redact } = this.#testbed;
     const { model, sequence, slow, usual, settings } = await this.#withNewProcesses(a, b, runnable);
@@ -185,7 +185,7 @@ export class BaselineRuns {
       ...points,
       ...this.#facts(),
       ...factsOfRun(this.#testbed, model, sequence),
-      lacksWork: missingTask(this.#testbed, model, sequence, refuted),
+      lacksWork: missingTask(this.#testbed, model, sequence, termReason),
       namedFaults: selection.namedFaults,
       failsInSequence: inSequence !== undefined,
       leaderWork: settings.leaderWork,

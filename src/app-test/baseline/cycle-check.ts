@@ -5,10 +5,16 @@ import type { Testbed } from '../testbed/testbed.ts';
 import type { Sequence } from './plain-runs.ts';
 import type { WarmUp } from './warm-up.ts';
 
-export class CycleRefuted extends Error {
+/** Why a service that has a cycle is tested as a term. */
+export interface TermReason {
   /** Why the two instances cannot have a tick or a task each. */
   readonly note: string;
   /** Without one, it cannot test the lock. */
+  readonly needsTask: boolean;
+}
+
+export class CycleRefuted extends Error implements TermReason {
+  readonly note: string;
   readonly needsTask: boolean;
 
   constructor(note: string, needsTask = false) {

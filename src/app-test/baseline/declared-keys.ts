@@ -7,7 +7,7 @@ import { LockDiscovery } from '../lock/discovery.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { idleMs } from '../testbed/timing.ts';
 import { longestGapMs, type Exchange } from '../traffic/trace.ts';
-import { noWorkForB, type CycleRefuted } from './cycle-check.ts';
+import { noWorkForB, type TermReason } from './cycle-check.ts';
 import type { WarmUp } from './warm-up.ts';
 
 /** One of several locks could otherwise pass without a trial. @throws {Inconclusive} */
@@ -44,10 +44,7 @@ export function requireUnit({ app }: AppFile, { cycle }: TimingProfile): void {
 }
 
 /** A worker whose own lock is under test cannot be tested with one task. */
-export function unitRefuted(
-  unit: 'tick' | 'task',
-  { note, needsTask }: CycleRefuted,
-): Inconclusive {
+export function unitRefuted(unit: 'tick' | 'task', { note, needsTask }: TermReason): Inconclusive {
   if (needsTask) return noWorkForB(note);
   return new Inconclusive(
     'unit-differs',

@@ -13,7 +13,7 @@ import { unitTraitsOf } from '../unit/kinds.ts';
 import { ignoreMatcher } from '../verdict/tables.ts';
 import type { Exchange } from '../traffic/trace.ts';
 import { effectOf } from '../traffic/transactions.ts';
-import { noWorkForB, type CycleRefuted } from './cycle-check.ts';
+import { noWorkForB, type TermReason } from './cycle-check.ts';
 import type { Sequence } from './plain-runs.ts';
 import type { WarmUp } from './warm-up.ts';
 import type { Testbed } from '../testbed/testbed.ts';
@@ -47,7 +47,7 @@ export function missingTask(
   { file }: Testbed,
   { profile }: LockModel,
   { second }: Sequence,
-  { note: reason, needsTask }: Partial<CycleRefuted> = {},
+  { note: reason, needsTask }: Partial<TermReason> = {},
 ): string | undefined {
   const isWork = (one: Exchange): boolean =>
     one.lockEffect === 'acquire' ||

@@ -17,6 +17,7 @@ export function stateOf(trial: TrialExecutor): TrialState {
     timedOut: trial.timedOut,
     takeover: trial.takeoverMs !== undefined,
     takeoverMs: trial.takeover?.fromMs,
+    takeoverLimitMs: trial.testbed.file.app.takeover,
     recovering: isRecovering(trial, trial.obstacles.get('B')),
     isQueue: trial.isQueue,
     unexpired: trial.unexpired,

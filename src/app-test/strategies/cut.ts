@@ -27,11 +27,7 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   yield { type: 'cut', instance: 'A' };
   yield { type: 'deliver', instance: 'A', breakpoint: { point, at: 'reply' } };
   const natural = leaseMs <= maxNaturalLeaseMs && ({ only: 'wait' } as const);
-  const taken = yield* takeOver(
-    yield { ...expireBeforeB('was cut off'), ...natural },
-    pair,
-    program.takeoverMs,
-  );
+  const taken = yield* takeOver(yield { ...expireBeforeB('was cut off'), ...natural }, pair);
   if (taken.unexpired === 'no-expiry') return neverExpires;
   yield { type: 'deliver', instance: 'A' };
   if (point.channel !== lockChannel) {

@@ -117,7 +117,7 @@ export function* overtake(
     yield { type: 'pause', instance: 'A' };
     yield { type: 'outlast', instance: 'A' };
   }
-  const taken = yield* takeOver(lost, pair, program.takeoverMs);
+  const taken = yield* takeOver(lost, pair);
   if (isPaused) yield { type: 'resume', instance: 'A' };
   const end = yield* finish(yield { type: 'deliver', instance: 'A' }, program);
   if (!taken.takeover) return noTakeover(taken, end);

@@ -51,7 +51,7 @@ function* afterRelease(
   plan: TrialSpec,
   program: ProgramFacts,
 ): Script<StrategyResult> {
-  const taken = yield* takeOver(held, plan.pair, program.takeoverMs);
+  const taken = yield* takeOver(held, plan.pair);
   const lost = yield { type: 'lose-reply', instance: 'A' };
   requireProof(lost, plan);
   const end = yield* finish(lost, program);

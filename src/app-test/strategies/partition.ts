@@ -31,7 +31,7 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   const text = 'the server of A was isolated, and the others went on without it';
   yield { ...note('A', text), isOnServers: true };
   if (needsQuorum) yield expireBeforeB('was cut off');
-  const taken = yield* takeOver(divided, pair, program.takeoverMs);
+  const taken = yield* takeOver(divided, pair);
   if (taken.unexpired === 'no-expiry') return neverExpires;
   yield { type: 'deliver', instance: 'A' };
   const quietMs = cutOffSilenceMs + profile.sectionMs;

@@ -58,7 +58,7 @@ function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
   else yield { type: 'pause', instance: 'A' };
   const hasOutage = isServerFault(plan.fault);
   yield* duringPause(plan);
-  const taken = yield* takeOver(yield expireBeforeB('was paused'), pair, program.takeoverMs);
+  const taken = yield* takeOver(yield expireBeforeB('was paused'), pair);
   if (taken.unexpired === 'no-expiry') return neverExpires;
   const end = yield* finish(yield { type: 'resume', instance: 'A' }, program);
   if (hasOutage) yield { type: 'server', instance: 'A', fault: 'restore-replication' };

@@ -79,6 +79,8 @@ export interface TrialState extends Readonly<Record<InstanceName, InstanceState>
   readonly takeover: boolean;
   /** When B acquired such a record, also before that check. */
   readonly takeoverMs?: number | undefined;
+  /** `app.takeover`. */
+  readonly takeoverLimitMs?: number | undefined;
   /** B is polling for the work that A has lost, and a timer of its own may yet recover it. */
   readonly recovering?: boolean;
   /** B may claim other tasks besides the one that A has lost. */

@@ -53,17 +53,10 @@ export function* turnOfB(state: TrialState): Script {
 /**
  * Runs B until it has finished, is blocked or is held, and checks the `during` invariants.
  * B begins only now, because a program that tries once would give up while A holds the lock.
- * @param withinMs `app.takeover`
  */
-export function* takeOver(
-  state: TrialState,
-  holdAt?: PausePoint,
-  withinMs = defaultTakeoverMs,
-): Script {
+export function* takeOver(state: TrialState, holdAt?: PausePoint): Script {
   yield* beginB(state, holdAt);
-  const stuck = yield* holdAt === undefined
-    ? untilStuck()
-    : untilHeldAfterTakeover(holdAt, withinMs);
+  const stuck = yield* holdAt === undefined ? untilStuck() : untilHeldAfterTakeover(holdAt);
   if (holdAt !== undefined && !stuck.B.held) yield { type: 'deliver', instance: 'B' };
   return yield { type: 'check', instance: 'B', when: 'during' };
 }
@@ -76,12 +69,12 @@ function* untilStuck(): Script {
 
 /**
  * Lets a held B go on until it is at the point, as `pointsAfterTakeover` has numbered it. A B that only polls with
- * that request stays held after that time, and the trial then lacks its takeover.
+ * that request stays held after `app.takeover`, and the trial then lacks its takeover.
  */
-function* untilHeldAfterTakeover(point: PausePoint, withinMs: number): Script {
+function* untilHeldAfterTakeover(point: PausePoint): Script {
   const lastRequestMs = ({ B }: TrialState): number => B.requests.at(-1)?.arrivedMs ?? 0;
   let state = yield* untilStuck();
-  const endsAtMs = lastRequestMs(state) + withinMs;
+  const endsAtMs = lastRequestMs(state) + (state.takeoverLimitMs ?? defaultTakeoverMs);
   for (let heldAt = point.occurrence; state.B.held;) {
     const due = occurrencesBeforeTakeover(state, point) + point.occurrence;
     if (due <= heldAt || lastRequestMs(state) > endsAtMs) break;

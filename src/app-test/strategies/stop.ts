@@ -42,11 +42,7 @@ function* withoutLease(plan: TrialSpec, program: ProgramFacts): Script<StrategyR
   if (!held.A.held) return pointNotReached(plan, program, held);
   yield { type: 'pause', instance: 'A' };
   const expired = yield expireBeforeB('was paused');
-  const taken = yield* takeOver(
-    expired,
-    program.profile.keepsLock ? undefined : program.points[0],
-    program.takeoverMs,
-  );
+  const taken = yield* takeOver(expired, program.profile.keepsLock ? undefined : program.points[0]);
   if (taken.unexpired === 'no-expiry') return neverExpires;
   yield { type: 'stop', instance: 'A' };
   yield { type: 'resume', instance: 'A' };

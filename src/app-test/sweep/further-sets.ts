@@ -1,6 +1,6 @@
 /** Decides when a test gains from a further set of servers. */
 import { availableParallelism, freemem, totalmem } from 'node:os';
-import { loadBetween, type Load, type LoadSample } from '../../base/platform/processes/load.ts';
+import type { Load } from '../../base/platform/processes/load.ts';
 import { isCoreFault } from '../../chaos/model/core.ts';
 import type { Baseline } from '../baseline/baseline.ts';
 import { usualPauseMs } from '../strategies/real-pause.ts';
@@ -26,8 +26,6 @@ const maxSetsPerCore = 4;
 const minIdleShare = 1 / 3;
 /** Every request of every trial passes through this process. */
 const maxLoopUtilization = 0.6;
-/** The time over which the load is measured. */
-const windowMs = { min: 2000, max: 10_000 };
 
 /** The most sets that a test opens by itself, apart from those for real pauses. They get half of the memory. */
 export function setLimit(): number {
@@ -41,7 +39,7 @@ export function setStartMs({ profile }: Pick<Baseline, 'profile'>): number {
 }
 
 /** Its start delays the other trials, so it must save twice that time. */
-export function gainsFromSet(
+function gainsFromSet(
   { sets, trials, trialMs }: TrialBacklog,
   load: Load,
   startMs: number,
@@ -54,28 +52,15 @@ export function gainsFromSet(
   );
 }
 
-/** Watches the load while every set runs a trial. */
-export class SetGrowth {
-  readonly #startMs: number;
-  #samples: LoadSample[] = [];
-
-  constructor(startMs: number) {
-    this.#startMs = startMs;
-  }
-
-  /** @param backlog undefined while a set is starting or has nothing to do, because the load then says nothing */
-  isDue(backlog: TrialBacklog | undefined, now: LoadSample): boolean {
-    if (backlog === undefined) {
-      this.#samples = [];
-      return false;
-    }
-    this.#samples = [...this.#samples.filter(({ atMs }) => now.atMs - atMs <= windowMs.max), now];
-    const [first = now] = this.#samples;
-    return (
-      now.atMs - first.atMs >= windowMs.min &&
-      gainsFromSet(backlog, loadBetween(first, now), this.#startMs)
-    );
-  }
+/** The number of sets at which growth will end, if each further one adds as much load as the present ones. */
+export function wantedSets(backlog: TrialBacklog, load: Load, startMs: number): number {
+  const loadWith = (sets: number): Load => ({
+    idleShare: 1 - ((1 - load.idleShare) * sets) / backlog.sets,
+    loopUtilization: (load.loopUtilization * sets) / backlog.sets,
+  });
+  let { sets } = backlog;
+  while (sets < maxSets && gainsFromSet({ ...backlog, sets }, loadWith(sets), startMs)) sets += 1;
+  return sets;
 }
 
 /**

@@ -6,6 +6,7 @@ import type { FinishedTrial } from '../strategies/strategy.ts';
 import type { TrialReport } from '../../chaos/model/app-report.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { failures } from '../../chaos/result/trial.ts';
+import type { SetCounts } from './server-sets.ts';
 import type { TrialForecast, TrialsLeft } from './trial-forecast.ts';
 import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { redactor } from '../../base/domain/redactor.ts';
@@ -35,10 +36,7 @@ export function roughDuration(ms: number): string {
 export class TrialProgress {
   /** What is happening now. */
   activity = '';
-  /** How many real pauses can wait beside the other trials. With none, they take their turn. */
-  pauseSlots = 0;
-  /** How many other trials run side by side. */
-  sets = 1;
+  readonly #sets: SetCounts;
   readonly #forecast: TrialForecast;
   readonly #violated = new Set<string>();
   /** The time of the finished trials of each fault, on all sets, with their repetitions, but without real pauses. */
@@ -50,7 +48,8 @@ export class TrialProgress {
   /** The trials of earlier runs, which took no time. */
   #savedCount = 0;
 
-  constructor(forecast: TrialForecast, costs: ExpectedCosts) {
+  constructor(forecast: TrialForecast, sets: SetCounts, costs: ExpectedCosts) {
+    this.#sets = sets;
     this.#forecast = forecast;
     this.#costs = costs;
   }
@@ -90,21 +89,21 @@ export class TrialProgress {
       trialsMs += trials * trialMs;
       pausesMs += realPauses * (trialMs + this.#costs.pauseMs);
     }
-    const { pauseSlots, sets } = this;
-    return pauseSlots === 0
-      ? (trialsMs + pausesMs) / sets
-      : Math.max(trialsMs / sets, pausesMs / pauseSlots);
+    const { pauseCount, expectedCount } = this.#sets;
+    return pauseCount === 0
+      ? (trialsMs + pausesMs) / expectedCount
+      : Math.max(trialsMs / expectedCount, pausesMs / pauseCount);
   }
 
   #addTime({ fault, variant }: TrialReport, nowMs: number): void {
     const isPause = variant === 'real-pause';
     // It has delayed no other trial, so the time since the last one belongs to the next.
-    if (isPause && this.pauseSlots > 0) return;
+    if (isPause && this.#sets.pauseCount > 0) return;
     const sinceMs = this.#finishedMs;
     this.#finishedMs = nowMs;
     if (sinceMs === undefined || isPause) return;
     const times = getOrInsert(this.#times, fault, () => ({ ms: 0, trials: 0 }));
-    times.ms += (nowMs - sinceMs) * this.sets;
+    times.ms += (nowMs - sinceMs) * this.#sets.count;
     times.trials += 1;
   }
 

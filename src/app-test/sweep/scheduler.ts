@@ -2,7 +2,7 @@
 import { DistinctTrials } from './distinct-trials.ts';
 import { FaultSweep, type SweepOptions, type Trials } from './fault-sweep.ts';
 import { ranking, selectTrials, type TrialSelections } from './selection.ts';
-import pLimit from 'p-limit';
+import pLimit, { type LimitFunction } from 'p-limit';
 import { isOverloaded } from '../../base/platform/processes/load.ts';
 import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { amount } from '../../base/domain/amount.ts';
@@ -89,7 +89,8 @@ export class Scheduler {
     this.#queue = new TrialQueue(baseline.faults, options.failFast && baseline.unit.isUnprompted);
     this.#sets = new ServerSets(this.#queue, setStartMs(baseline));
     this.#forecast = new TrialForecast(options.maxPairs ?? Infinity);
-    this.#progress = new TrialProgress(this.#forecast, expectedCosts(testbed, baseline, options));
+    const costs = expectedCosts(testbed, baseline, options);
+    this.#progress = new TrialProgress(this.#forecast, this.#sets, costs);
     this.#order = new TrialOrder(baseline, ranking(baseline), options);
     options.rewrittenFiles?.afterBaselines();
     this.#saved = new PartTrials(options.savedTrials, testbed, baseline);
@@ -139,18 +140,19 @@ export class Scheduler {
   async run(sets: SetPlan<KeptProcesses>): Promise<void> {
     const { faults } = this.#baseline;
     this.#sets.open(sets);
-    this.#progress.pauseSlots = sets.spares?.forPauses ?? 0;
     for (const fault of faults) {
       const isNamed = this.#options.only !== undefined;
       this.#forecast.plan(fault, isNamed ? noTrials : this.#sweepOf(fault).planned);
     }
     this.#notes.add('no work', this.#baseline.lacksWork);
     const ticker = setInterval(() => {
+      this.#sets.growIfDue(this.#forecast);
       this.#show();
-      this.#sets.growIfDue(this.#forecast.left);
     }, progressEveryMs);
     try {
-      await this.#settle([this.#runFaults()]);
+      // With one set of servers, the situations run in turn, so that a replica stays down for all its trials.
+      const situationsAtOnce = (count: number): number => (count > 1 ? Infinity : 1);
+      await this.#settle([this.#sets.withLimit(situationsAtOnce, (one) => this.#runFaults(one))]);
       for (const fault of faults) await this.#repeatBreach(fault);
     } finally {
       clearInterval(ticker);
@@ -173,22 +175,19 @@ export class Scheduler {
 
   #show(activity = this.#progress.activity): void {
     this.#progress.activity = activity;
-    this.#progress.sets = this.#sets.count;
     this.#testbed.onProgress(this.#progress.text());
   }
 
-  async #runFaults(): Promise<void> {
+  async #runFaults(inTurn: LimitFunction): Promise<void> {
     const { faults } = this.#baseline;
     const { only, failFast } = this.#options;
     await announceServerTrials(this.#testbed, this.#baseline, this.selections, this.#options);
     this.#noteBaselineGaps();
     const situations: readonly AppFaultName[] =
       only === undefined ? faults.filter(isCoreFault) : [];
-    const waitsAside = (this.#queue.spares?.forPauses ?? 0) > 0;
+    const waitsAside = this.#sets.pauseCount > 0;
     // With `--fail-fast`, a violation that needs no fault is reported first.
     const isScriptFirst = !failFast || faults.every(isCoreFault);
-    // With one set of servers, the situations run in turn, so that a replica stays down for all its trials.
-    const inTurn = this.#sets.limit((sets) => (sets > 1 ? Infinity : 1));
     if (isScriptFirst)
       await this.#settle(situations.map((fault) => inTurn(() => this.#sweepOf(fault).runScript())));
     const runQuickTrials = async (fault: AppFaultName): Promise<void> => {
@@ -299,12 +298,13 @@ export class Scheduler {
         if (this.#options.failFast) await this.#confirming(() => this.#confirmer.confirm(fault));
       }
     };
-    const forPauses = variant === 'real-pause' ? this.#queue.spares?.forPauses : undefined;
+    const forPauses = variant === 'real-pause' ? this.#sets.pauseCount : 0;
     // A trial is chosen only when it can start, because a result may show that it need not run.
-    const limit = this.#sets.limit((sets) => Math.max(sets, forPauses ?? 0));
-    const workers = Math.max(this.#sets.maxCount, forPauses ?? 0);
+    const workersFor = (sets: number): number => Math.max(sets, forPauses);
     try {
-      await this.#settle(Array.from({ length: workers }, () => limit(work)));
+      await this.#sets.withLimit(workersFor, (limit) =>
+        this.#settle(Array.from({ length: workersFor(this.#sets.maxCount) }, () => limit(work))),
+      );
       return batch.finished;
     } finally {
       const { pending, skipped } = batch;

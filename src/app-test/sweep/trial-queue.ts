@@ -66,6 +66,11 @@ export class TrialQueue<Slot> {
     this.#faults = faults;
   }
 
+  /** Without the spare ones. */
+  get slotCount(): number {
+    return this.#slotCount;
+  }
+
   /**
    * The mean time of a trial in an ordinary slot. Those that are running count with their time so far.
    * Undefined unless every such slot is in use, and a further one could be.

@@ -9,6 +9,7 @@ import type { TrialSpec } from '../../../src/chaos/model/app-report.ts';
 import { partial } from '../../helpers/partial.ts';
 import { point } from './fake-executor.ts';
 
+const oneSet = { count: 1, expectedCount: 1, pauseCount: 0 };
 const costs = { outageMs: () => 0, pauseMs: 9000, laterMs: 0 };
 
 function plansOf(fault: string, count: number): readonly TrialSpec[] {
@@ -61,7 +62,7 @@ it('takes the count of a batch once it has begun, and forgets a fault that has e
 });
 
 it('counts the trials of all faults, with the pairs that are likely to follow', () => {
-  const progress = new TrialProgress(forecastOf({ overlap: 6, crash: 3 }, 100), costs);
+  const progress = new TrialProgress(forecastOf({ overlap: 6, crash: 3 }, 100), oneSet, costs);
   expect(progress.text()).toBe('0 trials, 0 violations');
   // The first trial starts the program.
   [9000, 11_000, 13_000, 15_000, 17_000].forEach((atMs, done) => {
@@ -72,18 +73,23 @@ it('counts the trials of all faults, with the pairs that are likely to follow', 
 });
 
 it('estimates the time left from the trials of each fault, however slow they are', () => {
-  const progress = new TrialProgress(forecastOf({ overlap: 5, 'slow-holder': 10 }, 0), costs);
+  const progress = new TrialProgress(
+    forecastOf({ overlap: 5, 'slow-holder': 10 }, 0),
+    oneSet,
+    costs,
+  );
   for (const done of [1, 2, 3, 4, 5]) progress.finish(trial('overlap'), 1000 * done);
   for (const done of [1, 2]) progress.finish(trial('slow-holder'), 5000 + 30_000 * done);
   expect(progress.text()).toBe('7/15 trials, 0 violations, about 4m left');
 });
 
 it.each([
-  [0, '1m1s'],
-  [3, '20s'],
-])('with %i slots for real pauses, %s are left', (pauseSlots, left) => {
-  const progress = new TrialProgress(forecastOf({ pause: 6 }, 0, true), costs);
-  progress.pauseSlots = pauseSlots;
+  [{}, '1m1s'],
+  [{ pauseCount: 3 }, '20s'],
+  [{ expectedCount: 4 }, '16s'],
+])('with the sets %o, %s are left', (counts, left) => {
+  const sets = { ...oneSet, ...counts };
+  const progress = new TrialProgress(forecastOf({ pause: 6 }, 0, true), sets, costs);
   for (const done of [1, 2, 3, 4, 5]) progress.finish(trial('pause'), 1000 * done);
   expect(progress.text()).toBe(`5/12 trials, 0 violations, about ${left} left`);
 });

@@ -54,8 +54,11 @@ test.each([
 
 test('a worker that only polls with the request of a pair is not awaited beyond app.takeover', () => {
   const plan = { fault: 'pause', point: update(1), pair: update(1) };
-  const polls = Array.from({ length: 20 }, (_, at) => heldAt(at + 1, Infinity));
-  const { actions, outcome } = play(plan, program({ takeoverMs: 3 }), { 'wait B stuck': polls });
+  const polls = Array.from({ length: 20 }, (_, at) => ({
+    ...heldAt(at + 1, Infinity),
+    takeoverLimitMs: 3,
+  }));
+  const { actions, outcome } = play(plan, program(), { 'wait B stuck': polls });
   const holds = actions.filter((one) => one.instance === 'B' && 'breakpoint' in one);
   expect(holds).toHaveLength(5);
   expect(outcome).not.toBe('passed');

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { gainsFromSet } from '../../../src/app-test/sweep/further-sets.ts';
+import { wantedSets } from '../../../src/app-test/sweep/further-sets.ts';
 import { ServerSets } from '../../../src/app-test/sweep/server-sets.ts';
 import { TrialQueue } from '../../../src/app-test/sweep/trial-queue.ts';
 import * as load from '../../../src/base/platform/processes/load.ts';
@@ -8,14 +8,14 @@ const idle = { idleShare: 0.8, loopUtilization: 0.1 };
 const waiting = { sets: 1, trials: 100, trialMs: 10_000 };
 
 it.each([
-  ['many trials wait on an idle machine', waiting, idle, true],
-  ['the last trial is running', { ...waiting, trials: 1 }, idle, false],
-  ['every trial has a set', { ...waiting, sets: 4, trials: 4 }, idle, false],
-  ['the rest takes less than a start', { ...waiting, trials: 20, trialMs: 300 }, idle, false],
-  ['the machine is busy', waiting, { ...idle, idleShare: 0.2 }, false],
-  ['fencepost itself is busy', waiting, { ...idle, loopUtilization: 0.9 }, false],
-])('decides on a further set if %s', (_, demand, measured, expected) => {
-  expect(gainsFromSet(demand, measured, 4000)).toBe(expected);
+  ['many trials wait on an idle machine', waiting, idle, 4],
+  ['the last trial is running', { ...waiting, trials: 1 }, idle, 1],
+  ['every trial has a set', { ...waiting, sets: 4, trials: 4 }, idle, 4],
+  ['the rest takes less than a start', { ...waiting, trials: 20, trialMs: 300 }, idle, 1],
+  ['the machine is busy', waiting, { ...idle, idleShare: 0.2 }, 1],
+  ['fencepost itself is busy', waiting, { ...idle, loopUtilization: 0.9 }, 1],
+])('chooses the number of sets if %s', (_, demand, measured, expected) => {
+  expect(wantedSets(demand, measured, 4000)).toBe(expected);
 });
 
 beforeEach(() => vi.useFakeTimers());
@@ -34,23 +34,29 @@ async function sweep(busyShare: number, { alone = false, open = () => Promise.re
     idleShare: 1 - running * busyShare,
   }));
   sets.open({ initial: [0], spares: { open, forPauses: 0 }, maxCount: 6 });
-  const limit = sets.limit((count) => count);
   const trial = async () => {
     mostAtOnce = Math.max(mostAtOnce, (running += 1));
     await new Promise((resolve) => setTimeout(resolve, 10_000));
     running -= 1;
     left -= 1;
   };
-  const trials = Array.from({ length: left }, () =>
-    limit(() => queue.submit({ fault: 'pause', rank: 0, alone }, trial)),
+  const ends = sets.withLimit(
+    (count) => count,
+    (limit) =>
+      Promise.allSettled(
+        Array.from({ length: left }, () =>
+          limit(() => queue.submit({ fault: 'pause', rank: 0, alone }, trial)),
+        ),
+      ),
   );
   setInterval(() => {
     // Without spare sets of their own, real pauses count like other trials.
-    sets.growIfDue([{ trials: 0, realPauses: left }]);
+    sets.growIfDue({ left: [{ trials: 0, realPauses: left }] });
   }, 500);
-  const ends = Promise.allSettled(trials);
+  await vi.advanceTimersByTimeAsync(2500);
+  const early = { count: sets.count, expectedCount: sets.expectedCount };
   await vi.advanceTimersByTimeAsync(700_000);
-  return { mostAtOnce, count: sets.count, ends: await ends };
+  return { mostAtOnce, early, count: sets.count, ends: await ends };
 }
 
 it.each([
@@ -60,6 +66,10 @@ it.each([
   [0.9, 1],
 ])('runs trials that each need %d of the machine on %d sets', async (busyShare, count) => {
   expect(await sweep(busyShare)).toMatchObject({ count, mostAtOnce: count });
+});
+
+it('expects the further sets before they have been opened', async () => {
+  expect(await sweep(0.25)).toMatchObject({ early: { count: 2, expectedCount: 3 } });
 });
 
 it('opens no set for trials that must run alone', async () => {
