@@ -1,10 +1,12 @@
 /** Benchmarks `run core`, `test` and the first trial of whole programs, beside the last release. */
 import { join } from 'node:path';
+import { loadBetween, sampleLoad } from '../../src/base/platform/processes/load.ts';
 import { backgroundSources, buildService } from '../programs/services/catalog.ts';
 import { fromRoot, inFolder } from './app-reuse.ts';
 import { compare, type Bench, type Build, type Sample } from './bench.ts';
 import { buildOf } from './builds.ts';
 import { fencepost, measure } from './child.ts';
+import { traceOf } from './trace.ts';
 
 interface ProgramCase {
   readonly name: string;
@@ -71,7 +73,15 @@ function besideLastRelease({ name, about, file, command, ratio }: ProgramCase): 
       const earlier = options.against ?? buildOf(lastRelease.commit, options.tell);
       const args = [...command, await file(), '--lab'];
       const inLab = (build: Build): Promise<Sample> =>
-        inFolder((out) => measure(fencepost(build, [...args, '--out', out])));
+        inFolder(async (out) => {
+          const startLoad = sampleLoad();
+          const sample = await measure(fencepost(build, [...args, '--out', out]));
+          const { idleShare } = loadBetween(startLoad, sampleLoad());
+          const idle = `the processors were idle for ${Math.round(idleShare * 100)}% of the time`;
+          const trace = command.includes('--list') ? [] : traceOf(out);
+          for (const line of [...trace, idle]) options.tell(`  ${build.name}: ${line}`);
+          return sample;
+        });
       return compare(
         name,
         { name: earlier.name, measure: () => inLab(earlier) },
