@@ -20,8 +20,17 @@ export function withStepsOf(testbed: Testbed, { profile, enqueueing }: ProgramKn
   return file === testbed.file ? testbed : { ...testbed, file };
 }
 
-/** Restores the snapshot of `prepare`, or else makes a new one, and runs `setup`. @throws {Inconclusive} */
+/** Restores the data of `prepare`, and runs `setup`. @throws {Inconclusive} */
 export async function resetServers(testbed: Testbed): Promise<void> {
+  await restorePrepared(testbed);
+  await renewProcessServers(testbed);
+  await runWithServers(testbed, 'setup');
+  testbed.ownKeys?.requireRestored();
+  await untilAborted(learnSecretColumns(testbed), testbed.signal);
+}
+
+/** Restores the snapshot of `prepare`, or else makes a new one. @throws {Inconclusive} */
+export async function restorePrepared(testbed: Testbed): Promise<void> {
   const { prepared, temporary, ownKeys, file, signal } = testbed;
   const erase = async (): Promise<void> => {
     const all = ownKeys === undefined ? temporary : [...temporary, ownKeys];
@@ -30,20 +39,14 @@ export async function resetServers(testbed: Testbed): Promise<void> {
   const run = (): Promise<void> => oneAtATime(() => runPrepare(testbed));
   const isFirst = prepared.stepCount !== file.prepare.length;
   const restore = isFirst ? undefined : prepared.restore;
-  if (restore === undefined || !(await untilAborted(restore(), signal))) {
-    prepared.callers = prepared.restore = undefined;
-    prepared.stepCount = file.prepare.length;
-    await erase();
-    if (file.prepare.length > 0) {
-      await ((isFirst ? prepared.first?.({ run, erase }, file) : undefined) ?? run());
-      prepared.restore = await takeSnapshot(testbed);
-      testbed.onProgress('the data is prepared; running the program');
-    }
-  }
-  await renewProcessServers(testbed);
-  await runWithServers(testbed, 'setup');
-  ownKeys?.requireRestored();
-  await untilAborted(learnSecretColumns(testbed), signal);
+  if (restore !== undefined && (await untilAborted(restore(), signal))) return;
+  prepared.callers = prepared.restore = undefined;
+  prepared.stepCount = file.prepare.length;
+  await erase();
+  if (file.prepare.length === 0) return;
+  await ((isFirst ? prepared.first?.({ run, erase }, file) : undefined) ?? run());
+  prepared.restore = await takeSnapshot(testbed);
+  testbed.onProgress('the data is prepared; running the program');
 }
 
 export async function restartExpiryLogs({ temporary, signal }: Testbed): Promise<void> {

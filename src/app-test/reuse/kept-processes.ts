@@ -152,6 +152,13 @@ export class KeptProcesses implements ProcessPool {
     if (this.#startsAsPair && this.#spares.size < this.#names.length) await this.#startPair(cold);
   }
 
+  /** The same for a run in which B must be a new process. */
+  async prepareOnlyA(): Promise<void> {
+    if (this.#startsAsPair) return this.clear();
+    await this.#discard('B');
+    await this.prepare();
+  }
+
   async clear(): Promise<void> {
     this.#restoreStarted = undefined;
     await Promise.all(this.#names.map((name) => this.#discard(name)));

@@ -2,6 +2,7 @@
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { AppProblem, TrialReport } from '../../chaos/model/app-report.ts';
 import type { Baseline } from '../baseline/baseline.ts';
+import { restorePrepared, withStepsOf } from '../engine/reset.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { JvmTuning } from '../instance/jvm-tuning.ts';
 import { KeptProcesses } from '../reuse/kept-processes.ts';
@@ -100,7 +101,7 @@ export async function runPart(
       result.scheduler = new Scheduler(testbed, facts, { ...options, ...servers, only });
       const sets = planSets(
         pool,
-        openPool,
+        async (index) => withData(await openPool(index), baseline),
         options,
         pauseSets(baseline, result.scheduler.selections),
       );
@@ -121,6 +122,15 @@ export async function runPart(
   }
   result.isFinished = true;
   await Promise.all(pools.filter((one) => one !== carryOver.pool).map((one) => one.clear()));
+}
+
+/**
+ * Its first trial may replace the lock servers, which then get a copy of this data. Without it, that trial would run
+ * `prepare` again, and `serial` would take the new times and random IDs for damage.
+ */
+async function withData(pool: KeptProcesses, baseline: Baseline): Promise<KeptProcesses> {
+  await restorePrepared(withStepsOf(pool.testbed, baseline));
+  return pool;
 }
 
 function planSets(

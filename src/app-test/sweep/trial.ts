@@ -73,9 +73,18 @@ export async function runTrial(
   return onServers(pool.testbed, plan.fault, async (ready) => {
     if (!keepsProcesses) return execute(ready, baseline, plan, options);
     const needsNewProcesses = pool.beginsFault(plan.fault) || options.isFresh === true;
-    await (needsNewProcesses ? pool.clear() : pool.prepare());
+    if (needsNewProcesses) await pool.clear();
+    else await (startsBLate(plan, baseline) ? pool.prepareOnlyA() : pool.prepare());
     return execute(ready, baseline, plan, { ...options, pool });
   });
+}
+
+/**
+ * The tick of a running timer would wait in the proxy for the whole pause. A client such as Redlock then takes its new
+ * lock for expired, so B would take over without doing any work.
+ */
+function startsBLate({ variant }: TrialSpec, { unit }: Baseline): boolean {
+  return variant === 'real-pause' && !unit.canStandBy;
 }
 
 function execute(
@@ -90,7 +99,8 @@ function execute(
   const folder = folderOf(plan, options);
   const trial = new TrialExecutor(testbed, baseline, { ...options, fault: plan.fault, folder });
   trial.observer = options.observer;
-  return trial.run(plan.variant === 'same-process' ? ['A'] : ['A', 'B'], async () => {
+  const beginsWithA = variant === 'same-process' || startsBLate(plan, baseline);
+  return trial.run(beginsWithA ? ['A'] : ['A', 'B'], async () => {
     const { outcome, facts } = await playAndRecord(trial, plan, baseline, options);
     const judged = judgeAgainst(trial.basis, facts, trial);
     const originMs = trial.instances[0]?.startedMs ?? startedMs;

@@ -2,6 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { run } from './run.ts';
 
+const oneTrial = ['--max-points', '1', '--max-pairs', '0'];
+
 describe('a timer', { timeout: 30 * 60_000 }, () => {
   it.each([
     ['batch/faulty', 'renewed-once'],
@@ -20,6 +22,24 @@ describe('a timer', { timeout: 30 * 60_000 }, () => {
     ).toMatchObject({ cause: { code: 'write-after-lease' } });
     expect(stdout).not.toContain('ignore:');
     expect(gapTexts.join()).not.toContain('The lock /shop');
+  });
+
+  it.each(['faulty', 'faulty-scheduled'])(
+    'lapsing-claim/%s is convicted, because the tick of B begins after the real pause',
+    async (file) => {
+      const options = ['--fault', 'pause', '--jobs', '1', ...oneTrial];
+      const { findings } = await run(1, `lapsing-claim/${file}`, ...options);
+      expect(findings).toMatchObject([
+        { invariant: 'paid-once', trial: expect.stringMatching(/:real-pause$/) as string },
+      ]);
+    },
+  );
+
+  it('a set of servers whose first trial loses the primary has the random IDs of the baselines', async () => {
+    const options = ['--fault', 'lose-primary', '--jobs', '2', '--max-points', '2'];
+    const { stderr, trials } = await run(0, 'lapsing-claim/fixed', ...options, '--max-pairs', '0');
+    expect(trials.map(({ outcome }) => outcome)).toEqual(Array(4).fill('passed'));
+    expect(stderr).not.toContain('repeating');
   });
 
   it('batch/fixed passes, with points in its third row', async () => {
