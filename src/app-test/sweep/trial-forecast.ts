@@ -1,6 +1,8 @@
 /** How many trials of each fault are still to run, including those that later results will call for. */
 import type { AppFaultName } from '../../chaos/model/app-faults.ts';
 import type { TrialSpec } from '../../chaos/model/app-report.ts';
+import { trialId } from '../../chaos/model/trial-names.ts';
+import { realPausePairs } from '../strategies/real-pause.ts';
 import { strategyOf } from '../strategies/registry.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import { distinctPairs, type DistinctTrials } from './distinct-trials.ts';
@@ -21,7 +23,7 @@ export interface PlannedTrials {
 /** Names a trial of a batch. `trial` is one that the user has named. */
 export type BatchNoun = 'point' | 'follow-up' | 'pair' | 'real pause' | 'trial';
 
-type BatchKind = 'singles' | 'pairs' | 'real-pauses';
+type BatchKind = 'singles' | 'pairs' | 'real-pauses' | 'paused-pairs';
 
 type Batch = Pick<DistinctTrials, 'estimate' | 'pending'>;
 
@@ -31,6 +33,8 @@ interface FaultCounts {
   readonly done: Record<BatchKind | 'targets', number>;
   /** The follow-ups that the finished single trials call for. */
   readonly due: Record<'pairs' | 'targets', number>;
+  /** The finished single trials, by ID. */
+  readonly singles: Map<string, FinishedTrial>;
 }
 
 export class TrialForecast {
@@ -58,10 +62,11 @@ export class TrialForecast {
       const followUps = batches.get('pairs')?.estimate ?? this.#followUps(fault, counts, singles);
       const realPauses =
         batches.get('real-pauses')?.estimate ?? planned.realPauses.length - done['real-pauses'];
+      const pausedPairs = batches.get('paused-pairs')?.estimate ?? this.#pausedPairs(counts);
       return {
         fault,
         trials: Math.max(0, singles) + followUps,
-        realPauses: Math.max(0, realPauses),
+        realPauses: Math.max(0, realPauses) + pausedPairs,
       };
     });
   }
@@ -70,8 +75,9 @@ export class TrialForecast {
     this.#open.set(fault, {
       planned,
       batches: new Map(),
-      done: { singles: 0, pairs: 0, targets: 0, 'real-pauses': 0 },
+      done: { singles: 0, pairs: 0, targets: 0, 'real-pauses': 0, 'paused-pairs': 0 },
       due: { pairs: 0, targets: 0 },
+      singles: new Map(),
     });
   }
 
@@ -80,16 +86,20 @@ export class TrialForecast {
     const { batches } = this.#open.get(fault) ?? {};
     if (noun === 'point') batches?.set('singles', batch);
     else if (noun === 'trial') batches?.set('pairs', batch);
-    else if (batch.pending[0]?.variant === 'real-pause') batches?.set('real-pauses', batch);
+    else if (noun === 'real pause') batches?.set('real-pauses', batch);
+    else if (batch.pending[0]?.variant === 'real-pause') batches?.set('paused-pairs', batch);
     else if (noun === 'pair') batches?.set('pairs', batch);
   }
 
   /** Call it once for each trial. */
-  finish({ report, outcome }: FinishedTrial): void {
+  finish(trial: FinishedTrial): void {
+    const { report, outcome } = trial;
     const counts = this.#open.get(report.fault);
     if (counts === undefined) return;
     const kind = kindOf(report);
     counts.done[kind] += 1;
+    if (report.pair === undefined)
+      counts.singles.set(trialId({ ...report, operations: undefined }), trial);
     if (kind !== 'singles') return;
     const pairs = report.variant === undefined ? (outcome.pairs?.length ?? 0) : 0;
     counts.due.pairs += pairs;
@@ -118,6 +128,17 @@ export class TrialForecast {
     return Math.max(0, pairs - done.pairs) + Math.max(0, targets - done.targets);
   }
 
+  /** The pairs of the stops at which a real pause changes what happens. The stops that have run both ways stand for the rest. */
+  #pausedPairs({ planned, singles }: FaultCounts): number {
+    const compared = planned.realPauses.flatMap((plan) => {
+      const paused = singles.get(trialId(plan));
+      const shortened = singles.get(trialId({ ...plan, variant: undefined }));
+      return paused && shortened ? realPausePairs([paused], [shortened]).length : [];
+    });
+    const pairsEach = compared.reduce((sum, pairs) => sum + pairs, 0) / (compared.length || 1);
+    return Math.min(this.#maxPairs, Math.round(pairsEach * planned.realPauses.length));
+  }
+
   #usualPairsEach(fault: AppFaultName, points: number): number {
     if (strategyOf(fault).pairsAtEveryPoint !== true) return 0;
     const { singles, pairs } = this.#usual;
@@ -126,7 +147,7 @@ export class TrialForecast {
 }
 
 function kindOf({ variant, pair, target }: TrialSpec): keyof FaultCounts['done'] {
-  if (variant === 'real-pause') return 'real-pauses';
+  if (variant === 'real-pause') return pair === undefined ? 'real-pauses' : 'paused-pairs';
   if (target !== undefined) return 'targets';
   return pair === undefined ? 'singles' : 'pairs';
 }

@@ -6,6 +6,7 @@ import { DistinctTrials } from '../../../src/app-test/sweep/distinct-trials.ts';
 import { TrialProgress } from '../../../src/app-test/sweep/progress.ts';
 import { TrialForecast } from '../../../src/app-test/sweep/trial-forecast.ts';
 import type { TrialSpec } from '../../../src/chaos/model/app-report.ts';
+import { trialId } from '../../../src/chaos/model/trial-names.ts';
 import { partial } from '../../helpers/partial.ts';
 import { point } from './fake-executor.ts';
 
@@ -26,7 +27,10 @@ function forecastOf(counts: Record<string, number>, maxPairs = Infinity, hasPaus
 }
 
 function trial(fault: string, outcome: object = {}, report: object = {}): FinishedTrial {
-  return partial<FinishedTrial>({ report: { fault, violations: [], ...report }, outcome });
+  return partial<FinishedTrial>({
+    report: { fault, point: point('SELECT 1'), violations: [], ...report },
+    outcome,
+  });
 }
 
 it('counts the pairs and the real pauses of situations that have not begun', () => {
@@ -42,6 +46,21 @@ it('counts the pairs and the real pauses of situations that have not begun', () 
     { fault: 'pause', trials: 3 + 7, realPauses: 3 },
     { fault: 'lose-primary', trials: 5 + 10, realPauses: 5 },
   ]);
+});
+
+it.each([
+  ['same', 3],
+  ['other', 3 + 4 * 2],
+])('counts the pairs in real time if a real pause takes the %s course', (course, realPauses) => {
+  const forecast = forecastOf({ pause: 4 }, Infinity, true);
+  const [plan = {}] = plansOf('pause', 1);
+  const outcome = { pairs: [{}, {}] };
+  const paused = { ...plan, variant: 'real-pause' };
+  forecast.finish({ ...trial('pause', outcome, paused), course });
+  expect(forecast.left).toMatchObject([{ realPauses: 3 }]);
+  const shortened = { ...plan, id: trialId(plan as TrialSpec) };
+  forecast.finish({ ...trial('pause', outcome, shortened), course: 'same' });
+  expect(forecast.left).toMatchObject([{ realPauses }]);
 });
 
 it('counts the requests of the lock client that get a fault, whatever the limit on pairs', () => {
