@@ -25,6 +25,13 @@ export type BatchNoun = 'point' | 'follow-up' | 'pair' | 'real pause' | 'trial';
 
 type BatchKind = 'singles' | 'pairs' | 'real-pauses' | 'paused-pairs';
 
+const batchKinds: Partial<Record<BatchNoun, BatchKind>> = {
+  point: 'singles',
+  trial: 'pairs',
+  pair: 'pairs',
+  'real pause': 'real-pauses',
+};
+
 type Batch = Pick<DistinctTrials, 'estimate' | 'pending'>;
 
 interface FaultCounts {
@@ -83,12 +90,9 @@ export class TrialForecast {
 
   /** The count of the batch replaces the forecast for its kind. Pairs may still follow a `follow-up`. */
   begin(fault: AppFaultName, noun: BatchNoun, batch: Batch): void {
-    const { batches } = this.#open.get(fault) ?? {};
-    if (noun === 'point') batches?.set('singles', batch);
-    else if (noun === 'trial') batches?.set('pairs', batch);
-    else if (noun === 'real pause') batches?.set('real-pauses', batch);
-    else if (batch.pending[0]?.variant === 'real-pause') batches?.set('paused-pairs', batch);
-    else if (noun === 'pair') batches?.set('pairs', batch);
+    const isPausedPair = noun === 'pair' && batch.pending[0]?.variant === 'real-pause';
+    const kind = isPausedPair ? 'paused-pairs' : batchKinds[noun];
+    if (kind !== undefined) this.#open.get(fault)?.batches.set(kind, batch);
   }
 
   /** Call it once for each trial. */
