@@ -126,6 +126,12 @@ export class FurtherRuns {
     return model.serialRuns.basis.reference.variation.size > known;
   }
 
+  /** Whether a serial run on a further set of servers ends like those on the first. @throws {Inconclusive} */
+  async agreesOn(pool: KeptProcesses, model: SerialModel): Promise<boolean> {
+    const runs = await this.#sequence(pool, model, 'A', 'further-servers');
+    return !model.serialRuns.wouldVaryMore(runs);
+  }
+
   /**
    * Adds a run in each order, in which the second operation waits until these keys have expired, or a pause has passed.
    * @throws {Inconclusive}
@@ -189,11 +195,11 @@ export class FurtherRuns {
     pool: KeptProcesses,
     model: SerialModel,
     first: InstanceName,
-    kind: 'again' | 'alone' | 'one-process' | 'spaced',
+    kind: 'again' | 'alone' | 'one-process' | 'spaced' | 'further-servers',
     gap?: ExpiryWait,
   ): Promise<readonly ObservedRun[]> {
     const second = otherInstance(first);
-    const usesBoth = kind === 'again' || kind === 'spaced';
+    const usesBoth = kind !== 'alone' && kind !== 'one-process';
     await (usesBoth ? this.prepareBoth(pool) : pool.prepare());
     // Each set of expired keys has a run, and so a log folder, of its own.
     const number = kind === 'spaced' ? `-${(this.#spacedCount += 1)}` : '';

@@ -64,6 +64,7 @@ async function runPrepare(testbed: Testbed): Promise<void> {
   const mayReachThem = testbed.file.prepare.some(({ sql }) => sql === undefined);
   if (mayReachThem) await renewProcessServers(testbed);
   await runWithServers(testbed, 'prepare');
+  testbed.prepared.hasRunSteps = true;
   testbed.onProgress('the data is prepared');
   if (mayReachThem) for (const server of processServers(testbed)) await server.stop();
 }

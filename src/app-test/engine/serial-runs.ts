@@ -29,6 +29,13 @@ export interface Basis {
   changesOf(state: DataState, encoder: CellEncoder): readonly TableChange[];
 }
 
+function encoded(
+  { state, ...run }: ObservedRun,
+  changesIn: (state: DataState) => readonly TableChange[],
+): SerialRun {
+  return { ...run, changes: state && changesIn(state), expired: state?.expired };
+}
+
 export class SerialRuns {
   readonly #key = randomBytes(16);
   readonly encoder = new CellEncoder(this.#key);
@@ -94,15 +101,22 @@ export class SerialRuns {
     return (this.#basis ??= this.#save());
   }
 
+  /** Whether these runs would show that more values vary. They are not added. */
+  wouldVaryMore(runs: readonly ObservedRun[]): boolean {
+    const { basis, encoder } = this;
+    const { baseline, variation } = basis.reference;
+    const further = runs.map((run) => encoded(run, (state) => basis.changesOf(state, encoder)));
+    const extended = new Reference({ ...baseline, runs: [...baseline.runs, ...further] });
+    return extended.variation.size > variation.size;
+  }
+
   #save(): Basis {
     const initial = commonRows(
       this.#runs.flatMap(({ order, state }) => (order === '' && state ? [state] : [])),
     );
-    const all = this.#runs.map(({ state, ...run }) => ({
-      ...run,
-      changes: state && changesOf(state, initial, this.encoder),
-      expired: state?.expired,
-    }));
+    const all = this.#runs.map((run) =>
+      encoded(run, (state) => changesOf(state, initial, this.encoder)),
+    );
     const runs = all.filter(({ afterExpiryOf }) => afterExpiryOf === undefined);
     const spacedRuns = all.filter(({ afterExpiryOf }) => afterExpiryOf !== undefined);
     const baseline = { ...this.#settings, compared: this.#compared(), runs, spacedRuns };

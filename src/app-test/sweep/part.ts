@@ -2,13 +2,13 @@
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { AppProblem, TrialReport } from '../../chaos/model/app-report.ts';
 import type { Baseline } from '../baseline/baseline.ts';
-import { restorePrepared, withStepsOf } from '../engine/reset.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import type { JvmTuning } from '../instance/jvm-tuning.ts';
 import { KeptProcesses } from '../reuse/kept-processes.ts';
 import { ignoreInconclusive, Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { maskedWorkProblem } from '../verdict/masked-work.ts';
 import { serialProblem } from '../verdict/serial-coverage.ts';
+import { FurtherData } from './further-data.ts';
 import { pauseSets, setLimit } from './further-sets.ts';
 import { noteKnownProblems } from './early-notes.ts';
 import { obstacleOf, sharingHints } from './speed-hints.ts';
@@ -16,6 +16,7 @@ import type { SetPlan } from './server-sets.ts';
 import { Scheduler, type SchedulerOptions } from './scheduler.ts';
 import { endOutage } from './server-trials.ts';
 import type { RenewalWait } from './renewal-wait.ts';
+import type { Spares } from './trial-queue.ts';
 import type { SharedState } from './trial-runner.ts';
 import { idsOf, type TestPart } from './test-plan.ts';
 import { baselineAfter, keepForNextPart, type CarryOver } from './carry-over.ts';
@@ -99,9 +100,10 @@ export async function runPart(
       const only = options.only && idsOf(options.only, part.file.pair).join();
       const facts = servers.renewalWait.offerTo(baseline);
       result.scheduler = new Scheduler(testbed, facts, { ...options, ...servers, only });
+      const data = new FurtherData(baseline);
       const sets = planSets(
         pool,
-        async (index) => withData(await openPool(index), baseline),
+        async (index) => data.prepare(await openPool(index)),
         options,
         pauseSets(baseline, result.scheduler.selections),
       );
@@ -109,6 +111,7 @@ export async function runPart(
       await result.scheduler.run(sets).finally(() => {
         const tookMs = performance.now() - startedMs;
         result.speedHints.push(...sharingHints(testbed, baseline, options.parallelism, tookMs));
+        if (data.speedHint !== undefined) result.speedHints.push(data.speedHint);
       });
     }
     await keepForNextPart(carryOver, part, pool);
@@ -124,18 +127,9 @@ export async function runPart(
   await Promise.all(pools.filter((one) => one !== carryOver.pool).map((one) => one.clear()));
 }
 
-/**
- * Its first trial may replace the lock servers, which then get a copy of this data. Without it, that trial would run
- * `prepare` again, and `serial` would take the new times and random IDs for damage.
- */
-async function withData(pool: KeptProcesses, baseline: Baseline): Promise<KeptProcesses> {
-  await restorePrepared(withStepsOf(pool.testbed, baseline));
-  return pool;
-}
-
 function planSets(
   first: KeptProcesses,
-  openPool: (index: number) => Promise<KeptProcesses>,
+  openPool: Spares<KeptProcesses>['open'],
   { parallelism, only }: PartOptions,
   wantedForPauses: number,
 ): SetPlan<KeptProcesses> {

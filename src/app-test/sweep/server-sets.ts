@@ -8,7 +8,7 @@ import type { Spares, TrialQueue } from './trial-queue.ts';
 
 export interface SetPlan<Slot> {
   /** Each runs trials as soon as it is ready. */
-  readonly initial: readonly (Slot | Promise<Slot>)[];
+  readonly initial: readonly (Slot | Promise<Slot | undefined>)[];
   /** For the trials that mostly wait, and for growth. */
   readonly spares?: Spares<Slot>;
   /** Default: the initial sets. */
@@ -51,7 +51,8 @@ export class ServerSets<Slot> implements SetCounts {
   }
 
   get expectedCount(): number {
-    return Math.max(this.count, Math.min(this.maxCount, this.#wantedCount));
+    const wantedCount = this.#queue.spares === undefined ? 0 : this.#wantedCount;
+    return Math.max(this.count, Math.min(this.maxCount, wantedCount));
   }
 
   get pauseCount(): number {
@@ -108,12 +109,15 @@ export class ServerSets<Slot> implements SetCounts {
 
   /** A set that does not start fails the trials that are waiting. */
   #track(opening: Promise<void>): void {
+    const followCount = (): void => {
+      for (const [limit, concurrencyFor] of this.#limits)
+        limit.concurrency = concurrencyFor(this.count);
+    };
+    followCount();
     this.#openings.push(
-      opening.catch((error: unknown) => {
+      opening.then(followCount, (error: unknown) => {
         this.#queue.fail(error);
       }),
     );
-    for (const [limit, concurrencyFor] of this.#limits)
-      limit.concurrency = concurrencyFor(this.count);
   }
 }

@@ -21,7 +21,8 @@ export interface Ticket {
 
 /** Slots that have no processor core of their own. They are opened on demand. */
 export interface Spares<Slot> {
-  readonly open: (index: number) => Promise<Slot>;
+  /** @returns undefined if the slot cannot be used. No further one is then opened. */
+  readonly open: (index: number) => Promise<Slot | undefined>;
   /** How many of them real pauses may use. */
   readonly forPauses: number;
 }
@@ -85,9 +86,13 @@ export class TrialQueue<Slot> {
   }
 
   /** The slot counts at once, and runs trials as soon as it is ready. */
-  async add(slot: Slot | Promise<Slot>): Promise<void> {
+  async add(opening: Slot | Promise<Slot | undefined>): Promise<void> {
     this.#slotCount += 1;
-    this.#free.push(await slot);
+    const slot = await opening;
+    if (slot === undefined) {
+      this.#slotCount -= 1;
+      this.spares = undefined;
+    } else this.#free.push(slot);
     this.#dispatchSoon();
   }
 
@@ -182,6 +187,11 @@ export class TrialQueue<Slot> {
     if (entry.waits === 'pause' && isFull) return false;
     void this.#run(entry, async () => {
       const slot = this.#freeSpares.pop() ?? (await open(this.#spareCount++));
+      if (slot === undefined) {
+        this.spares = undefined;
+        this.#waiting.push(entry);
+        return;
+      }
       await entry.run(slot);
       this.#freeSpares.push(slot);
     });

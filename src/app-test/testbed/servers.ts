@@ -131,6 +131,8 @@ export interface Servers {
     callers?: LoggedInCallers | undefined;
     /** How many steps of `prepare` have run. A run that delivers tasks omits those that enqueue them. */
     stepCount?: number;
+    /** The steps have run on these servers, so their data is no copy. */
+    hasRunSteps?: boolean;
     /** Only for the first reset with those steps. After that, a restart could break the program's connections. */
     first?: (steps: PrepareSteps, file: ServersRequest['file']) => Promise<void>;
   };

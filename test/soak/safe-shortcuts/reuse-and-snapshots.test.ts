@@ -14,6 +14,7 @@ import {
   service,
   startTest,
 } from '../../helpers/app-harness.ts';
+import { redisJob } from '../../e2e/app/ordering-jobs.ts';
 import { lastTen, slots, wallet } from '../../e2e/app/wallet.ts';
 
 const outcomes = ({ trials }: Pick<Awaited<ReturnType<typeof expectExit>>, 'trials'>) =>
@@ -266,4 +267,21 @@ it('--fail-fast runs the same trials, each once, if the first operation passes',
   expect(fast.operations).toEqual(usual.operations);
   expect(fast.trials.map(({ id }) => id)).toEqual(usual.trials.map(({ id }) => id));
   expect(fast.gapTexts).toEqual(usual.gapTexts);
+});
+
+it.each([
+  ['a random value', '$(od -An -N8 -tx8 /dev/urandom)', false],
+  ['a fixed value', '7', true],
+])('passes a job if prepare writes %s that cannot be copied', async (_, seed, isSideBySide) => {
+  const job = {
+    ...redisJob('copies-seed', 20_000),
+    // The data of a replicated Redis is not copied.
+    lock: { system: 'redis', members: 3 },
+    dependencies: { psp: { type: 'http', optional: true } },
+    prepare: [{ command: `redis-cli -u \${lock.url} SET seed ${seed}` }],
+    invariants: [{ serial: { name: 'same-as-serial' } }],
+  };
+  const { trials, speedHints } = await expectExit(0, job, '--fault', 'overlap', '--jobs', '3');
+  expect(trials.some(({ shared }) => shared)).toBe(isSideBySide);
+  expect(speedHints).toHaveLength(isSideBySide ? 0 : 1);
 });

@@ -76,6 +76,25 @@ it('opens no set for trials that must run alone', async () => {
   expect(await sweep(0.05, { alone: true })).toMatchObject({ count: 1, mostAtOnce: 1 });
 });
 
+it('runs every trial on the first set if a further one cannot be used', async () => {
+  const open = vi.fn(() => Promise.resolve(undefined));
+  const { count, mostAtOnce, ends } = await sweep(0.05, { open });
+  expect({ count, mostAtOnce }).toEqual({ count: 1, mostAtOnce: 1 });
+  expect(ends.filter(({ status }) => status === 'fulfilled')).toHaveLength(60);
+  expect(open).toHaveBeenCalledOnce();
+});
+
+it('runs a real pause on the first set if its own cannot be used', async () => {
+  const queue = new TrialQueue<number>(['pause']);
+  const spares = { open: () => Promise.resolve(undefined), forPauses: 2 };
+  new ServerSets(queue, 4000).open({ initial: [7], spares });
+  const slots = [0, 1].map((rank) =>
+    queue.submit({ fault: 'pause', rank, waits: 'pause' }, (slot) => Promise.resolve(slot)),
+  );
+  await vi.runAllTimersAsync();
+  expect(await Promise.all(slots)).toEqual([7, 7]);
+});
+
 it('fails the remaining trials with the error of a set that does not start', async () => {
   const error = new Error('no space left');
   const { ends } = await sweep(0.05, { open: () => Promise.reject(error) });

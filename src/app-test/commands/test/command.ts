@@ -176,7 +176,7 @@ function addRunOptions(command: Command): void {
   addTrialLimits(command)
     .option(
       '--jobs <n>',
-      'run this many trials side by side, each with its own temporary servers (default: more while the machine is idle, up to 12)',
+      'run this many trials side by side, each with its own temporary servers (default: more while the machine is idle)',
       parallelismValue,
     )
     .option('--refresh-data', 'run the "prepare" steps even if their data was saved')
