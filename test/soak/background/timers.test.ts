@@ -60,9 +60,12 @@ describe('a timer', { timeout: 30 * 60_000 }, () => {
   });
 
   it.each(['fixed', 'fixed-unique-owner'])('orders/%s passes in kept JVMs', async (file) => {
-    const { findings, trials } = await run(0, `orders/${file}`);
+    const { findings, trials } = await run(0, `orders/${file}`, '--jobs', '1');
     expect(findings).toEqual([]);
-    const started = trials.flatMap(({ instances }) => instances.filter(({ reused }) => !reused));
+    // B starts after a real pause.
+    const started = trials
+      .filter(({ variant }) => variant !== 'real-pause')
+      .flatMap(({ instances }) => instances.filter(({ reused }) => !reused));
     expect(started.length).toBeLessThanOrEqual(3);
   });
 });
