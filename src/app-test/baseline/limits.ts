@@ -131,5 +131,5 @@ function tickLimit({ plan }: TickCycle, rounds: number, watchMs = tickWatchMs): 
     return `fencepost stopped the service after ${amount(rounds, 'critical section')} (app.rounds). Work that later ticks would do was not tested.`;
   return plan.periodMs === undefined
     ? 'Each instance ran one whole tick. The next was too far away to wait for.'
-    : `Each run ended when a whole tick changed nothing. A job that did not run within ${formatDuration(watchMs)} of the first was not tested.`;
+    : `Each run ended when a whole tick changed nothing. If the service has another job, it was tested only if it ran within ${formatDuration(watchMs)} of the first.`;
 }

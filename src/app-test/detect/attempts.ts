@@ -49,7 +49,7 @@ export async function withAttemptsDeclared<T>(
         error instanceof RefusedAttempt
           ? `tried ${refusalsText(error.refusals)}`
           : `listens on port ${draft.port ?? 0}`;
-      onNote(`the program or a step ${found}; starting again`);
+      onNote(`the program or a step ${found}; adding that to the file, and starting again`);
     }
   }
 }

@@ -150,7 +150,7 @@ export class TrialRunner {
     const isOpen = (): boolean => needsRepeat(result, finished());
     if (!isOpen() && !needsSerialRun(result)) return result;
     return queue.submit({ fault: plan.fault, rank: urgent, alone: true }, async (pool) => {
-      show(`repeating ${result.report.id}`);
+      show(`repeating ${result.report.id} alone, to check its result`);
       const repeat = (): Promise<FinishedTrial> => this.#execute(pool, plan);
       const variesMore = async (trial: FinishedTrial): Promise<boolean> =>
         needsSerialRun(trial) && baseline.furtherRuns.repeat(pool, baseline);
