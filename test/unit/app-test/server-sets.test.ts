@@ -25,7 +25,10 @@ afterEach(() => {
 });
 
 /** Runs 60 trials of ten seconds. Each keeps this share of the machine busy. */
-async function sweep(busyShare: number, { alone = false, open = () => Promise.resolve(1) } = {}) {
+async function sweep(
+  busyShare: number,
+  { alone = false, open = () => Promise.resolve<number | undefined>(1) } = {},
+) {
   const queue = new TrialQueue<number>(['pause']);
   const sets = new ServerSets(queue, 4000);
   let [left, running, mostAtOnce] = [60, 0, 0];
