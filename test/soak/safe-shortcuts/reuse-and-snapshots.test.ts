@@ -17,6 +17,9 @@ import {
 import { redisJob } from '../../e2e/app/ordering-jobs.ts';
 import { lastTen, slots, wallet } from '../../e2e/app/wallet.ts';
 
+/** A further set of servers has its own processes, and may start a trial before it is known to equal another. */
+const oneSet = ['--jobs', '1'];
+
 const outcomes = ({ trials }: Pick<Awaited<ReturnType<typeof expectExit>>, 'trials'>) =>
   trials.map(({ id, outcome }) => [id, outcome]);
 
@@ -26,13 +29,19 @@ it.each([
   ['caches unchecked', 1, {}],
 ])('gives "%s" the same results with and without reuse', async (variants, exitCode, rest) => {
   const run = (reuse: boolean) =>
-    expectExit(exitCode, wallet(variants, { app: { reuse }, ...rest }).spec, '--max-pairs', '3');
+    expectExit(
+      exitCode,
+      wallet(variants, { app: { reuse }, ...rest }).spec,
+      '--max-pairs',
+      '3',
+      ...oneSet,
+    );
   expect(outcomes(await run(true))).toEqual(outcomes(await run(false)));
 });
 
 it('reuses a service that creates its tables at start-up', async () => {
   const { spec, starts } = wallet('migrates', { prepare: [] });
-  const { trials } = await expectExit(0, spec);
+  const { trials } = await expectExit(0, spec, ...oneSet);
   expect(starts()).toBeLessThan(trials.length / 2);
 });
 
@@ -204,7 +213,7 @@ it.each(['long', 'long loops'])(
   async (variants) => {
     const operations = { take: 'POST /slot', grab: 'POST /grab' };
     const { spec, starts } = slots(variants, { app: { trigger: undefined, operations } });
-    const { gapTexts, trials } = await expectExit(0, spec);
+    const { gapTexts, trials } = await expectExit(0, spec, ...oneSet);
     expect(gapTexts.filter((gap) => gap.includes('not run'))).toEqual([]);
     const isOfPair = ({ id }: { id: string }) => id.endsWith(':same-process@take/grab');
     expect(trials.filter(isOfPair)).toHaveLength(24);
@@ -231,7 +240,13 @@ it.each([
   ['greets', 'INSERT INTO visit', slots],
   ['caches', 'SELECT', wallet],
 ])('says at once why "%s" needs restarts', async (variants, request, program) => {
-  const { stderr, trials } = await expectExit(0, program(variants).spec, '--max-pairs', '0');
+  const { stderr, trials } = await expectExit(
+    0,
+    program(variants).spec,
+    '--max-pairs',
+    '0',
+    ...oneSet,
+  );
   expect(stderr).toMatch(new RegExp(`restarting the service.*${request}.*"ignore"`));
   // A process whose acquire has failed has read nothing, so it can be reused.
   expect(trials.filter(({ shared, fault }) => shared && fault !== 'lock-request')).toEqual([]);
@@ -250,7 +265,13 @@ it.each([
   ['announces', true],
   ['registers', false],
 ])('keeps the process that "%s" at start-up across a setup step: %s', async (variants, isKept) => {
-  const { trials } = await expectExit(0, wallet(variants, lastTen).spec, '--max-pairs', '0');
+  const { trials } = await expectExit(
+    0,
+    wallet(variants, lastTen).spec,
+    '--max-pairs',
+    '0',
+    ...oneSet,
+  );
   expect(trials.some(({ shared }) => shared)).toBe(isKept);
 });
 
@@ -260,12 +281,16 @@ it('compares the declarations of a process that fails its probe', async () => {
   expect(gapTexts.join()).not.toContain('ignores queue');
 });
 
-it('--fail-fast runs the same trials, each once, if the first operation passes', async () => {
+it('--fail-fast runs all the usual trials, each once, if the first operation passes', async () => {
   const operations = { take: 'POST /slot', grab: 'POST /grab' };
   const { spec } = slots('', { app: { trigger: undefined, operations } });
-  const [usual, fast] = [await expectExit(0, spec), await expectExit(0, spec, '--fail-fast')];
+  const usual = await expectExit(0, spec, ...oneSet);
+  const fast = await expectExit(0, spec, '--fail-fast', ...oneSet);
   expect(fast.operations).toEqual(usual.operations);
-  expect(fast.trials.map(({ id }) => id)).toEqual(usual.trials.map(({ id }) => id));
+  // It runs the commits last, so fewer of their pairs are known to equal another.
+  const ids = fast.trials.map(({ id }) => id);
+  expect(ids).toEqual(expect.arrayContaining(usual.trials.map(({ id }) => id)));
+  expect(new Set(ids).size).toBe(ids.length);
   expect(fast.gapTexts).toEqual(usual.gapTexts);
 });
 
