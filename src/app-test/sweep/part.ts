@@ -9,14 +9,12 @@ import { ignoreInconclusive, Inconclusive } from '../../chaos/services/inconclus
 import { maskedWorkProblem } from '../verdict/masked-work.ts';
 import { serialProblem } from '../verdict/serial-coverage.ts';
 import { FurtherData } from './further-data.ts';
-import { pauseSets, setLimit } from './further-sets.ts';
 import { noteKnownProblems } from './early-notes.ts';
 import { obstacleOf, sharingHints } from './speed-hints.ts';
-import type { SetPlan } from './server-sets.ts';
-import { Scheduler, type SchedulerOptions } from './scheduler.ts';
+import { ServerSets, type OpenSet } from './server-sets.ts';
+import { Scheduler, type SchedulerOptions, type TrialServers } from './scheduler.ts';
 import { endOutage } from './server-trials.ts';
 import type { RenewalWait } from './renewal-wait.ts';
-import type { Spares } from './trial-queue.ts';
 import type { SharedState } from './trial-runner.ts';
 import { idsOf, type TestPart } from './test-plan.ts';
 import { baselineAfter, keepForNextPart, type CarryOver } from './carry-over.ts';
@@ -99,16 +97,11 @@ export async function runPart(
       noteKnownProblems(baseline, testbed);
       const only = options.only && idsOf(options.only, part.file.pair).join();
       const facts = servers.renewalWait.offerTo(baseline);
-      result.scheduler = new Scheduler(testbed, facts, { ...options, ...servers, only });
       const data = new FurtherData(baseline);
-      const sets = planSets(
-        pool,
-        async (index) => data.prepare(await openPool(index)),
-        options,
-        pauseSets(baseline, result.scheduler.selections),
-      );
+      const sets = trialServers(pool, async (at) => data.prepare(await openPool(at)), options);
+      result.scheduler = new Scheduler(testbed, facts, { ...options, ...servers, only }, sets);
       const startedMs = performance.now();
-      await result.scheduler.run(sets).finally(() => {
+      await result.scheduler.run().finally(() => {
         const tookMs = performance.now() - startedMs;
         result.speedHints.push(...sharingHints(testbed, baseline, options.parallelism, tookMs));
         if (data.speedHint !== undefined) result.speedHints.push(data.speedHint);
@@ -127,26 +120,24 @@ export async function runPart(
   await Promise.all(pools.filter((one) => one !== carryOver.pool).map((one) => one.clear()));
 }
 
-function planSets(
+function trialServers(
   first: KeptProcesses,
-  openPool: Spares<KeptProcesses>['open'],
+  open: OpenSet<KeptProcesses>,
   { parallelism, only }: PartOptions,
-  wantedForPauses: number,
-): SetPlan<KeptProcesses> {
+): TrialServers {
   const { prepared, copied } = first.testbed;
-  if (obstacleOf(first.testbed) !== undefined) return { initial: [first] };
-  const count = parallelism ?? 1;
-  const initial = Array.from({ length: count }, (_, at) => (at === 0 ? first : openPool(at)));
+  const never = { delay: false, pause: false };
+  if (obstacleOf(first.testbed) !== undefined)
+    return { sets: new ServerSets(first), active: 1, waitsAside: never };
+  const sets = new ServerSets(first, open);
   // Other servers would lack the sessions that the serial runs had.
-  if ((prepared.callers ?? copied) !== undefined) return { initial };
+  if ((prepared.callers ?? copied) !== undefined)
+    return { sets, active: parallelism ?? 1, waitsAside: never };
   return {
-    initial,
+    sets,
+    active: parallelism ?? (only === undefined ? undefined : 1),
     // `--jobs 1` keeps the real pauses apart too.
-    spares: {
-      open: (index) => openPool(count + index),
-      forPauses: parallelism === 1 ? 0 : wantedForPauses,
-    },
-    maxCount: (parallelism ?? only) === undefined ? setLimit() : count,
+    waitsAside: { delay: true, pause: parallelism !== 1 },
   };
 }
 

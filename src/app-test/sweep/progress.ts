@@ -6,7 +6,7 @@ import type { FinishedTrial } from '../strategies/strategy.ts';
 import type { TrialReport } from '../../chaos/model/app-report.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { failures } from '../../chaos/result/trial.ts';
-import type { SetCounts } from './server-sets.ts';
+import type { Concurrency } from './concurrency.ts';
 import type { TrialForecast, TrialsLeft } from './trial-forecast.ts';
 import { getOrInsert } from '../../base/domain/get-or-insert.ts';
 import { redactor } from '../../base/domain/redactor.ts';
@@ -36,7 +36,7 @@ export function roughDuration(ms: number): string {
 export class TrialProgress {
   /** What is happening now. */
   activity = '';
-  readonly #sets: SetCounts;
+  readonly #sets: Pick<Concurrency<unknown>, 'counts'>;
   readonly #forecast: TrialForecast;
   readonly #violated = new Set<string>();
   /** The time of the finished trials of each fault, on all sets, with their repetitions, but without real pauses. */
@@ -48,7 +48,7 @@ export class TrialProgress {
   /** The trials of earlier runs, which took no time. */
   #savedCount = 0;
 
-  constructor(forecast: TrialForecast, sets: SetCounts, costs: ExpectedCosts) {
+  constructor(forecast: TrialForecast, sets: Pick<Concurrency<unknown>, 'counts'>, costs: ExpectedCosts) {
     this.#sets = sets;
     this.#forecast = forecast;
     this.#costs = costs;
@@ -89,7 +89,7 @@ export class TrialProgress {
       trialsMs += trials * trialMs;
       pausesMs += realPauses * (trialMs + this.#costs.pauseMs);
     }
-    const { pauseCount, expectedCount } = this.#sets;
+    const { pause: pauseCount, expectedActive: expectedCount } = this.#sets.counts;
     return pauseCount === 0
       ? (trialsMs + pausesMs) / expectedCount
       : Math.max(trialsMs / expectedCount, pausesMs / pauseCount);
@@ -98,12 +98,12 @@ export class TrialProgress {
   #addTime({ fault, variant }: TrialReport, nowMs: number): void {
     const isPause = variant === 'real-pause';
     // It has delayed no other trial, so the time since the last one belongs to the next.
-    if (isPause && this.#sets.pauseCount > 0) return;
+    if (isPause && this.#sets.counts.pause > 0) return;
     const sinceMs = this.#finishedMs;
     this.#finishedMs = nowMs;
     if (sinceMs === undefined || isPause) return;
     const times = getOrInsert(this.#times, fault, () => ({ ms: 0, trials: 0 }));
-    times.ms += (nowMs - sinceMs) * this.#sets.count;
+    times.ms += (nowMs - sinceMs) * this.#sets.counts.active;
     times.trials += 1;
   }
 

@@ -18,8 +18,8 @@ import type { FinishedTrial } from '../strategies/strategy.ts';
 import { TrialProgress, LiveNotes } from './progress.ts';
 import { TrialForecast, type BatchNoun } from './trial-forecast.ts';
 import { TrialQueue, type Ticket } from './trial-queue.ts';
-import { ServerSets, type SetPlan } from './server-sets.ts';
-import { setStartMs } from './further-sets.ts';
+import { Concurrency, type ConcurrencyPlan, type TrialCounts } from './concurrency.ts';
+import type { ServerSets } from './server-sets.ts';
 import { KnownCauses } from './known-causes.ts';
 import {
   announceServerTrials,
@@ -46,6 +46,10 @@ export interface SchedulerOptions extends SweepOptions, ServerTrialOptions, Tria
   readonly rewrittenFiles?: RewrittenFiles | undefined;
 }
 
+export interface TrialServers extends Pick<ConcurrencyPlan, 'active' | 'waitsAside'> {
+  readonly sets: ServerSets<KeptProcesses>;
+}
+
 /** The same problem is likely to recur, and each timeout is expensive. */
 const maxTimeouts = 3;
 const progressEveryMs = 500;
@@ -57,14 +61,14 @@ export class Scheduler {
   readonly equivalent = { count: 0, points: [] as string[] };
   /** The faults whose selected trials and confirmations have all run. */
   readonly finishedFaults = new Set<AppFaultName>();
-  readonly selections: TrialSelections;
+  readonly #selections: TrialSelections;
   readonly #stoppedFaults = new Set<AppFaultName>();
   readonly #testbed: Testbed;
   readonly #baseline: Baseline;
   readonly #options: SchedulerOptions & SharedState;
   readonly #runner: TrialRunner;
   readonly #queue: TrialQueue<KeptProcesses>;
-  readonly #sets: ServerSets<KeptProcesses>;
+  readonly #concurrency: Concurrency<KeptProcesses>;
   readonly #forecast: TrialForecast;
   readonly #progress: TrialProgress;
   /** By fault, in the order of their plans. */
@@ -79,18 +83,20 @@ export class Scheduler {
   /** The results of the scripts by ID, so that those trials do not run twice. */
   readonly #scripted = new Map<string, FinishedTrial>();
 
-  constructor(testbed: Testbed, baseline: Baseline, options: SchedulerOptions & SharedState) {
+  constructor(testbed: Testbed, baseline: Baseline, options: SchedulerOptions & SharedState, servers: TrialServers) {
     this.#testbed = testbed;
     this.#baseline = baseline;
     this.#options = options;
-    this.selections = selectTrials(baseline, options);
+    this.#selections = selectTrials(baseline, options);
     this.#notes = new LiveNotes(testbed);
     // The trials of a worker or a leader are slow, and its bugs usually need a lost lease.
-    this.#queue = new TrialQueue(baseline.faults, options.failFast && baseline.unit.isUnprompted);
-    this.#sets = new ServerSets(this.#queue, setStartMs(baseline));
+    const takesTurns = options.failFast && baseline.unit.isUnprompted;
+    this.#queue = new TrialQueue(servers.sets, baseline.faults, takesTurns);
     this.#forecast = new TrialForecast(options.maxPairs ?? Infinity);
     const costs = expectedCosts(testbed, baseline, options);
-    this.#progress = new TrialProgress(this.#forecast, this.#sets, costs);
+    const warmUpMs = baseline.keepsProcesses ? 2 * baseline.profile.startupMs : 0;
+    this.#concurrency = new Concurrency(this.#queue, { ...servers, ...costs, warmUpMs });
+    this.#progress = new TrialProgress(this.#forecast, this.#concurrency, costs);
     this.#order = new TrialOrder(baseline, ranking(baseline), options);
     options.rewrittenFiles?.afterBaselines();
     this.#saved = new PartTrials(options.savedTrials, testbed, baseline);
@@ -137,26 +143,26 @@ export class Scheduler {
     return [...this.trials, ...this.confirmations];
   }
 
-  async run(sets: SetPlan<KeptProcesses>): Promise<void> {
+  async run(): Promise<void> {
     const { faults } = this.#baseline;
-    this.#sets.open(sets);
     for (const fault of faults) {
       const isNamed = this.#options.only !== undefined;
       this.#forecast.plan(fault, isNamed ? noTrials : this.#sweepOf(fault).planned);
     }
     this.#notes.add('no work', this.#baseline.lacksWork);
+    this.#concurrency.adjust(this.#forecast.left);
     const ticker = setInterval(() => {
-      this.#sets.growIfDue(this.#forecast);
+      this.#concurrency.adjust(this.#forecast.left);
       this.#show();
     }, progressEveryMs);
     try {
       // With one set of servers, the situations run in turn, so that a replica stays down for all its trials.
-      const situationsAtOnce = (count: number): number => (count > 1 ? Infinity : 1);
-      await this.#settle([this.#sets.withLimit(situationsAtOnce, (one) => this.#runFaults(one))]);
+      const situations = ({ active }: TrialCounts): number => (active > 1 ? Infinity : 1);
+      await this.#settle([this.#concurrency.withLimit(situations, (one) => this.#runFaults(one))]);
       for (const fault of faults) await this.#repeatBreach(fault);
     } finally {
       clearInterval(ticker);
-      await this.#sets.untilOpened();
+      await this.#queue.sets.untilOpened();
       if (performance.now() >= this.#options.endsAtMs)
         for (const fault of faults) this.#confirmer.acceptUnrepeated(fault, () => 'deadline');
     }
@@ -181,11 +187,11 @@ export class Scheduler {
   async #runFaults(inTurn: LimitFunction): Promise<void> {
     const { faults } = this.#baseline;
     const { only, failFast } = this.#options;
-    await announceServerTrials(this.#testbed, this.#baseline, this.selections, this.#options);
+    await announceServerTrials(this.#testbed, this.#baseline, this.#selections, this.#options);
     this.#noteBaselineGaps();
     const situations: readonly AppFaultName[] =
       only === undefined ? faults.filter(isCoreFault) : [];
-    const waitsAside = this.#sets.pauseCount > 0;
+    const waitsAside = this.#concurrency.counts.pause > 0;
     // With `--fail-fast`, a violation that needs no fault is reported first.
     const isScriptFirst = !failFast || faults.every(isCoreFault);
     if (isScriptFirst)
@@ -237,7 +243,7 @@ export class Scheduler {
       run: this.#runEach.bind(this, fault),
       hasStopped: () => this.#stoppedFaults.has(fault),
     };
-    const selection = this.selections.get(fault) ?? { selected: [], script: [], plannedCount: 0 };
+    const selection = this.#selections.get(fault) ?? { selected: [], script: [], plannedCount: 0 };
     return getOrInsert(this.#sweeps, fault, () => new FaultSweep(fault, selection, context));
   }
 
@@ -298,12 +304,12 @@ export class Scheduler {
         if (this.#options.failFast) await this.#confirming(() => this.#confirmer.confirm(fault));
       }
     };
-    const forPauses = variant === 'real-pause' ? this.#sets.pauseCount : 0;
     // A trial is chosen only when it can start, because a result may show that it need not run.
-    const workersFor = (sets: number): number => Math.max(sets, forPauses);
+    const workersFor = ({ active, pause }: TrialCounts): number =>
+      Math.max(active, variant === 'real-pause' ? pause : 0);
     try {
-      await this.#sets.withLimit(workersFor, (limit) =>
-        this.#settle(Array.from({ length: workersFor(this.#sets.maxCount) }, () => limit(work))),
+      await this.#concurrency.withLimit(workersFor, (limit) =>
+        this.#settle(Array.from({ length: this.#concurrency.maxTrials }, () => limit(work))),
       );
       return batch.finished;
     } finally {

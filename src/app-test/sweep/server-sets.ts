@@ -1,123 +1,85 @@
-/** The sets of servers on which the trials of one part run. Their number grows while the machine is idle. */
-import pLimit, { type LimitFunction } from 'p-limit';
-import { loadBetween, sampleLoad } from '../../base/platform/processes/load.ts';
-import type { Load, LoadSample } from '../../base/platform/processes/load.ts';
-import { wantedSets } from './further-sets.ts';
-import type { TrialsLeft } from './trial-forecast.ts';
-import type { Spares, TrialQueue } from './trial-queue.ts';
+/** The sets of servers on which the trials of one part run. A further one is opened when a trial finds none free. */
 
-export interface SetPlan<Slot> {
-  /** Each runs trials as soon as it is ready. */
-  readonly initial: readonly (Slot | Promise<Slot | undefined>)[];
-  /** For the trials that mostly wait, and for growth. */
-  readonly spares?: Spares<Slot>;
-  /** Default: the initial sets. */
-  readonly maxCount?: number;
+/** @returns undefined if the set cannot be used. No further one is then opened. */
+export type OpenSet<Slot> = (index: number) => Promise<Slot | undefined>;
+
+/** What a trial leaves on its set, such as running processes or a stopped replica, is of most use to a similar one. */
+export interface SetUse {
+  readonly fault: string;
+  readonly waitsAside: boolean;
 }
 
-export interface SetCounts {
-  /** Including those that are still starting. */
-  readonly count: number;
-  /** With those that the load leaves room for. */
-  readonly expectedCount: number;
-  /** How many real pauses can wait beside the other trials. With none, they take their turn. */
-  readonly pauseCount: number;
-}
+/** PostgreSQL and Redis, with their data. It stands until a set has been opened. */
+const typicalOpenMs = 1000;
 
-interface Forecast {
-  readonly left: readonly Omit<TrialsLeft, 'fault'>[];
-}
+export class ServerSets<Slot> {
+  /** The longest unused comes first. */
+  readonly #free: { readonly set: Slot; readonly lastUse?: SetUse }[];
+  readonly #openings = new Set<Promise<void>>();
+  readonly #opened = { ms: 0, count: 0 };
+  #open: OpenSet<Slot> | undefined;
+  #lastIndex = 0;
 
-/** The time over which the load is measured. */
-const windowMs = { min: 2000, max: 10_000 };
-
-export class ServerSets<Slot> implements SetCounts {
-  maxCount = 0;
-  readonly #queue: TrialQueue<Slot>;
-  readonly #startMs: number;
-  readonly #openings: Promise<void>[] = [];
-  readonly #limits = new Map<LimitFunction, (sets: number) => number>();
-  #samples: LoadSample[] = [];
-  #wantedCount = 0;
-
-  /** @param startMs the time that a further set needs before it runs trials at full speed */
-  constructor(queue: TrialQueue<Slot>, startMs: number) {
-    this.#queue = queue;
-    this.#startMs = startMs;
+  constructor(first: Slot, open?: OpenSet<Slot>) {
+    this.#free = [{ set: first }];
+    this.#open = open;
   }
 
-  get count(): number {
-    return this.#queue.slotCount;
+  /** How many there can be. */
+  get maxCount(): number {
+    return this.#open === undefined ? 1 + this.#opened.count : Infinity;
   }
 
-  get expectedCount(): number {
-    const wantedCount = this.#queue.spares === undefined ? 0 : this.#wantedCount;
-    return Math.max(this.count, Math.min(this.maxCount, wantedCount));
+  get openingCount(): number {
+    return this.#openings.size;
   }
 
-  get pauseCount(): number {
-    return this.#queue.spares?.forPauses ?? 0;
+  get freeCount(): number {
+    return this.#free.length;
   }
 
-  open({ initial, spares, maxCount = initial.length }: SetPlan<Slot>): void {
-    this.#queue.spares = spares;
-    this.maxCount = maxCount;
-    for (const slot of initial) this.#track(this.#queue.add(slot));
+  /** The mean time until a further set has its data. */
+  get openMs(): number {
+    const { ms, count } = this.#opened;
+    return count === 0 ? typicalOpenMs : ms / count;
   }
 
-  /** Gives `work` a limit whose concurrency follows the number of sets. */
-  async withLimit<T>(
-    concurrencyFor: (sets: number) => number,
-    work: (limit: LimitFunction) => Promise<T>,
-  ): Promise<T> {
-    const limit = pLimit(concurrencyFor(this.count));
-    this.#limits.set(limit, concurrencyFor);
-    return work(limit).finally(() => this.#limits.delete(limit));
-  }
-
-  /** Call it regularly. */
-  growIfDue(forecast: Forecast): void {
-    const { spares, trialMs } = this.#queue;
-    if (spares === undefined || this.count >= this.maxCount) return;
-    if (trialMs === undefined) {
-      // The load says nothing while a set is starting or has nothing to do.
-      this.#samples = [];
-      return;
-    }
-    const load = this.#recentLoad();
-    if (load === undefined) return;
-    const trials = forecast.left.reduce(
-      (sum, one) => sum + one.trials + (this.pauseCount > 0 ? 0 : one.realPauses),
-      0,
+  take({ fault, waitsAside }: SetUse): Slot | undefined {
+    const similarities = this.#free.map(({ lastUse }) =>
+      lastUse?.waitsAside === waitsAside ? 1 + Number(lastUse.fault === fault) : 0,
     );
-    this.#wantedCount = wantedSets({ sets: this.count, trials, trialMs }, load, this.#startMs);
-    if (this.#wantedCount > this.count) this.#track(this.#queue.grow(spares));
+    return this.#free.splice(similarities.lastIndexOf(Math.max(...similarities)), 1)[0]?.set;
+  }
+
+  giveBack(set: Slot, lastUse: SetUse): void {
+    this.#free.push({ set, lastUse });
+  }
+
+  /** @returns undefined if there can be no further set */
+  openAnother(): Promise<void> | undefined {
+    if (this.#open === undefined) return undefined;
+    this.#lastIndex += 1;
+    const opening = this.#add(this.#open(this.#lastIndex)).finally(() =>
+      this.#openings.delete(opening),
+    );
+    this.#openings.add(opening);
+    return opening;
   }
 
   /** Servers that are still starting could not be stopped. */
   async untilOpened(): Promise<void> {
-    await Promise.all(this.#openings);
+    await Promise.allSettled(this.#openings);
   }
 
-  /** @returns undefined until it has been measured for long enough */
-  #recentLoad(): Load | undefined {
-    const now = sampleLoad();
-    this.#samples = [...this.#samples.filter(({ atMs }) => now.atMs - atMs <= windowMs.max), now];
-    const [first = now] = this.#samples;
-    return now.atMs - first.atMs >= windowMs.min ? loadBetween(first, now) : undefined;
-  }
-
-  /** A set that does not start fails the trials that are waiting. */
-  #track(opening: Promise<void>): void {
-    const followCount = (): void => {
-      for (const [limit, concurrencyFor] of this.#limits)
-        limit.concurrency = concurrencyFor(this.count);
-    };
-    followCount();
-    this.#openings.push(
-      opening.then(followCount, (error: unknown) => {
-        this.#queue.fail(error);
-      }),
-    );
+  async #add(opening: Promise<Slot | undefined>): Promise<void> {
+    const startedMs = performance.now();
+    const set = await opening;
+    if (set === undefined) {
+      this.#open = undefined;
+      return;
+    }
+    this.#opened.ms += performance.now() - startedMs;
+    this.#opened.count += 1;
+    this.#free.push({ set });
   }
 }

@@ -48,13 +48,14 @@ export function expectedCosts(
   baseline: Baseline,
   { laterTrials = 0, sparesPrimary = false }: ServerTrialOptions,
 ): ExpectedCosts {
+  const pauseMs = usualPauseMs(baseline);
   return {
     outageMs(fault) {
       if (live && !sparesPrimary && !sharesOutage(fault))
         return isServerFault(fault) ? typicalTrialMs : 0;
       return replacesPrimary(fault) ? typicalLabFailoverMs : 0;
     },
-    pauseMs: usualPauseMs(baseline) + rowPrecisionMs,
+    pauseMs: pauseMs === 0 ? 0 : pauseMs + rowPrecisionMs,
     laterMs: laterTrials * typicalTrialMs,
   };
 }

@@ -1,5 +1,6 @@
-/** Assigns waiting trials to free slots, of which there is one for each testbed. */
+/** Starts the waiting trials in their order, as far as the limits and the sets of servers allow. */
 import type { AppFaultName } from '../../chaos/model/app-faults.ts';
+import type { ServerSets } from './server-sets.ts';
 
 export interface Ticket {
   readonly fault: AppFaultName;
@@ -12,19 +13,16 @@ export interface Ticket {
   /** Nothing else may run meanwhile. */
   readonly alone?: boolean;
   /**
-   * It mostly waits, so it takes a spare slot if there are any.
-   * - `delay`: it waits from its start. Only one ticket may have this.
-   * - `pause`: it needs a processor until it calls `onPause`
+   * It mostly waits, so it may run in addition to the active trials.
+   * - `delay`: it waits from its start
+   * - `pause`: it is active until it calls `onPause`
    */
   readonly waits?: 'delay' | 'pause' | undefined;
 }
 
-/** Slots that have no processor core of their own. They are opened on demand. */
-export interface Spares<Slot> {
-  /** @returns undefined if the slot cannot be used. No further one is then opened. */
-  readonly open: (index: number) => Promise<Slot | undefined>;
-  /** How many of them real pauses may use. */
-  readonly forPauses: number;
+/** How many trials of each kind may run at once. With 0, a trial of that kind counts as active to its end. */
+export interface QueueLimits extends Readonly<Record<NonNullable<Ticket['waits']>, number>> {
+  readonly active: number;
 }
 
 /** What a running trial can learn from the queue, and report to it. */
@@ -39,8 +37,8 @@ interface Entry<Slot> extends Ticket {
   readonly cancel: (error: unknown) => void;
   /** Another trial has run at the same time. */
   hadCompany: boolean;
-  hasPaused: boolean;
   startedMs: number;
+  pausedAtMs?: number;
 }
 
 /** A turn lasts at least this long and this many trials, whose first may have to start the program. */
@@ -48,13 +46,10 @@ const turnMs = 60_000;
 const turnTrials = 3;
 
 export class TrialQueue<Slot> {
-  spares: Spares<Slot> | undefined;
-  readonly #freeSpares: Slot[] = [];
-  #spareCount = 0;
+  readonly sets: ServerSets<Slot>;
+  #limits: QueueLimits = { active: 1, delay: 0, pause: 0 };
   readonly #faults: readonly AppFaultName[];
-  readonly #free: Slot[] = [];
-  #slotCount = 0;
-  readonly #finished = { ms: 0, trials: 0 };
+  readonly #finished = { activeMs: 0, trials: 0 };
   readonly #waiting: Entry<Slot>[] = [];
   readonly #running = new Set<Entry<Slot>>();
   readonly #takesTurns: boolean;
@@ -62,44 +57,33 @@ export class TrialQueue<Slot> {
   readonly #failure = new AbortController();
 
   /** @param takesTurns the faults take turns, so that one with many trials hides no other */
-  constructor(faults: readonly AppFaultName[], takesTurns = false) {
+  constructor(sets: ServerSets<Slot>, faults: readonly AppFaultName[], takesTurns = false) {
+    this.sets = sets;
     this.#takesTurns = takesTurns;
     this.#faults = faults;
   }
 
-  /** Without the spare ones. */
-  get slotCount(): number {
-    return this.#slotCount;
+  get limits(): QueueLimits {
+    return this.#limits;
   }
 
-  /**
-   * The mean time of a trial in an ordinary slot. Those that are running count with their time so far.
-   * Undefined unless every such slot is in use, and a further one could be.
-   */
-  get trialMs(): number | undefined {
-    const running = [...this.#running].filter((one) => !this.#usesSpare(one));
-    if (running.length < this.#slotCount || running.some(({ alone }) => alone)) return undefined;
-    const nowMs = performance.now();
-    const { ms, trials } = this.#finished;
-    const totalMs = running.reduce((sum, { startedMs }) => sum + nowMs - startedMs, ms);
-    return totalMs / Math.max(1, running.length, trials);
-  }
-
-  /** The slot counts at once, and runs trials as soon as it is ready. */
-  async add(opening: Slot | Promise<Slot | undefined>): Promise<void> {
-    this.#slotCount += 1;
-    const slot = await opening;
-    if (slot === undefined) {
-      this.#slotCount -= 1;
-      this.spares = undefined;
-    } else this.#free.push(slot);
+  set limits(limits: QueueLimits) {
+    this.#limits = limits;
     this.#dispatchSoon();
   }
 
-  /** Makes a spare slot an ordinary one. */
-  async grow({ open }: Spares<Slot>): Promise<void> {
-    const isWanted = this.#waiting.some((one) => this.#usesSpare(one));
-    await this.add((isWanted ? undefined : this.#freeSpares.pop()) ?? open(this.#spareCount++));
+  /** Whether a higher limit of active trials could let another one start. */
+  get isFull(): boolean {
+    const running = [...this.#running];
+    return this.#activeCount(running) >= this.#limits.active && !running.some(({ alone }) => alone);
+  }
+
+  /** The mean time for which a trial is active. Those that are running count with their time so far. */
+  get activeMs(): number {
+    const running = [...this.#running];
+    const { activeMs, trials } = this.#finished;
+    const totalMs = running.reduce((sum, one) => sum + this.#activeMsOf(one), activeMs);
+    return totalMs / Math.max(1, running.length, trials);
   }
 
   /** Once any `work` has failed, nothing more starts, and everything that waits rejects with its error. */
@@ -108,7 +92,7 @@ export class TrialQueue<Slot> {
       const turn: Turn = {
         hadCompany: () => entry.hadCompany,
         onPause: () => {
-          entry.hasPaused = true;
+          entry.pausedAtMs = performance.now();
           this.#dispatchSoon();
         },
       };
@@ -117,7 +101,6 @@ export class TrialQueue<Slot> {
         run: (slot) => work(slot, turn).then(resolve),
         cancel: reject,
         hadCompany: false,
-        hasPaused: false,
         startedMs: 0,
       };
       this.#waiting.push(entry);
@@ -141,6 +124,18 @@ export class TrialQueue<Slot> {
     const { aborted } = this.#failure.signal;
     if (aborted)
       for (const { cancel } of this.#waiting.splice(0)) cancel(this.#failure.signal.reason);
+    const due = this.#dueEntries();
+    // The others have the first choice, because they gain most from the processes on a set.
+    due.sort((a, b) => Number(this.#waitsAside(a)) - Number(this.#waitsAside(b)));
+    const startable = due.splice(0, this.sets.freeCount);
+    for (const entry of startable) void this.#run(entry);
+    // A trial of a fault that has stopped gives its set back at once.
+    if (startable.length > 0) this.#dispatchSoon();
+    else if (due.length > this.sets.openingCount) void this.#openSet();
+  }
+
+  /** The waiting trials that the limits allow to start now. */
+  #dueEntries(): Entry<Slot>[] {
     this.#waiting.sort(
       (a, b) =>
         Number(a.isPair ?? false) - Number(b.isPair ?? false) ||
@@ -148,54 +143,44 @@ export class TrialQueue<Slot> {
         this.#turnOf(a) - this.#turnOf(b) ||
         a.rank - b.rank,
     );
+    const due: Entry<Slot>[] = [];
     let isAloneDue = false;
-    for (const entry of [...this.#waiting]) {
-      const running = [...this.#running];
-      if (running.some(({ alone }) => alone)) return;
-      if (entry.alone === true && running.length > 0) {
+    for (const entry of this.#waiting) {
+      const others = [...this.#running, ...due];
+      if (others.some(({ alone }) => alone)) break;
+      if (entry.alone === true && others.length + this.sets.openingCount > 0) {
         // The others go on until the waiting trials have ended, because those may last for minutes.
-        if (!running.some((one) => this.#usesSpare(one))) return;
+        if (!others.some((one) => this.#waitsAside(one))) break;
         isAloneDue = true;
-        continue;
-      }
-      const hasStarted = this.#usesSpare(entry)
-        ? !isAloneDue && this.#startOnSpare(entry)
-        : this.#start(entry);
-      if (hasStarted) this.#waiting.splice(this.#waiting.indexOf(entry), 1);
+      } else if (!(isAloneDue && this.#waitsAside(entry)) && this.#fits(entry, others))
+        due.push(entry);
     }
+    return due;
   }
 
-  #usesSpare({ waits }: Ticket): boolean {
-    if (this.spares === undefined) return false;
-    return waits === 'delay' || (waits === 'pause' && this.spares.forPauses > 0);
+  #fits(entry: Entry<Slot>, others: readonly Entry<Slot>[]): boolean {
+    const { waits } = entry;
+    const [before, after] = [this.#activeCount(others), this.#activeCount([...others, entry])];
+    if (after > before && after > this.#limits.active) return false;
+    if (waits === undefined || !this.#waitsAside(entry)) return true;
+    return others.filter((one) => one.waits === waits).length < this.#limits[waits];
   }
 
-  /** @returns false if no slot is free */
-  #start(entry: Entry<Slot>): boolean {
-    const slot = this.#free.pop();
-    if (slot === undefined) return false;
-    void this.#run(entry, () => entry.run(slot)).then(() => this.#free.push(slot));
-    return true;
+  /** One real pause may always begin, so that the waits overlap the other trials. */
+  #activeCount(entries: readonly Entry<Slot>[]): number {
+    const aside = entries.filter((one) => this.#waitsAside(one));
+    const beginning = aside.filter((one) => one.waits === 'pause' && one.pausedAtMs === undefined);
+    return entries.length - aside.length + Math.max(0, beginning.length - 1);
   }
 
-  /** Pauses begin one after the other, so that their starts do not disturb the trials that must keep a lease. */
-  #startOnSpare(entry: Entry<Slot>): boolean {
-    if (this.spares === undefined) return false;
-    const { open, forPauses } = this.spares;
-    const pauses = [...this.#running].filter(({ waits }) => waits === 'pause');
-    const isFull = pauses.length >= forPauses || pauses.some(({ hasPaused }) => !hasPaused);
-    if (entry.waits === 'pause' && isFull) return false;
-    void this.#run(entry, async () => {
-      const slot = this.#freeSpares.pop() ?? (await open(this.#spareCount++));
-      if (slot === undefined) {
-        this.spares = undefined;
-        this.#waiting.push(entry);
-        return;
-      }
-      await entry.run(slot);
-      this.#freeSpares.push(slot);
-    });
-    return true;
+  #waitsAside({ waits }: Ticket): boolean {
+    return waits !== undefined && this.#limits[waits] > 0;
+  }
+
+  #activeMsOf(entry: Entry<Slot>): number {
+    const endMs = performance.now();
+    if (!this.#waitsAside(entry)) return endMs - entry.startedMs;
+    return entry.waits === 'delay' ? 0 : (entry.pausedAtMs ?? endMs) - entry.startedMs;
   }
 
   #turnOf({ fault, rank }: Ticket): number {
@@ -205,22 +190,36 @@ export class TrialQueue<Slot> {
     return turns * this.#faults.length + this.#faults.indexOf(fault);
   }
 
-  async #run(entry: Entry<Slot>, work: () => Promise<void>): Promise<void> {
+  /** A set that does not start fails the trials that are waiting. */
+  async #openSet(): Promise<void> {
+    const opening = this.sets.openAnother();
+    if (opening === undefined) return;
+    this.#dispatchSoon();
+    await opening.catch((error: unknown) => {
+      this.fail(error);
+    });
+    this.#dispatchSoon();
+  }
+
+  async #run(entry: Entry<Slot>): Promise<void> {
+    const use = { fault: entry.fault, waitsAside: this.#waitsAside(entry) };
+    const set = this.sets.take(use);
+    if (set === undefined) return;
+    this.#waiting.splice(this.#waiting.indexOf(entry), 1);
     entry.startedMs = performance.now();
     this.#running.add(entry);
     if (this.#running.size > 1) for (const one of this.#running) one.hadCompany = true;
-    await work().catch((error: unknown) => {
+    await entry.run(set).catch((error: unknown) => {
       entry.cancel(error);
       this.fail(error);
     });
     this.#running.delete(entry);
-    const tookMs = performance.now() - entry.startedMs;
+    this.sets.giveBack(set, use);
     const { ms = 0, trials = 0 } = this.#used.get(entry.fault) ?? {};
+    const tookMs = performance.now() - entry.startedMs;
     this.#used.set(entry.fault, { ms: ms + tookMs, trials: trials + 1 });
-    if (!this.#usesSpare(entry)) {
-      this.#finished.ms += tookMs;
-      this.#finished.trials += 1;
-    }
+    this.#finished.activeMs += this.#activeMsOf(entry);
+    this.#finished.trials += 1;
     this.#dispatchSoon();
   }
 }
