@@ -28,8 +28,8 @@ export async function outlast(trial: TrialExecutor, action: Action<'outlast'>): 
   const { baseline, testbed, settings } = trial;
   const pausedMs = await timePause(trial, action);
   const marginMs = baseline.maxPauseMs === undefined && pausedMs > 0 ? rowPrecisionMs : 0;
-  settings.onPause?.();
-  await sleep(pausedMs + marginMs, undefined, { signal: testbed.signal });
+  const wait = sleep(pausedMs + marginMs, undefined, { signal: testbed.signal });
+  await (settings.pause?.(wait) ?? wait);
   trial.pausedMs = pausedMs;
   if (pausedMs > 0)
     trial.addEvent(action.instance, 'fault', `stayed paused for ${formatDuration(pausedMs)}`);

@@ -55,8 +55,8 @@ export interface TrialSettings {
   readonly waitsInFull?: boolean;
   /** No trial can wait for it. The invariants are then also checked between the delivery of A's request and A's next step. */
   readonly isLeaseTooLong?: boolean;
-  /** Is called when a real pause begins, during which the trial needs no processor. */
-  readonly onPause?: (() => void) | undefined;
+  /** Awaits the end of a real pause, during which the trial needs no processor. */
+  readonly pause?: ((wait: Promise<void>) => Promise<void>) | undefined;
 }
 
 export class TrialExecutor extends Executor {

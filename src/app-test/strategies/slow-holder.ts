@@ -48,8 +48,21 @@ export function waitsOutLongLease(
   return fault === 'slow-holder' && target === undefined && isLong;
 }
 
+/** The longest that one of its trials waits for the lease. */
+export function slowStepMs(program: ProgramFacts): number {
+  const [place] = slowHolder.plan(program);
+  const plan = place && { ...place, fault: 'slow-holder' };
+  return plan && obstacleTo(plan, program) === undefined
+    ? slowHolderLeases * (program.profile.leaseMs ?? 0)
+    : 0;
+}
+
+function obstacleTo(plan: TrialSpec, program: ProgramFacts): string | undefined {
+  return waitsOutLongLease(plan, program) ? undefined : whyNotOutwait(plan, program);
+}
+
 function* run(plan: TrialSpec, program: ProgramFacts): Script<StrategyResult> {
-  const tooLong = waitsOutLongLease(plan, program) ? undefined : whyNotOutwait(plan, program);
+  const tooLong = obstacleTo(plan, program);
   if (tooLong !== undefined) return notReached(tooLong);
   return yield* plan.variant === 'holder-delay' && plan.target !== undefined
     ? lateRenewal(plan, plan.target, program)

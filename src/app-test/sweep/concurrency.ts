@@ -3,8 +3,10 @@ import pLimit, { type LimitFunction } from 'p-limit';
 import { loadBetween, sampleLoad } from '../../base/platform/processes/load.ts';
 import type { Load, LoadSample } from '../../base/platform/processes/load.ts';
 import { activeLimit, pauseLimit, wantedActive, wantedPauses } from './concurrency-limits.ts';
+import type { Capacity } from './time-left.ts';
 import type { TrialsLeft } from './trial-forecast.ts';
-import type { QueueLimits, TrialQueue } from './trial-queue.ts';
+import { totalOf, type TrialTimes, type WorkLeft } from './trial-times.ts';
+import type { TrialQueue } from './trial-queue.ts';
 
 export interface ConcurrencyPlan {
   /** How many trials are active at once. By default, that follows the load. */
@@ -17,92 +19,102 @@ export interface ConcurrencyPlan {
   readonly warmUpMs: number;
 }
 
-export interface TrialCounts extends QueueLimits {
-  /** With those that the load leaves room for. */
-  readonly expectedActive: number;
-}
-
-type Left = readonly Omit<TrialsLeft, 'fault'>[];
-
 /** The time over which the load is measured. */
 const windowMs = { min: 2000, max: 10_000 };
+const noLoad: Load = { idleShare: 1, loopUtilization: 0 };
 
 export class Concurrency<Slot> {
   /** No more trials will ever run at once. */
   readonly maxTrials: number;
   readonly #queue: TrialQueue<Slot>;
+  readonly #times: TrialTimes;
   readonly #plan: ConcurrencyPlan;
-  readonly #max: Omit<QueueLimits, 'delay'>;
-  readonly #followers = new Map<LimitFunction, (counts: TrialCounts) => number>();
+  readonly #max: Capacity;
+  readonly #followers = new Map<LimitFunction, (limits: Capacity) => number>();
+  #lastSample: LoadSample | undefined;
+  /** Since the queue became full, or its limit changed. */
   #samples: LoadSample[] = [];
-  #wantedActive = 0;
 
-  constructor(queue: TrialQueue<Slot>, plan: ConcurrencyPlan) {
+  constructor(queue: TrialQueue<Slot>, times: TrialTimes, plan: ConcurrencyPlan) {
     const { active, waitsAside } = plan;
     this.#queue = queue;
+    this.#times = times;
     this.#plan = plan;
     this.#max = { active: active ?? activeLimit(), pause: waitsAside.pause ? pauseLimit() : 0 };
     this.maxTrials = Math.max(this.#max.active, this.#max.pause);
     queue.limits = { active: active ?? 1, delay: Number(waitsAside.delay), pause: 0 };
   }
 
-  get counts(): TrialCounts {
-    const { limits, sets } = this.#queue;
-    const active = Math.min(limits.active, sets.maxCount);
-    const expectedActive = Math.max(active, Math.min(this.#wantedActive, sets.maxCount));
-    return sets.maxCount > active
-      ? { ...limits, expectedActive }
-      : { active, expectedActive, delay: 0, pause: 0 };
+  get limits(): Capacity {
+    return this.#queue.limits;
   }
 
-  /** Gives `work` a limit whose concurrency follows the counts. */
+  /** The limits that the test will reach if the processors allow it. */
+  capacityFor(work: readonly WorkLeft[]): Capacity {
+    return { ...this.limits, active: this.#plan.active ?? this.#wantedActive(work, noLoad) };
+  }
+
+  /** Gives `work` a limit whose concurrency follows those of the queue. */
   async withLimit<T>(
-    concurrencyFor: (counts: TrialCounts) => number,
+    concurrencyFor: (limits: Capacity) => number,
     work: (limit: LimitFunction) => Promise<T>,
   ): Promise<T> {
-    const limit = pLimit(concurrencyFor(this.counts));
+    const limit = pLimit(concurrencyFor(this.limits));
     this.#followers.set(limit, concurrencyFor);
     return work(limit).finally(() => this.#followers.delete(limit));
   }
 
   /** Call it before the first trial, and then regularly. */
-  adjust(left: Left): void {
-    const pause = this.#pausesFor(left);
-    this.#queue.limits = { ...this.#queue.limits, pause, active: this.#activeFor(left) };
+  adjust(left: readonly TrialsLeft[]): void {
+    const { limits, sets } = this.#queue;
+    const now = sampleLoad();
+    if (this.#lastSample) this.#times.busyShare = 1 - loadBetween(this.#lastSample, now).idleShare;
+    this.#lastSample = now;
+    this.#queue.limits =
+      sets.maxCount < Infinity
+        ? { active: sets.maxCount, delay: 0, pause: 0 }
+        : { ...limits, active: this.#activeFor(left, now), pause: this.#pausesFor(left) };
     for (const [limit, concurrencyFor] of this.#followers)
-      limit.concurrency = concurrencyFor(this.counts);
+      limit.concurrency = concurrencyFor(this.limits);
+  }
+
+  /** The time that a further set needs before it runs trials at full speed. */
+  get #setStartMs(): number {
+    return this.#queue.sets.openMs + this.#plan.warmUpMs;
   }
 
   /** It never falls, because the sets are open by then. */
-  #pausesFor(left: Left): number {
-    const { limits, sets } = this.#queue;
-    const pauses = left.reduce((sum, { realPauses }) => sum + realPauses, 0);
-    const wanted = wantedPauses(pauses, this.#plan.pauseMs, sets.openMs + this.#plan.warmUpMs);
+  #pausesFor(left: readonly TrialsLeft[]): number {
+    const wanted = wantedPauses(totalOf(left, 'realPauses'), this.#plan.pauseMs, this.#setStartMs);
     const possible = Math.min(wanted, this.#max.pause);
-    return Math.max(limits.pause, possible > 1 ? possible : 0);
+    return Math.max(this.limits.pause, possible > 1 ? possible : 0);
   }
 
-  #activeFor(left: Left): number {
-    const { limits, sets, activeMs: trialMs } = this.#queue;
-    const { active } = limits;
-    const load = this.#plan.active === undefined ? this.#recentLoad() : undefined;
+  /** It changes by one at a time, so that each step is measured. */
+  #activeFor(left: readonly TrialsLeft[], now: LoadSample): number {
+    const { active, pause } = this.limits;
+    const load = this.#plan.active === undefined ? this.#recentLoad(now) : undefined;
     if (load === undefined) return active;
-    const trials = left.reduce((sum, one) => sum + one.trials + one.realPauses, 0);
-    const startMs = sets.freeCount > 0 ? 0 : sets.openMs + this.#plan.warmUpMs;
-    const wanted = wantedActive({ active, trials, trialMs }, load, startMs);
-    this.#wantedActive = Math.min(wanted, this.#max.active);
-    if (this.#wantedActive !== active) this.#samples = [];
-    return active + Math.sign(this.#wantedActive - active);
+    const step = Math.sign(this.#wantedActive(this.#times.workLeft(left, pause > 0), load) - active);
+    if (step !== 0) this.#samples = [];
+    return active + step;
+  }
+
+  #wantedActive(work: readonly WorkLeft[], load: Load): number {
+    const { sets } = this.#queue;
+    const trials = totalOf(work, 'trials');
+    const backlog = { active: this.limits.active, trials, trialMs: totalOf(work, 'activeMs') / trials };
+    const wanted = wantedActive(backlog, load, sets.freeCount > 0 ? 0 : this.#setStartMs);
+    return Math.min(wanted, this.#max.active, sets.maxCount);
   }
 
   /** @returns undefined until it has been measured for long enough */
-  #recentLoad(): Load | undefined {
+  #recentLoad(now: LoadSample): Load | undefined {
     if (!this.#queue.isFull) {
       // The load says nothing while a set is starting or has nothing to do.
       this.#samples = [];
       return undefined;
     }
-    const now = sampleLoad();
     this.#samples = [...this.#samples.filter(({ atMs }) => now.atMs - atMs <= windowMs.max), now];
     const [first = now] = this.#samples;
     return now.atMs - first.atMs >= windowMs.min ? loadBetween(first, now) : undefined;

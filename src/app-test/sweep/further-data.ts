@@ -30,10 +30,14 @@ export class FurtherData {
     const isCompared = comparesData(serialRules(testbed.file), baseline.faults);
     if (!isCompared || testbed.prepared.hasRunSteps !== true) return pool;
     this.#isRepeatable ??= baseline.furtherRuns.agreesOn(pool, baseline).catch(ignoreInconclusive);
-    if ((await this.#isRepeatable) === true) return pool;
+    const isRepeatable = await this.#isRepeatable;
+    if (isRepeatable === true) return pool;
     await pool.clear();
-    this.speedHint =
-      'The trials ran one at a time, because the data of "prepare" could not be copied to further servers, and the program had another result after a second run of those steps. Let them write fixed IDs and times.';
+    const outcome =
+      isRepeatable === false
+        ? 'the program had another result after a second run of those steps. Let them write fixed IDs and times.'
+        : 'the program did not complete a run after a second run of those steps. Its output is in baselines/further-servers.';
+    this.speedHint = `The trials ran one at a time, because the data of "prepare" could not be copied to further servers, and ${outcome}`;
     return undefined;
   }
 }

@@ -18,7 +18,9 @@ import type { FinishedTrial } from '../strategies/strategy.ts';
 import { TrialProgress, LiveNotes } from './progress.ts';
 import { TrialForecast, type BatchNoun } from './trial-forecast.ts';
 import { TrialQueue, type Ticket } from './trial-queue.ts';
-import { Concurrency, type ConcurrencyPlan, type TrialCounts } from './concurrency.ts';
+import { Concurrency, type ConcurrencyPlan } from './concurrency.ts';
+import { timeLeftMs, type Capacity } from './time-left.ts';
+import { TrialTimes } from './trial-times.ts';
 import type { ServerSets } from './server-sets.ts';
 import { KnownCauses } from './known-causes.ts';
 import {
@@ -69,6 +71,7 @@ export class Scheduler {
   readonly #runner: TrialRunner;
   readonly #queue: TrialQueue<KeptProcesses>;
   readonly #concurrency: Concurrency<KeptProcesses>;
+  readonly #times: TrialTimes;
   readonly #forecast: TrialForecast;
   readonly #progress: TrialProgress;
   /** By fault, in the order of their plans. */
@@ -89,14 +92,18 @@ export class Scheduler {
     this.#options = options;
     this.#selections = selectTrials(baseline, options);
     this.#notes = new LiveNotes(testbed);
+    const costs = expectedCosts(testbed, baseline, options);
+    const times = (this.#times = new TrialTimes(costs));
     // The trials of a worker or a leader are slow, and its bugs usually need a lost lease.
     const takesTurns = options.failFast && baseline.unit.isUnprompted;
-    this.#queue = new TrialQueue(servers.sets, baseline.faults, takesTurns);
-    this.#forecast = new TrialForecast(options.maxPairs ?? Infinity);
-    const costs = expectedCosts(testbed, baseline, options);
+    this.#queue = new TrialQueue({ ...servers, times, faults: baseline.faults, takesTurns });
     const warmUpMs = baseline.keepsProcesses ? 2 * baseline.profile.startupMs : 0;
-    this.#concurrency = new Concurrency(this.#queue, { ...servers, ...costs, warmUpMs });
-    this.#progress = new TrialProgress(this.#forecast, this.#concurrency, costs);
+    this.#concurrency = new Concurrency(this.#queue, times, { ...servers, ...costs, warmUpMs });
+    this.#forecast = new TrialForecast(options.maxPairs ?? Infinity);
+    this.#progress = new TrialProgress(this.#forecast, (left) => {
+      const work = times.workLeft(left, this.#concurrency.limits.pause > 0);
+      return timeLeftMs(work, this.#concurrency.capacityFor(work)) + costs.laterMs;
+    });
     this.#order = new TrialOrder(baseline, ranking(baseline), options);
     options.rewrittenFiles?.afterBaselines();
     this.#saved = new PartTrials(options.savedTrials, testbed, baseline);
@@ -157,7 +164,7 @@ export class Scheduler {
     }, progressEveryMs);
     try {
       // With one set of servers, the situations run in turn, so that a replica stays down for all its trials.
-      const situations = ({ active }: TrialCounts): number => (active > 1 ? Infinity : 1);
+      const situations = ({ active }: Capacity): number => (active > 1 ? Infinity : 1);
       await this.#settle([this.#concurrency.withLimit(situations, (one) => this.#runFaults(one))]);
       for (const fault of faults) await this.#repeatBreach(fault);
     } finally {
@@ -191,7 +198,7 @@ export class Scheduler {
     this.#noteBaselineGaps();
     const situations: readonly AppFaultName[] =
       only === undefined ? faults.filter(isCoreFault) : [];
-    const waitsAside = this.#concurrency.counts.pause > 0;
+    const waitsAside = this.#concurrency.limits.pause > 0;
     // With `--fail-fast`, a violation that needs no fault is reported first.
     const isScriptFirst = !failFast || faults.every(isCoreFault);
     if (isScriptFirst)
@@ -300,12 +307,12 @@ export class Scheduler {
         if (isScript) this.#scripted.set(trialId(plan), result);
         this.#causes.note(result.report, !isScript);
         this.#notes.addFindings(result.report);
-        this.#progress.finish(result, performance.now());
+        this.#progress.finish(result);
         if (this.#options.failFast) await this.#confirming(() => this.#confirmer.confirm(fault));
       }
     };
     // A trial is chosen only when it can start, because a result may show that it need not run.
-    const workersFor = ({ active, pause }: TrialCounts): number =>
+    const workersFor = ({ active, pause }: Capacity): number =>
       Math.max(active, variant === 'real-pause' ? pause : 0);
     try {
       await this.#concurrency.withLimit(workersFor, (limit) =>
@@ -336,6 +343,7 @@ export class Scheduler {
   async #runAndSave(plan: TrialSpec, ticket: Ticket): Promise<FinishedTrial | undefined> {
     const result = await this.#runner.run(plan, ticket);
     if (result === undefined) return undefined;
+    this.#times.finish({ fault: plan.fault, isRealPause: ticket.waits === 'pause' });
     this.#saved.add(result);
     this.#options.rewrittenFiles?.afterTrial();
     return result;

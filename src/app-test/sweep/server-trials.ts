@@ -9,8 +9,10 @@ import { Inconclusive } from '../../chaos/services/inconclusive.ts';
 import { serverFaultsFor } from '../../chaos/services/server-faults.ts';
 import { rowPrecisionMs } from '../testbed/timing.ts';
 import { usualPauseMs } from '../strategies/real-pause.ts';
+import { slowStepMs } from '../strategies/slow-holder.ts';
 import { strategyOf } from '../strategies/registry.ts';
-import { roughDuration, type ExpectedCosts } from './progress.ts';
+import { roughDuration } from './progress.ts';
+import type { ExpectedCosts } from './trial-times.ts';
 import { maxUnplannedAttempts } from './repeats.ts';
 import type { TrialLimits, TrialSelection, TrialSelections } from './selection.ts';
 import { withCommits } from '../traffic/commit-points.ts';
@@ -47,10 +49,11 @@ export function expectedCosts(
   { live }: Testbed,
   baseline: Baseline,
   { laterTrials = 0, sparesPrimary = false }: ServerTrialOptions,
-): ExpectedCosts {
-  const pauseMs = usualPauseMs(baseline);
+): ExpectedCosts & { readonly laterMs: number } {
+  const [pauseMs, slowHolderMs] = [usualPauseMs(baseline), slowStepMs(baseline)];
   return {
-    outageMs(fault) {
+    faultMs(fault) {
+      if (fault === 'slow-holder') return slowHolderMs;
       if (live && !sparesPrimary && !sharesOutage(fault))
         return isServerFault(fault) ? typicalTrialMs : 0;
       return replacesPrimary(fault) ? typicalLabFailoverMs : 0;

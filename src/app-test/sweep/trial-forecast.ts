@@ -37,11 +37,13 @@ type Batch = Pick<DistinctTrials, 'estimate' | 'pending'>;
 interface FaultCounts {
   readonly planned: PlannedTrials;
   readonly batches: Map<BatchKind, Batch>;
-  readonly done: Record<BatchKind | 'targets', number>;
+  readonly done: Record<Exclude<BatchKind, 'paused-pairs'> | 'targets', number>;
   /** The follow-ups that the finished single trials call for. */
   readonly due: Record<'pairs' | 'targets', number>;
-  /** The finished single trials, by ID. */
-  readonly singles: Map<string, FinishedTrial>;
+  /** By stop: the single trial that has run first, with or without a real pause. */
+  readonly uncompared: Map<string, FinishedTrial>;
+  /** The stops that have run both ways, and the pairs in real time that they call for. */
+  readonly compared: Record<'stops' | 'pairs', number>;
 }
 
 export class TrialForecast {
@@ -82,9 +84,10 @@ export class TrialForecast {
     this.#open.set(fault, {
       planned,
       batches: new Map(),
-      done: { singles: 0, pairs: 0, targets: 0, 'real-pauses': 0, 'paused-pairs': 0 },
+      done: { singles: 0, pairs: 0, targets: 0, 'real-pauses': 0 },
       due: { pairs: 0, targets: 0 },
-      singles: new Map(),
+      uncompared: new Map(),
+      compared: { stops: 0, pairs: 0 },
     });
   }
 
@@ -100,10 +103,11 @@ export class TrialForecast {
     const { report, outcome } = trial;
     const counts = this.#open.get(report.fault);
     if (counts === undefined) return;
+    // Their batch has begun, and counts them itself.
+    if (report.variant === 'real-pause' && report.pair !== undefined) return;
     const kind = kindOf(report);
     counts.done[kind] += 1;
-    if (report.pair === undefined)
-      counts.singles.set(trialId({ ...report, operations: undefined }), trial);
+    if (report.pair === undefined && counts.planned.realPauses.length > 0) compare(trial, counts);
     if (kind !== 'singles') return;
     const pairs = report.variant === undefined ? (outcome.pairs?.length ?? 0) : 0;
     counts.due.pairs += pairs;
@@ -133,14 +137,8 @@ export class TrialForecast {
   }
 
   /** The pairs of the stops at which a real pause changes what happens. The stops that have run both ways stand for the rest. */
-  #pausedPairs({ planned, singles }: FaultCounts): number {
-    const compared = planned.realPauses.flatMap((plan) => {
-      const paused = singles.get(trialId(plan));
-      const shortened = singles.get(trialId({ ...plan, variant: undefined }));
-      return paused && shortened ? realPausePairs([paused], [shortened]).length : [];
-    });
-    const pairsEach = compared.reduce((sum, pairs) => sum + pairs, 0) / (compared.length || 1);
-    return Math.min(this.#maxPairs, Math.round(pairsEach * planned.realPauses.length));
+  #pausedPairs({ planned, compared: { stops, pairs } }: FaultCounts): number {
+    return Math.min(this.#maxPairs, Math.round((pairs / (stops || 1)) * planned.realPauses.length));
   }
 
   #usualPairsEach(fault: AppFaultName, points: number): number {
@@ -150,8 +148,20 @@ export class TrialForecast {
   }
 }
 
+function compare(trial: FinishedTrial, { uncompared, compared }: FaultCounts): void {
+  const stop = trialId({ ...trial.report, variant: undefined });
+  const twin = uncompared.get(stop);
+  if (twin === undefined) {
+    uncompared.set(stop, trial);
+    return;
+  }
+  const [paused, shortened] = trial.report.variant === 'real-pause' ? [trial, twin] : [twin, trial];
+  compared.stops += 1;
+  compared.pairs += realPausePairs([paused], [shortened]).length;
+}
+
 function kindOf({ variant, pair, target }: TrialSpec): keyof FaultCounts['done'] {
-  if (variant === 'real-pause') return pair === undefined ? 'real-pauses' : 'paused-pairs';
+  if (variant === 'real-pause') return 'real-pauses';
   if (target !== undefined) return 'targets';
   return pair === undefined ? 'singles' : 'pairs';
 }

@@ -1,6 +1,7 @@
 /** Starts the waiting trials in their order, as far as the limits and the sets of servers allow. */
 import type { AppFaultName } from '../../chaos/model/app-faults.ts';
 import type { ServerSets } from './server-sets.ts';
+import type { TrialTimes } from './trial-times.ts';
 
 export interface Ticket {
   readonly fault: AppFaultName;
@@ -14,8 +15,8 @@ export interface Ticket {
   readonly alone?: boolean;
   /**
    * It mostly waits, so it may run in addition to the active trials.
-   * - `delay`: it waits from its start
-   * - `pause`: it is active until it calls `onPause`
+   * - `delay`: it waits from its start to its end
+   * - `pause`: it is active, except while it is in `pause`
    */
   readonly waits?: 'delay' | 'pause' | undefined;
 }
@@ -29,7 +30,16 @@ export interface QueueLimits extends Readonly<Record<NonNullable<Ticket['waits']
 export interface Turn {
   /** Whether another trial has run at the same time. */
   readonly hadCompany: () => boolean;
-  readonly onPause: () => void;
+  /** Awaits the end of a real pause. */
+  readonly pause: (wait: Promise<void>) => Promise<void>;
+}
+
+interface QueueOptions<Slot> {
+  readonly sets: ServerSets<Slot>;
+  readonly times: Pick<TrialTimes, 'note'>;
+  readonly faults: readonly AppFaultName[];
+  /** The faults take turns, so that one with many trials hides no other. */
+  readonly takesTurns?: boolean;
 }
 
 interface Entry<Slot> extends Ticket {
@@ -37,8 +47,8 @@ interface Entry<Slot> extends Ticket {
   readonly cancel: (error: unknown) => void;
   /** Another trial has run at the same time. */
   hadCompany: boolean;
-  startedMs: number;
-  pausedAtMs?: number;
+  /** It is in a real pause, during which a further trial may run. */
+  isPaused: boolean;
 }
 
 /** A turn lasts at least this long and this many trials, whose first may have to start the program. */
@@ -49,16 +59,16 @@ export class TrialQueue<Slot> {
   readonly sets: ServerSets<Slot>;
   #limits: QueueLimits = { active: 1, delay: 0, pause: 0 };
   readonly #faults: readonly AppFaultName[];
-  readonly #finished = { activeMs: 0, trials: 0 };
+  readonly #times: Pick<TrialTimes, 'note'>;
   readonly #waiting: Entry<Slot>[] = [];
   readonly #running = new Set<Entry<Slot>>();
   readonly #takesTurns: boolean;
   readonly #used = new Map<AppFaultName, { readonly ms: number; readonly trials: number }>();
   readonly #failure = new AbortController();
 
-  /** @param takesTurns the faults take turns, so that one with many trials hides no other */
-  constructor(sets: ServerSets<Slot>, faults: readonly AppFaultName[], takesTurns = false) {
+  constructor({ sets, times, faults, takesTurns = false }: QueueOptions<Slot>) {
     this.sets = sets;
+    this.#times = times;
     this.#takesTurns = takesTurns;
     this.#faults = faults;
   }
@@ -78,30 +88,19 @@ export class TrialQueue<Slot> {
     return this.#activeCount(running) >= this.#limits.active && !running.some(({ alone }) => alone);
   }
 
-  /** The mean time for which a trial is active. Those that are running count with their time so far. */
-  get activeMs(): number {
-    const running = [...this.#running];
-    const { activeMs, trials } = this.#finished;
-    const totalMs = running.reduce((sum, one) => sum + this.#activeMsOf(one), activeMs);
-    return totalMs / Math.max(1, running.length, trials);
-  }
-
   /** Once any `work` has failed, nothing more starts, and everything that waits rejects with its error. */
   submit<T>(ticket: Ticket, work: (slot: Slot, turn: Turn) => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const turn: Turn = {
         hadCompany: () => entry.hadCompany,
-        onPause: () => {
-          entry.pausedAtMs = performance.now();
-          this.#dispatchSoon();
-        },
+        pause: (wait) => (this.#waitsAside(entry) ? this.#pause(entry, wait) : wait),
       };
       const entry: Entry<Slot> = {
         ...ticket,
         run: (slot) => work(slot, turn).then(resolve),
         cancel: reject,
         hadCompany: false,
-        startedMs: 0,
+        isPaused: false,
       };
       this.#waiting.push(entry);
       this.#dispatchSoon();
@@ -166,21 +165,15 @@ export class TrialQueue<Slot> {
     return others.filter((one) => one.waits === waits).length < this.#limits[waits];
   }
 
-  /** One real pause may always begin, so that the waits overlap the other trials. */
+  /** One real pause may always be active in addition, so that the waits overlap the other trials. */
   #activeCount(entries: readonly Entry<Slot>[]): number {
     const aside = entries.filter((one) => this.#waitsAside(one));
-    const beginning = aside.filter((one) => one.waits === 'pause' && one.pausedAtMs === undefined);
-    return entries.length - aside.length + Math.max(0, beginning.length - 1);
+    const pauses = aside.filter(({ waits, isPaused }) => waits === 'pause' && !isPaused);
+    return entries.length - aside.length + Math.max(0, pauses.length - 1);
   }
 
   #waitsAside({ waits }: Ticket): boolean {
     return waits !== undefined && this.#limits[waits] > 0;
-  }
-
-  #activeMsOf(entry: Entry<Slot>): number {
-    const endMs = performance.now();
-    if (!this.#waitsAside(entry)) return endMs - entry.startedMs;
-    return entry.waits === 'delay' ? 0 : (entry.pausedAtMs ?? endMs) - entry.startedMs;
   }
 
   #turnOf({ fault, rank }: Ticket): number {
@@ -206,7 +199,10 @@ export class TrialQueue<Slot> {
     const set = this.sets.take(use);
     if (set === undefined) return;
     this.#waiting.splice(this.#waiting.indexOf(entry), 1);
-    entry.startedMs = performance.now();
+    const startedMs = performance.now();
+    const kind = { fault: entry.fault, isRealPause: entry.waits === 'pause' };
+    const active = Number(!(use.waitsAside && entry.waits === 'delay'));
+    this.#times.note(kind, { running: 1, active });
     this.#running.add(entry);
     if (this.#running.size > 1) for (const one of this.#running) one.hadCompany = true;
     await entry.run(set).catch((error: unknown) => {
@@ -214,12 +210,21 @@ export class TrialQueue<Slot> {
       this.fail(error);
     });
     this.#running.delete(entry);
+    this.#times.note(kind, { running: -1, active: -active });
     this.sets.giveBack(set, use);
     const { ms = 0, trials = 0 } = this.#used.get(entry.fault) ?? {};
-    const tookMs = performance.now() - entry.startedMs;
-    this.#used.set(entry.fault, { ms: ms + tookMs, trials: trials + 1 });
-    this.#finished.activeMs += this.#activeMsOf(entry);
-    this.#finished.trials += 1;
+    this.#used.set(entry.fault, { ms: ms + performance.now() - startedMs, trials: trials + 1 });
     this.#dispatchSoon();
+  }
+
+  async #pause(entry: Entry<Slot>, wait: Promise<void>): Promise<void> {
+    const kind = { fault: entry.fault, isRealPause: true };
+    entry.isPaused = true;
+    this.#times.note(kind, { running: 0, active: -1 });
+    this.#dispatchSoon();
+    await wait.finally(() => {
+      entry.isPaused = false;
+      this.#times.note(kind, { running: 0, active: 1 });
+    });
   }
 }

@@ -186,7 +186,7 @@ export class TrialRunner {
       naturalExpiry,
       maxLeaseMs: isReported ? undefined : file.lock.maxLease,
       takeovers: this.#takeovers,
-      onPause: sharing?.onPause,
+      pause: sharing?.pause,
       isInLab: this.#context.runsInLab(plan),
       isLeaseTooLong: whyNotRepeat(baseline.profile.leaseMs, leftMs) !== undefined,
     };

@@ -1,17 +1,16 @@
 /** The number of trials and the time that the progress line promises. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { withRealPauses } from '../../../src/app-test/strategies/real-pause.ts';
 import type { FinishedTrial } from '../../../src/app-test/strategies/strategy.ts';
 import { DistinctTrials } from '../../../src/app-test/sweep/distinct-trials.ts';
 import { TrialProgress } from '../../../src/app-test/sweep/progress.ts';
+import { timeLeftMs } from '../../../src/app-test/sweep/time-left.ts';
+import { TrialTimes } from '../../../src/app-test/sweep/trial-times.ts';
 import { TrialForecast } from '../../../src/app-test/sweep/trial-forecast.ts';
 import type { TrialSpec } from '../../../src/chaos/model/app-report.ts';
 import { trialId } from '../../../src/chaos/model/trial-names.ts';
 import { partial } from '../../helpers/partial.ts';
 import { point } from './fake-executor.ts';
-
-const oneSet = { count: 1, expectedCount: 1, pauseCount: 0 };
-const costs = { outageMs: () => 0, pauseMs: 9000, laterMs: 0 };
 
 function plansOf(fault: string, count: number): readonly TrialSpec[] {
   return Array.from({ length: count }, (_, at) => ({ fault, point: point(`UPDATE ${at}`) }));
@@ -80,35 +79,57 @@ it('takes the count of a batch once it has begun, and forgets a fault that has e
   expect(forecast.isExact).toBe(true);
 });
 
+/** Runs trials one after the other, in simulated time. A real pause takes 9 s more. */
+function progressOf(forecast: TrialForecast, capacity = { active: 1, pause: 0 }, busyShare = 0) {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const faultMs = (fault: string) => (fault === 'lose-primary' ? 4000 : 0);
+  const times = Object.assign(new TrialTimes({ faultMs, pauseMs: 9000 }), { busyShare });
+  const progress = new TrialProgress(forecast, (left) =>
+    timeLeftMs(times.workLeft(left, capacity.pause > 0), capacity),
+  );
+  const run = (finished: FinishedTrial, ...attemptsMs: number[]) => {
+    const kind = { fault: finished.report.fault, isRealPause: false };
+    for (const ms of attemptsMs) {
+      times.note(kind, { running: 1, active: 1 });
+      vi.advanceTimersByTime(ms);
+      times.note(kind, { running: -1, active: -1 });
+    }
+    times.finish(kind);
+    progress.finish(finished);
+  };
+  return { run, text: () => progress.text() };
+}
+
 it('counts the trials of all faults, with the pairs that are likely to follow', () => {
-  const progress = new TrialProgress(forecastOf({ overlap: 6, crash: 3 }, 100), oneSet, costs);
-  expect(progress.text()).toBe('0 trials, 0 violations');
-  // The first trial starts the program.
-  [9000, 11_000, 13_000, 15_000, 17_000].forEach((atMs, done) => {
-    const violations = done > 2 ? [{ invariant: 'once' }] : [];
-    progress.finish(trial('overlap', { pairs: [{}, {}] }, { violations }), atMs);
-  });
-  expect(progress.text()).toBe('5/~21 trials, 1 violation, about 32s left');
+  const { run, text } = progressOf(forecastOf({ overlap: 6, crash: 3 }, 100));
+  expect(text()).toBe('0 trials, 0 violations');
+  for (const violations of [[], [], [], [{ invariant: 'once' }], [{ invariant: 'once' }]])
+    run(trial('overlap', { pairs: [{}, {}] }, { violations }), 2000);
+  expect(text()).toBe('5/~21 trials, 1 violation, about 32s left');
 });
 
-it('estimates the time left from the trials of each fault, however slow they are', () => {
-  const progress = new TrialProgress(
-    forecastOf({ overlap: 5, 'slow-holder': 10 }, 0),
-    oneSet,
-    costs,
-  );
-  for (const done of [1, 2, 3, 4, 5]) progress.finish(trial('overlap'), 1000 * done);
-  for (const done of [1, 2]) progress.finish(trial('slow-holder'), 5000 + 30_000 * done);
-  expect(progress.text()).toBe('7/15 trials, 0 violations, about 4m left');
+it('estimates the time left from the trials of each fault, with their repetitions', () => {
+  const { run, text } = progressOf(forecastOf({ overlap: 5, 'slow-holder': 10 }, 0));
+  for (let done = 0; done < 5; done += 1) run(trial('overlap'), 1000);
+  for (let done = 0; done < 2; done += 1) run(trial('slow-holder'), 10_000, 20_000);
+  expect(text()).toBe('7/15 trials, 0 violations, about 4m left');
+});
+
+it('adds the time of an election to a fault that has not begun', () => {
+  const { run, text } = progressOf(forecastOf({ pause: 5, 'lose-primary': 10 }, 0));
+  for (let done = 0; done < 5; done += 1) run(trial('pause'), 1000);
+  expect(text()).toBe('5/15 trials, 0 violations, about 50s left');
 });
 
 it.each([
-  [{}, '1m1s'],
-  [{ pauseCount: 3 }, '20s'],
-  [{ expectedCount: 4 }, '16s'],
-])('with the sets %o, %s are left', (counts, left) => {
-  const sets = { ...oneSet, ...counts };
-  const progress = new TrialProgress(forecastOf({ pause: 6 }, 0, true), sets, costs);
-  for (const done of [1, 2, 3, 4, 5]) progress.finish(trial('pause'), 1000 * done);
-  expect(progress.text()).toBe(`5/12 trials, 0 violations, about ${left} left`);
+  [{ active: 1, pause: 0 }, 0, '1m1s'],
+  [{ active: 1, pause: 3 }, 0, '20s'],
+  [{ active: 4, pause: 0 }, 0, '16s'],
+  [{ active: 4, pause: 6 }, 0, '11s'],
+  [{ active: 4, pause: 6 }, 1, '16s'],
+])('with the limits %o and a load of %d, %s are left', (capacity, busyShare, left) => {
+  const { run, text } = progressOf(forecastOf({ pause: 6 }, 0, true), capacity, busyShare);
+  for (let done = 0; done < 5; done += 1) run(trial('pause'), 1000);
+  expect(text()).toBe(`5/12 trials, 0 violations, about ${left} left`);
 });

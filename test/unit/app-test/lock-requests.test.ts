@@ -1,9 +1,9 @@
 /** The rules for trials of the lock client, and for trials that leave their plan. */
 import { expect, it } from 'vitest';
 import { causeLine } from '../../../src/app-test/instance/failure-output.ts';
-import { TrialQueue } from '../../../src/app-test/sweep/trial-queue.ts';
 import { plannedId, trialId } from '../../../src/chaos/model/trial-names.ts';
 import { point } from './fake-executor.ts';
+import { queueWith } from './fake-queue.ts';
 import { tester, type Program } from './serial-tester.ts';
 
 const deposit: Program = (count) => ({ tables: { account: [{ id: 1, balance: 10 * count }] } });
@@ -22,11 +22,10 @@ it.each([
 );
 
 it('runs the single trials of every fault before any pair', async () => {
-  const queue = new TrialQueue<string>(['overlap', 'waiter']);
+  const queue = queueWith({}, ['overlap', 'waiter']);
   const order: string[] = [];
   const submit = (fault: string, isPair: boolean) =>
     queue.submit({ fault, isPair, rank: 0 }, () => Promise.resolve(order.push(fault)));
-  void queue.add('testbed');
   await Promise.all([submit('overlap', true), submit('waiter', false)]);
   expect(order).toEqual(['waiter', 'overlap']);
 });

@@ -6,18 +6,18 @@ import { parallelObstacle, reuseObstacle } from '../../../src/app-test/instance/
 import { deferred } from '../../../src/base/domain/deferred.ts';
 import { TrialOrder } from '../../../src/app-test/sweep/trial-order.ts';
 import { point, program } from './fake-executor.ts';
-import { TrialQueue, type Ticket } from '../../../src/app-test/sweep/trial-queue.ts';
+import { queueWith } from './fake-queue.ts';
+import type { Ticket } from '../../../src/app-test/sweep/trial-queue.ts';
 import { partial } from '../../helpers/partial.ts';
 
-function queueOf(sandboxes: number) {
-  const queue = new TrialQueue<number>(['overlap', 'pause']);
+function queueOf(active: number) {
+  const queue = queueWith({ active });
   const running = new Set<string>();
   const starts: string[] = [];
-  for (let sandbox = 0; sandbox < sandboxes; sandbox += 1) void queue.add(sandbox);
   const submit = (name: string, ticket: Ticket) =>
     queue.submit(ticket, async () => {
       starts.push([...running.add(name)].join('+'));
-      for (let turn = 0; turn < 3; turn += 1) await setImmediate();
+      for (let turn = 0; turn < 10; turn += 1) await setImmediate();
       running.delete(name);
       if (name === 'broken') throw new Error(name);
     });
@@ -68,16 +68,15 @@ it('runs nothing beside a trial that must be alone', async () => {
   expect(starts).toEqual(['a', 'a+b', 'alone', 'c', 'c+d']);
 });
 
-it('runs an idle trial in the spare slot, and only a trial that must be alone waits for it', async () => {
-  const queue = new TrialQueue<string>(['overlap']);
-  void queue.add('first');
-  queue.spares = { open: () => Promise.resolve('spare'), forPauses: 0 };
-  const lastHasRun = deferred<undefined>();
+it('runs an idle trial on a further set, and only a trial that must be alone waits for it', async () => {
+  const queue = queueWith({ delay: 1 });
+  const [hasBegun, lastHasRun] = [deferred<undefined>(), deferred<undefined>()];
   const ends: string[] = [];
   const submit = (name: string, rank: number, more: Partial<Ticket> = {}) =>
-    queue.submit({ fault: 'overlap', rank, ...more }, async (slot, { hadCompany }) => {
-      if (name === 'idle') await lastHasRun.promise;
-      ends.push(`${name} in ${slot}${hadCompany() ? ', with company' : ''}`);
+    queue.submit({ fault: 'overlap', rank, ...more }, async (_, { hadCompany }) => {
+      if (name === 'idle') hasBegun.resolve(undefined);
+      await (name === 'idle' ? lastHasRun : hasBegun).promise;
+      ends.push(`${name}${hadCompany() ? ', with company' : ''}`);
       if (name === 'last') lastHasRun.resolve(undefined);
     });
   await Promise.all([
@@ -85,36 +84,36 @@ it('runs an idle trial in the spare slot, and only a trial that must be alone wa
     submit('alone', 1, { alone: true }),
     submit('last', 2),
   ]);
-  expect(ends).toEqual([
-    'last in first, with company',
-    'idle in spare, with company',
-    'alone in first',
-  ]);
+  expect(ends).toEqual(['last, with company', 'idle, with company', 'alone']);
 });
 
-it('lets real pauses wait side by side, and begins each when the last has begun to wait', async () => {
-  const queue = new TrialQueue<string>(['pause']);
-  void queue.add('first');
-  queue.spares = { open: (index) => Promise.resolve(`spare ${index}`), forPauses: 2 };
+it('begins one real pause beside the active trial, and the next when that waits', async () => {
+  const queue = queueWith({ pause: 2 });
   const bothWait = deferred<undefined>();
   const events: string[] = [];
+  const ordinary = queue.submit({ fault: 'overlap', rank: 0 }, () => bothWait.promise);
   const submit = (name: string, rank: number) =>
-    queue.submit({ fault: 'pause', rank, waits: 'pause' }, async (slot, { onPause }) => {
-      events.push(`${name} begins in ${slot}`);
-      await setImmediate();
+    queue.submit({ fault: 'pause', rank, waits: 'pause' }, async (set, { pause }) => {
+      events.push(`${name} begins on set ${set}`);
+      for (let turn = 0; turn < 10; turn += 1) await setImmediate();
       events.push(`${name} waits`);
-      onPause();
       if (name === 'b') bothWait.resolve(undefined);
-      await bothWait.promise;
+      await pause(bothWait.promise);
     });
-  await Promise.all(['a', 'b', 'c'].map(submit));
-  expect(events.slice(0, 4)).toEqual([
-    'a begins in spare 0',
-    'a waits',
-    'b begins in spare 1',
-    'b waits',
-  ]);
-  expect(events[4]).toMatch(/^c begins in spare [01]$/);
+  await Promise.all([ordinary, ...['a', 'b'].map(submit)]);
+  expect(events).toEqual(['a begins on set 1', 'a waits', 'b begins on set 2', 'b waits']);
+});
+
+it('gives a trial the set on which its fault ran last', async () => {
+  const queue = queueWith({ active: 2 });
+  const bothRun = deferred<undefined>();
+  const setOf = (fault: string) =>
+    queue.submit({ fault, rank: 0 }, async (set) => {
+      if (fault === 'pause') bothRun.resolve(undefined);
+      return bothRun.promise.then(() => set);
+    });
+  expect(await Promise.all(['overlap', 'pause'].map(setOf))).toEqual([0, 1]);
+  for (const [set, fault] of ['overlap', 'pause'].entries()) expect(await setOf(fault)).toBe(set);
 });
 
 it.each([

@@ -9,6 +9,7 @@ import { selectPoints } from '../../../../src/app-test/strategies/points.ts';
 import { courseOf } from '../../../../src/app-test/strategies/real-pause.ts';
 import type { TrialState } from '../../../../src/app-test/strategies/state.ts';
 import type { FinishedTrial } from '../../../../src/app-test/strategies/strategy.ts';
+import { ServerSets } from '../../../../src/app-test/sweep/server-sets.ts';
 import { Scheduler, type SchedulerOptions } from '../../../../src/app-test/sweep/scheduler.ts';
 import { TrialRunner, type SharedState } from '../../../../src/app-test/sweep/trial-runner.ts';
 import type { KeptProcesses } from '../../../../src/app-test/reuse/kept-processes.ts';
@@ -32,12 +33,14 @@ export async function replayScheduler(model: Model): Promise<ReadonlyMap<string,
   });
   const testbed = { file: {}, signal: new AbortController().signal, onProgress: () => undefined };
   const options = { failFast: false, naturalExpiry: false, endsAtMs: Infinity };
+  const waitsAside = { delay: false, pause: false };
   try {
     await new Scheduler(
       testbed as unknown as Testbed,
       baseline,
       options as SchedulerOptions & SharedState,
-    ).run({ initial: [{} as KeptProcesses] });
+      { sets: new ServerSets({} as KeptProcesses), active: 1, waitsAside },
+    ).run();
   } finally {
     runner.mockRestore();
   }

@@ -1,0 +1,32 @@
+/** Estimates the rest of a test from whichever resource runs out first. */
+import { totalOf, type WorkLeft } from './trial-times.ts';
+
+/** How many trials will run at once, if the processors allow it. */
+export interface Capacity {
+  readonly active: number;
+  /** The real pauses that wait beside those. */
+  readonly pause: number;
+}
+
+/** Trials are added until a third of the processor time is idle, and removed at a tenth. */
+const usualBusyShare = 0.85;
+
+export function timeLeftMs(work: readonly WorkLeft[], { active, pause }: Capacity): number {
+  const aside = pause === 0 ? [] : work.filter(({ isRealPause }) => isRealPause);
+  const activeMs = totalOf(work, 'activeMs');
+  // One real pause may always be active in addition.
+  const lanesMs = Math.max(
+    (activeMs - totalOf(aside, 'activeMs')) / active,
+    activeMs / (active + Math.sign(aside.length)),
+  );
+  const processorsMs = Math.min(activeMs, totalOf(work, 'busyMs') / usualBusyShare);
+  // Nothing overlaps the wait of the pause that begins last.
+  const lastWaitsMs = aside
+    .filter(({ trials, running }) => trials > running)
+    .map((one) => (one.elapsedMs - one.activeMs) / one.trials);
+  return Math.max(
+    Math.max(lanesMs, processorsMs) + Math.max(0, ...lastWaitsMs),
+    totalOf(aside, 'elapsedMs') / Math.max(1, pause),
+    ...work.map(({ elapsedMs, trials }) => elapsedMs / trials),
+  );
+}
