@@ -136,9 +136,13 @@ export class TrialForecast {
     return Math.max(0, pairs - done.pairs) + Math.max(0, targets - done.targets);
   }
 
-  /** The pairs of the stops at which a real pause changes what happens. The stops that have run both ways stand for the rest. */
+  /**
+   * The pairs of the stops at which a real pause changes what happens. The likeliest stops run first, so each of the
+   * rest is taken to call for half as many.
+   */
   #pausedPairs({ planned, compared: { stops, pairs } }: FaultCounts): number {
-    return Math.min(this.#maxPairs, Math.round((pairs / (stops || 1)) * planned.realPauses.length));
+    const rest = ((planned.realPauses.length - stops) * pairs) / (2 * stops || 1);
+    return Math.min(this.#maxPairs, pairs + Math.round(rest));
   }
 
   #usualPairsEach(fault: AppFaultName, points: number): number {

@@ -49,7 +49,7 @@ it('counts the pairs and the real pauses of situations that have not begun', () 
 
 it.each([
   ['same', 3],
-  ['other', 3 + 4 * 2],
+  ['other', 3 + 2 + 3],
 ])('counts the pairs in real time if a real pause takes the %s course', (course, realPauses) => {
   const forecast = forecastOf({ pause: 4 }, Infinity, true);
   const [plan = {}] = plansOf('pause', 1);

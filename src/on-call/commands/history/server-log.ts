@@ -1,6 +1,6 @@
 /** Opens the log that `history --server-log` names, whichever system wrote it. */
 import { statSync } from 'node:fs';
-import { setFlagsFromString } from 'node:v8';
+import { collectGarbageEarly } from '../../../base/platform/heap.ts';
 import { systemReason, UsageError } from '../../../base/domain/errors.ts';
 import { known, partial } from '../../../base/domain/known.ts';
 import { printable } from '../../../base/platform/terminal/escape.ts';
@@ -25,8 +25,7 @@ export async function openServerLog(
   const log = await findLog(path, ref, options, io).catch((error: unknown) => {
     throw explained(error, path);
   });
-  // By default, V8 lets the garbage of a busy lock grow to four times the live heap.
-  setFlagsFromString('--heap-growing-percent=30');
+  collectGarbageEarly();
   async function* records(): AsyncGenerator<FenceRecord> {
     try {
       yield* recordsOf(log, io.signal);

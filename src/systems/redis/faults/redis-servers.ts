@@ -346,7 +346,8 @@ export async function untilAcknowledged(
     const reply = await confirmProbe(connection, count);
     return reply.outcome !== 'ok' || Number(reply.value) >= count;
   };
-  const isReady = async (): Promise<boolean> => (await isAcknowledged()) && isConfirmed();
+  // WAIT asks for the acknowledgment, which a replica otherwise sends only once a second.
+  const isReady = async (): Promise<boolean> => (await isConfirmed()) && isAcknowledged();
   await untilTrue(isReady, acknowledgedWithinMs, signal, pollIntervalMs);
 }
 
