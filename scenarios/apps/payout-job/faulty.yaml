@@ -17,3 +17,4 @@ invariants:
       on: db
       query: SELECT balance, sum FROM wallet, (SELECT sum(amount) FROM ledger) l WHERE balance <> sum
       rows: 0
+  - serial: { name: same-as-serial, ignore: [wallet.fence, 'fence:payout'] }

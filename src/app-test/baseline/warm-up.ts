@@ -1,10 +1,11 @@
 /** The first run of each instance. It identifies the lock, and loads scripts into the servers' caches. */
 import { isDeepStrictEqual } from 'node:util';
+import { formatDuration } from '../../base/domain/duration.ts';
 import { resultText } from '../instance/actions.ts';
 import type { RunData } from '../engine/serial-runs.ts';
 import { wantsReuse } from '../instance/sharing.ts';
 import { backgroundIn } from '../traffic/background.ts';
-import { drainMs, firstDrainMs, lateTimerMs } from '../testbed/timing.ts';
+import { drainMs, firstDrainMs, idleMs, lateTimerMs } from '../testbed/timing.ts';
 import type { InstanceName } from '../../chaos/model/app-report.ts';
 import { ConnectionSampler } from '../../base/platform/processes/connections.ts';
 import { lockNotTaken, requireNone } from './checks.ts';
@@ -185,8 +186,10 @@ async function untilFinished(
   sleep?: SleepWatch,
 ): Promise<boolean> {
   const loops = executor.completion.traits.isUnprompted;
+  let hasNotedHold = false;
   const isFinished = (): boolean => {
     sleep?.poll();
+    hasNotedHold ||= loops && noteLongHold(executor, instance);
     return (
       executor.completion.isFinished(instance) ||
       (loops && instance.valve.trace.exchanges.length > maxRequests)
@@ -198,6 +201,15 @@ async function untilFinished(
   // If this run has had the full wait, the next one on its path needs none.
   if (finished && !loops) executor.completion.isOver([instance]);
   return finished || loops || instance.triggered !== undefined;
+}
+
+/** Only the whole of `app.timeout` shows that a service is a leader. @returns whether the hold is long */
+function noteLongHold({ completion, testbed }: Executor, { name }: Instance): boolean {
+  const held = completion.watch.grantsOf(name).find(({ toMs }) => toMs === undefined);
+  if (held === undefined || performance.now() - held.fromMs < idleMs) return false;
+  const limit = formatDuration(testbed.file.app.timeout);
+  testbed.onProgress(`watching for up to ${limit} whether the service releases its lock`);
+  return true;
 }
 
 /** @throws {Inconclusive} */

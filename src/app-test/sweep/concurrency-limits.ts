@@ -72,7 +72,8 @@ export function wantedActive(backlog: TrialBacklog, load: Load, startMs: number)
 /**
  * How many real pauses wait side by side. Each costs the start of a set, and takes its share of the waiting.
  * The sum of both is least at the square root.
+ * @param totalMs the time that their trials would take one after the other
  */
-export function wantedPauses(pauses: number, pauseMs: number, startMs: number): number {
-  return Math.floor(Math.min(pauses, Math.sqrt((pauses * pauseMs) / startMs)));
+export function wantedPauses(pauses: number, totalMs: number, startMs: number): number {
+  return Math.floor(Math.min(pauses, Math.sqrt(totalMs / startMs)));
 }

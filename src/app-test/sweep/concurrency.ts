@@ -6,21 +6,21 @@ import { activeLimit, pauseLimit, wantedActive, wantedPauses } from './concurren
 import type { Capacity } from './time-left.ts';
 import type { TrialsLeft } from './trial-forecast.ts';
 import { totalOf, type TrialTimes, type WorkLeft } from './trial-times.ts';
-import type { TrialQueue } from './trial-queue.ts';
+import type { QueueLimits, TrialQueue } from './trial-queue.ts';
 
 export interface ConcurrencyPlan {
   /** How many trials are active at once. By default, that follows the load. */
   readonly active: number | undefined;
   /** The kinds of trials that may wait on further sets of servers. */
   readonly waitsAside: Readonly<Record<'delay' | 'pause', boolean>>;
-  /** The time for which a real pause waits. */
-  readonly pauseMs: number;
   /** The time that a further set needs for processes that later trials reuse. */
   readonly warmUpMs: number;
 }
 
 /** The time over which the load is measured. */
 const windowMs = { min: 2000, max: 10_000 };
+/** The faults of one renewal: it is late, fails, or loses its reply. */
+const maxDelays = 3;
 const noLoad: Load = { idleShare: 1, loopUtilization: 0 };
 
 export class Concurrency<Slot> {
@@ -30,7 +30,7 @@ export class Concurrency<Slot> {
   readonly #times: TrialTimes;
   readonly #plan: ConcurrencyPlan;
   readonly #max: Capacity;
-  readonly #followers = new Map<LimitFunction, (limits: Capacity) => number>();
+  readonly #followers = new Map<LimitFunction, (limits: QueueLimits) => number>();
   #lastSample: LoadSample | undefined;
   /** Since the queue became full, or its limit changed. */
   #samples: LoadSample[] = [];
@@ -41,11 +41,12 @@ export class Concurrency<Slot> {
     this.#times = times;
     this.#plan = plan;
     this.#max = { active: active ?? activeLimit(), pause: waitsAside.pause ? pauseLimit() : 0 };
-    this.maxTrials = Math.max(this.#max.active, this.#max.pause);
-    queue.limits = { active: active ?? 1, delay: Number(waitsAside.delay), pause: 0 };
+    const delay = waitsAside.delay ? Math.max(1, Math.min(maxDelays, this.#max.pause)) : 0;
+    this.maxTrials = Math.max(this.#max.active, this.#max.pause, delay);
+    queue.limits = { active: active ?? 1, delay, pause: 0 };
   }
 
-  get limits(): Capacity {
+  get limits(): QueueLimits {
     return this.#queue.limits;
   }
 
@@ -56,7 +57,7 @@ export class Concurrency<Slot> {
 
   /** Gives `work` a limit whose concurrency follows those of the queue. */
   async withLimit<T>(
-    concurrencyFor: (limits: Capacity) => number,
+    concurrencyFor: (limits: QueueLimits) => number,
     work: (limit: LimitFunction) => Promise<T>,
   ): Promise<T> {
     const limit = pLimit(concurrencyFor(this.limits));
@@ -85,7 +86,12 @@ export class Concurrency<Slot> {
 
   /** It never falls, because the sets are open by then. */
   #pausesFor(left: readonly TrialsLeft[]): number {
-    const wanted = wantedPauses(totalOf(left, 'realPauses'), this.#plan.pauseMs, this.#setStartMs);
+    const work = this.#times.workLeft(left, true).filter(({ isRealPause }) => isRealPause);
+    const wanted = wantedPauses(
+      totalOf(work, 'trials'),
+      totalOf(work, 'elapsedMs'),
+      this.#setStartMs,
+    );
     const possible = Math.min(wanted, this.#max.pause);
     return Math.max(this.limits.pause, possible > 1 ? possible : 0);
   }
@@ -95,7 +101,9 @@ export class Concurrency<Slot> {
     const { active, pause } = this.limits;
     const load = this.#plan.active === undefined ? this.#recentLoad(now) : undefined;
     if (load === undefined) return active;
-    const step = Math.sign(this.#wantedActive(this.#times.workLeft(left, pause > 0), load) - active);
+    const step = Math.sign(
+      this.#wantedActive(this.#times.workLeft(left, pause > 0), load) - active,
+    );
     if (step !== 0) this.#samples = [];
     return active + step;
   }
@@ -103,7 +111,11 @@ export class Concurrency<Slot> {
   #wantedActive(work: readonly WorkLeft[], load: Load): number {
     const { sets } = this.#queue;
     const trials = totalOf(work, 'trials');
-    const backlog = { active: this.limits.active, trials, trialMs: totalOf(work, 'activeMs') / trials };
+    const backlog = {
+      active: this.limits.active,
+      trials,
+      trialMs: totalOf(work, 'activeMs') / trials,
+    };
     const wanted = wantedActive(backlog, load, sets.freeCount > 0 ? 0 : this.#setStartMs);
     return Math.min(wanted, this.#max.active, sets.maxCount);
   }

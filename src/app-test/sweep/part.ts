@@ -1,4 +1,5 @@
 /** Runs one part of a test: its baselines, and then its trials. */
+import { collectGarbageEarly } from '../../base/platform/heap.ts';
 import type { Undoing } from '../../chaos/recovery/undoing.ts';
 import type { AppProblem, TrialReport } from '../../chaos/model/app-report.ts';
 import type { Baseline } from '../baseline/baseline.ts';
@@ -6,6 +7,7 @@ import type { Testbed } from '../testbed/testbed.ts';
 import type { JvmTuning } from '../instance/jvm-tuning.ts';
 import { KeptProcesses } from '../reuse/kept-processes.ts';
 import { ignoreInconclusive, Inconclusive } from '../../chaos/services/inconclusive.ts';
+import { usualPauseMs } from '../strategies/real-pause.ts';
 import { maskedWorkProblem } from '../verdict/masked-work.ts';
 import { serialProblem } from '../verdict/serial-coverage.ts';
 import { FurtherData } from './further-data.ts';
@@ -98,8 +100,10 @@ export async function runPart(
       const only = options.only && idsOf(options.only, part.file.pair).join();
       const facts = servers.renewalWait.offerTo(baseline);
       const data = new FurtherData(baseline);
-      const sets = trialServers(pool, async (at) => data.prepare(await openPool(at)), options);
+      const open: OpenSet<KeptProcesses> = async (index) => data.prepare(await openPool(index));
+      const sets = trialServers(pool, open, options, baseline);
       result.scheduler = new Scheduler(testbed, facts, { ...options, ...servers, only }, sets);
+      collectGarbageEarly();
       const startedMs = performance.now();
       await result.scheduler.run().finally(() => {
         const tookMs = performance.now() - startedMs;
@@ -124,6 +128,7 @@ function trialServers(
   first: KeptProcesses,
   open: OpenSet<KeptProcesses>,
   { parallelism, only }: PartOptions,
+  baseline: Baseline,
 ): TrialServers {
   const { prepared, copied } = first.testbed;
   const never = { delay: false, pause: false };
@@ -137,7 +142,7 @@ function trialServers(
     sets,
     active: parallelism ?? (only === undefined ? undefined : 1),
     // `--jobs 1` keeps the real pauses apart too.
-    waitsAside: { delay: true, pause: parallelism !== 1 },
+    waitsAside: { delay: true, pause: parallelism !== 1 && usualPauseMs(baseline) > 0 },
   };
 }
 

@@ -1,6 +1,5 @@
 /** Runs an application test: prepare, find the points, run the trials, undo, and report. */
 import { setMaxListeners } from 'node:events';
-import { collectGarbageEarly } from '../../base/platform/heap.ts';
 import { hideLateSecrets } from '../../chaos/store/late-secrets.ts';
 import { EarlyEnd, startDeadline } from '../../chaos/early-end.ts';
 import { PermissionError, TargetError } from '../../base/domain/errors.ts';
@@ -30,7 +29,6 @@ import { replacesPrimary } from '../../chaos/fault-table/table.ts';
 
 /** @throws {FencepostError} a server is unreachable at the start, or the lock is in use */
 export async function runAppTest(request: TestRequest): Promise<AppReport> {
-  collectGarbageEarly();
   const state: TestState = { startedAt: new Date(), problems: [], runs: [], speedHints: [] };
   const renewalWait = new RenewalWait(request.env);
   // A timer can fire a moment early.

@@ -17,9 +17,9 @@ import { isCoreFault } from '../../chaos/model/core.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import { TrialProgress, LiveNotes } from './progress.ts';
 import { TrialForecast, type BatchNoun } from './trial-forecast.ts';
-import { TrialQueue, type Ticket } from './trial-queue.ts';
+import { TrialQueue, type QueueLimits, type Ticket } from './trial-queue.ts';
 import { Concurrency, type ConcurrencyPlan } from './concurrency.ts';
-import { timeLeftMs, type Capacity } from './time-left.ts';
+import { timeLeftMs } from './time-left.ts';
 import { TrialTimes } from './trial-times.ts';
 import type { ServerSets } from './server-sets.ts';
 import { KnownCauses } from './known-causes.ts';
@@ -86,7 +86,12 @@ export class Scheduler {
   /** The results of the scripts by ID, so that those trials do not run twice. */
   readonly #scripted = new Map<string, FinishedTrial>();
 
-  constructor(testbed: Testbed, baseline: Baseline, options: SchedulerOptions & SharedState, servers: TrialServers) {
+  constructor(
+    testbed: Testbed,
+    baseline: Baseline,
+    options: SchedulerOptions & SharedState,
+    servers: TrialServers,
+  ) {
     this.#testbed = testbed;
     this.#baseline = baseline;
     this.#options = options;
@@ -98,13 +103,14 @@ export class Scheduler {
     const takesTurns = options.failFast && baseline.unit.isUnprompted;
     this.#queue = new TrialQueue({ ...servers, times, faults: baseline.faults, takesTurns });
     const warmUpMs = baseline.keepsProcesses ? 2 * baseline.profile.startupMs : 0;
-    this.#concurrency = new Concurrency(this.#queue, times, { ...servers, ...costs, warmUpMs });
+    this.#concurrency = new Concurrency(this.#queue, times, { ...servers, warmUpMs });
     this.#forecast = new TrialForecast(options.maxPairs ?? Infinity);
     this.#progress = new TrialProgress(this.#forecast, (left) => {
       const work = times.workLeft(left, this.#concurrency.limits.pause > 0);
       return timeLeftMs(work, this.#concurrency.capacityFor(work)) + costs.laterMs;
     });
-    this.#order = new TrialOrder(baseline, ranking(baseline), options);
+    const overlapsShortWaits = servers.waitsAside.pause;
+    this.#order = new TrialOrder(baseline, ranking(baseline), { ...options, overlapsShortWaits });
     options.rewrittenFiles?.afterBaselines();
     this.#saved = new PartTrials(options.savedTrials, testbed, baseline);
     this.#reports = new Map(baseline.faults.map((fault) => [fault, []]));
@@ -164,7 +170,7 @@ export class Scheduler {
     }, progressEveryMs);
     try {
       // With one set of servers, the situations run in turn, so that a replica stays down for all its trials.
-      const situations = ({ active }: Capacity): number => (active > 1 ? Infinity : 1);
+      const situations = ({ active }: QueueLimits): number => (active > 1 ? Infinity : 1);
       await this.#settle([this.#concurrency.withLimit(situations, (one) => this.#runFaults(one))]);
       for (const fault of faults) await this.#repeatBreach(fault);
     } finally {
@@ -290,7 +296,7 @@ export class Scheduler {
     isScript = false,
   ): Trials {
     const reports = this.#reports.get(fault) ?? [];
-    const { variant } = batch.pending[0] ?? {};
+    const waits = batch.pending[0] && this.#order.waitOf(batch.pending[0]);
     if (!isScript) this.#forecast.begin(fault, noun, batch);
     const isKnown = (plan: TrialSpec): boolean =>
       this.#scripted.has(trialId(plan)) || this.#saved.has(plan);
@@ -312,8 +318,8 @@ export class Scheduler {
       }
     };
     // A trial is chosen only when it can start, because a result may show that it need not run.
-    const workersFor = ({ active, pause }: Capacity): number =>
-      Math.max(active, variant === 'real-pause' ? pause : 0);
+    const workersFor = (limits: QueueLimits): number =>
+      Math.max(limits.active, waits === undefined ? 0 : limits[waits]);
     try {
       await this.#concurrency.withLimit(workersFor, (limit) =>
         this.#settle(Array.from({ length: this.#concurrency.maxTrials }, () => limit(work))),

@@ -2,7 +2,7 @@
 import type { AppFaultName } from '../../chaos/model/app-faults.ts';
 import type { TrialSpec } from '../../chaos/model/app-report.ts';
 import { isReplicaWait } from '../strategies/lose-primary.ts';
-import { waitsOutLongLease } from '../strategies/slow-holder.ts';
+import { slowStepMs, waitsOutLongLease } from '../strategies/slow-holder.ts';
 import type { ProgramFacts } from '../strategies/strategy.ts';
 import { isAtCommit } from './commit-order.ts';
 import type { Ticket } from './trial-queue.ts';
@@ -16,7 +16,12 @@ interface OrderOptions {
    */
   readonly likeliestFirst?: boolean | undefined;
   readonly failFast: boolean;
+  /** Further sets of servers are available even for a wait of a few seconds. */
+  readonly overlapsShortWaits?: boolean;
 }
+
+/** A shorter wait is not worth the start of a set of servers. */
+const minDelayMs = 2000;
 
 export class TrialOrder {
   readonly #program: ProgramFacts;
@@ -24,18 +29,20 @@ export class TrialOrder {
   readonly #likeliestFirst: boolean;
   /** A long wait starts early, to end with the other trials. But a violation can only be confirmed after it. */
   readonly #idleStage: number;
+  readonly #isSlowHolderIdle: boolean;
   readonly #begun = new Set<AppFaultName>();
 
   constructor(
     program: ProgramFacts,
     usualRankOf: (plan: TrialSpec) => number,
-    { likeliestFirst = false, failFast }: OrderOptions,
+    { likeliestFirst = false, failFast, overlapsShortWaits = false }: OrderOptions,
   ) {
     const { isScheduled, isUnprompted } = program.unit;
     this.#program = program;
     this.#usualRankOf = usualRankOf;
     this.#likeliestFirst = likeliestFirst || isScheduled || (failFast && isUnprompted);
     this.#idleStage = failFast ? stages.last : stages.first;
+    this.#isSlowHolderIdle = overlapsShortWaits && slowStepMs(program) >= minDelayMs;
   }
 
   /** Among the trials of its fault, the lowest runs first. */
@@ -48,15 +55,16 @@ export class TrialOrder {
   /** Call it once for each trial, also for one with a saved result. */
   ticketFor(plan: TrialSpec, isScripted = false): Ticket {
     const { fault, pair } = plan;
-    const waits = this.#waitOf(plan);
+    const waits = this.waitOf(plan);
     const stage = waits === 'delay' ? this.#idleStage : this.#stageOf(plan);
     this.#begun.add(fault);
     const isPair = (pair !== undefined && !isScripted) || isAtCommit(plan);
     return { fault, rank: this.rankOf(plan), stage, isPair, waits };
   }
 
-  #waitOf(plan: TrialSpec): Ticket['waits'] {
+  waitOf(plan: TrialSpec): Ticket['waits'] {
     if (plan.variant === 'real-pause') return 'pause';
+    if (plan.fault === 'slow-holder' && this.#isSlowHolderIdle) return 'delay';
     return waitsOutLongLease(plan, this.#program) ? 'delay' : undefined;
   }
 

@@ -36,7 +36,7 @@ it.each([
   [16, 1000, 4],
   [15, 0, 0],
 ])('lets %d real pauses of %d ms wait on %d sets', (pauses, pauseMs, sets) => {
-  expect(wantedPauses(pauses, pauseMs, 1000)).toBe(sets);
+  expect(wantedPauses(pauses, pauses * pauseMs, 1000)).toBe(sets);
 });
 
 beforeEach(() => {
@@ -65,7 +65,7 @@ async function sweep({ busyShare, trials = 60, realPauses = 0, alone = false, ..
   const times = new TrialTimes({ faultMs: () => 0, pauseMs });
   const queue = new TrialQueue({ sets: new ServerSets(0, open), times, faults: ['pause'] });
   const waitsAside = { delay: true, pause: true };
-  const plan = { active: undefined, waitsAside, pauseMs, warmUpMs: 3000 };
+  const plan = { active: undefined, waitsAside, warmUpMs: 3000 };
   const concurrency = new Concurrency(queue, times, plan);
   const left = { fault: 'pause', trials, realPauses };
   const [startedMs, used] = [performance.now(), new Set<number>()];
