@@ -9,7 +9,8 @@ export interface Capacity {
 }
 
 /** Trials are added until a third of the processor time is idle, and removed at a tenth. */
-const usualBusyShare = 0.85;
+const usualBusyShare = 0.8;
+const tailShare = 0.75;
 
 export function timeLeftMs(work: readonly WorkLeft[], { active, pause }: Capacity): number {
   const aside = pause === 0 ? [] : work.filter(({ isRealPause }) => isRealPause);
@@ -20,13 +21,9 @@ export function timeLeftMs(work: readonly WorkLeft[], { active, pause }: Capacit
     activeMs / (active + Math.sign(aside.length)),
   );
   const processorsMs = Math.min(activeMs, totalOf(work, 'busyMs') / usualBusyShare);
-  // Nothing overlaps the wait of the pause that begins last.
-  const lastWaitsMs = aside
-    .filter(({ trials, running }) => trials > running)
-    .map((one) => (one.elapsedMs - one.activeMs) / one.trials);
-  return Math.max(
-    Math.max(lanesMs, processorsMs) + Math.max(0, ...lastWaitsMs),
-    totalOf(aside, 'elapsedMs') / Math.max(1, pause),
-    ...work.map(({ elapsedMs, trials }) => elapsedMs / trials),
-  );
+  const pausesMs = totalOf(aside, 'elapsedMs') / Math.max(1, pause);
+  const longestMs = Math.max(0, ...work.map(({ elapsedMs, trials }) => elapsedMs / trials));
+  // Trials that run side by side do not end together, so little overlaps the last one.
+  const tailMs = active + pause > 1 ? longestMs * tailShare : 0;
+  return Math.max(Math.max(lanesMs, processorsMs, pausesMs) + tailMs, longestMs);
 }

@@ -107,7 +107,7 @@ export class TrialForecast {
     if (report.variant === 'real-pause' && report.pair !== undefined) return;
     const kind = kindOf(report);
     counts.done[kind] += 1;
-    if (report.pair === undefined && counts.planned.realPauses.length > 0) compare(trial, counts);
+    compare(trial, counts);
     if (kind !== 'singles') return;
     const pairs = report.variant === undefined ? (outcome.pairs?.length ?? 0) : 0;
     counts.due.pairs += pairs;
@@ -152,7 +152,8 @@ export class TrialForecast {
   }
 }
 
-function compare(trial: FinishedTrial, { uncompared, compared }: FaultCounts): void {
+function compare(trial: FinishedTrial, { planned, uncompared, compared }: FaultCounts): void {
+  if (trial.report.pair !== undefined || planned.realPauses.length === 0) return;
   const stop = trialId({ ...trial.report, variant: undefined });
   const twin = uncompared.get(stop);
   if (twin === undefined) {

@@ -9,7 +9,7 @@ import { TrialTimes } from '../../../src/app-test/sweep/trial-times.ts';
 import * as load from '../../../src/base/platform/processes/load.ts';
 
 vi.mock('node:os', async (original) => ({
-  ...(await original<typeof import('node:os')>()),
+  ...(await original<object>()),
   availableParallelism: () => 2,
   freemem: () => 16 * 2 ** 30,
   totalmem: () => 16 * 2 ** 30,

@@ -123,13 +123,25 @@ it('adds the time of an election to a fault that has not begun', () => {
 });
 
 it.each([
-  [{ active: 1, pause: 0 }, 0, '1m1s'],
-  [{ active: 1, pause: 3 }, 0, '20s'],
-  [{ active: 4, pause: 0 }, 0, '16s'],
-  [{ active: 4, pause: 6 }, 0, '11s'],
-  [{ active: 4, pause: 6 }, 1, '16s'],
-])('with the limits %o and a load of %d, %s are left', (capacity, busyShare, left) => {
-  const { run, text } = progressOf(forecastOf({ pause: 6 }, 0, true), capacity, busyShare);
+  [{ active: 1, pause: 0 }, '1m1s'],
+  [{ active: 1, pause: 3 }, '28s'],
+  [{ active: 4, pause: 0 }, '23s'],
+  [{ active: 4, pause: 6 }, '18s'],
+])('with the limits %o, six real pauses leave %s', (capacity, left) => {
+  const { run, text } = progressOf(forecastOf({ pause: 6 }, 0, true), capacity);
   for (let done = 0; done < 5; done += 1) run(trial('pause'), 1000);
   expect(text()).toBe(`5/12 trials, 0 violations, about ${left} left`);
+});
+
+it.each([
+  [0.1, '11s'],
+  [1, '41s'],
+])('if each trial takes %d of the processors, four at once leave %s', (busyShare, left) => {
+  const { run, text } = progressOf(
+    forecastOf({ pause: 45 }, 0),
+    { active: 4, pause: 0 },
+    busyShare,
+  );
+  for (let done = 0; done < 5; done += 1) run(trial('pause'), 1000);
+  expect(text()).toBe(`5/45 trials, 0 violations, about ${left} left`);
 });
