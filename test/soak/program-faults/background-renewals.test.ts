@@ -42,11 +42,11 @@ it('does not take the release after a timeout for a failed renewal', async () =>
 });
 
 describe('a lease that is too long to wait for in every trial', () => {
-  async function testByDefault(variant: string, limit: string, env: object = {}) {
+  async function testByDefault(variant: string, limit: string, setup: object[] = []) {
     vi.stubEnv('FENCEPOST_MAX_RENEWAL_LEASE', limit);
     onTestFinished(() => void vi.unstubAllEnvs());
-    const spec = renewingClient(`atomic ${variant}`);
-    Object.assign(spec.app.env, { LEASE_MS: '12000' }, env);
+    const spec = { ...renewingClient(`atomic ${variant}`), setup };
+    Object.assign(spec.app.env, { LEASE_MS: '12000' });
     const { trials, answers } = await expectExit(0, spec, '--max-points', '1', '--max-pairs', '0');
     const waited = trials.filter(
       ({ fault, instances }) => fault === 'slow-holder' && instances.length > 0,
@@ -61,8 +61,8 @@ describe('a lease that is too long to wait for in every trial', () => {
     expect(await testByDefault(variant, '')).toMatchObject({ renewal, waited: [{ shared: true }] });
   });
 
-  it('is waited out alone if the trials could share a port', async () => {
-    const { renewal, waited } = await testByDefault('', '', { METRICS_PORT: '9464' });
+  it('is waited out alone if the trials could share a file', async () => {
+    const { renewal, waited } = await testByDefault('', '', [{ command: 'rm -f ledger.txt' }]);
     expect(renewal).toBe('renews');
     expect(waited.map(({ shared }) => shared)).toEqual([undefined]);
   });

@@ -112,17 +112,21 @@ it.each([
   expect(answers?.client.causes).toMatchObject(causes);
 });
 
-it('lets a job log that its acquire has failed', async () => {
-  const invariants = [{ serial: { name: 'same-as-serial', under: ['all'] } }];
-  const spec = { ...renewingClient('logs'), invariants };
-  const { trials } = await expectExit(0, spec, '--fault', 'lock-request');
-  expect(trials.flatMap(({ warnings = [] }) => warnings).join()).toContain('left out runs');
+it('does not convict a job that logs its failed acquire, and passes it with the printed line', async () => {
+  const ignoring = (ignore?: string[]) => ({
+    ...renewingClient('logs'),
+    invariants: [{ serial: { name: 'same-as-serial', under: ['all'], ignore } }],
+  });
+  const { stdout } = await expectExit(3, ignoring(), '--fault', 'lock-request');
+  expect(stdout).toContain('ignore: [runs]');
+  await expectExit(0, ignoring(['runs']), '--fault', 'lock-request');
 });
 
 it('names the missing release of a service as the cause', async () => {
   const spec = { ...renewingClient('never-releases atomic', true), tolerate: [] };
   const { findings } = await expectExit(1, spec, '--fault', 'pause', ...noPairs);
-  expect(findings.map(({ cause }) => cause?.code)).toEqual(['never-released']);
+  // The service has no fence either.
+  expect(findings.map(({ cause }) => cause?.code)).toEqual(['never-released', 'write-after-lease']);
 });
 
 it.each([

@@ -18,7 +18,7 @@ async function signedProject(variants: string) {
   const env = { XDG_STATE_HOME: join(scratchFolder(), 'state') };
   const runs = join(folder, 'fencepost-runs');
   const command = ['sh', '-c', hangsOnRequest, process.execPath, fixture('mailer.js')];
-  const app = { command: [...command, ...variants.split(' ')] };
+  const app = { command: [...command, ...variants.split(' ')], maxPause: '1s' };
   const spec = mailer(variants, { app, env: { LEASE_MS: 600_000 } });
   writeFileSync(join(folder, 'fencepost.app.yaml'), stringify(spec));
   const answers = pointIds.map((id) => `--answer ${id}=reviewed`).join(' ');

@@ -6,7 +6,7 @@ import { slots, wallet } from '../../e2e/app/wallet.ts';
 it('runs a correct service in two sandboxes, without starting it for each trial', async () => {
   const { spec, starts, alive } = wallet('');
   const report = await expectExit(0, spec, '--fault', 'pause', '--max-pairs', '8', '--jobs', '2');
-  expect(report.trials).toHaveLength(15);
+  expect(report.trials.filter(({ variant }) => variant !== 'real-pause')).toHaveLength(15);
   expect(report.speedHints).toEqual([]);
   expect(report.verdicts[0]).toMatchObject({ invariant: 'same-as-serial', verdict: 'held' });
   // The baselines start it four times, and the second sandbox twice.
@@ -25,21 +25,23 @@ it('runs no more trials for a poll whose reply takes time', async () => {
   const trialsOf = async (variants: string) =>
     (await expectExit(0, slots(variants).spec)).trials.map(({ id }) => id);
   const plain = await trialsOf('');
-  expect(plain).toHaveLength(4);
+  expect(plain).toHaveLength(6);
   expect(await trialsOf('slow-poll')).toEqual(plain);
 });
 
 it('tests only the distinct schedules of the work, in processes with caches and loops', async () => {
   const { spec, starts } = slots('loops caches');
   const { trials, planned, equivalent, gapTexts, scope, stdout } = await expectExit(0, spec);
-  const requests = planned.filter(({ variant }) => !variant).map(({ point }) => point.request);
+  const requests = planned
+    .filter(({ variant, point }) => !variant && !point.isCommit)
+    .map(({ point }) => point.request);
   expect(requests).toEqual([
     'SELECT * FROM banner',
     'SELECT * FROM footer',
     'UPDATE slot SET taken = taken + ? WHERE taken < ?',
   ]);
   // Only the updates conflict, so B either overtakes the update of A or does not.
-  expect(trials.filter(({ variant }) => !variant)).toHaveLength(1);
+  expect(trials.filter(({ variant, point }) => !variant && !point.isCommit)).toHaveLength(1);
   expect(equivalent?.points).toHaveLength(2);
   expect(stdout).not.toContain('not run');
   expect(scope).toMatchObject({ callers: 'one', ignored: [] });
