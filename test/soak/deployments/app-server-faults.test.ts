@@ -20,6 +20,7 @@ describe('lose-primary', () => {
     const { findings } = await expectExit(1, example('payout-job/faulty'), '--fail-fast');
     expect(findings).toMatchObject([
       { fault: 'lose-primary', invariant: 'balance-matches-ledger' },
+      { fault: 'lose-primary', invariant: 'same-as-serial' },
     ]);
     await expectExit(0, example('payout-job/fixed'), '--max-pairs', '2');
   });
@@ -32,13 +33,17 @@ describe('lose-primary', () => {
     const { trials } = await expectExit(1, mailerOn(system, 'no-key', {}, env), ...fault);
     expect(trials.slice(0, 2)).toMatchObject([
       { outcome: 'violated', takeover: true },
-      // A sends its release again, through its proxy to the promoted replica.
-      { outcome: 'passed', takeover: true, delivered: true },
+      // A waits for the reply to its mail, so B sends another. The release of A reaches the promoted replica.
+      { outcome: 'violated', takeover: true, delivered: true },
     ]);
   });
 
   it('passes a program that stops when WAIT fails', async () => {
-    const { trials } = await expectExit(0, mailer('wait', { env }), ...fault);
+    const { trials } = await expectExit(
+      0,
+      mailer('wait', { env, app: { maxPause: '1s' } }),
+      ...fault,
+    );
     expect(trials.find(({ point }) => point.channel === 'mail')?.outcome).toBe('not-reached');
   });
 });
