@@ -84,7 +84,7 @@ export class Concurrency<Slot> {
     return this.#queue.sets.openMs + this.#plan.warmUpMs;
   }
 
-  /** It never falls, because the sets are open by then. */
+  /** It falls if a set proves slow to open, as when `prepare` must run again, but not below the sets that are open. */
   #pausesFor(left: readonly TrialsLeft[]): number {
     const work = this.#times.workLeft(left, true).filter(({ isRealPause }) => isRealPause);
     const wanted = wantedPauses(
@@ -93,7 +93,8 @@ export class Concurrency<Slot> {
       this.#setStartMs,
     );
     const possible = Math.min(wanted, this.#max.pause);
-    return Math.max(this.limits.pause, possible > 1 ? possible : 0);
+    const kept = Math.min(this.limits.pause, this.#queue.sets.count);
+    return Math.max(kept, possible > 1 ? possible : 0);
   }
 
   /** It changes by one at a time, so that each step is measured. */

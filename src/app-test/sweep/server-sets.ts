@@ -25,9 +25,13 @@ export class ServerSets<Slot> {
     this.#open = open;
   }
 
+  get count(): number {
+    return 1 + this.#opened.count;
+  }
+
   /** How many there can be. */
   get maxCount(): number {
-    return this.#open === undefined ? 1 + this.#opened.count : Infinity;
+    return this.#open === undefined ? this.count : Infinity;
   }
 
   get openingCount(): number {

@@ -27,7 +27,8 @@ it('gives new lock servers the prepared data, without running the steps again', 
     prepare: [{ command: [process.execPath, '--input-type=module', '-e', seed] }],
     invariants: [...mailer('').invariants, { command: { name: 'seeded', run, value: '7' } }],
   });
-  const { trials } = await expectExit(0, spec, '--fault', 'lose-primary', '--max-pairs', '0');
+  const onOneSet = ['--max-pairs', '0', '--jobs', '1'];
+  const { trials } = await expectExit(0, spec, '--fault', 'lose-primary', ...onOneSet);
   expect(trials.map(({ exercised }) => exercised)).toContainEqual(
     expect.arrayContaining(['seeded']),
   );

@@ -148,6 +148,12 @@ it.each([
   },
 );
 
+it('opens few sets for real pauses if each takes two minutes', async () => {
+  const open = vi.fn((index: number) => sleep(120_000).then(() => index));
+  await sweep({ busyShare: () => 0.1, trials: 0, realPauses: 30, open });
+  expect(open.mock.calls.length).toBeLessThanOrEqual(4);
+});
+
 it('opens no set for trials that must run alone', async () => {
   const open = vi.fn(() => Promise.resolve(1));
   expect(await sweep({ busyShare: () => 0.05, alone: true, open })).toMatchObject({ sets: 1 });
