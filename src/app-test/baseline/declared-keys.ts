@@ -6,7 +6,6 @@ import type { TimingProfile } from '../instance/profile.ts';
 import { LockDiscovery } from '../lock/discovery.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { idleMs } from '../testbed/timing.ts';
-import { longestGapMs, type Exchange } from '../traffic/trace.ts';
 import { noWorkForB, type TermReason } from './cycle-check.ts';
 import type { WarmUp } from './warm-up.ts';
 
@@ -25,8 +24,10 @@ export function requireNamedLocks({ file, store }: Testbed, runs: readonly WarmU
 }
 
 /** @throws {Inconclusive} */
-export function requireUnit({ app }: AppFile, { cycle }: TimingProfile): void {
+export function requireUnit(file: AppFile, { cycle, routine }: TimingProfile): void {
+  const { app } = file;
   const kind = cycle?.kind ?? 'term';
+  if (app.unit === 'term') requirePeriod(file, routine?.rarestMs ?? 0);
   if (app.unit === undefined || app.unit === kind) return;
   const removal = 'remove app.unit and any app.period, so that the test finds the unit itself.';
   if (app.unit === 'task') {
@@ -53,16 +54,12 @@ export function unitRefuted(unit: 'tick' | 'task', { note, needsTask }: TermReas
   );
 }
 
-/** A busy machine may delay a tick. @param series the requests that began the ticks of each job @throws {Inconclusive} */
-export function requirePeriod(
-  { app: { period = Infinity } }: AppFile,
-  series: readonly (readonly Exchange[])[],
-): void {
-  const gapMs = Math.max(0, ...series.map((all) => longestGapMs(all, all.at(-1)?.arrivedMs ?? 0)));
+/** A busy machine may delay a job. @param gapMs the longest wait for one @throws {Inconclusive} */
+export function requirePeriod({ app: { period = Infinity } }: AppFile, gapMs: number): void {
   if (gapMs <= 1.5 * period + idleMs) return;
   throw new Inconclusive(
     'unit-differs',
-    `the file has "period: ${exactDuration(period)}", but two ticks of a job were ${formatDuration(gapMs)} apart`,
+    `the file has "period: ${exactDuration(period)}", but a job ran only after ${formatDuration(gapMs)}`,
     `Set under "app": period: ${Math.round(gapMs / 1000)}s`,
   );
 }

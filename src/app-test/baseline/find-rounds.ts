@@ -79,7 +79,7 @@ export function inRounds(
 ): WarmUp | undefined {
   const run = { ...lone.run, sleptMs };
   const ticks = ticksOf(lone);
-  requirePeriod(run.instance.process.testbed.file, ticks.series);
+  requirePeriod(run.instance.process.testbed.file, periodOf(ticks.series) ?? 0);
   const found = lone.hasSettled && !ticks.hasStrayLock && findTick(run, firstTickOf(lone, ticks));
   const plan = planOf(ticks, found ? found.cycle.opener : '');
   noteSchedule(run.instance.process.testbed, plan.periodMs);
@@ -187,6 +187,12 @@ function firstTickOf({ run: { grants }, exchanges }: LoneRun, { series, polls }:
   };
 }
 
+/** That of the rarest job. */
+function periodOf(series: Ticks['series']): number | undefined {
+  if (series.length === 0) return undefined;
+  return Math.max(...series.map((all) => longestGapMs(all, all.at(-1)?.arrivedMs ?? 0)));
+}
+
 function planOf(
   { steps, records, polls, series, nextMs, worked }: Ticks,
   opener: string,
@@ -214,10 +220,7 @@ function planOf(
     polls: isAcquire ? polls : [...new Set([opener, ...polls])],
     locksItems: worked.some(({ record }) => !records.includes(record)),
     workRounds,
-    periodMs:
-      series.length > 0
-        ? Math.max(...series.map((all) => longestGapMs(all, all.at(-1)?.arrivedMs ?? 0)))
-        : undefined,
+    periodMs: periodOf(series),
     repeats: new Map(idle.map((signature) => [signature, workRounds * perRound(signature)])),
   };
 }

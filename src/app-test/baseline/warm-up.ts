@@ -1,11 +1,10 @@
 /** The first run of each instance. It identifies the lock, and loads scripts into the servers' caches. */
 import { isDeepStrictEqual } from 'node:util';
-import { formatDuration } from '../../base/domain/duration.ts';
 import { resultText } from '../instance/actions.ts';
 import type { RunData } from '../engine/serial-runs.ts';
 import { wantsReuse } from '../instance/sharing.ts';
 import { backgroundIn } from '../traffic/background.ts';
-import { drainMs, firstDrainMs, idleMs, lateTimerMs } from '../testbed/timing.ts';
+import { drainMs, firstDrainMs, lateTimerMs } from '../testbed/timing.ts';
 import type { InstanceName } from '../../chaos/model/app-report.ts';
 import { ConnectionSampler } from '../../base/platform/processes/connections.ts';
 import { lockNotTaken, requireNone } from './checks.ts';
@@ -22,6 +21,7 @@ import type { InstanceGrant, LockScope } from '../lock/grant.ts';
 import { baselineRun } from './serial-sequences.ts';
 import type { Enqueueing } from '../file/enqueue.ts';
 import { awaitNextTick, awaitSchedule, watchSleep, type SleepWatch } from './first-tick.ts';
+import { watchTerm } from './first-term.ts';
 
 export interface WarmUp {
   readonly instance: Instance;
@@ -64,9 +64,6 @@ interface TaskRun {
   /** Starts the service, and waits until it has finished. */
   readonly watch: (executor: Executor) => Promise<Instance>;
 }
-
-/** A service that sends this many requests without a release is taken to keep its lock. */
-const maxRequests = 5000;
 
 /** @throws {Inconclusive} */
 export async function warmUp(
@@ -186,14 +183,10 @@ async function untilFinished(
   sleep?: SleepWatch,
 ): Promise<boolean> {
   const loops = executor.completion.traits.isUnprompted;
-  let hasNotedHold = false;
+  const hasShownTerm = watchTerm(executor, instance);
   const isFinished = (): boolean => {
     sleep?.poll();
-    hasNotedHold ||= loops && noteLongHold(executor, instance);
-    return (
-      executor.completion.isFinished(instance) ||
-      (loops && instance.valve.trace.exchanges.length > maxRequests)
-    );
+    return executor.completion.isFinished(instance) || (loops && hasShownTerm());
   };
   const finished = await executor
     .waitFor(isFinished)
@@ -201,15 +194,6 @@ async function untilFinished(
   // If this run has had the full wait, the next one on its path needs none.
   if (finished && !loops) executor.completion.isOver([instance]);
   return finished || loops || instance.triggered !== undefined;
-}
-
-/** Only the whole of `app.timeout` shows that a service is a leader. @returns whether the hold is long */
-function noteLongHold({ completion, testbed }: Executor, { name }: Instance): boolean {
-  const held = completion.watch.grantsOf(name).find(({ toMs }) => toMs === undefined);
-  if (held === undefined || performance.now() - held.fromMs < idleMs) return false;
-  const limit = formatDuration(testbed.file.app.timeout);
-  testbed.onProgress(`watching for up to ${limit} whether the service releases its lock`);
-  return true;
 }
 
 /** @throws {Inconclusive} */

@@ -62,11 +62,19 @@ function tokensOf({ tokens = [], provenTokens = [] }: SerialRule): readonly stri
   return [...tokens, ...provenTokens];
 }
 
-/** Work that takes several ticks may pause for longer than a period, so the test must watch it in full. */
-function periodOf({ cycle }: TimingProfile, seen: ProbeResult): number | undefined {
-  if (cycle?.kind !== 'tick' || (cycle.plan?.workRounds ?? 1) > 1) return undefined;
-  const periodMs = cycle.plan?.periodMs ?? seen.periodMs ?? Infinity;
+function periodOf(profile: TimingProfile, seen: ProbeResult): number | undefined {
+  const periodMs = rarestJobMs(profile, seen) ?? Infinity;
   return periodMs > tickWatchMs ? undefined : roundedPeriodMs(periodMs);
+}
+
+function rarestJobMs(
+  { cycle, routine, keepsLock }: TimingProfile,
+  seen: ProbeResult,
+): number | undefined {
+  if (cycle === undefined) return keepsLock ? routine?.rarestMs : undefined;
+  // Work that takes several ticks may pause for longer than a period, so the test must watch it in full.
+  if (cycle.kind !== 'tick' || (cycle.plan?.workRounds ?? 1) > 1) return undefined;
+  return cycle.plan?.periodMs ?? seen.periodMs;
 }
 
 /** Lets B tick while A holds the lock, which adds what B then writes to the profile. @throws {Inconclusive} */

@@ -69,9 +69,9 @@ function requirements(app: App): readonly KeyRule[] {
       `set "mode: service" and remove the trigger, or ${key === 'unit' ? 'remove "unit"' : 'move the command to "setup"'}`,
     ]),
     [
-      app.period !== undefined && app.unit !== 'tick',
+      app.period !== undefined && app.unit !== 'tick' && app.unit !== 'term',
       'period',
-      'app.period applies only with "unit: tick"',
+      'app.period applies only with "unit: tick" or "unit: term"',
       'remove "period"',
     ],
     ...Object.keys(b?.vars ?? {}).map((name): KeyRule => [

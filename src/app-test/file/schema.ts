@@ -219,7 +219,7 @@ const baseShape = z.strictObject({
       .enum(['tick', 'task', 'term'])
       .optional()
       .describe('The unit of work of a service without a trigger. By default, the test finds it.'),
-    period: waitShape.optional().describe('With "unit: tick": the period of the rarest job.'),
+    period: waitShape.optional().describe('For a tick or a term: the period of the rarest job.'),
     replicas: z
       .literal([1, 2], 'write 1 for a service that runs as one process, or remove the key')
       .default(2)

@@ -10,6 +10,8 @@ export interface Routine {
   readonly polls: readonly string[];
   /** The longest time that it takes to send them all, or between two of a kind. */
   readonly periodMs: number;
+  /** The longest time for which any one of its requests, also a read, was awaited. */
+  readonly rarestMs: number;
   /** The longest time between two of its requests, or after the last. */
   readonly gapMs: number;
   /** The requests before which it can be stopped without splitting a group of writes. */
@@ -45,6 +47,7 @@ export function routineOf(work: readonly Exchange[], fromMs: number): Routine {
     recurring,
     polls: reads.filter((signature) => recurs(signature) && isPoll(signature)),
     periodMs: Math.max(0, ...waitsMs),
+    rarestMs: rarestMs(sent, fromMs),
     gapMs: longestGapMs(sent, performance.now()),
     boundaries: boundariesOf(sent, recurring),
   };
@@ -63,6 +66,16 @@ export function hasCovered(
     once.every((signature) => [trace, ...others].some((one) => one.hasSent(signature))) &&
     recurring.every((signature) => trace.repetitions([signature]) > 0)
   );
+}
+
+function rarestMs(sent: readonly Exchange[], fromMs: number): number {
+  const lastsMs = new Map<string, number>();
+  let longestMs = 0;
+  for (const { signature, arrivedMs } of sent) {
+    longestMs = Math.max(longestMs, arrivedMs - (lastsMs.get(signature) ?? fromMs));
+    lastsMs.set(signature, arrivedMs);
+  }
+  return longestMs;
 }
 
 function hasEffect({ request }: Exchange): boolean {

@@ -50,6 +50,21 @@ describe('a leader', () => {
     const { verdicts } = await expectExit(0, service('leader.js', '', { app }), '--max-pairs', '0');
     expect(verdicts[0]).toMatchObject({ invariant: 'one-mail', verdict: 'held' });
   });
+
+  it('is watched only for a few periods if the file gives one, and has the same points', async () => {
+    const pointsWith = async (keys: object) =>
+      (await expectExit(0, service('leader.js', '', { app: keys }), '--list')).points;
+    const declared = { unit: 'term', period: '1s', timeout: '1h' };
+    const [usual, short] = await Promise.all([pointsWith(app), pointsWith(declared)]);
+    expect(usual).not.toEqual([]);
+    expect(short).toEqual(usual);
+  });
+
+  it('exits 3 if a job is rarer than the period in the file', async () => {
+    const keys = { unit: 'term', period: '100ms' };
+    const { codes } = await expectExit(3, service('leader.js', 'rare-report', { app: keys }));
+    expect(codes).toEqual(['unit-differs']);
+  });
 });
 
 describe('a long lease', () => {

@@ -20,7 +20,15 @@ it.each([
     }),
   );
   const recurring = work.map(({ signature }) => signature);
-  const routine = { once: [], recurring, periodMs: 1000, gapMs: 1000, boundaries: [], polls: [] };
+  const routine = {
+    once: [],
+    recurring,
+    periodMs: 1000,
+    rarestMs: 1000,
+    gapMs: 1000,
+    boundaries: [],
+    polls: [],
+  };
   const table = { channel: 'db', name: 'ticks', rows: Array.from({ length: rows }, () => ({})) };
   const state = new Map<string, object>([['ticks', table]]) as DataState;
   expect(findEndlessWrites(work, { routine, keepsLock: true }, state)).toEqual(expected);

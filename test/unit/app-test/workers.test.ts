@@ -52,6 +52,11 @@ describe('the routine of a leader', () => {
     expect(leader.textsOf(routineOf(leader.exchanges, 0).polls)).toEqual(polls);
   });
 
+  it('has the period of its rarest request, also if that only reads, and first comes in a burst', () => {
+    const leader = run(`GET GET ${loop('DEBIT', 9)} GET DEBIT`);
+    expect(routineOf(leader.exchanges, 0).rarestMs).toBe(1000);
+  });
+
   it('counts a single write of another worker', () => {
     const { trace } = run('BEAT DEBIT CREDIT RENEW');
     expect(hasCovered(routine, trace)).toBe(false);

@@ -121,7 +121,15 @@ it.each([
     await program.renew(60_000);
   };
   const recurring = [signature(renew)];
-  const routine = { once: [], recurring, periodMs: 1000, gapMs: 1000, boundaries: [], polls: [] };
+  const routine = {
+    once: [],
+    recurring,
+    periodMs: 1000,
+    rarestMs: 1000,
+    gapMs: 1000,
+    boundaries: [],
+    polls: [],
+  };
   await expectFinishedAt(atMs, { A, app: looping, profile: { releases: [], routine } });
 });
 
