@@ -107,14 +107,13 @@ export function payoutJob(
   version: 'faulty' | 'fixed',
   more: object = {},
 ) {
-  const example = parse(readFileSync(pathOf('scenarios/apps/payout-job/faulty.yaml'), 'utf8')) as {
-    invariants: object[];
-  };
+  const example = parse(
+    readFileSync(pathOf('scenarios/apps/payout-job/faulty.yaml'), 'utf8'),
+  ) as object;
   const env = { LOCK_URL: '${lock.url}', LOCK_HOSTS: '${lock.hosts}', DATABASE_URL: '${db.url}' };
   const command = [process.execPath, pathOf('test/programs/apps/payout.js'), version];
   const spec = {
     ...example,
-    invariants: example.invariants.filter((one) => 'sql' in one),
     lock: {},
     app: { command, env, maxPause },
     setup: payoutSteps,

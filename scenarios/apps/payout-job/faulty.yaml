@@ -17,4 +17,3 @@ invariants:
       on: db
       query: SELECT balance, sum FROM wallet, (SELECT sum(amount) FROM ledger) l WHERE balance <> sum
       rows: 0
-  - serial: { name: same-as-serial, ignore: [wallet.fence, 'fence:payout'] }

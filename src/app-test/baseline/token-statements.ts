@@ -24,7 +24,7 @@ export interface ColumnWrite {
   readonly isRaised: boolean;
   /** It is conditional on the column being below something. */
   readonly hasLimit: boolean;
-  /** That limit is a parameter, or a value that the run left there, as in `SET fence = 7 WHERE fence < 7`. */
+  /** It stores a number unless the column has a higher one: `SET fence = 7 WHERE fence < 7`, or `SET fence = greatest(fence, 7)`. */
   readonly isStamp: boolean;
   /** The later writes that are conditional on such a value in the column. */
   readonly guarded: readonly Pick<Statement, 'table' | 'columns'>[];
@@ -60,6 +60,10 @@ function columnWrite(
   const drawn = String.raw`'?(?:[$?:@%]\w*|(?:${values.join('|') || '1'})\b)'?`;
   const isAtMost = (text: string): boolean =>
     has(String.raw`COLUMN\s*<=?\s*${drawn}|(?<![\w.])${drawn}\s*>=?\s*COLUMN`, text);
+  const keepsHighest = has(
+    String.raw`COLUMN\s*=\s*greatest\s*\(\s*(?:COLUMN\s*,\s*${drawn}|${drawn}\s*,\s*COLUMN)\s*\)`,
+    assignments,
+  );
   return {
     table,
     column,
@@ -67,7 +71,7 @@ function columnWrite(
     acquires,
     isRaised: has(String.raw`COLUMN\s*=\s*COLUMN\s*\+\s*1\b`, assignments),
     hasLimit: has(String.raw`COLUMN\s*<|>=?\s*COLUMN`, conditions),
-    isStamp: isAtMost(conditions),
+    isStamp: isAtMost(conditions) || keepsHighest,
     guarded: later.filter(
       (one) => isAtMost(one.conditions) || has(String.raw`COLUMN\s*=\s*${drawn}`, one.conditions),
     ),

@@ -12,10 +12,10 @@ function sent(request: object, facts: object = {}): Exchange {
 }
 
 describe('a run with advanced counters', () => {
-  const update = (column: string, condition: string) =>
+  const update = (column: string, condition: string, value = '$1') =>
     sent({
       sql: {},
-      statements: [`UPDATE account SET ${column} = $1 WHERE ${condition}`],
+      statements: [`UPDATE account SET ${column} = ${value} WHERE ${condition}`],
       access: { reads: [], writes: [{ name: 'account', columns: [column] }] },
     });
   const stamp = update('epoch', 'epoch < $1');
@@ -32,7 +32,9 @@ describe('a run with advanced counters', () => {
     key('seats', seats),
   ];
 
-  it.each([
+  type Case = [name: string, work: Exchange[], advanced: StateTable[], expected: string[]];
+
+  it.each<Case>([
     [
       'proves a token and its key, but no other',
       fenced,
@@ -40,6 +42,18 @@ describe('a run with advanced counters', () => {
       ['account.epoch', 'next'],
     ],
     ['proves a token from a sequence', [stamp], tables(101, 201, 301), ['account.epoch']],
+    ...['greatest(epoch, $1)', 'GREATEST($1, epoch)'].map((value): Case => [
+      `proves a token that is stored with ${value}`,
+      [update('epoch', 'id = 1', value), update('balance', 'epoch = $2')],
+      tables(201, 201, 301),
+      ['account.epoch', 'next'],
+    ]),
+    [
+      'does not take a high score for one',
+      [update('epoch', 'id = 1', 'greatest(epoch, $1)')],
+      tables(201, 201, 301),
+      [],
+    ],
     ['does not take the mirror of a total for one', [stamp], tables(201, 201, 301), []],
     ['does not take an invoice number for one', fenced, tables(201, 201, 301, 'no. 201'), []],
     ['does not take a constant for one', fenced, tables(1, 201, 301), []],
