@@ -21,7 +21,8 @@ const spec = {
   dependencies: { db: { type: 'redis' } },
   faults: ['pause'],
 };
-const questions = { version: 1, service: 'bonus', lock: { system: 'redis' }, points: {} };
+// Only the application file names the lock system.
+const questions = { version: 1, service: 'bonus', points: {} };
 
 it('offers --keep-going only while a fault is untested', async () => {
   const folder = scratchFolder();

@@ -35,6 +35,13 @@ function targetOf({ target }: GatedService): Target | undefined {
   }
 }
 
+/** Undefined unless the application files name one system. */
+function serviceOfPrograms({ files, identify }: ServiceEvidence): GatedService | undefined {
+  const named = files.flatMap(({ isApplication, kinds }) => (isApplication ? kinds : []));
+  const [system, other] = new Set(named.map((word) => identify(word.toLowerCase())?.kind));
+  return system === undefined || other !== undefined ? undefined : { system };
+}
+
 /** @throws {UsageError} `which-target` if nothing from these servers could count */
 export async function auditChosenServers(
   options: ChecklistOptions,
@@ -44,7 +51,7 @@ export async function auditChosenServers(
   const { services } = evidence;
   if (options.lab === true || options.compose !== undefined) {
     refuseLiveServerOptions(options);
-    const [service] = services;
+    const service = services[0] ?? serviceOfPrograms(evidence);
     if (service === undefined)
       throw usage(
         'which-target',
