@@ -24,15 +24,18 @@ const maxLoopUtilization = 0.6;
 
 /** The most active trials that a test allows by itself. Their sets get half of the memory. */
 export function activeLimit(): number {
-  const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
   const limit = Math.min(maxActiveTrials, maxActivePerCore * availableParallelism());
-  return Math.max(1, Math.min(limit, Math.floor(memoryBytes / 2 / setBytes)));
+  return Math.max(1, Math.min(limit, Math.floor(setsIn(totalmem()) / 2)));
 }
 
 /** The most real pauses that wait at once. Call it before their sets take memory. */
 export function pauseLimit(): number {
-  const freeBytes = Math.min(freemem(), process.constrainedMemory() || Infinity);
-  return Math.min(maxRealPauses, Math.floor(freeBytes / setBytes));
+  return Math.min(maxRealPauses, setsIn(freemem()));
+}
+
+/** A container may allow less than the machine has. */
+function setsIn(memoryBytes: number): number {
+  return Math.floor(Math.min(memoryBytes, process.constrainedMemory() || Infinity) / setBytes);
 }
 
 /** The start of its set delays the other trials, so it must save twice that time. */

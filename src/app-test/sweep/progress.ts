@@ -6,6 +6,7 @@ import type { TrialReport } from '../../chaos/model/app-report.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { failures } from '../../chaos/result/trial.ts';
 import type { TrialForecast, TrialsLeft } from './trial-forecast.ts';
+import { totalOf } from './trial-times.ts';
 import { redactor } from '../../base/domain/redactor.ts';
 
 /** Fewer trials say little about the rest. */
@@ -42,7 +43,7 @@ export class TrialProgress {
   text(): string {
     const { left, isExact } = this.#forecast;
     const done = this.#doneCount;
-    const total = left.reduce((sum, { trials, realPauses }) => sum + trials + realPauses, done);
+    const total = done + totalOf(left, 'trials') + totalOf(left, 'realPauses');
     const leftMs = this.#timedCount < minTrialsForEstimate ? 0 : this.#timeLeftMs(left);
     const parts = [
       done < minTrialsForEstimate && !isExact

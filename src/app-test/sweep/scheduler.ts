@@ -17,7 +17,7 @@ import { isCoreFault } from '../../chaos/model/core.ts';
 import type { FinishedTrial } from '../strategies/strategy.ts';
 import { TrialProgress, LiveNotes } from './progress.ts';
 import { TrialForecast, type BatchNoun } from './trial-forecast.ts';
-import { TrialQueue, type QueueLimits, type Ticket } from './trial-queue.ts';
+import { kindOf, TrialQueue, type QueueLimits, type Ticket } from './trial-queue.ts';
 import { Concurrency, type ConcurrencyPlan } from './concurrency.ts';
 import { timeLeftMs } from './time-left.ts';
 import { TrialTimes } from './trial-times.ts';
@@ -349,7 +349,7 @@ export class Scheduler {
   async #runAndSave(plan: TrialSpec, ticket: Ticket): Promise<FinishedTrial | undefined> {
     const result = await this.#runner.run(plan, ticket);
     if (result === undefined) return undefined;
-    this.#times.finish({ fault: plan.fault, isRealPause: ticket.waits === 'pause' });
+    this.#times.finish(kindOf(ticket));
     this.#saved.add(result);
     this.#options.rewrittenFiles?.afterTrial();
     return result;

@@ -8,8 +8,10 @@ export interface Capacity {
   readonly pause: number;
 }
 
+// Both shares are fitted to recorded and simulated tests.
 /** Trials are added until a third of the processor time is idle, and removed at a tenth. */
 const usualBusyShare = 0.8;
+/** The share of the longest trial that no other overlaps at the end of a test. */
 const tailShare = 0.75;
 
 export function timeLeftMs(work: readonly WorkLeft[], { active, pause }: Capacity): number {
@@ -23,7 +25,6 @@ export function timeLeftMs(work: readonly WorkLeft[], { active, pause }: Capacit
   const processorsMs = Math.min(activeMs, totalOf(work, 'busyMs') / usualBusyShare);
   const pausesMs = totalOf(aside, 'elapsedMs') / Math.max(1, pause);
   const longestMs = Math.max(0, ...work.map(({ elapsedMs, trials }) => elapsedMs / trials));
-  // Trials that run side by side do not end together, so little overlaps the last one.
   const tailMs = active + pause > 1 ? longestMs * tailShare : 0;
   return Math.max(Math.max(lanesMs, processorsMs, pausesMs) + tailMs, longestMs);
 }

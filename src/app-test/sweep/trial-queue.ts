@@ -1,7 +1,7 @@
 /** Starts the waiting trials in their order, as far as the limits and the sets of servers allow. */
 import type { AppFaultName } from '../../chaos/model/app-faults.ts';
 import type { ServerSets } from './server-sets.ts';
-import type { TrialTimes } from './trial-times.ts';
+import type { TrialKind, TrialTimes } from './trial-times.ts';
 
 export interface Ticket {
   readonly fault: AppFaultName;
@@ -19,6 +19,10 @@ export interface Ticket {
    * - `pause`: it is active, except while it is in `pause`
    */
   readonly waits?: 'delay' | 'pause' | undefined;
+}
+
+export function kindOf({ fault, waits }: Ticket): TrialKind {
+  return { fault, isRealPause: waits === 'pause' };
 }
 
 /** How many trials of each kind may run at once. With 0, a trial of that kind counts as active to its end. */
@@ -200,7 +204,7 @@ export class TrialQueue<Slot> {
     if (set === undefined) return;
     this.#waiting.splice(this.#waiting.indexOf(entry), 1);
     const startedMs = performance.now();
-    const kind = { fault: entry.fault, isRealPause: entry.waits === 'pause' };
+    const kind = kindOf(entry);
     const active = Number(!(use.waitsAside && entry.waits === 'delay'));
     this.#times.note(kind, { running: 1, active });
     this.#running.add(entry);
@@ -218,7 +222,7 @@ export class TrialQueue<Slot> {
   }
 
   async #pause(entry: Entry<Slot>, wait: Promise<void>): Promise<void> {
-    const kind = { fault: entry.fault, isRealPause: true };
+    const kind = kindOf(entry);
     entry.isPaused = true;
     this.#times.note(kind, { running: 0, active: -1 });
     this.#dispatchSoon();
