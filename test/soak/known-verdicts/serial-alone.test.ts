@@ -121,7 +121,7 @@ it('does not count a timeout on the held request as an overlap', async () => {
   const ids = [pointId('POST /begin', 'mail'), pointId('GET job', 'jobs')].map(
     (id) => `overlap:${id}`,
   );
-  const { trials, findings } = await expectExit(0, spec, '--only', ids.join());
-  expect(findings).toEqual([]);
-  expect(trials.find(({ point }) => point.request === 'GET job')?.outcome).toBe('not-reached');
+  const { trials, findings, codes } = await expectExit(3, spec, '--only', ids.join());
+  expect([findings, codes]).toEqual([[], ['not-as-planned']]);
+  expect(trials.map(({ outcome }) => outcome)).toEqual(['passed', 'inconclusive']);
 });

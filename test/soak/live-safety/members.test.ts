@@ -184,7 +184,7 @@ describeConcurrently("a context's own fault", () => {
     expect(cluster?.commandFailures).toEqual([]);
     expect(cells?.[0]?.main).toMatchObject({
       problems: [],
-      faults: [{ fault: 'slow', target: 'r2', proven: true }],
+      faults: [{ fault: 'pause' }, { fault: 'slow', target: 'r2', proven: true }],
     });
     expect(isActive()).toBe(false);
   });

@@ -18,7 +18,8 @@ it('takes the lease of a sorted set from its score, and keeps that alive for a w
 
 it('shortens the lease if no other key expires with it', async () => {
   const { trials } = await expectExit(0, scoredLock(), '--fault', 'pause', '--max-pairs', '0');
-  expect(new Set(trials.map(({ expiry }) => expiry))).toEqual(new Set(['shortened']));
+  const unpaused = trials.filter(({ variant }) => variant !== 'real-pause');
+  expect(new Set(unpaused.map(({ expiry }) => expiry))).toEqual(new Set(['shortened']));
 });
 
 const firstPause = ['--fault', 'pause', '--fail-fast'];

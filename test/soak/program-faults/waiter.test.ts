@@ -134,7 +134,7 @@ it('reports a client that waits behind its own entry, with the queue', async () 
 
 it('has the delay in the ID of a trial that waits for the timer of a queue', async () => {
   const spec = service('queue-worker.js', 'late-lock', {
-    app: { timeout: '6s' },
+    app: { timeout: '6s', takeover: '6s' },
     env: { RECOVERY_MS: 1000 },
   });
   const { planned } = await expectExit(0, spec, '--fault', 'overlap', '--list');
