@@ -5,11 +5,12 @@ import { fencepost } from '../../helpers/fencepost.ts';
 import { expectExit, fixture, mailer } from '../../helpers/app-harness.ts';
 
 it('passes a correct job that tries the lock once, whatever its exit code', async () => {
-  const report = await expectExit(0, mailer('exit-1', { env: { LEASE_MS: 600_000 } }));
+  const spec = mailer('exit-1', { env: { LEASE_MS: 600_000 }, app: { maxPause: '100ms' } });
+  const report = await expectExit(0, spec);
   expect(report.lock.names).toEqual(['busy:42']);
   // The script cache was cold, and NOSCRIPT added no point.
   expect(report.points).toMatchObject([{ request: 'POST /send' }, { lockEffect: 'release' }]);
-  expect(report.trials).toHaveLength(2 + 4);
+  expect(report.trials).toHaveLength(2 + 4 + 2);
   for (const trial of report.trials) {
     expect(trial).toMatchObject({
       outcome: 'passed',

@@ -23,6 +23,7 @@ const atWrite = (variant: string) => [
   `waiter:${pointId('SET balance', 'data')}:${variant}`,
 ];
 const noPairs = ['--max-pairs', '0'];
+const waiters = ['--fault', 'waiter'];
 
 it.each([
   ['etcd', ['session-ends', 'rival-leaves', 'disconnected']],
@@ -155,7 +156,7 @@ it.each([
   ['redis', 'atomic try-once', 1],
 ])('checks lock.waitTimeout on %s: %s exits %i', async (system, variants, code) => {
   const spec = { ...waiter(system, variants), lock: { system, waitTimeout: '3s' } };
-  const { trials, findings } = await expectExit(code, spec, ...noPairs);
+  const { trials, findings } = await expectExit(code, spec, ...waiters);
   const timed = trials.filter(({ variant }) => variant === 'wait-timeout');
   expect(timed).toMatchObject([{ outcome: code === 0 ? 'passed' : 'violated' }]);
   expect(findings.filter(({ cause }) => cause?.code === 'wrong-wait-timeout')).toHaveLength(code);

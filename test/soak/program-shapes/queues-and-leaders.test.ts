@@ -18,7 +18,7 @@ describe('a queue', () => {
       '--max-pairs',
       '0',
     );
-    expect(trials.map(({ takeover }) => takeover)).toEqual([true, true]);
+    expect(trials.map(({ takeover }) => takeover)).toEqual([true, true, true, true]);
   });
 
   it('passes with an idempotent job', async () => {
