@@ -11,6 +11,7 @@ import {
   loadResults,
   saveResults,
 } from './release-check/results.js';
+import { runJobs } from './release-check/schedule.js';
 import { readStages } from './release-check/stages.js';
 import { duration, toTable } from './release-check/table.js';
 
@@ -70,6 +71,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => s
 /** @param {Job} job */
 async function run(job) {
   const { name } = job;
+  if (job.command !== undefined) say(`Running ${name}`);
   const [startedAtMs, startedMs] = [Date.now(), performance.now()];
   const { problem, tests } = await runJob(job, folder, stop.signal);
   const tookMs = performance.now() - startedMs;
@@ -85,27 +87,15 @@ async function run(job) {
   say(`  ${problem === undefined ? 'passed' : 'FAILED'} ${duration(tookMs).padStart(6)}  ${name}`);
 }
 
-/** @param {Job} job */
-const isDue = (job) => selected.includes(job) && !hasPassed(results.get(job.name));
-
-/** @param {import('./release-check/stages.js').Stage} stage */
-async function runStage(stage) {
-  if (stop.signal.aborted || !stage.jobs.some(isDue)) return;
-  say(`Running ${stage.name}`);
-  const waiting = stage.jobs.filter(isDue).values();
-  const work = async () => {
-    for (const job of waiting) if (!stop.signal.aborted) await run(job);
-  };
-  await Promise.all(Array.from({ length: flags.serial ? 1 : stage.filesAtOnce }, work));
-}
-
 if (!flags.status) {
   if (flags.fresh) for (const { name } of selected) results.delete(name);
   saveResults(results);
+  const due = selected.filter(({ name }) => !hasPassed(results.get(name)));
   // The stage `ci` installs and builds. Without it, the tests could run the build of another commit.
-  if (!jobs.some((job) => job.name === 'ci' && isDue(job)))
+  if (!due.some(({ name }) => name === 'ci'))
     execFileSync('npm', ['run', 'servers'], { stdio: 'ignore' });
-  for (const stage of stages) await runStage(stage);
+  const queue = due.map((job) => ({ ...job, isAlone: job.isAlone || flags.serial === true }));
+  await runJobs(queue, run, stop.signal);
 }
 
 for (const [name, { problem, failures }] of results) {

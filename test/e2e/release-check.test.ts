@@ -82,8 +82,8 @@ test.each([
   expect(stdout).toMatch(/^a +passed .*\nb +not run\nc +not run$/m);
 });
 
-function withSoakGroup(files: Readonly<Record<string, string>>) {
-  const project = repository([{ name: 'group' }]);
+function withSoakGroup(files: Readonly<Record<string, string>>, keys: object = {}) {
+  const project = repository([{ name: 'group', ...keys }]);
   symlinkSync(join(root, 'node_modules'), join(project.cwd, 'node_modules'));
   project.write(
     'test/vitest.config.ts',
@@ -122,6 +122,21 @@ test('a soak file can be selected, and fails with its test', () => {
   expect(status).toBe(1);
   expect(stdout).toContain('group/chosen failed. See build/release-check/group/chosen.log');
   expect(stdout).not.toContain('group/other');
+});
+
+test.each([
+  [false, 'began began ended ended'],
+  [true, 'began ended began ended'],
+])('with isAlone: %s, two soak files run as "%s"', (isAlone, order) => {
+  const text = `import fs from 'node:fs';
+    test('notes its run', { timeout: 0 }, async () => {
+      fs.appendFileSync('build/ran', 'began\\n');
+      const haveBegun = () => /began[^]*began/.test(fs.readFileSync('build/ran', 'utf8'));
+      await vi.waitUntil(() => ${isAlone} || haveBegun(), 60_000);
+      fs.appendFileSync('build/ran', 'ended\\n');
+    });`;
+  const { check, ran } = withSoakGroup({ first: text, second: text }, { isAlone });
+  expect([check().status, ran().join(' ')]).toEqual([0, order]);
 });
 
 test('a stage without a command or a file is refused', () => {
