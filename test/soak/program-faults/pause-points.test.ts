@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { expectExit, mailer, pointId, trialBefore } from '../../helpers/app-harness.ts';
 
 /** These tests never wait for it, and a busy machine cannot make it expire. */
-const longLease = { env: { LEASE_MS: 60_000 } };
+const longLease = { env: { LEASE_MS: 60_000 }, app: { maxPause: '100ms' } };
 
 describe('pause points', () => {
   it('drops reads whose number varies, and keeps such writes', async () => {
@@ -19,19 +19,15 @@ describe('pause points', () => {
     expect(report.trials).toMatchObject([{ expiry: 'natural', takeover: true }]);
   });
 
-  it('reaches concurrent requests in any order, and bounds loops and pairs', async () => {
-    const report = await expectExit(0, mailer('concurrent batch', longLease), '--max-pairs', '2');
-    expect(
-      report.points
-        .filter(({ request }) => request === 'SET item:*')
-        .map(({ occurrence }) => occurrence),
-    ).toEqual([1, 2, 50]);
-    expect(report.trials.map(({ outcome }) => outcome)).toEqual(Array(7 + 2).fill('passed'));
-    expect(report.gapTexts).toEqual([
-      expect.stringContaining('50'),
-      expect.stringContaining('SET busy:*'),
-      expect.stringContaining('47 of 49'),
-    ]);
+  it('reaches concurrent requests in any order', async () => {
+    const { trials } = await expectExit(0, mailer('concurrent', longLease), '--max-pairs', '2');
+    // Four stops with and without a real pause, and two pairs.
+    expect(trials.map(({ outcome }) => outcome)).toEqual(Array(4 + 4 + 2).fill('passed'));
+  });
+
+  it('has a point in every round of a loop', async () => {
+    const { points } = await expectExit(0, mailer('batch', longLease), '--list');
+    expect(points.filter(({ request }) => request === 'SET item:*')).toHaveLength(50);
   });
 
   it.each([{}, { name: '*:42*' }])(
@@ -59,6 +55,6 @@ describe('pause points', () => {
       '--only',
       `${release}+${send.replace('pause:', '')}`,
     );
-    expect(pair.trials).toMatchObject([{ outcome: 'not-reached', takeover: true }]);
+    expect([pair.codes, pair.trials]).toMatchObject([['not-as-planned'], [{ takeover: true }]]);
   });
 });

@@ -19,6 +19,7 @@ it.each([
       app: {
         command: [file, ...args],
         env: { ZK_HOSTS: '${lock.hosts}', JDBC_URL: '${db.jdbcUrl}&sslmode=require' },
+        maxPause: '100ms',
       },
       lock: { system: 'zookeeper' },
       dependencies: { db: { type: 'postgres' } },
@@ -69,7 +70,7 @@ it('pauses and stops a service behind npm start', async () => {
 it('waits for a B that starts much more slowly than A', async () => {
   const app = { mode: 'service', b: { command: mailer('loop slow-start').app.command } };
   const { trials } = await expectExit(0, mailer('loop', { app }), ...oneTrial);
-  expect(trials).toMatchObject([{ takeover: true }, { takeover: true }]);
+  expect(trials).toMatchObject([{ takeover: true }, { takeover: true }, { takeover: true }]);
 });
 
 it('names app.timeout if the start takes longer', async () => {

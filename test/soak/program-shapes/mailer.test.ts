@@ -59,7 +59,7 @@ describe('services', () => {
 
   it('bounds a service that never releases its lock', async () => {
     const spec = mailer('leader', {
-      app: { mode: 'service', timeout: '5s' },
+      app: { mode: 'service', timeout: '5s', maxPause: '100ms' },
       ...longLease,
     });
     const report = await expectExit(0, spec, '--max-pairs', '1');
@@ -72,6 +72,7 @@ describe('services', () => {
     const report = await expectExit(
       3,
       mailer('serve', { app: kinds.serve, env: { PORT: taken.endpoint.port } }),
+      '--no-isolation',
     );
     expect(report.codes).toEqual(['program-crashed']);
     expect(report.stdout).toContain('EADDRINUSE');

@@ -44,18 +44,25 @@ describe('a queue', () => {
 });
 
 describe('a leader', () => {
-  const app = { timeout: '8s' };
+  const app = { unit: 'term', period: '1s' };
 
   it('passes at-most-once with periodic requests that differ', async () => {
     const { verdicts } = await expectExit(0, service('leader.js', '', { app }), '--max-pairs', '0');
     expect(verdicts[0]).toMatchObject({ invariant: 'one-mail', verdict: 'held' });
   });
 
+  it('runs until its first renewal, in spite of heartbeats at its start', async () => {
+    const spec = service('leader.js', 'blind-renewal', { app });
+    const { findings, points } = await expectExit(1, spec, '--fail-fast');
+    expect(points.map(({ request }) => request)).toContain('INCR terms');
+    expect(findings).toMatchObject([{ invariant: 'no-foreign-renewal' }]);
+  });
+
   it('is watched only for a few periods if the file gives one, and has the same points', async () => {
     const pointsWith = async (keys: object) =>
       (await expectExit(0, service('leader.js', '', { app: keys }), '--list')).points;
-    const declared = { unit: 'term', period: '1s', timeout: '1h' };
-    const [usual, short] = await Promise.all([pointsWith(app), pointsWith(declared)]);
+    const usual = await pointsWith({ timeout: '8s' });
+    const short = await pointsWith({ ...app, timeout: '1h' });
     expect(usual).not.toEqual([]);
     expect(short).toEqual(usual);
   });
