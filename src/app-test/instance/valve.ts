@@ -196,12 +196,12 @@ export class InstanceValve extends EventEmitter<ValveEvents> {
     this.#endHold?.(outcome === 'fail' ? undefined : outcome);
     this.#endHold = undefined;
     this.suspend(undefined);
+    this.deferrals.review();
   }
 
   /** Drops the held requests and all later ones. */
   close(): void {
     this.#open = false;
-    this.deferrals.review();
     this.breakpoint = undefined;
     this.partition.heal();
     this.trap?.release();

@@ -5,8 +5,9 @@
 import type { InstanceName } from '../../chaos/model/app-report.ts';
 import type { Instance } from '../instance/instance.ts';
 import { hasCovered, type Routine } from '../instance/routine.ts';
+import type { InstanceValve } from '../instance/valve.ts';
 import { idleMs } from '../testbed/timing.ts';
-import type { Exchange, Trace } from '../traffic/trace.ts';
+import { signatureFor, type Exchange, type Trace } from '../traffic/trace.ts';
 import { noTraits, type UnitKind, type UnitOfWork } from './unit.ts';
 import type { WorkWatch } from './work-watch.ts';
 
@@ -28,9 +29,16 @@ class Term implements UnitOfWork {
     this.delayMs = routine === undefined ? 0 : routineWaitMs(routine);
   }
 
-  attach({ valve }: Instance): void {
+  attach({ name, valve }: Instance): void {
+    const { trace } = valve;
+    valve.deferrals.rule = (channel, request) => {
+      if (!mayLeadAfterFault(valve)) return false;
+      const signature = signatureFor(channel, request);
+      const repetition = trace.repetitions([signature]) + 1;
+      return this.#isBoundary(name, signature) && this.#hasLooped(name, repetition, trace);
+    };
     valve.on('arrived', (exchange) => {
-      if (this.#exceedsBound(exchange, valve.trace)) valve.park(exchange);
+      if (this.#exceedsBound(exchange, trace)) valve.park(exchange);
     });
   }
 
@@ -50,13 +58,21 @@ class Term implements UnitOfWork {
   /** Stops the service between two iterations, where its data is consistent. */
   #exceedsBound({ instance: name, signature, repetition }: Exchange, trace: Trace): boolean {
     const watch = this.#watch;
-    if (watch.profileOf(name)?.routine?.boundaries.includes(signature) === true)
-      return repetition > minRepetitions && this.#hasCovered(name, trace);
+    if (this.#isBoundary(name, signature)) return this.#hasLooped(name, repetition, trace);
     const released = watch
       .released(name)
       .filter(({ acquiredBy }) => acquiredBy?.signature === signature);
     const { rounds } = watch.testbed.file.app;
     return released.length >= rounds && !watch.holds(name) && !watch.needsMoreRounds(name);
+  }
+
+  #isBoundary(name: InstanceName, signature: string): boolean {
+    return this.#watch.profileOf(name)?.routine?.boundaries.includes(signature) === true;
+  }
+
+  /** @param repetition that of the request which would begin the next iteration */
+  #hasLooped(name: InstanceName, repetition: number, trace: Trace): boolean {
+    return repetition > minRepetitions && this.#hasCovered(name, trace);
   }
 
   /** A leader may be silent until its next renewal. One that has been deposed never sends it. */
@@ -73,6 +89,15 @@ class Term implements UnitOfWork {
     const { routine, takesLock } = this.#watch.profileOf(name) ?? {};
     return routine === undefined || hasCovered(routine, trace, takesLock ? [] : this.#watch.traces);
   }
+}
+
+/**
+ * A fault at a slow timer can come after the last iteration of a fast loop. That loop must then only wait,
+ * because the leader may keep its lock, and has to show that it still works.
+ */
+function mayLeadAfterFault({ breakpoint, hold, isHolding }: InstanceValve): boolean {
+  const stop = isHolding ? hold : breakpoint;
+  return stop !== undefined && stop.suspends === undefined && stop.point.anywhere !== true;
 }
 
 function routineWaitMs({ periodMs }: Routine): number {
