@@ -25,6 +25,9 @@ import type { Container } from './container.ts';
 import { withStepWorkspace } from './step-workspace.ts';
 import { quoteOutput } from '../../base/domain/quoted-output.ts';
 
+/** The exit codes of a shell and of `env` for a command that is not executable, or is missing. */
+const launchFailures = [126, 127];
+
 export interface CommandResult {
   /** Undefined if the command did not start, was killed, or timed out. */
   readonly exitCode: number | undefined;
@@ -82,7 +85,9 @@ export async function runToEnd(
     await untilEvent(() => program.ended !== undefined, timeoutMs, changed);
     await untilEvent(() => program.closed, outputEndMs, changed);
     const { exitCode, summary, output, stdout } = program;
-    return { exitCode, summary, output, stdout };
+    // A launcher or a shell has started in its place, and has not found it.
+    const isMissing = program.couldNotRun && launchFailures.includes(exitCode ?? 0);
+    return { exitCode: isMissing ? undefined : exitCode, summary, output, stdout };
   } finally {
     await program.kill();
   }

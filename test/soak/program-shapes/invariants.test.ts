@@ -50,6 +50,11 @@ describe('invariants', () => {
       '',
       { invariants: [{ command: { name: 'check', run: ['no-such-program'] } }] },
     ],
+    [
+      'invariant-unchecked',
+      '',
+      { invariants: [{ command: { name: 'check', run: 'true && no-such-program' } }] },
+    ],
     ['invariant-unchecked', 'concurrent no-mail', {}],
     [
       'no-work',
