@@ -148,7 +148,10 @@ async function controlsOf(
         const commands = Object.fromEntries(actions.map((one) => [one, command(one, name)]));
         return [name, { address, ...commands, ...server?.(name) }];
       });
-      return writeContext(folder, { target, servers: Object.fromEntries(entries), ...context });
+      // Without elections, every run that takes the primary away first freezes a replica for this long.
+      const recovery = kind === 'moving' ? '20s' : undefined;
+      const usual = { target, recovery, servers: Object.fromEntries(entries) };
+      return writeContext(folder, { ...usual, ...context });
     },
     async act(action, name) {
       await run(action, name);

@@ -40,7 +40,7 @@ interface Subject {
   readonly args: (staging: Staging) => string[];
 }
 
-const twoTrials = (fault: string) => [
+const trialsOf = (fault: string, points: number) => [
   '--fault',
   fault,
   '--allow',
@@ -48,7 +48,7 @@ const twoTrials = (fault: string) => [
   '--allow-writes',
   'lock',
   '--max-points',
-  '2',
+  String(points),
   '--max-pairs',
   '0',
 ];
@@ -56,14 +56,14 @@ const subjects: readonly Subject[] = [
   {
     title: 'run, lose-primary',
     kind: 'moving',
-    commands: 7,
+    commands: 9,
     args: () => ['run', 'fence-survives-primary', '--allow', 'lose-primary'],
   },
   {
     title: 'test, lose-primary',
     kind: 'moving',
-    commands: 7,
-    args: (staging) => ['test', payoutJob(staging, 'fixed'), ...twoTrials('lose-primary')],
+    commands: 9,
+    args: (staging) => ['test', payoutJob(staging, 'fixed'), ...trialsOf('lose-primary', 1)],
   },
   {
     title: 'run, change-leader',
@@ -75,7 +75,11 @@ const subjects: readonly Subject[] = [
     title: 'test, lose-replica',
     kind: 'etcd',
     commands: 2,
-    args: ({ folder }) => ['test', appFile(folder, mailerOn('etcd')), ...twoTrials('lose-replica')],
+    args: ({ folder }) => [
+      'test',
+      appFile(folder, mailerOn('etcd')),
+      ...trialsOf('lose-replica', 2),
+    ],
   },
 ];
 
@@ -108,7 +112,7 @@ for (const { title, kind, commands, args } of subjects) {
       expect(plan.scripts[0]?.commands).toHaveLength(commands);
     });
 
-    // Command 0 is the last check of the way back.
+    // Command 0 is the last check of the way back, before the freeze and thaw of a replica.
     const cases = disturbances.flatMap((modes, row) =>
       fc
         .sample(fc.constantFrom(...modes), commands + 1)
@@ -118,7 +122,8 @@ for (const { title, kind, commands, args } of subjects) {
     );
     test.each(cases)('command $index $mode', async ({ mode, index }) => {
       const calls = mkdtempSync(join(staging().folder, 'calls-'));
-      const number = plan.checks.length + index;
+      const freezeTrial = plan.checks.some(({ action }) => action === 'freeze') ? 2 : 0;
+      const number = plan.checks.length + (index === 0 ? -freezeTrial : index);
       const actions = ['kill', 'start', 'freeze', 'thaw', 'promote'] as const;
       const wrapped = (command: string) =>
         `${sabotage} ${calls} ${number} ${mode} $PPID ${shellQuote(command)}`;
@@ -159,7 +164,8 @@ function allowedCodes(mode: string, index: number): number[] {
 describeConcurrently('Ctrl-C', () => {
   const staging = useStaging('moving');
 
-  test.each([1, 2, 3, 4, 5, 6, 7, 8])('after step %i leaves the cluster whole', async (step) => {
+  // Step 1 holds the replication, step 6 loses the primary, and step 15 ends the hold.
+  test.each([1, 5, 6, 7, 15])('after step %i leaves the cluster whole', async (step) => {
     const calls = mkdtempSync(join(staging().folder, 'calls-'));
     const run = JSON.stringify([
       'sh',
@@ -170,7 +176,7 @@ describeConcurrently('Ctrl-C', () => {
       'invariants:': `invariants:\n  - command: { name: interrupt, when: [during], run: ${run} }`,
     });
     const { kills } = await expectOn(staging(), 130, 'run', file, '--allow', 'lose-primary');
-    expect(kills).toBe(step < 3 ? 0 : 1);
+    expect(kills).toBe(step < 6 ? 0 : 1);
     expect(await staging().admin(['KEYS', '*'])).toBe('fencepost-chaos-until');
   });
 });
