@@ -16,12 +16,12 @@ export const knownVerdicts = ['verdicts', 'reports', 'timing'].flatMap((group) =
     .split('\n')
     .filter((line) => line !== '' && !line.startsWith('#'))
     .map((line) => {
-      const [folder = '', file = '', options, exit = '', invariant, cause] = line
+      const [folder = '', file = '', options, exit = '', invariant, cause, trial] = line
         .split('\t')
         .map((field) => (field === '-' ? undefined : field));
       const name = `${group}/${folder}/${file.replace('.yaml', '')}`;
       return {
-        ...{ name, invariant, cause, file: appFile(`${name}.yaml`) },
+        ...{ name, invariant, cause, trial, file: appFile(`${name}.yaml`) },
         options: options?.split(' ') ?? [],
         exitCodes: exit.split('|').map((code) => Number.parseInt(code, 10)),
         /** Why it is inconclusive, as in `3:no-takeover`. */

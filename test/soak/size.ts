@@ -1,2 +1,10 @@
 /** With SOAK_FULL=1, the soak also runs the further seeds, rounds and rows that repeat the same code. */
 export const isFullSoak = process.env.SOAK_FULL === '1';
+
+/** For a correct program whose mechanism another case runs whole. With SOAK_FULL=1, it gets every ordering too. */
+export const fewTrials = isFullSoak ? [] : ['--max-points', '3', '--max-pairs', '2'];
+
+/** Every `step`th of these rows, or all with SOAK_FULL=1. */
+export function sampleOf<Row>(rows: readonly Row[], step: number): Row[] {
+  return rows.filter((_, at) => isFullSoak || at % step === 0);
+}

@@ -7,6 +7,7 @@ import { shellQuote } from '../../../src/base/platform/terminal/escape.ts';
 import { expectExit } from '../../helpers/app-harness.ts';
 import { inShell } from '../../helpers/fencepost.ts';
 import { backgroundSources, buildService } from '../../programs/services/catalog.ts';
+import { fewTrials } from '../size.ts';
 
 const manage = '.venv/bin/python manage.py';
 const services = [
@@ -56,7 +57,7 @@ describe('the detected file', { timeout: 45 * 60_000 }, () => {
     document.addIn(['invariants'], rule);
     writeFileSync(file, document.toString());
 
-    expect((await expectExit(0, file)).findings).toEqual([]);
+    expect((await expectExit(0, file, ...fewTrials)).findings).toEqual([]);
 
     selectVariant(false);
     const { findings } = await expectExit(1, file, '--fail-fast');

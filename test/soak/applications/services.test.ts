@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { expectExit } from '../../helpers/app-harness.ts';
 import { buildService, expectedResults, withSetting } from '../../programs/services/catalog.ts';
+import { fewTrials } from '../size.ts';
 
 // The suites lower this limit to save time. These verdicts are those of the default.
 vi.stubEnv('FENCEPOST_MAX_RENEWAL_LEASE', undefined);
@@ -15,7 +16,7 @@ describe('service', { timeout: 45 * 60_000 }, () => {
     it(`${[`${project}/${file}`, ...options].join(' ')} ${result}`, async () => {
       const path = join(await buildService(project), file);
       if (invariant === undefined) {
-        const { findings } = await expectExit(exitCode, path, ...options);
+        const { findings } = await expectExit(exitCode, path, ...options, ...fewTrials);
         expect(findings).toEqual([]);
       } else {
         const { findings, stdout } = await expectExit(exitCode, path, ...options, '--fail-fast');

@@ -1,5 +1,6 @@
 /** Faulty scheduled jobs whose work a guess could hide: a metered balance, a rare job and an hourly one. */
 import { describe, expect, it } from 'vitest';
+import { fewTrials } from '../size.ts';
 import { run } from './run.ts';
 
 describe('a scheduled job', { timeout: 30 * 60_000 }, () => {
@@ -22,7 +23,7 @@ describe('a scheduled job', { timeout: 30 * 60_000 }, () => {
   });
 
   it('hourly/fixed-tick passes', async () => {
-    const { findings } = await run(0, 'hourly/fixed-tick');
+    const { findings } = await run(0, 'hourly/fixed-tick', ...fewTrials);
     expect(findings).toEqual([]);
   });
 });

@@ -1,5 +1,6 @@
 /** `test` gives the known verdict and cause for workers of BullMQ, Dramatiq, Huey, pg-boss, PGQueuer, RQ, a table and a Redis list. */
 import { describe, expect, it } from 'vitest';
+import { fewTrials } from '../size.ts';
 import { run } from './run.ts';
 
 describe('a worker', { timeout: 30 * 60_000 }, () => {
@@ -21,11 +22,13 @@ describe('a worker', { timeout: 30 * 60_000 }, () => {
     ['refunds/faulty-two-tasks', [], 'refunded-once', 'task-redelivered'],
     ['reminders/faulty-once', [], 'reminded-once', 'ignored-failed-renewal'],
   ])('%s %j violates %s, because of %s', async (program, options, invariant, code) => {
-    const { findings, stdout } = await run(1, program, ...options, '--fail-fast');
+    const { findings, stdout, trials } = await run(1, program, ...options, '--fail-fast');
     expect(
       findings.find((one) => one.invariant === invariant),
       stdout,
     ).toMatchObject({ cause: { code } });
+    // The script comes first, and is enough.
+    expect(trials.filter(({ variant }) => variant === 'real-pause')).toEqual([]);
   });
 
   it('reminders/faulty-named is tested as the leader of its scheduler, which enqueues twice', async () => {
@@ -33,8 +36,11 @@ describe('a worker', { timeout: 30 * 60_000 }, () => {
     expect(findings.map(({ invariant }) => invariant)).toContain('reminded-once');
   });
 
+  it('bonus/fixed passes every ordering', async () => {
+    expect((await run(0, 'bonus/fixed')).findings).toEqual([]);
+  });
+
   it.each([
-    'bonus/fixed',
     'busy-account/fixed',
     'concurrency/fixed',
     'follow-up/fixed',
@@ -45,7 +51,7 @@ describe('a worker', { timeout: 30 * 60_000 }, () => {
     'status-column/fixed',
     'refunds/fixed-two-tasks',
   ])('%s passes', async (program) => {
-    const { findings } = await run(0, program);
+    const { findings } = await run(0, program, ...fewTrials);
     expect(findings).toEqual([]);
   });
 });

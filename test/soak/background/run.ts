@@ -7,7 +7,7 @@ import { backgroundSources, buildService } from '../../programs/services/catalog
 const systemPath = process.env['PATH'] ?? '';
 
 /** Also puts the programs of the project on the PATH. */
-export async function fileOf(program: string) {
+async function fileOf(program: string) {
   const [project = '', file = ''] = program.split('/');
   const folder = await buildService(project, backgroundSources);
   vi.stubEnv('PATH', [join(folder, '.venv/bin'), systemPath].join(delimiter));

@@ -1,5 +1,6 @@
 /** `test` gives the known verdict and cause for scheduled jobs: a batch, counters, two jobs in one service, ShedLock and ElasticJob. */
 import { describe, expect, it } from 'vitest';
+import { fewTrials } from '../size.ts';
 import { run } from './run.ts';
 
 const oneTrial = ['--max-points', '1', '--max-pairs', '0'];
@@ -15,11 +16,13 @@ describe('a timer', { timeout: 30 * 60_000 }, () => {
     ['orders/faulty', 'stock-released-once'],
     ['elasticjob/faulty', 'stock-returned-once'],
   ])('%s violates %s after a lost lease', async (program, invariant) => {
-    const { findings, stdout, gapTexts } = await run(1, program, '--fail-fast');
+    const { findings, stdout, gapTexts, trials } = await run(1, program, '--fail-fast');
     expect(
       findings.find((one) => one.invariant === invariant),
       stdout,
     ).toMatchObject({ cause: { code: 'write-after-lease' } });
+    // The script comes first, and is enough.
+    expect(trials.filter(({ variant }) => variant === 'real-pause')).toEqual([]);
     expect(stdout).not.toContain('ignore:');
     expect(gapTexts.join()).not.toContain('The lock /shop');
   });
@@ -43,7 +46,7 @@ describe('a timer', { timeout: 30 * 60_000 }, () => {
   });
 
   it('batch/fixed passes, with points in its third row', async () => {
-    const { findings, points } = await run(0, 'batch/fixed');
+    const { findings, points } = await run(0, 'batch/fixed', ...fewTrials);
     expect(findings).toEqual([]);
     expect(points.map(({ request }) => request).join()).toContain('SET bonus');
   });
@@ -54,13 +57,13 @@ describe('a timer', { timeout: 30 * 60_000 }, () => {
   });
 
   it('tick-counters/fixed passes with the counters that detection lists', async () => {
-    const { findings, gapTexts } = await run(0, 'tick-counters/fixed');
+    const { findings, gapTexts } = await run(0, 'tick-counters/fixed', ...fewTrials);
     expect(findings).toEqual([]);
     expect(gapTexts.join('\n')).toMatch(/ignores .*stats:bonus\.skipped/);
   });
 
   it.each(['fixed', 'fixed-unique-owner'])('orders/%s passes in kept JVMs', async (file) => {
-    const { findings, trials } = await run(0, `orders/${file}`, '--jobs', '1');
+    const { findings, trials } = await run(0, `orders/${file}`, '--jobs', '1', ...fewTrials);
     expect(findings).toEqual([]);
     // B starts after a real pause.
     const started = trials

@@ -6,6 +6,7 @@ import { stringify } from 'yaml';
 import { fixture, scratchFolder } from '../../helpers/app-harness.ts';
 import { teamIn, transcript } from '../../helpers/gate-advice.ts';
 import { useLab } from '../../helpers/servers.ts';
+import { isFullSoak } from '../size.ts';
 
 const service = { mode: 'service' };
 const units = {
@@ -13,7 +14,7 @@ const units = {
   request: { ...service, trigger: 'POST /bonus' },
   tick: { ...service, unit: 'tick', period: '500ms' },
   task: { ...service, unit: 'task', enqueue: 'redis-cli -u "$DB_URL" RPUSH tasks bonus' },
-  term: { ...service, unit: 'term', timeout: '10s' },
+  term: { ...service, unit: 'term', period: '500ms', timeout: '10s' },
 };
 const databases = ['postgres', 'mysql'];
 const systems = ['redis', 'redis-sentinel', 'redis-cluster', 'redlock', 'etcd', 'zookeeper'];
@@ -46,10 +47,14 @@ function specOf(unit: keyof typeof units, system: string, ...variant: string[]) 
   };
 }
 
-describe.each([...systems, ...databases])('on %s', (system) => {
-  const lab = useLab({ system });
+const unitNames = Object.keys(units) as (keyof typeof units)[];
+const lockServices = [...systems, ...databases];
 
-  it.each(Object.keys(units) as (keyof typeof units)[])(
+describe.each(lockServices)('on %s', (system) => {
+  const lab = useLab({ system });
+  const turn = lockServices.indexOf(system) % unitNames.length;
+
+  it.each(unitNames.filter((_, at) => isFullSoak || at === turn))(
     'a correct %s ships within three commands, and its faulty twin does not',
     async (unit) => {
       const folder = scratchFolder();

@@ -5,7 +5,7 @@ import { beforeAll, describe, expect, it, vi } from 'vitest';
 import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { installApplication } from '../../programs/applications/catalog.ts';
 import { expectExit, fixture } from '../../helpers/app-harness.ts';
-import { isFullSoak } from '../size.ts';
+import { fewTrials, isFullSoak } from '../size.ts';
 
 let folder = '';
 beforeAll(async () => {
@@ -40,7 +40,7 @@ describe.each(isFullSoak ? [1, 2, 3] : [1])('verdict, round %i', () => {
   it.each(['materialized-view/fixed', 'cache-delete-first/edited-locked'])(
     '%s passes',
     async (name) => {
-      expect((await run(0, name)).findings).toEqual([]);
+      expect((await run(0, name, ...fewTrials)).findings).toEqual([]);
     },
   );
 });
@@ -86,19 +86,24 @@ describe('report', () => {
 
 describe('explanation', () => {
   it('advises no SQL for a Redis key', async () => {
-    const { stdout, findings } = await run(1, 'idempotency-setex/faulty');
+    const { stdout, findings } = await run(
+      1,
+      'idempotency-setex/faulty',
+      '--only',
+      'overlap:redis:dd1c43',
+    );
     expect(findings[0]?.fix).toContain('SET with NX');
     expect(stdout).not.toMatch(/WHERE|FOR UPDATE/);
   });
 
   it('advises no constraint for an upsert', async () => {
-    const { findings } = await run(1, 'rate-limit/faulty');
+    const { findings } = await run(1, 'rate-limit/faulty', '--only', 'overlap:db:b2601c');
     expect(findings).toMatchObject([{ anomaly: { code: 'lost-update', form: 'upsert' } }]);
     expect(findings[0]?.fix).not.toContain('constraint');
   });
 
   it('takes a queue for no cache, and marks the check', async () => {
-    const report = await run(1, 'dataset-lookup/faulty');
+    const report = await run(1, 'dataset-lookup/faulty', '--only', 'overlap:db:04d3b9');
     expect(report.findings).toMatchObject([{ anomaly: { code: 'check-then-act' } }]);
     expect(marked(report)).toContain('SELECT datasets');
   });
@@ -126,7 +131,12 @@ describe('explanation', () => {
   });
 
   it('offers "ignore" and "after" if only a cache entry is missing', async () => {
-    const report = await run(1, 'cache-delete-first/locked');
+    const report = await run(
+      1,
+      'cache-delete-first/locked',
+      '--only',
+      'overlap:redis:2bc0e1.2@post-services/get-services',
+    );
     expect(causes(report)).toEqual(new Set(['missing-cache-entry']));
     expect(report.stdout).toContain('ignore: ["service-*"]');
     expect(report.stdout).toContain('after: [GET /services/1]');
@@ -140,7 +150,12 @@ describe('explanation', () => {
   });
 
   it('still names a stale entry', async () => {
-    const { findings } = await run(1, 'cache-delete-first/faulty', '--fail-fast');
+    const { findings } = await run(
+      1,
+      'cache-delete-first/faulty',
+      '--only',
+      'overlap:redis:9e788c@get-services/post-services',
+    );
     expect(findings.map(({ anomaly }) => anomaly?.code)).toContain('stale-cache');
   });
 });

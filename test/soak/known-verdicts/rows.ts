@@ -5,6 +5,9 @@ import { expect, it } from 'vitest';
 import type { AppReport } from '../../../src/chaos/model/app-report.ts';
 import { expectExit, startTest } from '../../helpers/app-harness.ts';
 import { knownVerdicts, readRecords, saveRecords } from '../../helpers/known-verdicts.ts';
+import { fewTrials, isFullSoak } from '../size.ts';
+
+const savesRecords = process.env.WRITE_FIXTURES === '1';
 
 /** These rows use syntax that MySQL lacks, such as `WITH SYSTEM VERSIONING`. */
 const lacksServer = (name: string) =>
@@ -17,9 +20,19 @@ export function testRows(folder: 'verdicts' | 'reports' | 'timing'): void {
       it.skipIf(lacksServer(row.name))(row.name, () => expectVerdict(row));
 }
 
-async function expectVerdict(row: (typeof knownVerdicts)[number]): Promise<void> {
-  const { name, file, options, exitCodes, invariant, cause, problem } = row;
-  const { out, ended } = startTest(file, ...options, ...(cause ? [] : ['--fail-fast']));
+type Row = (typeof knownVerdicts)[number];
+
+/** `npm test` judges the saved records of all the trials of a report, so a few are enough here. */
+function selectionOf({ name, options, cause, trial }: Row): readonly string[] {
+  const whole = [...options, ...(cause ? [] : ['--fail-fast'])];
+  if (isFullSoak || savesRecords || !name.startsWith('reports/')) return whole;
+  return trial === undefined ? [...whole, ...fewTrials] : ['--only', trial];
+}
+
+async function expectVerdict(row: Row): Promise<void> {
+  const { name, file, exitCodes, invariant, cause, problem } = row;
+  const selection = selectionOf(row);
+  const { out, ended } = startTest(file, ...selection);
   const { code, stdout, stderr } = await ended;
   const folder = join(out, 'latest');
   expect(exitCodes, stdout + stderr).toContain(code);
@@ -39,8 +52,10 @@ async function expectVerdict(row: (typeof knownVerdicts)[number]): Promise<void>
   if (cause) {
     const { trial = '' } = findings.find((one) => one.cause?.code === cause) ?? {};
     expect(trial, stdout).not.toBe('');
-    const replay = await expectExit(1, file, '--only', trial);
-    expect(replay.findings.map((one) => one.cause?.code)).toContain(cause);
+    if (!selection.includes('--only')) {
+      const replay = await expectExit(1, file, '--only', trial);
+      expect(replay.findings.map((one) => one.cause?.code)).toContain(cause);
+    }
   }
-  if (process.env.WRITE_FIXTURES === '1') saveRecords(name, readRecords(folder));
+  if (savesRecords) saveRecords(name, readRecords(folder));
 }

@@ -21,7 +21,13 @@ it.each([
   ['read-before-lock', 'read-before-acquire'],
   ['key-too-narrow', 'different-locks'],
 ])('finds the lost update of %s', async (name, code) => {
-  const { findings } = await expectExit(1, withSerial(`${name}/faulty`), '--fault', 'overlap');
+  const { findings } = await expectExit(
+    1,
+    withSerial(`${name}/faulty`),
+    '--fault',
+    'overlap',
+    '--fail-fast',
+  );
   expect(findings).toMatchObject([{ invariant: 'same-as-serial', cause: { code } }]);
   expect(findings[0]?.differences?.map(({ table, run }) => [table, run])).toEqual([
     ['account', 'serial'],

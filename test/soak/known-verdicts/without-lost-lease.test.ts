@@ -1,16 +1,17 @@
 /** The bugs that need no lost lease. The Python programs require the packages in docs/contributing/testing.md. */
 import { expect, it } from 'vitest';
 import { example, expectExit, fixture, racer } from '../../helpers/app-harness.ts';
+import { fewTrials, isFullSoak } from '../size.ts';
 
 const service = { mode: 'service', trigger: { http: 'http://127.0.0.1:${port}/', method: 'POST' } };
 const asB = (variants: string) => ({ app: { b: { command: racer(variants).app.command } } });
 
-/** Requires the violation, and that its replay command reproduces it three times. */
+/** Requires the violation, and that its replay command reproduces it. */
 async function expectCause(spec: object | string, cause: string, ...args: string[]) {
   const { findings } = await expectExit(1, spec, ...args);
   const finding = findings.find((one) => one.cause?.code === cause);
   expect(finding, JSON.stringify(findings)).toBeDefined();
-  for (let round = 0; round < 3; round += 1) {
+  for (let round = 0; round < (isFullSoak ? 3 : 1); round += 1) {
     const replay = await expectExit(1, spec, '--only', finding?.trial ?? '');
     expect(replay.findings).toContainEqual(
       expect.objectContaining({ invariant: finding?.invariant, cause: finding?.cause }),
@@ -66,5 +67,5 @@ it.each([
   ['reminder-job', 'release-skipped'],
 ])('the example %s has the cause %s, and its fix passes', async (name, cause) => {
   await expectCause(example(`${name}/faulty`), cause);
-  await expectExit(0, example(`${name}/fixed`));
+  await expectExit(0, example(`${name}/fixed`), ...fewTrials);
 });

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { example, expectExit, fixture, mailer, pointId } from '../../helpers/app-harness.ts';
 import { mailerOn } from '../../e2e/app/topology-apps.ts';
+import { fewTrials } from '../size.ts';
 
 const job = (system: string, file: string, ...args: string[]) =>
   mailer('', {
@@ -23,7 +24,7 @@ describe.each(
 )('%s', (_, spec) => {
   it('passes', async () => {
     const faults = 'overlap,error,stop,pause,crash,lose-reply,cut';
-    await expectExit(0, spec, '--fault', faults, '--max-pairs', '1');
+    await expectExit(0, spec, '--fault', faults, ...fewTrials);
   });
 });
 

@@ -4,12 +4,13 @@ import {
   compareWithProgram,
   statementCases,
 } from '../../programs/statements/compare-with-program.ts';
+import { sampleOf } from '../size.ts';
 
 const situations = process.env['STATEMENT_SITUATIONS'] === 'pause' ? 'pause' : 'all';
 /** A case with two operations becomes several programs, with some hundred trials each. */
 const perCaseMs = 40 * 60_000;
 
-test.each(statementCases())(
+test.each(sampleOf(statementCases(), 12))(
   '%s',
   async (name) => {
     const { ofStatements, ofProgram, folder } = await compareWithProgram(name, situations);
