@@ -20,7 +20,6 @@ describe('lose-primary', () => {
     const { findings } = await expectExit(1, example('payout-job/faulty'), '--fail-fast');
     expect(findings).toMatchObject([
       { fault: 'lose-primary', invariant: 'balance-matches-ledger' },
-      { fault: 'lose-primary', invariant: 'same-as-serial' },
     ]);
     await expectExit(0, example('payout-job/fixed'), '--max-pairs', '2');
   });

@@ -8,7 +8,7 @@ it('finds the same bug in a service with a cache, with and without reuse', async
     const { spec } = wallet('unchecked remembers-empty', { app: { reuse }, ...lastTen });
     const args = ['--fault', 'pause', '--max-pairs', '0', '--max-points', '4'];
     const { trials, confirmations, findings } = await expectExit(1, spec, ...args);
-    const evidence = confirmations.find(({ id }) => id === findings[0]?.trial);
+    const evidence = [...confirmations, ...trials].find(({ id }) => id === findings[0]?.trial);
     expect(evidence?.instances.filter(({ reused }) => reused)).toEqual([]);
     expect(trials.some(({ shared }) => shared)).toBe(reuse);
     results.push(trials.map(({ id, outcome }) => [id, outcome]));
