@@ -2,6 +2,7 @@
 import { amount } from '../../base/domain/amount.ts';
 import type { Breakpoint, Trap } from '../record/action.ts';
 import type { InstanceState, TrialState } from './state.ts';
+import { locksLeaseRow } from './open-writes.ts';
 import { deadlocked, notReached, undelivered, unplanned } from './outcomes.ts';
 import { conclude, note, wait, start } from './steps.ts';
 import type { StrategyResult, ProgramFacts, Script } from './strategy.ts';
@@ -61,16 +62,20 @@ export function notInterleaved(
   if (end.deadlocked) return deadlocked;
   if (end.disturbance !== undefined)
     return afterDisturbance(turn, end, profile.outlivesLease, variant === 'gives-up');
-  if (turn.B.blockedBy?.kind === 'lease')
-    return unplanned(
-      variant === 'gives-up'
-        ? 'B was still waiting for the lock when the lease of A was about to end, so its code for a busy lock did not run'
-        : 'B was still running when the lease of A was about to end',
-    );
+  if (turn.B.blockedBy?.kind === 'lease') return atLeaseEnd(turn, variant);
   const onlyPolled = turn.B.requests.length > 0 && requestsOfWork(turn.B) === 0;
   if (unit.isUnprompted && variant !== 'same-process' && onlyPolled)
     return notReached('B had no work while A was delayed, and only polled');
   return undelivered(end, ['A', 'B']);
+}
+
+function atLeaseEnd({ A }: TrialState, variant: TrialVariant | undefined): StrategyResult {
+  if (variant !== 'gives-up')
+    return unplanned('B was still running when the lease of A was about to end');
+  const text =
+    'B was still waiting for the lock when the lease of A was about to end, so its code for a busy lock did not run';
+  // No one can renew a lease whose row is locked, so A can never keep its lease for longer at this point.
+  return locksLeaseRow(A) ? notReached(text) : unplanned(text);
 }
 
 function afterDisturbance(

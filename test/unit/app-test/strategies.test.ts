@@ -179,6 +179,25 @@ describe('overlap', () => {
     expect(note).toContain('15s');
   });
 
+  test.each([
+    [true, undefined],
+    [false, true],
+  ])('at the end of the lease, with its row locked: %s, is unplanned: %s', (isOpen, unplanned) => {
+    const sql = { changesSchema: false, verbs: ['UPDATE'] };
+    const update = request('UPDATE', {
+      sql,
+      contests: true,
+      ...(isOpen && { inTransaction: true }),
+    });
+    const result = play(at('overlap', { variant: 'gives-up' }), program(), {
+      'wait B gives-up': {
+        A: { requests: [update] },
+        B: { blockedBy: { kind: 'lease', text: '' } },
+      },
+    });
+    expect([result.outcome, result.unplanned]).toEqual(['not-reached', unplanned]);
+  });
+
   test('sends the second trigger to the same process', () => {
     const { schedule } = play(at('overlap', { variant: 'same-process' }));
     expect(schedule.filter((action) => action.startsWith('start'))).toEqual([
