@@ -42,7 +42,8 @@ export class TrialOrder {
     this.#usualRankOf = usualRankOf;
     this.#likeliestFirst = likeliestFirst || isScheduled || (failFast && isUnprompted);
     this.#idleStage = failFast ? stages.last : stages.first;
-    this.#isSlowHolderIdle = overlapsShortWaits && slowStepMs(program) >= minDelayMs;
+    // A wait that began beside the first trials would delay the end at their violation.
+    this.#isSlowHolderIdle = overlapsShortWaits && !failFast && slowStepMs(program) >= minDelayMs;
   }
 
   /** Among the trials of its fault, the lowest runs first. */

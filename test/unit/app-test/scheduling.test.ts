@@ -132,6 +132,14 @@ it.each([
   expect(starts.join()).toBe(expected);
 });
 
+it.each([
+  [false, 'delay'],
+  [true, undefined],
+])('with failFast %s, the wait of a slow holder with a short lease is: %s', (failFast, waits) => {
+  const order = new TrialOrder(program(), () => 0, { failFast, overlapsShortWaits: true });
+  expect(order.waitOf({ fault: 'slow-holder', point: point('UPDATE') })).toBe(waits);
+});
+
 it('starts nothing after a failure', async () => {
   const { starts, submit } = queueOf(1);
   const results = await Promise.allSettled(
