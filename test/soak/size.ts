@@ -4,7 +4,15 @@ export const isFullSoak = process.env.SOAK_FULL === '1';
 /** For a correct program whose mechanism another case runs whole. With SOAK_FULL=1, it gets every ordering too. */
 export const fewTrials = isFullSoak ? [] : ['--max-points', '3', '--max-pairs', '2'];
 
+/** The same with every point. */
+export const fewPairs = isFullSoak ? [] : ['--max-pairs', '2'];
+
 /** Every `step`th of these rows, or all with SOAK_FULL=1. */
 export function sampleOf<Row>(rows: readonly Row[], step: number): Row[] {
   return rows.filter((_, at) => isFullSoak || at % step === 0);
+}
+
+/** The cells of a table, if the run had these limits. */
+export function cellsWith(limits: readonly string[], cells: readonly string[]): string[] {
+  return cells.map((cell) => (cell === 'held' && limits.length > 0 ? 'held so far' : cell));
 }

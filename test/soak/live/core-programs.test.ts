@@ -4,6 +4,7 @@ import { mailerOn } from '../../e2e/app/topology-apps.ts';
 import { tableRow } from '../../helpers/app-harness.ts';
 import { describeConcurrently } from '../../helpers/concurrent-suites.ts';
 import { appFile, expectOn, payoutJob, payoutSteps, useStaging } from '../../helpers/live-runs.ts';
+import { cellsWith, fewPairs } from '../size.ts';
 
 const consent = ['--allow-writes', 'lock'];
 const allowAll = ['--allow', 'lose-replica,lose-primary,change-leader', ...consent];
@@ -27,10 +28,19 @@ for (const kind of ['sentinel', 'cluster'] as const) {
       ['fixed', 0, 'held'],
     ] as const)('the %s payout exits %i', async (version, exitCode, underPrimaryLoss) => {
       const file = payoutJob(staging(), version);
-      const result = await expectOn(staging(), exitCode, 'run', 'core', file, ...allowAll);
+      const limits = kind === 'sentinel' && version === 'faulty' ? [] : fewPairs;
+      const result = await expectOn(
+        staging(),
+        exitCode,
+        'run',
+        'core',
+        file,
+        ...allowAll,
+        ...limits,
+      );
       const { stdout, trials = [] } = result;
       const row = tableRow(stdout, 'balance-matches-ledger');
-      expect(row).toEqual(['held', 'held', underPrimaryLoss]);
+      expect(row).toEqual(cellsWith(limits, ['held', 'held', underPrimaryLoss]));
       expect(trials.filter(({ takeover }) => !takeover)).toEqual([]);
       expectFewKills(result);
     });
@@ -69,8 +79,16 @@ for (const kind of ['etcd', 'zookeeper'] as const) {
       ['', 0, 'held'],
     ])('the mailer %j exits %i', async (variant, exitCode, cell) => {
       const file = appFile(staging().folder, mailerOn(kind, variant));
-      const { stdout } = await expectOn(staging(), exitCode, 'run', 'core', file, ...allowAll);
-      expect(tableRow(stdout, 'one-mail')).toEqual([cell, cell, cell]);
+      const { stdout } = await expectOn(
+        staging(),
+        exitCode,
+        'run',
+        'core',
+        file,
+        ...allowAll,
+        ...fewPairs,
+      );
+      expect(tableRow(stdout, 'one-mail')).toEqual(cellsWith(fewPairs, [cell, cell, cell]));
     });
   });
 }

@@ -5,6 +5,7 @@ import { ownQueue } from '../../e2e/app/background-work.ts';
 import { expectExit, scratchFolder, tableRow } from '../../helpers/app-harness.ts';
 import { expectOn, payoutWorker, useStaging } from '../../helpers/live-runs.ts';
 import { useLab } from '../../helpers/servers.ts';
+import { cellsWith, fewPairs } from '../size.ts';
 
 const consent = ['--allow-writes', 'lock'];
 const allowAll = ['--allow', 'lose-replica,lose-primary', ...consent];
@@ -24,8 +25,11 @@ describe.each(['sentinel', 'cluster'] as const)('%s', (kind) => {
       'core',
       file,
       ...allowAll,
+      ...fewPairs,
     );
-    expect(tableRow(stdout, 'balance-matches-ledger')).toEqual(['held', 'held', underPrimaryLoss]);
+    expect(tableRow(stdout, 'balance-matches-ledger')).toEqual(
+      cellsWith(fewPairs, ['held', 'held', underPrimaryLoss]),
+    );
     expect(trials.filter(({ takeover }) => !takeover)).toEqual([]);
   });
 });

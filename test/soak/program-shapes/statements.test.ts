@@ -43,7 +43,8 @@ it('takes a query for a read if it calls only pure built-in functions', async ()
     "INSERT INTO t (name) VALUES (lower('a'))",
   ];
   const { planned } = await expectExit(0, program([...reads, ...writes]), '--list');
-  expect(planned.map(({ point }) => point.writes)).toEqual([
+  const requests = planned.filter(({ point }) => point.isCommit !== true);
+  expect(requests.map(({ point }) => point.writes)).toEqual([
     ...reads.map(() => false),
     ...writes.map(() => true),
   ]);
