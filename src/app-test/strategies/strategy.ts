@@ -88,6 +88,8 @@ export interface StrategyResult extends ScheduleEnding {
   readonly dropped?: true;
   /** Its ordering can occur, but did not take place. Without another attempt that works, the test cannot pass. */
   readonly unplanned?: boolean;
+  /** What to do if no attempt goes as planned, where the cause is known. */
+  readonly hint?: string | undefined;
   /** B met a busy lock. It was still waiting, or gave up and then did or did not use any data. */
   readonly busy?: 'waited' | 'used-data' | 'left' | undefined;
   /** Whether B waited for the recognized lock. Undefined if the trial does not show that. */

@@ -32,7 +32,11 @@ export async function play(
     // The milder form of another fault adds no risk to the data.
     const { fitsOnlySome, formOf } = testTraitsOf(plan.fault);
     const isDue = fitsOnlySome && formOf === undefined;
-    return { ...(isDue ? unplanned : notReached)(problem.message), dropped: true };
+    return {
+      ...(isDue ? unplanned : notReached)(problem.message),
+      dropped: true,
+      hint: problem.hint,
+    };
   });
   if (!trial.hasFinalCheck) checkUnfinished(trial);
   return result;

@@ -121,6 +121,9 @@ function isUnplanned({ report, outcome }: FinishedTrial): boolean {
   return outcome.unplanned === true && !preventsPass(report);
 }
 
+const usualHint =
+  'Run the test again on a less busy machine. If this recurs, give the program a longer lease and longer timeouts for the test.';
+
 /** Call it after the last attempt. */
 export function requirePlanned(trial: FinishedTrial): FinishedTrial {
   if (!isUnplanned(trial)) return trial;
@@ -128,7 +131,7 @@ export function requirePlanned(trial: FinishedTrial): FinishedTrial {
   const problem: AppProblem = {
     code: 'not-as-planned',
     message: `a trial of ${report.fault} did not go as planned: ${report.note ?? trial.outcome.note ?? ''}`,
-    hint: 'Run the test again on a less busy machine. If this recurs, give the program a longer lease and longer timeouts for the test.',
+    hint: trial.outcome.hint ?? usualHint,
   };
   const outcome = report.outcome === 'violated' ? report.outcome : 'inconclusive';
   return { ...trial, report: { ...report, outcome, problem }, interleaving: undefined };

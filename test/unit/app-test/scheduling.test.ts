@@ -136,7 +136,8 @@ it.each([
   [false, 'delay'],
   [true, undefined],
 ])('with failFast %s, the wait of a slow holder with a short lease is: %s', (failFast, waits) => {
-  const order = new TrialOrder(program(), () => 0, { failFast, overlapsShortWaits: true });
+  const facts = program({ guarded: new Set([point('UPDATE').id]) });
+  const order = new TrialOrder(facts, () => 0, { failFast, overlapsShortWaits: true });
   expect(order.waitOf({ fault: 'slow-holder', point: point('UPDATE') })).toBe(waits);
 });
 
