@@ -8,6 +8,7 @@
 //   late      it counts the grant after the release, with a read and a write
 //   repeat    every task adds to the balance
 //   renew     it renews its lease while it works
+//   exits     it exits when a connection closes. Otherwise it waits for ever
 import { randomUUID } from 'node:crypto';
 import { clearInterval, setInterval } from 'node:timers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,7 +16,8 @@ import { redisClient } from './clients.js';
 
 const has = (variant) => process.argv.includes(variant);
 const { LOCK_URL, DB_URL, PERIOD_MS = '500' } = process.env;
-const [locks, queue, db] = [LOCK_URL, LOCK_URL, DB_URL].map((url) => redisClient(url));
+const connect = (url) => redisClient(url, undefined, () => has('exits') && process.exit(1));
+const [locks, queue, db] = [LOCK_URL, LOCK_URL, DB_URL].map(connect);
 const leaseMs = 1500;
 const ifOwner = (command) => `if redis.call('GET', KEYS[1]) == ARGV[1] then
   return redis.call(${command}) end return 0`;

@@ -30,7 +30,7 @@ describe.each([
   ['tick', 0],
 ])('a %s', (kind, tasks) => {
   it('gets lock-request and slow-holder by default', async () => {
-    const report = await expectExit(0, bonus(`${kind} fixed renew`, tasks), ...singles);
+    const report = await expectExit(0, bonus(`${kind} fixed renew exits`, tasks), ...singles);
     const passed = report.trials.filter(({ outcome }) => outcome === 'passed');
     expect(passed.map(({ fault }) => fault)).toEqual(
       expect.arrayContaining(['overlap', 'pause', 'lock-request', 'slow-holder']),
