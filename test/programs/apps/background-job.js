@@ -8,7 +8,7 @@
 //   late      it counts the grant after the release, with a read and a write
 //   repeat    every task adds to the balance
 //   renew     it renews its lease while it works
-//   exits     it exits when a connection closes. Otherwise it waits for ever
+//   exits     it exits when a connection closes, and so grants in one request
 import { randomUUID } from 'node:crypto';
 import { clearInterval, setInterval } from 'node:timers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -21,12 +21,15 @@ const [locks, queue, db] = [LOCK_URL, LOCK_URL, DB_URL].map(connect);
 const leaseMs = 1500;
 const ifOwner = (command) => `if redis.call('GET', KEYS[1]) == ARGV[1] then
   return redis.call(${command}) end return 0`;
+const grantOnce = `if redis.call('SETNX', KEYS[1], 1) == 1 then
+  return redis.call('INCRBY', KEYS[2], 10) end return 0`;
 let hasGranted = false;
 
 async function grant() {
   if (has('repeat')) return db('INCRBY', 'balance', 10);
   if (hasGranted || (await db('GET', 'granted')) !== null) return undefined;
   hasGranted = has('cache');
+  if (has('exits')) return db('EVAL', grantOnce, 2, 'granted', 'balance');
   const isFirst = has('fixed') ? await db('SETNX', 'granted', 1) : await db('SET', 'granted', 1);
   return isFirst === '0' ? undefined : db('INCRBY', 'balance', 10);
 }

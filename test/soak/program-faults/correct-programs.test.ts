@@ -1,6 +1,6 @@
 /** Correct programs of every shape and lock system must pass every fault on an instance. */
 import { describe, expect, it } from 'vitest';
-import { example, expectExit, fixture, mailer, pointId } from '../../helpers/app-harness.ts';
+import { example, expectExit, fixture, mailer } from '../../helpers/app-harness.ts';
 import { mailerOn } from '../../e2e/app/topology-apps.ts';
 import { fewTrials } from '../size.ts';
 
@@ -26,17 +26,6 @@ describe.each(
     const faults = 'overlap,error,stop,pause,crash,lose-reply,cut';
     await expectExit(0, spec, '--fault', faults, ...fewTrials);
   });
-});
-
-it('lets the loop of a leader go on after a fault at a slower timer', async () => {
-  const trial = `lose-reply:${pointId('SET heartbeat')}.2`;
-  const { trials } = await expectExit(
-    0,
-    mailer('leader timers', { app: service }),
-    '--only',
-    trial,
-  );
-  expect(trials).toMatchObject([{ id: trial, outcome: 'passed' }]);
 });
 
 it('finds a ZooKeeper client that queues behind its own lost node', async () => {

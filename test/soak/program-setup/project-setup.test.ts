@@ -42,7 +42,10 @@ describe.each([
       CREATE DATABASE /*!32312 IF NOT EXISTS*/ \`my-shop\` /*!40100 DEFAULT CHARACTER SET latin1 */;
       USE \`my-shop\`; CREATE TABLE \`my-shop\`.stock (n int);
       CREATE DATABASE audit; USE audit; CREATE TABLE log (n int);`,
-    settings: holds('SELECT CONCAT(DATABASE(), @@character_set_database)', 'my-shoplatin1'),
+    settings: holds(
+      'SELECT CONCAT(DATABASE(), @@character_set_database) FROM stock',
+      'my-shoplatin1',
+    ),
   },
   {
     type: 'postgres' as const,
@@ -54,7 +57,7 @@ describe.each([
       CREATE SCHEMA sales; CREATE TABLE sales.stock (n int); CREATE DATABASE audit;
       \\c audit
       CREATE TABLE stock (n int);`,
-    settings: holds('SELECT current_database() || current_schema()', 'my-shopsales'),
+    settings: holds('SELECT current_database() || current_schema() FROM stock', 'my-shopsales'),
   },
 ])('a $type script that creates its database', ({ type, schema, settings }) => {
   const steps = () => [saved(schema), saved('INSERT INTO stock VALUES (1)')];

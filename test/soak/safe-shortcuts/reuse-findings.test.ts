@@ -6,7 +6,7 @@ it('finds the same bug in a service with a cache, with and without reuse', async
   const results = [];
   for (const reuse of [true, false]) {
     const { spec } = wallet('unchecked remembers-empty', { app: { reuse }, ...lastTen });
-    const args = ['--fault', 'pause', '--max-pairs', '0', '--max-points', '4'];
+    const args = ['--fault', 'pause', '--max-pairs', '0', '--max-points', '4', '--jobs', '1'];
     const { trials, confirmations, findings } = await expectExit(1, spec, ...args);
     const evidence = [...confirmations, ...trials].find(({ id }) => id === findings[0]?.trial);
     expect(evidence?.instances.filter(({ reused }) => reused)).toEqual([]);

@@ -4,6 +4,7 @@ import { KnownEnds } from '../../../../src/app-test/testbed/known-ends.ts';
 import { acquire, renew, signature } from './fake-program.ts';
 import { sleep } from '../../../helpers/virtual-clock.ts';
 import {
+  before,
   looping,
   triggered,
   VirtualTrial,
@@ -131,6 +132,30 @@ it.each([
     polls: [],
   };
   await expectFinishedAt(atMs, { A, app: looping, profile: { releases: [], routine } });
+});
+
+it('lets the loop of a leader go on after a fault at a slower timer', async () => {
+  const heartbeat = 'UPDATE heartbeat';
+  const A: ProgramScript = async (program) => {
+    await program.tryLock();
+    void repeating((one) => one.send(write), 100)(program);
+    await sleep(1000);
+    await program.send(heartbeat);
+  };
+  const recurring = [signature(write)];
+  const times = { periodMs: 100, rarestMs: 1000, gapMs: 100 };
+  const routine = { ...times, once: [], recurring, boundaries: recurring, polls: [] };
+  const trial = new VirtualTrial({ A, app: looping, profile: { releases: [], routine } });
+  const { id, channel, request } = before(heartbeat).point;
+  const point = { id, channel, request, occurrence: 1, writes: true };
+  const sentWrites = () =>
+    trial.executor.exchanges.filter((one) => one.request.text === write && one.sentMs).length;
+  await trial.start('A', { point, at: 'reply' });
+  await trial.wait('A', 'point');
+  expect(sentWrites()).toBe(2);
+  await trial.apply({ type: 'lose-reply', instance: 'A' });
+  await trial.advanceTo(2000);
+  expect(sentWrites()).toBe(4);
 });
 
 it.each([
