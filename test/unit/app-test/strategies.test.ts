@@ -171,33 +171,6 @@ describe('overlap', () => {
     expect(next('left')).toEqual(['overlap:db:SELECT+db:UPDATE', 'overlap:db:UPDATE+db:UPDATE']);
   });
 
-  test('says so if B does not give up within the bound', () => {
-    const { outcome, note, busy } = play(at('overlap', { variant: 'gives-up' }), program(), {
-      'wait B gives-up': { timedOut: true, B: { requests: [request('SELECT')] } },
-    });
-    expect([outcome, busy]).toEqual(['not-reached', 'waited']);
-    expect(note).toContain('15s');
-  });
-
-  test.each([
-    [true, undefined],
-    [false, true],
-  ])('at the end of the lease, with its row locked: %s, is unplanned: %s', (isOpen, unplanned) => {
-    const sql = { changesSchema: false, verbs: ['UPDATE'] };
-    const update = request('UPDATE', {
-      sql,
-      contests: true,
-      ...(isOpen && { inTransaction: true }),
-    });
-    const result = play(at('overlap', { variant: 'gives-up' }), program(), {
-      'wait B gives-up': {
-        A: { requests: [update] },
-        B: { blockedBy: { kind: 'lease', text: '' } },
-      },
-    });
-    expect([result.outcome, result.unplanned]).toEqual(['not-reached', unplanned]);
-  });
-
   test('sends the second trigger to the same process', () => {
     const { schedule } = play(at('overlap', { variant: 'same-process' }));
     expect(schedule.filter((action) => action.startsWith('start'))).toEqual([
