@@ -1,5 +1,7 @@
 /** The trial in which A keeps the lock until B gives up. */
 import { expect, test } from 'vitest';
+import type { RecordedRequest } from '../../../src/app-test/record/trial.ts';
+import { partial } from '../../helpers/partial.ts';
 import { play, point, program, request } from './fake-executor.ts';
 
 const plan = { fault: 'overlap', point: point('UPDATE'), variant: 'gives-up' } as const;
@@ -16,7 +18,7 @@ test.each([
   [true, undefined],
   [false, true],
 ])('at the end of the lease, with its row locked: %s, is unplanned: %s', (isOpen, unplanned) => {
-  const sql = { control: undefined, changesSchema: false, verbs: ['UPDATE'] };
+  const sql = partial<RecordedRequest['sql']>({});
   const update = request('UPDATE', {
     sql,
     contests: true,

@@ -31,6 +31,8 @@ process
     mounts.removePlaceholders();
     rmSync(settings.folder, { recursive: true, force: true });
   });
+// The event may have passed while this module was loading.
+if (!process.connected) process.exit();
 
 configureInterfaces(settings.tools.ip);
 const firewall = new Firewall(settings.tools.nft);
