@@ -148,17 +148,20 @@ for (const { title, kind, commands, args } of subjects) {
       expect(isWhole, ran.output).toBe(ran.code !== 7);
       for (const name of down.at(-1) ?? [])
         expect(ran.cluster?.problems.join()).toContain(`${name} is down`);
-      expect(allowedCodes(mode, index), ran.output).toContain(ran.code);
+      expect(allowedCodes(mode, index, plan), ran.output).toContain(ran.code);
       expect(healed.code, healed.stdout).toBe(0);
     });
   });
 }
 
-function allowedCodes(mode: string, index: number): number[] {
+function allowedCodes(mode: string, index: number, { scripts }: CommandPlan): number[] {
   if (mode.includes('ctrl-c')) return [130];
   if (!mode.includes('fail')) return [0, 3];
   if (index === 0) return [5];
-  return mode === 'fails-after-acting' ? [0] : [3, 7];
+  const [previous, own] = [index - 2, index - 1].map((at) => scripts[0]?.commands[at]?.action);
+  // A server that was killed while it was frozen may have nothing left to thaw.
+  const mayFail = mode === 'fails-once' && previous === 'kill' && own === 'thaw';
+  return mode === 'fails-after-acting' || mayFail ? [0] : [3, 7];
 }
 
 describeConcurrently('Ctrl-C', () => {
