@@ -242,6 +242,7 @@ export class BaselineRuns {
       },
     };
     const settings = serialSettings(this.#testbed.file, lock, both);
+    this.#runs.firstStates = { A: a.result?.state, B: b?.result?.state };
     const early = { ...lock, serialRuns: new SerialRuns(this.#testbed, settings) };
     this.#shareEvidence({ ...early, background: new Set(), backgroundReads: new Map() });
     if (!this.#pool.isOnProbation)

@@ -1,38 +1,35 @@
-/** Finds the data that a leader adds to for as long as it leads. A trial lasts longer than a serial run, so it has more. */
+/** Finds the data that a leader changes for as long as it leads. A trial lasts longer than a serial run, so it has other data. */
+import type { DataRow } from '../../chaos/services/server-data.ts';
+import { changedFields } from '../engine/data-fields.ts';
 import type { DataState } from '../engine/data-state.ts';
-import { fieldsOutside, writtenBy } from '../engine/incidental-writes.ts';
 import type { TimingProfile } from '../instance/profile.ts';
-import type { Exchange } from '../traffic/trace.ts';
-import { effectOf } from '../traffic/transactions.ts';
-import { objectOf } from '../verdict/tables.ts';
-
-const changesByAmount = /^[HZ]?(?:INCR|DECR)|\b(\w+)\W{0,2}=\W{0,2}(?:\w+\W{1,3})?\1\W{0,2}[+-]/i;
+import { CellEncoder, timeMsOf, wordsOf } from '../record/cells.ts';
 
 /**
- * @param work the requests of one instance that ran alone @param state what it left
+ * Compares what two runs of one instance have left.
+ * @param watched the first run, in which its loop went on @param stopped a run in which fencepost stopped that loop
  * @returns the tables, columns and keys, as `ignore` names them
  */
 export function findEndlessWrites(
-  work: readonly Exchange[],
   { routine, cycle, keepsLock }: Pick<TimingProfile, 'routine' | 'cycle' | 'keepsLock'>,
-  state: DataState | undefined,
+  watched: DataState | undefined,
+  stopped: DataState | undefined,
 ): readonly string[] {
   if (routine === undefined || cycle !== undefined || !keepsLock) return [];
-  const grown = [...(state?.values() ?? [])]
-    .filter(({ rows, removed = [] }) => rows.length - removed.length > 1)
-    .flatMap(({ name }) => [name, objectOf(name)]);
-  const accumulates = (one: Exchange): boolean =>
-    changesByAmount.test(one.request.statements?.join(';') ?? one.request.text) ||
-    writtenBy([one]).some(({ name }) => grown.includes(name));
-  const recurring = work.filter(
-    (one) =>
-      routine.recurring.includes(one.signature) &&
-      one.lockEffect === undefined &&
-      (one.request.http !== undefined || effectOf(one) === 'wrote'),
-  );
-  const isRepeated = ({ signature }: Exchange, at: number): boolean =>
-    recurring.findIndex((one) => one.signature === signature) < at;
-  const once = work.filter(({ signature }) => routine.once.includes(signature));
-  const endless = recurring.filter(isRepeated).filter(accumulates);
-  return fieldsOutside(writtenBy(endless), writtenBy(once));
+  if (watched === undefined || stopped === undefined) return [];
+  const encoder = new CellEncoder();
+  const changes = changedFields(withoutTimes(watched, encoder), withoutTimes(stopped, encoder));
+  return changes.map(({ field }) => field);
+}
+
+/** `serial` accepts another time anyway. */
+function withoutTimes(state: DataState, encoder: CellEncoder): DataState {
+  const timeless = (value: string | null): string =>
+    wordsOf(encoder.encode(value))
+      .flat()
+      .filter((token) => Number.isNaN(timeMsOf(token)))
+      .join();
+  const rowOf = (row: DataRow): DataRow =>
+    Object.fromEntries(Object.entries(row).map(([column, value]) => [column, timeless(value)]));
+  return new Map([...state].map(([id, table]) => [id, { ...table, rows: table.rows.map(rowOf) }]));
 }

@@ -24,6 +24,7 @@ import { checkFinalState, checkInvariants } from '../engine/invariants.ts';
 import { startWatched, untilSettled } from './warm-up.ts';
 import { maxSlowdownMs, maxStandbyMs } from '../testbed/timing.ts';
 import { FurtherRuns } from './further-runs.ts';
+import type { DataState } from '../engine/data-state.ts';
 import type { ObservedRun } from '../engine/serial-runs.ts';
 import { loneWork } from './prove-tokens.ts';
 import { findTokens } from './find-tokens.ts';
@@ -76,6 +77,8 @@ export class PlainRuns {
     cacheFills: new Set<string>(),
   };
   readonly further = new FurtherRuns();
+  /** What the first run of each instance has left. */
+  firstStates: Partial<Record<InstanceName, DataState | undefined>> = {};
   /** Set if an instance fails even alone. */
   failure: AppProblem | undefined;
   readonly #testbed: Testbed;
@@ -114,7 +117,8 @@ export class PlainRuns {
       const [instance, alone] = await this.#runAlone(executor, model, name, { next: other });
       const first = [...instance.valve.trace.exchanges];
       model.serialRuns.leaveOut(findTokens(workOf(first), alone.state), 'tokens');
-      model.serialRuns.leaveOut(findEndlessWrites(first, model.profile, alone.state), 'incidental');
+      const endless = findEndlessWrites(model.profile, this.firstStates[name], alone.state);
+      model.serialRuns.leaveOut(endless, 'incidental');
       if (admitsSecond(executor, model.profile, name)) {
         const second = await startWatched(executor, other);
         await executor.finish();

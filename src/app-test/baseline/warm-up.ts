@@ -31,7 +31,7 @@ export interface WarmUp {
   readonly startup: readonly Exchange[];
   /** Its grants of the lock. */
   readonly grants: readonly InstanceGrant[];
-  /** What it left in the servers, if its processes may be reused. */
+  /** What it left in the servers, if it is a leader, or its processes may be reused. */
   readonly result: RunData | undefined;
   /** Empty if it took no lock that fencepost recognizes. */
   readonly lockNames: readonly string[];
@@ -109,15 +109,16 @@ export async function warmUp(
     if (!mayBeIdle) requireCaptures(instance, testbed);
     if (noLock && ((work.length === 0 && !mayBeIdle) || instance.program.hasCrashed)) throw noLock;
     if (!isInTime) throw executor.timeoutOf(instance);
+    const profile = { ...profileOf(instance, lock.grants), startupLeavesData };
     return {
-      profile: { ...profileOf(instance, lock.grants), startupLeavesData },
+      profile,
       ...lock,
       lockAmong,
       noLock,
       instance,
       startup,
       sleptMs,
-      result: wantsReuse(file) ? await executor.readResult(false) : undefined,
+      result: wantsReuse(file) || profile.routine ? await executor.readResult(false) : undefined,
     };
   } finally {
     await executor.close(discovery.identify(executor.tracker.grants, ofEveryJob).scope);

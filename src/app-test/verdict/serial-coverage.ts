@@ -1,7 +1,13 @@
 /** What the `serial` invariants of a test do not compare exactly. */
 import type { AppProblem } from '../../chaos/model/app-report.ts';
 import { stringToText } from '../../base/domain/text.ts';
-import { type SerialRule, rulesUnder, withoutGuesses, writesIn } from '../record/result.ts';
+import {
+  guessedNames,
+  type SerialRule,
+  rulesUnder,
+  withoutGuesses,
+  writesIn,
+} from '../record/result.ts';
 import type { Reference } from './reference.ts';
 import { callersOf, columnsOf, idOf, tablesOf } from './tables.ts';
 import { listOf } from '../../base/domain/amount.ts';
@@ -67,11 +73,21 @@ export function serialProblem(
     ({ ignore, isAdded }) => isAdded !== true && !reference.seesWork(ignore),
   );
   if (blind === undefined) return undefined;
+  if (reference.seesWork(withoutGuesses(blind).ignore)) return onlyVaryingData(blind);
   const ignored = ignoredText(reference, blind);
   return {
     code: 'invariant-unchecked',
     message: `cannot check invariant ${blind.name}: the program changes no row or key that it compares${ignored && `. It ignores ${ignored}`}`,
     hint: `It covers temporary PostgreSQL, MySQL and Redis servers, HTTP writes and, with --allow-writes lock, the test's keys on your own Redis. It does not compare the schema: check a migration with an "sql" invariant on information_schema. Otherwise give the program one item of work in "prepare", or add an "sql", "command" or "http" invariant in its place. ${lockOnlyHint}`,
+  };
+}
+
+function onlyVaryingData(rule: SerialRule): AppProblem {
+  const names = listOf(guessedNames(rule).map(stringToText));
+  return {
+    code: 'invariant-unchecked',
+    message: `cannot check invariant ${rule.name}: the program changes only data that seems to depend on how often its work runs: ${names}`,
+    hint: `Replace it with an "sql", "command" or "http" invariant that holds after any number of runs, such as a query for duplicates. ${lockOnlyHint}`,
   };
 }
 

@@ -67,6 +67,21 @@ describe('a leader', () => {
     expect(short).toEqual(usual);
   });
 
+  it('is not convicted because it has counted for longer than in a serial run', async () => {
+    const serial = { name: 'same-as-serial', ignore: ['terms', 'workers:*'] };
+    const spec = service('leader.js', 'counts', { app, invariants: [{ serial }] });
+    const { findings, problems } = await expectExit(
+      3,
+      spec,
+      '--max-points',
+      '1',
+      '--max-pairs',
+      '0',
+    );
+    expect(findings).toEqual([]);
+    expect(problems[0]?.message).toMatch(/how often its work runs: .*ticks/);
+  });
+
   it('exits 3 if a job is rarer than the period in the file', async () => {
     const keys = { unit: 'term', period: '100ms' };
     const { codes } = await expectExit(3, service('leader.js', 'rare-report', { app: keys }));

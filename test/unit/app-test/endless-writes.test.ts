@@ -1,35 +1,26 @@
 import { expect, it } from 'vitest';
 import { findEndlessWrites } from '../../../src/app-test/baseline/endless-writes.ts';
 import type { DataState } from '../../../src/app-test/engine/data-state.ts';
-import { Trace } from '../../../src/app-test/traffic/trace.ts';
+import type { Routine } from '../../../src/app-test/instance/routine.ts';
+import { partial } from '../../helpers/partial.ts';
+
+const leader = { routine: partial<Routine>({}), keepsLock: true };
+const stateOf = (values: readonly string[]): DataState =>
+  new Map([['ticks', { channel: 'db', name: 'ticks', rows: values.map((n) => ({ id: '1', n })) }]]);
 
 it.each([
-  ['RPUSH ticks', 3, 3, ['ticks']],
-  ['INCR ticks', 3, 1, ['ticks']],
-  ['UPDATE ticks SET "n" = ticks."n" + 1', 3, 1, ['ticks']],
-  ['SET ticks', 3, 1, []],
-  ['UPDATE ticks SET n = 1 WHERE id = 2 - 1', 3, 1, []],
-  ['RPUSH ticks', 1, 3, []],
-])('a leader that writes with %s %i times, and leaves %i rows', (text, times, rows, expected) => {
-  const trace = new Trace();
-  const access = { reads: [], writes: [{ name: 'ticks' }], opaque: false };
-  const work = Array.from({ length: times }, () =>
-    Object.assign(trace.add('A', 'db', { text, effect: 'write', access }, true), {
-      sentMs: 1,
-      reply: { status: 'accepted' as const },
-    }),
-  );
-  const recurring = work.map(({ signature }) => signature);
-  const routine = {
-    once: [],
-    recurring,
-    periodMs: 1000,
-    rarestMs: 1000,
-    gapMs: 1000,
-    boundaries: [],
-    polls: [],
-  };
-  const table = { channel: 'db', name: 'ticks', rows: Array.from({ length: rows }, () => ({})) };
-  const state = new Map<string, object>([['ticks', table]]) as DataState;
-  expect(findEndlessWrites(work, { routine, keepsLock: true }, state)).toEqual(expected);
+  ['rows', ['a', 'a', 'a'], ['a', 'a'], ['ticks']],
+  ['a counter', ['100007'], ['100002'], ['ticks.n']],
+  ['a counter in JSON', ['{"n": 7}'], ['{"n": 2}'], ['ticks.n']],
+  ['a text', ['xxxxx'], ['xx'], ['ticks.n']],
+  ['the state of items', ['finished', 'finished'], ['finished', 'waiting'], ['ticks.n']],
+  ['a time', ['2027-01-10 03:00:09'], ['2027-01-10 03:00:15'], []],
+  ['a constant', ['up'], ['up'], []],
+])('a leader that writes %s', (_, watched, stopped, expected) => {
+  expect(findEndlessWrites(leader, stateOf(watched), stateOf(stopped))).toEqual(expected);
+});
+
+it('finds none for a program that releases its lock', () => {
+  const worker = { ...leader, keepsLock: false };
+  expect(findEndlessWrites(worker, stateOf(['7']), stateOf(['2']))).toEqual([]);
 });
