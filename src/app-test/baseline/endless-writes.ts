@@ -19,7 +19,11 @@ export function findEndlessWrites(
   if (watched === undefined || stopped === undefined) return [];
   const encoder = new CellEncoder();
   const changes = changedFields(withoutTimes(watched, encoder), withoutTimes(stopped, encoder));
-  return changes.map(({ field }) => field);
+  const keys = [...stopped.values()].flatMap(({ name, areKeys }) => (areKeys === true ? name : []));
+  // A plain key has nothing but its value.
+  return changes.map(({ table, field }) =>
+    keys.includes(table) && field === `${table}.value` ? table : field,
+  );
 }
 
 /** `serial` accepts another time anyway. */

@@ -73,7 +73,14 @@ export function serialProblem(
     ({ ignore, isAdded }) => isAdded !== true && !reference.seesWork(ignore),
   );
   if (blind === undefined) return undefined;
-  if (reference.seesWork(withoutGuesses(blind).ignore)) return onlyVaryingData(blind);
+  const varying = varyingDataText(reference, blind);
+  if (varying !== undefined) {
+    return {
+      code: 'invariant-unchecked',
+      message: `cannot check invariant ${blind.name}: ${varying}`,
+      hint: `Replace it with an "sql", "command" or "http" invariant that holds after any number of runs, such as a query for duplicates. ${lockOnlyHint}`,
+    };
+  }
   const ignored = ignoredText(reference, blind);
   return {
     code: 'invariant-unchecked',
@@ -82,13 +89,11 @@ export function serialProblem(
   };
 }
 
-function onlyVaryingData(rule: SerialRule): AppProblem {
+/** For a rule that sees no work. Undefined unless the guesses of fencepost are the reason. */
+function varyingDataText(reference: Reference, rule: SerialRule): string | undefined {
+  if (!reference.seesWork(withoutGuesses(rule).ignore)) return undefined;
   const names = listOf(guessedNames(rule).map(stringToText));
-  return {
-    code: 'invariant-unchecked',
-    message: `cannot check invariant ${rule.name}: the program changes only data that seems to depend on how often its work runs: ${names}`,
-    hint: `Replace it with an "sql", "command" or "http" invariant that holds after any number of runs, such as a query for duplicates. ${lockOnlyHint}`,
-  };
+  return `the program changes only data that seems to depend on how often its work runs: ${names}`;
 }
 
 /** The columns and fields in which `serial` accepts other generated values. */
@@ -122,7 +127,7 @@ export function serialGaps(
     return [
       rule.isAdded === true &&
         !reference.seesWork(rule.ignore) &&
-        `${rule.name} was not tested: the program changes no row or key that it compares. It does not compare the schema.`,
+        `${rule.name} was not tested: ${varyingDataText(reference, rule) ?? 'the program changes no row or key that it compares. It does not compare the schema'}.`,
       ignored && `${rule.name} ignores ${ignored}.`,
       hasKeys &&
         `${rule.name} counts requests with the same idempotency key once. It assumes that their server does too.`,

@@ -68,7 +68,7 @@ describe('a leader', () => {
   });
 
   it('is not convicted because it has counted for longer than in a serial run', async () => {
-    const serial = { name: 'same-as-serial', ignore: ['terms', 'workers:*'] };
+    const serial = { name: 'same-as-serial', ignore: ['terms', 'workers:*', 'POST /send'] };
     const spec = service('leader.js', 'counts', { app, invariants: [{ serial }] });
     const { findings, problems } = await expectExit(
       3,
