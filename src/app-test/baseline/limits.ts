@@ -102,14 +102,17 @@ function* serviceLimits(
     yield `Not compared, because only the queue or the start-up uses them: ${listOf(leftOut)}.`;
   if (cycle?.kind === 'task' && !takesLock)
     yield `A worker was frozen for ${formatDuration(takeover ?? maxOutwaitedLeaseMs.implied)} (app.takeover), to let its queue deliver its task again. A later redelivery was not tested.`;
-  const watch = period === undefined ? 'app.timeout' : 'a lease, or three times app.period';
   if (cycle !== undefined) yield cycleLimit(cycle, rounds, period);
-  else if (routine !== undefined)
-    yield `The service released no lock within ${watch}. Each run ended once it had repeated the writes of that time, and later writes were not seen.`;
+  else if (routine !== undefined) yield routineLimit(period);
   else if (keepsLock)
     yield 'The service did not release its lock within app.timeout. Later requests were not seen.';
   else if (trigger === undefined && takesLock)
     yield `fencepost stopped the service after ${amount(rounds, 'critical section')} (app.rounds).`;
+}
+
+function routineLimit(periodMs: number | undefined): string {
+  const watch = periodMs === undefined ? 'app.timeout' : 'a lease, or three times app.period';
+  return `The service released no lock within ${watch}. Each run ended once it had repeated the writes of that time, and later writes were not seen.`;
 }
 
 function cycleLimit(

@@ -118,11 +118,19 @@ export async function warmUp(
       instance,
       startup,
       sleptMs,
-      result: wantsReuse(file) || profile.routine ? await executor.readResult(false) : undefined,
+      result: await resultIfUsed(executor, profile),
     };
   } finally {
     await executor.close(discovery.identify(executor.tracker.grants, ofEveryJob).scope);
   }
+}
+
+async function resultIfUsed(
+  executor: Executor,
+  { routine }: TimingProfile,
+): Promise<WarmUp['result']> {
+  const isUsed = routine !== undefined || wantsReuse(executor.testbed.file);
+  return isUsed ? executor.readResult(false) : undefined;
 }
 
 type WatchedRun = Awaited<ReturnType<typeof begin>> & Awaited<ReturnType<typeof watchRun>>;
