@@ -43,7 +43,7 @@ export function untestedLockNotes(profile: TimingProfile): readonly string[] {
   const names = tickCyclesOf(profile).flatMap(({ untestedLocks }) => [...untestedLocks]);
   return names.map(
     (name) =>
-      `The lock ${name} was not tested, because its job did not run in the first runs. To test it, shorten its schedule or set lock.name.`,
+      `${name} was used like a lock in a trial, but not in the first runs, so it was not tested. If another job takes it, shorten that job's schedule or set lock.name.`,
   );
 }
 

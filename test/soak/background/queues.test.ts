@@ -20,7 +20,7 @@ describe('a worker', { timeout: 30 * 60_000 }, () => {
     ['status-column/faulty', [], 'same-as-serial', 'task-redelivered'],
     ['status-column/faulty-own-rule', [], 'paid-is-paid', 'task-redelivered'],
     ['refunds/faulty-two-tasks', [], 'refunded-once', 'task-redelivered'],
-    ['reminders/faulty-once', [], 'reminded-once', 'ignored-failed-renewal'],
+    ['reminders/faulty-once', [], 'reminded-once', 'write-after-lease'],
   ])('%s %j violates %s, because of %s', async (program, options, invariant, code) => {
     const { findings, stdout, trials } = await run(1, program, ...options, '--fail-fast');
     expect(

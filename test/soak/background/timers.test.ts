@@ -24,7 +24,9 @@ describe('a timer', { timeout: 30 * 60_000 }, () => {
     // The script comes first, and is enough.
     expect(trials.filter(({ variant }) => variant === 'real-pause')).toEqual([]);
     expect(stdout).not.toContain('ignore:');
-    expect(gapTexts.join()).not.toContain('The lock /shop');
+    // ElasticJob's flags are persistent nodes. It creates these ephemeral ones after a lost session.
+    const lateLocks = gapTexts.filter((text) => text.includes('like a lock in a trial'));
+    expect(lateLocks.filter((text) => !/\/instances\/|\/\d+\/failover /.test(text))).toEqual([]);
   });
 
   it.each(['faulty', 'faulty-scheduled'])(

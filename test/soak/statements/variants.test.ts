@@ -187,13 +187,13 @@ describe("the user's database", () => {
 
   test('overrides the file, and serves one run at a time', async () => {
     const file = fileOf({ ...conditional, faults: ['crash'] });
-    expect(notPassed(await runStatements(file, '--resource', mysql.target))).toEqual([]);
+    // The setup drops its own tables, so fencepost does not mark them as its own.
+    const options = ['--resource', mysql.target, '--allow-writes', 'resource'];
+    expect(notPassed(await runStatements(file, ...options))).toEqual([]);
     const database = await workSystem.open(mysql.target, 'user');
     const session = await database.openSession();
     await session.run([workSystem.reserveQuery]);
-    await expect(runStatements(file, '--resource', mysql.target)).rejects.toThrow(
-      'another run is using',
-    );
+    await expect(runStatements(file, ...options)).rejects.toThrow('another run is using');
     await session.close();
     expect(await database.query('SELECT units FROM stock')).toEqual([{ units: '1' }]);
   });
