@@ -177,6 +177,7 @@ export function missingLines({ points, file }: ChecklistReport): readonly string
     if (serverFault !== undefined)
       return `a result of ${serverFault} on your own servers, from --collect with --context and --allow`;
     if (absent !== true) return undefined;
+    if (source === 'evidence') return `checks, scenarios or an answer, of which ${file} lists none`;
     return source === 'manual sign-off'
       ? `a signed answer in ${file}; --collect asks for it on a terminal`
       : source;

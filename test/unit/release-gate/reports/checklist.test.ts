@@ -205,6 +205,14 @@ describe('a checklist', () => {
       expect(renderChecklist(long, plainPaint).join('\n')).not.toContain('held under');
     });
 
+    test('says what to add for a question that lists no evidence', () => {
+      const sources = [{ source: 'evidence', state: 'missing', text: '', absent: true } as const];
+      const points = report.points.map((one) => ({ ...one, sources }));
+      expect(renderChecklist({ ...report, points }, plainPaint).join('\n')).toMatch(
+        /11, 12: checks, scenarios or an answer, of which c\.yaml lists none/,
+      );
+    });
+
     test.each([
       [{}, false],
       [{ isOfEarlierBuild: true }, true],
