@@ -25,6 +25,13 @@ const only = (fault: string) => [
   ...consent,
 ];
 
+/** A trial that shortens the lease is repeated with a real pause. */
+function passedAtOnePoint(fault: string) {
+  const trial = { fault, outcome: 'passed' };
+  const shortensLease = ['lose-replica', 'change-leader'].includes(fault);
+  return shortensLease ? [trial, { ...trial, variant: 'real-pause' }] : [trial];
+}
+
 for (const kind of ['sentinel', 'cluster', 'moving'] as const) {
   describeConcurrently(kind, () => {
     const account = documentedAccount(kind);
@@ -84,7 +91,8 @@ for (const kind of ['sentinel', 'cluster', 'moving'] as const) {
         '--max-points',
         '1',
       );
-      expect(trials).toMatchObject([{ fault, outcome: 'passed', point: { writes: true } }]);
+      expect(trials).toMatchObject(passedAtOnePoint(fault));
+      expect(trials?.[0]?.point?.writes).toBe(true);
     });
   });
 }
@@ -93,7 +101,11 @@ for (const kind of ['etcd', 'zookeeper'] as const) {
   describeConcurrently(kind, () => {
     const staging = useStaging(kind, { newer: true });
 
-    test.each(['lose-replica', 'change-leader'])('%s passes a correct program', async (fault) => {
+    // A replica stays down between trials.
+    test.each([
+      ['lose-replica', 1],
+      ['change-leader', 2],
+    ])('%s passes a correct program', async (fault, killCount) => {
       const file = appFile(staging().folder, mailerOn(kind));
       const { trials, kills } = await expectOn(
         staging(),
@@ -104,7 +116,7 @@ for (const kind of ['etcd', 'zookeeper'] as const) {
         '--max-points',
         '1',
       );
-      expect([kills, trials]).toMatchObject([1, [{ fault, outcome: 'passed' }]]);
+      expect([kills, trials]).toMatchObject([killCount, passedAtOnePoint(fault)]);
     });
   });
 }
