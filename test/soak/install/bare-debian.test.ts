@@ -49,6 +49,7 @@ const faultScenarios: Readonly<Record<string, Readonly<Record<string, readonly s
     'primary-frozen': ['freeze-primary'],
   },
   'redis-cluster': { 'slot-migrates': ['migrate-slot'] },
+  redlock: { 'redlock-server-lost': ['lose-server'], 'redlock-vote-lost': ['lose-vote'] },
   etcd: {
     'leader-changed': ['pause', 'change-leader'],
     'lease-revoked': ['revoke-lease'],
@@ -132,8 +133,8 @@ async function expectMovedDatabaseClock(debian: SlimRoot, user: string): Promise
 
 test('every fault of the catalog has a test here', () => {
   const grouped = Object.values(faultScenarios).flatMap((group) => Object.values(group).flat());
-  expect([...grouped, 'server-clock-jump', 'partition'].toSorted()).toEqual(
-    catalog.faultNames.toSorted(),
+  expect(new Set([...grouped, 'server-clock-jump', 'partition'])).toEqual(
+    new Set(catalog.faultNames),
   );
 });
 

@@ -24,8 +24,8 @@ test.each(nsKinds)('core on %s kills only with permission, and fits on a screen'
       .concat(isRedis ? 'fence-survives-primary' : [])
       .map((name) => [name, 'passed']),
   );
-  // Each execution of a server fault kills one server. Only the two losses of the primary have no control.
-  expect((await commands()).output.match(/ kill /g)).toHaveLength(4);
+  // Each execution of a server fault kills one server. Only primary-lost-unreplicated has no control.
+  expect((await commands()).output.match(/ kill /g)).toHaveLength(isRedis ? 5 : 4);
 
   const lines = (await cluster.bare('report')).output.trimEnd().split('\n');
   expect(lines.length).toBeLessThanOrEqual(22);
