@@ -74,6 +74,8 @@ function socketAt(path: string, isForDatagrams: boolean): readonly HostSocket[] 
   const stats = statOf(path);
   if (stats?.isSocket() !== true) return [];
   const real = realPath(path);
+  // The working directory of a container may have no path on the machine, and no mount can cover it.
+  if (real.startsWith('/proc/')) return [];
   const isAmbient = isForDatagrams || ambientPath.test(real);
   return [{ path: real, createdMs: stats.ctimeMs, isAmbient }];
 }

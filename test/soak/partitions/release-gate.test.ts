@@ -86,7 +86,8 @@ test.each(kinds)('on %s, the fixed job ships', { timeout }, async (kind) => {
   for (let round = 0; round < rounds; round += 1) {
     rmSync(join(folder, 'fencepost-runs'), { recursive: true, force: true });
     const { tested } = await collect(0);
-    expect(tested.filter(({ isSample }) => isSample)).toMatchObject([{ faults: allowed }]);
+    const sampled = tested.filter(({ isSample }) => isSample);
+    expect(sampled.map(({ faults }) => new Set(faults))).toEqual([new Set(allowed)]);
   }
   expect((await collect(0)).injected).toBe(0);
 });

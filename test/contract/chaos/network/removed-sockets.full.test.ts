@@ -1,6 +1,7 @@
 /** A private network on a machine whose other programs keep creating Unix sockets. */
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync } from 'node:fs';
+import { readdirSync, realpathSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -25,4 +26,29 @@ it('keeps no descriptor for a socket that is gone', async () => {
     await once(server.close(), 'close');
   }
   expect(readdirSync('/proc/self/fd').length - before).toBeLessThan(5);
+});
+
+it('covers a socket with a relative name, and starts beside one in a container', async () => {
+  const [onMachine, inContainer] = [scratchFolder(), scratchFolder()];
+  const listen = `require('net').createServer().listen('relative.sock', () => console.log('ready'))`;
+  const inPrivateFolder =
+    'mount -t tmpfs tmpfs "$0" && mkdir "$0/data" && cd "$0/data" && exec "$@"';
+  const container = ['-Urm', 'sh', '-c', inPrivateFolder, inContainer];
+  const servers = [
+    spawn(process.execPath, ['-e', listen], { cwd: onMachine }),
+    spawn('unshare', [...container, process.execPath, '-e', listen]),
+  ];
+  onTestFinished(() => {
+    for (const server of servers) server.kill();
+  });
+  await Promise.all(servers.map((server) => once(server.stdout, 'data')));
+
+  const network = new Network(await requireNetworkSupport(process.env));
+  onTestFinished(() => network.close());
+  await network.keeper.ready;
+  const found = ownNetworkSockets().filter(({ path }) => path.endsWith('/relative.sock'));
+  await network.cover(found);
+  expect(new Set(found.map(({ path }) => path))).toEqual(
+    new Set([join(realpathSync(onMachine), 'relative.sock')]),
+  );
 });
