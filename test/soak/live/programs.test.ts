@@ -92,7 +92,7 @@ for (const kind of ['sentinel', 'cluster', 'moving'] as const) {
         '1',
       );
       expect(trials).toMatchObject(passedAtOnePoint(fault));
-      expect(trials?.[0]?.point?.writes).toBe(true);
+      expect(trials?.[0]?.point.writes).toBe(true);
     });
   });
 }
